@@ -6,10 +6,10 @@
 //! ```text
 //! behaviour    where             instead of the honest step
 //! copier       publish_weights   the stake-weighted mean of the weights that others last revealed
-//! lazy         on_task_batch     what another miner answered in the round before
-//! equivocator  say, publish      a second, conflicting vote, proposal or weight vector
+//! lazy         on_task_batch     another miner's answers from the previous round
+//! equivocator  when it sends     a second, conflicting vote, proposal or weight vector
 //! withholder   reveal_weights    nothing: its commit is never revealed
-//! damaged      open_window       once, before the window of an epoch: another state than it had
+//! damaged      open_window       corrupts its state once, before the window of an epoch
 //! ```
 //!
 //! The behaviours that cheat on the sheet of cross-marking are in `round::marking::cheats`.
@@ -30,31 +30,33 @@ use crate::effect::Effect;
 use crate::input::Channel;
 use crate::participant::Participant;
 
-/// What a participant does. As text: `honest`, `copier`, `lazy`, `withholder`, `equivocator@5`, or
-/// `equivocator@5:votes+weights` for one that does not double everything.
+/// Whether a participant follows the protocol, or how it deviates.
+///
+/// Examples of the text form: `honest`, `copier`, `lazy`, `withholder`, `equivocator@5`, or
+/// `equivocator@5:votes+weights` for an equivocator that signs only some kinds of message twice.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Behaviour {
-    /// What the rules ask.
+    /// Follows the protocol.
     #[default]
     Honest,
-    /// A validator that publishes what other validators last showed. With cross-marking, it invents a
-    /// sheet from their averages.
+    /// A validator that publishes the weights that other validators last revealed. With
+    /// cross-marking, it invents a sheet from their averages.
     Copier,
-    /// A miner that repeats what another one answered.
+    /// A miner that repeats another miner's answers.
     Lazy,
-    /// A validator that signs two statements where it may sign one.
+    /// A validator that signs two conflicting messages where only one is allowed.
     Equivocator {
-        /// The first epoch in which it does.
+        /// The first epoch in which it equivocates.
         from: Epoch,
-        /// Which statements.
+        /// The kinds of message that it signs twice.
         twice: Twice,
     },
-    /// A validator that commits to rows of weights and never opens them.
+    /// A validator that commits to weight vectors and never reveals them.
     Withholder,
-    /// Whose state is changed in memory, as a bad chip or a bug would change it.
+    /// A participant whose state is corrupted in memory, as by faulty hardware or a bug.
     Damaged {
-        /// The first epoch that it closes with that state. One that begins with this epoch, or later,
-        /// is whole.
+        /// The first epoch that it closes with the corrupted state. A process that starts at this
+        /// epoch or later is not affected.
         at: Epoch,
     },
     /// With cross-marking: a validator that scores its own tasks and guesses its marks.
@@ -63,16 +65,18 @@ pub enum Behaviour {
     HalfScorer,
     /// With cross-marking: a validator that takes the most common answer for the right one.
     MajorityVoter,
-    /// A copier whose invented marks match the invented scores of every other one of its kind.
+    /// A copier that colludes: its invented marks match the invented scores of all other ring
+    /// members.
     Ring,
     /// With cross-marking: a validator that omits or inverts its marks of one other validator.
     Framer {
-        /// That validator.
+        /// The uid of the framed validator.
         victim: Uid,
     },
 }
 
-/// What an equivocator says twice: at least one kind of statement. As text: `votes+proposals`.
+/// The kinds of message that an equivocator signs twice; never empty. The text form joins their
+/// names with `+`, as in `votes+proposals`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Twice {
     votes: bool,
@@ -81,12 +85,12 @@ pub struct Twice {
 }
 
 impl Twice {
-    /// Every kind of statement.
+    /// Equivocation on votes, proposals and weights.
     pub const ALL: Self = Self { votes: true, proposals: true, weights: true };
-    /// The words for the kinds.
+    /// The names of the message kinds in the text form.
     pub const WORDS: [&str; 3] = ["votes", "proposals", "weights"];
 
-    /// The kinds of these words; `None` if there is none, or one is no such word.
+    /// Parses names of message kinds. Returns `None` if there are no names or one is unknown.
     #[must_use]
     pub fn of<'w>(words: impl Iterator<Item = &'w str>) -> Option<Self> {
         let mut twice = Self { votes: false, proposals: false, weights: false };
@@ -132,7 +136,7 @@ impl fmt::Display for Behaviour {
     }
 }
 
-/// A text that names no behaviour.
+/// The error for a string that is not a valid behaviour.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "must be honest, copier, lazy, withholder, mark-guesser, half-scorer, majority-voter, ring, \
@@ -174,19 +178,21 @@ impl FromStr for Behaviour {
     }
 }
 
-/// What a lazy miner has overheard: one batch of answers of one other miner. Empty for all others.
+/// The last batch of answers that a lazy miner received from another miner. Empty for other
+/// behaviours.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Overheard(Vec<Payload>);
 
 impl Overheard {
-    /// As many answers as there are tasks, over and over the same if there are fewer; `None` while
-    /// nothing was heard.
+    /// Returns one copied answer per task, cycling through them if there are too few. Returns
+    /// `None` if no answers have been received yet.
     fn answers(&self, tasks: usize) -> Option<Vec<Payload>> {
         (!self.0.is_empty()).then(|| self.0.iter().cycle().take(tasks).cloned().collect())
     }
 }
 
-/// The stake-weighted mean of rows, each scaled to its validator's stake; largest value 65535.
+/// Returns the stake-weighted mean of weight vectors. Each vector is first normalised to sum to its
+/// validator's stake, and the result is scaled so that its largest value is 65535.
 fn mean_row<'r>(rows: impl Iterator<Item = (u64, &'r [(u16, u16)])>) -> Vec<(u16, u16)> {
     let mut sums: BTreeMap<u16, u64> = BTreeMap::new();
     for (stake, row) in rows {
@@ -205,7 +211,8 @@ fn mean_row<'r>(rows: impl Iterator<Item = (u64, &'r [(u16, u16)])>) -> Vec<(u16
 }
 
 impl Participant {
-    /// What the state after the last cut shows of the others' rows.
+    /// Returns the copier's weight vector: the mean of the other validators' weights for miners, as
+    /// of the last cut.
     pub(crate) fn copied_row(&self) -> Vec<(u16, u16)> {
         let others = self.state.participants().filter(|(_, member)| Some(member.hotkey) != self.me);
         let mut row =
@@ -215,17 +222,19 @@ impl Participant {
         row
     }
 
-    /// Whether we answer without our worker; a lazy miner that has heard nothing stays silent.
+    /// Whether this miner copies answers instead of running its worker. It sends no answers until
+    /// it has received some to copy.
     pub(crate) const fn is_lazy(&self) -> bool {
         matches!(self.config.behaviour, Behaviour::Lazy)
     }
 
-    /// Whether our commits stay closed.
+    /// Whether this validator never reveals its weight commits.
     pub(crate) const fn withholds(&self) -> bool {
         matches!(self.config.behaviour, Behaviour::Withholder)
     }
 
-    /// Damaged: two accounts have changed places from now on, in this process and nowhere else.
+    /// Applies `Behaviour::Damaged` when its epoch is reached: swaps two account rows in this
+    /// process's in-memory state.
     pub(crate) fn take_damage(&mut self) {
         let Behaviour::Damaged { at } = self.config.behaviour else { return };
         if self.closing() != at || self.began >= at {
@@ -243,22 +252,23 @@ impl Participant {
         }
     }
 
-    /// Lazy: the answers to a batch of tasks.
+    /// Returns the copied answers that a lazy miner gives to `batch`.
     pub(crate) fn overheard_answers(&self, batch: &TaskBatch) -> Option<Vec<Payload>> {
         self.overheard.answers(self.round.count(&batch.inputs))
     }
 
-    /// Lazy: keeps the answers of another miner for the next round.
+    /// If this is a lazy miner, stores another miner's answers for the next round.
     pub(crate) fn overhear(&mut self, batch: &OutputBatch) {
         let first = batch.batches.first().filter(|_| Some(batch.signer) != self.me);
-        // Only validators are given bundles.
+        // Only validators can fetch bundles, so bundled answers cannot be copied.
         let first = first.filter(|answers| Payload::bundle_of(&answers.outputs).is_none());
         if let Some(answers) = first.filter(|_| self.is_lazy()) {
             self.overheard = Overheard(answers.outputs.clone());
         }
     }
 
-    /// What an equivocator says twice in this epoch; `None` for everybody else.
+    /// Returns the kinds of message to sign twice in `epoch`, or `None` if this node does not
+    /// equivocate in it.
     fn signs_twice(&self, epoch: Epoch) -> Option<Twice> {
         match self.config.behaviour {
             Behaviour::Equivocator { from, twice } if epoch >= from => Some(twice),
@@ -266,8 +276,8 @@ impl Participant {
         }
     }
 
-    /// Equivocator: says the contrary of an own vote or proposal as well. The engine never learns of
-    /// it.
+    /// If this node equivocates, publishes a vote or proposal that conflicts with the one it just
+    /// sent. Its own engine never sees the second message.
     pub(crate) fn contradict(&mut self, said: &AgreementMessage) {
         let (Some(twice), Some(key)) = (self.signs_twice(said.epoch()), &self.config.key) else {
             return;
@@ -289,12 +299,13 @@ impl Participant {
             }
             _ => return,
         };
-        // Should it come back to us, it is not a twin's.
+        // If the message comes back, it must not be mistaken for a second process using this key.
         self.close.messages_seen.note_echo(crate::close::message_digest(&second));
         self.send(Effect::Publish(Channel::Agreement, second.to_bytes()));
     }
 
-    /// Equivocator: signs another row, or another commit, under the number of an own one.
+    /// If this node equivocates, publishes a different weight vector or commit with the same
+    /// sequence number as the one it just sent.
     pub(crate) fn contradict_weights(&mut self, said: &Item) {
         if !self.signs_twice(self.closing()).is_some_and(|twice| twice.weights) {
             return;
@@ -317,8 +328,8 @@ impl Participant {
     }
 }
 
-/// A row that differs and is as admissible: one value that is not the largest moves by one. `None` if
-/// there is but one entry.
+/// Returns a different but equally admissible weight vector, by changing one value other than the
+/// maximum by 1. Returns `None` if the vector has fewer than two entries or no value of 65535.
 fn other_row(row: &[(u16, u16)]) -> Option<Vec<(u16, u16)>> {
     let largest = row.iter().position(|entry| entry.1 == u16::MAX)?;
     let mut row = row.to_vec();
@@ -327,7 +338,8 @@ fn other_row(row: &[(u16, u16)]) -> Option<Vec<(u16, u16)>> {
     Some(row)
 }
 
-/// Nil for a cut, and for nil a cut that is none of this epoch.
+/// Returns a conflicting vote value: nil in place of a cut, and in place of nil `other`, which is
+/// not a cut of this epoch.
 const fn contrary(cut: Option<CutId>, other: CutId) -> Option<CutId> {
     match cut {
         Some(_) => None,
@@ -377,7 +389,7 @@ mod tests {
 
     #[test]
     fn a_copied_row_is_the_mean_by_stake_whatever_the_scale_of_a_row() {
-        // Shares 1/4, 3/4 at stake 3 and 1, 0 at stake 1: 1.75 to 2.25.
+        // Shares (1/4, 3/4) at stake 3 and (1, 0) at stake 1 sum to 1.75 and 2.25.
         let rows = [(3_000, &[(4, 100), (5, 300)][..]), (1_000, &[(4, 65_535)][..])];
         assert_eq!(mean_row(rows.into_iter()), [(4, 50_972), (5, 65_535)]);
         assert_eq!(mean_row([(5, &[][..])].into_iter()), []);

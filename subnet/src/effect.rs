@@ -15,7 +15,7 @@ use crate::exchange::intake::Rejection;
 use crate::input::{AnswerToken, AskId, Channel, GossipToken, Job, Ticket};
 use crate::round::event::RoundEvent;
 
-/// Things to wait for. One of each runs at a time; setting it again moves it.
+/// The participant's timers. At most one of each is pending; setting it again reschedules it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Timer {
     /// Genesis: the first window opens.
@@ -24,44 +24,44 @@ pub enum Timer {
     Commit,
     /// Miners send their answers, and with cross-marking validators their seeds.
     Batches,
-    /// Validators score what they have.
+    /// Validators score the answers that have arrived.
     Score,
     /// Validators publish weights.
     Weights,
-    /// The window closes: lists.
+    /// The window closes, and committee members sign their inclusion lists.
     Deadline,
-    /// Enough lists are held; the others had their chance.
+    /// The wait for the remaining inclusion lists, after a quorum of them has arrived, is over.
     Grace,
-    /// Say again what may have been lost.
+    /// Resend this node's agreement messages, which may have been lost.
     Resend,
-    /// Ask the next peer for what is missing.
+    /// Request missing items and list bodies from the next peer.
     Fetch,
-    /// Compare notes with peers.
+    /// Exchange statuses with peers.
     Status,
-    /// The peer that was asked for epochs had time enough: ask another beside it.
+    /// The peer that was asked for epochs has not answered in time: also ask another peer.
     Follow,
-    /// Peers had time enough to say which row differs.
+    /// The time for peers to help locate the row of a state divergence is over.
     Inquiry,
-    /// Compare what we hold with peers.
+    /// Start an anti-entropy exchange with peers.
     Exchange,
-    /// The startup listen is over.
+    /// The startup period in which the node probes peers or listens for its own key is over.
     Listen,
-    /// A timer of agreement.
+    /// A timer of the agreement engine.
     Engine(EngineTimer),
 }
 
-/// What the network should think of a gossip message.
+/// The validation result for a gossip message, which tells the network layer how to treat it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// Forward it.
+    /// Forward the message.
     Accept,
-    /// Drop it; nobody is to blame.
+    /// Drop the message without penalising the sender.
     Ignore,
-    /// Drop it and lower the sender's score.
+    /// Drop the message and lower the sender's score.
     Reject,
 }
 
-/// A row of state to write, or, without value, to delete: table, key, value.
+/// A change to a state row, as `(table, key, value)`. A value of `None` deletes the row.
 pub type RowChange = (u8, Vec<u8>, Option<Vec<u8>>);
 
 /// A decided epoch, to be stored in one transaction.
@@ -71,45 +71,46 @@ pub struct Commit {
     pub bundle: EpochBundle,
     /// Id of the cut.
     pub id: CutId,
-    /// What changed in the state.
+    /// The state rows that the epoch changed.
     pub rows: Vec<RowChange>,
-    /// What the epoch means.
+    /// The result of executing the epoch.
     pub result: EpochResult,
-    /// What became of its operations.
+    /// The outcome of each of the epoch's operations.
     pub receipts: Vec<Receipt>,
-    /// With cross-marking, the weight vectors that counted in it.
+    /// With cross-marking, the weight vectors that counted in the epoch.
     pub weights: Vec<(Uid, SparseRow)>,
-    /// The state after it.
+    /// The state after the epoch.
     pub state: Arc<State>,
 }
 
-/// One thing to do. The runner carries them out in order and stops at the first durable one that
-/// fails: nothing after it may leave the node.
+/// An action for the host to perform. The runner performs effects in order and stops at the first
+/// durable effect that fails, so that no later effect can send unrecorded data.
 #[derive(Clone, Debug)]
 #[must_use]
 pub enum Effect {
     /// Append to the agreement log of this height.
     Log(Vec<u8>),
-    /// Make the log, then this watermark, durable.
+    /// Sync the agreement log to disk, then write and sync this watermark.
     Sync(Watermark),
-    /// The agreement log of earlier heights may go; this one begins.
+    /// Start the agreement log of this height. Logs of earlier heights may be deleted.
     ResetLog(Epoch),
-    /// Item numbers below this one are reserved; durable before any of them is used.
+    /// Durably reserve the item sequence numbers below this value, before any of them is used.
     ReserveSeq(u64),
     /// Store a decided epoch.
     Commit(Box<Commit>),
-    /// Keep a value of this node's own across restarts.
+    /// Persist a node-local value across restarts.
     SaveLocal {
-        /// Its name.
+        /// The name under which the value is stored.
         key: &'static str,
-        /// Its bytes.
+        /// The encoded value.
         value: Vec<u8>,
     },
-    /// Gossip.
+    /// Gossip a message.
     Publish(Channel, Vec<u8>),
-    /// Gossip on what another signed and sent us in a trade. Nothing of our own has to be durable first.
+    /// Gossip a message that another node signed and that arrived through reconciliation. No local
+    /// data has to be durable first.
     Forward(Channel, Vec<u8>),
-    /// Judge a gossip message.
+    /// Report the validation result of a received gossip message.
     Verdict(GossipToken, Verdict),
     /// Send a request.
     Ask(AskId, Hotkey, proto::Request),
@@ -117,58 +118,58 @@ pub enum Effect {
     Answer(AnswerToken, proto::Response),
     /// Answer a request for items or epochs from the store.
     AnswerFromStore(AnswerToken, proto::Request),
-    /// A peer sent junk that it is to blame for.
+    /// Lower the score of a peer that sent invalid data.
     Penalize(Hotkey, Rejection),
-    /// Give the worker something to do.
+    /// Submit a job to the worker.
     Work(Job),
-    /// Wake me at this moment of the monotonic clock.
+    /// Schedule a timer for this time on the monotonic clock, in milliseconds.
     SetTimer(Timer, u64),
-    /// Do not.
+    /// Cancel a timer.
     CancelTimer(Timer),
-    /// Do not wake me for any round of agreement.
+    /// Cancel all timers of the agreement engine.
     CancelEngineTimers,
-    /// Do not wake me at all.
+    /// Cancel all timers.
     CancelAllTimers,
-    /// Keep the proof of two certified cuts of one epoch, durably.
+    /// Durably store the proof that two cuts were certified for one epoch.
     KeepFork(Box<Fork>),
-    /// What became of a submitted operation.
+    /// Report whether a locally submitted operation was accepted.
     Submitted(Ticket, Result<ItemId, String>),
-    /// For people and metrics.
+    /// Report an event for logs and metrics.
     Report(Report),
-    /// Stop: going on would be wrong.
+    /// Stop the participant, because continuing would be unsafe.
     Halt(Halt),
 }
 
-/// Something worth showing.
+/// An event for logs, metrics and status displays.
 #[derive(Clone, Debug)]
 pub enum Report {
-    /// An item arrived and was judged.
+    /// An item arrived and went through the arrival checks.
     Item {
-        /// Its kind, if it could be told.
+        /// The item's kind, if it could be decoded.
         kind: Option<Kind>,
-        /// Why it was refused.
+        /// The reason for rejecting the item, or `None` if it was accepted.
         rejected: Option<Rejection>,
     },
-    /// A message of agreement arrived and was judged.
+    /// An agreement message arrived and went through the arrival checks.
     Heard {
-        /// What it is.
+        /// The type of the message.
         step: Spoken,
-        /// Why it was refused.
+        /// The reason for rejecting the message, or `None` if it was accepted.
         rejected: Option<Rejection>,
     },
     /// This node signed a list, a proposal or a vote.
     Said(Spoken),
-    /// A wait of agreement ran out.
+    /// An agreement timeout expired.
     TimedOut(TimerKind),
-    /// Another result, or another cut, than this node's own was shown.
+    /// A proposal, certificate or peer status conflicts with this node's own result or cut.
     Disagreed(Disagreement),
     /// A phase of the epoch began.
     Phase {
         /// The epoch being closed.
         epoch: Epoch,
-        /// Its name.
+        /// The phase that began.
         phase: Phase,
-        /// Moment of the monotonic clock at which the window closes.
+        /// The time on the monotonic clock at which the window closes.
         deadline: u64,
     },
     /// Agreement entered a round.
@@ -177,60 +178,61 @@ pub enum Report {
         epoch: Epoch,
         /// The round.
         round: u32,
-        /// Who proposes.
+        /// The round's proposer.
         proposer: Hotkey,
     },
-    /// A cut was executed in this step: Yuma and the ledger. First of the step's effects, so that the
-    /// host, which may look at a clock, can tell how long it took.
+    /// A cut was executed (Yuma and the ledger) in this step. This is the step's first effect, so
+    /// that the host, which has a clock, can measure the execution time.
     Executed,
     /// An epoch was certified and stored.
     Certified(Box<Certified>),
     /// A validator scored a round.
     Scored {
-        /// One per miner asked; none if the round is void.
+        /// One entry per miner that was asked; empty if the round is void.
         miners: Vec<MinerScore>,
-        /// Whether too little of what was earned before answered for silence to count.
+        /// Whether the round is void and leaves the averages unchanged, for example because the
+        /// miners that answered have too small a share of all average scores.
         void: bool,
     },
-    /// Progress of the round of tasks.
+    /// Progress of the task round.
     Work(RoundEvent),
-    /// Whether this node signs.
+    /// A change in whether this node may sign.
     Voting {
-        /// It does.
+        /// Whether the node may sign now.
         active: bool,
-        /// Why not.
+        /// A description of the signing state, which explains why the node may not sign.
         reason: &'static str,
     },
-    /// Catching up, or having caught up.
+    /// Progress or completion of syncing.
     Following(SyncProgress),
-    /// Peers are further, and none of them has the items of the next epoch; `None` once one has.
+    /// Peers are ahead, but none can serve the next epoch's items. `None` once a peer can.
     Stranded(Option<Stranded>),
-    /// Two certified cuts of one epoch: the node goes on answering and does nothing else. Empty if the
-    /// proof that was kept is damaged.
+    /// Two cuts were certified for one epoch, so the node now only answers requests. The list is
+    /// empty if the stored proof is damaged.
     Frozen(Vec<Fork>),
-    /// Something odd that does not stop the node.
+    /// A warning about an anomaly that does not stop the node.
     Odd(String),
 }
 
-/// What is said while an epoch is closed.
+/// The type of an agreement message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Spoken {
     /// An inclusion list.
     List,
     /// A proposed cut.
     Proposal,
-    /// A vote for validity.
+    /// A prevote: a round's first vote, on the validity of the proposal.
     Prevote,
-    /// A vote for the decision.
+    /// A precommit: a round's second vote, on deciding the cut.
     Precommit,
-    /// Prevotes of more than 2/3, together.
+    /// A polka certificate: prevotes for one cut from more than 2/3 of stake.
     Polka,
-    /// Votes that end a round, together.
+    /// A round certificate: a set of votes that ends a round.
     RoundCertificate,
 }
 
 impl Spoken {
-    /// Every one.
+    /// All message types.
     pub const ALL: [Self; 6] = [
         Self::List,
         Self::Proposal,
@@ -240,7 +242,7 @@ impl Spoken {
         Self::RoundCertificate,
     ];
 
-    /// What a message is.
+    /// Returns the type of `message`.
     #[must_use]
     pub const fn of(message: &AgreementMessage) -> Self {
         match message {
@@ -255,7 +257,7 @@ impl Spoken {
         }
     }
 
-    /// The word for it.
+    /// Returns the name used in logs and metric labels.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -269,22 +271,22 @@ impl Spoken {
     }
 }
 
-/// Who shows another result than this node's own.
+/// The source of a result or cut that conflicts with this node's own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Disagreement {
-    /// A proposed cut states other roots: this node votes nil.
+    /// A proposed cut has different roots, so this node votes nil.
     Proposed,
-    /// A certified cut states other roots: this node stops.
+    /// A certified cut has different roots, so this node stops.
     Certified,
-    /// A peer says that it holds another cut of the last epoch. No proof.
+    /// A peer claims, without proof, to have a different cut for the last epoch.
     Claimed,
 }
 
 impl Disagreement {
-    /// Every one.
+    /// All sources of disagreement.
     pub const ALL: [Self; 3] = [Self::Proposed, Self::Certified, Self::Claimed];
 
-    /// The word for it.
+    /// Returns the name used in logs and metric labels.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -295,16 +297,16 @@ impl Disagreement {
     }
 }
 
-/// How far catching up has come.
+/// The progress of syncing missed epochs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SyncProgress {
-    /// Own last epoch.
+    /// This node's last epoch.
     pub epoch: Epoch,
-    /// Best epoch that a peer claims; ours once nobody is further.
+    /// The last epoch claimed by the preferred sync peer, or this node's own if no peer is ahead.
     pub best: Epoch,
-    /// Epochs verified and executed since catching up began.
+    /// The number of epochs verified and executed since syncing began.
     pub verified: u64,
-    /// Of these, per thousand seconds; `None` before the first answer.
+    /// Epochs verified per 1,000 seconds; `None` until a rate has been measured.
     pub per_kilosecond: Option<u64>,
 }
 
@@ -313,13 +315,14 @@ pub struct SyncProgress {
 pub type Following = SyncProgress;
 
 impl SyncProgress {
-    /// Epochs still to be fetched, as far as peers claim.
+    /// Returns the number of epochs left to fetch, according to peers' claims.
     #[must_use]
     pub const fn left(&self) -> u64 {
         self.best.get().saturating_sub(self.epoch.get())
     }
 
-    /// Milliseconds until they are done at this rate; `None` while no rate is known.
+    /// Returns the estimated remaining sync time in milliseconds, or `None` if no rate is known
+    /// yet.
     #[must_use]
     pub fn eta_ms(&self) -> Option<u64> {
         let rate = self.per_kilosecond?;
@@ -327,37 +330,38 @@ impl SyncProgress {
     }
 }
 
-/// An epoch that no connected peer can give.
+/// A gap that blocks syncing: no connected peer can serve the next epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Stranded {
-    /// The epoch.
+    /// The epoch that this node needs next.
     pub next: Epoch,
-    /// The oldest one that any of them can give.
+    /// The oldest epoch that any peer ahead of this node can serve.
     pub oldest: Epoch,
 }
 
-/// A certified epoch, for people and metrics.
+/// A summary of a certified epoch, for logs and metrics.
 #[derive(Clone, Debug)]
 pub struct Certified {
     /// The cut.
     pub cut: Cut,
-    /// Its id.
+    /// The cut's id.
     pub id: CutId,
-    /// Its certificate.
+    /// The cut's certificate.
     pub certificate: Certificate,
-    /// Milliseconds from the deadline to the decision; none if it was fetched.
+    /// Milliseconds from the deadline to the decision; `None` if the epoch was fetched from a peer.
     pub latency_ms: Option<u64>,
-    /// Stake that sent lists in time and all stake of the committee.
+    /// The stake whose inclusion lists arrived before the decision, and the committee's total
+    /// stake.
     pub stake_seen: (u64, u64),
-    /// The state after it.
+    /// The state after the epoch.
     pub state: Arc<State>,
-    /// What it means.
+    /// The result of executing the epoch.
     pub result: Arc<EpochResult>,
-    /// What became of its operations.
+    /// The outcome of each of the epoch's operations.
     pub receipts: Vec<Receipt>,
 }
 
-/// What a validator thinks of one miner after a round.
+/// A validator's score for one miner after a round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MinerScore {
     /// The miner.
@@ -370,12 +374,12 @@ pub struct MinerScore {
     pub average: u64,
 }
 
-/// Phases of an epoch, for people and metrics.
+/// The phases of an epoch, as shown in logs and metrics.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Phase {
     /// Before genesis.
     Waiting,
-    /// Tasks, answers, weights.
+    /// The window is open for tasks, answers and weights.
     Window,
     /// Lists are exchanged.
     Lists,
@@ -386,7 +390,7 @@ pub enum Phase {
 }
 
 impl Phase {
-    /// The word for it.
+    /// Returns the name used in logs and metric labels.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -399,34 +403,34 @@ impl Phase {
     }
 }
 
-/// Why a node must not go on.
+/// The reason why a node must stop.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Halt {
-    /// Our execution of a certified cut gives another result: a bug here, or more than 1/3 of stake
-    /// is byzantine.
+    /// Executing a certified cut locally gives a different result. Either this node has a bug, or
+    /// more than 1/3 of stake is Byzantine.
     #[error("epoch {epoch}: the certified {what} differs from ours: {detail}; {}", first_row(difference.as_deref()))]
     Diverged {
         /// The epoch.
         epoch: Epoch,
-        /// Which root.
+        /// The root, or other part of the epoch, that differs.
         what: &'static str,
-        /// Certified and own value.
+        /// The certified and the local value, or the execution error.
         detail: String,
-        /// The first stage and row that differ; none if no peer could tell.
+        /// The first stage and row that differ; `None` if no peer could identify them.
         difference: Option<Box<StageDifference>>,
     },
     /// Another process signs with our key.
     #[error("another process signs with this node's hotkey (epoch {epoch}): stop one of them")]
     Twin {
-        /// Where it was seen.
+        /// The epoch in which the other process's signature was seen.
         epoch: Epoch,
     },
-    /// Agreement cannot go on.
+    /// Agreement failed and cannot continue.
     #[error("agreement on epoch {epoch} failed: {reason}")]
     Agreement {
         /// The epoch.
         epoch: Epoch,
-        /// Why.
+        /// A description of the failure.
         reason: String,
     },
 }

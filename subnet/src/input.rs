@@ -5,23 +5,23 @@ use ganglion_types::{Digest, Epoch, Fork, Hotkey, Payload, Uid, proto};
 use crate::effect::Timer;
 use crate::round::supplied::Supplied;
 
-/// Names one gossip message towards the network until its verdict.
+/// Identifies a received gossip message to the network layer until its verdict is reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct GossipToken(pub u64);
 
-/// Names one incoming request towards the network until its answer.
+/// Identifies an incoming request to the network layer until it is answered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct AnswerToken(pub u64);
 
-/// Names one outgoing request.
+/// Identifies an outgoing request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct AskId(pub u64);
 
-/// Names one operation submitted on this node, towards whoever waits for it.
+/// Identifies a locally submitted operation, so that the outcome reaches the waiting caller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Ticket(pub u64);
 
-/// Where gossip travels.
+/// A gossip topic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Channel {
     /// Task batches.
@@ -36,160 +36,165 @@ pub enum Channel {
     Agreement,
 }
 
-/// One event of the world outside.
+/// An external event for the participant to process.
 #[derive(Clone, Debug)]
 pub enum Input {
     /// The process has started and the network listens.
     Started,
-    /// A timer ran out.
+    /// A timer expired.
     Timer(Timer),
-    /// Gossip, unchecked.
+    /// A gossip message that has not been validated yet.
     Gossip {
         /// The peer that forwarded it.
         from: Hotkey,
-        /// For the verdict.
+        /// The token with which to report the verdict.
         token: GossipToken,
-        /// Its topic.
+        /// The topic on which the message arrived.
         channel: Channel,
         /// The wire bytes.
         bytes: Vec<u8>,
     },
-    /// A request of a peer.
+    /// A request from a peer.
     Request {
         /// The peer.
         from: Hotkey,
-        /// For the answer.
+        /// The token with which to answer.
         token: AnswerToken,
-        /// What it asks.
+        /// The request.
         request: proto::Request,
     },
-    /// The answer to a request of ours, or `None` if it failed.
+    /// The outcome of a request that this node sent.
     Response {
-        /// The request.
+        /// The id of the request.
         id: AskId,
         /// The peer asked.
         from: Hotkey,
-        /// The answer.
+        /// The response, or `None` if the request failed.
         response: Option<proto::Response>,
     },
-    /// A peer is there.
+    /// A peer connected.
     Connected(Hotkey),
-    /// A peer is gone.
+    /// A peer disconnected.
     Disconnected(Hotkey),
-    /// Tasks that the worker made; empty if it could not.
+    /// The worker generated tasks, or failed to.
     TasksMade {
         /// The job.
         job: JobId,
-        /// Inputs, in order, or one bundle of them; the worker's side keeps the secrets under the job.
+        /// The task inputs in order, or one bundle of them; empty if the worker failed. The host
+        /// keeps the tasks' secrets under the job id.
         inputs: Vec<Payload>,
     },
-    /// Answers of the worker to one batch.
+    /// The worker answered one task batch.
     Forwarded {
         /// The job.
         job: JobId,
-        /// One per task, [`Payload::EMPTY`] for none; or one bundle of them.
+        /// One answer per task, with [`Payload::EMPTY`] for a missing one, or one bundle of
+        /// answers.
         outputs: Vec<Payload>,
     },
     /// A miner's bundle was fetched and verified, or could not be.
     Fetched {
         /// The job.
         job: JobId,
-        /// Digest and size of each answer as a [`Payload::Blob`], [`Payload::EMPTY`] for none. No
-        /// entries if the fetch failed.
+        /// The digest and size of each answer as a [`Payload::Blob`], with [`Payload::EMPTY`] for a
+        /// missing answer. Empty if the fetch failed.
         outputs: Vec<Payload>,
     },
-    /// Scores of the worker, per response and task.
+    /// The worker scored the miners' answers.
     Scored {
         /// The job.
         job: JobId,
-        /// For each hotkey one score per task in millionths; `None` is no score.
+        /// For each hotkey, one score per task in millionths; `None` if the answer was not scored.
         scores: Vec<(Hotkey, Vec<Option<i64>>)>,
     },
-    /// The oldest epoch that the store can give with its items: those before are gone.
+    /// The store was pruned: this is now the oldest epoch that it can serve with its items.
     Oldest(Epoch),
-    /// Two certified cuts of one epoch, both verified against the committee that the store has for it: the
-    /// epoch may be any past one, of which this participant remembers the last few only.
+    /// Two certified cuts of one epoch, which the host has verified against that epoch's stored
+    /// committee. The epoch may be any past one; the participant remembers only the last few.
     Forked(Box<Fork>),
     /// An operation submitted on this node: the wire bytes of an item.
     Submit {
-        /// Who waits.
+        /// Identifies the caller that waits for the outcome.
         ticket: Ticket,
         /// The wire bytes.
         bytes: Vec<u8>,
     },
-    /// Another validator's tasks were drawn again.
+    /// The worker regenerated another validator's tasks for cross-marking.
     Redrawn {
         /// The job.
         job: JobId,
-        /// A payload with the digest of each input, or one bundle; none if the worker failed.
+        /// A payload with the digest of each input, or one bundle; empty if the worker failed.
         inputs: Vec<Payload>,
     },
-    /// With cross-marking, comes before [`Input::Scored`], whose scores do not include these factors.
+    /// The miners' service factors, with cross-marking only. They arrive before [`Input::Scored`],
+    /// whose scores do not include them.
     ServiceFactors {
-        /// The job that scores.
+        /// The scoring job.
         job: JobId,
         /// Each miner's factor in millionths.
         factors: Vec<(Hotkey, i64)>,
     },
-    /// An event of the optional rules.
+    /// An event for an optional protocol feature.
     Extension(InputExtension),
 }
 
-/// Events of the optional rules. Later ones are added here, so that [`Input`] needs no further variants.
+/// Events for optional protocol features. New events are added here, so that [`Input`] needs no
+/// further variants.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum InputExtension {
-    /// The vector of the validator's own program, in a subnet with external weights.
+    /// A weight vector from the validator's own program, in a subnet with external weights.
     Supply(Supplied),
     /// The result of the worker method `weigh`; comes before [`Input::Scored`].
     Weighed {
-        /// The job that scores.
+        /// The scoring job.
         job: JobId,
-        /// The new vector, which may be empty; `None` keeps the last one valid.
+        /// The new weight vector, which may be empty. `None` renews the previous vector.
         values: Option<Vec<(Hotkey, u64)>>,
     },
-    /// In place of [`Self::Weighed`]: the last vector stays until it expires.
+    /// Replaces [`Self::Weighed`] if `weigh` failed. The previous vector stays in use until it
+    /// expires.
     WeighFailed {
-        /// The job that scores.
+        /// The scoring job.
         job: JobId,
     },
-    /// In place of [`Input::TasksMade`]: the worker may not run, so the validator sets no weights in
-    /// this epoch. Its averages would come from code that the subnet no longer uses.
+    /// Replaces [`Input::TasksMade`] if the worker is not allowed to run. The validator sets no
+    /// weights in this epoch, because its averages come from code that the subnet no longer uses.
     Abstain,
 }
 
-/// Names one job of the worker.
+/// Identifies a worker job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct JobId(pub u64);
 
-/// Work for the model or the scorer beside the node.
+/// A job for the node's worker, which is a miner's model or a validator's scorer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Job {
     /// Validator: draw the tasks of a round.
     MakeTasks {
-        /// Names the job; its secrets are kept under this name for scoring.
+        /// The job's id. The tasks' secrets are kept under this id for scoring.
         job: JobId,
-        /// Seed of the draw.
+        /// The seed from which the tasks are generated.
         seed: Digest,
         /// Round within the epoch.
         round: u32,
-        /// How many.
+        /// The number of tasks.
         count: u32,
     },
     /// Miner: answer the tasks of one batch.
     Forward {
-        /// Names the job.
+        /// The job's id.
         job: JobId,
-        /// The validator that asks.
+        /// The validator that sent the tasks.
         caller: Caller,
         /// The tasks, or one bundle of them.
         inputs: Vec<Payload>,
-        /// Milliseconds from now until the answers are worthless.
+        /// Milliseconds from now until the answers are too late to use.
         deadline_ms: u64,
     },
     /// Validator: fetch the bundle with one miner's answers, and keep it for scoring.
     Fetch {
-        /// Names the job.
+        /// The job's id.
         job: JobId,
         /// The job that made the tasks.
         made: JobId,
@@ -197,50 +202,51 @@ pub enum Job {
         miner: Hotkey,
         /// Digest of the bundle's index.
         digest: Digest,
-        /// Bytes of its body.
+        /// The size of the bundle's body in bytes.
         size: u64,
-        /// Milliseconds from now until scoring begins without it.
+        /// Milliseconds from now until scoring begins without this bundle.
         deadline_ms: u64,
     },
     /// Validator: score the answers to the tasks of `made`.
     Score {
-        /// Names the job.
+        /// The job's id.
         job: JobId,
         /// The job that made the tasks.
         made: JobId,
         /// Answers by hotkey, in task order.
         responses: Vec<Response>,
-        /// Milliseconds from now until the scores are worthless.
+        /// Milliseconds from now until the scores are too late to use.
         deadline_ms: u64,
     },
-    /// Both: what the epoch brought.
+    /// Miner and validator: pass the results of a certified epoch to the worker.
     Feedback(Box<Feedback>),
     /// Validator, with cross-marking: draw another validator's tasks again, without publishing them.
     Redraw {
-        /// Names the job; its secrets are kept under this name for scoring.
+        /// The job's id. The tasks' secrets are kept under this id for scoring.
         job: JobId,
-        /// That validator's seed.
+        /// The task seed of the other validator.
         seed: Digest,
         /// Round within the epoch.
         round: u32,
-        /// How many.
+        /// The number of tasks.
         count: u32,
-        /// Whether it sent them as one bundle.
+        /// Whether the other validator sent its tasks as one bundle.
         as_bundle: bool,
-        /// Milliseconds from now until the tasks are worthless.
+        /// Milliseconds from now until the tasks are too late to use.
         deadline_ms: u64,
     },
-    /// Validator, with cross-marking: as [`Job::Score`], for some of the tasks that were drawn again.
+    /// Validator, with cross-marking: score the answers to a sample of another validator's
+    /// regenerated tasks. Otherwise like [`Job::Score`].
     Mark {
-        /// Names the job.
+        /// The job's id.
         job: JobId,
         /// The job that drew the tasks.
         made: JobId,
         /// The positions of the tasks to score. The others get no score.
         tasks: Vec<usize>,
-        /// Answers to the whole batch.
+        /// The miners' answers to the entire batch.
         responses: Vec<Response>,
-        /// Milliseconds from now until the scores are worthless.
+        /// Milliseconds from now until the scores are too late to use.
         deadline_ms: u64,
     },
 }
@@ -250,52 +256,52 @@ pub enum Job {
 pub struct Response {
     /// The miner.
     pub hotkey: Hotkey,
-    /// Its uid in this epoch.
+    /// The miner's uid in this epoch.
     pub uid: Uid,
-    /// One per task, [`Payload::EMPTY`] for none.
+    /// One answer per task, with [`Payload::EMPTY`] for a missing one.
     pub outputs: Vec<Payload>,
     /// Milliseconds from the publication of the tasks to the commit.
     pub latency_ms: u64,
 }
 
-/// Who asks a miner.
+/// The validator that sent a task batch to a miner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Caller {
-    /// Its hotkey.
+    /// The validator's hotkey.
     pub hotkey: Hotkey,
-    /// Its uid.
+    /// The validator's uid.
     pub uid: Uid,
-    /// Its stake in rao.
+    /// The validator's stake in rao.
     pub stake: u64,
-    /// Whether it holds a permit.
+    /// Whether the validator has a permit.
     pub permit: bool,
 }
 
-/// What an epoch brought to one participant, and to the field.
+/// The results of a certified epoch, as passed to a participant's worker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Feedback {
     /// The epoch just certified.
     pub epoch: u64,
-    /// Own uid.
+    /// This participant's uid.
     pub uid: Uid,
-    /// Every participant, by uid.
+    /// The results of all participants, in uid order.
     pub field: Vec<EpochPerformance>,
 }
 
-/// One participant's part in an epoch's result. Fractions are of 65535.
+/// One participant's results in an epoch. Fractions are scaled so that 65535 is 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EpochPerformance {
-    /// Its uid.
+    /// The participant's uid.
     pub uid: Uid,
-    /// Its hotkey.
+    /// The participant's hotkey.
     pub hotkey: Hotkey,
-    /// Share of the miners' part.
+    /// Share of the miners' emission.
     pub incentive: u16,
-    /// Share of the validators' part.
+    /// Share of the validators' emission.
     pub dividends: u16,
     /// Stake-weighted median weight.
     pub consensus: u16,
-    /// Place by incentive, from 1.
+    /// Rank by incentive; 1 is the highest.
     pub rank: u16,
 }
 

@@ -46,28 +46,29 @@ use crate::round::supplied::Supplied;
 use crate::round::tasks::Round;
 use crate::schedule::{Now, Schedule};
 
-/// Name of the local value that holds the moving averages.
+/// The key of the local value that stores the moving averages of scores.
 pub const LOCAL_SCORES: &str = "scores";
 
-/// What a participant is made from.
+/// The configuration of a participant.
 #[derive(Clone, Debug)]
 pub struct Config {
-    /// The key it signs with; `None` only watches.
+    /// The signing key; `None` for a node that only observes.
     pub key: Option<SigningKey>,
-    /// The subnet.
+    /// The subnet's manifest.
     pub manifest: Arc<Manifest>,
-    /// Starts of its numbered task-seed chains. A validator uses the one whose tail it registered, and
-    /// later chains that it derives from `key`. If this is empty, it sets no tasks and registers no chain.
+    /// The starting values of the numbered task-seed chains. A validator uses the one whose tail it
+    /// registered, and later chains that it derives from `key`. If this is empty, it sets no tasks
+    /// and registers no chain.
     pub seed_chains: Vec<Digest>,
-    /// Oldest epoch the store can give to peers.
+    /// The oldest epoch that the store can serve to peers.
     pub oldest: Epoch,
-    /// Honest, but in a testnet that shows what else there is.
+    /// Always honest, except in testnets that demonstrate misbehaviour.
     pub behaviour: Behaviour,
-    /// The last decided epoch, none at genesis or if it cannot be told.
+    /// The last decided epoch; `None` at genesis or if it cannot be recovered.
     pub last: Option<Decided>,
     /// Epochs known to have two certified cuts.
     pub forks: Vec<Fork>,
-    /// Whether there is such an epoch; also if its proof is lost.
+    /// Whether a fork is known. This stays true even if the proof of the fork is lost.
     pub frozen: bool,
 }
 
@@ -79,7 +80,8 @@ pub struct Participant {
     pub(crate) subnet: SubnetId,
     pub(crate) schedule: Schedule,
     pub(crate) state: State,
-    /// Whether the last epoch was closed in our sight: decided here, or its lists were heard.
+    /// Whether this node witnessed the closing of the last epoch: it decided the epoch itself, or
+    /// received inclusion lists from more than 1/3 of stake.
     pub(crate) saw_last: bool,
     pub(crate) last_time: u64,
     pub(crate) committee: Committee,
@@ -94,11 +96,12 @@ pub struct Participant {
     pub(crate) round: Round,
     pub(crate) marking: MarkingRound,
     pub(crate) scores: Scores,
-    /// If present, it replaces `scores` as the source of weights, also once it has expired.
+    /// An externally computed weight vector. If present, it replaces `scores` as the source of
+    /// weights, even after it has expired.
     pub(crate) supplied: Option<Supplied>,
     pub(crate) sealed: SealedRows,
     pub(crate) seed_chains: SeedChains,
-    /// The rule that our last row of weights broke, so that it was not published.
+    /// The ledger rule that kept this node's last weight vector from being published, if any.
     pub(crate) unfit: Option<&'static str>,
     pub(crate) waiting_evidence: Waiting,
     pub(crate) close: Close,
@@ -109,13 +112,14 @@ pub struct Participant {
     pub(crate) overheard: Overheard,
     /// The first epoch that this process closes.
     pub(crate) began: Epoch,
-    /// Until when, on the monotonic clock, a later certificate means that this key may have signed elsewhere.
+    /// Until this time on the monotonic clock, fetching an epoch that this node did not witness
+    /// means that its key may have signed elsewhere.
     pub(crate) unsure_until: u64,
     pub(crate) early: VecDeque<EarlyMessage>,
     pub(crate) early_bytes: usize,
-    /// Of what peers send.
+    /// Per-peer rate limits on incoming messages.
     pub(crate) rates: PeerRates,
-    /// Of what peers are given in trades.
+    /// Per-peer rate limits on the objects served during reconciliation.
     pub(crate) given: PeerRates,
     seq: u64,
     seq_reserved: u64,
@@ -124,12 +128,12 @@ pub struct Participant {
     pub(crate) signatures_checked: u64,
     halted: bool,
 }
-/// Item numbers reserved at once.
+/// The number of item sequence numbers that one durable write reserves.
 const SEQ_BLOCK: u64 = 64;
 
 impl Participant {
-    /// A participant as it was when its process ended, or at genesis. `None` if the state has no
-    /// committee, which no ledger leaves behind.
+    /// Creates a participant from genesis or from the state that a previous process stored. Returns
+    /// `None` if the state has no committee, which the ledger never allows.
     #[must_use]
     pub fn new(config: Config, state: State, mut recovered: Recovered) -> Option<Self> {
         let me = config.key.as_ref().map(sign::hotkey_of);
@@ -185,7 +189,7 @@ impl Participant {
         })
     }
 
-    /// Takes one event and says what to do about it, in order.
+    /// Processes one input and returns the effects to perform, in order.
     pub fn step(&mut self, now: Now, input: Input) -> Vec<Effect> {
         if self.halted {
             return Vec::new();
@@ -233,13 +237,14 @@ impl Participant {
         &self.state
     }
 
-    /// Moment of the monotonic clock at which the window closes.
+    /// Returns the time on the monotonic clock at which the window closes.
     #[must_use]
     pub const fn deadline(&self) -> u64 {
         self.deadline
     }
 
-    /// Signatures checked so far: the arrival checks must pass before one is.
+    /// Returns the number of signatures verified so far. A signature is verified only after the
+    /// cheaper arrival checks have passed.
     #[must_use]
     pub const fn signatures_checked(&self) -> u64 {
         self.signatures_checked
@@ -250,7 +255,7 @@ impl Participant {
         self.state.next_epoch()
     }
 
-    /// Own uid and seat, if registered.
+    /// Returns this node's uid and ledger entry, if it is registered.
     pub(crate) fn own_entry(&self) -> Option<(Uid, &Seat)> {
         let uid = self.state.uid_of(self.me.as_ref()?)?;
         Some((uid, self.state.participant(uid)?))
@@ -294,8 +299,8 @@ impl Participant {
         JobId(self.next_job)
     }
 
-    /// The next item number, durably reserved before it is used, so that a restart never makes this
-    /// key sign two bodies for one number.
+    /// Returns the next item sequence number. Numbers are durably reserved before use, so that a
+    /// restart never makes this key sign two bodies with one number.
     pub(crate) fn next_seq(&mut self) -> u64 {
         if self.seq >= self.seq_reserved {
             self.seq_reserved = self.seq.saturating_add(SEQ_BLOCK);
@@ -306,7 +311,7 @@ impl Participant {
         seq
     }
 
-    /// Signs and gossips an item of our own.
+    /// Signs and gossips an item.
     pub(crate) fn publish(&mut self, channel: Channel, body: Body) -> Option<Item> {
         let item = self.signed(body)?;
         self.out.push(Effect::Publish(channel, item.to_bytes()));
@@ -319,7 +324,7 @@ impl Participant {
         Some(item)
     }
 
-    /// An item of our own, not yet said; `None` for a node that only watches.
+    /// Signs an item without publishing it. Returns `None` if the node has no key.
     pub(crate) fn signed(&self, body: Body) -> Option<Item> {
         Some(Item::sign(self.subnet, body, self.config.key.as_ref()?))
     }
@@ -345,7 +350,8 @@ impl Participant {
         } else {
             self.open_window(self.now.mono, self.schedule.next_deadline(None, self.now.mono));
         }
-        // Also at the first height: nobody listens there, but a log may be there to be kept to.
+        // Also resume at the first height. It has no listening period, but the previous process may
+        // have left a log whose votes are binding.
         let first = self.state.epoch() == Epoch::GENESIS;
         if !(first && injected::is(Bug::FirstHeightNotResumed)) {
             self.resume_agreement();
@@ -389,7 +395,7 @@ impl Participant {
         self.report(Report::Phase { epoch, phase, deadline });
     }
 
-    /// Opens the window of the closing epoch: tasks can be asked.
+    /// Opens the task window of the epoch being closed.
     pub(crate) fn open_window(&mut self, opened: u64, deadline: u64) {
         self.take_damage();
         self.window = opened;
@@ -410,7 +416,8 @@ impl Participant {
         for timer in [Timer::Grace, Timer::Resend, Timer::Fetch] {
             self.send(Effect::CancelTimer(timer));
         }
-        // A node that was mute needs the new height to regain its watermark, whatever its role.
+        // Whatever its role, a node that was mute must start the new height's log to get a valid
+        // watermark again.
         let was_signing = self.may_sign();
         self.epoch_passed(closing);
         let needs_log = !was_signing || !self.may_sign() || self.keeps_log();
@@ -435,7 +442,8 @@ impl Participant {
         let (result, receipts) = (executed.result.clone(), executed.receipts.clone());
         let weights = executed.weights.clone();
         let state = executed.into_state(id);
-        // Saved first: after a restart, the state alone would not show a swap in an external registry.
+        // Save the scores before the epoch: after a restart, the state alone would not show a
+        // hotkey swap in an external registry.
         if self.scores.follow(&self.state, &state, &items) {
             self.save_scores();
         }
@@ -486,7 +494,7 @@ impl Participant {
         self.begin_height();
         self.pool.settle(&settled, &self.state);
         self.retry_evidence();
-        // What a peer claims never keeps a node that keeps up from going on.
+        // A node that is keeping up opens the next window even if a peer claims a later epoch.
         if self.saw_last || !self.sync.is_behind(self.state.epoch()) {
             if let Some(feedback) = feedback {
                 self.send(Effect::Work(crate::input::Job::Feedback(Box::new(feedback))));
@@ -496,7 +504,8 @@ impl Participant {
         }
     }
 
-    /// The watermark of a list: this height has begun to be signed.
+    /// Returns the watermark for signing an inclusion list, which records that this node has begun
+    /// to sign at the current height.
     pub(crate) fn list_watermark(&self) -> Watermark {
         Watermark {
             epoch: self.closing(),
@@ -507,7 +516,7 @@ impl Participant {
         }
     }
 
-    /// Own head, for status messages.
+    /// Returns this node's last epoch and cut id, for status messages.
     pub(crate) fn head(&self) -> (Epoch, CutId) {
         (self.state.epoch(), self.state.head())
     }
@@ -519,11 +528,11 @@ pub(crate) fn committee_of(state: &State) -> Option<Committee> {
     Committee::new(members.map(|one| Member { hotkey: one.hotkey, stake: one.stake.get() })).ok()
 }
 
-/// Length and phases of the epoch that is closed next: a revision may have changed them.
+/// Returns the schedule of the next epoch to close, which a parameter revision may have changed.
 fn schedule_of(state: &State) -> Schedule {
     let timing = state.timing();
     Schedule::new(timing.epoch_ms, &timing.phases)
 }
 
-/// Lookup table of cached executions.
+/// Cached executions of cuts, keyed by a hash of the cut's time and item ids.
 pub(crate) type ExecutedCuts = BTreeMap<Digest, Arc<Executed>>;

@@ -21,13 +21,13 @@ use crate::input::{AnswerToken, AskId, Channel, GossipToken, Input, Job, Ticket}
 use crate::participant::Participant;
 use crate::schedule::Now;
 
-/// The world around one participant. Durable calls return once the bytes are on disk; the others
-/// must not block and may lose what they are given.
+/// The environment of one participant: its disk, network and worker. Durable calls return once the
+/// data is on disk. All other calls must not block and may drop their data.
 pub trait Host {
-    /// Why a durable call failed.
+    /// The error of a failed durable call.
     type Error;
 
-    /// A step begins; its effects follow.
+    /// Called at the start of each step, before any of the step's effects.
     fn step_begins(&mut self) {}
 
     /// Appends to the agreement log of this height.
@@ -35,17 +35,17 @@ pub trait Host {
     /// # Errors
     /// The disk failed.
     fn log(&mut self, record: &[u8]) -> Result<(), Self::Error>;
-    /// Makes the log, then the watermark, durable.
+    /// Syncs the agreement log to disk, then writes and syncs the watermark.
     ///
     /// # Errors
     /// The disk failed.
     fn sync(&mut self, watermark: &Watermark) -> Result<(), Self::Error>;
-    /// Begins the agreement log of a height; earlier ones may go.
+    /// Starts the agreement log of a height. Logs of earlier heights may be deleted.
     ///
     /// # Errors
     /// The disk failed.
     fn reset_log(&mut self, epoch: Epoch) -> Result<(), Self::Error>;
-    /// Makes durable that item numbers below `end` may have been used.
+    /// Durably records that item sequence numbers below `end` may have been used.
     ///
     /// # Errors
     /// The disk failed.
@@ -63,23 +63,23 @@ pub trait Host {
     fn commit_group(&mut self, _commits: &[&Commit]) -> Result<(), Self::Error> {
         Ok(())
     }
-    /// Keeps a value of this node's own.
+    /// Persists a node-local value.
     ///
     /// # Errors
     /// The disk failed.
     fn save_local(&mut self, key: &'static str, value: &[u8]) -> Result<(), Self::Error>;
 
-    /// Keeps the proof of two certified cuts of one epoch.
+    /// Persists the proof that two cuts were certified for one epoch.
     ///
     /// # Errors
     /// The disk failed.
     fn keep_fork(&mut self, fork: &Fork) -> Result<(), Self::Error>;
 
-    /// Gossips.
+    /// Gossips a message.
     fn publish(&mut self, channel: Channel, bytes: Vec<u8>);
-    /// Gossips on what another signed.
+    /// Gossips a message that another node signed.
     fn forward(&mut self, channel: Channel, bytes: Vec<u8>);
-    /// Judges a gossip message.
+    /// Reports the validation result of a received gossip message.
     fn verdict(&mut self, token: GossipToken, verdict: Verdict);
     /// Sends a request; its answer or failure comes back as [`Input::Response`].
     fn ask(&mut self, id: AskId, peer: Hotkey, request: proto::Request);
@@ -87,28 +87,28 @@ pub trait Host {
     fn answer(&mut self, token: AnswerToken, response: proto::Response);
     /// Answers a request for items or epochs from the store.
     fn answer_from_store(&mut self, token: AnswerToken, request: proto::Request);
-    /// A peer is to blame for junk.
+    /// Lowers the score of a peer that sent invalid data.
     fn penalize(&mut self, peer: Hotkey, rejection: Rejection);
-    /// Gives the worker something to do.
+    /// Submits a job to the worker.
     fn work(&mut self, job: Job);
-    /// What became of a submitted operation.
+    /// Reports whether a locally submitted operation was accepted.
     fn submitted(&mut self, ticket: Ticket, result: Result<ItemId, String>);
-    /// Shows something to people and metrics.
+    /// Reports an event for logs and metrics.
     fn report(&mut self, now: Now, report: Report);
 }
 
-/// Why a runner stopped.
+/// The reason why a runner stopped.
 #[derive(Debug, thiserror::Error)]
 pub enum Stopped<E> {
-    /// A durable effect failed: this process signs nothing any more.
+    /// A durable effect failed, so this process no longer signs anything.
     #[error("the store failed, so the node has stopped signing")]
     Store(#[source] E),
-    /// The participant must not go on.
+    /// The participant halted.
     #[error(transparent)]
     Halted(#[from] Halt),
 }
 
-/// A participant with its timers and its world.
+/// Drives a participant: keeps its timers and performs its effects on a host.
 #[derive(Debug)]
 pub struct Runner<H> {
     participant: Participant,
@@ -118,15 +118,16 @@ pub struct Runner<H> {
 }
 
 impl<H: Host> Runner<H> {
-    /// Puts a participant into a world.
+    /// Creates a runner for `participant` on `host`.
     pub const fn new(participant: Participant, host: H) -> Self {
         Self { participant, timers: BTreeMap::new(), host, stopped: false }
     }
 
-    /// Takes one input and carries out all that follows from it.
+    /// Passes one input to the participant and performs the resulting effects.
     ///
     /// # Errors
-    /// The first durable effect that failed, or the reason to halt; later inputs do nothing.
+    /// The first durable effect that failed, or the reason to halt. After an error, further inputs
+    /// are ignored.
     pub fn handle(&mut self, now: Now, input: Input) -> Result<(), Stopped<H::Error>> {
         if self.stopped {
             return Ok(());
@@ -176,9 +177,9 @@ impl<H: Host> Runner<H> {
     /// Fires the timers that are due.
     ///
     /// # Errors
-    /// As [`Runner::handle`].
+    /// A durable effect failed or the participant halted; see [`Runner::handle`].
     pub fn fire(&mut self, now: Now) -> Result<(), Stopped<H::Error>> {
-        // Those set while firing wait for the next call, so that this one ends.
+        // Timers that are set while firing wait for the next call, so that this call terminates.
         let due: Vec<Timer> =
             self.timers.iter().filter(|(_, at)| **at <= now.mono).map(|(t, _)| *t).collect();
         for timer in due {
@@ -190,28 +191,28 @@ impl<H: Host> Runner<H> {
         Ok(())
     }
 
-    /// When the next timer is due, on the monotonic clock.
+    /// Returns the time on the monotonic clock at which the next timer is due.
     #[must_use]
     pub fn next_timer(&self) -> Option<u64> {
         self.timers.values().min().copied()
     }
 
-    /// The participant.
+    /// Returns the participant.
     pub const fn participant(&self) -> &Participant {
         &self.participant
     }
 
-    /// The world.
+    /// Returns the host.
     pub const fn host(&self) -> &H {
         &self.host
     }
 
-    /// The world, once nothing more happens in it.
+    /// Consumes the runner and returns the host.
     pub fn into_host(self) -> H {
         self.host
     }
 
-    /// The world, to change it.
+    /// Returns the host mutably.
     pub const fn host_mut(&mut self) -> &mut H {
         &mut self.host
     }
@@ -254,9 +255,11 @@ impl<H: Host> Runner<H> {
     }
 }
 
-/// The commits up to the first effect that signs something or must be durable before a later commit.
+/// Returns the commits that can be stored as one group: those before the first effect that signs
+/// something or must be durable before a later commit.
 ///
-/// While a node may not sign, the store counts the heights that begin, so none may be skipped.
+/// While a node may not sign, the store counts the heights that begin, so a log reset cannot be
+/// skipped and ends the group.
 fn group(effects: &[Effect], was_signing: bool) -> Vec<&Commit> {
     let is_harmless = |effect: &&Effect| match effect {
         Effect::Commit(_)

@@ -12,7 +12,7 @@ use ganglion_types::Phases;
 /// A reading of both clocks, in milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct Now {
-    /// Since any fixed point; never goes back.
+    /// Monotonic time since an arbitrary fixed point; never decreases.
     pub mono: u64,
     /// Unix time; may jump.
     pub wall: u64,
@@ -23,19 +23,19 @@ pub struct Now {
 pub struct Schedule {
     /// Epoch length.
     pub epoch: u64,
-    /// From the opening of the window to the miners' commit, a margin before the deadline.
+    /// Time from the opening of the window until miners commit, a margin before `commit_deadline`.
     pub commit: u64,
-    /// From the opening to the last moment at which a commit counts.
+    /// Time from the opening of the window until the last moment at which a miner's commit counts.
     pub commit_deadline: u64,
-    /// From the opening to the sending of answers.
+    /// Time from the opening of the window until miners send their answers.
     pub batches: u64,
-    /// From the opening to the last moment at which answers count.
+    /// Time from the opening of the window until the last moment at which answers count.
     pub score: u64,
-    /// From the opening to the publication of weights.
+    /// Time from the opening of the window until validators publish weights.
     pub weights: u64,
-    /// Shortest window.
+    /// Minimum length of a window.
     pub least_window: u64,
-    /// Wait for further lists once enough are held.
+    /// Time to wait for the remaining inclusion lists once a quorum of them has arrived.
     pub grace: u64,
     /// Proposal timeout of round 0.
     pub propose: u64,
@@ -43,12 +43,13 @@ pub struct Schedule {
     pub vote: u64,
     /// Growth of timeouts per round.
     pub delta: u64,
-    /// Period of re-sending while undecided.
+    /// Base interval for resending messages while the epoch is undecided.
     pub resend: u64,
 }
 
 impl Schedule {
-    /// The schedule of an epoch length and its phases. Every part is at least 10 ms.
+    /// Computes the schedule from the epoch length and the manifest's phases. Every phase lasts at
+    /// least 10 ms.
     #[must_use]
     pub fn new(epoch_ms: u64, phases: &Phases) -> Self {
         let part = |thousandths: u16| {
@@ -74,8 +75,9 @@ impl Schedule {
         }
     }
 
-    /// The next deadline on the monotonic clock: one length after the moment at which lists of more
-    /// than 1/3 of stake were held for the epoch just closed, but never sooner than the least window.
+    /// Returns the next deadline on the monotonic clock: one epoch length after `lists_held`, the
+    /// time at which inclusion lists from more than 1/3 of stake had arrived for the epoch just
+    /// closed. The deadline is never earlier than `least_window` after `decided`.
     #[must_use]
     pub fn next_deadline(&self, lists_held: Option<u64>, decided: u64) -> u64 {
         let least = decided.saturating_add(self.least_window);

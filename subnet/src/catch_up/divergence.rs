@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! certified roots, own roots differ ──► Inquiry: digests of a peer ──► rows of the first stage that
-//!                                          differs ──► Halt with that row       (at most one length, or 10 s)
+//!                                          differs ──► Halt with that row  (within one epoch length and 10 s)
 //! two certified cuts of one epoch   ──► KeepFork, durable ──► frozen: answers requests, sends nothing else
 //! ```
 //!
@@ -25,32 +25,32 @@ use crate::effect::{Disagreement, Effect, Halt, Report, Timer, Verdict};
 use crate::input::{AnswerToken, AskId, Input};
 use crate::participant::{Participant, committee_of};
 
-/// Decided epochs of which stages can be told.
+/// Number of recent epochs whose stages are served to peers.
 const RECENT: usize = 4;
-/// Peers asked for their digests.
+/// Maximum number of peers asked for their stage digests.
 const ASKED: usize = 16;
-/// Rows of one stage that are compared: an account for every person.
+/// Maximum number of rows in a stage that is compared; generous enough for any accounts table.
 const ROWS: u64 = 10_000_000;
-/// Longest inquiry in milliseconds.
+/// Maximum duration of the search for the differing row, in milliseconds.
 const INQUIRY_MS_MAX: u64 = 10_000;
 
 /// A decided epoch, kept for comparison.
 #[derive(Clone, Debug)]
 pub struct Decided {
-    /// Its cut.
+    /// The epoch's cut.
     pub cut: Cut,
-    /// Its certificate.
+    /// The cut's certificate.
     pub certificate: Certificate,
-    /// Who closed it.
+    /// The committee that closed the epoch.
     pub committee: Committee,
 }
 
 #[derive(Clone, Debug)]
 struct Recent {
     decided: Decided,
-    /// State and result after it; none for the one before a restart.
+    /// The state after the epoch, and its result; `None` if a previous process decided the epoch.
     meaning: Option<(Arc<State>, Arc<EpochResult>)>,
-    /// Taken apart once it was asked for.
+    /// The epoch's stages and their digests, computed on first request.
     apart: Option<Arc<Apart>>,
 }
 
@@ -67,14 +67,14 @@ impl Apart {
     }
 }
 
-/// The last epochs, and what stopped this node.
+/// The recently decided epochs, and any fork or divergence that has stopped this node.
 #[derive(Clone, Debug, Default)]
 pub struct Divergence {
     recent: VecDeque<Recent>,
     forks: BTreeMap<Epoch, Fork>,
     frozen: bool,
     inquiry: Option<Inquiry>,
-    /// Effects of this step that are still carried out, once it stops.
+    /// If the node stops during a step, the number of that step's effects that are still performed.
     sealed: Option<usize>,
 }
 
@@ -86,14 +86,15 @@ struct Inquiry {
     certified: Roots,
     ours: Arc<Apart>,
     asked: BTreeSet<AskId>,
-    /// The stage being fetched: from whom, by which request, what it should come to, and its rows so far.
+    /// The stage being fetched: the peer, the request, the expected digest and the rows so far.
     fetching: Option<(Hotkey, AskId, StageDigest, Vec<StageRow>)>,
-    /// Others that said the same digests.
+    /// Peers not yet tried whose digests match the certified roots, each with its first differing
+    /// stage.
     others: Vec<(Hotkey, StageDigest)>,
 }
 
 impl Divergence {
-    /// What is known of the past when a process starts.
+    /// Creates the state from the last decided epoch and the forks recovered at startup.
     pub(crate) fn new(last: Option<Decided>, forks: Vec<Fork>, frozen: bool) -> Self {
         let recent = last.map(|decided| Recent { decided, meaning: None, apart: None });
         let frozen = frozen || !forks.is_empty();
@@ -122,12 +123,12 @@ impl Divergence {
         recent.apart.clone()
     }
 
-    /// The latest epoch of which two certified cuts are known, 0 for none.
+    /// Returns the latest epoch known to have two certified cuts, or 0 if there is none.
     pub(crate) fn forked(&self) -> u64 {
         self.forks.keys().next_back().map_or(0, |epoch| epoch.get())
     }
 
-    /// What is told of the stages of an epoch.
+    /// Answers a peer's request for an epoch's stage digests; `None` if the epoch is not in memory.
     pub(crate) fn stages_for_peer(
         &mut self,
         asked: &proto::StagesRequest,
@@ -141,7 +142,7 @@ impl Divergence {
         Some(proto::Stages { epoch: asked.epoch, stages: stages.collect() })
     }
 
-    /// A page of the rows of a stage.
+    /// Answers a peer's request for a page of a stage's rows; `None` if the stage is not in memory.
     pub(crate) fn rows_for_peer(
         &mut self,
         asked: &proto::StageRowsRequest,
@@ -167,7 +168,8 @@ impl Divergence {
     }
 }
 
-/// The certified and the own root, of the first one that differs.
+/// Returns the first root that differs between `cut` and the local execution, as its name, the
+/// cut's value and the local value.
 pub(crate) fn differing_root(cut: &Cut, own: &Roots) -> Option<(&'static str, Digest, Digest)> {
     let certified = roots_in(cut);
     [
@@ -180,12 +182,13 @@ pub(crate) fn differing_root(cut: &Cut, own: &Roots) -> Option<(&'static str, Di
 }
 
 impl Participant {
-    /// Whether this participant does nothing any more but answer, or find out why it stops.
+    /// Returns whether this participant is frozen by a fork, or is diagnosing a divergence before
+    /// it halts.
     pub(crate) const fn is_stopping(&self) -> bool {
         self.divergence.frozen || self.divergence.inquiry.is_some()
     }
 
-    /// The only things that are still done then.
+    /// Handles an input while the participant is frozen or diagnosing a divergence.
     pub(crate) fn step_stopping(&mut self, input: Input) {
         match input {
             Input::Gossip { token, .. } => self.send(Effect::Verdict(token, Verdict::Ignore)),
@@ -209,7 +212,7 @@ impl Participant {
         }
     }
 
-    /// What this step wanted to do after it stopped is not done.
+    /// Takes the effects of this step, discarding those queued after the participant stopped.
     pub(crate) fn take_effects(&mut self) -> Vec<Effect> {
         let mut effects = std::mem::take(&mut self.out);
         if let Some(count) = self.divergence.sealed.take() {
@@ -222,7 +225,7 @@ impl Participant {
         self.divergence.sealed = Some(self.out.len());
     }
 
-    /// What is held is still given to whoever asks. Nothing is taken.
+    /// Answers a request while frozen: existing data is still served, but no new data is accepted.
     fn answer_frozen(&mut self, from: Hotkey, token: AnswerToken, request: proto::Request) {
         use proto::request::Request;
         use proto::response::Response;
@@ -244,7 +247,8 @@ impl Participant {
         self.send(Effect::Answer(token, proto::Response { response: Some(answer) }));
     }
 
-    /// A certified cut whose roots are not ours. Asks peers which row it is, then halts.
+    /// Handles a certified cut whose roots differ from the local execution: asks peers to help find
+    /// the differing row, then halts.
     pub(crate) fn diverged(&mut self, cut: &Cut, executed: &Executed) {
         let Some((what, certified, own)) = differing_root(cut, &executed.roots) else { return };
         let detail = format!("certified {certified}, own {own}");
@@ -259,21 +263,22 @@ impl Participant {
         self.inquire(halt, cut.epoch, roots_in(cut), ours);
     }
 
-    /// The last cut and the state here, if that is no longer the one that the cut certifies: whatever
-    /// follows differs because of it.
+    /// Returns the last cut and the stages of the local state, if that state no longer matches the
+    /// cut's state root. Such a corruption is the cause of any later difference.
     fn spoiled_state(&self) -> Option<(Cut, Arc<Apart>)> {
         let last = self.divergence.recent.back()?;
         let cut = last.decided.cut.clone();
         if cut.epoch != self.state.epoch() || self.state.root() == cut.state_root {
             return None;
         }
-        // Of a former process the result is not known; its stage stands behind those of the state, one
-        // of which differs.
+        // The result is unknown if a previous process decided the epoch. A default is enough: the
+        // result's stage comes after the state's stages, one of which differs.
         let result = last.meaning.as_ref().map(|(_, result)| Arc::clone(result));
         Some((cut, Apart::of(&self.state, &result.unwrap_or_default())))
     }
 
-    /// A certified cut that cannot be executed: if the state it builds on was changed, the row is named.
+    /// Halts because a certified cut cannot be executed. If the local state is corrupted, first
+    /// locates the differing row.
     pub(crate) fn cannot_execute(&mut self, cut: &Cut, what: &'static str, detail: String) {
         let halt = Halt::Diverged { epoch: cut.epoch, what, detail, difference: None };
         match self.spoiled_state() {
@@ -289,7 +294,7 @@ impl Participant {
         if peers.is_empty() {
             return self.halt(halt);
         }
-        // Nothing of this height is said any more.
+        // Stop sending messages for this height.
         self.send(Effect::CancelAllTimers);
         let at = self.now.mono.saturating_add(self.schedule.epoch.min(INQUIRY_MS_MAX));
         self.set_timer(Timer::Inquiry, at);
@@ -323,7 +328,7 @@ impl Participant {
         self.fetch_stage();
     }
 
-    /// Begins with the next peer that may tell the rows; halts if there is none left.
+    /// Starts fetching rows from the next candidate peer, or halts if no candidate remains.
     fn fetch_stage(&mut self) {
         let Some(inquiry) = &mut self.divergence.inquiry else { return };
         if inquiry.fetching.is_some() {
@@ -377,7 +382,8 @@ impl Participant {
         self.halt(halt);
     }
 
-    /// Another certified cut for an epoch that we hold: freeze, keep both, never choose.
+    /// Freezes the node if `cut` is a second certified cut for a recent epoch. The node stores both
+    /// cuts and never chooses between them.
     pub(crate) fn check_fork(&mut self, cut: &Cut, certificate: &Certificate) {
         let held = self.divergence.recent.iter().find(|one| one.decided.cut.epoch == cut.epoch);
         let Some(held) = held.map(|one| one.decided.clone()) else { return };
@@ -406,7 +412,7 @@ impl Participant {
         }
     }
 
-    /// A fork that the host has verified, of an epoch that may be long past.
+    /// Freezes the node on a fork that the host has verified, whose epoch may be arbitrarily old.
     pub(crate) fn on_forked(&mut self, fork: Fork) {
         let [(one, _), (other, _)] = [&fork.first, &fork.second];
         let ours = [one, other].into_iter().all(|cut| cut.subnet == self.subnet);
@@ -415,7 +421,7 @@ impl Participant {
         }
     }
 
-    /// Who closes an epoch, for the open one and the last few.
+    /// Returns the committee of the open epoch or of one of the last few; `None` for other epochs.
     fn committee_at(&self, epoch: Epoch) -> Option<Committee> {
         if epoch == self.closing() {
             return Some(self.committee.clone());
@@ -434,7 +440,7 @@ impl Participant {
         self.divergence.forks.insert(epoch, fork);
         self.divergence.frozen = true;
         self.report_frozen();
-        // Whoever hears of it can check it, and freezes too.
+        // The status announces the fork, so that peers verify it and freeze too.
         let peers: Vec<Hotkey> = self.connected.iter().copied().collect();
         for peer in peers {
             self.ask_status(peer);
@@ -449,8 +455,8 @@ impl Participant {
 }
 
 impl Inquiry {
-    /// The first stage, by number, whose digest is another than ours; `None` if what was told does not
-    /// lead to the certified roots.
+    /// Returns the lowest-numbered stage whose digest differs from the local one. Returns `None` if
+    /// the peer's digests do not hash to the certified roots, or if that stage has too many rows.
     fn first_stage(&self, told: &proto::Stages) -> Option<StageDigest> {
         let theirs = told.stages.iter().take(limits::STAGES).map(|stage| {
             let digest = Digest::from_slice(&stage.digest)?;
@@ -474,7 +480,8 @@ impl Inquiry {
     }
 }
 
-/// The last decided epoch as a restart finds it: its cut and certificate, and the state before it.
+/// Reconstructs the last decided epoch after a restart, from its cut, its certificate and the state
+/// before it. Returns `None` if that state has no committee.
 #[must_use]
 pub fn last_decided(cut: Cut, certificate: Certificate, before: &State) -> Option<Decided> {
     committee_of(before).map(|committee| Decided { cut, certificate, committee })

@@ -1,4 +1,5 @@
-//! A node that is not in step with its peers: syncing missed epochs, and diagnosing a divergence.
+//! Handles a node that is out of step with its peers: syncs missed epochs and diagnoses
+//! divergences.
 
 pub mod divergence;
 pub(crate) mod signatures;

@@ -9,8 +9,8 @@ pub trait SignatureCache: std::fmt::Debug + Send + Sync {
     /// Whether [`check_signatures`] has returned this fingerprint.
     fn contains(&self, fingerprint: &Digest) -> bool;
 
-    /// The epoch that `message` decodes to, if it is known that [`check_signatures`] accepts it. This
-    /// saves decoding too.
+    /// Returns the decoded epoch if [`check_signatures`] is known to accept `message`, which also
+    /// saves decoding it again.
     fn take(&self, _message: &proto::EpochBundle) -> Option<EpochBundle> {
         None
     }
@@ -27,7 +27,7 @@ fn are_valid(EpochBundle { cut, certificate, items }: &EpochBundle) -> bool {
     verify_signatures(certificate, &cut.subnet).is_ok() && items.iter().all(|item| item.verify())
 }
 
-/// Covers the signatures, unlike the ids of cuts and items.
+/// Hashes the entire encoded epoch. Unlike the ids of cuts and items, this covers the signatures.
 pub(super) fn fingerprint(bundle: &EpochBundle) -> Digest {
     tagged_hash("ganglion/checked-epoch", &[&bundle.to_bytes()])
 }

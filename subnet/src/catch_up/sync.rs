@@ -15,18 +15,18 @@ use crate::exchange::intake::Rejection;
 use crate::input::AskId;
 use crate::participant::Participant;
 
-/// What we wait for from whom.
+/// The type of an outstanding request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Asked {
     Status,
-    /// With the place from which ids are told.
+    /// An anti-entropy request, with the id after which the response's ids start.
     Differences(Digest),
     Trade,
     Items,
     Bodies,
-    /// From this one on, to follow.
+    /// A request for the epochs from this one on, for syncing.
     Epochs(Epoch),
-    /// An epoch that a peer says was closed by another cut than ours.
+    /// A request for an epoch for which a peer claims a different cut than this node's.
     Certificate,
     Push,
     Forks,
@@ -38,41 +38,42 @@ impl Asked {
     }
 }
 
-/// Requests under way and the best epoch each peer has shown.
+/// The sync state: outstanding requests, and the last epoch that each peer claims.
 #[derive(Clone, Debug, Default)]
 pub struct Sync {
     asked: BTreeMap<AskId, (Hotkey, Asked)>,
     shown: BTreeMap<Hotkey, Shown>,
-    /// Places given in the order in which peers are asked for epochs.
+    /// The last position assigned in the queue of peers to ask for epochs.
     places: u64,
-    /// The last place given when an epoch was last brought.
+    /// The value of `places` when a peer last delivered an epoch.
     brought: u64,
-    /// Peers that were asked for epochs in vain since they last brought one. Kept when a peer leaves: else it
-    /// would only have to come back.
+    /// Peers that have failed a request for epochs since their last delivery. Entries survive a
+    /// disconnect; otherwise a peer could clear its record by reconnecting.
     in_vain: BTreeSet<Hotkey>,
     /// The peer that epochs are being fetched from.
     fetching: Option<Hotkey>,
-    /// Those asked for epochs before it who let us wait; what they still bring is taken.
+    /// Peers with an overdue request for epochs. Their late responses are still accepted.
     slow: BTreeSet<Hotkey>,
-    /// When another one is asked beside, unless epochs come.
+    /// The time at which an additional peer is asked, unless epochs arrive first.
     patience: u64,
-    /// Whether a request for epochs failed at this node, and is repeated at that time.
+    /// Whether a request for epochs failed locally, and is to be retried at the time in `patience`.
     is_deferred: bool,
     turn: usize,
     progress: Option<Progress>,
-    /// What was last reported of peers that are further and cannot help.
+    /// The last reported gap, in which peers are ahead but none can serve the next epoch.
     stranded: Option<Stranded>,
     signatures: Option<Arc<dyn SignatureCache>>,
 }
 
-/// What a peer has said of itself.
+/// The range of epochs that a peer claims to have, and the peer's position in the sync queue.
 #[derive(Clone, Copy, Debug)]
 struct Shown {
-    /// Its last epoch.
+    /// The peer's last epoch.
     last: Epoch,
-    /// The oldest that it can give.
+    /// The oldest epoch that the peer can serve.
     oldest: Epoch,
-    /// Whose turn it is: who brought an epoch and has not failed since, then who has waited longest.
+    /// The peer's priority, lowest first. Peers that delivered an epoch and have not failed since
+    /// come first, then the others in queue order.
     turn: (Turn, u64),
 }
 
@@ -82,67 +83,75 @@ enum Turn {
     Waiting,
 }
 
-/// Since when epochs are being fetched, and how many came.
+/// The progress of the current sync.
 #[derive(Clone, Copy, Debug)]
 struct Progress {
-    /// On the monotonic clock.
+    /// The time on the monotonic clock at which syncing began.
     since: u64,
     verified: u64,
-    /// Verified before the answer at hand: the clock stands still while an answer is worked through.
+    /// Epochs verified before the latest response. The rate uses this count, because the
+    /// participant's clock does not advance while it processes a response.
     before: u64,
-    /// Whether it was reported.
+    /// Whether this sync has been reported.
     told: bool,
 }
 
-/// Requests under way: the network answers or fails each within seconds.
+/// Maximum number of outstanding requests. The network layer completes or fails each within
+/// seconds.
 const ASKED: usize = 1_024;
-/// Peers whose epoch is remembered, and as many that were asked in vain.
+/// Maximum number of peers whose claims are tracked, and also of peers recorded as failed.
 const SHOWN: usize = 1_024;
 /// Epochs asked for at once: one segment of the certificate log, and the most that a peer sends.
 const EPOCHS: u32 = 64;
-/// Epochs asked of one peer while another lets us wait: its line may be slow, and ours too.
+/// Epochs requested from an additional peer while another request is overdue. The number is small
+/// because the bottleneck may be this node's own connection.
 const EPOCHS_MEANWHILE: u32 = 1;
-/// Code of a refusal that comes from this node itself, and never from a peer (`docs/spec/network.md`, section 5).
+/// The refusal code for a request that failed locally. Peers never send it (`docs/spec/network.md`,
+/// section 5).
 const OWN_FAULT: u32 = 0;
-/// Peers that may owe epochs beside the one that they are being fetched from.
+/// Maximum number of peers with an overdue request for epochs, besides the current sync peer.
 const SLOW: usize = 3;
 
 impl Sync {
-    /// Connected peers that say they are further than `own` and can give the next epoch.
+    /// Returns the connected peers that claim to be ahead of `own` and can serve the next epoch.
     fn able(&self, own: Epoch) -> impl Iterator<Item = (&Hotkey, &Shown)> {
         let shown = self.shown.iter();
         shown.filter(move |(_, shown)| shown.last > own && shown.oldest <= own.next())
     }
 
-    /// Of those that do not let us wait the one whose turn it is, and the epoch that it claims. How far that
-    /// is does not count, nor who has never failed: anybody can claim, with a new key for each time.
+    /// Returns the highest-priority peer without an overdue request, and the epoch that it claims.
+    /// Priority depends neither on the claimed epoch nor on a clean record, because anyone can
+    /// claim any epoch and use a fresh key each time.
     fn best(&self, own: Epoch) -> Option<(Hotkey, Epoch)> {
         let able = self.able(own).filter(|(peer, _)| !self.slow.contains(peer));
         let best = able.min_by_key(|(_, shown)| shown.turn);
         best.map(|(peer, shown)| (*peer, shown.last))
     }
 
-    /// The best that owes us no large answer.
+    /// Returns the highest-priority peer that can serve the next epoch and has no large request
+    /// outstanding.
     fn next(&self, own: Epoch) -> Option<Hotkey> {
         let owing: BTreeSet<&Hotkey> = self.owing().collect();
         let free = self.able(own).filter(|(peer, _)| !owing.contains(peer));
         free.min_by_key(|(_, shown)| shown.turn).map(|(peer, _)| *peer)
     }
 
-    /// Peers that owe an answer so large that there is room for one of each peer.
+    /// Returns the peers with an outstanding request for a large response. There is buffer capacity
+    /// for only one such response per peer.
     fn owing(&self) -> impl Iterator<Item = &Hotkey> {
         let large = self.asked.values().filter(|(_, asked)| asked.is_large());
         large.map(|(peer, _)| peer)
     }
 
-    /// Before any epoch was brought, the word of those counts who are here by now.
+    /// If no epoch has been delivered yet, makes the claims of all peers known so far count for
+    /// `is_behind`.
     pub(crate) const fn count_present(&mut self) {
         if self.brought == 0 {
             self.brought = self.places;
         }
     }
 
-    /// A peer says how far it is.
+    /// Records the range of epochs that a peer claims to have.
     fn show(&mut self, peer: Hotkey, last: Epoch, oldest: Epoch) {
         if let Some(shown) = self.shown.get_mut(&peer) {
             (shown.last, shown.oldest) = (last, oldest);
@@ -157,7 +166,8 @@ impl Sync {
         (Turn::Waiting, self.places)
     }
 
-    /// A peer was asked for epochs and brought none, or lets us wait: all others are asked before it.
+    /// Records that a peer delivered no epochs or is overdue, and moves it to the back of the
+    /// queue.
     fn asked_in_vain(&mut self, peer: Hotkey) {
         let turn = self.last_turn();
         if let Some(shown) = self.shown.get_mut(&peer) {
@@ -172,7 +182,7 @@ impl Sync {
         }
     }
 
-    /// A peer brought an epoch that we lacked.
+    /// Records that a peer delivered an epoch that this node lacked.
     fn brought_epoch(&mut self, peer: &Hotkey) {
         if let Some(shown) = self.shown.get_mut(peer) {
             shown.turn.0 = Turn::Proven;
@@ -182,22 +192,22 @@ impl Sync {
         self.patience = 0;
     }
 
-    /// The epoch after `own` if peers are further and none of them can give it.
+    /// Returns the gap if peers are ahead of `own` but none of them can serve the next epoch.
     fn stranded(&self, own: Epoch) -> Option<Stranded> {
         let further = self.shown.values().filter(|shown| shown.last > own);
         let oldest = further.map(|shown| shown.oldest).min()?;
         (oldest > own.next()).then_some(Stranded { next: own.next(), oldest })
     }
 
-    /// Forgets what a peer that left has shown: it cannot be asked.
+    /// Forgets the claims of a disconnected peer, which can no longer be asked.
     pub(crate) fn forget(&mut self, peer: &Hotkey) {
         self.shown.remove(peer);
         self.slow.remove(peer);
     }
 
-    /// Whether epochs are being fetched that lie beyond ours. The word of those who were asked in vain does
-    /// not count, nor of those who came after the last epoch was brought: ever new ones could keep this node
-    /// from taking part for ever.
+    /// Returns whether this node is fetching epochs after `epoch` that a credible peer claims to
+    /// have. Claims do not count if the peer has failed a request, or arrived after the last
+    /// delivery: otherwise a stream of new peers could keep this node from ever participating.
     #[must_use]
     pub fn is_behind(&self, epoch: Epoch) -> bool {
         let counts = |(peer, shown): (&Hotkey, &Shown)| {
@@ -221,15 +231,16 @@ impl Participant {
         self.sync.asked.insert(id, (peer, asked));
     }
 
-    /// Asks what a peer's claim calls for, unless it still owes such an answer: who claims much and answers
-    /// nothing would use up all requests, and for a second one there may be no room. It will claim again.
+    /// Sends a request prompted by a peer's claim, unless a large request to that peer is
+    /// outstanding. A peer that claims much and never answers would otherwise use up all request
+    /// slots, and there may be no capacity for a second response. The peer will repeat its claim.
     fn ask_once(&mut self, peer: Hotkey, asked: Asked, request: proto::request::Request) {
         if !self.sync.owing().any(|owing| *owing == peer) {
             self.ask_for(peer, asked, request);
         }
     }
 
-    /// Asks for the cut and certificate that a peer has of an epoch that we hold.
+    /// Requests a peer's cut and certificate for an epoch that this node already has.
     fn ask_certificate(&mut self, peer: Hotkey, epoch: Epoch) {
         let request = proto::EpochsRequest { from: epoch.get(), max: 1 };
         self.ask_once(peer, Asked::Certificate, proto::request::Request::Epochs(request));
@@ -261,7 +272,8 @@ impl Participant {
         self.set_timer(Timer::Status, at);
     }
 
-    /// Compares notes with one peer in turn, or with all when the epoch should be decided by now.
+    /// Exchanges statuses with the next peer in rotation, or with all peers if the epoch is
+    /// overdue.
     pub(crate) fn on_status_timer(&mut self) {
         let peers: Vec<Hotkey> = self.connected.iter().copied().collect();
         if self.is_late() {
@@ -278,12 +290,13 @@ impl Participant {
         self.schedule_status();
     }
 
-    /// Whether this node decides epochs in time: then it is news to nobody that peers claim later ones.
+    /// Returns whether this node is deciding epochs on time, in which case peers' claims of later
+    /// epochs are not worth reporting.
     fn keeps_up(&self) -> bool {
         self.saw_last && !self.is_late()
     }
 
-    /// Whether the epoch should be decided by now.
+    /// Returns whether the decision is overdue: the deadline passed over a quarter of an epoch ago.
     fn is_late(&self) -> bool {
         self.now.mono > self.deadline.saturating_add(self.schedule.epoch / 4)
     }
@@ -316,25 +329,27 @@ impl Participant {
                 self.on_certificate(from, epochs);
             }
             (Asked::Forks, Some(Response::Forks(forks))) => self.on_forks(forks),
-            // This node had no room for the answer, or has used up its rate of requests to that peer.
+            // The request failed locally: there was no capacity for the response, or this node
+            // exceeded its request rate for that peer.
             (Asked::Epochs(_), Some(Response::Refused(refused))) if refused.code == OWN_FAULT => {
                 self.answered_epochs(from);
                 self.sync.is_deferred = true;
                 self.schedule_follow();
             }
             (Asked::Epochs(_), _) => self.fetch_elsewhere(from),
-            // Refused, failed, or of another kind: the next timer asks somebody else.
+            // The request was refused or failed, or the response has the wrong type. The next timer
+            // asks another peer.
             _ => {}
         }
         if matches!(asked, Asked::Certificate | Asked::Forks) && !self.is_stopping() {
-            // Meanwhile it could not be asked for epochs.
+            // The peer could not be asked for epochs while this request was outstanding.
             self.continue_sync();
         }
     }
 
     pub(crate) fn on_status(&mut self, from: Hotkey, status: &proto::Status) {
         let epoch = Epoch::new(status.epoch);
-        // One that has left cannot be asked, and would stand in the way of those who can.
+        // A disconnected peer cannot be asked, and would block the peers behind it in the queue.
         if self.connected.contains(&from) {
             self.sync.show(from, epoch, Epoch::new(status.oldest));
         }
@@ -348,13 +363,13 @@ impl Participant {
             && let Some(other) = CutId::from_slice(&status.cut)
             && other != head
         {
-            // A claim, no proof: ask for the certificate.
+            // The claim is unproven, so request the certificate.
             self.report(Report::Disagreed(Disagreement::Claimed));
             self.report(Report::Odd(format!("a peer claims a different cut for epoch {epoch}")));
             self.ask_certificate(from, epoch);
         }
         if status.forked > 0 {
-            // A claim too: what is proven freezes this node.
+            // A claimed fork is unproven too. This node freezes only after verifying the proof.
             let request = proto::request::Request::Forks(proto::ForksRequest {});
             self.ask_once(from, Asked::Forks, request);
         }
@@ -394,8 +409,8 @@ impl Participant {
         self.schedule_follow();
     }
 
-    /// A request that nobody answers fails after longer than short epochs take, so another peer is asked
-    /// after a tenth of an epoch. Answers that bring nothing do not put that off.
+    /// Schedules a request to an additional peer after a tenth of an epoch, because a request
+    /// timeout can be longer than a short epoch. Responses without new epochs do not postpone it.
     fn schedule_follow(&mut self) {
         if self.sync.patience > self.now.mono {
             return;
@@ -405,8 +420,8 @@ impl Participant {
         self.set_timer(Timer::Follow, self.sync.patience);
     }
 
-    /// The peer that epochs are being fetched from had time enough: asks another beside it, if one can
-    /// help.
+    /// Handles an overdue request for epochs by also asking another peer, if one can serve them.
+    /// Also retries a request that failed locally.
     pub(crate) fn on_follow_timer(&mut self) {
         self.sync.patience = 0;
         let is_deferred = std::mem::take(&mut self.sync.is_deferred);
@@ -433,8 +448,8 @@ impl Participant {
         self.schedule_follow();
     }
 
-    /// Says how far catching up has come; once nobody is further, for the last time. What peers claim is
-    /// worth no word while this node keeps up: anybody can claim.
+    /// Reports sync progress, with a final report once no peer is ahead. Anyone can claim a later
+    /// epoch, so claims alone are not reported while this node is keeping up.
     fn report_sync_progress(&mut self) {
         let keeps_up = self.keeps_up();
         let own = self.state.epoch();
@@ -459,19 +474,21 @@ impl Participant {
         self.report(Report::Following(SyncProgress { epoch: own, best, verified, per_kilosecond }));
     }
 
-    /// A peer did not give the epochs that it was asked for.
+    /// Continues syncing with another peer after `failed` did not deliver the requested epochs.
     fn fetch_elsewhere(&mut self, failed: Hotkey) {
         if injected::is(Bug::LiarAskedForever) {
             return;
         }
-        // Asked again once it has told its epoch anew, after those that failed less often.
+        // The peer is asked again only after it sends a new status, and rejoins the queue at the
+        // back.
         self.sync.shown.remove(&failed);
         self.sync.asked_in_vain(failed);
         self.answered_epochs(failed);
         self.continue_sync();
     }
 
-    /// True if it was asked for epochs that we lack.
+    /// Marks the peer's request for epochs as finished. Returns whether the peer was the current
+    /// sync peer or an overdue one.
     fn answered_epochs(&mut self, peer: Hotkey) -> bool {
         let current = self.sync.fetching.take_if(|fetching| *fetching == peer).is_some();
         self.sync.slow.remove(&peer) || current
@@ -484,7 +501,8 @@ impl Participant {
         }
     }
 
-    /// Opens a window if catching up ended without one, or only those are left to ask who brought nothing.
+    /// Opens a window if syncing has ended without one, or if no credible peer still claims to be
+    /// ahead.
     fn reopen(&mut self) {
         if self.sync.fetching.is_none() {
             self.report_sync_progress();
@@ -517,7 +535,8 @@ impl Participant {
             progress.before = progress.verified;
             progress.verified = progress.verified.saturating_add(verified);
         }
-        // Old epochs are no answer. What came from others meanwhile is nobody's fault.
+        // A response with only old epochs is a failure, unless other peers delivered the requested
+        // ones in the meantime.
         let in_vain = many == 0 || taken < many || self.state.epoch() < asked;
         if self.answered_epochs(from) && in_vain {
             return self.fetch_elsewhere(from);
@@ -525,7 +544,7 @@ impl Participant {
         self.continue_sync();
     }
 
-    /// Another cut of an epoch that we hold, if it is certified too.
+    /// Checks whether a peer's cut for an epoch that this node already has proves a fork.
     fn on_certificate(&mut self, from: Hotkey, epochs: proto::Epochs) {
         let Some(bundle) = epochs.epochs.into_iter().next() else { return };
         match self.decode_epoch(bundle) {
@@ -534,7 +553,7 @@ impl Participant {
         }
     }
 
-    /// A fetched epoch, and whether the host has checked its signatures.
+    /// Decodes a fetched epoch, and returns it with whether the host has verified its signatures.
     fn decode_fetched(&self, message: proto::EpochBundle) -> Option<(EpochBundle, bool)> {
         let cache = self.sync.signatures.as_ref();
         if let Some(bundle) = cache.and_then(|cache| cache.take(&message)) {
@@ -545,7 +564,7 @@ impl Participant {
         Some((bundle, is_checked))
     }
 
-    /// Checks and executes one fetched epoch. True to go on with the next one.
+    /// Verifies and executes one fetched epoch. Returns whether to continue with the next one.
     fn take_bundle(&mut self, from: Hotkey, bundle: EpochBundle, is_checked: bool) -> bool {
         let EpochBundle { cut, certificate, items } = bundle;
         let (own, head) = self.head();
@@ -557,7 +576,8 @@ impl Participant {
             return cut.epoch < self.closing();
         }
         if cut.subnet == self.subnet && cut.prev != head {
-            // Built on another cut than ours. If that one is certified too, whoever has this one has it.
+            // This cut builds on a different cut than this node's last. If that one is certified
+            // too, there is a fork, and the sender must have its certificate.
             self.ask_certificate(from, own);
         }
         let id = cut.id();

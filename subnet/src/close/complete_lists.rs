@@ -12,20 +12,20 @@ use ganglion_types::{Digest, InclusionList, Item, ItemId, ListBody};
 use super::Close;
 
 impl Close {
-    /// A list body by digest.
+    /// Returns the inclusion list body with this digest.
     #[must_use]
     pub fn body(&self, digest: &Digest) -> Option<&ListBody> {
         self.bodies.get(digest).map(Arc::as_ref)
     }
 
-    /// Holds the header of a list.
+    /// Stores the header of an inclusion list.
     pub(super) fn hold(&mut self, list: &InclusionList, item: &Item) {
         let id = item.id();
         self.lists.insert(id, (list.clone(), item.clone()));
         self.join(id);
     }
 
-    /// Holds a body for the lists that name it, if there is one.
+    /// Stores a list body if a stored header refers to it.
     pub(super) fn hold_body(&mut self, body: ListBody) {
         let digest = body.digest();
         let lists = self.lists.iter().filter(|(_, (list, _))| list.body == digest);
@@ -48,7 +48,7 @@ impl Close {
         }
     }
 
-    /// First lists, header and body, of every member that has both here.
+    /// Returns each member's first inclusion list, if both its header and its body have arrived.
     pub(super) fn complete(&self) -> Vec<List> {
         if injected::is(Bug::MemberCitedTwice) {
             return self.whole.values().cloned().collect();
@@ -56,7 +56,8 @@ impl Close {
         self.first.values().filter_map(|id| self.whole(id)).cloned().collect()
     }
 
-    /// A list with its body; `None` if one is missing or they do not belong together.
+    /// Returns an inclusion list with its body, or `None` if either part is missing or they do not
+    /// match.
     pub(super) fn whole(&self, id: &ItemId) -> Option<&List> {
         self.whole.get(id)
     }
@@ -88,14 +89,15 @@ mod tests {
             let (list, item) = list(member, &body);
             close.first.insert(list.signer, item.id());
             close.hold(&list, &item);
-            // Every second one finds the body that it shares with the one before.
+            // Every second list shares its body with the previous one, so the body is already
+            // stored.
             if close.body(&list.body).is_none() {
                 assert_eq!(close.complete().len(), usize::from(member) - 1);
                 close.hold_body(body);
             }
             assert_eq!(close.complete().len(), usize::from(member));
         }
-        // Nothing is hashed again: there is nothing left to hash.
+        // The joined lists are cached, so they are available without hashing the bodies again.
         close.bodies.clear();
         assert_eq!(close.complete().len(), usize::from(LISTS));
     }

@@ -18,8 +18,8 @@ use crate::exchange::fetch::Want;
 use crate::participant::Participant;
 
 impl Participant {
-    /// As the proposer: repeats the cut that others may be locked on, or builds one once every item that
-    /// must be in is held.
+    /// If it is this node's turn to propose, re-proposes the cut that others may be locked on, or
+    /// builds a new cut once all required items have arrived.
     pub(super) fn try_build(&mut self) {
         let Some(round) = self.close.build else { return };
         if let Some(cut) = self.supported_cut() {
@@ -29,7 +29,7 @@ impl Participant {
         }
         let lists = self.close.complete();
         let members: Vec<Hotkey> = lists.iter().map(|list| list.header().signer).collect();
-        // After a restart the others' lists may have to come again.
+        // After a restart, the other members' lists may have to be received again.
         if !self.committee.is_quorum(self.committee.stake_of_all(&members)) {
             return;
         }
@@ -66,10 +66,11 @@ impl Participant {
         }
     }
 
-    /// The cut with the newest polka known here, if it is held and valid. The engine repeats by itself
-    /// what had a polka in a round that this member was in; a polka that it heard of later counts as
-    /// much (`docs/spec/agreement.md`, section 4, rule 1): whoever is locked on that cut votes for no
-    /// other, and may be needed.
+    /// Returns the cut with the newest known polka, if this node has that cut and it is valid.
+    ///
+    /// The engine itself re-proposes a cut only if it saw the polka during the polka's round. A
+    /// polka that arrived later matters just as much (`docs/spec/agreement.md`, section 4, rule 1):
+    /// members locked on that cut vote for no other, and the quorum may need their stake.
     fn supported_cut(&mut self) -> Option<Cut> {
         let (_, id) = self.close.messages_seen.newest_polka(&self.committee)?;
         let proposal =
@@ -77,13 +78,13 @@ impl Participant {
         (self.judge(&proposal) == Some(true)).then_some(proposal.cut)
     }
 
-    /// Copies of items by id; `None` if one is missing.
+    /// Returns copies of the items with these ids, or `None` if one is missing.
     fn items(&self, ids: &[ItemId]) -> Option<Vec<Item>> {
         ids.iter().map(|id| self.item(id).cloned()).collect()
     }
 
-    /// Executes items by id, once per set; `None` if one is missing or they cannot be executed, which
-    /// is said.
+    /// Executes the items with these ids and caches the result. Returns `None` if an item is
+    /// missing or execution fails; a failure is reported.
     pub(super) fn execute_ids(&mut self, ids: &[ItemId], time: u64) -> Option<Arc<Executed>> {
         if ids.iter().any(|id| self.item(id).is_none()) {
             return None;
@@ -113,7 +114,7 @@ impl Participant {
         }
     }
 
-    /// Judges every proposal whose lists, bodies and items are all held.
+    /// Validates every pending proposal whose lists, bodies and items have all arrived.
     pub(super) fn try_judge(&mut self) {
         let pending = std::mem::take(&mut self.close.judging);
         let epoch = self.close.epoch;
@@ -121,7 +122,8 @@ impl Participant {
             if self.close.epoch != epoch {
                 return;
             }
-            // Liars may sign proposals of any round to come: what those name is not fetched before.
+            // Byzantine members can sign proposals for future rounds, so a proposal's data is not
+            // fetched before its round starts.
             let verdict = (proposal.round <= self.round()).then(|| self.judge(&proposal)).flatten();
             match verdict {
                 None => self.close.judging.push(proposal),
@@ -138,10 +140,11 @@ impl Participant {
         }
     }
 
-    /// Whether a cut is valid; `None` while something that it names is missing.
+    /// Returns whether the proposed cut is valid, or `None` while data that it refers to is
+    /// missing.
     pub(super) fn judge(&mut self, proposal: &Proposal) -> Option<bool> {
         let cut = &proposal.cut;
-        // Subnet, epoch and the cut before are right: the engine asks for no other judgement.
+        // The engine asks for validation only if the subnet, epoch and previous cut are correct.
         if !self.hold_everything(proposal) {
             return None;
         }
@@ -195,10 +198,10 @@ impl Participant {
         Some(differs.is_none())
     }
 
-    /// Of the items that lists of more than 1/3 of stake name, those that a cut may hold.
+    /// Returns the admissible items among `named`, the ids listed by more than 1/3 of stake.
     ///
     /// # Errors
-    /// The ids of those that are not held, so that it cannot be told.
+    /// The ids of the items that are missing locally, whose admissibility is therefore unknown.
     fn demanded(&self, named: &BTreeSet<ItemId>) -> Result<Vec<&Item>, Vec<ItemId>> {
         let (mut demanded, mut missing) = (Vec::new(), Vec::new());
         for id in named {
@@ -211,8 +214,9 @@ impl Participant {
         if missing.is_empty() { Ok(demanded) } else { Err(missing) }
     }
 
-    /// Of the items that lists of more than 1/3 of stake name: those that need not be in the cut,
-    /// because none may hold them or has room for them. `None` while one of them is not held.
+    /// Returns the ids that more than 1/3 of stake lists but that the cut may omit, because the
+    /// items are inadmissible or do not fit. If any listed item is missing, requests it and returns
+    /// `None`.
     pub(super) fn excused(&mut self, lists: &[List]) -> Option<BTreeSet<ItemId>> {
         let mut named = inclusion::mandatory(&self.committee, lists);
         let missing = match self.demanded(&named) {
@@ -233,7 +237,8 @@ impl Participant {
         None
     }
 
-    /// Whether all that a proposal names is held; else asks its proposer for the rest.
+    /// Returns whether all lists, bodies and items of a proposal are available, and requests any
+    /// missing ones from the proposer.
     pub(super) fn hold_everything(&mut self, proposal: &Proposal) -> bool {
         let mut missing = Vec::new();
         for id in &proposal.cut.lists {
@@ -256,11 +261,11 @@ impl Participant {
         missing.is_empty()
     }
 
-    /// Agreement is reached: store the epoch.
+    /// Handles the engine's decision by executing and storing the epoch.
     pub(super) fn decided(&mut self, decision: Decision) {
         let Decision { cut, certificate } = decision;
-        // A node that never judged the cut (it voted nil, or watches) may lack items: it follows by
-        // certificate like one that was away.
+        // A node that never validated the cut (it voted nil, or is an observer) may lack items. It
+        // then fetches the certified epoch from a peer, as if it had been offline.
         let executed = self.execute_ids(&cut.items, cut.time);
         let Some((items, executed)) = self.items(&cut.items).zip(executed) else {
             let peers: Vec<Hotkey> = self.connected.iter().copied().collect();
@@ -272,7 +277,7 @@ impl Participant {
         if differing_root(&cut, &executed.roots).is_some() {
             return self.diverged(&cut, &executed);
         }
-        // So that the state need not be copied.
+        // Drop the cache's reference, so that the state below is moved instead of cloned.
         self.close.executed.clear();
         self.commit_epoch(cut, certificate, items, Arc::unwrap_or_clone(executed), false);
     }

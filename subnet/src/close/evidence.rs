@@ -16,16 +16,17 @@ use crate::effect::{Effect, Report};
 use crate::input::Channel;
 use crate::participant::Participant;
 
-/// Evidence that waits until it changes something, or has room: two commits are an offence before a cut holds either.
+/// Evidence that is waiting to become admissible or for capacity in the pool. For example, two
+/// conflicting commits are already an offence before a cut includes either of them.
 pub(crate) type Waiting = BTreeMap<ItemId, Item>;
 
-/// Pieces that wait at most.
+/// Maximum number of waiting pieces of evidence.
 const WAITING: usize = ganglion_types::limits::LIST_EVIDENCE;
-/// Epochs that they wait.
+/// Number of epochs after the offence for which waiting evidence is retried.
 const WAIT_EPOCHS: u64 = 8;
 
 impl Participant {
-    /// Two votes or proposals that the engine found.
+    /// Submits evidence for two conflicting votes or proposals that the engine found.
     pub(crate) fn prove_equivocation(&mut self, pair: &Equivocation) {
         let evidence = match pair {
             Equivocation::Votes { first, second } => Evidence::of_votes(first, second),
@@ -37,8 +38,9 @@ impl Participant {
         self.hold_evidence(evidence);
     }
 
-    /// The epoch is taken from a peer. The engine tells of offences only when it decides, and an equivocator can see to it
-    /// that nobody who has heard both of its votes does.
+    /// Submits evidence for the equivocations in the message buffer, when the epoch is fetched from
+    /// a peer. The engine reports offences only when it decides, and an equivocator can arrange
+    /// that no node that received both of its votes decides the epoch itself.
     pub(crate) fn prove_offences_heard(&mut self) {
         for (offender, evidence) in self.close.messages_seen.take_offences() {
             if Some(offender) != self.me && !injected::is(Bug::EquivocatorSpared) {
@@ -47,9 +49,10 @@ impl Participant {
         }
     }
 
-    /// An authentic row or commit that is about to be held: one that contradicts another is proof of it.
+    /// Checks an authenticated weight vector or commit before it enters the pool, and submits
+    /// evidence if it conflicts with a pooled item.
     pub(crate) fn note_contradiction(&mut self, item: &Item) {
-        // Nobody shows what it did itself.
+        // A node does not report its own equivocation.
         let own = self.me.is_some_and(|me| me.as_bytes() == item.body().signer());
         if own || !matches!(item.kind(), Kind::Weights | Kind::WeightCommit) {
             return;
@@ -58,7 +61,7 @@ impl Participant {
         self.hold_evidence(evidence);
     }
 
-    /// Tries what waited, on the state after another cut.
+    /// Retries the waiting evidence against the state after a new cut.
     pub(crate) fn retry_evidence(&mut self) {
         let closing = self.closing().get();
         for (id, item) in std::mem::take(&mut self.waiting_evidence) {
@@ -71,7 +74,8 @@ impl Participant {
         }
     }
 
-    /// Holds and gossips evidence that would change something now and finds room; keeps it for later if not.
+    /// Pools and gossips evidence if it is admissible and fits in the pool; otherwise queues it for
+    /// a later retry.
     fn hold_evidence(&mut self, evidence: Option<Evidence>) {
         let Some(evidence) = evidence else { return };
         let note = format!(
@@ -87,7 +91,7 @@ impl Participant {
         }
     }
 
-    /// Holds and gossips evidence. `false` if it would change nothing now, or finds no room.
+    /// Pools and gossips evidence. Returns `false` if it is currently inadmissible or does not fit.
     fn publish_evidence(&mut self, item: &Item) -> bool {
         if self.pool.get(&item.id()).is_some() {
             return true;
@@ -104,8 +108,9 @@ impl Participant {
         true
     }
 
-    /// Lets what ranks lower in the pool yield to an admissible item, until the own list is due. What lists of others name is
-    /// held by those who signed them, and fetched once it must be in the cut.
+    /// Evicts a lower-ranked pool item in favour of an admissible one, but only until this node's
+    /// own list is due. Evicting an item that other members listed is safe: they keep it, and this
+    /// node fetches it if the cut must include it.
     pub(crate) fn free_capacity(&mut self, item: &Item) {
         if !self.close.has_listed() {
             self.pool.evict_for(item, &self.state);

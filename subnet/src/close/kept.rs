@@ -14,14 +14,15 @@ use ganglion_types::{Canonical as _, Cut, Digest, Item, ItemId, Kind, ListBody, 
 use crate::effect::Effect;
 use crate::participant::Participant;
 
-/// First byte of an agreement-log entry: an item, or a list's header.
+/// First byte of an agreement-log entry that contains an item or a list header.
 pub(super) const ITEM: u8 = 2;
-/// The same of a list's body.
+/// First byte of an agreement-log entry that contains a list body.
 pub(super) const BODY: u8 = 3;
 
 impl Participant {
-    /// Puts an item into the log. What a list names must be in the cut, and a cut that was voted for may
-    /// be decided: if all who hold it in memory alone restart at once, the epoch could never close.
+    /// Writes an item to the agreement log. A listed item may be required in the cut, and a cut
+    /// with votes may be decided, so the epoch could never close if all nodes lost the item in a
+    /// restart.
     pub(super) fn keep_item(&mut self, id: &ItemId) {
         if injected::is(Bug::ItemsNotLogged) {
             return;
@@ -34,7 +35,8 @@ impl Participant {
         }
     }
 
-    /// Puts all that a cut names into the log, before we vote for it.
+    /// Writes all items, lists and bodies of a cut to the agreement log, before this node votes for
+    /// it.
     pub(super) fn keep_cut(&mut self, cut: &Cut) {
         if injected::is(Bug::ItemsNotLogged) {
             return;
@@ -52,7 +54,8 @@ impl Participant {
         }
     }
 
-    /// Holds again what the process before this one put into the log, whether or not we may sign.
+    /// Reloads the items, lists and bodies that the previous process logged, whether or not this
+    /// node may sign.
     pub(crate) fn restore_kept(&mut self) {
         let log = std::mem::take(&mut self.close.recovered_log);
         for entry in &log {
@@ -63,7 +66,7 @@ impl Participant {
                     };
                     self.close.logged.insert(Digest::new(*item.id().as_bytes()));
                     if item.kind() == Kind::InclusionList {
-                        // A cut that was voted for cites it.
+                        // The list was logged because a cut that this node voted for cites it.
                         self.hold_list(&item, true);
                     } else {
                         self.take_wanted(item);

@@ -20,17 +20,18 @@ use ganglion_types::{
 
 use crate::exchange::intake::Rejection;
 
-/// Rounds behind the current one of which everything is kept: votes may be late, and decide.
+/// Number of rounds before the current one whose messages are all kept, because late votes can
+/// still decide the height.
 const ROUNDS_BEHIND: u32 = 5;
 
-/// What a message is one of.
+/// Key under which a bounded number of agreement messages is buffered.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Slot {
     List(Hotkey),
     Vote(Round, VoteType, Hotkey),
     Proposal(Round),
     Polka(Round, CutId),
-    /// Of votes of any kind, or of precommits.
+    /// The flag is true for a skip certificate (votes of any type) and false for one of precommits.
     RoundCertificate(Round, bool),
 }
 
@@ -49,7 +50,7 @@ impl Slot {
         }
     }
 
-    /// Messages kept of it: two of a signer show that it signed two.
+    /// Returns the slot's capacity. Two messages from one signer are enough to prove equivocation.
     const fn room(&self) -> usize {
         match self {
             Self::List(_) | Self::Vote(..) => 2,
@@ -63,11 +64,12 @@ impl Slot {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct MessageBuffer {
     held: BTreeMap<Digest, Arc<AgreementMessage>>,
-    /// The digests of those, by what they are one of.
+    /// The digests of the buffered messages, by slot.
     slots: BTreeMap<Slot, Vec<Digest>>,
-    /// Own messages that are not to be told.
+    /// Digests of this node's own messages that count as seen but are never offered to peers.
     echoes: BTreeSet<Digest>,
-    /// The first proof against each member that signed two things for one slot. It outlives its round.
+    /// The first evidence against each member that signed two messages for one slot. It is kept
+    /// after the messages of its round are dropped.
     offences: BTreeMap<Hotkey, Evidence>,
     round: Round,
     /// The newest polka known when the round began.
@@ -75,23 +77,24 @@ pub(crate) struct MessageBuffer {
 }
 
 impl MessageBuffer {
-    /// Digests of what others can have from here.
+    /// Returns the digests of the messages that peers can request from this node.
     pub(crate) fn ids(&self) -> impl Iterator<Item = &Digest> {
         self.held.keys()
     }
 
-    /// A message by digest.
+    /// Returns the buffered message with this digest.
     #[must_use]
     pub(crate) fn get(&self, digest: &Digest) -> Option<&AgreementMessage> {
         self.held.get(digest).map(Arc::as_ref)
     }
 
-    /// Every message, own ones too.
+    /// Returns all buffered messages, including this node's own.
     pub(super) fn messages(&self) -> impl Iterator<Item = &AgreementMessage> {
         self.held.values().map(Arc::as_ref)
     }
 
-    /// All but lists, by round: what an engine that starts now is given.
+    /// Returns all messages except inclusion lists, in round order, to feed to a newly started
+    /// engine.
     pub(super) fn by_round(&self) -> Vec<(Digest, Arc<AgreementMessage>)> {
         let all = self.held.iter().filter(|(_, message)| message.round().is_some());
         let mut all: Vec<_> = all.map(|(id, message)| (*id, Arc::clone(message))).collect();
@@ -99,27 +102,30 @@ impl MessageBuffer {
         all
     }
 
-    /// Whether a message was taken or made here.
+    /// Returns whether this node has already accepted or created the message with this digest.
     #[must_use]
     pub(crate) fn has_seen(&self, digest: &Digest) -> bool {
         self.held.contains_key(digest) || self.echoes.contains(digest)
     }
 
-    /// The digest of a message if that very message is held. Most of what is pushed is, and is not hashed again.
+    /// Returns the digest of `message` if an identical one is buffered. Most pushed messages are
+    /// duplicates, so this avoids hashing them again.
     pub(super) fn digest_of(&self, message: &AgreementMessage) -> Option<Digest> {
         let held = self.slots.get(&Slot::of(message))?;
         held.iter().find(|digest| self.get(digest) == Some(message)).copied()
     }
 
-    /// From now on a repetition of this message is dropped before it is looked at.
+    /// Marks a message as seen without buffering it, so that later copies are dropped as
+    /// duplicates.
     pub(crate) fn note_echo(&mut self, digest: Digest) {
         self.echoes.insert(digest);
     }
 
-    /// Whether there is a place for a message that is not held. Cheap: it comes before the signature.
+    /// Checks that a new message can be buffered. This is cheap and precedes signature
+    /// verification.
     ///
     /// # Errors
-    /// Its round is too far behind or ahead, or the place is taken.
+    /// The message's round is too far behind or ahead, or its slot is full.
     pub(super) fn has_capacity(&self, message: &AgreementMessage) -> Result<(), Rejection> {
         let round = message.round().unwrap_or(self.round);
         if is_behind(round, self.round) && !self.matters_still(message) {
@@ -137,16 +143,18 @@ impl MessageBuffer {
         Ok(())
     }
 
-    /// Whether a message of a round long over can show a polka newer than the newest known one, is the cut
-    /// of that one, on which somebody may be locked, or is a polka that the engine may lack.
+    /// Returns whether a message from an old round is still needed. That applies to a prevote that
+    /// could form a newer polka, to a missing proposal of the newest polka's cut (on which a member
+    /// may be locked), and to any polka certificate.
     fn matters_still(&self, message: &AgreementMessage) -> bool {
         let newer = |round: Round| self.polka.is_none_or(|(newest, _)| round > newest);
         match message {
             AgreementMessage::Vote(vote) => {
                 vote.vote_type == VoteType::Prevote && vote.cut.is_some() && newer(vote.round)
             }
-            // Of a member that prevotes twice the engine counts the first vote alone, so it may lack a polka
-            // that is known here. It passes over what it has or could not use before any signature.
+            // The engine counts only the first prevote of an equivocating member, so it may lack a
+            // polka that this buffer knows. It skips known or useless certificates before verifying
+            // any signature.
             AgreementMessage::Polka(_) => true,
             AgreementMessage::Proposal(proposal) => self.polka.is_some_and(|(_, cut)| {
                 proposal.cut.id() == cut
@@ -156,7 +164,7 @@ impl MessageBuffer {
         }
     }
 
-    /// Holds a message that was taken or is our own.
+    /// Buffers an accepted or locally created message, and records any equivocation that it proves.
     pub(super) fn note(&mut self, digest: Digest, message: &Arc<AgreementMessage>) {
         if self.held.insert(digest, Arc::clone(message)).is_some() {
             return;
@@ -169,12 +177,12 @@ impl MessageBuffer {
         }
     }
 
-    /// Gives up what proves two votes or two proposals for one slot, by offender.
+    /// Removes and returns the evidence of conflicting votes or proposals, by offender.
     pub(crate) fn take_offences(&mut self) -> BTreeMap<Hotkey, Evidence> {
         std::mem::take(&mut self.offences)
     }
 
-    /// A round begins: forgets what no longer matters, and tells it.
+    /// Advances to `round`, drops the messages that are no longer needed and returns their digests.
     pub(super) fn round_begins(&mut self, round: Round, committee: &Committee) -> BTreeSet<Digest> {
         self.round = round;
         self.polka = self.newest_polka(committee);
@@ -189,7 +197,7 @@ impl MessageBuffer {
                     vote.vote_type == VoteType::Prevote && at == newest && vote.cut == Some(cut)
                 }
                 AgreementMessage::Polka(polka) => at == newest && polka.cut == cut,
-                // One of them is enough.
+                // One proposal of the polka's cut is enough.
                 message => {
                     proposes(message, &cut).is_some() && !std::mem::replace(&mut proposed, true)
                 }
@@ -214,14 +222,14 @@ impl MessageBuffer {
         self.polka
     }
 
-    /// The newest round in which a quorum prevoted for one cut, by votes and by polkas together, and
-    /// that cut.
+    /// Returns the newest round in which a quorum prevoted for one cut, and that cut. Individual
+    /// prevotes and the signatures in polka certificates count together.
     pub(super) fn newest_polka(&self, committee: &Committee) -> Option<(Round, CutId)> {
         newest_polka(self.messages(), committee)
     }
 }
 
-/// What two messages prove, if one member may not sign both.
+/// Returns evidence of equivocation if the two messages conflict.
 fn contradiction(one: &AgreementMessage, other: &AgreementMessage) -> Option<Evidence> {
     match (one, other) {
         (AgreementMessage::Vote(one), AgreementMessage::Vote(other)) => {
@@ -234,12 +242,12 @@ fn contradiction(one: &AgreementMessage, other: &AgreementMessage) -> Option<Evi
     }
 }
 
-/// Whether a round is over for so long that little of it matters.
+/// Returns whether `round` is more than `ROUNDS_BEHIND` rounds before the current one.
 const fn is_behind(round: Round, current: Round) -> bool {
     round.get().saturating_add(ROUNDS_BEHIND) < current.get()
 }
 
-/// The proposal that a message is, if it is one of this cut.
+/// Returns the proposal in `message` if it proposes `cut`.
 pub(super) fn proposes<'a>(message: &'a AgreementMessage, cut: &CutId) -> Option<&'a Proposal> {
     match message {
         AgreementMessage::Proposal(proposal) if proposal.cut.id() == *cut => Some(proposal),
@@ -320,7 +328,7 @@ mod tests {
     }
 
     impl MessageBuffer {
-        /// As on arrival.
+        /// Checks the capacity and buffers the message, like the arrival path.
         fn take(&mut self, message: &AgreementMessage) -> Result<(), Rejection> {
             self.has_capacity(message)?;
             self.note(digest(message), &Arc::new(message.clone()));
@@ -348,7 +356,7 @@ mod tests {
         (id, AgreementMessage::Proposal(Box::new(proposal)))
     }
 
-    /// All four members vote nil twice.
+    /// Returns a nil prevote and a nil precommit from each of the four members.
     fn lost(round: u32) -> Vec<AgreementMessage> {
         let kinds = [VoteType::Prevote, VoteType::Precommit];
         kinds.iter().flat_map(|kind| (1..=4).map(|one| vote(*kind, round, None, one))).collect()
@@ -371,7 +379,7 @@ mod tests {
         let (old, new) = (prevotes(3, OLD, &[1, 2, 4]), prevotes(5, NEW, &[1, 3, 4]));
         assert_eq!(newest(&[old.clone(), new.clone()]), Some(NEW));
         assert_eq!(newest(&[new, old.clone()]), Some(NEW));
-        // A later round without a polka takes nothing away.
+        // A later round without a polka does not change the result.
         assert_eq!(newest(&[old, prevotes(6, NEW, &[1, 4])]), Some(OLD));
     }
 
@@ -435,7 +443,7 @@ mod tests {
         // Three prevotes and one proposal.
         assert_eq!(messages_seen.held.len(), 4);
         assert!(messages_seen.messages().any(|held| proposes(held, &cut).is_some()));
-        // Polkas and what might show a newer one are taken, however old; nothing else is.
+        // Old rounds accept only polka certificates and prevotes that could form a newer polka.
         assert_eq!(messages_seen.take(&polka(2, cut, &[1, 2, 4])), Ok(()));
         assert_eq!(messages_seen.take(&prevotes(1, other, &[1])[0]), Err(Rejection::Stale));
         assert_eq!(
@@ -452,7 +460,8 @@ mod tests {
         assert_eq!(messages_seen.take(&proposal(4, 8).1), Err(Rejection::Stale), "once");
     }
 
-    /// Liars prevoted twice, so that no engine has the newer polka, and one member is locked on the older.
+    /// Byzantine members prevoted twice, so no engine has the newer polka, and one member is locked
+    /// on the older one.
     #[test]
     fn a_polka_that_the_engine_may_lack_is_taken_however_old() {
         let mut messages_seen = MessageBuffer::default();
@@ -463,7 +472,7 @@ mod tests {
         assert_eq!(messages_seen.newest_polka(&committee()), Some((Round::new(1), NEW)));
         assert_eq!(messages_seen.take(&polka(0, OLD, &[1, 2, 4])), Ok(()));
         assert_eq!(messages_seen.take(&polka(0, OLD, &[1, 2, 3, 4])), Err(Rejection::Duplicate));
-        // It lasts for the round.
+        // The old certificate is dropped when the next round starts.
         messages_seen.round_begins(Round::new(7), &committee());
         assert_eq!(messages_seen.held.len(), 3);
     }

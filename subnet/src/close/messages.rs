@@ -58,8 +58,8 @@ impl Participant {
         }
     }
 
-    /// The arrival checks for one message of agreement, then what it means. Gives its digest, which `hash` is asked for
-    /// only if the cheaper checks leave it open.
+    /// Runs the arrival checks on an agreement message, processes it and returns its digest. `hash`
+    /// is called only if the cheaper checks pass and no identical message is buffered.
     pub(crate) fn on_agreement_message(
         &mut self,
         from: Hotkey,
@@ -112,7 +112,8 @@ impl Participant {
         Ok(digest)
     }
 
-    /// Subnet and membership: cheap, before any signature.
+    /// Checks the subnet and the signers' committee membership. This is cheap and precedes
+    /// signature verification.
     pub(super) fn check_message_form(&self, message: &AgreementMessage) -> Result<(), Rejection> {
         let member = |hotkey: &Hotkey| self.committee.stake_of(hotkey).is_some();
         let permitted = match message {
@@ -140,7 +141,8 @@ impl Participant {
         if permitted { Ok(()) } else { Err(Rejection::NotPermitted) }
     }
 
-    /// What the engine will ask too: who may propose, the signatures, the stake behind a certificate.
+    /// Verifies a message as the engine later will: the proposer's turn, the signatures, and the
+    /// stake behind a certificate.
     pub(super) fn verify_message(&mut self, message: &AgreementMessage) -> bool {
         self.count_signature();
         let subnet = self.subnet;
@@ -166,7 +168,8 @@ impl Participant {
         turn == Some(&proposal.signer)
     }
 
-    /// A list in our name must be one of this process, or of the one before it.
+    /// Detects a second process using this node's key: a list signed with that key must come from
+    /// this process or its predecessor.
     pub(super) fn check_twin(&mut self, list: &Item, digest: &Digest) {
         let own = self.me.as_ref().is_some_and(|me| me.as_bytes() == list.body().signer());
         if own && !self.close.gossiped.contains(digest) {
@@ -174,8 +177,8 @@ impl Participant {
         }
     }
 
-    /// Gossips a message of ours the first time; afterwards it only goes out in pushes, because
-    /// gossip drops what it has seen.
+    /// Gossips one of this node's messages, the first time only. Repeats are pushed directly to
+    /// peers, because gossip drops messages that it has already seen.
     pub(super) fn broadcast(&mut self, message: AgreementMessage) {
         let bytes = message.to_bytes();
         let digest = encoded_digest(&bytes);
@@ -195,13 +198,14 @@ impl Participant {
             return;
         }
         if self.close.said.len() >= SAID {
-            // The list comes first and stays; the oldest vote goes.
+            // Evict the oldest vote or proposal, and keep the inclusion list at index 0.
             self.close.said.remove(1);
         }
         self.close.said.push(message);
     }
 
-    /// Pushes what we said at this height to every peer, while it is undecided.
+    /// Pushes this node's messages for the undecided height to every peer, or asks for their status
+    /// if there are none.
     pub(crate) fn on_resend(&mut self) {
         let again = self.now.mono.saturating_add(self.schedule.resend.saturating_mul(2));
         if !injected::is(Bug::SaidOnce) {
@@ -245,12 +249,12 @@ pub(crate) const fn kind_of(message: &AgreementMessage) -> Kind {
     }
 }
 
-/// What a message of agreement is named by between nodes.
+/// Returns the digest by which nodes identify an agreement message.
 pub(crate) fn message_digest(message: &AgreementMessage) -> Digest {
     encoded_digest(&message.to_bytes())
 }
 
-/// The same, from its canonical bytes.
+/// Returns the digest of an agreement message, given its canonical encoding.
 pub(crate) fn encoded_digest(bytes: &[u8]) -> Digest {
     tagged_hash("ganglion/agreement-message", &[bytes])
 }

@@ -44,32 +44,34 @@ use crate::participant::{ExecutedCuts, Participant};
 
 /// First byte of an agreement-log entry: a record of the engine.
 const RECORD_ENGINE: u8 = 0;
-/// First byte of an agreement-log entry: the own list, `length u32 BE ‖ item ‖ body`.
+/// First byte of an agreement-log entry with this node's inclusion list, encoded as
+/// `length u32 BE ‖ item ‖ body`.
 const RECORD_LIST: u8 = 1;
-/// Proposals whose judgement waits for items: one per round that can be current.
+/// Maximum number of proposals awaiting validation: one per round that can be current.
 const JUDGING: usize = 16;
-/// Named items are held for this many of the largest cuts.
+/// Capacity for items fetched by id, as a multiple of the largest cut.
 const CUTS_NAMED: usize = 2;
-/// Executions kept: candidates of one height.
+/// Maximum number of cached executions of candidate cuts at one height.
 const EXECUTIONS: usize = 8;
-/// Messages of ours that are pushed again while undecided.
+/// Maximum number of this node's own messages that are resent while the height is undecided.
 const SAID: usize = 16;
-/// Lists held per member: one that counts, one that shows that it signed two.
+/// Inclusion lists stored per member: the one that counts, and a second that shows equivocation.
 const LISTS_EACH: usize = 2;
 
-/// Everything about the height being closed.
+/// The agreement state of the height being closed.
 #[derive(Debug)]
 pub struct Close {
     epoch: Epoch,
     lists: BTreeMap<ItemId, (InclusionList, Item)>,
-    /// The list of each member that counts: the first that came.
+    /// The first inclusion list received from each member, which is the one that counts.
     first: BTreeMap<Hotkey, ItemId>,
-    /// The second list of whoever signed two.
+    /// The second list of each member that signed more than one.
     second: BTreeSet<ItemId>,
     bodies: BTreeMap<Digest, Arc<ListBody>>,
-    /// Lists that are held with their body.
+    /// Lists whose header and body have both arrived.
     whole: BTreeMap<ItemId, List>,
-    /// Ids that whole lists of more than 1/3 of stake name; none when such a list has come since.
+    /// Cache of the ids that complete lists of more than 1/3 of stake contain. Cleared whenever
+    /// another list becomes complete.
     demanded: Option<Arc<BTreeSet<ItemId>>>,
     named: BTreeMap<ItemId, Item>,
     named_bytes: usize,
@@ -78,8 +80,8 @@ pub struct Close {
     third_at: Option<u64>,
     grace: Grace,
     engine: Option<Engine>,
-    /// Messages of this height, own ones too: for an engine that starts later or starts again, and for
-    /// peers that lack them.
+    /// This height's messages, including this node's own. They are replayed to an engine that
+    /// starts late or restarts, and served to peers that lack them.
     pub(crate) messages_seen: MessageBuffer,
     gossiped: BTreeSet<Digest>,
     said: Vec<AgreementMessage>,
@@ -87,7 +89,7 @@ pub struct Close {
     judging: Vec<Proposal>,
     executed: ExecutedCuts,
     recovered_log: Vec<Vec<u8>>,
-    /// Items, lists and bodies that are in the log.
+    /// Digests of the items, lists and bodies that are already in the agreement log.
     logged: BTreeSet<Digest>,
 }
 
@@ -99,11 +101,11 @@ enum Grace {
 }
 
 impl Close {
-    /// A fresh height, or the one that the recovered log belongs to.
+    /// Creates the state for a height, taking over the recovered log if it belongs to that height.
     #[must_use]
     pub fn new(epoch: Epoch, recovered: &mut Recovered) -> Self {
         let ours = recovered.signed == Some(epoch);
-        // Taken, not copied: the log of a long height is large.
+        // Move the log instead of cloning it: after many rounds it is large.
         let recovered_log = recovered.log.as_mut().filter(|_| ours).map(std::mem::take);
         Self {
             epoch,
@@ -131,13 +133,14 @@ impl Close {
         }
     }
 
-    /// Stake whose lists are held.
+    /// Returns the stake of the members whose inclusion lists have arrived.
     #[must_use]
     pub fn stake_seen(&self, committee: &Committee) -> u64 {
         committee.stake_of_all(self.first.keys())
     }
 
-    /// When lists of more than 1/3 of stake were first held, on the monotonic clock.
+    /// Returns the time on the monotonic clock at which lists from more than 1/3 of stake had
+    /// arrived.
     #[must_use]
     pub const fn third_received_at(&self) -> Option<u64> {
         self.third_at
@@ -150,19 +153,22 @@ impl Close {
         self.third_received_at()
     }
 
-    /// Whether what the process before this one said at this height is yet to be said again.
+    /// Returns whether the previous process left a log of this height that has not been replayed
+    /// yet.
     #[must_use]
     pub const fn has_recovered_log(&self) -> bool {
         !self.recovered_log.is_empty()
     }
 
-    /// Whether the own list is signed or due, by this process or the one before it: what it names must stay held.
+    /// Returns whether this node's list is due or may be signed already, by this process or the
+    /// previous one. From then on, the items that it lists must not be evicted.
     #[must_use]
     pub const fn has_listed(&self) -> bool {
         self.deadline_passed || self.own_list || self.has_recovered_log()
     }
 
-    /// Whether an item can be held beside the pool: of one cut, and of what must be in the next.
+    /// Returns whether a fetched item fits in the storage outside the pool, which is sized for one
+    /// cut plus the items that the next cut must include.
     fn has_capacity_for(&self, item: &Item) -> bool {
         let bytes = self.named_bytes.saturating_add(item.encoded_len());
         self.named.len() < limits::CUT_ITEMS.saturating_mul(CUTS_NAMED)
@@ -171,7 +177,8 @@ impl Close {
 }
 
 impl Participant {
-    /// An item that we hold and that a list or cut may name.
+    /// Looks up an item that a list or cut may refer to: in the pool, among the fetched items, or
+    /// among the list headers.
     pub(crate) fn item(&self, id: &ItemId) -> Option<&Item> {
         let listed = || self.close.lists.get(id).map(|(_, item)| item);
         self.pool.get(id).or_else(|| self.close.named.get(id)).or_else(listed)
@@ -215,7 +222,8 @@ impl Participant {
         self.own_list(item, body);
     }
 
-    /// Holds and says the own list, signed now or before a restart.
+    /// Stores and broadcasts this node's inclusion list, whether newly signed or recovered from the
+    /// log.
     fn own_list(&mut self, item: Item, body: ListBody) {
         self.close.own_list = true;
         self.take_list(&item);
@@ -223,8 +231,9 @@ impl Participant {
         self.broadcast(AgreementMessage::List(item));
     }
 
-    /// Holds an authentic list of a member. A third one of the same member is held only if a proposal
-    /// cites it: whoever holds others of it could never judge that proposal.
+    /// Stores a member's authenticated inclusion list. A third list from the same member is stored
+    /// only if a pending proposal cites it; without this exception, a node that has two other lists
+    /// could never validate that proposal.
     fn take_list(&mut self, item: &Item) {
         let id = item.id();
         let cited = self.close.judging.iter().any(|one| one.cut.lists.contains(&id));
@@ -234,7 +243,8 @@ impl Participant {
     fn hold_list(&mut self, item: &Item, cited: bool) {
         let Body::InclusionList(list) = item.body() else { return };
         let id = item.id();
-        // An own list of before a restart may come back before it is read from the log.
+        // A list that this node signed before a restart may arrive from a peer before the log is
+        // replayed.
         if self.close.lists.contains_key(&id) {
             return;
         }
@@ -256,12 +266,12 @@ impl Participant {
         self.fetch.found(&Want::Item(id));
     }
 
-    /// Bodies are content-addressed: one is held for a list that is held.
+    /// Stores a list body if a stored header refers to its digest.
     pub(crate) fn take_body(&mut self, body: ListBody) {
         self.close.hold_body(body);
     }
 
-    /// Holds an authentic item that was asked for by id.
+    /// Stores an authenticated item that was requested by id.
     pub(crate) fn take_wanted(&mut self, item: Item) {
         match item.kind() {
             Kind::InclusionList if item.body().epoch() == Some(self.close.epoch) => {
@@ -274,7 +284,7 @@ impl Participant {
                 if admissible(&self.state, &item).is_ok() {
                     self.pool.insert(item.clone());
                 }
-                // Kept even if inadmissible: then the cut that names it is invalid.
+                // Keep an inadmissible item too: it shows that a cut containing it is invalid.
                 let bytes = item.encoded_len();
                 if self.close.named.insert(item.id(), item).is_none() {
                     self.close.named_bytes = self.close.named_bytes.saturating_add(bytes);
@@ -284,9 +294,9 @@ impl Participant {
         }
     }
 
-    /// Wants the items that must be in a cut and that we do not hold.
+    /// Schedules fetches for the missing items that the cut must include.
     pub(crate) fn want_listed_items(&mut self) {
-        // Those that fewer members list may not exist, and need not be in.
+        // Items listed by 1/3 of stake or less may not exist, and the cut need not include them.
         let named = self.listed_by_a_third();
         let missing: Vec<&ItemId> = named.iter().filter(|id| self.item(id).is_none()).collect();
         if missing.is_empty() {
@@ -300,7 +310,7 @@ impl Participant {
         }
     }
 
-    /// Ids that lists of more than 1/3 of stake name.
+    /// Returns the ids that appear in the lists of more than 1/3 of stake.
     fn listed_by_a_third(&mut self) -> Arc<BTreeSet<ItemId>> {
         let (committee, close) = (&self.committee, &mut self.close);
         let named = close.demanded.take();
@@ -323,7 +333,7 @@ impl Participant {
         }
     }
 
-    /// Does whatever the lists, bodies and items at hand now allow.
+    /// Advances agreement as far as the available lists, bodies and items allow.
     pub(crate) fn pursue_agreement(&mut self) {
         if self.close.lists.is_empty() && self.close.judging.is_empty() {
             return;
@@ -332,7 +342,8 @@ impl Participant {
         if self.close.third_at.is_none() && self.committee.exceeds_third(seen) {
             self.close.third_at = Some(self.now.mono);
             if !self.close.deadline_passed {
-                // Enough others are at their deadline for ours to be over.
+                // More than 1/3 of stake has reached its deadline, so this node closes its window
+                // too.
                 self.on_deadline();
                 return;
             }
@@ -365,7 +376,8 @@ impl Participant {
         }
     }
 
-    /// Whether votes of more than 1/3 of stake are here: the others wait for no more lists.
+    /// Returns whether more than 1/3 of stake has voted, which means that other members have
+    /// stopped waiting for lists.
     fn others_vote(&self) -> bool {
         let voters: BTreeSet<Hotkey> = self
             .close
@@ -419,13 +431,13 @@ impl Participant {
             if let Some(engine) = &mut self.close.engine {
                 engine.trust_signature(&message);
             }
-            // Checked when it came; what the engine finds wrong with it beyond that is nothing new.
+            // The message was verified on arrival, so it does not matter if the engine ignores it.
             let _ = self.give_engine(message.as_ref().clone());
         }
     }
 
-    /// Signing begins, perhaps in the middle of a height: what the process before this one said is
-    /// said again, and everything goes on from there.
+    /// Resumes agreement once this node may sign, possibly in the middle of a height. Replays the
+    /// previous process's log, resends its messages and continues from there.
     pub(crate) fn resume_agreement(&mut self) {
         if !self.may_sign() {
             return;
@@ -439,7 +451,7 @@ impl Participant {
                     Some((item, body)) => self.own_list(item, body),
                     None => return self.unreadable_log(),
                 },
-                // Held since the start.
+                // `restore_kept` already loaded these entries at startup.
                 Some((&(kept::ITEM | kept::BODY), _)) => {}
                 _ => return self.unreadable_log(),
             }
@@ -448,19 +460,20 @@ impl Participant {
         if !had_said && self.close.deadline_passed {
             self.sign_list();
         }
-        // An engine that only followed so far starts again as one that votes. With a log it starts here
-        // and nowhere else: started from the lists at hand, it would know nothing of what it signed.
+        // Restart a mute engine as a voting one. If there is a log, the engine must be started
+        // here: started from the available lists alone, it would not know what it has already
+        // signed.
         let follows = self.close.engine.take().is_some();
         let epoch = self.close.epoch;
         if follows || !records.is_empty() {
             self.start_engine(&records);
         }
-        // The log may lead to the decision, and the next epoch has a deadline of its own.
+        // Replaying the log may have decided the epoch, and the next epoch has its own deadline.
         if self.close.epoch != epoch {
             return;
         }
         if had_said {
-            // Its deadline had passed for the process before this one.
+            // The previous process had already reached this epoch's deadline.
             self.on_deadline();
         }
         self.pursue_agreement();
@@ -471,7 +484,8 @@ impl Participant {
         self.halt(Halt::Agreement { epoch: self.close.epoch, reason });
     }
 
-    /// Takes a message that is new: to the engine, or, its signature checked, for when it starts.
+    /// Passes a new message to the engine. If the engine has not started yet, verifies the message
+    /// and buffers it for later.
     fn feed_engine(
         &mut self,
         digest: Digest,
@@ -487,7 +501,7 @@ impl Participant {
         }
         let epoch = self.close.epoch;
         self.give_engine(message.as_ref().clone())?;
-        // It may have decided the epoch, and the next one is no place for it.
+        // The message may have decided the epoch, and must not enter the next epoch's buffer.
         if self.close.epoch == epoch {
             self.close.messages_seen.note(digest, message);
         }

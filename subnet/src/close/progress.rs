@@ -7,14 +7,15 @@ use ganglion_types::{AgreementMessage, Hotkey, Round, VoteType};
 use crate::effect::Phase;
 use crate::participant::Participant;
 
-/// What a participant has received about the open epoch.
+/// The progress of closing the open epoch, according to the messages that a participant has
+/// received.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct ClosingProgress {
     /// The furthest step that each member has signed: 0 for its list, then two for each round, the
     /// prevote and the precommit. Members that signed nothing are left out.
     pub steps: BTreeMap<Hotkey, u64>,
-    /// Connected peers.
+    /// The number of connected peers.
     pub peers: usize,
     /// Whether the participant is applying fetched epochs and has no open window.
     pub catching_up: bool,

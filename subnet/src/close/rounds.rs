@@ -26,8 +26,8 @@ impl Participant {
         self.close.engine.as_ref().map_or(Round::default(), |engine| engine.round())
     }
 
-    /// Notes that a proposal is to be judged. If there are too many, the one whose round is furthest from
-    /// the current one goes.
+    /// Queues a proposal for validation. If the queue is full, drops the proposal whose round is
+    /// furthest from the current one.
     pub(super) fn judge_later(&mut self, proposal: Proposal) {
         let current = self.round().get();
         self.close.judging.push(proposal);
@@ -40,7 +40,7 @@ impl Participant {
         }
     }
 
-    /// A cut of an older round is of use only if somebody may be locked on it.
+    /// Drops pending proposals from earlier rounds, unless a member may be locked on their cut.
     fn forget_old_proposals(&mut self, round: Round) {
         let locked = self.close.messages_seen.polka();
         self.close
@@ -48,8 +48,9 @@ impl Participant {
             .retain(|one| one.round >= round || locked.is_some_and(|(_, cut)| one.cut.id() == cut));
     }
 
-    /// Of each member those lists stay that came first; then what a proposal or the log names, the items
-    /// that must be in a cut, and the wish for what of all this is missing.
+    /// Drops the lists, bodies, fetched items and pending fetches that are no longer needed. Keeps
+    /// each member's first two lists, the data that a live proposal or the log refers to, and the
+    /// items that the cut must include.
     fn forget_named(&mut self) {
         let mut needed = self.cited();
         needed.extend(self.listed_by_a_third().iter());
@@ -62,7 +63,7 @@ impl Participant {
         });
         let listed: BTreeSet<Digest> = lists.values().map(|(list, _)| list.body).collect();
         bodies.retain(|digest, _| listed.contains(digest));
-        // First lists stay, so what they demand does too.
+        // Each member's first list is kept, so the cached set of required ids stays valid.
         whole.retain(|id, _| lists.contains_key(id));
         named.retain(|id, _| needed.contains(id) || in_log(id));
         *named_bytes =
@@ -73,7 +74,8 @@ impl Participant {
         });
     }
 
-    /// Lists and items of the proposals that are judged, and of the one that somebody may be locked on.
+    /// Returns the list and item ids of the pending proposals, and of the proposal that a member
+    /// may be locked on.
     fn cited(&self) -> BTreeSet<ItemId> {
         let locked = self.close.messages_seen.polka().map(|(_, cut)| cut);
         let locked =

@@ -7,10 +7,10 @@
 //! ```text
 //! log of the open height:  intact ► Probing   none ► Listening   torn ► Mute   no watermark ► MuteOneEpoch
 //!
-//! Probing             ── nobody is further ───────────────────────► Active
-//! Probing, Active     ── others lead on through epochs ───────────► Listening
-//! Listening           ── one length without its own key ──────────► Active
-//! Listening           ── its key at a height that has no log here ► Mute
+//! Probing             ── no peer is ahead ────────────────────────► Active
+//! Probing, Active     ── fetches epochs it did not witness ───────► Listening
+//! Listening           ── one epoch length without its own key ────► Active
+//! Listening           ── sees its key at a height without a log ──► Mute
 //! Mute, MuteOneEpoch  ── that epoch has passed ───────────────────► Listening
 //! ```
 //!
@@ -25,54 +25,58 @@ use ganglion_types::{Epoch, Role};
 use crate::effect::{Effect, Halt, Phase, Report, Timer};
 use crate::participant::Participant;
 
-/// What the store remembers of the process before this one.
+/// The data that the store recovered from the previous process.
 #[derive(Clone, Debug, Default)]
 pub struct Recovered {
-    /// The epoch of the watermark; `None` if the file is gone or damaged. 0 for a new node.
+    /// The epoch of the signing watermark: 0 for a new node, and `None` if the file is missing or
+    /// damaged.
     pub signed: Option<Epoch>,
-    /// Entries of the agreement log of the watermark's height, if it holds all that was signed.
+    /// The entries of the agreement log at the watermark's height; `None` unless the log contains
+    /// everything that was signed there.
     pub log: Option<Vec<Vec<u8>>>,
-    /// Item numbers below this one may have been used.
+    /// Item sequence numbers below this value may have been used.
     pub seq_reserved: u64,
     /// The moving averages of the validator's scores.
     pub scores: Option<Vec<u8>>,
-    /// The rows of weights that it committed to ([`crate::round::commit_reveal::SealedRows::to_bytes`]).
+    /// The weight vectors that the validator committed to, encoded by
+    /// [`crate::round::commit_reveal::SealedRows::to_bytes`].
     pub sealed: Option<Vec<u8>>,
 }
 
-/// The right to sign.
+/// The slashing-protection state, which determines whether this process may sign.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Voting {
     /// Not started.
     Idle(Start),
-    /// The log is whole: waiting to hear whether anybody is further than we are.
+    /// The log is intact. The node waits to learn whether any peer is ahead.
     Probing,
-    /// Signing nothing, looking for signatures of our own key.
+    /// The node signs nothing and watches for messages signed with its own key.
     Listening {
-        /// Whether a process before this one may have made them, and left no log of them.
+        /// Whether a previous process may have signed such messages without leaving a log here.
         unsure: bool,
     },
-    /// Signing nothing up to this height.
+    /// The node signs nothing up to and including this height.
     Mute(Epoch),
-    /// Signing nothing until an epoch was seen from its start to its end.
+    /// The node signs nothing until it has observed one epoch from start to end.
     MuteOneEpoch {
-        /// The epoch that is seen from its start.
+        /// The first epoch observed from its start; `None` until that epoch begins.
         whole: Option<Epoch>,
     },
-    /// Signing.
+    /// The node may sign.
     Active,
 }
 
-/// What was found at start.
+/// The condition of the slashing-protection data at startup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Start {
-    /// All that was signed at the open height is known.
+    /// Everything that was signed at the open height is known.
     Whole,
-    /// The open height has no log here: the directory or its key is new, or others have led it there.
+    /// There is no log of the open height: the data directory or its key is new, or the node
+    /// reached this height by syncing.
     Unlogged,
-    /// Something signed at this height is lost.
+    /// The log of this height is damaged or lost, so some of the signed messages are unknown.
     Torn(Epoch),
-    /// It is not even known at which height something was signed.
+    /// The watermark is missing, so even the last height at which the key signed is unknown.
     Unknown,
 }
 
@@ -81,7 +85,7 @@ impl Voting {
     #[must_use]
     pub fn new(recovered: Recovered, closing: Epoch) -> Self {
         let whole = recovered.log.is_some();
-        // A process that ends while it stores a decision leaves the log of the height before.
+        // A process that stops while storing a decision leaves the log of the previous height.
         let is_last = |signed: Epoch| signed != Epoch::GENESIS && signed.next() == closing;
         Self::Idle(match recovered.signed {
             None => Start::Unknown,
@@ -104,7 +108,8 @@ impl Voting {
 }
 
 impl Participant {
-    /// Whether anything may be signed now. Miners and observers have no votes to contradict.
+    /// Returns whether this node may sign now. Miners and observers have no votes to contradict, so
+    /// they normally skip the wait at startup.
     #[must_use]
     pub fn may_sign(&self) -> bool {
         self.me.is_some() && self.voting == Voting::Active
@@ -120,8 +125,9 @@ impl Participant {
     pub(crate) fn begin_voting(&mut self) {
         let first = self.closing() == Epoch::GENESIS.next();
         let age = self.now.wall.saturating_sub(self.config.manifest.genesis_time);
-        // In a subnet that is older, a directory without a past may be the second one of its key, however
-        // long nobody is there to say so.
+        // In a subnet older than one epoch, a data directory without history may not be the first
+        // to use its key. That doubt has no time limit, since peers may be unreachable for any
+        // time.
         let late = first && age >= self.schedule.epoch;
         self.unsure_until = if late { u64::MAX } else { self.in_one_length() };
         let Voting::Idle(start) = self.voting.clone() else { return };
@@ -137,12 +143,14 @@ impl Participant {
         }
     }
 
-    /// Long enough for peers to connect and answer; short against an epoch.
+    /// Returns the probing time: long enough for peers to connect and answer, but short relative to
+    /// an epoch.
     const fn probing(&self) -> u64 {
         self.schedule.epoch / 5
     }
 
-    /// From now on all that is signed at the open height is in its log.
+    /// Starts the open height's log and enables signing, so that everything signed from now on is
+    /// logged.
     fn begin_signing(&mut self) {
         self.send(Effect::ResetLog(self.closing()));
         self.set_voting(Voting::Active);
@@ -169,7 +177,8 @@ impl Participant {
             Voting::Listening { .. } => self.schedule.epoch,
             _ => return,
         };
-        // Who hears nobody hears nothing of its key either, and nor does who is on the way to the open height.
+        // A node without peers, or one that is still syncing, cannot see messages signed with its
+        // key at the open height, so it must keep waiting.
         self.sync.count_present();
         let behind = !self.saw_last && self.sync.is_behind(self.state.epoch());
         if self.is_cut_off() || (self.is_unsure() && behind) {
@@ -182,15 +191,18 @@ impl Participant {
         }
     }
 
-    /// Whether nobody is connected without whom this node can decide nothing.
+    /// Returns whether this node has no peers and is not a quorum by itself.
     fn is_cut_off(&self) -> bool {
         let own = self.me.and_then(|me| self.committee.stake_of(&me)).unwrap_or(0);
         self.connected.is_empty() && !self.committee.is_quorum(own)
     }
 
-    /// An epoch was decided; `closing` is the next. If a peer has shown that it was over before anything of it was
-    /// heard here, this key may have signed since the records of this process end. Only soon after the start; and
-    /// a mere claim says nothing, or any liar could silence a validator.
+    /// Updates the signing state after an epoch was decided; `closing` is the next epoch.
+    ///
+    /// If the node fetched the epoch without witnessing it, its key may have signed after its own
+    /// records end, so it listens again. An active node does so only shortly after startup. Only a
+    /// certified epoch has this effect: if a peer's claim were enough, any Byzantine peer could
+    /// silence a validator.
     pub(crate) fn epoch_passed(&mut self, closing: Epoch) {
         let led = !self.saw_last;
         let unsure = led && self.now.mono < self.unsure_until;
@@ -205,18 +217,20 @@ impl Participant {
                 self.voting = Voting::MuteOneEpoch { whole: Some(closing) };
             }
             Voting::MuteOneEpoch { whole: Some(whole) } if closing > whole => self.listen(led),
-            // It has a seat no more, and may get another.
+            // The node is no longer a validator. It must be able to sign, as it may register again.
             Voting::Probing | Voting::Listening { .. } if !self.is_validator() => {
                 self.set_voting(Voting::Active);
             }
-            // Only of the height that is open can it be heard: one length from the last that has passed.
+            // The key can be observed only at the open height, so listen for a full epoch length
+            // after the last fetched epoch.
             Voting::Probing | Voting::Listening { .. } if led => self.listen(true),
             Voting::Active if unsure && self.is_validator() => self.listen(true),
             _ => {}
         }
     }
 
-    /// Whether what this key signed at the open height may be missing here. Then its log is not begun.
+    /// Returns whether this key may have signed messages at the open height that this node has no
+    /// record of. The height's log is not started in that case.
     pub(crate) fn is_unsure(&self) -> bool {
         self.voting == Voting::Listening { unsure: true }
     }
@@ -228,10 +242,11 @@ impl Participant {
         }
     }
 
-    /// A statement in our name, for the height being closed, that this process has not made.
+    /// Handles a message for the open height that is signed with this node's key but was not
+    /// created by this process. Halts unless a previous process can have signed it.
     ///
-    /// What the process before this one said at this height may still be on its way to us, and may be all that
-    /// is left of it: of a directory that was lost, or of the machine that the key was on.
+    /// Messages of the previous process may still be in transit. They may be the only remaining
+    /// trace of it, if its data directory was lost or the key was on another machine.
     pub(crate) fn own_key_seen(&mut self, epoch: Epoch) {
         if self.is_unsure() {
             return self.set_voting(Voting::Mute(epoch));

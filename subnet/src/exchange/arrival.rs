@@ -9,7 +9,7 @@ use crate::effect::{Effect, Report, Verdict};
 use crate::input::{Channel, GossipToken, Ticket};
 use crate::participant::Participant;
 
-/// A message of the next epoch, kept until this one is decided.
+/// A message for the next epoch, buffered until the current epoch is decided.
 #[derive(Debug)]
 pub(crate) struct EarlyMessage {
     from: Hotkey,
@@ -18,9 +18,9 @@ pub(crate) struct EarlyMessage {
     bytes: Vec<u8>,
 }
 
-/// Messages of the next epoch kept.
+/// Maximum number of buffered messages for the next epoch.
 const EARLY_MESSAGES: usize = 1_024;
-/// Their bytes.
+/// Maximum total size of the buffered messages for the next epoch.
 const EARLY_BYTES: usize = 8 * 1024 * 1024;
 
 impl Participant {
@@ -45,7 +45,8 @@ impl Participant {
         }
     }
 
-    /// Keeps a message of the next epoch, with its verdict open; false if it is not kept.
+    /// Buffers a message for the next epoch and defers its verdict. Returns false if the buffer is
+    /// full.
     pub(crate) fn keep_early(
         &mut self,
         from: Hotkey,
@@ -70,7 +71,7 @@ impl Participant {
         }
     }
 
-    /// The arrival checks for one item, then what it means.
+    /// Runs the arrival checks on a gossiped item and, if they pass, processes it.
     fn receive_item(
         &mut self,
         from: Hotkey,
@@ -123,7 +124,7 @@ impl Participant {
         self.defined_epoch(EpochBundle::from_proto(epoch).ok()?)
     }
 
-    /// The epoch, if this subnet defines all its items.
+    /// Returns `epoch` if the subnet's manifest allows all of its items.
     pub(crate) fn defined_epoch(&self, epoch: EpochBundle) -> Option<EpochBundle> {
         let manifest = &self.config.manifest;
         epoch.items.iter().all(|item| intake::is_defined(item, manifest)).then_some(epoch)
@@ -139,7 +140,7 @@ impl Participant {
         admissible(&self.state, item).map_err(|_| Rejection::Inadmissible)
     }
 
-    /// Checks a signature, and counts it.
+    /// Verifies an item's signature and increments `signatures_checked`.
     pub(crate) fn verify(&mut self, item: &Item) -> bool {
         self.signatures_checked = self.signatures_checked.saturating_add(1);
         item.verify()
@@ -155,11 +156,11 @@ impl Participant {
 
     fn check_epoch(&self, item: &Item) -> Result<(), Rejection> {
         let closing = self.closing();
-        // The epochs whose cuts may hold it, as far as the item itself says.
+        // The range of epochs whose cuts may include the item, judging by its own fields.
         let (first, last) = match item.body() {
             Body::RegistryOp(op) => (None, Some(op.valid_until)),
             Body::WeightReveal(reveal) => {
-                // How late it may be is its meaning.
+                // The admissibility check decides how late a reveal may be.
                 (Some(reveal.epoch.next()), None)
             }
             Body::Evidence(evidence) => (Some(evidence.epoch()), None),
@@ -170,13 +171,14 @@ impl Participant {
         }
         match first {
             Some(first) if first == closing.next() => Err(Rejection::Early),
-            // Not kept: we lag and catch up, or the sender makes numbers up.
+            // Not buffered: either this node is behind and will sync, or the sender invented the
+            // epoch.
             Some(first) if first > closing => Err(Rejection::Future),
             _ => Ok(()),
         }
     }
 
-    /// Whether the signer may say this kind of thing at all. Cheap look-ups only.
+    /// Checks that the signer may send this kind of item. Uses only cheap lookups.
     fn check_signer(&self, item: &Item) -> Result<(), Rejection> {
         let member =
             |hotkey: &Hotkey| self.state.uid_of(hotkey).and_then(|uid| self.state.participant(uid));
@@ -199,8 +201,8 @@ impl Participant {
             Body::RegistryOp(op) if op.operation.is_of_hotkey() || op.operation.is_heartbeat() => {
                 member(&Hotkey::new(op.signer)).is_some()
             }
-            // Whether an operation may be done is its meaning; anybody may register, or show an
-            // offence.
+            // Anyone may register or submit evidence. The admissibility check decides whether a
+            // particular operation is allowed.
             Body::RegistryOp(_) | Body::Evidence(_) => true,
             Body::PeerRecord(_) | Body::Receipt(_) => false,
         };
@@ -217,7 +219,7 @@ impl Participant {
         self.round.has_capacity(item.kind(), signer, item.id())
     }
 
-    /// What an authentic item leads to.
+    /// Adds an authenticated item to the pool, or passes it to the task round.
     fn admit(&mut self, item: Item) -> Result<(), Rejection> {
         if item.kind().is_cut_kind() {
             self.free_capacity(&item);
@@ -274,14 +276,15 @@ impl Participant {
         }
     }
 
-    /// An operation of this node's own user.
+    /// Checks and gossips an operation that was submitted to this node, and reports the outcome.
     pub(crate) fn on_submit(&mut self, ticket: Ticket, bytes: &[u8]) {
         let result = intake::decode(bytes, &self.subnet, Channel::Ops)
             .map_err(|rejection| format!("the operation is {}", rejection.name()))
             .and_then(|item| {
                 let id = item.id();
                 match self.check_item(None, item.clone()) {
-                    // Sent again by a careful client: it is on its way.
+                    // A duplicate is a client's retry of a pending operation, so it counts as
+                    // success.
                     Ok(()) | Err(Rejection::Duplicate) => Ok(id),
                     Err(rejection) => Err(match admissible(&self.state, &item) {
                         Err(reason) => reason.to_string(),

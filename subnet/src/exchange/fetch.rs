@@ -10,40 +10,42 @@ use crate::catch_up::sync::Asked;
 use crate::effect::{Effect, Timer};
 use crate::participant::Participant;
 
-/// A thing known by name.
+/// The identifier of a missing object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Want {
-    /// An item named by a list or cut.
+    /// An item that a list or cut refers to.
     Item(ItemId),
-    /// A list body named by its header.
+    /// A list body that a list header refers to.
     Body(Digest),
 }
 
-/// Wanted things with the peers that named them. Each is asked of its peers in turn, one at a time.
+/// The missing objects and the peers that referred to them. Each object is requested from those
+/// peers in turn, one at a time.
 #[derive(Clone, Debug, Default)]
 pub struct Fetch {
     wanted: BTreeMap<Want, Source>,
-    /// Whether a timer is set at which everything that is still missing is asked for again.
+    /// Whether the timer for retrying all missing objects is set.
     armed: bool,
 }
 
 #[derive(Clone, Debug, Default)]
 struct Source {
-    /// Peers that should hold it, in the order they were heard of.
+    /// The peers that should have the object, in the order in which they were added.
     peers: Vec<Hotkey>,
-    /// How many times it was asked for.
+    /// The number of times the object has been requested.
     asked: usize,
 }
 
-/// Times that a thing is asked for before another may take its place.
+/// Number of unsuccessful requests after which an entry may be evicted from a full table.
 const GIVE_UP: usize = 3;
-/// Peers remembered per wanted thing.
+/// Maximum number of peers remembered per missing object.
 const PEERS: usize = 8;
-/// Things wanted at once: more than the largest cut names.
+/// Maximum number of missing objects: more than the largest cut refers to.
 const WANTED: usize = limits::CUT_ITEMS + limits::COMMITTEE;
 
 impl Fetch {
-    /// Notes that `peer` should hold `want`. False if the table is full of what was hardly asked for yet.
+    /// Records that `want` is missing and that `peer` should have it. Returns false if the table is
+    /// full and no entry has been requested often enough to be evicted.
     pub fn want(&mut self, want: Want, peer: Hotkey) -> bool {
         if matches!(want, Want::Body(_)) && injected::is(Bug::BodiesNotFetched) {
             return false;
@@ -59,8 +61,9 @@ impl Fetch {
         true
     }
 
-    /// Gives up what was asked for most often, and in vain: a liar can name any number of things that there
-    /// are not. What is missing after all is wanted again.
+    /// Evicts the entries with the most unsuccessful requests, because a Byzantine member can refer
+    /// to any number of objects that do not exist. Objects that are still needed are added again
+    /// later. Returns whether there is capacity now.
     fn free_capacity(&mut self) -> bool {
         let most = self.wanted.values().map(|source| source.asked).max().unwrap_or(0);
         if most >= GIVE_UP {
@@ -69,12 +72,12 @@ impl Fetch {
         self.wanted.len() < WANTED
     }
 
-    /// It is held now.
+    /// Removes an object that has arrived.
     pub fn found(&mut self, want: &Want) {
         self.wanted.remove(want);
     }
 
-    /// Whether it was asked for: an item that nobody named is not taken from a response.
+    /// Returns whether the object is being fetched. Unrequested objects in a response are ignored.
     #[must_use]
     pub fn is_wanted(&self, want: &Want) -> bool {
         self.wanted.contains_key(want)
@@ -86,31 +89,34 @@ impl Fetch {
         self.wanted.is_empty()
     }
 
-    /// Keeps what is still wanted.
+    /// Keeps only the entries for which `wanted` returns true.
     pub fn retain(&mut self, wanted: impl Fn(&Want) -> bool) {
         self.wanted.retain(|want, _| wanted(want));
     }
 
-    /// Forgets everything.
+    /// Removes all entries and resets the timer flag.
     pub fn clear(&mut self) {
         *self = Self::default();
     }
 
-    /// Whether a timer is to be set: something is missing, and none is. The caller sets it.
+    /// Returns true if objects are missing and no retry timer is set. The caller must then set it.
     pub fn arm(&mut self) -> bool {
         let needed = !self.armed && !self.wanted.is_empty();
         self.armed |= needed;
         needed
     }
 
-    /// The timer has fired.
+    /// Records that the retry timer has fired.
     pub fn fired(&mut self) {
         self.armed = false;
     }
 
-    /// The next requests: each wanted thing of the next of its peers that is connected, or of any
-    /// connected peer once all of them have had their turn. Without `again`, only of what was never
-    /// asked for. A turn with nobody to ask does not count.
+    /// Returns the next requests to send. Each object is requested from the next connected peer
+    /// that referred to it and, once all of those have been tried, from all connected peers in
+    /// turn.
+    ///
+    /// Unless `again` is set, only objects that were never requested are included. An attempt does
+    /// not count if there is no peer to ask.
     pub fn requests(
         &mut self,
         connected: &BTreeSet<Hotkey>,
@@ -166,7 +172,7 @@ fn chunks(list: Vec<Vec<u8>>, size: usize) -> impl Iterator<Item = Vec<Vec<u8>>>
 }
 
 impl Participant {
-    /// Asks for what has become missing, and again, elsewhere, until it is there.
+    /// Requests newly missing objects, and schedules retries with other peers until they arrive.
     pub(crate) fn start_fetching(&mut self) {
         self.request_missing(false);
     }
@@ -189,7 +195,8 @@ impl Participant {
             };
             self.ask_for(peer, asked, request);
         }
-        // What is not here by then is asked of the next peer, or of the first one that is connected.
+        // Objects that are still missing then are requested from the next peer, or from the first
+        // one to connect.
         if self.fetch.arm() {
             let next = self.now.mono.saturating_add(self.schedule.resend.max(200));
             self.set_timer(Timer::Fetch, next);

@@ -1,10 +1,10 @@
 //! Arrival checks, cheapest first (`docs/spec/items.md`).
 //!
 //! ```text
-//! size ► canonical form ► subnet ► kind ► epoch ► signer ► duplicate ► room ► peer's rate ► signature ► meaning
+//! size ► canonical form ► subnet ► kind ► epoch ► signer ► duplicate ► capacity ► rate ► signature ► admissibility
 //! ```
 //!
-//! Items that any key may sign (operations and evidence) are checked for meaning before their
+//! Items that any key may sign (operations and evidence) are checked for admissibility before their
 //! signature. Until the signature is verified, only the sending peer can be blamed. Admissibility
 //! never depends on these checks: an item that this node refuses to forward may still be valid in a
 //! cut.
@@ -19,43 +19,43 @@ use ganglion_types::{
 use crate::effect::Verdict;
 use crate::input::Channel;
 
-/// Why an item went no further.
+/// The reason why an arriving item or message was not accepted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Rejection {
-    /// Over its size limit.
+    /// The item exceeds its size limit.
     Oversize,
-    /// Not the message expected, or a field out of range.
+    /// The bytes do not decode to the expected message, or a field is out of range.
     Malformed,
-    /// Not in canonical form.
+    /// The encoding is not canonical.
     NonCanonical,
-    /// For another subnet.
+    /// The item belongs to another subnet.
     WrongSubnet,
-    /// Not of a kind that travels here.
+    /// The item's kind does not belong on this topic.
     WrongKind,
-    /// Of an epoch that is closed, or of a round that is long over.
+    /// The item belongs to a closed epoch, or to a round that is too old.
     Stale,
-    /// Of the epoch that opens next: kept until then.
+    /// The item belongs to the next epoch, and is buffered until that epoch opens.
     Early,
-    /// Of an epoch beyond the next, or of a round far ahead.
+    /// The item belongs to an epoch after the next, or to a round too far ahead.
     Future,
-    /// Signed in the name of one who may not.
+    /// The signer lacks the required role, permit or committee membership.
     NotPermitted,
-    /// Held already.
+    /// This node already has the item.
     Duplicate,
-    /// The sending peer sends too much.
+    /// The sending peer exceeded its rate limit.
     PeerRate,
-    /// The signature does not hold.
+    /// The signature is invalid.
     BadSignature,
-    /// The signer says too much.
+    /// The signer exceeded its quota for this kind of item.
     SignerRate,
-    /// It breaks a rule of the subnet in its present state.
+    /// The item breaks a rule of the subnet in the current state.
     Inadmissible,
     /// A queue or table is full.
     Full,
 }
 
 impl Rejection {
-    /// Every reason.
+    /// All rejection reasons.
     pub const ALL: [Self; 15] = [
         Self::Oversize,
         Self::Malformed,
@@ -96,8 +96,8 @@ impl Rejection {
         }
     }
 
-    /// Whether the peer that sent it must have known better: these faults can be seen without any
-    /// state, so an honest peer would not have forwarded it.
+    /// Returns whether the sending peer is at fault. These errors can be detected without any
+    /// state, so an honest peer would not have forwarded the message.
     #[must_use]
     pub const fn blames_sender(self) -> bool {
         matches!(
@@ -111,7 +111,7 @@ impl Rejection {
         )
     }
 
-    /// What the network should do with the message.
+    /// Returns the gossip verdict for a message that was rejected for this reason.
     #[must_use]
     pub const fn verdict(self) -> Verdict {
         if self.blames_sender() { Verdict::Reject } else { Verdict::Ignore }
@@ -128,13 +128,14 @@ impl From<&DecodeError> for Rejection {
     }
 }
 
-/// Most bytes an item of a kind may have: far below the general limit for the small ones.
+/// Returns the maximum encoded size of an item of this kind. For small kinds it is far below the
+/// general limit.
 #[must_use]
 pub const fn size_max(kind: Kind) -> usize {
     match kind {
-        // Two packed lists of at most 4096 varints of three bytes, or a sheet, and the head.
+        // Two packed lists of at most 4096 three-byte varints, or a sheet, plus the header.
         Kind::Weights | Kind::WeightReveal => 26 * 1024,
-        // Two rows of weights, and the pair around them.
+        // Two weight vectors, plus the evidence that wraps them.
         Kind::Evidence => 53 * 1024,
         Kind::TaskBatch | Kind::OutputBatch => limits::ITEM_BYTES,
         Kind::PeerRecord => 4 * 1024,
@@ -149,7 +150,8 @@ pub const fn size_max(kind: Kind) -> usize {
     }
 }
 
-/// Most bytes this item may have: [`size_max`] of its kind, except for the two large operations.
+/// Returns the maximum encoded size of this item: the [`size_max`] of its kind, except for the two
+/// large operations, `ProvideRegistry` and `ReviseTaskParams`.
 #[must_use]
 pub const fn size_limit(item: &Item) -> usize {
     let usual = size_max(item.kind());
@@ -161,9 +163,9 @@ pub const fn size_limit(item: &Item) -> usize {
     }
 }
 
-/// Whether the subnet's protocol has this item. A bundle, a revision of task params or a registry of
-/// more than 1,024 members is malformed unless the manifest enables it: older nodes cannot decode
-/// it, and all nodes must treat it alike.
+/// Returns whether the subnet's manifest allows this item. A bundle, a revision of task params or a
+/// registry of more than 1,024 members is malformed unless the manifest enables it: older nodes
+/// cannot decode it, and all nodes must treat it alike.
 #[must_use]
 pub fn is_defined(item: &Item, manifest: &Manifest) -> bool {
     let Body::RegistryOp(RegistryOp { operation, .. }) = item.body() else {
@@ -178,7 +180,7 @@ pub fn is_defined(item: &Item, manifest: &Manifest) -> bool {
     }
 }
 
-/// Form, subnet and kind: everything that needs no state.
+/// Decodes an item and runs the stateless checks: size, canonical form, subnet and kind.
 ///
 /// # Errors
 /// The first check that fails.
@@ -190,7 +192,7 @@ pub fn decode(bytes: &[u8], subnet: &SubnetId, channel: Channel) -> Result<Item,
     Ok(item)
 }
 
-/// Size, subnet and kind of an item of so many bytes.
+/// Checks the size, subnet and kind of an item whose encoding is `bytes` long.
 ///
 /// # Errors
 /// The first check that fails.
@@ -213,8 +215,9 @@ pub fn check_form(
     if fits { Ok(()) } else { Err(Rejection::WrongKind) }
 }
 
-/// Whether the payloads of a task or output batch are of the subnet's round format: blobs in format 1
-/// only; in format 2 a bundle alone in its list, and everything within the manifest's limits.
+/// Returns whether the payloads of a task or output batch match the subnet's round format. Blobs
+/// are allowed only in format 1. Bundles are allowed only in format 2, and a bundle must be the
+/// only payload in its list. Inline payloads and bundles must be within the manifest's size limits.
 #[must_use]
 pub fn fits_round_format(body: &Body, task: &TaskSpec) -> bool {
     let fits = |list: &[Payload], limit: u32| {
@@ -235,7 +238,8 @@ pub fn fits_round_format(body: &Body, task: &TaskSpec) -> bool {
     }
 }
 
-/// Where items of a kind travel by themselves; none for what travels inside something else.
+/// Returns the gossip topic for items of this kind, or `None` if they are sent only inside other
+/// messages.
 #[must_use]
 pub const fn channel_of(kind: Kind) -> Option<Channel> {
     match kind {
@@ -257,7 +261,7 @@ pub struct PeerRates {
 
 #[derive(Clone, Copy, Debug)]
 struct Bucket {
-    /// Thousandths of a message.
+    /// The available tokens, in thousandths of a message.
     tokens: u64,
     at: u64,
 }
@@ -265,9 +269,9 @@ struct Bucket {
 impl Bucket {
     const FULL: u64 = PeerRates::BURST.saturating_mul(1_000);
 
-    /// What is in it by now.
+    /// Returns the tokens available at time `mono`, after refilling.
     fn filled(&self, mono: u64) -> u64 {
-        // One thousandth of a message per millisecond for each message per second.
+        // A rate in messages per second equals a rate in thousandths of a message per millisecond.
         let earned = mono.saturating_sub(self.at).saturating_mul(PeerRates::PER_SECOND);
         self.tokens.saturating_add(earned).min(Self::FULL)
     }
@@ -277,21 +281,23 @@ impl PeerRates {
     /// Messages per second that one peer may send us, on average. In a subnet of 256 uids a peer
     /// forwards about 1,000 messages an epoch; at the shortest epoch that is 500 a second.
     pub const PER_SECOND: u64 = 500;
-    /// Messages at once.
+    /// The number of messages that one peer may send in a burst.
     pub const BURST: u64 = 2_000;
-    /// Peers remembered; the network connects to fewer.
+    /// Maximum number of peers tracked. The network layer connects to fewer than this.
     pub const PEERS: usize = 1_024;
 
-    /// No peer has sent anything.
+    /// Creates an empty table.
     #[must_use]
     pub const fn new() -> Self {
         Self { buckets: BTreeMap::new() }
     }
 
-    /// Whether one more message of this peer is welcome.
+    /// Takes one token from the peer's bucket. Returns false if the peer is over its rate limit, or
+    /// if it is new and the table is full.
     pub fn take(&mut self, peer: Hotkey, mono: u64) -> bool {
         if !self.buckets.contains_key(&peer) && self.buckets.len() >= Self::PEERS {
-            // A full bucket says no more than none. What peers had sent may be looked at after they have left.
+            // A full bucket is equivalent to no entry, so it can be dropped. Stale entries exist
+            // because a peer's messages may be processed after it has disconnected.
             self.buckets.retain(|_, bucket| bucket.filled(mono) < Bucket::FULL);
             if self.buckets.len() >= Self::PEERS {
                 return false;
@@ -390,7 +396,7 @@ mod tests {
         assert!((1..1_024).all(|n| rates.take(peer(n), 0)));
         assert!(!rates.take(peer(1_024), 1), "none has refilled");
         assert!(rates.take(peer(1_024), 2));
-        // Who has sent too much is not forgotten for it.
+        // A peer that has used up its tokens keeps its entry.
         assert_eq!((0..10_000).take_while(|_| rates.take(busy, 2)).count(), 1);
     }
 }

@@ -1,5 +1,5 @@
-//! Every node's part in spreading items: checking what arrives, pooling it, fetching what is missing,
-//! answering peers, and reconciling pools when gossip has lost something.
+//! Item exchange between nodes: arrival checks, the pool, fetching missing data, answering peers,
+//! and reconciling pools when gossip has lost messages.
 
 pub(crate) mod arrival;
 pub mod fetch;

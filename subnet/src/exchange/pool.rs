@@ -11,39 +11,49 @@ use ganglion_types::{
 
 use super::intake::Rejection;
 
-/// Items of cut kinds whose signature held and that were admissible when they came.
+/// Items that a cut can include, whose signature was valid and that were admissible on arrival.
 ///
-/// Bounds: of each [`Part`] four times what the fullest list names, [`Pool::WEIGHTS`] of one signer's weights and as many commits,
-/// [`Pool::REVEALS`] of its reveals, [`Pool::EVIDENCE`] against one offender, [`Pool::OPERATIONS`] of one
-/// account, [`Pool::TENANCY`] of one hotkey and one registration, [`Pool::REGISTRY`] of one member about another chain's registry.
+/// Each [`Part`] has capacity for four times as many items as one inclusion list may contain. These
+/// quotas also apply:
+///
+/// * [`Pool::WEIGHTS`] weight vectors per signer, and as many commits;
+/// * [`Pool::REVEALS`] reveals per signer;
+/// * [`Pool::EVIDENCE`] pieces of evidence per offender;
+/// * [`Pool::OPERATIONS`] operations per account;
+/// * one registration and `Pool::MEMBERSHIP_OPS` other operations per hotkey;
+/// * [`Pool::REGISTRY`] operations per committee member about another chain's registry.
 #[derive(Clone, Debug, Default)]
 pub struct Pool {
     items: BTreeMap<ItemId, Item>,
-    /// By part, kind and signer: of weights and commits a signer has as many each.
+    /// Item counts by part, kind and signer. Weight vectors and commits have separate quotas.
     held: BTreeMap<(Part, Kind, [u8; 32]), usize>,
     parts: BTreeMap<Part, usize>,
-    /// Looked up once a part that it ranks has no more room.
+    /// Balances and stakes for ranking items, loaded when a ranked part first becomes full.
     holdings: Option<Holdings>,
-    /// The first epoch whose offences cost a hotkey anything, looked up once evidence comes.
+    /// For each hotkey, the first epoch whose offences can be slashed. Loaded when evidence first
+    /// arrives.
     answering: Option<BTreeMap<Hotkey, Epoch>>,
 }
 
-/// What fills up by itself: what anybody may say keeps nothing out that members say.
+/// A section of the pool with its own capacity, so that items that anyone can sign cannot crowd out
+/// the items of committee members.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Part {
-    /// Weights, or commits to them: those with a permit cannot fill it.
+    /// Weight vectors and weight commits. Permit holders' quotas cannot exceed this part's
+    /// capacity.
     Weights,
-    /// Reveals: nor can they fill this.
+    /// Weight reveals. Permit holders' quotas cannot exceed this part's capacity.
     Reveals,
     /// Evidence.
     Evidence,
-    /// What members say of another chain's registry: nor can they fill this.
+    /// Committee members' operations about another chain's registry. Their quotas cannot exceed
+    /// this part's capacity.
     Registry,
-    /// Registrations by work, which is what lists rank them by.
+    /// Proof-of-work registrations, which inclusion lists rank by their work.
     Registrations,
-    /// Other operations of hotkeys, which lists rank by what is at stake on them.
+    /// Other operations of hotkeys, which inclusion lists rank by the stake on the hotkey.
     Tenancies,
-    /// Operations of accounts, which lists rank by what these hold.
+    /// Operations of accounts, which inclusion lists rank by the account's holdings.
     Operations,
 }
 
@@ -65,12 +75,12 @@ impl Part {
         }
     }
 
-    /// Whether an item takes the place of one that ranks lower where there is no more room.
+    /// Returns whether a new item can evict a lower-ranked one when this part is full.
     const fn is_ranked(self) -> bool {
         matches!(self, Self::Evidence | Self::Tenancies | Self::Operations)
     }
 
-    /// Most items of it.
+    /// Returns the maximum number of items in this part.
     #[must_use]
     pub const fn most(self) -> usize {
         let registrations = limits::LIST_OPERATIONS / 4;
@@ -84,14 +94,15 @@ impl Part {
         listed.saturating_mul(4)
     }
 
-    /// Most items of one kind and signer in it, or against one offender.
+    /// Returns the maximum number of items per kind and signer or, for evidence, per offender.
     const fn most_of_one(self) -> usize {
         match self {
             Self::Weights => Pool::WEIGHTS,
             Self::Reveals => Pool::REVEALS,
             Self::Evidence => Pool::EVIDENCE,
             Self::Registry => Pool::REGISTRY,
-            // How long it is valid is no part of the work: one solution would fit a thousand items.
+            // The proof of work does not cover `valid_until`, so one solution could be reused for a
+            // thousand items.
             Self::Registrations => 1,
             Self::Tenancies => Pool::MEMBERSHIP_OPS,
             Self::Operations => Pool::OPERATIONS,
@@ -99,8 +110,8 @@ impl Part {
     }
 }
 
-/// Whose bounds an item counts against: its signer's and, since one of a link's two keys costs nothing,
-/// also the linked hotkey's.
+/// Returns the quota keys that an item counts against: its signer's and, for a link, also the
+/// linked hotkey's, because one of a link's two keys is free to create.
 fn holders(item: &Item) -> impl Iterator<Item = (Part, Kind, [u8; 32])> + use<> {
     let linked = match item.body() {
         Body::RegistryOp(op) => op.operation.as_link().map(|link| *link.hotkey.as_bytes()),
@@ -111,25 +122,30 @@ fn holders(item: &Item) -> impl Iterator<Item = (Part, Kind, [u8; 32])> + use<> 
 }
 
 impl Pool {
-    /// Weights of one signer: a counting one, its replacement, and a pair that proves a lie.
+    /// Weight vectors per signer: one that counts, its replacement, and a pair that proves
+    /// equivocation.
     pub const WEIGHTS: usize = 4;
-    /// Reveals of one signer: as many for each open commit.
+    /// Reveals per signer: the quota for weight vectors, for each commit that can be open.
     pub const REVEALS: usize = Self::WEIGHTS * limits::OPEN_COMMITS;
-    /// Evidence against one offender: one piece is enough, and each kind of offence may have some.
+    /// Pieces of evidence per offender. One is enough to punish, but there are several kinds of
+    /// offence.
     pub const EVIDENCE: usize = 8;
-    /// Operations of one account: its window of 16 nonces, twice.
+    /// Operations per account: twice its window of 16 nonces.
     pub const OPERATIONS: usize = 32;
-    /// Operations of one hotkey, but for registrations: it changes what it does, or leaves, and may think better of it.
+    /// Operations per hotkey, excluding registrations: enough to change its role or deregister, and
+    /// to revise that decision.
     pub const MEMBERSHIP_OPS: usize = 4;
 
     /// Former name of [`Self::MEMBERSHIP_OPS`].
     #[deprecated(note = "renamed to `MEMBERSHIP_OPS`")]
     pub const TENANCY: usize = Self::MEMBERSHIP_OPS;
-    /// Words of one member about another chain's registry: an observation and a snapshot, and those of a block later.
+    /// Operations per committee member about another chain's registry: an observation and a
+    /// snapshot, for each of two blocks.
     pub const REGISTRY: usize = 4;
 
-    /// Whether one more item of this signer has room. Cheap: asked before the signature is checked. What
-    /// is ranked may still find none: [`Pool::evict_for`].
+    /// Checks that the item is new and within its signer's quota and the pool's capacity. This is
+    /// cheap and precedes signature verification. An item of a ranked part passes even if the part
+    /// is full, and then fits only if [`Pool::evict_for`] frees capacity.
     ///
     /// # Errors
     /// [`Rejection::Duplicate`], [`Rejection::SignerRate`] or [`Rejection::Full`].
@@ -153,14 +169,14 @@ impl Pool {
         self.has_capacity(item)
     }
 
-    /// Whether there is no more room for what is like this item.
+    /// Returns whether the part that this item belongs to is full.
     #[must_use]
     pub fn is_full(&self, item: &Item) -> bool {
         let part = Part::of(item);
         self.parts.get(&part).is_some_and(|held| *held >= part.most())
     }
 
-    /// Takes an authentic, admissible item; nothing happens without room.
+    /// Inserts an authenticated, admissible item. Does nothing if there is no capacity for it.
     pub fn insert(&mut self, item: Item) {
         if self.has_capacity(&item).is_ok() && !self.is_full(&item) {
             for holder in holders(&item) {
@@ -173,8 +189,9 @@ impl Pool {
         }
     }
 
-    /// Where evidence or operations have no more room, drops the last one of whom least stands behind, if more stands behind
-    /// this one: the order in which lists take them. Else many with next to nothing would keep out all others.
+    /// If the item's part is ranked and full, evicts the lowest-ranked entry, provided that `item`
+    /// ranks higher. The ranking, by stake or holdings, is the one that inclusion lists use.
+    /// Without eviction, many nearly empty accounts could keep all others out of the pool.
     pub fn evict_for(&mut self, item: &Item, state: &State) {
         let part = Part::of(item);
         if !self.is_full(item) || !part.is_ranked() {
@@ -196,8 +213,10 @@ impl Pool {
         self.evict_for(item, state);
     }
 
-    /// Whether an offence of agreement may cost the offender anything. The state tells it too, at a price: and forged evidence that
-    /// would change nothing blames nobody, as its signatures are not looked at.
+    /// Returns whether the offender has anything that this agreement offence could slash. The
+    /// admissibility check gives the same answer, but is more expensive. A cheap check is needed
+    /// because inadmissible evidence is dropped before its signatures are verified, so forging it
+    /// carries no penalty.
     pub fn may_cost(&mut self, offence: &Evidence, state: &State) -> bool {
         let answering = self.answering.get_or_insert_with(|| state.answering());
         answering.get(offence.offender()).is_some_and(|from| *from <= offence.epoch())
@@ -212,23 +231,24 @@ impl Pool {
         self.parts.entry(Part::of(&item)).and_modify(lower);
     }
 
-    /// An item by id.
+    /// Returns the item with this id.
     #[must_use]
     pub fn get(&self, id: &ItemId) -> Option<&Item> {
         self.items.get(id)
     }
 
-    /// All items, by id.
+    /// Iterates over all items in ascending order of id.
     pub fn iter(&self) -> impl Iterator<Item = &Item> {
         self.items.values()
     }
 
-    /// Ids of all, rising.
+    /// Iterates over all item ids in ascending order.
     pub fn ids(&self) -> impl Iterator<Item = &ItemId> {
         self.items.keys()
     }
 
-    /// Drops what was decided and what the new state does not admit any more.
+    /// Removes the items that a cut included and those that are inadmissible in the new state.
+    /// `decided` must be sorted.
     pub fn settle(&mut self, decided: &[ItemId], state: &State) {
         let items = std::mem::take(&mut self.items);
         self.held.clear();
@@ -243,7 +263,7 @@ impl Pool {
     }
 }
 
-/// What stands behind those who speak, or are spoken of.
+/// The balances and stakes by which signers and offenders are ranked.
 #[derive(Clone, Debug)]
 struct Holdings {
     accounts: BTreeMap<Coldkey, Rao>,
@@ -252,7 +272,9 @@ struct Holdings {
     members: BTreeSet<Hotkey>,
 }
 
-/// Whether it slashes or keeps a member's seat, then what stands behind its signer or offender, and that one's place among equals.
+/// An item's eviction rank; the lowest is evicted first. The flag marks slashing evidence and
+/// committee members' heartbeats. The priority is the stake or holdings of the signer or offender,
+/// with a tie-breaker.
 type Rank = (bool, Priority);
 
 impl Holdings {

@@ -5,8 +5,8 @@
 //! asker                                   answerer
 //!   ├─ DifferencesRequest: sum per section ─►│
 //!   │◄─ Differences: ids where sums differ ──┤
-//!   ├─ Trade: what you lack, what I want ───►│   arrival checks, then gossip on
-//!   │◄─ Trade: what you wanted ──────────────┤
+//!   ├─ Trade: items offered, ids wanted ────►│   arrival checks, then gossip
+//!   │◄─ Trade: the items wanted ─────────────┤
 //!   └ arrival checks
 //! ```
 //!
@@ -30,21 +30,23 @@ use crate::effect::{Effect, Phase, Report, Timer};
 use crate::input::Channel;
 use crate::participant::Participant;
 
-/// Peers asked at once.
+/// Maximum number of peers contacted in one exchange.
 const PEERS: usize = 3;
-/// Times that one thing is offered to one peer in an epoch: requests may be lost.
+/// Maximum number of times that an object is offered to one peer per epoch. It is more than one
+/// because requests may be lost.
 const OFFERS: u8 = 2;
-/// Notes about single things kept: more than all sections of a large subnet hold together.
+/// Maximum number of entries in each per-object table: more than all sections of a large subnet
+/// contain together.
 const NOTES: usize = 16_384;
 
-/// What two nodes compare, in the order of the sums in a request.
+/// A set of objects that two nodes compare. The variants are in the order of a request's checksums.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Section {
-    /// Items of cut kinds.
+    /// Pooled items, which a cut can include.
     Pool,
     /// Tasks, commits and answers of the running round.
     Round,
-    /// Lists, votes, proposals, certificates of the height.
+    /// Inclusion lists, votes, proposals and certificates of the current height.
     Agreement,
 }
 
@@ -59,7 +61,7 @@ impl Section {
         }
     }
 
-    /// Its place among the sums.
+    /// Returns the index of this section's checksum in a request.
     const fn place(self) -> usize {
         match self {
             Self::Pool => 0,
@@ -73,10 +75,11 @@ impl Section {
     }
 }
 
-/// Id of an item, or digest of a message of agreement.
+/// The id of an item, or the digest of an agreement message.
 type Id = [u8; 32];
 
-/// What is remembered between exchanges. Everything but the counters is of one epoch.
+/// The anti-entropy state between exchanges. The per-object tables and cached checksums are reset
+/// in each epoch.
 #[derive(Clone, Debug, Default)]
 pub struct Differences {
     turn: u64,
@@ -84,25 +87,26 @@ pub struct Differences {
     asked: BTreeMap<Hotkey, (u64, bool)>,
     /// When the next exchange is due, on the monotonic clock.
     next: u64,
-    /// Things that came by gossip, and by trade, lately.
+    /// Decaying counts of the objects received by gossip and by reconciliation.
     gossiped: u64,
     traded: u64,
-    /// When things came by gossip: for a moment they are on their way to everybody else too.
+    /// The arrival time of each object received by gossip. For a short time after that, gossip is
+    /// probably still delivering it to other nodes.
     came: BTreeMap<Id, u64>,
-    /// When things that are not here were first heard of.
+    /// The time at which a peer first reported each object that this node lacks.
     named: BTreeMap<Id, u64>,
-    /// How often things were offered to a peer.
+    /// The number of times that each object was offered to each peer.
     offered: BTreeMap<(Hotkey, Id), u8>,
-    /// Things that came by trade and were refused: not asked for again.
+    /// Objects that arrived by reconciliation and were rejected. They are not requested again.
     refused: BTreeSet<Id>,
-    /// The ids that each section held when it was summed last, and their sum.
+    /// For each section, the last computed checksum and the ids that it covers.
     sums: [Option<(Vec<Id>, Digest)>; limits::SECTIONS],
     /// Whether all answers since the last exchange showed no difference; `None` before the first one.
     agreed: Option<bool>,
 }
 
 impl Differences {
-    /// Something arrived by gossip and was taken.
+    /// Records that an object arrived by gossip and was accepted.
     pub(crate) fn came_by_gossip(&mut self, id: Id, now: u64) {
         self.gossiped = self.gossiped.saturating_add(1);
         if self.came.len() < NOTES {
@@ -110,7 +114,7 @@ impl Differences {
         }
     }
 
-    /// A new epoch: what was noted about things of the last one is of no more use.
+    /// Clears the per-object tables and halves the arrival counters for a new epoch.
     pub(crate) fn epoch_passed(&mut self) {
         let (gossiped, traded) = (self.gossiped / 2, self.traded / 2);
         let asked = std::mem::take(&mut self.asked);
@@ -118,8 +122,8 @@ impl Differences {
         *self = Self { turn, asked, next, gossiped, traded, agreed, ..Self::default() };
     }
 
-    /// A round passed: what was noted about messages that no longer matter makes room for others. What was
-    /// refused is asked for again once there is no room to note more.
+    /// Drops the entries for messages that were discarded when an agreement round ended. If the set
+    /// of rejected objects is full, clears it, so that they may be requested again.
     pub(crate) fn round_passed(&mut self, forgotten: &BTreeSet<Digest>) {
         let stays = |id: &Id| !forgotten.contains(&Digest::new(*id));
         self.came.retain(|id, _| stays(id));
@@ -130,12 +134,14 @@ impl Differences {
         }
     }
 
-    /// Whether more arrives by trade than by gossip: this node is cut off from it, or nearly.
+    /// Returns whether more objects arrive by reconciliation than by gossip, which means that
+    /// gossip barely reaches this node.
     const fn is_deaf(&self) -> bool {
         self.traded > self.gossiped
     }
 
-    /// Whether to fetch what a peer names: at once if gossip does not work, else once it had time.
+    /// Returns whether to request an object that a peer has. Gossip first gets `wait` milliseconds
+    /// to deliver it, unless gossip is not working.
     fn is_due(&mut self, id: Id, now: u64, wait: u64) -> bool {
         if self.refused.contains(&id) {
             return false;
@@ -147,7 +153,7 @@ impl Differences {
         now >= first.saturating_add(wait)
     }
 
-    /// Whether to offer a peer what it lacks; counts the offer.
+    /// Returns whether to offer a peer an object that it lacks, and counts the offer if so.
     fn may_offer(&mut self, peer: Hotkey, id: Id, now: u64, wait: u64) -> bool {
         let fresh = self.came.get(&id).is_some_and(|came| now < came.saturating_add(wait));
         if fresh || self.offered.len() >= NOTES {
@@ -161,8 +167,9 @@ impl Differences {
         true
     }
 
-    /// The peers to ask now: those asked longest ago first, and not those who owe an answer for less
-    /// than `patience`. Ties go to the key nearest to `own`, or all nodes would ask the same peers at once.
+    /// Selects the peers for the next exchange, least recently asked first. Skips peers with an
+    /// unanswered request younger than `patience`. Ties go to the key nearest to `own`; otherwise
+    /// all nodes would ask the same peers at once.
     fn next_peers(
         &self,
         own: &Hotkey,
@@ -182,7 +189,7 @@ impl Differences {
         ready.into_iter().take(PEERS).map(|(_, peer)| peer).collect()
     }
 
-    /// A peer has answered.
+    /// Records that a peer answered its last request.
     pub(crate) fn answered(&mut self, peer: &Hotkey) {
         if let Some((_, answered)) = self.asked.get_mut(peer) {
             *answered = true;
@@ -202,7 +209,7 @@ fn xor_distance(one: &Hotkey, other: &Hotkey) -> [u8; 32] {
     distance
 }
 
-/// What one side of a trade gives, within its bounds.
+/// The items and messages that one side sends in a reconciliation, within the size limits.
 #[derive(Debug, Default)]
 struct Parcel {
     items: Vec<proto::Item>,
@@ -236,7 +243,7 @@ impl Parcel {
     }
 }
 
-/// Whether a parcel came unasked, so that what is new in it is told on.
+/// Whether received data was requested. New objects that arrive unrequested are gossiped onwards.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Came {
     Unasked,
@@ -244,7 +251,7 @@ enum Came {
 }
 
 impl Participant {
-    /// Sets the first exchange.
+    /// Schedules the next periodic exchange.
     pub(crate) fn schedule_exchange(&mut self) {
         let wait = self.exchange_pace();
         self.exchange_at(self.now.mono.saturating_add(wait));
@@ -255,19 +262,22 @@ impl Participant {
         self.set_timer(Timer::Exchange, at);
     }
 
-    /// A tenth of the epoch; four times as often while the epoch should be closing, or without gossip.
+    /// Returns the interval between exchanges: a tenth of the epoch, or a fortieth once the
+    /// deadline has passed or while gossip is not working. The minimum is 50 ms.
     fn exchange_pace(&self) -> u64 {
         let closing = self.now.mono >= self.deadline;
         let part = if closing || self.differences.is_deaf() { 40 } else { 10 };
         self.schedule.epoch.checked_div(part).unwrap_or(0).max(50)
     }
 
-    /// How long gossip may take to reach everybody: a fiftieth of the epoch.
+    /// Returns the time allowed for gossip to reach all nodes: a fiftieth of the epoch, at least 20
+    /// ms.
     fn gossip_time(&self) -> u64 {
         (self.schedule.epoch / 50).max(20)
     }
 
-    /// This node said something: soon see whether it has reached others.
+    /// Brings the next exchange forward after this node has published something, to check that it
+    /// reached its peers.
     pub(crate) fn said_something(&mut self) {
         self.differences.agreed = Some(false);
         let at = self.now.mono.saturating_add((self.schedule.epoch / 100).max(20));
@@ -284,8 +294,8 @@ impl Participant {
         self.schedule_exchange();
     }
 
-    /// Compares notes with the next few peers in turn. One that owes an answer is not asked again for a
-    /// tenth of the epoch: in a cut network nobody shouts at a wall.
+    /// Sends this node's checksums to the next few peers. A peer that has not answered is skipped
+    /// for a tenth of the epoch, so that a partition does not cause a stream of futile requests.
     fn exchange(&mut self) {
         let now = self.now.mono;
         let patience = self.schedule.epoch.checked_div(10).unwrap_or(0);
@@ -303,7 +313,8 @@ impl Participant {
         for peer in peers {
             self.differences.asked.insert(peer, (now, false));
             self.differences.turn = self.differences.turn.wrapping_add(1);
-            // Another place each time, so that a section over its bound is told in the end.
+            // Vary the starting id, so that a section too large for one response is eventually
+            // covered.
             let number = self.differences.turn.to_be_bytes();
             let after = tagged_hash("ganglion/differences-after", &[peer.as_bytes(), &number]);
             let request = proto::DifferencesRequest {
@@ -316,12 +327,12 @@ impl Participant {
         }
     }
 
-    /// Ids of what is held in a section, rising.
+    /// Returns the sorted ids of the objects in a section.
     fn held(&self, section: Section) -> BTreeSet<Id> {
         self.ids(section).copied().collect()
     }
 
-    /// The same, in the order in which it is kept.
+    /// Iterates over the ids of the objects in a section, in storage order.
     fn ids(&self, section: Section) -> Box<dyn Iterator<Item = &Id> + '_> {
         match section {
             Section::Pool => Box::new(self.pool.ids().map(ItemId::as_bytes)),
@@ -330,7 +341,7 @@ impl Participant {
         }
     }
 
-    /// Sum of a section, made anew when what is held has changed.
+    /// Returns a section's checksum, recomputing it only if the section's ids have changed.
     fn sum(&mut self, section: Section) -> Digest {
         if let Some(Some((ids, sum))) = self.differences.sums.get(section.place())
             && self.ids(section).eq(ids)
@@ -378,8 +389,9 @@ impl Participant {
         if request.epoch == self.closing().get() {
             let wanted = request.wanted.iter().take(limits::REQUEST_IDS);
             for id in wanted.filter_map(|id| Digest::from_slice(id)) {
-                // Nobody can have us send for ever. Nor may that use up the rate of what the peer sends: it would
-                // keep us from hearing what it passes on, and gossip brings nothing twice.
+                // Rate-limit the data served, so that a peer cannot make this node send without
+                // bound. The limit is separate from the one on incoming messages. Using that one up
+                // would drop the peer's gossip, which is never delivered twice.
                 if !self.given.take(from, self.now.mono) {
                     break;
                 }
@@ -392,7 +404,7 @@ impl Participant {
         proto::response::Response::Trade(proto::Trade { status, items, messages })
     }
 
-    /// Adds what has this id, if it is held and fits.
+    /// Adds the object with this id to `parcel`, if this node has it and it fits.
     fn pack(&self, parcel: &mut Parcel, id: Id) {
         let item = ItemId::new(id);
         if let Some(message) = self.close.messages_seen.get(&Digest::new(id)) {
@@ -427,7 +439,7 @@ impl Participant {
         }
         let mut wanted = Vec::new();
         let mut parcel = Parcel::default();
-        // What closes the epoch goes first.
+        // Agreement messages go first, because they are needed to close the epoch.
         for section in [Section::Agreement, Section::Pool, Section::Round] {
             let Some(theirs) = told.get(&section) else { continue };
             self.compare(from, section, &after, theirs, &mut wanted, &mut parcel);
@@ -442,7 +454,8 @@ impl Participant {
         self.ask_for(from, Asked::Trade, proto::request::Request::Trade(request));
     }
 
-    /// One section: what to ask for, and what to offer.
+    /// Compares one section with a peer's ids. Adds the ids to request to `wanted`, and the objects
+    /// to offer to `parcel`.
     fn compare(
         &mut self,
         peer: Hotkey,
@@ -462,7 +475,7 @@ impl Participant {
         let last = last_told(theirs, after.as_bytes());
         let told = |id: &Id| last.is_none_or(|last| rank(id, after) <= rank(&last, after));
         let mut lacked: Vec<Id> = ours.difference(theirs).copied().filter(|id| told(id)).collect();
-        // Commits before the answers that open them.
+        // Send commits before the answers that reveal them.
         lacked.sort_by_key(|id| self.round.kept(&ItemId::new(*id)).map(Item::kind));
         for id in lacked {
             if self.differences.may_offer(peer, id, now, wait) {
@@ -471,11 +484,12 @@ impl Participant {
         }
     }
 
-    /// Whether something was taken already, held here or not.
+    /// Returns whether this node has already accepted an object that the section's ids do not
+    /// include.
     fn has(&self, section: Section, id: &Id) -> bool {
         match section {
             Section::Pool => self.item(&ItemId::new(*id)).is_some(),
-            // These tell all that they have taken.
+            // This section's ids already include every accepted item.
             Section::Round => false,
             Section::Agreement => self.close.messages_seen.has_seen(&Digest::new(*id)),
         }
@@ -488,7 +502,7 @@ impl Participant {
         self.take_parcel(from, trade.items, trade.messages, Came::Wanted);
     }
 
-    /// The arrival checks for everything in a parcel, as if it had come by gossip.
+    /// Runs the arrival checks on all received items and messages, as if they had come by gossip.
     fn take_parcel(
         &mut self,
         from: Hotkey,
@@ -549,7 +563,8 @@ impl Participant {
         (*digest.as_bytes(), result)
     }
 
-    /// False if the sender is to blame, so that the rest of its parcel is not looked at.
+    /// Records the outcome for one reconciled object. Returns false if the sender is at fault, in
+    /// which case the rest of its data is skipped.
     fn note_traded(&mut self, from: Hotkey, id: Id, result: Result<(), Rejection>) -> bool {
         match result {
             Ok(()) => {
@@ -560,8 +575,8 @@ impl Participant {
                 true
             }
             Err(rejection) => {
-                // An item's id does not cover its signature, and rates are of the sender: the next who has it
-                // may give the true one.
+                // An item's id does not cover its signature, and rate limits are per sender, so in
+                // these two cases another peer may still deliver an acceptable copy.
                 if !matches!(rejection, Rejection::BadSignature | Rejection::PeerRate) {
                     self.differences.refuse(id);
                 }
@@ -574,7 +589,7 @@ impl Participant {
     }
 }
 
-/// Sum of a section: equal if and only if the ids are.
+/// Returns a section's checksum. Two checksums are equal if and only if the sets of ids are.
 fn sum(section: Section, ids: &BTreeSet<Id>) -> Digest {
     let number = section.number().to_be_bytes();
     let mut parts: Vec<&[u8]> = vec![&number];
@@ -582,19 +597,19 @@ fn sum(section: Section, ids: &BTreeSet<Id>) -> Digest {
     tagged_hash("ganglion/held", &parts)
 }
 
-/// All ids, rising from behind `after` and then from the start.
+/// Iterates over all ids in ascending order, starting after `after` and wrapping around.
 fn circle<'a>(ids: &'a BTreeSet<Id>, after: &Id) -> impl Iterator<Item = Id> + 'a {
     let behind = ids.range((Bound::Excluded(*after), Bound::Unbounded));
     let before = ids.range((Bound::Unbounded, Bound::Included(*after)));
     behind.chain(before).copied()
 }
 
-/// Place of an id on the circle that begins behind `after`.
+/// Returns an id's sort key in the wrap-around order that starts after `after`.
 fn rank(id: &Id, after: &Digest) -> (bool, Id) {
     (id <= after.as_bytes(), *id)
 }
 
-/// The id up to which an answer tells; `None` if it left nothing out.
+/// Returns the last id that a possibly truncated response covers, or `None` if it is complete.
 fn last_told(ids: &BTreeSet<Id>, after: &Id) -> Option<Id> {
     if ids.len() < limits::SECTION_IDS {
         return None;

@@ -35,7 +35,8 @@ impl Participant {
             }
             Some(Request::Push(pushed)) => {
                 self.on_push(from, pushed);
-                // Whoever pushes at a decided epoch learns that it is decided.
+                // The status lets a peer that pushes messages for a decided epoch learn of the
+                // decision.
                 Response::Pushed(proto::Pushed { status: Some(self.status()) })
             }
             Some(Request::Stages(asked)) => {
@@ -53,8 +54,8 @@ impl Participant {
         self.send(Effect::Answer(token, response));
     }
 
-    /// The items asked for, as far as one answer takes them, if we hold any of them here; the store
-    /// may hold others.
+    /// Returns the requested items that are in memory, up to the size limit of a response. Returns
+    /// `None` if there are none, in which case the store may have them.
     fn held_items(&self, asked: &proto::ItemsRequest) -> Option<proto::Items> {
         let mut bytes = 0_usize;
         let ids = asked.ids.iter().take(limits::REQUEST_IDS);

@@ -1,8 +1,8 @@
 //! Commit-reveal: a validator commits to its weight vector in one epoch and reveals it in the next.
 //!
 //! ```text
-//! epoch e:    row ► sealed on disk ► WeightCommit ──► Cut(e)
-//! epoch e+1:                         certificate of e held ► WeightReveal ──► Cut(e+1)
+//! epoch e:    weights ► saved on disk ► WeightCommit ──► Cut(e)
+//! epoch e+1:                            certificate of e stored ► WeightReveal ──► Cut(e+1)
 //! ```
 //!
 //! A validator that copies revealed weights is one epoch late. The weights are durable before the
@@ -21,13 +21,14 @@ use crate::effect::{Effect, Report};
 use crate::input::Channel;
 use crate::participant::Participant;
 
-/// Name of the local value that holds the sealed rows.
+/// The key of the local value that stores the committed weight vectors.
 pub const LOCAL_SEALED: &str = "sealed";
 
-/// Epochs whose rows are kept: more than any reveal may be late.
+/// Number of committed weight vectors kept: more than the epochs by which a reveal may be late.
 const SEALED: usize = 8;
 
-/// Rows committed to, by epoch of the commit, as they will be revealed; at most eight.
+/// The prepared reveals of this validator's weight commits, by the epoch of the commit. At most
+/// eight are kept.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SealedRows {
     rows: BTreeMap<Epoch, WeightReveal>,
@@ -41,7 +42,7 @@ impl SealedRows {
         }
     }
 
-    /// Whether the row of a commit of this epoch is kept.
+    /// Returns whether the reveal for this epoch's commit is stored.
     #[must_use]
     pub fn contains(&self, epoch: Epoch) -> bool {
         self.rows.contains_key(&epoch)
@@ -54,7 +55,8 @@ impl SealedRows {
         self.contains(epoch)
     }
 
-    /// For the store: each row's canonical bytes behind their length, u32 BE.
+    /// Encodes the reveals for the store: each as its length (u32 BE), followed by its canonical
+    /// bytes.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = Vec::new();
@@ -67,7 +69,7 @@ impl SealedRows {
         bytes
     }
 
-    /// Reads what [`SealedRows::to_bytes`] wrote; `None` if it did not.
+    /// Decodes the output of [`SealedRows::to_bytes`]. Returns `None` if the bytes are malformed.
     #[must_use]
     pub fn from_bytes(mut bytes: &[u8]) -> Option<Self> {
         let mut sealed = Self::default();
@@ -82,7 +84,7 @@ impl SealedRows {
 }
 
 impl Participant {
-    /// Seals a row, or the bytes of a sheet, and publishes the commit to it.
+    /// Persists the reveal of a weight vector or an encoded sheet, and publishes the commit to it.
     pub(crate) fn commit_to(
         &mut self,
         entries: Vec<(u16, u16)>,
@@ -96,7 +98,8 @@ impl Participant {
             signer,
             mechid: scope.mechid,
             epoch,
-            // Numbered now, next to its commit, so that both are the same items however often they are made.
+            // The reveal's sequence number directly follows the commit's and is fixed now, so that
+            // both items are identical whenever they are recreated.
             seq: self.next_seq(),
             committer: signer,
             entries,
@@ -117,14 +120,15 @@ impl Participant {
         };
         self.sealed.rows.retain(|epoch, row| row.sheet.is_empty() || is_open(epoch));
         self.sealed.seal(reveal);
-        // Before the commit leaves: a row that is lost cannot be opened.
+        // Persist before sending the commit: a lost weight vector could never be revealed.
         let value = self.sealed.to_bytes();
         self.send(Effect::SaveLocal { key: LOCAL_SEALED, value });
         self.commit_again();
     }
 
-    /// Publishes the commit to the row that is sealed for the epoch being closed, if there is one. After a
-    /// restart it is the one from before: a cut may hold that alone, and then no other row could be opened.
+    /// Publishes the commit for the stored reveal of the epoch being closed, and returns whether
+    /// there is one. After a restart this repeats the earlier commit: the cut may include only that
+    /// one, and then no other weight vector could be revealed.
     pub(crate) fn commit_again(&mut self) -> bool {
         let (Some(signer), epoch) = (self.me, self.closing()) else { return false };
         let row = self.sealed.rows.get(&epoch).filter(|row| row.committer == signer);
@@ -139,9 +143,9 @@ impl Participant {
         true
     }
 
-    /// Opens every commit that a certified cut holds and no cut has opened. The state is the one
-    /// after a certificate, so nothing is shown early. It may be said while no vote may: a reveal is
-    /// the same item each time.
+    /// Reveals every commit that a certified cut includes and that is still unrevealed. Only
+    /// certified state is consulted, so nothing is revealed early. This is safe even while the node
+    /// may not vote, because a reveal is the same item each time.
     pub(crate) fn reveal_weights(&mut self) {
         let Some(signer) = self.me.filter(|_| !self.withholds()) else { return };
         let sealed: Vec<WeightReveal> = self.sealed.rows.values().cloned().collect();
@@ -155,7 +159,7 @@ impl Participant {
         }
     }
 
-    /// Holds an own item for the list, or says why no cut may take it.
+    /// Adds one of this node's items to the pool, or reports why it is inadmissible.
     pub(crate) fn pool_own(&mut self, item: Item, what: &str) {
         match admissible(&self.state, &item) {
             Ok(()) => self.pool.insert(item),

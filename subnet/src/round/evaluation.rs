@@ -1,8 +1,8 @@
-//! A validator's round in a competition: it has the submissions run on its tasks, and weighs them by
-//! that round's scores alone (`docs/spec/competitions.md`, "A validator's round").
+//! A validator's round in a competition: it runs the submissions on its tasks, and computes weights
+//! from that round's scores alone (`docs/spec/competitions.md`, "A validator's round").
 //!
-//! The tasks are sent to nobody. The [`Job::Score`] of such a round names the contestants in responses
-//! without outputs, and the host runs their submissions before it scores them.
+//! The tasks are not published. The [`Job::Score`] of such a round lists the contestants as
+//! responses without outputs, and the host runs their submissions before it scores them.
 
 use ganglion_consensus::ledger::State;
 use ganglion_types::extensions::MILLION;
@@ -24,7 +24,7 @@ impl Participant {
         uids.filter_map(|uid| Some((uid, self.state.participant(uid)?.hotkey)))
     }
 
-    /// Asks for the submissions to be run on the tasks that `made` drew, and scored.
+    /// Starts the job that runs and scores the submissions on the tasks that job `made` generated.
     pub(super) fn evaluate(&mut self, made: JobId) {
         if self.round.scoring.is_some() {
             return;
@@ -38,7 +38,8 @@ impl Participant {
         self.send(Effect::Work(Job::Score { job, made, responses, deadline_ms }));
     }
 
-    /// Keeps the round's weights. The round is void unless every contestant has a row of scores.
+    /// Computes and stores the round's weights. The round is void unless every contestant has
+    /// scores.
     pub(super) fn on_evaluated(&mut self, scores: &[(Hotkey, Vec<Option<i64>>)]) {
         let row = |(uid, hotkey): (Uid, Hotkey)| {
             let (_, row) = scores.iter().find(|(of, row)| *of == hotkey && !row.is_empty())?;
@@ -82,7 +83,7 @@ impl Participant {
 /// rules ensure that there is one.
 fn placeholder(state: &State) -> Option<u16> {
     let uids = 0..state.parameters_to_come().hyperparameters.max_allowed_uids;
-    // The highest are the last to be registered.
+    // Prefer the highest vacant uid, because it is the last to be assigned.
     let vacant = uids.rev().find(|uid| state.participant(Uid::new(*uid)).is_none());
     vacant.or_else(|| {
         let contestants = state.contestants();

@@ -9,7 +9,7 @@ pub enum RoundEvent {
     Opened {
         /// The epoch being closed.
         epoch: Epoch,
-        /// When, on the monotonic clock.
+        /// The opening time on the monotonic clock.
         at: u64,
     },
     /// Miner: a validator's tasks came after the answers were due.
@@ -24,25 +24,25 @@ pub enum RoundEvent {
     },
     /// Miner: the committed answers were published.
     AnswersSent,
-    /// Validator: no tasks went out.
+    /// Validator: no tasks were published, for the given reason.
     NoTasks(&'static str),
     /// Validator: scoring begins without the answers of these miners.
     Absent(Vec<(Hotkey, Absence)>),
-    /// Validator: the round moves no average.
+    /// Validator: the round is void, so no average changes.
     Void(VoidReason),
-    /// Validator, with cross-marking: what its sheet has of each author's tasks.
+    /// Validator, with cross-marking: the outcome of marking each author's tasks.
     Marked(Vec<MarkOutcome>),
 }
 
-/// The result of marking one author. An author that was marked is not named: it could still change
-/// its own sheet.
+/// The result of marking one author. An author that was marked is not identified, because it could
+/// still change its own sheet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MarkOutcome {
     /// The scorer was given the selected tasks.
     Scored {
-        /// Those that it scored in time.
+        /// The number of selected tasks that were scored in time.
         done: usize,
-        /// All of them.
+        /// The number of selected tasks.
         due: usize,
     },
     /// The author's tasks did not arrive.
@@ -54,14 +54,14 @@ pub enum MarkOutcome {
     },
     /// The worker did not draw the tasks again in time.
     NotDrawn,
-    /// The author's seed gives other tasks than it sent.
+    /// The author's seed generates different tasks from those that the author sent.
     Mismatch {
         /// The author.
         author: Uid,
     },
 }
 
-/// Why a validator has no answers from a miner.
+/// The reason why a validator has no answers from a miner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Absence {
     /// No commit arrived.
@@ -70,15 +70,15 @@ pub enum Absence {
     LateCommit,
     /// The miner committed, and its answers did not arrive.
     NotOpened,
-    /// The answers are not those that it committed to.
+    /// The answers do not match the miner's commit.
     Mismatch,
-    /// It answered other validators only.
+    /// The miner answered only other validators.
     NotAnswered,
-    /// Its bundle could not be fetched in time.
+    /// The miner's bundle could not be fetched in time.
     NotFetched,
 }
 
-/// Why a round is void.
+/// The reason why a round is void.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum VoidReason {
     /// The subnet has no miners.
@@ -87,6 +87,6 @@ pub enum VoidReason {
     NoAnswers,
     /// The scorer gave no score.
     NoScores,
-    /// The miners that answered hold less than half of all averages.
+    /// The miners that answered account for less than half of the sum of all average scores.
     FewAnswers,
 }

@@ -1,6 +1,7 @@
-//! Sends the heartbeats that keep a validator's seat (`docs/spec/seats.md`).
+//! Sends the heartbeats that keep a validator in the committee (`docs/spec/seats.md`).
 //!
-//! The ledger says when one is due, so a restart or a lost heartbeat needs no handling of its own.
+//! The ledger determines when one is due, so a restart or a lost heartbeat needs no special
+//! handling.
 
 use ganglion_consensus::ledger::HEARTBEAT_EPOCHS;
 use ganglion_types::{Body, Epoch, ExtensionOp, Item, Operation, RegistryOp};
@@ -18,7 +19,8 @@ impl Participant {
         if !is_due || !self.may_sign() || self.pool.iter().any(is_own) {
             return;
         }
-        // One epoch is left, so that a peer that has not yet decided the last epoch accepts it.
+        // Stay one epoch below the maximum validity, so that a peer that has not yet decided the
+        // last epoch also accepts the heartbeat.
         let ahead = HEARTBEAT_EPOCHS.saturating_sub(1);
         let op = RegistryOp {
             signer,

@@ -47,8 +47,9 @@ impl Participant {
         }
     }
 
-    /// A job that is cut off at the deadline hands over its finished answers a moment later. They
-    /// are waited for during half of the margin, or one late answer would cost the whole batch.
+    /// Commits the answers, after waiting up to half of the margin for unfinished jobs. A job that
+    /// is cut off at the deadline returns its finished answers a moment later; without the wait,
+    /// one late answer would cost the entire batch.
     pub(crate) fn on_commit_timer(&mut self) {
         let last = self.schedule.commit.midpoint(self.schedule.commit_deadline);
         let last = self.window.saturating_add(last);

@@ -27,7 +27,8 @@ use crate::input::{EpochPerformance, Feedback};
 use crate::participant::Participant;
 
 impl Participant {
-    /// Sets the window's timers for our role and, as a validator, has tasks made.
+    /// Sets the window's timers for this node's role. A validator also asks its worker to generate
+    /// tasks.
     pub(crate) fn start_round(&mut self) {
         self.report_round(RoundEvent::Opened { epoch: self.closing(), at: self.window });
         let Some((uid, member)) = self.own_entry() else { return };
@@ -36,7 +37,7 @@ impl Participant {
         let at = |part: u64| self.window.saturating_add(part);
         let (commit, batches) = (at(self.schedule.commit), at(self.schedule.batches));
         let (score, weights) = (at(self.schedule.score), at(self.schedule.weights));
-        // Without a permit there is no round whose seed must stay secret.
+        // A validator without a permit has no round, so its seed element may be revealed at once.
         self.maintain_seed_chain(!permit);
         self.send_heartbeat();
         let rules = self.state.hyperparameters().extensions;
@@ -84,7 +85,7 @@ impl Participant {
         self.report(Report::Work(event));
     }
 
-    /// What the epoch brought, for the worker beside us; `None` if we hold no uid.
+    /// Builds the worker's feedback on an epoch's result. Returns `None` if this node has no uid.
     pub(crate) fn feedback(&self, result: &EpochResult) -> Option<Feedback> {
         let (uid, _) = self.own_entry()?;
         let mut incentives: Vec<u16> = result.rows.iter().map(|row| row.incentive).collect();

@@ -1,4 +1,4 @@
-//! A validator's moving average of each miner's score, and the weights it gives.
+//! A validator's moving average of each miner's score, and the weights derived from it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,9 +16,9 @@ pub struct Scores {
     averages: BTreeMap<Hotkey, Average>,
     /// Void rounds since the last one that counted.
     void: u32,
-    /// The first and the last silent round since a miner last scored above 0.
+    /// The epochs of the first and the last silent round since a miner last scored above 0.
     silence: Option<(Epoch, Epoch)>,
-    /// The epoch whose state has the hotkeys of `averages`; genesis if unknown.
+    /// The epoch of the ledger state to which the hotkeys in `averages` refer; genesis if unknown.
     epoch: Epoch,
 }
 
@@ -36,16 +36,16 @@ impl Average {
     }
 }
 
-/// Epochs after the first silent round from which another one suspends all averages. Together with
-/// the default `activity_cutoff` of 14, it ends the miners' pay within 25 epochs.
+/// A silent round at least this many epochs after the first one suspends all averages. Together
+/// with the default `activity_cutoff` of 14, this ends the miners' pay within 25 epochs.
 pub const SILENT_EPOCHS: u64 = 8;
 
-/// Void rounds in a row: the next one counts, whoever answered it.
+/// Maximum number of consecutive void rounds. The next round counts however few miners answered.
 pub const VOID_ROUNDS: u32 = 8;
 
 impl Scores {
-    /// Folds one round's mean score, in millionths of `[0, 1]`, into a miner's average and gives the
-    /// new average in billionths. Scores outside the range count as the nearest end.
+    /// Folds one round's mean score, in millionths of `[0, 1]`, into a miner's average and returns
+    /// the new average in billionths. Scores outside the range are clamped.
     pub fn fold(&mut self, hotkey: Hotkey, score: i64, alpha: u32) -> u64 {
         let score = u64::try_from(score).unwrap_or(0);
         let entry = self.averages.entry(hotkey).or_default();
@@ -92,12 +92,12 @@ impl Scores {
         self.silence.map_or(0, |(first, last)| last.get().saturating_sub(first.get()))
     }
 
-    /// Whether a round that these miners answered counts: whether they hold at least half of all
-    /// averages. If not, and this is not the ninth such round in a row, it is void.
+    /// Returns whether a round counts, given the miners that answered. It counts if they account
+    /// for at least half of the sum of all averages, or if the previous eight rounds were void.
     ///
-    /// So a validator that was cut off from the field punishes nobody, and hotkeys that were only
-    /// registered, however many, keep nobody's work from counting. Call once per round, and only for
-    /// one that was answered at all.
+    /// A validator that was cut off from most miners thus penalises nobody, and idle registered
+    /// hotkeys, however many, cannot void a round. Call this once per round, and only for a round
+    /// that had answers.
     pub fn counts(&mut self, answered: impl Iterator<Item = Hotkey>) -> bool {
         let held = answered.fold(0u64, |sum, hotkey| sum.saturating_add(self.effective(&hotkey)));
         let all = self.averages.values().fold(0u64, |sum, one| sum.saturating_add(one.effective()));
@@ -111,9 +111,9 @@ impl Scores {
         self.averages.retain(|hotkey, _| registered(hotkey));
     }
 
-    /// The row of weights for these miners: proportional to the average to the task's power,
-    /// no larger than `limit` / 65535 of their sum but for rounding, the largest scaled to 65535,
-    /// zeros left out.
+    /// Returns the weight vector for these miners, proportional to each average raised to the
+    /// task's `score_power`. Apart from rounding, no weight exceeds `limit` / 65535 of the sum. The
+    /// largest weight is scaled to 65535, and zeros are omitted.
     #[must_use]
     pub fn weights(
         &self,
@@ -126,8 +126,9 @@ impl Scores {
     }
 }
 
-/// Makes a row what the ledger asks for, if it can be: rounding may have left the largest weight a few
-/// units over its share, and uids that nothing is known of have to be named if the row is short.
+/// Adjusts a weight vector to the ledger's rules, if possible. Raises the smaller weights if
+/// rounding left the largest a few units above its allowed share, and pads a vector that is too
+/// short with zero weights for other uids.
 pub(crate) fn fitted(mut row: Vec<(u16, u16)>, rules: &RowRules) -> Vec<(u16, u16)> {
     if row.is_empty() {
         return row;
@@ -142,8 +143,8 @@ pub(crate) fn fitted(mut row: Vec<(u16, u16)>, rules: &RowRules) -> Vec<(u16, u1
     row
 }
 
-/// Adds `lack` to the weights below 65535, in equal parts as far as there is room. Each pass ends it or
-/// fills a weight.
+/// Distributes `lack` evenly over the weights below 65535, as far as they can grow. The loop
+/// terminates because each pass reduces `lack`.
 fn raise(row: &mut [(u16, u16)], mut lack: u64) {
     while lack > 0 {
         let below = row.iter().filter(|entry| entry.1 < u16::MAX).count();
@@ -201,12 +202,12 @@ mod tests {
         assert_eq!(scores.weights(&miners, &task(2), u16::MAX), [(2, 65_535), (4, 16_384)]);
     }
 
-    /// For a row of uid 0 among `count`.
+    /// Returns the rules for a weight vector that uid 0 signs in a subnet of `count` uids.
     fn rules(count: u16, least: u16, limit: u16) -> RowRules {
         RowRules { signer: Uid::new(0), count, least, limit }
     }
 
-    /// A row of miners from uid 1 on with these averages, as it is published.
+    /// Returns the published weight vector for miners with these averages, numbered from uid 1.
     fn published(averages: &[u64], power: u32, rules: &RowRules) -> Vec<(u16, u16)> {
         let miners: Vec<(u16, Hotkey)> =
             (1..).zip(averages).map(|(uid, _)| (uid.into(), hotkey(uid))).collect();
@@ -272,7 +273,7 @@ mod tests {
         scores.fold(hotkey(1), 900_000, 1_000_000);
         scores.fold(hotkey(2), 500_000, 1_000_000);
         scores.fold(hotkey(3), 400_000, 1_000_000);
-        // However many never answered.
+        // Miners that never answered do not affect the outcome, however many there are.
         for byte in 10..200 {
             scores.fold(hotkey(byte), 0, 1_000_000);
         }

@@ -11,21 +11,23 @@ use crate::effect::Report;
 use crate::input::Channel;
 use crate::participant::Participant;
 
-/// Elements left at which a numbered chain is replaced. Until then release 0.1.0 can take over the key.
+/// A numbered chain is replaced once this many elements are left. Until then, release 0.1.0 can
+/// still run with this key.
 const RENEW_WITHIN: u64 = 8_192;
-/// Elements left from which a renewal is reported as overdue.
+/// A renewal is reported as overdue once this many elements are left.
 const WARN_WITHIN: u64 = RENEW_WITHIN / 2;
-/// Epochs between two such reports.
+/// Epochs between two reports of an overdue renewal.
 const WARN_EVERY: u64 = 256;
-/// Epochs without a revealed element after which one is published, well within [`GAP_MAX`].
+/// After this many epochs without revealing an element, the node publishes one, well within
+/// [`GAP_MAX`].
 const REFRESH_AFTER: u64 = GAP_MAX / 2;
 
-/// Checkpoints of at most two chains.
+/// Cached checkpoints of at most two task-seed chains.
 #[derive(Debug, Default)]
 pub(crate) struct SeedChains {
-    /// The last revealed element that was looked up, and the result.
+    /// The last revealed element that was looked up, and its position if it was found.
     registered: Option<(Digest, Option<Position>)>,
-    /// The newest period's chain that was needed.
+    /// The most recently needed period, and its chain.
     newest: Option<(u64, Chain)>,
 }
 
@@ -33,9 +35,9 @@ pub(crate) struct SeedChains {
 #[derive(Clone, Debug)]
 struct Position {
     chain: Chain,
-    /// `None` for a numbered chain.
+    /// The chain's period; `None` for a numbered chain.
     period: Option<u64>,
-    /// Steps to the tail.
+    /// The number of hash steps from the element to the chain's tail.
     distance: u64,
 }
 
@@ -66,7 +68,8 @@ impl Participant {
         position.chain.element(position.distance)
     }
 
-    /// Signs a `serve` if the chain needs one. `may_reveal` is false while this epoch's seed is in use.
+    /// Signs a `serve` operation if the task-seed chain must be renewed or an element revealed.
+    /// `may_reveal` is false while this epoch's seed must stay secret.
     pub(crate) fn maintain_seed_chain(&mut self, may_reveal: bool) {
         let Some(member) = self.own_entry().map(|(_, member)| *member) else { return };
         if member.role != Role::Validator || !self.may_sign() || self.config.seed_chains.is_empty()
@@ -91,14 +94,15 @@ impl Participant {
             Some(_) => return,
             None => self.newest_chain().and_then(|chain| chain.element(epoch % PERIOD)),
         };
-        // An operator's command keeps its nonce.
+        // Do not compete for the nonce with a pending operation, such as an operator's command.
         if tail.is_none() || self.pool.iter().any(|item| has_next_nonce(item, &member)) {
             return;
         }
         let op = RegistryOp {
             signer: *member.hotkey.as_bytes(),
             nonce: member.nonce,
-            // In a later cut, the tail would shift the chain against the epochs.
+            // Valid for this epoch only: in a later cut, the tail would misalign the chain's
+            // elements with the epochs.
             valid_until: self.closing(),
             operation: Operation::Serve { role: Role::Validator, seed_tail: tail },
         };
@@ -107,7 +111,8 @@ impl Participant {
         }
     }
 
-    /// The position of the closing epoch's element; `None` if the ledger would admit none of ours.
+    /// Returns the position of the closing epoch's element, or `None` if the ledger would accept no
+    /// element of this hotkey's chains.
     fn seed_position(&mut self) -> Option<Position> {
         let member = *self.own_entry()?.1;
         let steps = self.closing().get().checked_sub(member.seed_epoch.get())?;
@@ -124,7 +129,8 @@ impl Participant {
         Some(Position { distance, ..revealed })
     }
 
-    /// Searches for the last revealed element: in the cached chains, then in those that must be walked.
+    /// Searches for the last revealed element: first in the cached chains, then in those that must
+    /// be computed.
     fn locate(&self, member: &Member, last: Option<Position>) -> Option<Position> {
         let key = self.config.key.as_ref()?;
         let last = last.map(|last| (last.period, last.chain));

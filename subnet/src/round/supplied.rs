@@ -16,25 +16,28 @@ use crate::effect::{Effect, Report};
 use crate::input::{InputExtension, JobId};
 use crate::participant::Participant;
 
-/// Name of the local value that holds the vector. It is empty if there is none.
+/// The key of the local value that stores the supplied vector. The value is empty if there is no
+/// vector.
 pub const LOCAL_SUPPLIED: &str = "weights";
-/// The largest value of a vector.
+/// The maximum value of an entry in a supplied vector.
 pub const VALUE_MAX: u64 = average::ONE;
 
-/// A validator's vector. It names hotkeys, so that a reused uid inherits nothing.
+/// A weight vector computed by the subnet's own code. It is keyed by hotkey, so that a reused uid
+/// inherits nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Supplied {
-    /// At most [`VALUE_MAX`] each. An entry follows its participant to a new hotkey.
+    /// The value for each hotkey, at most [`VALUE_MAX`]. An entry follows its participant to a new
+    /// hotkey.
     pub values: BTreeMap<Hotkey, u64>,
-    /// The first epoch in which it is published; the participant sets this.
+    /// The first epoch in which the vector is published. The participant sets this field.
     pub since: Epoch,
-    /// The last such epoch.
+    /// The last epoch in which the vector is published.
     pub valid_until: Epoch,
 }
 
 impl Supplied {
-    /// A vector without its zeros.
+    /// Creates a vector, dropping zeros and capping values at `VALUE_MAX`.
     #[must_use]
     pub fn new(values: impl IntoIterator<Item = (Hotkey, u64)>, valid_until: Epoch) -> Self {
         let values = values.into_iter().filter(|(_, value)| *value > 0);
@@ -42,10 +45,11 @@ impl Supplied {
         Self { values, since: Epoch::GENESIS, valid_until }
     }
 
-    /// The weights that `signer` publishes for it in the next epoch; empty if it names no participant.
+    /// Converts the vector to the weights that `signer` publishes in the next epoch. The result is
+    /// empty if the vector contains no other registered participant.
     ///
     /// # Errors
-    /// The rule of the ledger that no such weights can meet.
+    /// The ledger rule that the weights cannot be made to meet.
     pub fn row(&self, state: &State, signer: Uid) -> Result<Vec<(u16, u16)>, Inadmissible> {
         let rules = RowRules::to_write(state, signer);
         let entry = |(hotkey, value): (&Hotkey, &u64)| {
@@ -57,7 +61,7 @@ impl Supplied {
         if row.is_empty() { Ok(row) } else { rules.admit(&row).map(|()| row) }
     }
 
-    /// The bytes for the store.
+    /// Encodes the vector for the store.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = [self.since, self.valid_until].map(|one| one.get().to_be_bytes()).concat();
@@ -68,7 +72,7 @@ impl Supplied {
         bytes
     }
 
-    /// Reads what [`Self::to_bytes`] wrote; `None` for any other bytes.
+    /// Decodes the output of [`Self::to_bytes`]. Returns `None` if the bytes are malformed.
     #[must_use]
     pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
         let (since, rest) = bytes.split_first_chunk()?;
@@ -86,7 +90,8 @@ impl Supplied {
 }
 
 impl Participant {
-    /// Continues with the value that was stored under [`LOCAL_SUPPLIED`]. Call it before the first step.
+    /// Restores the vector that was stored under [`LOCAL_SUPPLIED`]. Call this before the first
+    /// step.
     pub fn restore_supplied(&mut self, bytes: &[u8]) {
         self.supplied = Supplied::from_bytes(bytes);
     }
@@ -120,7 +125,7 @@ impl Participant {
         }
     }
 
-    /// Notes that the scorer of the running round weighs. Returns whether its vector is used.
+    /// Records that this round's scorer implements `weigh`. Returns whether its vector is used.
     fn begin_weighing(&mut self, job: JobId) -> bool {
         let is_used =
             self.round.scoring == Some(job) && !self.is_competition() && !self.is_marking();
@@ -135,14 +140,14 @@ impl Participant {
         self.save_supplied();
     }
 
-    /// Returns to the moving average, after a round of a scorer that does not weigh.
+    /// Reverts to the moving average, after a round whose scorer does not implement `weigh`.
     pub(super) fn drop_supplied(&mut self) {
         if self.supplied.take().is_some() {
             self.save_supplied();
         }
     }
 
-    /// Follows the cut that leads to `after`.
+    /// Applies the hotkey changes of the cut that leads to `after` to the supplied vector.
     pub(crate) fn follow_supplied(&mut self, after: &State, items: &[Item]) {
         let Some(vector) = self.supplied.as_mut() else { return };
         if HotkeyChanges::between(&self.state, after, items).apply(&mut vector.values) {
@@ -170,7 +175,7 @@ impl Participant {
         }
         let is_new = self.state.last_statement(uid) < vector.since
             || injected::has(RuleBug::VectorCountedAgain);
-        // The ledger takes all plain weights for a new evaluation.
+        // Without commit-reveal, the ledger counts every published vector as a new evaluation.
         let counts_always =
             rules.extensions.leader_rule().is_some() && !rules.commit_reveal_weights_enabled;
         let is_expired =
@@ -187,7 +192,8 @@ impl Participant {
         row
     }
 
-    /// The row, or none if a cut could not take it. The reason is reported once.
+    /// Returns the weights, or an empty vector if they are inadmissible. The reason is reported
+    /// only when it changes.
     fn unless_unfit(&mut self, row: Result<Vec<(u16, u16)>, Inadmissible>) -> Vec<(u16, u16)> {
         let name = row.as_ref().err().map(Inadmissible::name);
         if let Some(reason) = row.as_ref().err().filter(|_| self.unfit != name) {

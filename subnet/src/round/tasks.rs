@@ -22,31 +22,32 @@ use crate::input::{JobId, Response};
 /// The only round of an epoch.
 pub const ROUND: u32 = 0;
 
-/// Everything about one round, for either role.
+/// The state of one task round, for a validator or a miner.
 #[derive(Clone, Debug, Default)]
 pub struct Round {
-    /// Tasks that a bundle stands for.
+    /// The number of tasks in a bundle.
     batch_size: usize,
-    /// Statements seen by kind and signer: one each.
+    /// The id of the one item accepted per kind and signer.
     seen: BTreeMap<(Kind, Hotkey), ItemId>,
-    /// Those statements as they are handed on to peers that lack them.
+    /// The accepted items, kept for peers that lack them.
     kept: BTreeMap<ItemId, Item>,
     kept_bytes: usize,
     /// Validator: own tasks.
     pub made: Option<Made>,
-    /// Validator: commits that came in time, with their delay.
+    /// Validator: the root and latency in milliseconds of each miner's commit that arrived in time.
     commits: BTreeMap<Hotkey, (Digest, u64)>,
-    /// Validator: miners whose batch opened such a commit.
+    /// Validator: miners whose output batch matched their timely commit.
     opened: BTreeSet<Hotkey>,
-    /// Validator: answers to own tasks that open their commit.
+    /// Validator: each miner's answers to this validator's tasks, if they match its commit.
     answers: BTreeMap<Hotkey, Vec<Payload>>,
     /// Validator: miners whose answers will not come, and why.
     absent: BTreeMap<Hotkey, Absence>,
-    /// Validator: bundles that open their commit and are not fetched yet: digest and size.
+    /// Validator: the digest and size of each bundle that matches its commit and is not fetched
+    /// yet.
     bundles: BTreeMap<Hotkey, (Digest, u64)>,
-    /// Validator: whose bundle each running job fetches.
+    /// Validator: the miner whose bundle each running job fetches.
     fetches: BTreeMap<JobId, Hotkey>,
-    /// Validator: the job that scores.
+    /// Validator: the scoring job.
     pub scoring: Option<JobId>,
     /// Validator: every single score of the round, as the leaves of a score root.
     pub scored: Vec<[u8; SCORE_LEAF_BYTES]>,
@@ -54,26 +55,26 @@ pub struct Round {
     pub(crate) evaluated: Option<Vec<(u16, u16)>>,
     /// Validator: whether the scorer has the method `weigh`.
     pub(crate) is_weighed: bool,
-    /// Validator: whether its worker may not run.
+    /// Validator: whether the worker is not allowed to run, so that no weights are set.
     pub(crate) abstains: bool,
     /// Validator: whether the time to publish weights has passed.
     pub(crate) is_published: bool,
     /// Miner: batches to answer.
     asked: BTreeMap<ItemId, Asked>,
-    /// Miner: what it has committed to.
+    /// Miner: the answers that it has committed to.
     committed: Option<Vec<BatchOutputs>>,
 }
 
 /// A validator's own tasks.
 #[derive(Clone, Debug)]
 pub struct Made {
-    /// The job that made them, whose secrets score them.
+    /// The job that generated the tasks. Their secrets are kept under its id for scoring.
     pub job: JobId,
-    /// Their batch.
+    /// The item id of the task batch.
     pub batch: ItemId,
-    /// How many.
+    /// The number of tasks.
     pub count: usize,
-    /// When they were published, on the monotonic clock.
+    /// The time on the monotonic clock at which the tasks were published.
     pub at: u64,
 }
 
@@ -85,9 +86,10 @@ struct Asked {
 }
 
 impl Round {
-    /// Batches that one miner answers in a round.
+    /// Maximum number of task batches that a miner answers in a round.
     pub const ASKED: usize = ganglion_types::limits::ROUND_BATCHES;
-    /// Bytes of statements kept for others: those of 64 validators and 192 miners at 64 KiB each.
+    /// Maximum bytes of round items kept for peers: enough for 64 validators and 192 miners at 64
+    /// KiB each.
     pub const KEPT_BYTES: usize = 16 * 1024 * 1024;
 
     /// An empty round.
@@ -122,16 +124,17 @@ impl Round {
         Self { batch_size: usize::try_from(batch_size).unwrap_or(0), ..Self::new() }
     }
 
-    /// How many tasks a list of payloads stands for.
+    /// Returns the number of tasks that a list of payloads represents.
     #[must_use]
     pub const fn count(&self, payloads: &[Payload]) -> usize {
         if Payload::bundle_of(payloads).is_some() { self.batch_size } else { payloads.len() }
     }
 
-    /// Whether a statement of this kind and signer is new: each says one of a kind in a round.
+    /// Checks that the signer has not yet sent an item of this kind. One per round is allowed.
     ///
     /// # Errors
-    /// [`Rejection::Duplicate`] for the same one, [`Rejection::SignerRate`] for another.
+    /// [`Rejection::Duplicate`] if this item was already accepted, and [`Rejection::SignerRate`] if
+    /// a different one was.
     pub fn has_capacity(&self, kind: Kind, signer: Hotkey, id: ItemId) -> Result<(), Rejection> {
         match self.seen.get(&(kind, signer)) {
             None => Ok(()),
@@ -146,7 +149,8 @@ impl Round {
         self.has_capacity(kind, signer, id)
     }
 
-    /// Notes an authentic statement, and keeps it for others while there is room.
+    /// Records an authenticated round item, and keeps a copy for peers if it fits within
+    /// `KEPT_BYTES`.
     pub fn note(&mut self, signer: Hotkey, item: &Item) {
         let id = item.id();
         self.seen.insert((item.kind(), signer), id);
@@ -157,13 +161,13 @@ impl Round {
         }
     }
 
-    /// A statement of this round, if it is kept.
+    /// Returns the round item with this id, if a copy was kept.
     #[must_use]
     pub fn kept(&self, id: &ItemId) -> Option<&Item> {
         self.kept.get(id)
     }
 
-    /// Ids of all statements seen, kept or not.
+    /// Returns the ids of all accepted round items, whether or not a copy was kept.
     pub fn ids(&self) -> impl Iterator<Item = &ItemId> {
         self.seen.values()
     }
@@ -174,7 +178,8 @@ impl Round {
         has(Kind::TaskBatch) && !has(Kind::OutputCommit)
     }
 
-    /// Miner: a batch to answer; false once the answers are committed.
+    /// Miner: records a task batch to answer. Returns false if the answers are already committed or
+    /// the limit on batches is reached.
     pub fn ask(&mut self, batch: ItemId, job: JobId, tasks: &TaskBatch) -> bool {
         if self.committed.is_some() || self.asked.len() >= Self::ASKED {
             return false;
@@ -184,7 +189,7 @@ impl Round {
         true
     }
 
-    /// Miner: answers of the worker. A wrong number of them is no answer at all.
+    /// Miner: records the worker's answers to a batch. They are discarded if their number is wrong.
     pub fn answered(&mut self, job: JobId, outputs: Vec<Payload>) {
         if self.committed.is_some() {
             return;
@@ -196,21 +201,21 @@ impl Round {
         }
     }
 
-    /// Miner: whether these validators have all asked and all were answered, so that waiting longer
-    /// brings nothing.
+    /// Miner: returns whether at least `validators` batches have arrived and all are answered, so
+    /// that there is no reason to wait longer.
     #[must_use]
     pub fn is_complete(&self, validators: usize) -> bool {
         self.asked.len() >= validators && self.unanswered() == 0
     }
 
-    /// Miner: batches that the worker has not finished.
+    /// Miner: returns the number of batches that the worker has not finished.
     #[must_use]
     pub fn unanswered(&self) -> usize {
         self.asked.values().filter(|asked| asked.outputs.is_none()).count()
     }
 
-    /// Miner: freezes the answers; the root that `signer` commits to, or `None` if there is nothing to
-    /// say or it was said.
+    /// Miner: freezes the answers and returns the root for `signer` to commit to. Returns `None` if
+    /// there are no answers or they are already committed.
     pub fn commit(&mut self, signer: &Hotkey) -> Option<Digest> {
         if self.committed.is_some() {
             return None;
@@ -237,7 +242,7 @@ impl Round {
         self.committed.as_deref()
     }
 
-    /// Validator: a commit that came `now`; it counts until the deadline.
+    /// Validator: records a miner's commit that arrived at `now`. It counts only up to `deadline`.
     pub fn committed_by(&mut self, commit: &OutputCommit, now: u64, deadline: u64) {
         let Some(made) = &self.made else { return };
         if now <= deadline {
@@ -248,7 +253,8 @@ impl Round {
         }
     }
 
-    /// Validator: answers. They count if they open the sender's commit and answer every task of ours.
+    /// Validator: records a miner's answers. They count if they match the miner's commit and cover
+    /// all of this validator's tasks.
     pub fn batch_from(&mut self, batch: &OutputBatch) {
         let Some(made) = &self.made else { return };
         let Some((root, _)) = self.commits.get(&batch.signer) else { return };
@@ -268,7 +274,8 @@ impl Round {
         }
     }
 
-    /// Validator: the output root of a miner whose batch opened a commit that came in time.
+    /// Validator: returns a miner's output root, if its answers matched a commit that arrived in
+    /// time.
     pub(crate) fn opened_root(&self, miner: &Hotkey) -> Option<Digest> {
         self.commits.get(miner).filter(|_| self.opened.contains(miner)).map(|(root, _)| *root)
     }
@@ -279,12 +286,13 @@ impl Round {
         self.bundles.get(miner).copied()
     }
 
-    /// Validator: `job` fetches the bundle of `miner`.
+    /// Validator: records that `job` is fetching the bundle of `miner`.
     pub fn fetching(&mut self, job: JobId, miner: Hotkey) {
         self.fetches.insert(job, miner);
     }
 
-    /// Validator: the end of a fetch. It counts if it answers every task and scoring has not begun.
+    /// Validator: records the result of a bundle fetch. The answers count if they cover every task
+    /// and scoring has not begun.
     pub fn fetched(&mut self, job: JobId, outputs: Vec<Payload>) {
         let Some(miner) = self.fetches.remove(&job) else { return };
         self.bundles.remove(&miner);
@@ -296,7 +304,8 @@ impl Round {
         }
     }
 
-    /// Validator: whether every commit was opened, so that waiting longer brings nothing.
+    /// Validator: returns whether every miner that committed has delivered its answers or is known
+    /// to be absent, so that there is no reason to wait longer.
     #[must_use]
     pub fn all_opened(&self) -> bool {
         self.commits
@@ -304,7 +313,7 @@ impl Round {
             .all(|miner| self.answers.contains_key(miner) || self.absent.contains_key(miner))
     }
 
-    /// Validator: why there are no answers from `miner`; `None` if there are.
+    /// Validator: returns the reason why `miner` has no answers, or `None` if it has.
     #[must_use]
     pub fn absence(&self, miner: &Hotkey) -> Option<Absence> {
         if self.answers.contains_key(miner) {
@@ -318,7 +327,8 @@ impl Round {
         })
     }
 
-    /// Validator: what each answer got; one without a score is left out.
+    /// Validator: stores each answer's score as a leaf of the score root. Unscored answers are
+    /// omitted.
     pub fn keep_scores(&mut self, responses: &[Response], scores: &[(Hotkey, Vec<Option<i64>>)]) {
         let Some(batch) = self.made.as_ref().map(|made| made.batch) else { return };
         let scores: BTreeMap<&Hotkey, &Vec<Option<i64>>> =
@@ -335,13 +345,13 @@ impl Round {
             .collect();
     }
 
-    /// Validator: the answers to score, of the miners asked.
+    /// Validator: returns the answers of `miners` to this validator's tasks, for scoring.
     #[must_use]
     pub fn responses(&self, miners: &[(u16, Hotkey)]) -> Vec<Response> {
         self.responses_with(miners, &self.answers)
     }
 
-    /// Validator: as [`Self::responses`], for the answers to any batch.
+    /// Validator: like [`Self::responses`], but for the given answers to any task batch.
     pub(crate) fn responses_with(
         &self,
         miners: &[(u16, Hotkey)],
@@ -359,11 +369,11 @@ impl Round {
     }
 }
 
-/// Mean scores of a round in millionths, for the miners asked.
+/// Returns the hotkey, task count and mean score in millionths of each miner that was asked.
 ///
-/// Silence and answers without a score count zero. `None` if nobody was asked or the scorer gave no
-/// score at all: that says nothing of the miners. Where equal answers are not expected, those who gave
-/// the same answer to a task share one score.
+/// Missing and unscored answers count as zero. Returns `None` if no miner was asked or the scorer
+/// gave no score at all, because such a round carries no information about the miners. Unless equal
+/// answers are expected, miners that gave the same answer to a task split its score.
 #[must_use]
 pub fn mean_scores(
     asked: &[(u16, Hotkey)],
@@ -405,7 +415,7 @@ pub fn mean_scores(
     )
 }
 
-/// How many gave one answer to one task.
+/// Counts the miners that gave each distinct answer, by task index and answer digest.
 pub(super) fn sharers(responses: &[Response]) -> BTreeMap<(usize, Digest), i64> {
     let mut counts: BTreeMap<(usize, Digest), i64> = BTreeMap::new();
     for response in responses {

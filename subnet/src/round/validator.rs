@@ -55,7 +55,8 @@ impl Participant {
 
     pub(crate) fn on_output_batch(&mut self, batch: &OutputBatch) {
         self.overhear(batch);
-        // Before the deadline it exposes only its sender; it counts all the same.
+        // Answers revealed before the commit deadline still count: they expose only their sender to
+        // copying.
         self.round.batch_from(batch);
         self.note_author_answers(batch);
         self.fetch_bundle(batch.signer);
@@ -81,7 +82,7 @@ impl Participant {
         self.score_if_complete();
     }
 
-    /// Scores early once no commit can count any more and all that do are opened.
+    /// Starts scoring early once the commit deadline has passed and no more answers are expected.
     fn score_if_complete(&mut self) {
         let closed = self.now.mono > self.window.saturating_add(self.schedule.commit_deadline);
         if closed && self.round.all_opened() {
@@ -124,7 +125,8 @@ impl Participant {
         let task = &self.config.manifest.task;
         let (alpha, equal) = (task.alpha, task.equal_answers_expected);
         let means = mean_scores(&asked, &responses, scores, equal);
-        // A miner that announced a bundle was heard, so withholding it cannot void the round.
+        // A miner that announced a bundle counts as having answered, so withholding the bundle
+        // cannot void the round.
         let heard = |miner: &Hotkey| match self.round.absence(miner) {
             Some(Absence::NotFetched) => !injected::has(RuleBug::WithheldBundleVoids),
             absence => absence.is_none(),
@@ -142,14 +144,14 @@ impl Participant {
                 self.scores.end_silence();
             }
             Some(_) => self.note_silence(),
-            // A scorer that gives no score says nothing about the miners.
+            // A scorer that returns no scores gives no information about the miners.
             None => {}
         }
         let is_scored = means.is_some();
         if is_scored && !self.round.is_weighed {
             self.drop_supplied();
         }
-        // A scorer that weighs may leave its scores for later.
+        // A scorer that implements `weigh` may defer its scores to a later round.
         if !is_scored && self.round.is_weighed && !responses.is_empty() {
             return self.report(Report::Scored { miners: Vec::new(), void: false });
         }

@@ -26,7 +26,8 @@ impl Participant {
             return self.commit_to_sheet(uid, task_preimage);
         }
         let rules = self.state.hyperparameters();
-        // The ledger takes plain weights for a new evaluation, having no score root to check.
+        // Without commit-reveal there is no score root to check, so the ledger would count repeated
+        // weights as a new evaluation.
         let would_recount = rules.extensions.leader_rule().is_some()
             && !rules.commit_reveal_weights_enabled
             && self.round.scored.is_empty();
@@ -70,8 +71,8 @@ impl Participant {
         }
     }
 
-    /// Whether a cut can take this row. A commit to any other would cost the dividend when it expires.
-    /// The reason is told once, until it is another.
+    /// Returns whether a cut can include this weight vector. A commit to an inadmissible vector
+    /// would expire unrevealed and cost the dividend. The reason is reported only when it changes.
     fn is_fit(&mut self, entries: &[(u16, u16)], rules: &RowRules) -> bool {
         let refusal = rules.admit(entries).err();
         let name = refusal.as_ref().map(Inadmissible::name);
@@ -88,7 +89,8 @@ impl Participant {
         matches!(self.config.behaviour, Behaviour::Copier | Behaviour::Ring)
     }
 
-    /// The row of weights to publish: our own scores, unless we copy.
+    /// Returns the weight vector to publish, which comes from this node's own scores unless it is a
+    /// copier.
     fn row_to_publish(&self, rules: &RowRules) -> Vec<(u16, u16)> {
         let row = if self.copies() {
             self.copied_row()

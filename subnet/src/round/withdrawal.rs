@@ -10,11 +10,12 @@ use ganglion_types::{Role, Uid};
 
 use super::scores::fitted;
 
-/// Epochs by which the weights of a validator that signs as often as it may can lag, beyond
-/// `weights_rate_limit`: one for commit-reveal, and one for a missed cut.
+/// Epochs beyond `weights_rate_limit` by which an active validator's weights can lag: one for
+/// commit-reveal, and one for a missed cut.
 const WEIGHTS_LAG: u64 = 2;
-/// Silent epochs after which more than half of the stake is enough to withdraw, in place of two
-/// thirds. With the default `activity_cutoff` that is just before the abstainers become inactive.
+/// After this many silent epochs, withdrawing requires only more than half of the stake to abstain,
+/// instead of two thirds. With the default `activity_cutoff`, that is just before the abstainers
+/// become inactive.
 const MAJORITY_AFTER: u64 = 18;
 
 /// The vector with which `signer` withdraws its weights; empty if it should only abstain.
@@ -60,7 +61,7 @@ pub(super) fn rules_with_unused_uids(state: &State, signer: Uid) -> RowRules {
 fn vacant_row(state: &State, signer: Uid) -> Option<Vec<(u16, u16)>> {
     let rules = rules_with_unused_uids(state, signer);
     let needed = usize::try_from(rules.least_sum().div_ceil(u16::MAX.into())).ok()?;
-    // The highest are the last to be registered.
+    // Prefer the highest vacant uids, because they are the last to be assigned.
     let vacant = (0..rules.count).rev().filter(|uid| state.participant(Uid::new(*uid)).is_none());
     let row = fitted(vacant.take(needed).map(|uid| (uid, u16::MAX)).collect(), &rules);
     rules.admit(&row).is_ok().then_some(row)

@@ -23,7 +23,8 @@ impl ScoredBatch {
         }
     }
 
-    /// Ring: scores of 0 or 1 with the published means, which all members derive alike from the seed.
+    /// Replaces the scores as a ring member does: with scores of 0 or 1 whose means are the
+    /// published ones. All ring members derive the same scores from the seed.
     fn invent(&mut self, published: &BTreeMap<Uid, u8>) {
         let seed = self.seed;
         self.replace(|task, miner, _| {
@@ -36,7 +37,8 @@ impl ScoredBatch {
 }
 
 impl Participant {
-    /// Majority voter: 1 for the most common answer to each task, and 0 for any other.
+    /// If this node is a majority voter, returns scores of 1 for the most common answer to each
+    /// task and 0 for any other.
     pub(super) fn majority_scores(
         &self,
         responses: &[Response],
@@ -62,7 +64,7 @@ impl Participant {
         Some(voted.collect())
     }
 
-    /// Changes the validator's scores as its behaviour demands.
+    /// Falsifies the validator's scores and marks according to its configured behaviour.
     pub(super) fn falsify(
         &self,
         own: Option<&mut ScoredBatch>,
@@ -86,7 +88,8 @@ impl Participant {
             Behaviour::Ring => {
                 own.into_iter().chain(marked).for_each(|batch| batch.invent(&published))
             }
-            // It attacks the victim's coverage and its agreement in turn.
+            // In alternate epochs, the framer omits its marks of the victim to lower the victim's
+            // coverage, and inverts them to lower its agreement.
             Behaviour::Framer { victim } if self.closing().get().is_multiple_of(2) => {
                 marks.retain(|(author, _)| *author != victim);
             }

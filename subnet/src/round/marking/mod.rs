@@ -27,14 +27,14 @@ use crate::effect::{Effect, Timer};
 use crate::input::{Channel, Job, JobId, Response};
 use crate::participant::Participant;
 
-/// What a validator has for its sheet in one round. Empty without marking.
+/// The data that a validator collects for its sheet in one round. Empty without cross-marking.
 #[derive(Debug, Default)]
 pub(crate) struct MarkingRound {
-    /// The seed of its own tasks.
+    /// The seed of this validator's own tasks.
     seed: Option<Digest>,
-    /// The scores of its own tasks, unless the round is void.
+    /// The scores of this validator's own tasks, unless the round is void.
     own: Option<ScoredBatch>,
-    /// In millionths.
+    /// Each miner's service factor in millionths.
     service: BTreeMap<Hotkey, i64>,
     /// Whether this round ends a silence that had suspended the averages.
     pub(super) reset: bool,
@@ -87,7 +87,7 @@ impl Participant {
         }
     }
 
-    /// Keeps a miner's answers to the authors' tasks, if they open its commit.
+    /// Stores a miner's answers to the authors' tasks, if they match its commit.
     pub(super) fn note_author_answers(&mut self, batch: &OutputBatch) {
         if self.round.opened_root(&batch.signer).is_some() {
             let count = self.batch_size();
@@ -104,9 +104,9 @@ impl Participant {
         self.marking.targets.iter_mut().for_each(|target| target.fetched(job, outputs));
     }
 
-    /// Starts every job whose inputs are there.
+    /// Starts every marking job whose inputs have arrived.
     pub(crate) fn advance_marking(&mut self) {
-        // Without tasks of its own, a validator has not timed the miners' commits.
+        // A validator without tasks of its own has not recorded which miners committed in time.
         if self.round.made.is_none() || self.due_in(self.schedule.weights) == 0 {
             return;
         }
@@ -121,7 +121,7 @@ impl Participant {
         self.marking.targets = targets;
     }
 
-    /// Milliseconds until a point of the schedule.
+    /// Returns the milliseconds left until `part` milliseconds after the opening of the window.
     fn due_in(&self, part: u64) -> u64 {
         self.window.saturating_add(part).saturating_sub(self.now.mono)
     }
@@ -149,7 +149,7 @@ impl Participant {
             target.fetches.insert(job, miner);
             self.send(Effect::Work(Job::Fetch { job, made, miner, digest, size, deadline_ms }));
         }
-        // Own scoring begins when no more answers are expected.
+        // Wait until this validator scores its own tasks, since no more answers are expected then.
         if self.round.scoring.is_none() || !target.fetches.is_empty() {
             return;
         }
@@ -214,7 +214,8 @@ impl Participant {
             .map_or(score, |factor| score.saturating_mul(*factor) / 1_000_000)
     }
 
-    /// Commits to the round's sheet, unless the validator has nothing to say about the miners.
+    /// Commits to the round's sheet, unless the validator has neither scores nor a withdrawal to
+    /// publish.
     pub(super) fn commit_to_sheet(&mut self, uid: Uid, element: Digest) {
         let sheet = if self.scores.is_silent() {
             should_withdraw(&self.state, uid, self.scores.silent_epochs())

@@ -8,21 +8,22 @@ use ganglion_types::{Digest, Hotkey, Uid};
 use super::super::tasks::sharers;
 use crate::input::Response;
 
-/// Answers, and each miner's scores by task.
+/// The miners' answers, and each miner's scores by task.
 type Judged<'a> = (&'a [Response], &'a [(Hotkey, Vec<Option<i64>>)]);
 
 /// Scores of some tasks of one batch.
 #[derive(Debug)]
 pub(super) struct ScoredBatch {
     pub(super) seed: Digest,
-    /// Their positions in the batch.
+    /// The positions of the scored tasks in the batch.
     pub(super) tasks: Vec<usize>,
     /// By miner: its tag, and one score for each of `tasks`.
     pub(super) columns: BTreeMap<Uid, (Tag, Vec<u8>)>,
 }
 
 impl ScoredBatch {
-    /// If `is_shared`, equal answers share one score. `root` gives a miner's output root.
+    /// Builds the batch from a worker's scores. If `is_shared`, miners with identical answers split
+    /// the score. `root` returns a miner's output root.
     pub(super) fn new(
         seed: Digest,
         tasks: Vec<usize>,
@@ -64,7 +65,8 @@ impl ScoredBatch {
         (0..self.tasks.len()).filter(is_scored).count()
     }
 
-    /// Its lines with these columns; `None` if it has no miner's answers.
+    /// Returns the sheet lines with one column for each of `miners`, or `None` if the batch has no
+    /// answers.
     pub(super) fn lines(&self, miners: &[Uid]) -> Option<Lines> {
         let line = |line| miners.iter().map(move |miner| self.score(miner, line));
         let tag = |miner| self.columns.get(miner).map_or_else(Tag::default, |(tag, _)| *tag);

@@ -12,15 +12,15 @@ use crate::input::JobId;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Stage {
-    /// For the author's batch and seed.
+    /// Waiting for the author's task batch and seed.
     Waiting,
     Drawing(JobId),
-    /// The job drew the author's tasks, and has their secrets.
+    /// This job regenerated the author's tasks, and their secrets are kept under its id.
     Drawn(JobId),
     Scoring(JobId),
     /// The worker could not draw the tasks.
     NotDrawn,
-    /// The seed gives other tasks than the author sent.
+    /// The seed generates different tasks from those that the author sent.
     Mismatch,
 }
 
@@ -34,7 +34,7 @@ pub(super) struct Target {
     pub(super) batch: Option<(ItemId, Vec<Digest>)>,
     pub(super) is_bundle: bool,
     pub(super) seed: Option<Digest>,
-    /// By miner, the answers to the whole batch.
+    /// Each miner's answers to the entire batch.
     pub(super) answers: BTreeMap<Hotkey, Vec<Payload>>,
     /// Digest and size of the bundles that have not been requested yet.
     pub(super) bundles: BTreeMap<Hotkey, (Digest, u64)>,

@@ -18,8 +18,8 @@ const TRAILER_BYTES: usize = 28;
 const SUSPENDED: u64 = 1 << 63;
 
 impl Scores {
-    /// Follows the cut that leads from `before` to `after`. Returns whether any average moved or was
-    /// deleted.
+    /// Applies the hotkey changes and deregistrations of the cut that leads from `before` to
+    /// `after`. Returns whether any average moved to another hotkey or was deleted.
     pub(crate) fn follow(&mut self, before: &State, after: &State, items: &[Item]) -> bool {
         // Averages that were imported into a node that is still syncing are ahead of its state.
         if after.epoch() < self.epoch {
@@ -53,7 +53,7 @@ impl Scores {
         self.epoch = state.epoch();
     }
 
-    /// The bytes for the store.
+    /// Encodes the scores for the store.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = Vec::new();
@@ -70,7 +70,7 @@ impl Scores {
         bytes
     }
 
-    /// Reads what [`Scores::to_bytes`] wrote; `None` if it did not.
+    /// Decodes the output of [`Scores::to_bytes`]. Returns `None` if the bytes are malformed.
     #[must_use]
     pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
         let (rows, trailer) = bytes.as_chunks::<ROW_BYTES>();
