@@ -1,7 +1,7 @@
-//! Epochs verified and executed again per second, as a newcomer does it: bytes decoded, certificate,
-//! signatures and admissibility of all items, execution, roots.
+//! Measures how many epochs per second a syncing node verifies and executes. This covers decoding,
+//! the certificate, the signatures and admissibility of all items, execution and the roots.
 //!
-//! `cargo bench -p ganglion-subnet --bench following`. Disk and network are not in it.
+//! Run it with `cargo bench -p ganglion-subnet --bench following`. Disk and network are excluded.
 
 #[path = "../tests/it/chain.rs"]
 mod chain;
@@ -12,7 +12,7 @@ use std::time::Instant;
 
 use chain::Chain;
 
-/// Validators, miners, epochs.
+/// The benchmark cases, as `(validators, miners, epochs)`.
 const CHAINS: [(u16, u16, u64); 3] = [(4, 5, 1_000), (16, 48, 250), (64, 192, 25)];
 
 #[allow(clippy::disallowed_types, reason = "a benchmark is about time")]

@@ -1,4 +1,5 @@
-//! What bad input gets: the cheapest check that catches it, the verdict, and no signature work before.
+//! Invalid input is caught by the cheapest possible check and gets the right verdict, without
+//! needless signature verification.
 
 use ganglion_subnet::{Channel, Rejection};
 use ganglion_types::op::consent_hash;
@@ -41,7 +42,7 @@ struct Case {
     channel: Channel,
     bytes: Vec<u8>,
     expected: Rejection,
-    /// Whether a signature has to be checked to find out.
+    /// Whether the rejection requires verifying a signature.
     costs_signature: bool,
 }
 
@@ -55,7 +56,7 @@ fn case(
     Case { name, channel, bytes, expected, costs_signature }
 }
 
-/// Refused by form alone.
+/// Cases that the stateless checks reject.
 fn form_cases(subnet: SubnetId) -> Vec<Case> {
     let good = weights(1, 2, 900, &[(4, 65_535), (5, 3)]);
     let bytes = signed(subnet, good.clone(), 1);
@@ -88,7 +89,7 @@ fn form_cases(subnet: SubnetId) -> Vec<Case> {
     ]
 }
 
-/// Refused by epoch, signer, signature or meaning.
+/// Cases that the epoch, signer, signature or admissibility check rejects.
 fn item_cases(subnet: SubnetId) -> Vec<Case> {
     let good = weights(1, 2, 900, &[(4, 65_535), (5, 3)]);
     let flipped = {
@@ -160,7 +161,8 @@ fn chain_cases(subnet: SubnetId) -> Vec<Case> {
     ]
 }
 
-/// What anybody may sign: the state refuses it before a signature is looked at.
+/// Items that anyone may sign, which the admissibility check rejects before any signature is
+/// verified.
 fn strangers_cases(subnet: SubnetId) -> Vec<Case> {
     let operation = |operation| {
         let (nonce, valid_until) = (0, Epoch::new(5));
@@ -270,7 +272,7 @@ fn what_comes_by_trade_is_judged_like_gossip_and_gossiped_on() {
     let cases = items.map(|cases| cases(subnet));
     let mut tried = 0;
     for Case { name, bytes, expected, costs_signature, .. } in cases.into_iter().flatten() {
-        // What cannot be said in the types of a trade, or has another topic there.
+        // Skip the cases that do not decode, since a reconciliation message cannot carry them.
         let Ok(item) = Item::from_bytes(&bytes, limits::ITEM_BYTES) else { continue };
         let checked = cluster.participant(PEER).signatures_checked();
         let before = cluster.host(PEER).items_seen;

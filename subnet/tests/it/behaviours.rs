@@ -17,7 +17,7 @@ fn cluster(behaviours: &[(usize, Behaviour)]) -> Cluster {
     cluster
 }
 
-/// The epochs whose cut holds weights of this node.
+/// Returns the epochs whose cut includes weights from this node.
 fn weights_of(cluster: &Cluster, at: usize) -> Vec<u64> {
     let hotkey = cluster.nodes[at].hotkey;
     let is_ours = |body: &Body| matches!(body, Body::Weights(weights) if weights.signer == hotkey);
@@ -33,7 +33,7 @@ fn a_copier_sets_weights_only_once_others_showed_theirs() {
     assert_eq!(honest.first(), Some(&1));
     assert!(copied.first() > honest.first(), "{copied:?}");
     assert!(copied.len() >= 8, "{copied:?}");
-    // It gives no weight of its own: all of it lies within what the others gave.
+    // The copier weighs only uids that an honest validator also weighs.
     let state = cluster.state(0);
     let honest = |uid: u16| (0..3).any(|by| state.weights(Uid::new(by)).iter().any(|w| w.0 == uid));
     assert!(state.weights(Uid::new(3)).iter().all(|entry| honest(entry.0)));
@@ -52,12 +52,12 @@ fn a_lazy_miner_answers_and_earns_less_than_the_weakest_honest_one() {
     assert!(incentive(6) > incentive(4), "honest {} weakest {}", incentive(6), incentive(4));
 }
 
-/// One that says these statements twice, from epoch 5 on.
+/// Returns an equivocator that signs this kind of message twice, from epoch 5 on.
 fn equivocator(word: &str) -> Behaviour {
     Behaviour::Equivocator { from: Epoch::new(5), twice: Twice::of([word].into_iter()).unwrap() }
 }
 
-/// Epoch of the cut, kind and offender of all evidence that cuts hold.
+/// Returns the cut's epoch, the kind and the offender of each piece of evidence in a cut.
 fn evidence(cluster: &Cluster) -> Vec<(u64, Kind, Hotkey)> {
     let bundles = cluster.host(0).bundles.iter();
     let all = bundles.flat_map(|(epoch, bundle)| bundle.items.iter().map(|item| (*epoch, item)));
@@ -74,7 +74,7 @@ fn two_proposals_for_one_slot_are_proven_in_a_cut_and_cost_the_seat() {
     let mut cluster =
         Cluster::with_behaviours(7, manifest(&STAKES, SKILLS.len()), &SKILLS, 0, &behaviours);
     let offender = cluster.nodes[3].hotkey;
-    // It proposes in about a quarter of the epochs, and once is enough.
+    // The equivocator proposes in about a quarter of the epochs, and once is enough.
     assert!(cluster.run_until(30 * EPOCH_MS, |cluster| !evidence(cluster).is_empty()));
     let all: Vec<usize> = (0..7).collect();
     let last = cluster.state(0).epoch().get() + 2;
@@ -103,7 +103,7 @@ fn two_rows_or_commits_for_one_epoch_lose_that_epoch_and_nothing_else() {
         let found = evidence(&cluster);
         assert!(found.iter().all(|one| (one.1, one.2) == (kind, offender)), "{found:?}");
         assert!(found.len() >= 3, "{found:?}");
-        // It keeps its seat and all its stake, and earns nothing from then on.
+        // The offender stays in the committee and keeps its stake, but earns nothing from then on.
         assert_eq!(cluster.state(0).uid_of(&offender), Some(Uid::new(3)));
         for (epoch, result) in &cluster.host(0).results {
             assert_eq!(result.header.slashed.get(), 0, "epoch {epoch}");
@@ -118,7 +118,7 @@ fn two_rows_or_commits_for_one_epoch_lose_that_epoch_and_nothing_else() {
 
 #[test]
 fn hotkeys_that_are_only_registered_keep_nobody_from_earning() {
-    // Eight that never start, two that work: more silence than answers, from genesis on.
+    // Eight miners never start and two work, so most miners are silent from genesis on.
     let skills = [50, 90, 0, 0, 0, 0, 0, 0, 0, 0];
     let mut cluster = Cluster::new(9, manifest(&STAKES, skills.len()), &skills, 0);
     (6..14).for_each(|at| cluster.kill(at));
@@ -141,7 +141,7 @@ fn an_equivocator_is_seen_punished_and_stops_nobody() {
     for at in 0..3 {
         assert!((1..5).all(|epoch| !seen(at, epoch)), "node {at}: {:?}", cluster.host(at).odd);
     }
-    // Whoever decides first may not hear the second vote; the evidence of another is enough.
+    // The first node to decide may miss the second vote; evidence from any one node is enough.
     assert!((0..3).any(|at| seen(at, 5)));
     assert_eq!(cluster.state(0).uid_of(&cluster.nodes[3].hotkey), None, "it keeps its seat");
     assert!((1..=12).all(|epoch| !seen(3, epoch)), "its own engine knows of one vote each");

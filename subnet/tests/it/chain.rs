@@ -1,4 +1,4 @@
-//! Certified epochs made without agreement, and a newcomer that is given them.
+//! Builds certified epochs without running agreement, and feeds them to a syncing node.
 
 use std::sync::Arc;
 
@@ -135,7 +135,7 @@ impl Chain {
         Self { manifest, bundles, end: state }
     }
 
-    /// A node without key at genesis.
+    /// Returns an observer without a key, at genesis.
     pub(crate) fn newcomer(&self) -> Participant {
         self.begin(None, Recovered::default())
     }
@@ -155,8 +155,8 @@ impl Chain {
         Participant::new(config, state, recovered).unwrap()
     }
 
-    /// Gives the newcomer every epoch it asks for until it asks for no more; `clock` says what time
-    /// it is whenever something happens. Everything it reported, and the cuts it stored.
+    /// Answers the node's requests for epochs until it makes no more. `clock` supplies the time of
+    /// each input. Returns the node's reports and the ids of the cuts that it stored.
     pub(crate) fn feed(
         &self,
         node: &mut Participant,

@@ -1,4 +1,4 @@
-//! Hidden weights and evidence, on whole subnets.
+//! Commit-reveal and evidence, tested on complete subnets.
 
 use std::collections::BTreeSet;
 
@@ -40,7 +40,7 @@ fn rows_are_committed_in_one_epoch_and_opened_in_the_next() {
         assert_eq!(kinds(&cluster, epoch, Kind::WeightCommit), 4, "epoch {epoch}");
         assert_eq!(kinds(&cluster, epoch, Kind::WeightReveal), 4, "epoch {epoch}");
     }
-    // The rows in force are those of the epoch before, and the better miner earns more.
+    // The weights in force are those of the previous epoch, and the better miner earns more.
     let state = cluster.state(0);
     for uid in (0..4).map(Uid::new) {
         assert_eq!(state.participant(uid).unwrap().last_update, Epoch::new(5));
@@ -69,7 +69,7 @@ fn a_row_names_as_many_as_are_asked_for_however_few_miners_there_are() {
 #[test]
 fn nobody_commits_to_a_row_that_can_never_be_shown() {
     let mut manifest = hidden();
-    // Two miners cannot share a row of which one may have a third.
+    // With only two miners, no weight vector can limit each of them to a third.
     manifest.hyperparameters.max_weights_limit = 21_845;
     let mut cluster = Cluster::new(47, manifest, &[50, 90], 0);
     assert!(cluster.run_to_epoch(&VALIDATORS, 4, 7 * EPOCH_MS));
@@ -85,7 +85,8 @@ fn nobody_commits_to_a_row_that_can_never_be_shown() {
 fn a_validator_that_restarts_opens_what_it_committed_to() {
     let mut cluster = cluster(42);
     assert!(cluster.run_to_epoch(&VALIDATORS, 3, 6 * EPOCH_MS));
-    // Its commit of epoch 4 is out; the process ends before the cut is decided and is back in epoch 5.
+    // Validator 3 publishes its commit for epoch 4, stops before the cut is decided, and restarts
+    // in epoch 5.
     assert!(cluster.run_until(EPOCH_MS, |cluster| {
         cluster.host(3).weights_said.contains(&(Kind::WeightCommit, 4))
     }));
@@ -103,7 +104,8 @@ fn a_validator_that_restarts_opens_what_it_committed_to() {
     cluster.assert_one_cut_per_epoch();
 }
 
-/// The cut may hold the first commit alone, and a later one of the same epoch would have another row.
+/// The cut may include only the first commit, so a second commit to different weights could never
+/// be revealed.
 #[test]
 fn a_validator_that_restarts_before_the_cut_commits_to_the_same_row_again() {
     let mut cluster = cluster(45);
@@ -127,7 +129,8 @@ fn a_commit_that_is_never_opened_costs_the_row_and_one_dividend() {
     }));
     cluster.run_until(1_500, |_| false);
     cluster.kill(3);
-    // Cut 5 holds its commit; cuts 6 and 7 may open it; cut 7 expires it.
+    // Cut 5 includes its commit. Cuts 6 and 7 could include the reveal, and cut 7 expires the
+    // commit.
     assert!(cluster.run_to_epoch(&[0, 1, 2], 8, 5 * EPOCH_MS));
     let dividend = |epoch: u64| cluster.host(0).results[&epoch].rows[3].paid.get();
     assert!(dividend(6) > 0, "it was paid while its row was in force");
@@ -136,7 +139,7 @@ fn a_commit_that_is_never_opened_costs_the_row_and_one_dividend() {
     cluster.assert_one_cut_per_epoch();
 }
 
-/// Gives every other node a message in the name of validator 3.
+/// Delivers a message signed by validator 3 to the other validators.
 fn say_for_3(cluster: &mut Cluster, channel: Channel, bytes: &[u8]) {
     let from = cluster.nodes[1].hotkey;
     for to in [0, 1, 2] {
@@ -159,7 +162,8 @@ fn two_votes_for_one_slot_are_proven_and_punished_in_the_next_cut() {
             Vote::sign(&subnet, VoteType::Prevote, Epoch::new(4), Round::new(0), cut, &key(4));
         say_for_3(&mut cluster, Channel::Agreement, &AgreementMessage::Vote(vote).to_bytes());
     }
-    // The others go on; it is out of the committee, and a twentieth of its stake is gone.
+    // The others continue. The offender is out of the committee and has lost a twentieth of its
+    // stake.
     assert!(cluster.run_to_epoch(&[0, 1, 2], 7, 6 * EPOCH_MS));
     let evidence = (4..=6).fold(0, |sum, epoch| sum + kinds(&cluster, epoch, Kind::Evidence));
     assert_eq!(evidence, 1, "the offence counts once");
@@ -199,7 +203,7 @@ fn two_commits_under_one_number_lose_the_epoch_and_nothing_else() {
     cluster.assert_one_cut_per_epoch();
 }
 
-/// Hotkey `at` begins its next chain.
+/// Returns the operation with which validator `at` registers its next task-seed chain.
 fn serve(cluster: &Cluster, at: usize) -> Vec<u8> {
     let (state, hotkey) = (cluster.state(at), cluster.nodes[at].hotkey);
     let seat = state.participant(state.uid_of(&hotkey).unwrap()).unwrap();
@@ -223,8 +227,8 @@ fn a_validator_that_begins_another_seed_chain_while_it_runs_loses_no_dividend() 
     let seat = |cluster: &Cluster| *cluster.state(0).participant(Uid::new(3)).unwrap();
     let tail = seed::element(&next_chain_start(3), 0).unwrap();
     assert_eq!((seat(&cluster).seed, seat(&cluster).seed_epoch), (tail, Epoch::new(5)));
-    // It commits, as ever, and its commits of epochs 4 and 5 are opened with the chain before. A restart
-    // finds its place as well.
+    // The validator keeps committing, and reveals its commits of epochs 4 and 5 with the old chain.
+    // It also finds its position in the new chain after a restart.
     assert!(cluster.run_to_epoch(&VALIDATORS, 7, 3 * EPOCH_MS));
     cluster.kill(3);
     cluster.start(3);

@@ -1,4 +1,4 @@
-//! What cannot be reproduced, and what was decided twice.
+//! Divergences, where a node cannot reproduce a certified result, and forks.
 
 use std::sync::Arc;
 
@@ -19,8 +19,8 @@ fn cluster(seed: u64) -> Cluster {
     cluster
 }
 
-/// The state with another value in the first bonds row: everything that is checked when a state is
-/// read holds, but its root.
+/// Changes a value in the first bonds row. The state still passes every check on loading, but has a
+/// different root.
 fn with_other_bonds(state: State) -> State {
     let mut rows = state.rows();
     let (_, bonds) = rows.iter_mut().find(|((table, _), _)| *table == 5).expect("there are bonds");
@@ -32,7 +32,7 @@ fn with_other_bonds(state: State) -> State {
     found
 }
 
-/// The state with another balance: seen in one row of the next epoch, and nowhere else.
+/// Changes one balance, which affects only that row in the next epoch.
 fn with_other_balance(state: State) -> State {
     let mut rows = state.rows();
     let (_, account) = rows.iter_mut().rfind(|((table, _), _)| *table == 2).unwrap();
@@ -44,8 +44,8 @@ fn with_other_balance(state: State) -> State {
 
 #[test]
 fn a_planted_difference_stops_its_node_alone_and_names_stage_and_row() {
-    // What was changed is named, and where that cannot be told, the first row that it changed: other
-    // bonds change dividends, and so what the first account was paid.
+    // The report names the changed row. If the node cannot identify it, the report names the first
+    // row affected: different bonds change the dividends, and thus the pay of the first account.
     type Plant = fn(State) -> State;
     let cases: [(u64, Plant, bool, &str); 3] = [
         (31, with_other_bonds, false, "was modified; the first row that differs: bonds, uid 0: "),
@@ -87,7 +87,8 @@ fn a_node_whose_peers_cannot_tell_still_stops() {
     assert!(reason.contains("no peer identified the differing row"), "{reason}");
 }
 
-/// Another cut of a decided epoch, signed by these of the committee: more than 1/3 of it lied.
+/// Returns a conflicting cut for a decided epoch, signed by these members. Certifying it takes more
+/// than 1/3 of stake to be Byzantine.
 fn other_cut(bundle: &EpochBundle, signers: &[u8]) -> EpochBundle {
     let mut cut = bundle.cut.clone();
     cut.time += 1;
@@ -121,7 +122,8 @@ fn two_certified_cuts_freeze_every_node_that_hears_of_them_and_are_kept() {
     let mut expected = vec![bundle.cut.id(), other.cut.id()];
     expected.sort_unstable();
     assert_eq!(ids(&cluster, 0), expected);
-    // The others learn of it from the first one, and believe the certificates, not it.
+    // The other nodes learn of the fork from the first, and freeze once they have verified the
+    // certificates.
     assert!(
         cluster.run_until(4 * EPOCH_MS, |cluster| ALL.iter().all(|at| cluster.host(*at).frozen)),
         "{:?}",
@@ -133,7 +135,7 @@ fn two_certified_cuts_freeze_every_node_that_hears_of_them_and_are_kept() {
     cluster.run_until(4 * EPOCH_MS, |_| false);
     let after = ALL.map(|at| (cluster.cuts(at), cluster.host(at).said.clone()));
     assert_eq!(before, after, "nothing is signed or decided any more");
-    // A restart does not forget.
+    // The node stays frozen after a restart.
     cluster.kill(1);
     cluster.start(1);
     cluster.run_until(3 * EPOCH_MS, |_| false);

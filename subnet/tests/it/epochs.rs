@@ -1,4 +1,4 @@
-//! Epoch after epoch.
+//! Agreement over consecutive epochs, with and without faults.
 
 use ganglion_consensus::agreement::TimerKind;
 use ganglion_subnet::{Channel, Rejection};
@@ -26,7 +26,7 @@ fn every_node_certifies_the_same_rewards_epoch_after_epoch() {
         assert!(host.results.values().all(|result| result.header.emitted == budget));
         assert_eq!(host.odd, Vec::<String>::new(), "node {at}");
         assert_eq!(host.verdicts.get("reject"), None, "node {at}: {:?}", host.rejected);
-        // Who has no vote hears of it once more hops later.
+        // Nodes outside the committee learn of the decision a few network hops later.
         let latest = if at < STAKES.len() { 500 } else { 750 };
         for (epoch, moment) in &host.certified_at {
             let late = moment - epoch * EPOCH_MS;
@@ -37,8 +37,8 @@ fn every_node_certifies_the_same_rewards_epoch_after_epoch() {
         let host = cluster.host(at);
         let steps = ["list", "prevote", "precommit"];
         let signed = steps.map(|step| host.signed_steps.get(step).copied().unwrap_or(0));
-        // Only who has a seat says anything, and says it once an epoch; whoever hears first that the others have decided
-        // votes no more.
+        // Only committee members sign, once per step and epoch. A member skips its votes if it
+        // first learns that the others have decided.
         let expected = if at < STAKES.len() { 6..=13 } else { 0..=0 };
         assert!(signed.iter().all(|count| expected.contains(count)), "node {at}: {signed:?}");
         assert!(at >= STAKES.len() || signed[0] >= 12, "node {at}: {signed:?}");
@@ -67,7 +67,7 @@ fn a_validator_that_was_away_holds_every_epoch_and_signs_again() {
     assert!(cluster.run_to_epoch(&[0, 1, 2, 3], 9, 6 * EPOCH_MS), "{:?}", cluster.cuts(3));
     cluster.assert_one_cut_per_epoch();
     assert!(cluster.host(3).signing);
-    // Three epochs without it: where it was its turn to propose, the others waited in vain.
+    // Validator 3 missed three epochs. Whenever it was its turn to propose, the others timed out.
     let late = (3..=5).any(|epoch| cluster.host(0).rounds[&epoch] > 0);
     let waits = cluster.host(0).timeouts.get(&TimerKind::Propose).copied().unwrap_or(0);
     assert_eq!(waits > 0, late, "{waits} waits");
@@ -98,7 +98,7 @@ fn all_nodes_restarted_at_once_go_on_where_they_were() {
 fn two_thirds_or_less_certify_nothing_and_lose_nothing() {
     let mut cluster = cluster(4);
     assert!(cluster.run_to_epoch(&[0, 1, 2, 3], 2, 4 * EPOCH_MS));
-    // 52 % are left.
+    // Only 52% of stake remains online.
     cluster.kill(0);
     cluster.kill(3);
     assert!(!cluster.run_to_epoch(&[1, 2], 3, 6 * EPOCH_MS));
@@ -107,7 +107,7 @@ fn two_thirds_or_less_certify_nothing_and_lose_nothing() {
     cluster.assert_one_cut_per_epoch();
 }
 
-/// More rounds than a table of 1,024 votes would take.
+/// The height takes more rounds than would fit in a fixed buffer of 1,024 votes.
 #[test]
 fn a_height_that_took_more_than_a_hundred_rounds_is_decided_once_proposals_arrive() {
     let mut manifest = manifest(&STAKES, 0);
@@ -117,7 +117,7 @@ fn a_height_that_took_more_than_a_hundred_rounds_is_decided_once_proposals_arriv
     cluster.unproposed = true;
     assert!(!cluster.run_to_epoch(&[0], 3, 170 * EPOCH_MS));
     cluster.unproposed = false;
-    // The round that is under way lasts as long as the others have made it.
+    // The current round's timeouts have grown with each of the earlier rounds.
     assert!(cluster.run_to_epoch(&[0, 1, 2, 3], 3, 4 * EPOCH_MS));
     let round = cluster.host(0).rounds[&3];
     assert!(round > 128, "{round}");
@@ -127,7 +127,8 @@ fn a_height_that_took_more_than_a_hundred_rounds_is_decided_once_proposals_arriv
     }
 }
 
-/// Each of the others holds two lists of the fourth that nobody else has, and cites one of them.
+/// Each honest member has two lists from the fourth member that no other node has, and cites one of
+/// them.
 #[test]
 fn a_member_that_signs_six_lists_keeps_nobody_from_judging_what_others_cite() {
     let mut cluster = cluster(9);
@@ -160,7 +161,7 @@ fn lost_gossip_is_made_good_by_asking() {
     assert_eq!(cluster.host(0).rejected.get(&Rejection::BadSignature), None);
 }
 
-/// Its own list is all there is, and nobody else's message moves it on.
+/// The validator's own list is a quorum, and no incoming message drives agreement forward.
 #[test]
 fn a_single_validator_certifies_alone() {
     for miners in [0, 1] {

@@ -1,4 +1,4 @@
-//! Newcomers and money.
+//! Registration of new participants, transfers and staking.
 
 use ganglion_types::op::PowChallenge;
 use ganglion_types::{
@@ -48,13 +48,13 @@ fn a_registered_miner_is_live_the_epoch_after_its_cut_and_earns() {
     assert!(cluster.run_to_epoch(&all, 1, 3 * EPOCH_MS));
     let newcomer = cluster.join(key(40), 95);
     let bytes = registration(&cluster, 40);
-    // Through a node that is not a validator.
+    // Submit through a node that is not a validator.
     cluster.submit(5, bytes.clone());
     assert!(cluster.run_to_epoch(&all, 2, 2 * EPOCH_MS));
     assert!(cluster.host(5).submitted[0].is_ok(), "{:?}", cluster.host(5).submitted);
     let hotkey: Hotkey = sign::hotkey_of(&key(40));
     assert_eq!(cluster.state(0).uid_of(&hotkey), Some(Uid::new(6)));
-    // The same registration again is refused for what it is.
+    // Repeating the registration is refused because the hotkey is already registered.
     cluster.submit(5, bytes);
     cluster.run_until(100, |cluster| cluster.host(5).submitted.len() > 1);
     assert!(cluster.host(5).submitted[1].as_ref().is_err_and(|reason| reason.contains("already")));
@@ -87,13 +87,14 @@ fn stake_moves_with_its_coldkey_and_changes_the_committee() {
     }
     assert!(cluster.run_to_epoch(&all, 2, 2 * EPOCH_MS));
     let state = cluster.state(0);
-    // A tenth of the committee's 100 units entered, and what left waits out the unbonding time.
+    // Stake worth a tenth of the committee's 100 units entered, and the unstaked amount is
+    // unbonding.
     assert_eq!(state.participant(Uid::new(0)).unwrap().stake, units(30));
     assert_eq!(state.supply_parts().unbonding, u128::from(units(8).get()));
     assert_eq!(state.account(&coldkey(150)).balance, units(5));
     let budget = u128::from(units(100).get());
     assert_eq!(state.supply(), before + budget);
-    // Not by another coldkey.
+    // A different coldkey cannot unstake it.
     let theft =
         coldkey_op(&cluster, 102, 0, Operation::Unstake { hotkey: validator, amount: units(1) });
     cluster.submit(4, theft);

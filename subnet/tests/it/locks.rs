@@ -1,4 +1,5 @@
-//! Members that are locked on a cut which the others do not vote for, and the liars who bring that about.
+//! Byzantine members try to stall an epoch by locking a member on a cut that the others do not vote
+//! for.
 
 use ganglion_consensus::agreement::proposer::proposer_order;
 use ganglion_consensus::certificate::{Committee, Member};
@@ -25,7 +26,7 @@ fn order(cluster: &Cluster) -> Vec<usize> {
     order.into_iter().map(node).collect()
 }
 
-/// A valid cut without items that cites these lists, of equal stake.
+/// Builds a valid cut without items that cites these lists, whose signers have equal stake.
 fn cut(cluster: &Cluster, at: usize, lists: &[(u64, ItemId)]) -> Cut {
     let state = cluster.state(at);
     let mut times: Vec<u64> = lists.iter().map(|(time, _)| *time).collect();
@@ -48,7 +49,7 @@ fn cut(cluster: &Cluster, at: usize, lists: &[(u64, ItemId)]) -> Cut {
     }
 }
 
-/// What the liar at this place says to some nodes.
+/// A scripted Byzantine member, identified by its node index.
 struct Liar(usize);
 
 impl Liar {
@@ -63,7 +64,7 @@ impl Liar {
         key(self.0 as u8 + 1)
     }
 
-    /// A list of nothing.
+    /// Sends an empty inclusion list, and returns its time and id.
     fn list(&self, cluster: &mut Cluster, to: &[usize], time: u64) -> (u64, ItemId) {
         let (signer, body) = (cluster.nodes[self.0].hotkey, ListBody::default().digest());
         let list = InclusionList { signer, epoch: EPOCH, time, body, count: 0 };
@@ -91,8 +92,8 @@ impl Liar {
     }
 }
 
-/// Two of seven lock one member on a cut, and let the others hear of a later polka for another one that no
-/// engine counts. Then they are silent, and all others are needed.
+/// Two of seven members lock one member on a cut, and show the others a later polka for another cut
+/// that no engine counts. They then go silent, so the quorum needs all five honest members.
 #[test]
 fn two_of_seven_cannot_keep_an_epoch_open() {
     let manifest = manifest(&[10; 7], 0);
@@ -140,7 +141,8 @@ fn two_of_seven_cannot_keep_an_epoch_open() {
     cluster.assert_one_cut_per_epoch();
 }
 
-/// The only one that hears both votes is cut off while the others decide, and takes the epoch from them.
+/// The only node that receives both votes is partitioned while the others decide, and later fetches
+/// the epoch from them.
 #[test]
 fn two_votes_are_proven_by_a_witness_that_does_not_decide_their_epoch() {
     let mut cluster = Cluster::new(62, manifest(&[10; 7], 0), &[], 0);

@@ -1,5 +1,5 @@
-//! Whole subnets in one process, on a virtual clock: the shipped participant and runner over a host
-//! that records what they do.
+//! Runs complete subnets in one process on a virtual clock: the production participant and runner,
+//! with a host that records their effects.
 
 mod arrival;
 mod behaviours;

@@ -1,4 +1,4 @@
-//! Cross-marking in whole subnets.
+//! Cross-marking, tested on complete subnets.
 
 use ganglion_consensus::ledger::{Assessment, MarkingStatus};
 use ganglion_subnet::{Behaviour, Channel, MarkOutcome, Rejection, RoundEvent};
@@ -81,7 +81,7 @@ fn a_validator_whose_tasks_do_not_follow_from_its_seed_is_not_marked() {
 fn an_outage_and_a_restart_between_commit_and_reveal_keep_the_factor() {
     let mut cluster = Cluster::new(3, marking(), &SKILLS, 0);
     paid(&mut cluster, 6);
-    // Its commit is in the next cut, and its sheet only on its disk.
+    // Restart validator 4 when its commit is in a cut and its sheet exists only on its disk.
     let has_committed = |cluster: &Cluster| cluster.host(0).bundles.contains_key(&7);
     assert!(cluster.run_until(2 * EPOCH_MS, has_committed));
     cluster.kill(4);

@@ -1,4 +1,5 @@
-//! The pool is shared out: what anybody may say leaves room for what members say.
+//! The pool's capacity is partitioned, so that items that anyone can sign do not crowd out those of
+//! committee members.
 
 use std::sync::Arc;
 
@@ -25,12 +26,13 @@ fn account_key(account: u16) -> SigningKey {
     SigningKey::from_bytes(&number(account))
 }
 
-/// The address of an account, which must be a sound key.
+/// The address of an account, which must be a valid public key.
 fn account(account: u16) -> [u8; 32] {
     *sign::hotkey_of(&account_key(account)).as_bytes()
 }
 
-/// One validator with nearly all stake and one with little; some accounts and what they hold.
+/// Returns a manifest with these account balances, one validator with nearly all stake and one with
+/// little.
 fn manifest_with(accounts: impl Iterator<Item = (u16, u64)>) -> Manifest {
     let mut manifest = manifest(&[99, 1], 0);
     let accounts =
@@ -95,7 +97,7 @@ fn where_operations_have_no_more_room_the_poorest_account_makes_some() {
     pool.evict_for(&late, &state);
     pool.insert(late.clone());
     assert!(pool.get(&late.id()).is_some());
-    // Of equal accounts the one with the highest key comes last in a list.
+    // Among accounts with equal balances, the one with the highest key ranks last in a list.
     let last = equal.into_iter().max().unwrap();
     assert!(pool.get(&transfer(last, 31).id()).is_none());
     assert_eq!(pool.ids().count(), Part::Operations.most());
@@ -107,7 +109,8 @@ fn of_hotkey(hotkey: [u8; 32], nonce: u64, valid_until: u64, operation: Operatio
     Item::unsigned(SubnetId::new([1; 32]), Body::RegistryOp(body))
 }
 
-/// Makes room and takes an item, as for one that comes from outside.
+/// Evicts if necessary and inserts an item, like the arrival path. Returns whether the pool
+/// accepted it.
 fn takes(pool: &mut Pool, state: &State, item: &Item) -> bool {
     pool.evict_for(item, state);
     pool.insert(item.clone());
@@ -186,7 +189,7 @@ fn evidence_against_stake_takes_the_place_of_what_costs_nobody_anything() {
     assert_eq!(pool.ids().count(), Part::Evidence.most());
 }
 
-/// A list of a member that closes epoch 1 before anybody else does.
+/// Returns an inclusion list for epoch 1, to be sent before any other member's.
 fn early_list(subnet: SubnetId, member: &SigningKey) -> AgreementMessage {
     let (signer, epoch) = (sign::hotkey_of(member), Epoch::new(1));
     let list = InclusionList { signer, epoch, time: 1, body: Digest::ZERO, count: 0 };

@@ -1,4 +1,4 @@
-//! What gossip loses, anti-entropy brings.
+//! Anti-entropy recovers the messages that gossip loses.
 #![allow(clippy::print_stdout, reason = "what it costs is shown")]
 
 use std::collections::BTreeMap;
@@ -13,7 +13,8 @@ const SKILLS: [u64; 4] = [10, 50, 85, 97];
 const VALIDATORS: [usize; 4] = [0, 1, 2, 3];
 const ALL: [usize; 8] = [0, 1, 2, 3, 4, 5, 6, 7];
 
-/// Epochs whose cut a node holds later than two lengths after the deadline, or not at all.
+/// Returns the epochs that a node certified more than two epoch lengths after the deadline, or
+/// never.
 fn missed(cluster: &Cluster, at: usize, epochs: u64) -> Vec<u64> {
     let times = &cluster.host(at).certified_at;
     let certified = cluster.host(0).certified_at.clone();
@@ -29,7 +30,7 @@ fn missed(cluster: &Cluster, at: usize, epochs: u64) -> Vec<u64> {
     missed
 }
 
-/// Whose weights are in the cut of an epoch.
+/// Returns the validators whose weights are in the cut of `epoch`.
 fn setters(cluster: &Cluster, epoch: u64) -> Vec<ganglion_types::Hotkey> {
     let items: &[Item] = &cluster.host(0).bundles[&epoch].items;
     let rows = items.iter().filter(|item| item.kind() == Kind::Weights);
@@ -45,7 +46,7 @@ fn longest_gap(cluster: &Cluster, at: usize) -> u64 {
     times.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap_or(0)
 }
 
-/// Its stake is needed: without it no epoch would be certified.
+/// The quorum needs this validator's stake: without it, no epoch would be certified.
 #[test]
 fn a_validator_without_gossip_misses_no_epoch_and_its_word_counts() {
     let mut cluster = Cluster::new(31, manifest(&[40, 20, 20, 20], 4), &SKILLS, 0);
@@ -109,11 +110,12 @@ fn with_gossip_comparing_notes_costs_a_few_kilobytes_an_epoch() {
     let each = cost.per_node(8, 20);
     println!("gossip whole: {cost:?}, {each} bytes a node and epoch");
     assert!(each < 32 * 1024, "{each} bytes a node and epoch");
-    // Three peers at a time.
+    // Trades are a small part of the traffic, although a node asks up to three peers at a time.
     assert!(cost.trades * 4 < cost.sums + cost.ids, "{cost:?}");
 }
 
-/// What it said before the restart comes back from peers, and is no other's.
+/// Peers send the node its own messages from before the restart. It must not mistake them for a
+/// second process using its key.
 #[test]
 fn a_restart_in_the_middle_of_agreement_without_gossip_is_no_twin() {
     let mut cluster = Cluster::new(34, manifest(&[40, 20, 20, 20], 4), &SKILLS, 0);
@@ -130,7 +132,8 @@ fn a_restart_in_the_middle_of_agreement_without_gossip_is_no_twin() {
     cluster.assert_one_cut_per_epoch();
 }
 
-/// What a node wants of a peer that names these items of its pool, once gossip had time to bring them.
+/// Returns the ids that a node requests from a peer that reports these pool items, once gossip has
+/// had time to deliver them.
 fn wants(node: &mut Participant, now: &mut Now, told: &proto::Differences) -> Vec<Vec<u8>> {
     let mut wanted = Vec::new();
     for _ in 0..2 {

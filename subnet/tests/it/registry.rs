@@ -35,7 +35,8 @@ fn member(uid: u16, byte: u8, stake: u64) -> ExternalMember {
     }
 }
 
-/// Validators 0 to 3 and miners 4 and 5 of the cluster, and whoever joined, with the hotkey that it was given.
+/// Returns a registry with validators 0 to 3, miners 4 and 5, and optionally a newcomer with this
+/// key.
 fn snapshot(height: u64, stakes: [u64; 4], newcomer: Option<u8>) -> ExternalRegistry {
     let validators = (0..4_u8).zip(stakes).map(|(at, stake)| member(u16::from(at), at + 1, stake));
     let miners = [4, 5].map(|at| member(at, at as u8 + 1, 0));
@@ -57,7 +58,8 @@ fn say(cluster: &mut Cluster, at: usize, operation: Operation) {
     cluster.submit(at, item.to_bytes());
 }
 
-/// What a member says that read this.
+/// Makes member `at` report that it observed `registry` and, if `show` is set, provide its
+/// contents.
 fn observe(cluster: &mut Cluster, at: usize, registry: &ExternalRegistry, show: bool) {
     say(cluster, at, Operation::ObserveRegistry { point: registry.point() });
     if show {
@@ -70,7 +72,7 @@ fn every_node_takes_what_a_third_read_alike_in_the_same_cut() {
     for seed in [81, 82] {
         let mut cluster = cluster(seed);
         assert!(cluster.run_to_epoch(&VALIDATORS, 1, 3 * EPOCH_MS));
-        // Node 3 is away; node 2 lies, and shows its lie.
+        // Node 3 is offline. Node 2 reports a false registry and provides its contents.
         cluster.kill(3);
         let (truth, lie) =
             (snapshot(300, [40, 30, 20, 10], None), snapshot(400, [1, 1, 500, 1], None));
@@ -87,7 +89,7 @@ fn every_node_takes_what_a_third_read_alike_in_the_same_cut() {
         let expected: Vec<u64> = [40, 30, 20, 10].map(|units| units * Rao::PER_UNIT).into();
         let found: Vec<u64> = stake(&cluster, 2);
         assert_eq!(found, expected, "the liar follows what was agreed");
-        // Who was away, and who only watches, come to the same.
+        // The node that was offline and the observer reach the same state.
         cluster.start(3);
         let everybody: Vec<usize> = (0..7).collect();
         assert!(cluster.run_to_epoch(&everybody, 5, 6 * EPOCH_MS));
@@ -100,7 +102,8 @@ fn every_node_takes_what_a_third_read_alike_in_the_same_cut() {
     }
 }
 
-/// A node of the cluster with a new disk that was given the epochs up to this one, and knows of later ones.
+/// Returns a cluster node with an empty disk that has synced up to epoch `last` and knows of later
+/// epochs.
 fn led_to(cluster: &Cluster, at: usize, last: u64) -> Participant {
     let config = Config {
         key: Some(key(at as u8 + 1)),
@@ -166,7 +169,8 @@ fn who_the_chain_registers_closes_epochs_once_it_has_signed_for_itself() {
     assert!(!lists.is_empty(), "it takes part in agreement");
     assert!(!cluster.host(0).results[&8].row(Uid::new(9)).unwrap().paid.is_zero());
     let hotkey = cluster.nodes[newcomer].hotkey;
-    // With a new disk it begins where it had no seat yet, and is no less careful: wherever an answer ends.
+    // With an empty disk, the node starts at an epoch in which it was not yet a validator. It must
+    // still not sign as a validator, at whichever epoch a response ends.
     for last in 1..=8 {
         let anew = led_to(&cluster, newcomer, last);
         assert_eq!(anew.state().epoch().get(), last);
@@ -195,7 +199,7 @@ fn a_chain_that_nobody_can_read_leaves_the_last_snapshot() {
     for epoch in 2..=6 {
         assert_eq!(cluster.host(1).bundles[&epoch].cut.registry, registry.digest());
     }
-    // One member alone, of a quarter, moves nothing.
+    // A single member with a quarter of the stake cannot change the registry.
     let next = snapshot(400, [9, 9, 9, 9], None);
     observe(&mut cluster, 2, &next, true);
     assert!(cluster.run_to_epoch(&VALIDATORS, 7, 2 * EPOCH_MS));

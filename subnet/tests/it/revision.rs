@@ -16,7 +16,7 @@ const MIN_ALLOWED_WEIGHTS: u32 = 14;
 /// The first epoch of the new length.
 const CHANGE: u64 = 6;
 
-/// Coldkey `101 + at` says something about parameters.
+/// Submits a revision operation signed by coldkey `101 + at`.
 pub(crate) fn say(cluster: &mut Cluster, at: u8, operation: Operation) {
     let item = signed(cluster, at, operation);
     cluster.submit(usize::from(at), item.to_bytes());
@@ -62,7 +62,7 @@ fn agree(mut cluster: Cluster, change: Change) -> Cluster {
     cluster
 }
 
-/// From one certificate of a node to its next.
+/// Returns the time between a node's certificates for `epoch` and the previous epoch.
 fn gap(cluster: &Cluster, at: usize, epoch: u64) -> u64 {
     let certified = &cluster.host(at).certified_at;
     certified[&epoch] - certified[&(epoch - 1)]
@@ -107,7 +107,7 @@ fn rows_that_are_hidden_before_a_change_of_their_rules_are_shown_after_it() {
 fn who_was_away_or_joins_later_keeps_the_new_length_too() {
     let length = EPOCH_MS / 2;
     let mut cluster = agreed(73, length);
-    // Away across the change.
+    // Node 3 is offline while the change takes effect.
     cluster.kill(3);
     assert!(cluster.run_to_epoch(&[0, 1, 2], CHANGE + 1, 4 * EPOCH_MS));
     cluster.start(3);
@@ -176,7 +176,7 @@ fn without_task_params_their_revision_is_malformed_as_it_is_for_older_nodes() {
     assert!(cluster.run_to_epoch(&VALIDATORS, 3, 4 * EPOCH_MS));
     let refusal = cluster.host(0).submitted[0].as_ref().unwrap_err();
     assert!(refusal.contains("has no [task.params]"), "{refusal}");
-    // Nobody else saw it, so it was not forwarded.
+    // No other node saw the operation, so it was not forwarded.
     let malformed = VALIDATORS.map(|at| cluster.host(at).rejected.get(&Rejection::Malformed));
     assert_eq!(malformed, [None, Some(&1), None, None]);
     assert!(cluster.host(0).bundles.values().all(|epoch| !epoch.cut.items.contains(&item.id())));

@@ -9,7 +9,7 @@ use ganglion_types::{
 use crate::cluster::{Cluster, EPOCH_MS, coldkey, key, manifest};
 
 const MINER: usize = 4;
-/// The key of the miner's coldkey, and of the hotkey that it changes to.
+/// The key numbers of the miner's coldkey, and of the hotkey that it rotates to.
 const OWNER: u8 = 105;
 const NEXT: u8 = 6;
 

@@ -152,7 +152,8 @@ fn a_lost_renewal_is_signed_again_also_after_a_restart() {
     let mut cluster = cluster(|_| {});
     skip_to(&mut cluster, DUE - 4, DUE - 4);
     let cut_off = |cluster: &mut Cluster, on| [0, 2].map(|at| cluster.partition(SMALL, at, on));
-    // The cut is on its way when the links fail, so the validator signs a renewal that reaches nobody.
+    // The cut is in transit when the links fail, so the validator signs a renewal that reaches no
+    // peer.
     run(&mut cluster, DUE - 1);
     cut_off(&mut cluster, true);
     assert!(cluster.run_to_epoch(&[SMALL], DUE - 1, EPOCH_MS));
@@ -174,7 +175,8 @@ fn a_chain_that_the_operator_registers_serves_for_one_epoch() {
     command(&mut cluster, serve(next_chain_start(SMALL)));
     assert_weights(&mut cluster, 1..=5);
     assert_eq!(member(&cluster).nonce, 2);
-    // Elements of this one are public. The node returns to the period's chain, at a later element.
+    // This chain's elements are already public, so the node returns to the period's chain, at a
+    // later element.
     command(&mut cluster, serve(chain_start(SMALL)));
     run(&mut cluster, 10);
     let elements: Vec<Digest> = weights(&cluster).into_iter().map(|(_, one)| one).collect();

@@ -1,4 +1,4 @@
-//! When a validator must say nothing, so that it never contradicts itself.
+//! Slashing protection: the cases in which a validator must not sign, so that it never equivocates.
 
 use ganglion_consensus::agreement::TimerKind;
 use ganglion_subnet::{Channel, Effect, GossipToken, Input, Now, Participant, Recovered, Timer};
@@ -19,13 +19,13 @@ fn cluster(seed: u64) -> Cluster {
 }
 
 impl Chain {
-    /// One of the validators with a new directory.
+    /// Returns one of the validators with a new data directory.
     fn validator(&self, number: u16) -> Participant {
         let signed = Some(Epoch::GENESIS);
         self.begin(Some(chain::key(number)), Recovered { signed, ..Recovered::default() })
     }
 
-    /// The list that a validator signed of an epoch, in which it named nothing.
+    /// Returns a validator's signed, empty inclusion list for `epoch`.
     fn list(&self, number: u16, epoch: u64) -> Vec<u8> {
         let list = InclusionList {
             signer: sign::hotkey_of(&chain::key(number)),
@@ -44,7 +44,7 @@ impl Chain {
 fn without_its_log_a_validator_is_mute_at_that_height_and_signs_again_later() {
     let mut cluster = cluster(21);
     assert!(cluster.run_to_epoch(&VALIDATORS, 2, 4 * EPOCH_MS));
-    // It has signed a list of epoch 3, and perhaps votes.
+    // Validator 3 has signed a list for epoch 3, and perhaps votes.
     assert!(cluster.run_until(2 * EPOCH_MS, |cluster| cluster.host(3).said.contains(&3)));
     cluster.kill(3);
     cluster.disk(3).log_lost = true;
@@ -60,11 +60,12 @@ fn without_its_log_a_validator_is_mute_at_that_height_and_signs_again_later() {
     cluster.assert_one_cut_per_epoch();
 }
 
-/// At the first height nobody listens before it signs, so the log is all that keeps a validator to its word.
+/// There is no listening period at the first height, so only the log keeps a validator from
+/// equivocating.
 #[test]
 fn a_validator_that_restarts_in_the_first_epoch_keeps_to_what_it_signed() {
     let mut cluster = cluster(20);
-    // Less than 2/3 are there: epoch 1 stays open, with what was signed in it.
+    // Less than 2/3 of stake is online, so epoch 1 stays open and its signed messages still matter.
     cluster.kill(1);
     cluster.kill(2);
     assert!(cluster.run_until(2 * EPOCH_MS, |cluster| cluster.host(3).said.contains(&1)));
@@ -81,7 +82,8 @@ fn a_validator_that_restarts_in_the_first_epoch_keeps_to_what_it_signed() {
     cluster.assert_one_cut_per_epoch();
 }
 
-/// Lists are durable and name rows of weights that must be in; the rows are with those who listed them.
+/// The durable lists name weight vectors that the cut must include, so the members that listed them
+/// must have stored them too.
 #[test]
 fn a_subnet_that_restarts_as_a_whole_after_its_lists_closes_the_epoch() {
     let mut cluster = cluster(25);
@@ -98,7 +100,7 @@ fn a_subnet_that_restarts_as_a_whole_after_its_lists_closes_the_epoch() {
     cluster.assert_one_cut_per_epoch();
 }
 
-/// Its log leads to the decision, which the process before it could not store.
+/// Replaying the log reaches the decision that the previous process could not store.
 #[test]
 fn an_epoch_decided_from_the_log_leaves_the_next_one_its_window() {
     let mut cluster = Cluster::new(26, manifest(&[50], 1), &[50], 0);
@@ -149,7 +151,8 @@ fn a_restarted_validator_listens_one_epoch_length_before_it_signs() {
     assert!(cluster.host(3).bundles.contains_key(&4), "it followed meanwhile");
 }
 
-/// It does not know what it has signed in the epoch that is open, and the others need it to close that.
+/// The validator does not know what it signed in the open epoch, and the others need its stake to
+/// close that epoch.
 #[test]
 fn a_validator_that_lost_its_disk_is_silent_until_the_epoch_is_over_that_was_open() {
     let mut cluster = lost_its_disk_in_an_open_epoch(28);
@@ -166,7 +169,8 @@ fn a_validator_that_lost_its_disk_is_silent_until_the_epoch_is_over_that_was_ope
     cluster.assert_one_cut_per_epoch();
 }
 
-/// Epoch 5 is open, 3 has signed a list of it and stopped, and the others cannot close it.
+/// Returns a cluster in which epoch 5 is open, validator 3 has signed a list for it and stopped,
+/// and the others cannot close it.
 fn stopped_in_an_open_epoch(seed: u64) -> Cluster {
     let mut cluster = cluster(seed);
     assert!(cluster.run_to_epoch(&VALIDATORS, 4, 8 * EPOCH_MS));
@@ -206,7 +210,7 @@ fn a_lost_disk_is_not_forgotten_by_restarting() {
     }
 }
 
-/// Nobody says yet that there are later epochs.
+/// No peer has reported later epochs yet.
 #[test]
 fn a_new_directory_in_an_old_subnet_does_not_begin_with_the_first_epoch() {
     let mut cluster = cluster(31);
@@ -227,7 +231,7 @@ fn a_new_directory_in_an_old_subnet_does_not_begin_with_the_first_epoch() {
     cluster.assert_one_cut_per_epoch();
 }
 
-/// One member alone has each certificate first, shows it, and claims to be much further.
+/// One member gets each certificate first, delivers it, and claims to be far ahead.
 #[test]
 fn whoever_gives_a_listening_validator_each_epoch_does_not_keep_it_silent() {
     let chain = Chain::new(4, 1, 8);
@@ -238,7 +242,7 @@ fn whoever_gives_a_listening_validator_each_epoch_does_not_keep_it_silent() {
     let mut asked = node.step(now, Input::Started);
     asked.extend(node.step(now, Input::Connected(peer)));
     for epoch in 1..=8 {
-        // It has caught up with the fourth, and hears how the others are closed.
+        // The node has synced up to epoch 4, and receives the inclusion lists of the later epochs.
         for other in (1..4).filter(|_| epoch > 4) {
             let (token, channel) = (GossipToken(0), Channel::Agreement);
             let bytes = chain.list(other, epoch);
@@ -267,7 +271,7 @@ fn whoever_gives_a_listening_validator_each_epoch_does_not_keep_it_silent() {
     assert!(node.may_sign());
 }
 
-/// Its seat is another once it has caught up.
+/// The node is no longer a validator by the time it has synced.
 #[test]
 fn who_is_no_validator_any_more_has_nothing_to_listen_for() {
     let mut cluster = cluster(32);
@@ -288,7 +292,8 @@ fn who_is_no_validator_any_more_has_nothing_to_listen_for() {
     assert!(cluster.host(3).signing);
 }
 
-/// A machine that follows has every epoch, and nothing that another one signed with the key that it is given.
+/// A standby node has every epoch, but no record of what another machine signed with the key that
+/// it is given.
 #[test]
 fn a_key_that_is_given_to_a_directory_without_its_history_is_silent_in_the_open_epoch() {
     let mut cluster = stopped_in_an_open_epoch(30);
@@ -335,7 +340,7 @@ fn a_peer_that_lies_about_its_epoch_keeps_nobody_from_working() {
     cluster.start(3);
     assert!(cluster.run_to_epoch(&VALIDATORS, 8, 8 * EPOCH_MS), "{:?}", cluster.cuts(0));
     cluster.assert_one_cut_per_epoch();
-    // The one that was restarted may have to follow.
+    // The restarted node is excluded, because it may really have to sync.
     assert_eq!([0, 1, 2].map(|at| cluster.host(at).behind), behind, "the liar is believed");
     for at in VALIDATORS {
         assert!(cluster.host(at).signing, "node {at} does not sign");

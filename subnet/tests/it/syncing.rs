@@ -1,4 +1,4 @@
-//! Catching up: how far, how fast, how long.
+//! Syncing: progress reports, the choice of peers, and resistance to Byzantine peers.
 
 use std::sync::Arc;
 
@@ -33,7 +33,7 @@ fn catching_up_says_how_far_how_fast_and_how_long() {
     assert_eq!((first.left(), first.per_kilosecond, first.eta_ms()), (200, None, None));
     let last = shown.last().unwrap();
     assert_eq!((last.left(), last.verified, last.eta_ms()), (0, 200, Some(0)));
-    // 64 epochs every 250 ms are 256 a second; what is being worked through does not count yet.
+    // Each response of 64 epochs takes 250 ms. The rate excludes the response being processed.
     let third = shown[2];
     assert_eq!((third.epoch.get(), third.left(), third.verified), (128, 72, 128));
     assert_eq!(third.per_kilosecond, Some(128_000));
@@ -46,7 +46,7 @@ fn a_peer_that_has_pruned_the_next_epoch_is_not_asked_for_it() {
     let mut node = chain.newcomer();
     let now = Now { mono: 10, wall: chain.manifest.genesis_time + 10_000_000 };
     let _ = node.step(now, Input::Started);
-    // Two peers, the further one without the first epochs.
+    // Two peers; the one that is further ahead has pruned the first epochs.
     let mut asked = Vec::new();
     for (byte, epoch, oldest) in [(1, 100, 50), (2, 90, 1)] {
         let peer = Hotkey::new([byte; 32]);
@@ -80,7 +80,7 @@ fn a_peer_that_has_left_does_not_stand_in_the_way_of_those_who_can_help() {
         let _ = node.step(now, Input::Connected(peer));
     }
     let _ = node.step(now, Input::Disconnected(left));
-    // What the one that left had asked arrives after it has left.
+    // A request from the disconnected peer is processed after its disconnect.
     let mut asked = Vec::new();
     for (token, from) in [(1, left), (2, stays)] {
         let mine = proto::Status { epoch: 9, cut: vec![9; 32], oldest: 1, forked: 0 };
@@ -98,7 +98,7 @@ fn a_peer_that_has_left_does_not_stand_in_the_way_of_those_who_can_help() {
     assert_eq!(asked, [stays]);
 }
 
-/// What a node asks for of the epochs of others, from which, and how many.
+/// Returns the requests for epochs among `effects`: id, peer, request and number of epochs.
 fn asks_for_epochs(effects: &[Effect]) -> Vec<(AskId, Hotkey, proto::Request, u32)> {
     let asks = effects.iter().filter_map(|effect| match effect {
         Effect::Ask(id, peer, request) => match &request.request {
@@ -112,7 +112,7 @@ fn asks_for_epochs(effects: &[Effect]) -> Vec<(AskId, Hotkey, proto::Request, u3
     asks.collect()
 }
 
-/// A newcomer of whose peers, 1, 2, …, each has all epochs of a chain.
+/// Returns a new node connected to peers 1, 2, …, each of which has all epochs of the chain.
 fn surrounded(chain: &Chain, peers: u8, now: Now) -> (Participant, Vec<Effect>) {
     let mut node = chain.newcomer();
     let mut effects = node.step(now, Input::Started);
@@ -150,7 +150,7 @@ fn beside_a_peer_that_lets_us_wait_another_is_asked_and_what_comes_late_is_taken
     let answer = Input::Response { id: *id, from: *other, response: chain.answer(request) };
     let effects = node.step(now, answer);
     assert_eq!(node.state().epoch().get(), 1);
-    // It has shown that it answers: the rest is asked of it too.
+    // The second peer has delivered an epoch, so the node requests the rest from it too.
     let third = asks_for_epochs(&effects);
     let [(id, again, request, 64)] = third.as_slice() else { panic!("{third:?}") };
     assert_eq!(again, other);
@@ -180,16 +180,16 @@ fn no_more_than_four_peers_owe_epochs_and_the_last_stays_the_one() {
         asked.extend(asks_for_epochs(&effects).iter().map(|ask| ask.1));
         assert!(effects.iter().any(|one| matches!(one, Effect::SetTimer(Timer::Follow, _))));
     }
-    // In the order in which they connected.
+    // Peers are asked in the order in which they connected.
     assert_eq!(asked, [1, 2, 3, 4].map(|byte| Hotkey::new([byte; 32])));
-    // One of them fails: there is room for another.
+    // When one request fails, another peer can be asked.
     let (id, failed) = asks_for_epochs(&effects).first().map(|ask| (ask.0, ask.1)).unwrap();
     let _ = node.step(now, Input::Response { id, from: failed, response: None });
     let effects = node.step(now, Input::Timer(Timer::Follow));
     assert_eq!(asks_for_epochs(&effects).first().map(|ask| ask.1), Some(Hotkey::new([5; 32])));
 }
 
-/// A status that a peer tells unasked, and what the node does about it.
+/// Delivers an unsolicited status from a peer, and returns the node's effects.
 fn tells(node: &mut Participant, now: Now, from: Hotkey, status: proto::Status) -> Vec<Effect> {
     let request = proto::StatusRequest { mine: Some(status) };
     let request = proto::Request { request: Some(proto::request::Request::Status(request)) };
@@ -200,7 +200,8 @@ const fn claim(epoch: u64) -> proto::Status {
     proto::Status { epoch, cut: Vec::new(), oldest: 1, forked: 0 }
 }
 
-/// A newcomer among peers: 1 has the whole chain, all others claim to be much further.
+/// Returns a new node whose peer 1 has the entire chain, while all its other peers falsely claim to
+/// be far ahead.
 fn among_liars(chain: &Chain, liars: u8, now: Now) -> (Participant, Vec<Effect>) {
     let mut node = chain.newcomer();
     let mut effects = node.step(now, Input::Started);
@@ -213,7 +214,7 @@ fn among_liars(chain: &Chain, liars: u8, now: Now) -> (Participant, Vec<Effect>)
     (node, effects)
 }
 
-/// They answer at once, with the first epoch or with none, and claim the same again.
+/// The Byzantine peers answer at once, with the first epoch or with none, and repeat their claim.
 #[test]
 fn whoever_answers_with_old_epochs_or_none_keeps_nobody_from_following() {
     let chain = Chain::new(4, 5, 3);
@@ -246,7 +247,7 @@ const fn opens_window(effect: &Effect) -> bool {
     matches!(effect, Effect::Report(Report::Phase { phase: Phase::Window, .. }))
 }
 
-/// Each question to them fails after ten seconds, and they claim the same again.
+/// Each request to a Byzantine peer times out after ten seconds, and the peer repeats its claim.
 #[test]
 fn four_silent_liars_keep_nobody_from_following() {
     let chain = Chain::new(4, 5, 3);
@@ -272,7 +273,8 @@ fn four_silent_liars_keep_nobody_from_following() {
     assert_eq!(node.state().head(), chain.end.head());
 }
 
-/// Every 2.5 s another one claims to be as far as can be, and each question to it fails after ten seconds.
+/// Every 2.5 s a new peer claims the highest possible epoch, and each request to it times out after
+/// ten seconds.
 #[test]
 fn ever_new_silent_liars_keep_nobody_from_following() {
     let chain = Chain::new(4, 5, 100);
@@ -308,7 +310,7 @@ fn ever_new_silent_liars_keep_nobody_from_following() {
 fn room_that_this_node_lacks_is_held_against_no_peer() {
     let chain = Chain::new(1, 1, 1);
     let now = Now { mono: 10, wall: chain.manifest.genesis_time + 10_000_000 };
-    // Whether the peer that was asked first is the next one asked.
+    // Returns whether the same peer is asked again after a refusal with this code.
     let asks_again = |code: u32| {
         let mut node = chain.newcomer();
         let _ = node.step(now, Input::Started);
@@ -337,7 +339,7 @@ fn a_claim_is_looked_into_once_at_a_time() {
     let _ = node.step(now, Input::Started);
     let peer = Hotkey::new([2; 32]);
     let _ = node.step(now, Input::Connected(peer));
-    // A fork, and another cut of the epoch that the node holds.
+    // The peer claims a fork, and a different cut for the node's last epoch.
     let status = proto::Status { epoch: 0, cut: vec![2; 32], oldest: 1, forked: 1 };
     let ids = |effects: Vec<Effect>| -> Vec<AskId> {
         let asks = effects.into_iter().filter_map(|effect| match effect {
@@ -347,7 +349,7 @@ fn a_claim_is_looked_into_once_at_a_time() {
         asks.collect()
     };
     let first = ids(tells(&mut node, now, peer, status.clone()));
-    // One at a time: there may be no room for two large answers.
+    // Only one request is sent at a time, because there may be no capacity for two large responses.
     assert_eq!(first.len(), 1);
     for _ in 0..100 {
         assert_eq!(ids(tells(&mut node, now, peer, status.clone())), []);
@@ -385,7 +387,7 @@ fn a_signature_cache_admits_no_forged_or_undersigned_epoch() {
     }
 }
 
-/// Has checked and decoded these epochs.
+/// A signature cache that has verified and decoded these epochs.
 #[derive(Debug)]
 struct Decoded(Vec<EpochBundle>);
 

@@ -1,8 +1,8 @@
-//! What anti-entropy costs in bytes.
+//! Measures the traffic of anti-entropy.
 
 use ganglion_types::proto;
 
-/// What anti-entropy cost so far.
+/// The anti-entropy requests and bytes so far.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Exchanged {
     pub(crate) requests: usize,
@@ -39,7 +39,7 @@ impl Exchanged {
         }
     }
 
-    /// Bytes a node sends and receives for it in an epoch, on average.
+    /// Returns the average anti-entropy bytes that a node sends and receives per epoch.
     pub(crate) fn per_node(&self, nodes: usize, epochs: usize) -> usize {
         2 * (self.sums + self.ids + self.trades) / nodes / epochs
     }

@@ -1,4 +1,4 @@
-//! The host of one participant: its disk, and what it wants the world to do.
+//! The test host of one participant: a simulated disk, and a queue of outgoing actions.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
@@ -18,7 +18,7 @@ use ganglion_types::{
 
 use super::GENESIS;
 
-/// What a host wants the world to do.
+/// An outgoing action for the cluster to simulate.
 #[derive(Debug)]
 pub(super) enum Out {
     Publish(Channel, Vec<u8>),
@@ -27,7 +27,7 @@ pub(super) enum Out {
     Work(Job),
 }
 
-/// What survives a restart, and a record of what was done in which order.
+/// A node's simulated disk, which survives restarts, and a record of the node's actions.
 #[derive(Debug, Default)]
 pub(crate) struct TestHost {
     pub(super) out: Vec<Out>,
@@ -46,33 +46,33 @@ pub(crate) struct TestHost {
     pub(crate) signing: bool,
     pub(crate) last_item: Option<Result<(), Rejection>>,
     pub(crate) items_seen: usize,
-    /// Epochs that this process has said something of agreement about.
+    /// The epochs for which this process has published agreement messages.
     pub(crate) said: BTreeSet<u64>,
-    /// Lists that all processes of this node have said of their own.
+    /// The inclusion lists that this node has published, across all its processes.
     pub(crate) lists_said: BTreeSet<ItemId>,
-    /// The last one said.
+    /// The last inclusion list that this node published.
     pub(crate) last_list: Option<InclusionList>,
     pub(crate) last_list_id: Option<ItemId>,
-    /// The disk takes nothing more from the commit of this epoch on.
+    /// The epoch from whose commit on the disk drops writes.
     pub(crate) fails_at: Option<u64>,
     pub(crate) failed: bool,
     /// The disk has lost the agreement log.
     pub(crate) log_lost: bool,
     pub(crate) verdicts: BTreeMap<&'static str, usize>,
-    /// Rows, commits and reveals that this process has published, by kind and epoch.
+    /// Weight vectors, commits and reveals that this process has published, by kind and epoch.
     pub(crate) weights_said: BTreeSet<(Kind, u64)>,
     /// Proofs of two certified cuts, on disk.
     pub(crate) forks: Vec<Fork>,
-    /// Whether this process said that it is frozen.
+    /// Whether this process reported that it is frozen.
     pub(crate) frozen: bool,
-    /// What it reported to have signed, and to have heard and taken, by step.
+    /// The numbers of agreement messages that the node signed and accepted, by message type.
     pub(crate) signed_steps: BTreeMap<&'static str, usize>,
     pub(crate) heard_steps: BTreeMap<&'static str, usize>,
-    /// Waits of agreement that ran out.
+    /// The number of expired agreement timeouts, by kind.
     pub(crate) timeouts: BTreeMap<TimerKind, usize>,
-    /// How often it said that it is behind, or that nobody can help it.
+    /// How often the node reported that it is behind, or that no peer can serve its next epoch.
     pub(crate) behind: usize,
-    /// Who showed it another result than its own.
+    /// The disagreements that the node reported.
     pub(crate) disagreed: Vec<Disagreement>,
     /// Mean score of each miner in each scored round; empty for a void round.
     pub(crate) scored: Vec<BTreeMap<Hotkey, i64>>,
@@ -85,7 +85,8 @@ impl TestHost {
         Self { signed: Some(Epoch::GENESIS), ..Self::default() }
     }
 
-    /// A commit is said once its row is durable, a reveal once the commit's epoch is certified.
+    /// Asserts that a commit is published only once its weight vector is durable, and a reveal only
+    /// once the commit's epoch is certified.
     fn check_weights(&mut self, bytes: &[u8]) {
         let item = Item::from_bytes(bytes, limits::REGISTRY_ITEM_BYTES).unwrap();
         let epoch = match item.body() {
@@ -125,7 +126,7 @@ impl Host for TestHost {
     }
 
     fn reset_log(&mut self, epoch: Epoch) -> Result<(), Infallible> {
-        // Of the present height it is left as it is.
+        // An existing log of the current height is kept.
         if !self.failed && self.signed.is_none_or(|signed| signed < epoch) {
             self.log.clear();
             self.unsynced = 0;
@@ -161,7 +162,7 @@ impl Host for TestHost {
     }
 
     fn publish(&mut self, channel: Channel, bytes: Vec<u8>) {
-        // I3: no vote, proposal or list is said before the flush that covers its record.
+        // No vote, proposal or list may be published before its log record is synced.
         if channel == Channel::Weights {
             self.check_weights(&bytes);
         }
@@ -261,7 +262,7 @@ impl Host for TestHost {
     }
 }
 
-/// Takes the proposals out of what a node sends. False if nothing is left.
+/// Removes the proposals from an outgoing action. Returns false if the action must be dropped.
 pub(super) fn lose_proposals(out: &mut Out) -> bool {
     use proto::{request::Request, response::Response};
     let messages = match out {

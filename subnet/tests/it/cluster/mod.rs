@@ -1,4 +1,4 @@
-//! A seeded world: clock, network, disks and workers for a few participants.
+//! A seeded simulation of the clock, network, disks and workers of a few participants.
 
 mod exchanged;
 mod host;
@@ -82,13 +82,13 @@ pub(crate) struct Node {
     key: SigningKey,
     runner: Option<Runner<TestHost>>,
     kept: Option<TestHost>,
-    /// Counts restarts, so that what was meant for a former process is lost.
+    /// Counts restarts, so that events addressed to an earlier process are dropped.
     life: u64,
-    /// Percent of tasks a miner answers rightly.
+    /// The percentage of tasks that a miner answers correctly.
     pub(crate) skill: u64,
     asked: BTreeMap<AnswerToken, (usize, AskId, &'static str)>,
     next_token: u64,
-    /// Tasks made by job, with their right answers.
+    /// The correct answers to the tasks that each job generated.
     made: BTreeMap<JobId, Vec<u8>>,
 }
 
@@ -102,26 +102,26 @@ pub(crate) struct Cluster {
     order: u64,
     random: Random,
     cut: BTreeSet<(usize, usize)>,
-    /// Of a thousand gossip deliveries, how many are lost.
+    /// Gossip deliveries lost per thousand.
     pub(crate) loss: u64,
-    /// Nodes that no gossip reaches and whose own reaches nobody.
+    /// Nodes that neither receive nor deliver gossip.
     pub(crate) deaf: BTreeSet<usize>,
-    /// Bytes of differences and of trades, requests and responses, of all nodes.
+    /// The anti-entropy traffic of all nodes, in requests and responses.
     pub(crate) exchanged: Exchanged,
     pub(crate) stopped: Vec<(usize, String)>,
-    /// A node whose statuses claim an epoch far ahead, and that never shows one.
+    /// A node whose statuses claim an epoch far ahead, which it never delivers.
     pub(crate) liar: Option<usize>,
-    /// What is not honest, by node, from its next start on.
+    /// The dishonest behaviours by node. Each applies from the node's next start.
     pub(crate) behaviours: BTreeMap<usize, Behaviour>,
-    /// What the next process to start finds instead of its state, as if a disk or a bug had changed it.
+    /// Corrupts the state of the next process to start, as a faulty disk or a bug would.
     pub(crate) plant: Option<fn(State) -> State>,
     /// The state that every disk starts from, if it is not the genesis.
     origin: Option<State>,
-    /// The process with a plant does not know its last cut either.
+    /// Whether the process with the corrupted state has also lost its last cut.
     pub(crate) forgetful: bool,
-    /// Nobody tells stages.
+    /// Whether all requests for stages go unanswered.
     pub(crate) deaf_to_stages: bool,
-    /// No proposal arrives anywhere.
+    /// Whether all proposals are dropped.
     pub(crate) unproposed: bool,
     pub(crate) workers: Workers,
     /// A node that answers its next request for epochs with these.
@@ -140,13 +140,13 @@ pub(crate) fn chain_start(index: usize) -> Digest {
     Digest::new([index as u8 + 100; 32])
 }
 
-/// Of the chain that a validator may begin later.
+/// Returns the start of the second task-seed chain, which a validator may register later.
 pub(crate) fn next_chain_start(index: usize) -> Digest {
     Digest::new([index as u8 + 200; 32])
 }
 
-/// Validators by stake in units, miners by skill in percent. Hotkeys are `key(1..)`, coldkeys
-/// `key(101..)`.
+/// Returns a manifest with validators of these stakes, in units, and this many miners. Hotkeys are
+/// `key(1..)`, and coldkeys `key(101..)`.
 pub(crate) fn manifest(stakes: &[u64], miners: usize) -> Manifest {
     let validators = stakes.iter().enumerate().map(|(at, stake)| GenesisParticipant {
         hotkey: sign::hotkey_of(&key(at as u8 + 1)),
@@ -175,7 +175,7 @@ pub(crate) fn manifest(stakes: &[u64], miners: usize) -> Manifest {
             score_power: 1,
             ..TaskSpec::default()
         },
-        // Hidden weights have tests of their own.
+        // Commit-reveal has its own tests.
         hyperparameters: Hyperparameters {
             min_difficulty: 10,
             commit_reveal_weights_enabled: false,
@@ -196,7 +196,7 @@ impl Cluster {
         Self::with_behaviours(seed, manifest, skills, observers, &[])
     }
 
-    /// The same with some nodes, by position, that are not honest.
+    /// Like `new`, but the nodes at the given indices have these behaviours.
     pub(crate) fn with_behaviours(
         seed: u64,
         manifest: Manifest,
@@ -274,7 +274,7 @@ impl Cluster {
     }
 
     fn clock(&self, at: usize) -> Now {
-        // Monotonic clocks begin anywhere.
+        // Each node's monotonic clock has a different origin.
         Now { mono: self.now + 10_000 - GENESIS + 1_000_000 * (at as u64 + 1), wall: self.now }
     }
 
@@ -291,7 +291,7 @@ impl Cluster {
         self.nodes[at].runner.is_some()
     }
 
-    /// What a stopped node's disk holds, to damage it.
+    /// Returns a stopped node's disk, so that a test can damage it.
     pub(crate) fn disk(&mut self, at: usize) -> &mut TestHost {
         self.nodes[at].kept.as_mut().unwrap()
     }
@@ -309,7 +309,7 @@ impl Cluster {
         self.nodes[at].runner.as_ref().unwrap().participant()
     }
 
-    /// Starts a process on what its disk holds.
+    /// Starts a node's process from the contents of its disk.
     pub(crate) fn start(&mut self, at: usize) {
         let host = self.nodes[at].kept.take().unwrap();
         let genesis = || State::genesis(Arc::clone(&self.manifest)).unwrap();
@@ -370,7 +370,7 @@ impl Cluster {
         let runner = self.nodes[at].runner.take().unwrap();
         let hotkey = self.nodes[at].hotkey;
         let mut host = take_host(runner);
-        // What was not synced is gone.
+        // Log records that were not synced are lost.
         let whole = host.log.len() - host.unsynced;
         host.log.truncate(whole);
         host.unsynced = 0;
@@ -388,7 +388,7 @@ impl Cluster {
         }
     }
 
-    /// Ends a process whose disk is lost with it, and starts one with a new disk.
+    /// Kills a node's process and restarts it with an empty disk.
     pub(crate) fn begin_anew(&mut self, at: usize) {
         self.kill(at);
         self.lose_disk(at);
@@ -413,14 +413,15 @@ impl Cluster {
         self.nodes[at].kept = Some(TestHost::fresh());
     }
 
-    /// The disk of a stopped node has its epochs from now on, and nothing of what was signed.
+    /// Erases everything but the certified epochs from a stopped node's disk, including its
+    /// slashing-protection data.
     pub(crate) fn forget_signing(&mut self, at: usize) {
         let disk = self.disk(at);
         let (bundles, results) = (disk.bundles.clone(), disk.results.clone());
         *disk = TestHost { bundles, results, ..TestHost::fresh() };
     }
 
-    /// Cuts or mends the line between two nodes, both ways.
+    /// Disconnects or reconnects two nodes, in both directions.
     pub(crate) fn partition(&mut self, a: usize, b: usize, on: bool) {
         for pair in [(a, b), (b, a)] {
             if on {
@@ -442,7 +443,8 @@ impl Cluster {
         self.push(1, Event::Input(to, life, Input::Gossip { from, token, channel, bytes }));
     }
 
-    /// One node claims another cut, is asked for it, and gives this one.
+    /// Makes node `from` claim the cut of `bundle` to node `to`, and serve `bundle` when asked for
+    /// it.
     pub(crate) fn answer_epochs(&mut self, to: usize, from: usize, bundle: &EpochBundle) {
         self.feign = Some((from, proto::Epochs { epochs: vec![bundle.to_proto()] }));
         let (epoch, cut) = (bundle.cut.epoch.get(), bundle.cut.id().as_bytes().to_vec());
@@ -457,13 +459,13 @@ impl Cluster {
         self.give(to, Input::Request { from, token, request });
     }
 
-    /// Asks one node something in another's name.
+    /// Sends node `to` a request as if node `from` had sent it.
     pub(crate) fn inject_request(&mut self, to: usize, from: usize, request: proto::Request) {
         let id = AskId(u64::MAX);
         self.push(1, Event::Ask { from, to, id, request });
     }
 
-    /// Runs until a condition holds, at most for so many milliseconds of virtual time.
+    /// Runs until `done` returns true, for at most `limit` milliseconds of virtual time.
     pub(crate) fn run_until(&mut self, limit: u64, mut done: impl FnMut(&Self) -> bool) -> bool {
         let end = self.now + limit;
         while self.now < end {
@@ -477,7 +479,7 @@ impl Cluster {
         done(self)
     }
 
-    /// Runs until these nodes hold an epoch.
+    /// Runs until these nodes have stored `epoch`.
     pub(crate) fn run_to_epoch(&mut self, nodes: &[usize], epoch: u64, limit: u64) -> bool {
         let nodes = nodes.to_vec();
         self.run_until(limit, |cluster| {
@@ -485,7 +487,7 @@ impl Cluster {
         })
     }
 
-    /// The next event or timer, whichever is first.
+    /// Processes the next event or timer, whichever is due first.
     fn advance(&mut self, end: u64) -> bool {
         let event = self.queue.peek().map(|queued| queued.at);
         let timer = (0..self.nodes.len())
@@ -616,7 +618,8 @@ impl Cluster {
                     status.epoch += 1_000;
                 }
                 let Some((to, id, kind)) = self.nodes[at].asked.remove(&token) else { return };
-                // The network takes an answer of another kind for malformed, and bans its sender.
+                // The real network treats a response of the wrong type as malformed, and bans its
+                // sender.
                 if !matches!(response.response, Some(proto::response::Response::Refused(_))) {
                     assert_eq!(answered_kind(&response), kind);
                 }
@@ -633,7 +636,7 @@ impl Cluster {
         self.host(at).bundles.iter().map(|(epoch, bundle)| (*epoch, bundle.cut.id())).collect()
     }
 
-    /// Every node that holds an epoch holds the same cut; whatever stopped is named.
+    /// Asserts that no node has stopped, and that all nodes have the same cut for each epoch.
     pub(crate) fn assert_one_cut_per_epoch(&self) {
         assert_eq!(self.stopped, [], "nodes stopped");
         let mut cuts: BTreeMap<u64, CutId> = BTreeMap::new();

@@ -26,7 +26,7 @@ pub(crate) struct Workers {
     pub(crate) without_scores: BTreeSet<usize>,
     /// Validators whose worker ignores their own seed.
     pub(crate) forging: BTreeSet<usize>,
-    /// What every scorer reports before its scores, if it has the method `weigh`.
+    /// The input that every scorer sends before its scores, if the scorers implement `weigh`.
     pub(crate) weigh: Option<fn(JobId) -> InputExtension>,
     /// Answers that the validators were asked to score: to their own tasks, and to others'.
     pub(crate) scored: (usize, usize),
