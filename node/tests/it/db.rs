@@ -173,6 +173,18 @@ fn a_copy_without_a_place_is_told_with_it_and_one_left_behind_goes() {
     assert_eq!(fs::read_dir(&place).unwrap().count(), 0);
 }
 
+/// A start does not read them, so only `db verify` and `recover` find this damage.
+#[test]
+fn damaged_results_of_an_earlier_epoch_are_computed_again() {
+    let damage = |dir: &Path| {
+        let path = dir.join("results/00000000000000000001.log");
+        let mut bytes = fs::read(&path).unwrap();
+        bytes[20] ^= 1;
+        fs::write(path, bytes).unwrap();
+    };
+    mended(damage, "results", Some(6));
+}
+
 #[test]
 fn tables_are_made_again_from_the_log() {
     mended(|dir| zero(&dir.join("state/db")), "state", Some(6));

@@ -161,8 +161,8 @@ impl Damage {
             2 => "certificates-00000009.log".into(),
             3 => "agreement-00000000000000009999.log".into(),
             4 => "results/00000000000000009985.log".into(),
-            5 => "state.next/db".into(),
-            6 => "state.old/db".into(),
+            5 => "state/next/db".into(),
+            6 => "state/next".into(),
             _ => "state/snap.0000000000000001.generating".into(),
         }
     }
