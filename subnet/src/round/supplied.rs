@@ -173,6 +173,11 @@ impl Participant {
             self.report(Report::Odd(note.into()));
             return Vec::new();
         }
+        // A restart repeats the epoch's publication. A vector that arrived after the first one must
+        // still wait, or it would count as new both now and in its first epoch.
+        if closing.next() == vector.since {
+            return Vec::new();
+        }
         let is_new = self.state.last_statement(uid) < vector.since
             || injected::has(RuleBug::VectorCountedAgain);
         // Without commit-reveal, the ledger counts every published vector as a new evaluation.
