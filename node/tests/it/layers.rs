@@ -488,8 +488,18 @@ const LAYERS: &[Layer] = &[
             "ganglion-subnet",
             "ganglion-types",
         ],
-        // Keys and a runtime of its own are the attacker's of `floods`.
-        others: &["anyhow", "clap", "ed25519-dalek", "serde", "serde_json", "tempfile", "tokio"],
+        // `floods` has its own keys and runtime. The migration trials unpack the releases' fixtures.
+        others: &[
+            "anyhow",
+            "clap",
+            "ed25519-dalek",
+            "flate2",
+            "serde",
+            "serde_json",
+            "tar",
+            "tempfile",
+            "tokio",
+        ],
         build: &[],
     },
     Layer {

@@ -86,6 +86,8 @@ fn what_a_node_no_longer_has_an_archive_or_a_snapshot_replaces() {
     assert!(peers.contains("validator, archive"), "{peers}");
 
     // Tables that are lost come back from the snapshot and the items that are left; then it can be joined from as before.
+    let before_rebuild = home.ok(&["epoch", "show", "50", "--api", &short.api]);
+    assert!(before_rebuild.contains("paid out"), "{before_rebuild}");
     drop((follower, keeper));
     drop(pruned);
     let state = data(&home, "h0").join("state");
@@ -94,8 +96,7 @@ fn what_a_node_no_longer_has_an_archive_or_a_snapshot_replaces() {
     pruned = Node::run(&home, "h0", &short.api, &[]);
     pruned.until_epoch(LAST);
     pruned.until_logged("rebuilt from a snapshot");
-    let shown = home.ok(&["epoch", "show", "50", "--api", &short.api]);
-    assert!(shown.contains("does not keep the result"), "{shown}");
+    assert_eq!(home.ok(&["epoch", "show", "50", "--api", &short.api]), before_rebuild);
     let joiner = place(&home, "h3", &boot);
     let joined = Node::run(&home, "h3", &joiner.api, &["--checkpoint", "genesis"]);
     joined.until_epoch(LAST);
