@@ -108,7 +108,7 @@ def routes(node: Node, size: Size) -> Iterator[str]:
     spread = {*range(first, last, max(1, (last - first) // SAMPLED_EPOCHS)), 64, 65, last - 1, last}
     for number, epoch in enumerate(sorted(one for one in spread if first <= one <= last)):
         uid, base = uids[number * 37 % len(uids)], f"/v1/epochs/{epoch}"
-        yield from (base, f"{base}/payouts", f"{base}/signers", f"{base}/stages")
+        yield from (base, f"{base}/payouts", f"{base}/signers")
         yield f"{base}/proof/{hotkeys[uid]}?from={max(0, epoch - 20)}"
         yield f"/v1/epochs?from={epoch}&limit=20"
         yield f"/v1/participants/{uid}/history?from={epoch}&to={min(last, epoch + 99)}"
@@ -116,6 +116,8 @@ def routes(node: Node, size: Size) -> Iterator[str]:
         yield f"/v1/participants/{uid}/history?from={first}&to={last}"
         yield f"/v1/epochs/{last}/explain?uid={uid}"
         yield f"/v1/history?uids={uid}"
+    # Stages are replayed from items, which only recent epochs have.
+    yield f"/v1/epochs/{last}/stages"
 
 
 def difference(old: Any, new: Any, path: str = "") -> str | None:
