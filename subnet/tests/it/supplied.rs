@@ -61,6 +61,23 @@ fn a_vector_is_published_across_restarts_until_it_expires_and_counts_once() {
 }
 
 #[test]
+fn a_late_vector_counts_once_although_a_restart_repeats_the_epochs_publication() {
+    let mut cluster = external();
+    // Epoch 2 is past its time for weights, but not yet certified.
+    cluster.run_until(EPOCH_MS * 9 / 10, |_| false);
+    assert_eq!(cluster.state(0).epoch().get(), 1);
+    supply(&mut cluster, 6);
+    for at in VALIDATORS {
+        cluster.kill(at);
+        cluster.start(at);
+    }
+    run(&mut cluster, 8);
+    let results = cluster.host(1).results.iter();
+    let counted = results.filter(|(_, one)| one.header.extensions.standings.unwrap().counted);
+    assert_eq!(counted.map(|(epoch, _)| *epoch).collect::<Vec<_>>(), [4]);
+}
+
+#[test]
 fn a_weight_follows_a_rotation_and_a_reused_uid_inherits_nothing() {
     let mut cluster = external();
     supply(&mut cluster, 100);
