@@ -262,6 +262,9 @@ _ganglion() {
             ganglion__subcmd__config__subcmd__help,show)
                 cmd="ganglion__subcmd__config__subcmd__help__subcmd__show"
                 ;;
+            ganglion__subcmd__db,compact)
+                cmd="ganglion__subcmd__db__subcmd__compact"
+                ;;
             ganglion__subcmd__db,export)
                 cmd="ganglion__subcmd__db__subcmd__export"
                 ;;
@@ -276,6 +279,9 @@ _ganglion() {
                 ;;
             ganglion__subcmd__db,verify)
                 cmd="ganglion__subcmd__db__subcmd__verify"
+                ;;
+            ganglion__subcmd__db__subcmd__help,compact)
+                cmd="ganglion__subcmd__db__subcmd__help__subcmd__compact"
                 ;;
             ganglion__subcmd__db__subcmd__help,export)
                 cmd="ganglion__subcmd__db__subcmd__help__subcmd__export"
@@ -552,6 +558,9 @@ _ganglion() {
                 ;;
             ganglion__subcmd__help__subcmd__config,show)
                 cmd="ganglion__subcmd__help__subcmd__config__subcmd__show"
+                ;;
+            ganglion__subcmd__help__subcmd__db,compact)
+                cmd="ganglion__subcmd__help__subcmd__db__subcmd__compact"
                 ;;
             ganglion__subcmd__help__subcmd__db,export)
                 cmd="ganglion__subcmd__help__subcmd__db__subcmd__export"
@@ -2098,12 +2107,38 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__db)
-            opts="-v -q -h --home --json --verbose --quiet --help info verify export import help"
+            opts="-v -q -h --home --json --verbose --quiet --help info verify compact export import help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
+                --home)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__db__subcmd__compact)
+            opts="-v -q -h --node --data-dir --home --json --verbose --quiet --help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --home)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -2146,8 +2181,22 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__db__subcmd__help)
-            opts="info verify export import help"
+            opts="info verify compact export import help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__db__subcmd__help__subcmd__compact)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
@@ -3412,8 +3461,22 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__help__subcmd__db)
-            opts="info verify export import"
+            opts="info verify compact export import"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__help__subcmd__db__subcmd__compact)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi

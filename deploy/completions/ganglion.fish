@@ -1540,16 +1540,17 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_s
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "export" -d 'Write a snapshot to a file'
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "import" -d 'Initialize a new node from a snapshot file'
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
-complete -c ganglion -n "__fish_ganglion_using_subcommand db; and not __fish_seen_subcommand_from info verify export import help" -l home -d 'Directory of keys and nodes [default: ~/.ganglion]' -r -F
-complete -c ganglion -n "__fish_ganglion_using_subcommand db; and not __fish_seen_subcommand_from info verify export import help" -l json -d 'Print JSON for scripts'
-complete -c ganglion -n "__fish_ganglion_using_subcommand db; and not __fish_seen_subcommand_from info verify export import help" -s v -l verbose -d 'Log more detail; repeat for trace logs'
-complete -c ganglion -n "__fish_ganglion_using_subcommand db; and not __fish_seen_subcommand_from info verify export import help" -s q -l quiet -d 'Log errors only'
-complete -c ganglion -n "__fish_ganglion_using_subcommand db; and not __fish_seen_subcommand_from info verify export import help" -s h -l help -d 'Print help'
-complete -c ganglion -n "__fish_ganglion_using_subcommand db; and not __fish_seen_subcommand_from info verify export import help" -f -a "info" -d 'Summarize a data directory: epochs, sizes, signing watermark and quarantined files'
-complete -c ganglion -n "__fish_ganglion_using_subcommand db; and not __fish_seen_subcommand_from info verify export import help" -f -a "verify" -d 'Cross-check all files of a stopped node and report any damage'
-complete -c ganglion -n "__fish_ganglion_using_subcommand db; and not __fish_seen_subcommand_from info verify export import help" -f -a "export" -d 'Write the certified epochs of a stopped node to one file, for a backup'
-complete -c ganglion -n "__fish_ganglion_using_subcommand db; and not __fish_seen_subcommand_from info verify export import help" -f -a "import" -d 'Import certified epochs from an archive, verifying and executing each'
-complete -c ganglion -n "__fish_ganglion_using_subcommand db; and not __fish_seen_subcommand_from info verify export import help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c ganglion -n "__fish_ganglion_using_subcommand db; and not __fish_seen_subcommand_from info verify compact export import help" -l home -d 'Directory of keys and nodes [default: ~/.ganglion]' -r -F
+complete -c ganglion -n "__fish_ganglion_using_subcommand db; and not __fish_seen_subcommand_from info verify compact export import help" -l json -d 'Print JSON for scripts'
+complete -c ganglion -n "__fish_ganglion_using_subcommand db; and not __fish_seen_subcommand_from info verify compact export import help" -s v -l verbose -d 'Log more detail; repeat for trace logs'
+complete -c ganglion -n "__fish_ganglion_using_subcommand db; and not __fish_seen_subcommand_from info verify compact export import help" -s q -l quiet -d 'Log errors only'
+complete -c ganglion -n "__fish_ganglion_using_subcommand db; and not __fish_seen_subcommand_from info verify compact export import help" -s h -l help -d 'Print help'
+complete -c ganglion -n "__fish_ganglion_using_subcommand db; and not __fish_seen_subcommand_from info verify compact export import help" -f -a "info" -d 'Summarize a data directory: epochs, sizes, signing watermark and quarantined files'
+complete -c ganglion -n "__fish_ganglion_using_subcommand db; and not __fish_seen_subcommand_from info verify compact export import help" -f -a "verify" -d 'Cross-check all files of a stopped node and report any damage'
+complete -c ganglion -n "__fish_ganglion_using_subcommand db; and not __fish_seen_subcommand_from info verify compact export import help" -f -a "compact" -d 'Migrate the data of an older release, and shrink the state database of a stopped node'
+complete -c ganglion -n "__fish_ganglion_using_subcommand db; and not __fish_seen_subcommand_from info verify compact export import help" -f -a "export" -d 'Write the certified epochs of a stopped node to one file, for a backup'
+complete -c ganglion -n "__fish_ganglion_using_subcommand db; and not __fish_seen_subcommand_from info verify compact export import help" -f -a "import" -d 'Import certified epochs from an archive, verifying and executing each'
+complete -c ganglion -n "__fish_ganglion_using_subcommand db; and not __fish_seen_subcommand_from info verify compact export import help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c ganglion -n "__fish_ganglion_using_subcommand db; and __fish_seen_subcommand_from info" -l node -d 'Name of the node: its data is in HOME/nodes/NAME' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand db; and __fish_seen_subcommand_from info" -l data-dir -d 'Directory of the node\'s data, instead of HOME/nodes/NAME' -r -F
 complete -c ganglion -n "__fish_ganglion_using_subcommand db; and __fish_seen_subcommand_from info" -l home -d 'Directory of keys and nodes [default: ~/.ganglion]' -r -F
@@ -1564,6 +1565,13 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand db; and __fish_seen_su
 complete -c ganglion -n "__fish_ganglion_using_subcommand db; and __fish_seen_subcommand_from verify" -s v -l verbose -d 'Log more detail; repeat for trace logs'
 complete -c ganglion -n "__fish_ganglion_using_subcommand db; and __fish_seen_subcommand_from verify" -s q -l quiet -d 'Log errors only'
 complete -c ganglion -n "__fish_ganglion_using_subcommand db; and __fish_seen_subcommand_from verify" -s h -l help -d 'Print help'
+complete -c ganglion -n "__fish_ganglion_using_subcommand db; and __fish_seen_subcommand_from compact" -l node -d 'Name of the node: its data is in HOME/nodes/NAME' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand db; and __fish_seen_subcommand_from compact" -l data-dir -d 'Directory of the node\'s data, instead of HOME/nodes/NAME' -r -F
+complete -c ganglion -n "__fish_ganglion_using_subcommand db; and __fish_seen_subcommand_from compact" -l home -d 'Directory of keys and nodes [default: ~/.ganglion]' -r -F
+complete -c ganglion -n "__fish_ganglion_using_subcommand db; and __fish_seen_subcommand_from compact" -l json -d 'Print JSON for scripts'
+complete -c ganglion -n "__fish_ganglion_using_subcommand db; and __fish_seen_subcommand_from compact" -s v -l verbose -d 'Log more detail; repeat for trace logs'
+complete -c ganglion -n "__fish_ganglion_using_subcommand db; and __fish_seen_subcommand_from compact" -s q -l quiet -d 'Log errors only'
+complete -c ganglion -n "__fish_ganglion_using_subcommand db; and __fish_seen_subcommand_from compact" -s h -l help -d 'Print help'
 complete -c ganglion -n "__fish_ganglion_using_subcommand db; and __fish_seen_subcommand_from export" -l out -d 'The file to write; - for standard output, which moves the report to standard error' -r -F
 complete -c ganglion -n "__fish_ganglion_using_subcommand db; and __fish_seen_subcommand_from export" -l node -d 'Name of the node: its data is in HOME/nodes/NAME' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand db; and __fish_seen_subcommand_from export" -l data-dir -d 'Directory of the node\'s data, instead of HOME/nodes/NAME' -r -F
@@ -1583,6 +1591,7 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand db; and __fish_seen_su
 complete -c ganglion -n "__fish_ganglion_using_subcommand db; and __fish_seen_subcommand_from import" -s h -l help -d 'Print help'
 complete -c ganglion -n "__fish_ganglion_using_subcommand db; and __fish_seen_subcommand_from help" -f -a "info" -d 'Summarize a data directory: epochs, sizes, signing watermark and quarantined files'
 complete -c ganglion -n "__fish_ganglion_using_subcommand db; and __fish_seen_subcommand_from help" -f -a "verify" -d 'Cross-check all files of a stopped node and report any damage'
+complete -c ganglion -n "__fish_ganglion_using_subcommand db; and __fish_seen_subcommand_from help" -f -a "compact" -d 'Migrate the data of an older release, and shrink the state database of a stopped node'
 complete -c ganglion -n "__fish_ganglion_using_subcommand db; and __fish_seen_subcommand_from help" -f -a "export" -d 'Write the certified epochs of a stopped node to one file, for a backup'
 complete -c ganglion -n "__fish_ganglion_using_subcommand db; and __fish_seen_subcommand_from help" -f -a "import" -d 'Import certified epochs from an archive, verifying and executing each'
 complete -c ganglion -n "__fish_ganglion_using_subcommand db; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
@@ -1973,6 +1982,7 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand help; and __fish_seen_
 complete -c ganglion -n "__fish_ganglion_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "import" -d 'Initialize a new node from a snapshot file'
 complete -c ganglion -n "__fish_ganglion_using_subcommand help; and __fish_seen_subcommand_from db" -f -a "info" -d 'Summarize a data directory: epochs, sizes, signing watermark and quarantined files'
 complete -c ganglion -n "__fish_ganglion_using_subcommand help; and __fish_seen_subcommand_from db" -f -a "verify" -d 'Cross-check all files of a stopped node and report any damage'
+complete -c ganglion -n "__fish_ganglion_using_subcommand help; and __fish_seen_subcommand_from db" -f -a "compact" -d 'Migrate the data of an older release, and shrink the state database of a stopped node'
 complete -c ganglion -n "__fish_ganglion_using_subcommand help; and __fish_seen_subcommand_from db" -f -a "export" -d 'Write the certified epochs of a stopped node to one file, for a backup'
 complete -c ganglion -n "__fish_ganglion_using_subcommand help; and __fish_seen_subcommand_from db" -f -a "import" -d 'Import certified epochs from an archive, verifying and executing each'
 complete -c ganglion -n "__fish_ganglion_using_subcommand help; and __fish_seen_subcommand_from config" -f -a "show" -d 'Print every setting with its value and where it comes from'
