@@ -386,8 +386,17 @@ fn a_failing_disk_costs_no_epoch_either() {
                 disk.fail_write(nth)
             }
             let failed = compact(&log, 8).is_err();
-            let gone = log.reader().whole_from().unwrap() - 1;
-            assert_holds(&log, gone, 14);
+            let reader = log.reader();
+            let gone = reader.whole_from().unwrap() - 1;
+            // A replaced segment counts as compacted only once its directory is synced.
+            let is_unsynced = reader.read(gone + 1).unwrap() != Some(whole(gone + 1));
+            assert!(!is_unsynced || (failed && sync), "{nth}, {sync}");
+            let replaced = if is_unsynced { gone + 4 } else { gone };
+            for epoch in 1..=14 {
+                let expected =
+                    if epoch <= replaced { Logged::Cut(cut(epoch)) } else { whole(epoch) };
+                assert_eq!(reader.read(epoch).unwrap(), Some(expected), "epoch {epoch}");
+            }
             disk.crash(Crash::LoseAll);
             let log = open_segments(&disk, 4, Some(14)).unwrap();
             let gone = log.reader().whole_from().unwrap() - 1;
