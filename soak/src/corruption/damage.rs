@@ -219,6 +219,10 @@ mod tests {
             assert_eq!(hit, if stray { vec![] } else { vec![damage.file.clone()] }, "{damage}");
             if stray {
                 fs::remove_file(root.join(damage.stray())).unwrap();
+                // Another stray file has the name of this one's directory.
+                if damage.stray() == Path::new("state/next/db") {
+                    fs::remove_dir(root.join("state/next")).unwrap();
+                }
             }
         }
         assert_eq!(kinds.len(), Kind::ALL.len());

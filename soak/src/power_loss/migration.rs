@@ -23,7 +23,8 @@ pub(super) fn run(trial: &mut Trial, options: &Options, points: usize) -> anyhow
 
         // The second process finds results that may be torn, and the old database still in place.
         let is_result = |call: &Call| call.creates_in("results");
-        let is_rename = |call: &Call| matches!(call, Call::Rename { from, .. } if from == "state");
+        let is_rename =
+            |call: &Call| matches!(call, Call::Rename { from, .. } if from == "state/next/db");
         let position = |wanted: &dyn Fn(&Call) -> bool| {
             first.calls.iter().position(|one| wanted(&one.call)).context("nothing was migrated")
         };
