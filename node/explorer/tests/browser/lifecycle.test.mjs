@@ -81,14 +81,20 @@ describe("the life of a subnet", () => {
     ];
     const current = { digest: "ab".repeat(32), size: 4_096, state: "ready", description: HOSTILE, links };
     const upcoming = { ...current, description: null, from_epoch: 9_000, revision: 2 };
-    const page = await openWith(t, { "v1/package": () => ({ current, upcoming }) }, "/join");
     const { miner } = (await echo()).nodes;
-    const { line } = await miner.get("v1/invitation");
+    // The price and the invitation's checkpoint change between epochs, so the page gets these answers.
+    const [invitation, terms] = await Promise.all([miner.get("v1/invitation"), miner.get("v1/registration")]);
+    const changes = {
+      "v1/package": () => ({ current, upcoming }),
+      "v1/invitation": () => invitation,
+      "v1/registration": () => terms,
+    };
+    const page = await openWith(t, changes, "/join");
     await page.evaluate(() => (navigator.clipboard.writeText = async (text) => void (window.copied = text)));
     await card(page, "Invitation").getByRole("button", { name: "Copy command" }).click();
-    assert.equal(await page.evaluate(() => window.copied), `ganglion join ${line}`);
+    assert.equal(await page.evaluate(() => window.copied), `ganglion join ${invitation.line}`);
     const price = await figure(page, "Price").locator("data").getAttribute("value");
-    assert.equal(price, String((await miner.get("v1/registration")).burn_price_rao));
+    assert.equal(price, String(terms.burn_price_rao));
 
     const about = card(page, "About this subnet");
     await about.getByText("An upgrade takes effect in epoch 9000").waitFor();
