@@ -71,7 +71,8 @@ fn a_log_that_is_written_anew_is_proven_by_those_who_kept_it() {
     drop(witness);
     let log = home.path(&format!("home/nodes/m/anchors/witness-{address}.log"));
     let file = std::fs::File::options().write(true).open(&log).unwrap();
-    file.set_len(2 * ganglion_chain::embedded::ENTRY_BYTES as u64).unwrap();
+    // The outbox may still hold the third entry, and would append it again after the second.
+    file.set_len(ganglion_chain::embedded::ENTRY_BYTES as u64).unwrap();
     let _witness = Node::run(&home, "m", &api, &[]);
     keeper.until("proof", |node| seen(node).is_some_and(|one| one["rewrite"].is_string()));
     let proof = hex::decode(seen(&keeper).unwrap()["rewrite"].as_str().unwrap()).unwrap();
