@@ -15,7 +15,7 @@ use ganglion_types::{
     Certificate, Digest, Epoch, Hotkey, PolkaCertificate, RoundCertificate, Signature, SubnetId,
     VoteType, limits,
 };
-pub(crate) use verified::Verified;
+pub(crate) use verified::SignatureCache;
 
 /// Exclusive upper bound on a committee's total stake, in rao. The BFT core multiplies stakes by
 /// three in 64-bit arithmetic.
@@ -79,8 +79,9 @@ impl Committee {
         if members.len() > limits::COMMITTEE {
             return Err(CommitteeError::TooLarge { members: members.len() });
         }
-        let twice = members.iter().zip(members.iter().skip(1)).find(|(a, b)| a.hotkey == b.hotkey);
-        if let Some((member, _)) = twice {
+        let duplicate =
+            members.iter().zip(members.iter().skip(1)).find(|(a, b)| a.hotkey == b.hotkey);
+        if let Some((member, _)) = duplicate {
             return Err(CommitteeError::Repeated { hotkey: member.hotkey });
         }
         let total = members
@@ -282,7 +283,7 @@ pub fn verify_round_certificate(
     subnet: &SubnetId,
     committee: &Committee,
 ) -> Result<(), CertificateError> {
-    Verified::default().round_certificate(certificate, subnet, committee)
+    SignatureCache::default().round_certificate(certificate, subnet, committee)
 }
 
 fn check_round_stake(
@@ -323,7 +324,9 @@ fn check_signatures(
     hash: &[u8; 32],
     signatures: &[(Hotkey, Signature)],
 ) -> Result<(), CertificateError> {
-    let bad = signatures.iter().find(|(signer, mark)| !sign::verify(signer.as_bytes(), hash, mark));
+    let bad = signatures
+        .iter()
+        .find(|(signer, signature)| !sign::verify(signer.as_bytes(), hash, signature));
     bad.map_or(Ok(()), |(signer, _)| Err(CertificateError::BadSignature { signer: *signer }))
 }
 

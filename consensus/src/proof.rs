@@ -201,30 +201,30 @@ pub fn verify(proof: &EpochProof, checkpoint: Checkpoint) -> Result<Proven, Proo
     if proof.checkpoint.subnet != proof.subnet {
         return Err(ProofError::Subnet { epoch: start.epoch });
     }
-    let mut walk = Walk::from(&proof.checkpoint, start.cut);
+    let mut verifier = ChainVerifier::from(&proof.checkpoint, start.cut);
     for (at, link) in proof.links.iter().enumerate() {
         let last = at.saturating_add(1) == proof.links.len();
-        walk.step(&proof.subnet, link, last)?;
+        verifier.step(&proof.subnet, link, last)?;
     }
-    if proof.epoch != walk.cut.epoch {
-        return Err(ProofError::Claim { epoch: proof.epoch, found: walk.cut.epoch });
+    if proof.epoch != verifier.cut.epoch {
+        return Err(ProofError::Claim { epoch: proof.epoch, found: verifier.cut.epoch });
     }
     let (uid, hotkey) = row_owner(&proof.row).ok_or(ProofError::Row)?;
     if hotkey != proof.hotkey {
         return Err(ProofError::Hotkey { found: hotkey });
     }
     // Leaf 0 is the result header, not a row.
-    let placed = proof.merkle.index > 0
-        && merkle::verify_proof(&walk.cut.result_root, &proof.row, &proof.merkle);
-    if !placed {
+    let is_included = proof.merkle.index > 0
+        && merkle::verify_proof(&verifier.cut.result_root, &proof.row, &proof.merkle);
+    if !is_included {
         return Err(ProofError::Merkle { epoch: proof.epoch });
     }
-    let Walk { id, cuts, certificates, signatures, committees, .. } = walk;
+    let ChainVerifier { id, cuts, certificates, signatures, committees, .. } = verifier;
     Ok(Proven { epoch: proof.epoch, cut: id, uid, cuts, certificates, signatures, committees })
 }
 
 /// The verifier's state as it follows the cuts from the checkpoint.
-struct Walk<'a> {
+struct ChainVerifier<'a> {
     cut: &'a Cut,
     id: CutId,
     /// The committee that the proof listed most recently.
@@ -235,7 +235,7 @@ struct Walk<'a> {
     committees: usize,
 }
 
-impl<'a> Walk<'a> {
+impl<'a> ChainVerifier<'a> {
     const fn from(cut: &'a Cut, id: CutId) -> Self {
         Self { cut, id, committee: None, cuts: 0, certificates: 0, signatures: 0, committees: 0 }
     }
@@ -279,10 +279,10 @@ impl<'a> Walk<'a> {
     fn committee(
         &mut self,
         epoch: Epoch,
-        told: Option<&CommitteeMembers>,
+        listed: Option<&CommitteeMembers>,
     ) -> Result<Committee, ProofError> {
         let root = self.cut.next_committee_root;
-        match (told, self.committee.take()) {
+        match (listed, self.committee.take()) {
             (Some(members), _) => {
                 let committee =
                     committee_of(members).map_err(|_| ProofError::Committee { epoch })?;

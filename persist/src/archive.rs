@@ -134,13 +134,13 @@ pub struct Moved {
 /// Progress callback, called after each epoch with the number of epochs done and the total.
 pub type Progress<'a> = &'a mut dyn FnMut(u64, u64);
 
-struct Out<'a> {
+struct ArchiveWriter<'a> {
     to: &'a mut dyn Write,
     chain: [u8; 32],
     bytes: u64,
 }
 
-impl Out<'_> {
+impl ArchiveWriter<'_> {
     fn header(&mut self, subnet: &[u8; 32], first: u64, last: u64) -> io::Result<()> {
         let head = header(subnet, first, last);
         self.chain = *tagged_hash(TAG, &[&head]).as_bytes();
@@ -188,30 +188,34 @@ pub fn export(
 ) -> Result<Moved, ArchiveError> {
     let (_, last) = reader.certified().ok_or(ArchiveError::Empty)?;
     let from = reader.complete_from().unwrap_or(1);
-    let base = if from <= 1 { None } else { Some(base(reader, manifest, from)?) };
+    let base = if from <= 1 { None } else { Some(base_snapshot(reader, manifest, from)?) };
     let first = base.as_ref().map_or(1, |(epoch, _)| epoch.saturating_add(1));
-    let mut out = Out { to, chain: [0; 32], bytes: 0 };
+    let mut out = ArchiveWriter { to, chain: [0; 32], bytes: 0 };
     out.header(manifest.subnet_id().as_bytes(), first, last)?;
     if let Some((epoch, parts)) = &base {
         for part in parts {
             out.record(SNAPSHOT, *epoch, part)?;
         }
     }
-    let all = last.saturating_sub(first).saturating_add(1);
+    let total = last.saturating_sub(first).saturating_add(1);
     for epoch in first..=last {
         let bundle = reader.bundle(epoch)?.ok_or(ArchiveError::NoSnapshot { from })?;
         out.record(EPOCH, epoch, &bundle)?;
-        progress(epoch.saturating_sub(first).saturating_add(1), all);
+        progress(epoch.saturating_sub(first).saturating_add(1), total);
     }
     out.record(END, last, &[])?;
     out.to.flush()?;
     let snapshot = base.map(|(epoch, _)| epoch);
-    Ok(Moved { snapshot, first, last, epochs: all, bytes: out.bytes })
+    Ok(Moved { snapshot, first, last, epochs: total, bytes: out.bytes })
 }
 
-type Base = (u64, Vec<Vec<u8>>);
+type BaseSnapshot = (u64, Vec<Vec<u8>>);
 
-fn base(reader: &Reader, manifest: &Arc<Manifest>, from: u64) -> Result<Base, ArchiveError> {
+fn base_snapshot(
+    reader: &Reader,
+    manifest: &Arc<Manifest>,
+    from: u64,
+) -> Result<BaseSnapshot, ArchiveError> {
     for epoch in reader.snapshots().epochs()? {
         if epoch.saturating_add(1) < from {
             continue;
@@ -225,7 +229,7 @@ fn base(reader: &Reader, manifest: &Arc<Manifest>, from: u64) -> Result<Base, Ar
     Err(ArchiveError::NoSnapshot { from })
 }
 
-struct In<'a> {
+struct ArchiveReader<'a> {
     from: &'a mut dyn Read,
     chain: [u8; 32],
     bytes: u64,
@@ -239,7 +243,7 @@ struct Record {
     payload: Vec<u8>,
 }
 
-impl In<'_> {
+impl ArchiveReader<'_> {
     fn take<const N: usize>(&mut self) -> Result<[u8; N], ArchiveError> {
         let mut bytes = [0; N];
         self.fill(&mut bytes)?;
@@ -324,7 +328,7 @@ pub fn import(
     trusted: Option<(Epoch, CutId)>,
     progress: Progress<'_>,
 ) -> Result<Moved, ArchiveError> {
-    let mut stream = In { from, chain: [0; 32], bytes: 0, after: 0 };
+    let mut stream = ArchiveReader { from, chain: [0; 32], bytes: 0, after: 0 };
     let (first, last) = stream.header(manifest)?;
     // A watermark marked `ahead` may be later than the log, since the node is mute through its
     // epoch.
@@ -345,19 +349,19 @@ pub fn import(
         record = stream.record()?;
     }
     let snapshot = (!parts.is_empty()).then(|| first.saturating_sub(1));
-    let mut state = begin(store, found, manifest, (first, &parts), trusted)?;
+    let mut state = initial_state(store, found, manifest, (first, &parts), trusted)?;
     stream.after = first.saturating_sub(1);
-    let (mut epochs, all) = (0_u64, last.saturating_sub(first).saturating_add(1));
+    let (mut epochs, total) = (0_u64, last.saturating_sub(first).saturating_add(1));
     for epoch in first..=last {
         if record.kind != EPOCH || record.epoch != epoch {
             return Err(ArchiveError::Damaged { after: stream.after });
         }
-        if let Some(next) = take(store, &state, epoch, &record.payload)? {
+        if let Some(next) = import_epoch(store, &state, epoch, &record.payload)? {
             state = next;
             epochs = epochs.saturating_add(1);
         }
         stream.after = epoch;
-        progress(epoch.saturating_sub(first).saturating_add(1), all);
+        progress(epoch.saturating_sub(first).saturating_add(1), total);
         record = stream.record()?;
     }
     if record.kind != END || record.epoch != last {
@@ -367,7 +371,7 @@ pub fn import(
 }
 
 /// Recovers or initialises the state on which the first new epoch of the archive builds.
-fn begin(
+fn initial_state(
     store: &mut Store,
     found: &Found,
     manifest: &Arc<Manifest>,
@@ -400,7 +404,7 @@ fn begin(
 
 /// Verifies, executes and stores an epoch, and returns the new state; `None` if it is already
 /// applied.
-fn take(
+fn import_epoch(
     store: &mut Store,
     state: &State,
     epoch: u64,
@@ -411,9 +415,9 @@ fn take(
         .map_err(|error| refused(&error.to_string()))?;
     let id = bundle.cut.id();
     if epoch <= state.epoch().get() {
-        let here = store.reader().logged(epoch)?.as_ref().and_then(snapshots::cut_of);
+        let stored = store.reader().logged(epoch)?.as_ref().and_then(snapshots::cut_of);
         // Epochs before the snapshot from which this node started have no stored cut to compare.
-        return match here {
+        return match stored {
             Some(cut) if cut.id() != id => Err(refused("this node has a different cut for it")),
             _ => Ok(None),
         };

@@ -241,7 +241,7 @@ pub fn participant_past(store: &Store, found: Found) -> Result<Recovered, Restar
     let signed = match found.standing {
         SigningStatus::Whole { .. } => found.watermark.map(|watermark| watermark.epoch),
         SigningStatus::MuteThrough { epoch } => Some(epoch),
-        SigningStatus::MuteUnknown => silent_unknown(store),
+        SigningStatus::MuteUnknown => signed_epoch_without_watermark(store),
     };
     let log = match found.standing {
         SigningStatus::Whole { entries } => {
@@ -262,7 +262,7 @@ pub fn participant_past(store: &Store, found: Found) -> Result<Recovered, Restar
 /// The signed epoch to report if the watermark is lost. The participant then waits for one full
 /// epoch in any case. If an agreement log shows a signature later than the epoch being closed, it
 /// must also wait through the epoch after that signature.
-fn silent_unknown(store: &Store) -> Option<u64> {
+fn signed_epoch_without_watermark(store: &Store) -> Option<u64> {
     let closing = store.applied().map_or(1, |applied| applied.saturating_add(1));
     store.mute_through().filter(|epoch| *epoch > closing).map(|epoch| epoch.saturating_add(1))
 }

@@ -41,7 +41,7 @@ pub struct StoreWriter {
     /// Minimum number of epochs whose items are kept.
     retained: u64,
     /// Root of the committee that `keep_committee` stored last.
-    committee_kept: Option<[u8; 32]>,
+    last_committee_root: Option<[u8; 32]>,
     /// The epochs of the last group commit.
     group: Range<u64>,
 }
@@ -54,7 +54,7 @@ impl StoreWriter {
     /// Wraps a store. With `archive`, the items of every epoch are kept.
     #[must_use]
     pub const fn new(store: Store, archive: bool) -> Self {
-        Self { store, archive, retained: RETAINED_EPOCHS, committee_kept: None, group: 0..0 }
+        Self { store, archive, retained: RETAINED_EPOCHS, last_committee_root: None, group: 0..0 }
     }
 
     /// Overrides the minimum number of epochs whose items are kept, for short-lived subnets.
@@ -226,11 +226,11 @@ impl StoreWriter {
     pub fn keep_committee(&mut self, state: &State) {
         let Some(committee) = committee_of(state) else { return };
         let root = *committee.digest().as_bytes();
-        if self.committee_kept == Some(root) {
+        if self.last_committee_root == Some(root) {
             return;
         }
         match self.store.put_committee(root, &members_of(&committee).to_bytes()) {
-            Ok(()) => self.committee_kept = Some(root),
+            Ok(()) => self.last_committee_root = Some(root),
             Err(error) => {
                 tracing::warn!(target: LOG, %error, "cannot store the members of a committee")
             }

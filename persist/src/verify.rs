@@ -74,7 +74,7 @@ pub struct Verified {
 pub type Progress<'a> = &'a mut dyn FnMut(Walk, u64, u64);
 
 /// A decoded record of the certificate log.
-struct Logbook {
+struct LogRecord {
     cut: Cut,
     certificate: Certificate,
     items: Option<Vec<Item>>,
@@ -82,20 +82,20 @@ struct Logbook {
     committee: Option<Committee>,
 }
 
-fn read(logged: &Logged) -> Result<Logbook, String> {
+fn decode_record(logged: &Logged) -> Result<LogRecord, String> {
     match logged {
         Logged::Whole(bytes) => {
             let bundle = EpochBundle::from_bytes(bytes, limits::RPC_BYTES)
                 .map_err(|error| error.to_string())?;
             let EpochBundle { cut, certificate, items } = bundle;
-            Ok(Logbook { cut, certificate, items: Some(items), committee: None })
+            Ok(LogRecord { cut, certificate, items: Some(items), committee: None })
         }
         Logged::Cut(bytes) => {
             let read =
                 proto::CertifiedCut::decode(bytes.as_slice()).map_err(|error| error.to_string())?;
             let cut = read.cut.ok_or("there is no cut")?;
             let certificate = read.certificate.ok_or("there is no certificate")?;
-            Ok(Logbook {
+            Ok(LogRecord {
                 cut: Cut::from_proto(cut).map_err(|error| error.to_string())?,
                 certificate: Certificate::from_proto(certificate)
                     .map_err(|error| error.to_string())?,
@@ -117,13 +117,13 @@ pub fn verify(
 ) -> Result<Verified, StoreError> {
     let mut verified = Verified::default();
     let genesis = State::genesis(Arc::clone(manifest)).ok();
-    epochs(reader, manifest, genesis.as_ref(), &mut verified, progress)?;
-    state(reader, manifest, &mut verified, progress)?;
-    kept_snapshots(reader, manifest, &mut verified, progress)?;
+    verify_epochs(reader, manifest, genesis.as_ref(), &mut verified, progress)?;
+    verify_state(reader, manifest, &mut verified, progress)?;
+    verify_snapshots(reader, manifest, &mut verified, progress)?;
     Ok(verified)
 }
 
-fn wrong(verified: &mut Verified, part: &'static str, epoch: u64, what: impl Into<String>) {
+fn report(verified: &mut Verified, part: &'static str, epoch: u64, what: impl Into<String>) {
     if verified.wrong.iter().all(|one| one.part != part) {
         verified.wrong.push(Wrong { part, epoch, what: what.into() });
     }
@@ -131,7 +131,7 @@ fn wrong(verified: &mut Verified, part: &'static str, epoch: u64, what: impl Int
 
 /// Moves damage and database errors into the inner result as findings. Other errors abort
 /// verification.
-fn told<T>(result: Result<T, StoreError>) -> Result<Result<T, String>, StoreError> {
+fn as_finding<T>(result: Result<T, StoreError>) -> Result<Result<T, String>, StoreError> {
     match result {
         Ok(value) => Ok(Ok(value)),
         Err(error @ (StoreError::Damaged { .. } | StoreError::Database { .. })) => {
@@ -141,7 +141,7 @@ fn told<T>(result: Result<T, StoreError>) -> Result<Result<T, String>, StoreErro
     }
 }
 
-fn epochs(
+fn verify_epochs(
     reader: &Reader,
     manifest: &Arc<Manifest>,
     genesis: Option<&State>,
@@ -154,82 +154,82 @@ fn epochs(
     let mut before: Option<Cut> = genesis.filter(|_| first == 1).and_then(State::genesis_cut);
     for epoch in first..=last {
         progress(Walk::Epochs, epoch.saturating_sub(first), all);
-        let logged = match told(reader.logged(epoch))? {
+        let logged = match as_finding(reader.logged(epoch))? {
             Ok(Some(logged)) => logged,
             Ok(None) => {
-                wrong(verified, LOG, epoch, "the epoch is missing");
+                report(verified, LOG, epoch, "the epoch is missing");
                 return Ok(());
             }
             Err(what) => {
-                wrong(verified, LOG, epoch, what);
+                report(verified, LOG, epoch, what);
                 return Ok(());
             }
         };
-        let book = match read(&logged) {
-            Ok(book) => book,
+        let record = match decode_record(&logged) {
+            Ok(record) => record,
             Err(what) => {
-                wrong(verified, LOG, epoch, format!("it cannot be read: {what}"));
+                report(verified, LOG, epoch, format!("it cannot be read: {what}"));
                 return Ok(());
             }
         };
         verified.epochs = verified.epochs.saturating_add(1);
-        if let Err(what) = follows(&book, manifest, epoch, before.as_ref()) {
-            wrong(verified, LOG, epoch, what);
+        if let Err(what) = check_link(&record, manifest, epoch, before.as_ref()) {
+            report(verified, LOG, epoch, what);
         }
-        certificate(reader, genesis, &book, before.as_ref(), verified)?;
-        items(&book, epoch, verified);
-        tables(reader, &book, epoch, verified)?;
-        before = Some(book.cut);
+        check_certificate(reader, genesis, &record, before.as_ref(), verified)?;
+        verify_items(&record, epoch, verified);
+        verify_tables(reader, &record, epoch, verified)?;
+        before = Some(record.cut);
     }
     progress(Walk::Epochs, all, all);
     Ok(())
 }
 
-fn follows(
-    book: &Logbook,
+fn check_link(
+    record: &LogRecord,
     manifest: &Manifest,
     epoch: u64,
     before: Option<&Cut>,
 ) -> Result<(), &'static str> {
-    let cut = &book.cut;
+    let cut = &record.cut;
     if cut.epoch.get() != epoch || cut.subnet != manifest.subnet_id() {
         return Err("the cut belongs to another epoch or subnet");
     }
     if before.is_some_and(|before| cut.prev != before.id()) {
         return Err("the cut does not follow the previous one");
     }
-    if book.certificate.cut != cut.id() || book.certificate.epoch != cut.epoch {
+    if record.certificate.cut != cut.id() || record.certificate.epoch != cut.epoch {
         return Err("the certificate is for another cut");
     }
     Ok(())
 }
 
-fn certificate(
+fn check_certificate(
     reader: &Reader,
     genesis: Option<&State>,
-    book: &Logbook,
+    record: &LogRecord,
     before: Option<&Cut>,
     verified: &mut Verified,
 ) -> Result<(), StoreError> {
-    let epoch = book.cut.epoch.get();
+    let epoch = record.cut.epoch.get();
     let Some(before) = before else {
         verified.committee_unknown = verified.committee_unknown.saturating_add(1);
         return Ok(());
     };
     let root = before.next_committee_root;
     let fits = |committee: &Committee| committee.digest() == root;
-    let noted = || -> Result<Option<Committee>, StoreError> {
-        let by_epoch = told(reader.committee_of_epoch(epoch))?.ok().flatten();
+    let stored = || -> Result<Option<Committee>, StoreError> {
+        let by_epoch = as_finding(reader.committee_of_epoch(epoch))?.ok().flatten();
         let by_epoch = by_epoch
             .and_then(|bytes| proto::CommitteeMembers::decode(bytes.as_slice()).ok())
             .and_then(|committee| snapshots::read_committee(&committee));
         Ok(by_epoch.filter(fits))
     };
-    let beside = book.committee.clone().filter(fits);
+    let in_record = record.committee.clone().filter(fits);
     let of_genesis = || genesis.and_then(committee_of).filter(fits);
-    let committee = match beside.or_else(of_genesis) {
+    let committee = match in_record.or_else(of_genesis) {
         Some(committee) => Some(committee),
-        None => noted()?,
+        None => stored()?,
     };
     let Some(committee) = committee else {
         // Finding the committee would require executing the previous epoch. Peers verify the
@@ -237,60 +237,60 @@ fn certificate(
         verified.committee_unknown = verified.committee_unknown.saturating_add(1);
         return Ok(());
     };
-    let cut = &book.cut;
-    match verify_certificate(&book.certificate, &cut.subnet, cut.epoch, &committee) {
+    let cut = &record.cut;
+    match verify_certificate(&record.certificate, &cut.subnet, cut.epoch, &committee) {
         Ok(_) => verified.certificates = verified.certificates.saturating_add(1),
         Err(error) => {
             let what = format!("its committee did not sign it: {error}");
-            wrong(verified, "certificates", epoch, what);
+            report(verified, "certificates", epoch, what);
         }
     }
     Ok(())
 }
 
-fn items(book: &Logbook, epoch: u64, verified: &mut Verified) {
-    let Some(items) = &book.items else { return };
+fn verify_items(record: &LogRecord, epoch: u64, verified: &mut Verified) {
+    let Some(items) = &record.items else { return };
     verified.whole = verified.whole.saturating_add(1);
-    let named = items.iter().map(Item::id).eq(book.cut.items.iter().copied());
+    let named = items.iter().map(Item::id).eq(record.cut.items.iter().copied());
     if !named {
-        wrong(verified, "items", epoch, "the items do not match the cut");
+        report(verified, "items", epoch, "the items do not match the cut");
     } else if let Some(item) = items.iter().find(|item| !item.verify()) {
         let what = format!("the signature of item {} is invalid", item.id());
-        wrong(verified, "items", epoch, what);
+        report(verified, "items", epoch, what);
     }
     verified.items = verified.items.saturating_add(items.len() as u64);
 }
 
 /// Checks the stored cut, certificate, next committee and results of an applied epoch against its
 /// log record.
-fn tables(
+fn verify_tables(
     reader: &Reader,
-    book: &Logbook,
+    record: &LogRecord,
     epoch: u64,
     verified: &mut Verified,
 ) -> Result<(), StoreError> {
     const TABLES: &str = "tables";
-    if told(reader.applied())?.ok().flatten().is_none_or(|applied| epoch > applied) {
+    if as_finding(reader.applied())?.ok().flatten().is_none_or(|applied| epoch > applied) {
         return Ok(());
     }
     let rows = [
-        ("cut", told(reader.cut(epoch))?, book.cut.to_bytes()),
-        ("certificate", told(reader.certificate(epoch))?, book.certificate.to_bytes()),
+        ("cut", as_finding(reader.cut(epoch))?, record.cut.to_bytes()),
+        ("certificate", as_finding(reader.certificate(epoch))?, record.certificate.to_bytes()),
     ];
     for (name, found, expected) in rows {
         match found {
             Ok(Some(bytes)) if bytes == expected => {}
             Ok(_) => {
-                wrong(verified, TABLES, epoch, format!("the {name} does not match the log"));
+                report(verified, TABLES, epoch, format!("the {name} does not match the log"));
             }
-            Err(what) => wrong(verified, TABLES, epoch, what),
+            Err(what) => report(verified, TABLES, epoch, what),
         }
     }
-    if let Err(what) = told(reader.committee_of_epoch(epoch.saturating_add(1)))? {
-        wrong(verified, TABLES, epoch, what);
+    if let Err(what) = as_finding(reader.committee_of_epoch(epoch.saturating_add(1)))? {
+        report(verified, TABLES, epoch, what);
     }
-    match told(StoredResult::read(reader, book.cut.epoch))? {
-        Err(what) => wrong(verified, TABLES, epoch, what),
+    match as_finding(StoredResult::read(reader, record.cut.epoch))? {
+        Err(what) => report(verified, TABLES, epoch, what),
         Ok(StoredResult { header, rows, .. }) => {
             // There is no header if the results were pruned or precede the snapshot that the node
             // started from.
@@ -299,9 +299,9 @@ fn tables(
                 let rows = rows.into_iter().map(|(uid, row)| (uid.to_be_bytes().to_vec(), row));
                 let rows = std::iter::once((Vec::new(), header)).chain(rows).collect();
                 let digest = Stage { number: RESULT, rows }.digest().digest;
-                if digest != book.cut.result_root {
+                if digest != record.cut.result_root {
                     let what = "the result rows do not match the cut";
-                    wrong(verified, TABLES, epoch, what);
+                    report(verified, TABLES, epoch, what);
                 }
                 verified.results = verified.results.saturating_add(count);
             }
@@ -310,30 +310,30 @@ fn tables(
     Ok(())
 }
 
-fn state(
+fn verify_state(
     reader: &Reader,
     manifest: &Arc<Manifest>,
     verified: &mut Verified,
     progress: Progress<'_>,
 ) -> Result<(), StoreError> {
     let certified = reader.certified().map_or(0, |(_, last)| last);
-    let unapplied_max = told(reader.unapplied_max())?.unwrap_or(1);
-    let applied = match told(reader.applied())? {
+    let unapplied_max = as_finding(reader.unapplied_max())?.unwrap_or(1);
+    let applied = match as_finding(reader.applied())? {
         Ok(applied) if applied.unwrap_or(0).saturating_add(unapplied_max) < certified => {
-            wrong(verified, "state", certified, lagging(applied, certified));
+            report(verified, "state", certified, lagging(applied, certified));
             return Ok(());
         }
         Ok(Some(applied)) => applied,
         Ok(None) => return Ok(()),
         Err(what) => {
-            wrong(verified, "state", 0, what);
+            report(verified, "state", 0, what);
             return Ok(());
         }
     };
     progress(Walk::State, 0, 1);
     match stored_state(reader, manifest, applied) {
         Ok(state) => verified.state_rows = state.rows().len() as u64,
-        Err(error) => wrong(verified, "state", applied, error.to_string()),
+        Err(error) => report(verified, "state", applied, error.to_string()),
     }
     progress(Walk::State, 1, 1);
     Ok(())
@@ -368,7 +368,7 @@ pub fn lagging(applied: Option<u64>, certified: u64) -> String {
     format!("the tables {end}, and the certificate log ends with epoch {certified}")
 }
 
-fn kept_snapshots(
+fn verify_snapshots(
     reader: &Reader,
     manifest: &Arc<Manifest>,
     verified: &mut Verified,
@@ -379,7 +379,7 @@ fn kept_snapshots(
     for (done, epoch) in (0..).zip(epochs) {
         progress(Walk::Snapshots, done, all);
         if let Err(what) = snapshot(reader, manifest, epoch)? {
-            wrong(verified, "snapshots", epoch, what);
+            report(verified, "snapshots", epoch, what);
         }
         verified.snapshots = verified.snapshots.saturating_add(1);
     }
@@ -404,7 +404,7 @@ pub fn snapshot(
         Ok(loaded) => loaded,
         Err(error) => return Ok(Err(error.to_string())),
     };
-    let logged = told(reader.logged(epoch))?.ok().flatten();
+    let logged = as_finding(reader.logged(epoch))?.ok().flatten();
     let differs =
         logged.as_ref().and_then(snapshots::cut_of).filter(|cut| cut.id() != loaded.cut.id());
     Ok(match differs {

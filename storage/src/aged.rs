@@ -15,7 +15,7 @@ pub const LISTS_BYTES_MAX: u64 = 64 << 20;
 /// Maximum total size of the stored blobs.
 pub const BLOBS_BYTES_MAX: u64 = 512 << 20;
 /// Maximum rows removed by one call of [`AgedTable::prune`], so that the step fits in one batch.
-const PRUNED_AT_ONCE: usize = 128;
+const PRUNE_BATCH_ROWS: usize = 128;
 /// Index rows read at a time during eviction.
 const PAGE: usize = 64;
 
@@ -163,7 +163,7 @@ impl AgedTable {
         self.bytes = self.bytes.saturating_sub(size);
     }
 
-    /// Adds to `step` the removal of at most [`PRUNED_AT_ONCE`] rows of epochs before `before`.
+    /// Adds to `step` the removal of at most [`PRUNE_BATCH_ROWS`] rows of epochs before `before`.
     /// Returns the number of rows.
     pub(crate) fn prune(
         &mut self,
@@ -171,7 +171,7 @@ impl AgedTable {
         step: &mut Step,
         before: u64,
     ) -> Result<usize, StoreError> {
-        let old = tables.scan_before(self.aged.index, &(before, [0; 32]), PRUNED_AT_ONCE)?;
+        let old = tables.scan_before(self.aged.index, &(before, [0; 32]), PRUNE_BATCH_ROWS)?;
         for (key, row) in &old {
             self.remove(step, key, self.aged.size(row)?);
         }
@@ -273,7 +273,7 @@ mod tests {
             }
             removed.push(count);
         }
-        assert_eq!(removed, [PRUNED_AT_ONCE, 140 - PRUNED_AT_ONCE]);
+        assert_eq!(removed, [PRUNE_BATCH_ROWS, 140 - PRUNE_BATCH_ROWS]);
         assert!(AGED_ITEMS.get(&tables, &[139; 32]).unwrap().is_none());
         assert!(AGED_ITEMS.get(&tables, &[140; 32]).unwrap().is_some());
         assert_eq!(items.bytes(), 6_000);

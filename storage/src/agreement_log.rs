@@ -14,7 +14,7 @@ use std::{
 use ganglion_types::injected::{self, Bug};
 
 use crate::{
-    disk::{Disk, parent, remove_if_there},
+    disk::{Disk, parent, remove_if_exists},
     error::{OpenError, Part, StoreError},
     frame::{Frame, FrameFile, Identity, Opened as OpenedFrames},
 };
@@ -68,8 +68,8 @@ fn path_of(dir: &Path, epoch: u64) -> PathBuf {
 
 fn identity_of(subnet: &[u8; 32], epoch: u64) -> [u8; 40] {
     let mut of = [0; 40];
-    for (place, byte) in of.iter_mut().zip(subnet.iter().copied().chain(epoch.to_be_bytes())) {
-        *place = byte;
+    for (target, byte) in of.iter_mut().zip(subnet.iter().copied().chain(epoch.to_be_bytes())) {
+        *target = byte;
     }
     of
 }
@@ -153,7 +153,7 @@ impl AgreementLog {
                 return Ok(Opened::NotWhole);
             }
         };
-        let cut = frames.cut_tail().map_err(OpenError::io(&path))?;
+        let cut = frames.truncate_tail().map_err(OpenError::io(&path))?;
         if cut > 0 {
             tracing::warn!(
                 epoch,
@@ -212,7 +212,7 @@ impl AgreementLog {
     }
 
     pub(crate) fn remove(self, disk: &dyn Disk) -> Result<(), StoreError> {
-        remove_if_there(disk, &self.path).map_err(StoreError::io(&self.path))
+        remove_if_exists(disk, &self.path).map_err(StoreError::io(&self.path))
     }
 
     /// Removes the logs of earlier epochs, which are already decided.
@@ -224,7 +224,7 @@ impl AgreementLog {
         for epoch in epochs(disk, dir).map_err(StoreError::io(dir))? {
             if epoch < self.epoch {
                 let path = path_of(dir, epoch);
-                remove_if_there(disk, &path).map_err(StoreError::io(&path))?;
+                remove_if_exists(disk, &path).map_err(StoreError::io(&path))?;
             }
         }
         Ok(())

@@ -24,8 +24,8 @@ impl Store {
     pub fn commit_snapshot(&mut self, mut commit: EpochCommit) -> Result<(), StoreError> {
         self.write(|store| {
             let epoch = commit.epoch;
-            store.may_begin_with(epoch)?;
-            let mut state = store.without_state()?;
+            store.check_can_begin(epoch)?;
+            let mut state = store.clear_state_changes()?;
             state.append(&mut commit.state);
             commit.state = state;
             let mut step = Step::default();
@@ -59,7 +59,7 @@ impl Store {
         committee: Option<Vec<u8>>,
     ) -> Result<(), StoreError> {
         self.write(|store| {
-            store.may_begin_with(epoch)?;
+            store.check_can_begin(epoch)?;
             let logged = store.reader.logged(epoch)?;
             let parts = logged.as_ref().map(Logged::bytes);
             let parts = parts.and_then(|bytes| Parts::matching(bytes, &cut, &certificate));
@@ -95,7 +95,7 @@ impl Store {
 
     /// Checks that the store can still start from a snapshot. That includes a store that has only
     /// genesis, which a node writes at its first start.
-    fn may_begin_with(&self, epoch: u64) -> Result<(), StoreError> {
+    fn check_can_begin(&self, epoch: u64) -> Result<(), StoreError> {
         match self.applied {
             None => Ok(()),
             Some(0) if self.log.last().is_none() => Ok(()),
@@ -106,7 +106,7 @@ impl Store {
     }
 
     /// The changes that remove every ledger row.
-    fn without_state(&self) -> Result<Vec<StateChange>, StoreError> {
+    fn clear_state_changes(&self) -> Result<Vec<StateChange>, StoreError> {
         let mut changes = Vec::new();
         self.reader.tables.walk(&STATE, |StateKey { table, key }, _| {
             changes.push(StateChange { table: *table, key: key.clone(), value: None });

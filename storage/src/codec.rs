@@ -58,19 +58,19 @@ pub(crate) fn len_u32(bytes: &[u8]) -> [u8; 4] {
 /// A domain-separation context for blake3. The derived key is cached, because deriving it takes as
 /// long as hashing a short row.
 pub(crate) struct Context {
-    words: &'static str,
+    label: &'static str,
     key: OnceLock<ContextKey>,
 }
 
 impl Context {
-    pub(crate) const fn new(words: &'static str) -> Self {
-        Self { words, key: OnceLock::new() }
+    pub(crate) const fn new(label: &'static str) -> Self {
+        Self { label, key: OnceLock::new() }
     }
 }
 
 /// The blake3 hash of the concatenated parts, under a context that is unique to one purpose.
 pub(crate) fn hash(context: &Context, parts: &[&[u8]]) -> [u8; 32] {
-    let key = context.key.get_or_init(|| hash_derive_key_context(context.words));
+    let key = context.key.get_or_init(|| hash_derive_key_context(context.label));
     let mut hasher = blake3::Hasher::new_from_context_key(key);
     for part in parts {
         hasher.update(part);

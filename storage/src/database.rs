@@ -15,9 +15,9 @@ use std::{
 
 use crate::{
     backend::{Backend, BackendError, Operation, Row},
-    disk::{parent, remove_if_there},
+    disk::{parent, remove_if_exists},
     error::{OpenError, StoreError},
-    look::Copy,
+    look::TempCopy,
     memory::MemoryBackend,
     sled_backend::{SledBackend, remove_snapshots},
     store::{Paths, Store},
@@ -63,7 +63,7 @@ impl Engine {
     }
 
     /// No smaller database is rewritten. The journal's limit is low enough for simulated nodes to reach it.
-    const fn least_rewritten_bytes(self) -> u64 {
+    const fn min_rewrite_bytes(self) -> u64 {
         match self {
             Self::Sled => 32 << 20,
             Self::Journal => 128 << 10,
@@ -94,7 +94,7 @@ impl Engine {
         match self {
             Self::Sled if path.is_dir() => fs::remove_dir_all(&path),
             Self::Sled if !path.exists() => Ok(()),
-            _ => remove_if_there(paths.disk.as_ref(), &path),
+            _ => remove_if_exists(paths.disk.as_ref(), &path),
         }
     }
 }
@@ -108,7 +108,7 @@ pub(crate) struct Database {
     /// `None` for a temporary copy, which is never rewritten.
     engine: Option<Engine>,
     // Declared last, so that the database is closed before the copy's files are removed.
-    _copy: Option<Copy>,
+    _copy: Option<TempCopy>,
 }
 
 impl Database {
@@ -121,7 +121,7 @@ impl Database {
 
     /// Opens a temporary copy of the sled database, because sled writes when it opens. `copy` is
     /// kept alive until the database is dropped.
-    pub(crate) fn open_copy(paths: &Paths, copy: Option<Copy>) -> Result<Self, OpenError> {
+    pub(crate) fn open_copy(paths: &Paths, copy: Option<TempCopy>) -> Result<Self, OpenError> {
         let backend: Arc<dyn Backend> =
             Arc::new(SledBackend::open_copy(&paths.dir.join(STATE_DIR))?);
         let backend = RwLock::new(Some(backend));
@@ -156,7 +156,7 @@ impl Database {
         fill: impl FnOnce(Arc<dyn Backend>) -> Result<(), StoreError>,
     ) -> Result<(), StoreError> {
         let (paths, dir) = (&self.paths, &self.paths.dir);
-        let open = || engine.open(paths, engine.next()).map_err(|error| reopening(dir, error));
+        let open = || engine.open(paths, engine.next()).map_err(|error| reopen_error(dir, error));
         let write = || {
             engine.remove_next(paths).map_err(StoreError::io(dir))?;
             let next = open()?;
@@ -181,13 +181,14 @@ impl Database {
         *backend = None;
         let replaced = engine.replace(paths);
         // Also after a failure, so that reads go on.
-        *backend = Some(engine.open(paths, engine.name()).map_err(|error| reopening(dir, error))?);
+        *backend =
+            Some(engine.open(paths, engine.name()).map_err(|error| reopen_error(dir, error))?);
         drop(backend);
         replaced.and_then(|()| engine.remove_next(paths)).map_err(StoreError::io(dir))
     }
 }
 
-fn reopening(dir: &Path, error: OpenError) -> StoreError {
+fn reopen_error(dir: &Path, error: OpenError) -> StoreError {
     match error {
         OpenError::Io { path, source } => StoreError::Io { path, source },
         other => StoreError::Io { path: dir.to_owned(), source: io::Error::other(other) },
@@ -271,7 +272,7 @@ impl Store {
         let before = database.bytes(engine)?;
         let copy = |next: Arc<dyn Backend>| Ok(copy_rows(database, next.as_ref(), ALL_ROWS)?);
         if let Err(error) = database.prepare(engine, copy) {
-            self.rewrite_at = before.saturating_add(engine.least_rewritten_bytes());
+            self.rewrite_at = before.saturating_add(engine.min_rewrite_bytes());
             return Ok(Err(error));
         }
         database.swap(engine)?;
@@ -285,7 +286,7 @@ impl Store {
     pub(crate) fn flush_tables(&mut self) -> Result<(), StoreError> {
         self.reader.tables.flush()?;
         let Some(engine) = self.database.engine else { return Ok(()) };
-        if self.database.bytes(engine)? > self.rewrite_at.max(engine.least_rewritten_bytes())
+        if self.database.bytes(engine)? > self.rewrite_at.max(engine.min_rewrite_bytes())
             && let Err(error) = self.rewrite()?
         {
             tracing::warn!(%error, "cannot rewrite the state database; it is tried again later");

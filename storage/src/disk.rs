@@ -73,7 +73,7 @@ pub fn takes_no_writes(error: &io::Error) -> bool {
 }
 
 /// Removes a file, ignoring `NotFound`.
-pub(crate) fn remove_if_there(disk: &dyn Disk, path: &Path) -> io::Result<()> {
+pub(crate) fn remove_if_exists(disk: &dyn Disk, path: &Path) -> io::Result<()> {
     match disk.remove(path) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
         _ => Ok(()),
@@ -89,7 +89,7 @@ pub(crate) fn write_atomic(
     check: impl FnOnce(&Arc<dyn DiskFile>) -> io::Result<()>,
 ) -> io::Result<Arc<dyn DiskFile>> {
     let temporary = path.with_extension("new");
-    remove_if_there(disk, &temporary)?;
+    remove_if_exists(disk, &temporary)?;
     let file = disk.create(&temporary)?;
     file.write_at(0, bytes)?;
     file.sync_data()?;
@@ -302,7 +302,7 @@ mod tests {
         RealDisk.rename(&one, &two).unwrap();
         assert_eq!(RealDisk.list(dir.path()).unwrap(), std::slice::from_ref(&two));
         RealDisk.remove(&two).unwrap();
-        remove_if_there(&RealDisk, &two).unwrap();
+        remove_if_exists(&RealDisk, &two).unwrap();
         assert!(RealDisk.list(&dir.path().join("none")).unwrap().is_empty());
     }
 }

@@ -56,7 +56,7 @@ struct Inode {
 }
 
 #[derive(Debug, Default)]
-struct World {
+struct DiskState {
     inodes: Vec<Inode>,
     names: BTreeMap<PathBuf, usize>,
     names_durable: BTreeMap<PathBuf, usize>,
@@ -71,12 +71,12 @@ struct World {
     fail_sync_at: Option<u64>,
     capacity: Option<usize>,
     power_is_off: bool,
-    lies: bool,
+    ignores_syncs: bool,
 }
 
 /// An in-memory disk with fault injection. Clones share the same contents.
 #[derive(Clone, Debug, Default)]
-pub struct FaultyDisk(Arc<Mutex<World>>);
+pub struct FaultyDisk(Arc<Mutex<DiskState>>);
 
 #[derive(Debug)]
 struct FaultyFile {
@@ -85,7 +85,7 @@ struct FaultyFile {
     boot: u64,
 }
 
-fn refused(kind: io::ErrorKind, why: &str) -> io::Error {
+fn io_error(kind: io::ErrorKind, why: &str) -> io::Error {
     io::Error::new(kind, why.to_owned())
 }
 
@@ -96,7 +96,7 @@ impl FaultyDisk {
         Self::default()
     }
 
-    fn world(&self) -> MutexGuard<'_, World> {
+    fn state(&self) -> MutexGuard<'_, DiskState> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -104,7 +104,7 @@ impl FaultyDisk {
     /// removes.
     #[must_use]
     pub fn operations(&self) -> u64 {
-        self.world().operations
+        self.state().operations
     }
 
     /// Schedules an interruption in the middle of the mutating operation with this zero-based
@@ -112,65 +112,65 @@ impl FaultyDisk {
     /// [`FaultyDisk::crash`], whose argument decides whether it was a power loss or a killed
     /// process.
     pub fn cut_power_at(&self, operation: u64) {
-        self.world().power_cut_at = Some(operation);
+        self.state().power_cut_at = Some(operation);
     }
 
     /// Whether the scheduled interruption has occurred and `crash` has not been called since.
     #[must_use]
     pub fn is_cut_off(&self) -> bool {
-        self.world().power_is_off
+        self.state().power_is_off
     }
 
     /// Fails the `nth` write from now (0 = the next one) after writing half of its bytes.
     pub fn fail_write(&self, nth: u64) {
-        let mut world = self.world();
-        world.fail_write_at = Some(world.writes + nth);
+        let mut state = self.state();
+        state.fail_write_at = Some(state.writes + nth);
     }
 
     /// Fails the `nth` sync from now (0 = the next one). The changes that it covers never become
     /// durable.
     pub fn fail_sync(&self, nth: u64) {
-        let mut world = self.world();
-        world.fail_sync_at = Some(world.syncs + nth);
+        let mut state = self.state();
+        state.fail_sync_at = Some(state.syncs + nth);
     }
 
     /// Makes syncs succeed without doing anything, like a drive that does not flush its cache.
     pub fn lie_about_syncs(&self) {
-        self.world().lies = true;
+        self.state().ignores_syncs = true;
     }
 
     /// Limits the total size of all files; `None` removes the limit.
     pub fn set_capacity(&self, bytes: Option<usize>) {
-        self.world().capacity = bytes;
+        self.state().capacity = bytes;
     }
 
     /// The total size of all files in bytes.
     #[must_use]
     pub fn used(&self) -> usize {
-        self.world().used()
+        self.state().used()
     }
 
     /// Simulates a restart of the machine or the process. `crash` selects which unsynced changes
     /// survive. Open handles become invalid, and scheduled faults are cancelled.
     pub fn crash(&self, crash: Crash) {
-        let mut world = self.world();
+        let mut state = self.state();
         if crash != Crash::Killed {
-            world.settle(crash);
+            state.apply_crash(crash);
         }
-        world.boot += 1;
-        world.power_cut_at = None;
-        world.fail_write_at = None;
-        world.fail_sync_at = None;
-        world.power_is_off = false;
+        state.boot += 1;
+        state.power_cut_at = None;
+        state.fail_write_at = None;
+        state.fail_sync_at = None;
+        state.power_is_off = false;
     }
 
     /// Simulates corruption by durably XOR-ing the byte at `offset` of a file with `mask`. Returns
     /// `false` if there is no such durable byte.
     #[must_use]
     pub fn flip(&self, path: &Path, offset: usize, mask: u8) -> bool {
-        let mut world = self.world();
-        let Some(&inode) = world.names.get(path) else { return false };
-        let Some(inode) = world.inodes.get_mut(inode) else { return false };
+        let mut state = self.state();
+        let Some(&inode) = state.names.get(path) else { return false };
+        let Some(inode) = state.inodes.get_mut(inode) else { return false };
         match (inode.content.get_mut(offset), inode.durable.get_mut(offset)) {
             (Some(seen), Some(durable)) => {
                 *seen ^= mask;
@@ -184,9 +184,9 @@ impl FaultyDisk {
     /// The bytes of a file as a reader sees them.
     #[must_use]
     pub fn content(&self, path: &Path) -> Option<Vec<u8>> {
-        let world = self.world();
-        let inode = *world.names.get(path)?;
-        world.inodes.get(inode).map(|inode| inode.content.clone())
+        let state = self.state();
+        let inode = *state.names.get(path)?;
+        state.inodes.get(inode).map(|inode| inode.content.clone())
     }
 
     /// The bytes of a file after losing all unsynced changes; `None` if the file would not exist.
@@ -198,29 +198,29 @@ impl FaultyDisk {
     /// Calls `look` with a file's durable bytes, without copying them. `look` must not use the
     /// disk, which is locked meanwhile.
     pub fn look_at_durable<T>(&self, path: &Path, look: impl FnOnce(&[u8]) -> T) -> Option<T> {
-        let world = self.world();
-        let inode = *world.names_durable.get(path)?;
-        world.inodes.get(inode).map(|inode| look(&inode.durable))
+        let state = self.state();
+        let inode = *state.names_durable.get(path)?;
+        state.inodes.get(inode).map(|inode| look(&inode.durable))
     }
 
     /// Creates or replaces a file with durable contents, bypassing fault injection.
     pub fn plant(&self, path: &Path, content: &[u8]) {
-        let mut world = self.world();
-        let inode = world.inodes.len();
-        world.inodes.push(Inode {
+        let mut state = self.state();
+        let inode = state.inodes.len();
+        state.inodes.push(Inode {
             content: content.to_vec(),
             durable: content.to_vec(),
             pending: Vec::new(),
         });
-        world.names.insert(path.to_owned(), inode);
-        world.names_durable.insert(path.to_owned(), inode);
+        state.names.insert(path.to_owned(), inode);
+        state.names_durable.insert(path.to_owned(), inode);
     }
 
     /// A second disk with the same files, all durable, and no faults.
     #[must_use]
     pub fn copy(&self) -> Self {
         let copy = Self::new();
-        let paths: Vec<PathBuf> = self.world().names.keys().cloned().collect();
+        let paths: Vec<PathBuf> = self.state().names.keys().cloned().collect();
         for path in paths {
             if let Some(content) = self.content(&path) {
                 copy.plant(&path, &content);
@@ -229,15 +229,15 @@ impl FaultyDisk {
         copy
     }
 
-    fn handle(&self, world: &World, inode: usize) -> Arc<dyn DiskFile> {
-        Arc::new(FaultyFile { disk: self.clone(), inode, boot: world.boot })
+    fn handle(&self, state: &DiskState, inode: usize) -> Arc<dyn DiskFile> {
+        Arc::new(FaultyFile { disk: self.clone(), inode, boot: state.boot })
     }
 }
 
 /// Seeded random generator that decides how many unsynced changes survive.
-struct Draw(u64);
+struct Rng(u64);
 
-impl Draw {
+impl Rng {
     fn new(crash: Crash) -> Self {
         Self(if let Crash::Seeded(seed) = crash { seed } else { 0 })
     }
@@ -248,7 +248,7 @@ impl Draw {
         usize::try_from(word % (below.max(1) as u64)).unwrap_or(0)
     }
 
-    fn kept(&mut self, crash: Crash, pending: usize) -> usize {
+    fn surviving_count(&mut self, crash: Crash, pending: usize) -> usize {
         match crash {
             Crash::LoseAll => 0,
             Crash::KeepAll | Crash::Killed | Crash::TornAt(_) => pending,
@@ -258,15 +258,15 @@ impl Draw {
 }
 
 impl Inode {
-    fn settle(&mut self, crash: Crash, draw: &mut Draw) {
+    fn apply_crash(&mut self, crash: Crash, rng: &mut Rng) {
         let pending = std::mem::take(&mut self.pending);
-        let kept = draw.kept(crash, pending.len());
+        let kept = rng.surviving_count(crash, pending.len());
         for (position, change) in pending.iter().take(kept).enumerate() {
             let last = position + 1 == kept;
             let torn = match (crash, change) {
                 (Crash::TornAt(bytes), _) if last => Some(bytes),
                 (Crash::Seeded(_), Change::Write { bytes, .. }) if last => {
-                    Some(draw.next(bytes.len() + 1))
+                    Some(rng.next(bytes.len() + 1))
                 }
                 _ => None,
             };
@@ -318,15 +318,15 @@ impl NameChange {
     }
 }
 
-impl World {
+impl DiskState {
     /// Makes each unsynced change durable or discards it, as `crash` specifies.
-    fn settle(&mut self, crash: Crash) {
-        let mut draw = Draw::new(crash);
+    fn apply_crash(&mut self, crash: Crash) {
+        let mut rng = Rng::new(crash);
         for inode in &mut self.inodes {
-            inode.settle(crash, &mut draw);
+            inode.apply_crash(crash, &mut rng);
         }
         let pending = std::mem::take(&mut self.names_pending);
-        let kept = draw.kept(crash, pending.len());
+        let kept = rng.surviving_count(crash, pending.len());
         for change in pending.iter().take(kept) {
             change.apply(&mut self.names_durable);
         }
@@ -341,16 +341,16 @@ impl World {
             .sum()
     }
 
-    fn powered(&self) -> io::Result<()> {
+    fn check_power(&self) -> io::Result<()> {
         if self.power_is_off {
-            return Err(refused(io::ErrorKind::Other, "the power is off"));
+            return Err(io_error(io::ErrorKind::Other, "the power is off"));
         }
         Ok(())
     }
 
     /// Counts a mutating operation. Returns `true` if the power fails during it.
     fn count(&mut self) -> io::Result<bool> {
-        self.powered()?;
+        self.check_power()?;
         let cut = self.power_cut_at == Some(self.operations);
         self.operations += 1;
         self.power_is_off = cut;
@@ -359,7 +359,7 @@ impl World {
 
     fn change_name(&mut self, change: NameChange) -> io::Result<()> {
         if self.count()? {
-            return Err(refused(io::ErrorKind::Other, "the power went off"));
+            return Err(io_error(io::ErrorKind::Other, "the power went off"));
         }
         change.apply(&mut self.names);
         self.names_pending.push(change);
@@ -367,26 +367,26 @@ impl World {
     }
 
     fn inode(&mut self, inode: usize) -> io::Result<&mut Inode> {
-        self.inodes.get_mut(inode).ok_or_else(|| refused(io::ErrorKind::NotFound, "no such inode"))
+        self.inodes.get_mut(inode).ok_or_else(|| io_error(io::ErrorKind::NotFound, "no such inode"))
     }
 
     fn write(&mut self, inode: usize, offset: usize, bytes: &[u8]) -> io::Result<()> {
         let cut = self.count()?;
         let failing = self.fail_write_at == Some(self.writes);
         self.writes += 1;
-        let room = self.capacity.map(|capacity| capacity.saturating_sub(self.used()));
+        let available = self.capacity.map(|capacity| capacity.saturating_sub(self.used()));
         let file = self.inode(inode)?;
         let growth = (offset + bytes.len()).saturating_sub(file.content.len());
-        let full = room.is_some_and(|room| growth > room);
+        let full = available.is_some_and(|available| growth > available);
         let done = if cut || failing || full { bytes.len() / 2 } else { bytes.len() };
         let done = if full { done.min(bytes.len() - growth.min(bytes.len())) } else { done };
         let change = Change::Write { offset, bytes: bytes.split_at(done).0.to_vec() };
         change.apply(&mut file.content, None);
         file.pending.push(change);
         match (cut, full, failing) {
-            (true, _, _) => Err(refused(io::ErrorKind::Other, "the power went off")),
-            (_, true, _) => Err(refused(io::ErrorKind::StorageFull, "no space left")),
-            (_, _, true) => Err(refused(io::ErrorKind::Other, "the write failed")),
+            (true, _, _) => Err(io_error(io::ErrorKind::Other, "the power went off")),
+            (_, true, _) => Err(io_error(io::ErrorKind::StorageFull, "no space left")),
+            (_, _, true) => Err(io_error(io::ErrorKind::Other, "the write failed")),
             _ => Ok(()),
         }
     }
@@ -394,7 +394,7 @@ impl World {
     /// Counts a sync. Returns `true` if it is scheduled to fail, and an error if the power is off.
     fn sync(&mut self) -> io::Result<bool> {
         if self.count()? {
-            return Err(refused(io::ErrorKind::Other, "the power went off"));
+            return Err(io_error(io::ErrorKind::Other, "the power went off"));
         }
         let failing = self.fail_sync_at == Some(self.syncs);
         self.syncs += 1;
@@ -403,58 +403,58 @@ impl World {
 }
 
 impl FaultyFile {
-    fn world(&self) -> io::Result<MutexGuard<'_, World>> {
-        let world = self.disk.world();
-        world.powered()?;
-        if world.boot != self.boot {
-            return Err(refused(io::ErrorKind::Other, "this handle is from before the crash"));
+    fn state(&self) -> io::Result<MutexGuard<'_, DiskState>> {
+        let state = self.disk.state();
+        state.check_power()?;
+        if state.boot != self.boot {
+            return Err(io_error(io::ErrorKind::Other, "this handle is from before the crash"));
         }
-        Ok(world)
+        Ok(state)
     }
 }
 
 fn position(offset: u64) -> io::Result<usize> {
-    usize::try_from(offset).map_err(|_| refused(io::ErrorKind::InvalidInput, "offset too large"))
+    usize::try_from(offset).map_err(|_| io_error(io::ErrorKind::InvalidInput, "offset too large"))
 }
 
 impl DiskFile for FaultyFile {
     fn size(&self) -> io::Result<u64> {
-        Ok(self.world()?.inode(self.inode)?.content.len() as u64)
+        Ok(self.state()?.inode(self.inode)?.content.len() as u64)
     }
 
     fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<usize> {
-        let mut world = self.world()?;
-        let content = &world.inode(self.inode)?.content;
-        let there = content.get(position(offset)?..).unwrap_or_default();
-        Ok(copy(there, buffer))
+        let mut state = self.state()?;
+        let content = &state.inode(self.inode)?.content;
+        let remaining = content.get(position(offset)?..).unwrap_or_default();
+        Ok(copy(remaining, buffer))
     }
 
     fn write_at(&self, offset: u64, bytes: &[u8]) -> io::Result<()> {
-        self.world()?.write(self.inode, position(offset)?, bytes)
+        self.state()?.write(self.inode, position(offset)?, bytes)
     }
 
     fn truncate(&self, size: u64) -> io::Result<()> {
-        let mut world = self.world()?;
-        if world.count()? {
-            return Err(refused(io::ErrorKind::Other, "the power went off"));
+        let mut state = self.state()?;
+        if state.count()? {
+            return Err(io_error(io::ErrorKind::Other, "the power went off"));
         }
         let change = Change::Truncate { size: position(size)? };
-        let file = world.inode(self.inode)?;
+        let file = state.inode(self.inode)?;
         change.apply(&mut file.content, None);
         file.pending.push(change);
         Ok(())
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        let mut world = self.world()?;
-        let failed = world.sync()?;
-        if world.lies {
+        let mut state = self.state()?;
+        let failed = state.sync()?;
+        if state.ignores_syncs {
             return Ok(());
         }
-        let file = world.inode(self.inode)?;
+        let file = state.inode(self.inode)?;
         let pending = std::mem::take(&mut file.pending);
         if failed {
-            return Err(refused(io::ErrorKind::Other, "the sync failed"));
+            return Err(io_error(io::ErrorKind::Other, "the sync failed"));
         }
         for change in &pending {
             change.apply(&mut file.durable, None);
@@ -465,70 +465,70 @@ impl DiskFile for FaultyFile {
 
 impl Disk for FaultyDisk {
     fn open(&self, path: &Path) -> io::Result<Arc<dyn DiskFile>> {
-        let world = self.world();
-        world.powered()?;
-        match world.names.get(path) {
-            Some(&inode) => Ok(self.handle(&world, inode)),
-            None => Err(refused(io::ErrorKind::NotFound, "no such file")),
+        let state = self.state();
+        state.check_power()?;
+        match state.names.get(path) {
+            Some(&inode) => Ok(self.handle(&state, inode)),
+            None => Err(io_error(io::ErrorKind::NotFound, "no such file")),
         }
     }
 
     fn create(&self, path: &Path) -> io::Result<Arc<dyn DiskFile>> {
-        let mut world = self.world();
-        world.powered()?;
-        if world.names.contains_key(path) {
-            return Err(refused(io::ErrorKind::AlreadyExists, "the file exists"));
+        let mut state = self.state();
+        state.check_power()?;
+        if state.names.contains_key(path) {
+            return Err(io_error(io::ErrorKind::AlreadyExists, "the file exists"));
         }
-        let inode = world.inodes.len();
-        world.change_name(NameChange::Set { path: path.to_owned(), inode })?;
-        world.inodes.push(Inode::default());
-        Ok(self.handle(&world, inode))
+        let inode = state.inodes.len();
+        state.change_name(NameChange::Set { path: path.to_owned(), inode })?;
+        state.inodes.push(Inode::default());
+        Ok(self.handle(&state, inode))
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
-        let mut world = self.world();
-        world.powered()?;
-        if !world.names.contains_key(from) {
-            return Err(refused(io::ErrorKind::NotFound, "no such file"));
+        let mut state = self.state();
+        state.check_power()?;
+        if !state.names.contains_key(from) {
+            return Err(io_error(io::ErrorKind::NotFound, "no such file"));
         }
-        world.change_name(NameChange::Rename { from: from.to_owned(), to: to.to_owned() })
+        state.change_name(NameChange::Rename { from: from.to_owned(), to: to.to_owned() })
     }
 
     fn remove(&self, path: &Path) -> io::Result<()> {
-        let mut world = self.world();
-        world.powered()?;
-        if !world.names.contains_key(path) {
-            return Err(refused(io::ErrorKind::NotFound, "no such file"));
+        let mut state = self.state();
+        state.check_power()?;
+        if !state.names.contains_key(path) {
+            return Err(io_error(io::ErrorKind::NotFound, "no such file"));
         }
-        world.change_name(NameChange::Remove { path: path.to_owned() })
+        state.change_name(NameChange::Remove { path: path.to_owned() })
     }
 
     fn list(&self, dir: &Path) -> io::Result<Vec<PathBuf>> {
-        let world = self.world();
-        world.powered()?;
-        Ok(world.names.keys().filter(|path| path.parent() == Some(dir)).cloned().collect())
+        let state = self.state();
+        state.check_power()?;
+        Ok(state.names.keys().filter(|path| path.parent() == Some(dir)).cloned().collect())
     }
 
     fn create_dir(&self, _dir: &Path) -> io::Result<()> {
-        self.world().powered()
+        self.state().check_power()
     }
 
     fn sync_dir(&self, dir: &Path) -> io::Result<()> {
-        let mut world = self.world();
-        let failed = world.sync()?;
-        if world.lies {
+        let mut state = self.state();
+        let failed = state.sync()?;
+        if state.ignores_syncs {
             return Ok(());
         }
         // Entries of other directories stay pending. Order is preserved within a directory.
-        let (here, elsewhere) = std::mem::take(&mut world.names_pending)
+        let (here, elsewhere) = std::mem::take(&mut state.names_pending)
             .into_iter()
             .partition::<Vec<_>, _>(|change| change.dir() == Some(dir));
-        world.names_pending = elsewhere;
+        state.names_pending = elsewhere;
         if failed {
-            return Err(refused(io::ErrorKind::Other, "the sync failed"));
+            return Err(io_error(io::ErrorKind::Other, "the sync failed"));
         }
         for change in &here {
-            change.apply(&mut world.names_durable);
+            change.apply(&mut state.names_durable);
         }
         Ok(())
     }

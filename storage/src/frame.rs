@@ -13,7 +13,7 @@ use ganglion_types::injected::{self, Bug};
 
 use crate::{
     codec::{Context, Fields, check, hash, len_u32},
-    disk::{Disk, DiskFile, parent, remove_if_there},
+    disk::{Disk, DiskFile, parent, remove_if_exists},
 };
 
 static HEADER_CONTEXT: Context = Context::new("ganglion storage frame file header");
@@ -74,7 +74,7 @@ impl FrameFile {
     /// Atomically creates the file with its header, replacing any file of that name.
     pub(crate) fn create(disk: &dyn Disk, path: &Path, identity: Identity<'_>) -> io::Result<Self> {
         let temporary = path.with_extension("new");
-        remove_if_there(disk, &temporary)?;
+        remove_if_exists(disk, &temporary)?;
         let file = disk.create(&temporary)?;
         let (bytes, header_hash) = header(identity);
         file.write_at(0, &bytes)?;
@@ -88,7 +88,7 @@ impl FrameFile {
     }
 
     /// Opens the file and reads all frames before the first invalid one. Does not truncate: see
-    /// [`FrameFile::cut_tail`].
+    /// [`FrameFile::truncate_tail`].
     pub(crate) fn open(disk: &dyn Disk, path: &Path, identity: Identity<'_>) -> io::Result<Opened> {
         let file = match disk.open(path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Opened::Missing),
@@ -98,7 +98,7 @@ impl FrameFile {
         let mut found = vec![0; expected.len()];
         let read = file.read_at(0, &mut found)?;
         if read < expected.len() || found != expected {
-            return Ok(other_header(&found, identity));
+            return Ok(classify_header(&found, identity));
         }
         let mut opened = Self {
             file,
@@ -154,7 +154,7 @@ impl FrameFile {
 
     /// Truncates the file after the last intact frame, and returns the number of bytes removed. It
     /// always syncs, because a killed process may have left unsynced frames.
-    pub(crate) fn cut_tail(&mut self) -> io::Result<u64> {
+    pub(crate) fn truncate_tail(&mut self) -> io::Result<u64> {
         let tail = self.tail()?;
         if injected::is(Bug::TornTailKept) {
             self.end += tail;
@@ -200,7 +200,7 @@ impl FrameFile {
 
 /// Classifies an unexpected header. It belongs to a newer format only if its own hash is valid, and
 /// is damaged otherwise.
-fn other_header(found: &[u8], identity: Identity<'_>) -> Opened {
+fn classify_header(found: &[u8], identity: Identity<'_>) -> Opened {
     let newer = || {
         let (covered, digest) = found.split_last_chunk::<32>()?;
         let mut fields = Fields::new(covered);

@@ -12,7 +12,7 @@ use crate::{
     error::OpenError,
     fork_file,
     lock::{DirectoryLock, Holder},
-    open::judge,
+    open::determine_signing_status,
     signer,
     snapshots::SnapshotFiles,
     store::{Paths, SigningStatus},
@@ -85,7 +85,7 @@ pub struct Contents {
 
 /// The part to which a file name in the data directory belongs; `None` for an unknown file.
 pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
-    let name = signer::plain(name);
+    let name = signer::base_name(name);
     let exact = match name {
         "lock" => "lock",
         "ballast" => "ballast",
@@ -134,7 +134,7 @@ pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
 }
 
 /// Whether a file name in the data directory belongs to a part that this crate writes.
-pub(crate) fn is_made_by_store(name: &str) -> bool {
+pub(crate) fn is_store_file(name: &str) -> bool {
     const OTHERS: [&str; 4] = ["settings", "worker", "anchors", "log"];
     kind_of(name).is_some_and(|kind| !OTHERS.contains(&kind))
 }
@@ -192,13 +192,13 @@ pub fn inspect(
         Some(hotkey) => signer::preview(&paths, hotkey)?,
         None => None,
     };
-    let history = other.as_ref().map_or(&paths, |(there, _)| there);
+    let history = other.as_ref().map_or(&paths, |(copy_paths, _)| copy_paths);
     let watermark = match WatermarkFile::open(history.disk.as_ref(), &history.watermark()) {
         Err(error @ OpenError::Io { .. }) => return Err(error),
         other => other,
     };
     let standing = match &watermark {
-        Ok(found) => match judge(history, found.as_ref()) {
+        Ok(found) => match determine_signing_status(history, found.as_ref()) {
             Ok((SigningStatus::Whole { .. }, ..)) => {
                 Some(SigningStatus::Whole { entries: Vec::new() })
             }
@@ -264,7 +264,7 @@ mod tests {
 
     const SUBNET: [u8; 32] = [7; 32];
 
-    fn lived(dir: &Path) -> Store {
+    fn populate(dir: &Path) -> Store {
         Store::init(dir, SUBNET).unwrap();
         let (mut store, _) = Store::open(dir, SUBNET).unwrap();
         store.commit_genesis(b"genesis".to_vec(), Vec::new()).unwrap();
@@ -295,7 +295,7 @@ mod tests {
     #[test]
     fn a_running_node_is_seen_with_its_holder_and_a_stopped_one_stays_as_it_was() {
         let dir = tempfile::tempdir().unwrap();
-        let store = lived(dir.path());
+        let store = populate(dir.path());
         let seen = inspect(dir.path(), SUBNET, None).unwrap();
         assert_eq!(seen.holder, Holder::Process(Some(std::process::id())));
         assert_eq!(seen.certificates.unwrap(), Some((1, 3, 1)));
@@ -334,7 +334,7 @@ mod tests {
     #[test]
     fn what_is_judged_is_what_the_given_key_signed() {
         let dir = tempfile::tempdir().unwrap();
-        drop(lived(dir.path()));
+        drop(populate(dir.path()));
         let (one, other) = ([1; 32], [2; 32]);
         crate::SigningHistory::open(dir.path(), SUBNET, &one).unwrap().retire().unwrap();
         let before = every_file(dir.path());
@@ -348,7 +348,7 @@ mod tests {
     #[test]
     fn damage_is_part_of_the_answer() {
         let dir = tempfile::tempdir().unwrap();
-        drop(lived(dir.path()));
+        drop(populate(dir.path()));
         let log = dir.path().join("certificates-00000000.log");
         let mut bytes = fs::read(&log).unwrap();
         bytes[160] ^= 1;

@@ -37,6 +37,7 @@
 
 mod aged;
 pub mod agreement_log;
+mod auxiliary;
 pub mod backend;
 mod begin;
 mod bundle;
@@ -51,7 +52,6 @@ mod frame;
 mod group;
 mod history;
 pub mod inspect;
-mod kept;
 mod local_file;
 mod lock;
 mod logged_items;

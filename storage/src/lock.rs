@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use crate::{error::OpenError, inspect::is_made_by_store};
+use crate::{error::OpenError, inspect::is_store_file};
 
 /// An exclusive lock on a data directory, released on drop or when the process dies for any reason.
 ///
@@ -24,7 +24,7 @@ pub struct DirectoryLock {
 
 impl Drop for DirectoryLock {
     fn drop(&mut self) {
-        if let Err(error) = give_to_owner(&self.dir)
+        if let Err(error) = chown_to_owner(&self.dir)
             && error.kind() == io::ErrorKind::PermissionDenied
         {
             tracing::warn!(%error, dir = %self.dir.display(), "files in the data directory still belong to root");
@@ -35,21 +35,21 @@ impl Drop for DirectoryLock {
 /// Transfers root-owned files in a service's data directory to the directory's owner, who could not
 /// open them otherwise. Only files that the store creates are changed, since settings may belong to
 /// root on purpose.
-fn give_to_owner(dir: &Path) -> io::Result<()> {
+fn chown_to_owner(dir: &Path) -> io::Result<()> {
     let owner = fs::metadata(dir)?;
     if owner.uid() == 0 {
         return Ok(());
     }
     for entry in fs::read_dir(dir)? {
         let entry = entry?;
-        if entry.file_name().to_str().is_some_and(is_made_by_store) {
-            give(&entry.path(), &owner)?;
+        if entry.file_name().to_str().is_some_and(is_store_file) {
+            chown_recursive(&entry.path(), &owner)?;
         }
     }
     Ok(())
 }
 
-fn give(path: &Path, owner: &fs::Metadata) -> io::Result<()> {
+fn chown_recursive(path: &Path, owner: &fs::Metadata) -> io::Result<()> {
     let meta = match fs::symlink_metadata(path) {
         // The database may still be deleting its files.
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
@@ -57,7 +57,7 @@ fn give(path: &Path, owner: &fs::Metadata) -> io::Result<()> {
     };
     if meta.is_dir() {
         for entry in fs::read_dir(path)? {
-            give(&entry?.path(), owner)?;
+            chown_recursive(&entry?.path(), owner)?;
         }
     }
     // Skip hard-linked files: the link may refer to a file outside the data directory.
@@ -89,13 +89,13 @@ impl DirectoryLock {
             Err(error) => return Err(error),
             Ok(file) => match file.try_lock_shared() {
                 Ok(()) => {}
-                Err(fs::TryLockError::WouldBlock) => return Ok(Holder::Process(written_by(&file))),
+                Err(fs::TryLockError::WouldBlock) => return Ok(Holder::Process(read_pid(&file))),
                 Err(fs::TryLockError::Error(error)) => return Err(error),
             },
         }
         let directory = fs::File::open(dir).map(|dir| dir.try_lock_shared());
-        let held = matches!(directory, Ok(Err(fs::TryLockError::WouldBlock)));
-        Ok(if held { Holder::Process(None) } else { Holder::Nobody })
+        let is_locked = matches!(directory, Ok(Err(fs::TryLockError::WouldBlock)));
+        Ok(if is_locked { Holder::Process(None) } else { Holder::Nobody })
     }
 
     /// Locks `<dir>/lock` and writes this process's id into it. Also locks the directory itself, if
@@ -117,7 +117,7 @@ impl DirectoryLock {
         match try_lock(&file) {
             Ok(()) => {}
             Err(fs::TryLockError::WouldBlock) => {
-                let pid = written_by(&file);
+                let pid = read_pid(&file);
                 return Err(OpenError::Locked { dir: dir.to_owned(), pid });
             }
             Err(fs::TryLockError::Error(source)) => return Err(OpenError::Io { path, source }),
@@ -140,7 +140,7 @@ impl DirectoryLock {
 }
 
 /// The process id in a lock file.
-fn written_by(file: &fs::File) -> Option<u32> {
+fn read_pid(file: &fs::File) -> Option<u32> {
     let mut text = String::new();
     file.take(16).read_to_string(&mut text).ok()?;
     text.trim().parse().ok()
@@ -166,28 +166,28 @@ mod tests {
     #[test]
     fn a_second_lock_is_refused_with_the_holder_named_and_given_after_release() {
         let dir = tempfile::tempdir().unwrap();
-        let held = DirectoryLock::acquire(dir.path()).unwrap();
+        let lock = DirectoryLock::acquire(dir.path()).unwrap();
         let refused = DirectoryLock::acquire(dir.path()).unwrap_err();
         assert!(matches!(
             &refused,
             OpenError::Locked { pid: Some(pid), .. } if *pid == std::process::id()
         ));
         assert!(refused.to_string().contains(&format!("process {}", std::process::id())));
-        drop(held);
+        drop(lock);
         DirectoryLock::acquire(dir.path()).unwrap();
     }
 
     #[test]
     fn removing_the_lock_file_frees_nothing() {
         let dir = tempfile::tempdir().unwrap();
-        let held = DirectoryLock::acquire(dir.path()).unwrap();
+        let lock = DirectoryLock::acquire(dir.path()).unwrap();
         for _ in 0..2 {
             fs::remove_file(dir.path().join("lock")).unwrap();
             assert_eq!(DirectoryLock::holder(dir.path()).unwrap(), Holder::Process(None));
             let refused = DirectoryLock::acquire(dir.path()).unwrap_err();
             assert!(matches!(refused, OpenError::Locked { .. }), "{refused}");
         }
-        drop(held);
+        drop(lock);
         assert_eq!(DirectoryLock::holder(dir.path()).unwrap(), Holder::Nobody);
         DirectoryLock::acquire(dir.path()).unwrap();
     }

@@ -15,13 +15,13 @@ use crate::{
     disk::{ReadOnlyDisk, RealDisk, takes_no_writes},
     error::OpenError,
     migrate,
-    open::find,
+    open::open_and_recover,
     reader::Reader,
     store::{Paths, Recovered, Store},
 };
 
 /// Name prefix of the temporary directories.
-const COPY: &str = "ganglion-look-";
+const COPY_PREFIX: &str = "ganglion-look-";
 
 /// Like [`Store::open`](crate::Store::open), but read-only and without taking the lock. No process
 /// may be using the directory.
@@ -35,9 +35,9 @@ pub fn look(dir: &Path, subnet: [u8; 32]) -> Result<(Reader, Recovered), OpenErr
     }
     let paths = Paths::new(Arc::new(ReadOnlyDisk), dir, subnet);
     let found = if migrate::is_due(&paths)? {
-        in_a_copy(dir, subnet)
+        open_migrated_copy(dir, subnet)
     } else {
-        find(paths, None, |paths| Database::open_copy(paths, None), &mut |_, _| ())
+        open_and_recover(paths, None, |paths| Database::open_copy(paths, None), &mut |_, _| ())
     };
     let (store, found) = found.map_err(|error| match error {
         // Only the temporary copy is written to, so it must be that disk which is full.
@@ -50,28 +50,28 @@ pub fn look(dir: &Path, subnet: [u8; 32]) -> Result<(Reader, Recovered), OpenErr
 }
 
 /// Copies a directory that has an older layout, then migrates and opens the copy.
-fn in_a_copy(dir: &Path, subnet: [u8; 32]) -> Result<(Store, Recovered), OpenError> {
-    let copy = Copy::of(dir)?;
+fn open_migrated_copy(dir: &Path, subnet: [u8; 32]) -> Result<(Store, Recovered), OpenError> {
+    let copy = TempCopy::of(dir)?;
     let paths = Paths::new(Arc::new(RealDisk), &copy.dir, subnet);
-    migrate::bring_up(&paths)?;
+    migrate::run_pending(&paths)?;
     // The database owns the copy, so it is removed when the last reader is dropped.
-    find(paths, None, |paths| Database::open_copy(paths, Some(copy)), &mut |_, _| ())
+    open_and_recover(paths, None, |paths| Database::open_copy(paths, Some(copy)), &mut |_, _| ())
 }
 
 /// A temporary copy of a directory, removed on drop.
 #[derive(Debug)]
-pub(crate) struct Copy {
+pub(crate) struct TempCopy {
     pub(crate) dir: PathBuf,
     /// Lock on the directory itself. An unlocked copy was left behind by a killed process.
     _lock: fs::File,
 }
 
-impl Copy {
+impl TempCopy {
     /// Creates an empty temporary directory.
     pub(crate) fn empty() -> Result<Self, OpenError> {
-        let place = std::env::temp_dir();
-        remove_abandoned(&place);
-        Self::fresh(&place).map_err(OpenError::no_copy(&place))
+        let parent = std::env::temp_dir();
+        remove_abandoned(&parent);
+        Self::create_in(&parent).map_err(OpenError::no_copy(&parent))
     }
 
     /// Copies `dir`. If it does not exist, the copy is empty.
@@ -83,11 +83,11 @@ impl Copy {
         Ok(copy)
     }
 
-    fn fresh(place: &Path) -> io::Result<Self> {
+    fn create_in(parent: &Path) -> io::Result<Self> {
         let mut number = 0_u32;
         loop {
-            let dir = place.join(format!("{COPY}{}-{number}", std::process::id()));
-            if let Some(lock) = make(&dir)? {
+            let dir = parent.join(format!("{COPY_PREFIX}{}-{number}", std::process::id()));
+            if let Some(lock) = create_locked(&dir)? {
                 return Ok(Self { dir, _lock: lock });
             }
             number = number.saturating_add(1);
@@ -95,7 +95,7 @@ impl Copy {
     }
 }
 
-impl Drop for Copy {
+impl Drop for TempCopy {
     fn drop(&mut self) {
         remove(&self.dir);
     }
@@ -103,7 +103,7 @@ impl Drop for Copy {
 
 /// Creates and locks a directory; `None` if the name is taken. Only the owner may access it,
 /// because the copy may contain a validator's unrevealed data.
-fn make(dir: &Path) -> io::Result<Option<fs::File>> {
+fn create_locked(dir: &Path) -> io::Result<Option<fs::File>> {
     match fs::DirBuilder::new().mode(0o700).create(dir) {
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists => return Ok(None),
         made => made?,
@@ -124,9 +124,9 @@ fn remove(copy: &Path) {
 }
 
 /// Removes the copies that killed processes left behind.
-fn remove_abandoned(place: &Path) {
-    for entry in fs::read_dir(place).into_iter().flatten().flatten() {
-        let is_copy = entry.file_name().to_string_lossy().starts_with(COPY)
+fn remove_abandoned(parent: &Path) {
+    for entry in fs::read_dir(parent).into_iter().flatten().flatten() {
+        let is_copy = entry.file_name().to_string_lossy().starts_with(COPY_PREFIX)
             && entry.file_type().is_ok_and(|kind| kind.is_dir());
         if is_copy && fs::File::open(entry.path()).is_ok_and(|dir| dir.try_lock().is_ok()) {
             remove(&entry.path());

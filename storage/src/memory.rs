@@ -55,7 +55,7 @@ impl MemoryBackend {
                 return Err(OpenError::Newer { part: Part::State, found, known });
             }
         };
-        journal.cut_tail().map_err(OpenError::io(path))?;
+        journal.truncate_tail().map_err(OpenError::io(path))?;
         let mut rows = BTreeMap::new();
         for frame in frames {
             let batch = decode_operations(&frame.payload).ok_or_else(|| damaged(Damage::Header))?;

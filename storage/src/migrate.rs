@@ -13,7 +13,7 @@ use std::{io, path::PathBuf, sync::Arc};
 use crate::{
     certificate_log::{self, CertificateLog, Logged},
     codec::{Context, Fields, hash},
-    disk::{DiskFile, remove_if_there},
+    disk::{DiskFile, remove_if_exists},
     error::{Damage, OpenError, Part},
     store::Paths,
 };
@@ -23,7 +23,7 @@ struct Migration {
     /// Description of the old layout, for log messages.
     from: &'static str,
     /// Returns whether a directory has the old layout.
-    found: fn(&Paths) -> io::Result<bool>,
+    is_needed: fn(&Paths) -> io::Result<bool>,
     /// Writes the new files and removes the old ones.
     run: fn(&Paths) -> Result<(), OpenError>,
 }
@@ -31,14 +31,14 @@ struct Migration {
 /// All migrations, oldest first.
 const MIGRATIONS: [Migration; 1] = [Migration {
     from: "a certificate log of one file",
-    found: single_log::found,
+    is_needed: single_log::is_needed,
     run: single_log::run,
 }];
 
 /// Whether a data directory has the layout of an older release.
 pub(crate) fn is_due(paths: &Paths) -> Result<bool, OpenError> {
     for migration in &MIGRATIONS {
-        if (migration.found)(paths).map_err(OpenError::io(&paths.dir))? {
+        if (migration.is_needed)(paths).map_err(OpenError::io(&paths.dir))? {
             return Ok(true);
         }
     }
@@ -51,9 +51,9 @@ pub(crate) fn is_due(paths: &Paths) -> Result<bool, OpenError> {
 /// [`OpenError::Damaged`] if the old data is invalid, in which case it is left unchanged. Also
 /// [`OpenError::OtherSubnet`] or [`OpenError::Newer`] for data of another subnet or a newer
 /// release, or an I/O error.
-pub(crate) fn bring_up(paths: &Paths) -> Result<(), OpenError> {
+pub(crate) fn run_pending(paths: &Paths) -> Result<(), OpenError> {
     for migration in &MIGRATIONS {
-        if (migration.found)(paths).map_err(OpenError::io(&paths.dir))? {
+        if (migration.is_needed)(paths).map_err(OpenError::io(&paths.dir))? {
             tracing::info!(from = migration.from, "migrating the data directory");
             (migration.run)(paths)?;
             tracing::info!(from = migration.from, "migrated");
@@ -80,11 +80,11 @@ mod single_log {
         paths.dir.join("certificates.log")
     }
 
-    pub(super) fn found(paths: &Paths) -> io::Result<bool> {
+    pub(super) fn is_needed(paths: &Paths) -> io::Result<bool> {
         Ok(paths.disk.list(&paths.dir)?.contains(&path(paths)))
     }
 
-    struct Old {
+    struct OldLog {
         file: Arc<dyn DiskFile>,
         header_hash: [u8; 32],
         /// Hash of the last record read.
@@ -99,7 +99,7 @@ mod single_log {
         end: u64,
     }
 
-    impl Old {
+    impl OldLog {
         fn open(paths: &Paths) -> Result<Self, OpenError> {
             let path = path(paths);
             let damaged = || OpenError::damaged(&paths.dir, Part::CertificateLog, Damage::Header);
@@ -108,8 +108,8 @@ mod single_log {
             let read = file.read_at(0, &mut head).map_err(OpenError::io(&path))?;
             let (covered, digest) = head.split_last_chunk::<32>().ok_or_else(damaged)?;
             let mut fields = Fields::new(covered);
-            let holds = read == HEADER_BYTES && hash(&HEADER_CONTEXT, &[covered]) == *digest;
-            if !holds || fields.array::<8>().as_ref() != Some(MAGIC) {
+            let is_valid = read == HEADER_BYTES && hash(&HEADER_CONTEXT, &[covered]) == *digest;
+            if !is_valid || fields.array::<8>().as_ref() != Some(MAGIC) {
                 return Err(damaged());
             }
             match (fields.u32(), fields.u32(), fields.array::<32>()) {
@@ -181,7 +181,7 @@ mod single_log {
         }
 
         /// Whether an intact record exists anywhere after the end of the hash chain.
-        fn goes_on(&self, size: u64) -> io::Result<bool> {
+        fn has_later_record(&self, size: u64) -> io::Result<bool> {
             for offset in self.at.saturating_add(1)..size {
                 let mut magic = [0; 4];
                 if self.file.read_at(offset, &mut magic)? == 4
@@ -198,29 +198,32 @@ mod single_log {
     /// Renames the old log to `certificates.log.corrupt-<n>`, using the first free number.
     fn move_to_quarantine(paths: &Paths) -> io::Result<()> {
         let names = paths.disk.list(&paths.dir)?;
-        let aside = (1_u32..).map(|n| paths.dir.join(format!("certificates.log.corrupt-{n}")));
-        if let Some(aside) = aside.into_iter().find(|aside| !names.contains(aside)) {
-            tracing::warn!(to = %aside.display(), "quarantined an old copy of the certificate log");
-            paths.disk.rename(&path(paths), &aside)?;
+        let quarantined =
+            (1_u32..).map(|n| paths.dir.join(format!("certificates.log.corrupt-{n}")));
+        if let Some(quarantined) =
+            quarantined.into_iter().find(|quarantined| !names.contains(quarantined))
+        {
+            tracing::warn!(to = %quarantined.display(), "quarantined an old copy of the certificate log");
+            paths.disk.rename(&path(paths), &quarantined)?;
         }
         paths.disk.sync_dir(&paths.dir)
     }
 
     pub(super) fn run(paths: &Paths) -> Result<(), OpenError> {
         let (dir, disk) = (&paths.dir, &paths.disk);
-        let mut old = Old::open(paths)?;
+        let mut old = OldLog::open(paths)?;
         let io = |error: io::Error| OpenError::Io { path: path(paths), source: error };
         // An interrupted migration cannot write later epochs than the old file has. If the segments
         // do have later ones, the old file is a stale copy that was restored.
-        let present = certificate_log::latest(disk.as_ref(), dir, &paths.subnet)?;
-        if present.is_some() && present > Old::open(paths)?.last_epoch().map_err(io)? {
+        let present = certificate_log::latest_epoch(disk.as_ref(), dir, &paths.subnet)?;
+        if present.is_some() && present > OldLog::open(paths)?.last_epoch().map_err(io)? {
             return move_to_quarantine(paths).map_err(io);
         }
         // Discard the output of an interrupted run: the old file is authoritative while it exists.
         for path in disk.list(dir).map_err(io)? {
             let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
             if name.starts_with("certificates-") {
-                remove_if_there(disk.as_ref(), &path).map_err(io)?;
+                remove_if_exists(disk.as_ref(), &path).map_err(io)?;
             }
         }
         let mut new = CertificateLog::create(disk, dir, &paths.subnet).map_err(io)?;
@@ -236,7 +239,7 @@ mod single_log {
             last = Some(record.epoch);
         }
         let size = old.file.size().map_err(io)?;
-        if size > old.at && old.goes_on(size).map_err(io)? {
+        if size > old.at && old.has_later_record(size).map_err(io)? {
             let epoch = last.map_or(1, |last| last.saturating_add(1));
             let damage = Damage::Record { epoch, offset: old.at };
             return Err(OpenError::damaged(dir, Part::CertificateLog, damage));
@@ -348,8 +351,8 @@ mod tests {
             assert_eq!(found.certified, Some(71));
             assert_eq!(store.reader().bundle(71).unwrap(), Some(bundle(71)));
         }
-        let aside = disk.content(&Path::new(DIR).join("certificates.log.corrupt-1"));
-        assert_eq!((aside, disk.content(&name)), (Some(copy), None));
+        let quarantined = disk.content(&Path::new(DIR).join("certificates.log.corrupt-1"));
+        assert_eq!((quarantined, disk.content(&name)), (Some(copy), None));
     }
 
     #[test]

@@ -4,7 +4,7 @@ use std::{io, path::Path, sync::Arc};
 
 use crate::{
     agreement_log::{self, AgreementLog, Opened},
-    certificate_log::{CertificateLog, Opening, SEGMENT_EPOCHS},
+    certificate_log::{CertificateLog, OpenOptions, SEGMENT_EPOCHS},
     database::{Database, Engine, STATE_DIR, STATE_JOURNAL},
     disk::{Disk, EIO, RealDisk},
     error::{Damage, OpenError, Part, StoreError},
@@ -15,7 +15,7 @@ use crate::{
     results::{ResultFiles, ResultWriter},
     schema::{META, MetaKey, SCHEMA},
     signer,
-    sled_backend::means_failing,
+    sled_backend::mentions_device_error,
     snapshots::SnapshotFiles,
     store::{Paths, Recovered, SigningStatus, Store, aged_tables, agreement_epochs},
     table::{Step, Tables},
@@ -36,8 +36,8 @@ impl Store {
         disk.create_dir(dir).map_err(OpenError::io(dir))?;
         let _lock = DirectoryLock::acquire(dir)?;
         init(&Paths::new(Arc::new(disk), dir, subnet))?;
-        let above = crate::disk::parent(dir);
-        disk.sync_dir(above).map_err(OpenError::io(above))
+        let parent = crate::disk::parent(dir);
+        disk.sync_dir(parent).map_err(OpenError::io(parent))
     }
 
     /// Opens the data directory of a node.
@@ -78,7 +78,7 @@ impl Store {
     ) -> Result<(Self, Recovered), OpenError> {
         let lock = lock(dir)?;
         let paths = Paths { quick: true, ..Paths::new(Arc::new(RealDisk), dir, subnet) };
-        signer::serve(&paths, hotkey)?;
+        signer::activate(&paths, hotkey)?;
         open(paths, Some(Arc::new(lock)), Engine::Sled, &mut |_, _| ())
     }
 
@@ -119,7 +119,7 @@ impl Store {
         let quick = hotkey.is_some();
         let paths = Paths { segment_epochs, quick, ..Paths::new(disk, dir, subnet) };
         if let Some(hotkey) = hotkey {
-            signer::serve(&paths, hotkey)?;
+            signer::activate(&paths, hotkey)?;
         }
         open(paths, None, Engine::Journal, &mut |_, _| ())
     }
@@ -134,7 +134,7 @@ fn lock(dir: &Path) -> Result<DirectoryLock, OpenError> {
 }
 
 /// The parts of a store that exist in a directory.
-struct Traces {
+struct ExistingParts {
     certificates: bool,
     watermark: bool,
     agreement: bool,
@@ -142,8 +142,8 @@ struct Traces {
     retired: bool,
 }
 
-impl Traces {
-    fn find(paths: &Paths) -> io::Result<Self> {
+impl ExistingParts {
+    fn detect(paths: &Paths) -> io::Result<Self> {
         let disk = paths.disk.as_ref();
         let names = disk.list(&paths.dir)?;
         let has = |name: &str| names.contains(&paths.dir.join(name));
@@ -157,7 +157,7 @@ impl Traces {
     }
 
     /// Whether a node may have signed or stored anything in this directory.
-    fn lived(&self) -> bool {
+    fn was_used(&self) -> bool {
         self.watermark || self.agreement || self.state || self.retired
     }
 }
@@ -165,14 +165,14 @@ impl Traces {
 fn init(paths: &Paths) -> Result<(), OpenError> {
     let dir = &paths.dir;
     let disk = paths.disk.as_ref();
-    let traces = Traces::find(paths).map_err(OpenError::io(dir))?;
-    let holds_epochs = || match open_log(paths, Opening::default()) {
+    let parts = ExistingParts::detect(paths).map_err(OpenError::io(dir))?;
+    let has_epochs = || match open_log(paths, OpenOptions::default()) {
         Ok(log) => Ok(log.last().is_some()),
         Err(error @ OpenError::Io { .. }) => Err(error),
         // Never replace a log that is damaged, or belongs to another subnet or a newer release.
         Err(_) => Ok(true),
     };
-    if traces.lived() || (traces.certificates && holds_epochs()?) {
+    if parts.was_used() || (parts.certificates && has_epochs()?) {
         return Err(OpenError::AlreadyInitialised { dir: dir.clone() });
     }
     CertificateLog::create(&paths.disk, dir, &paths.subnet).map_err(OpenError::io(dir))?;
@@ -189,12 +189,12 @@ fn open(
     engine: Engine,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<(Store, Recovered), OpenError> {
-    migrate::bring_up(&paths)?;
+    migrate::run_pending(&paths)?;
     let (mut store, recovered) =
-        find(paths, lock, |paths| Database::open(paths, engine), progress)?;
+        open_and_recover(paths, lock, |paths| Database::open(paths, engine), progress)?;
     if let (SigningStatus::Whole { .. }, Some((file, watermark))) =
         (&recovered.standing, &mut store.watermark)
-        && file.is_doubtful()
+        && file.has_invalid_slot()
     {
         // Repair the invalid slot, or the next torn record would be treated as damage and mute the
         // node.
@@ -206,17 +206,17 @@ fn open(
 /// Rejects a directory that has no certificate log for this subnet, before anything is written.
 fn check_initialised(paths: &Paths) -> Result<(), OpenError> {
     let (dir, disk) = (paths.dir.clone(), &paths.disk);
-    let traces = Traces::find(paths).map_err(OpenError::io(&dir))?;
-    if !traces.certificates {
-        return Err(if traces.lived() {
+    let parts = ExistingParts::detect(paths).map_err(OpenError::io(&dir))?;
+    if !parts.certificates {
+        return Err(if parts.was_used() {
             OpenError::damaged(&dir, Part::CertificateLog, Damage::Missing)
         } else {
             OpenError::NotInitialised { dir }
         });
     }
     CertificateLog::check_header(disk.as_ref(), &dir, &paths.subnet)?;
-    if !traces.lived() {
-        let log = open_log(paths, Opening::default())?;
+    if !parts.was_used() {
+        let log = open_log(paths, OpenOptions::default())?;
         if log.last().is_none() {
             return Err(OpenError::NotInitialised { dir });
         }
@@ -226,7 +226,7 @@ fn check_initialised(paths: &Paths) -> Result<(), OpenError> {
 
 /// Opens a data directory whose certificate log has the current format. It truncates torn tails, and migrates the tables
 /// unless they are a temporary copy.
-pub(crate) fn find(
+pub(crate) fn open_and_recover(
     paths: Paths,
     lock: Option<Arc<DirectoryLock>>,
     open_database: impl FnOnce(&Paths) -> Result<Database, OpenError>,
@@ -238,17 +238,17 @@ pub(crate) fn find(
     // depends on that data, so sync the directory entries here, and each file when it is opened.
     disk.sync_dir(&dir).map_err(OpenError::io(&dir))?;
     let watermark = WatermarkFile::open(disk.as_ref(), &paths.watermark())?;
-    let in_state = |error| from_store(&dir, error);
+    let to_open_error = |error| from_store(&dir, error);
     let database = Arc::new(open_database(&paths)?);
     let tables = Tables::new(database.clone());
     let (schema, applied) = open_tables(&paths, &tables)?;
-    let here = watermark.as_ref().filter(|(_, watermark)| !watermark.ahead);
-    let decided = here.and_then(|(_, watermark)| watermark.epoch.checked_sub(1));
+    let local = watermark.as_ref().filter(|(_, watermark)| !watermark.ahead);
+    let decided = local.and_then(|(_, watermark)| watermark.epoch.checked_sub(1));
     let durable = applied.max(decided);
-    let grouped = tables.contains(&META, &MetaKey::Grouping).map_err(in_state)?;
-    let log = open_log(&paths, Opening { durable, grouped, quick: paths.quick })?;
-    let (standing, agreement, mute_through) = judge(&paths, watermark.as_ref())?;
-    let results = ResultFiles::open(&paths).map_err(in_state)?;
+    let grouped = tables.contains(&META, &MetaKey::Grouping).map_err(to_open_error)?;
+    let log = open_log(&paths, OpenOptions { durable, grouped, quick: paths.quick })?;
+    let (standing, agreement, mute_through) = determine_signing_status(&paths, watermark.as_ref())?;
+    let results = ResultFiles::open(&paths).map_err(to_open_error)?;
     let mut reader = Reader {
         paths: paths.clone(),
         tables,
@@ -261,13 +261,13 @@ pub(crate) fn find(
     };
     let mut results = ResultWriter::new(results, paths.segment_epochs);
     // First, so that the results are saved even if other rows turn out to be damaged.
-    migrate_tables(&mut reader, &database, &mut results, progress).map_err(in_state)?;
-    verify_applied(&reader).map_err(in_state)?;
-    let (items, lists, blobs) = aged_tables(&reader.tables).map_err(in_state)?;
-    let peers = reader.peers().map_err(in_state)?;
-    log_lost_epochs(log.last(), applied, reader.unapplied_max().map_err(in_state)?);
+    migrate_tables(&mut reader, &database, &mut results, progress).map_err(to_open_error)?;
+    verify_applied(&reader).map_err(to_open_error)?;
+    let (items, lists, blobs) = aged_tables(&reader.tables).map_err(to_open_error)?;
+    let peers = reader.peers().map_err(to_open_error)?;
+    log_lost_epochs(log.last(), applied, reader.unapplied_max().map_err(to_open_error)?);
     let in_watermark = watermark.as_ref().map_or(0, |(_, watermark)| watermark.item_seq_reserved);
-    let in_tables = reader.item_seq().map_err(in_state)?.unwrap_or(0);
+    let in_tables = reader.item_seq().map_err(to_open_error)?.unwrap_or(0);
     let recovered = Recovered {
         item_seq_reserved: in_watermark.max(in_tables),
         watermark: watermark.as_ref().map(|(_, watermark)| *watermark),
@@ -286,7 +286,7 @@ pub(crate) fn find(
         watermark,
         mute_through,
         item_seq_reserved: recovered.item_seq_reserved,
-        seen_beginning: None,
+        first_epoch_seen: None,
         applied,
         items,
         lists,
@@ -326,23 +326,23 @@ fn log_lost_epochs(certified: Option<u64>, applied: Option<u64>, expected: u64) 
     }
 }
 
-fn open_log(paths: &Paths, opening: Opening) -> Result<CertificateLog, OpenError> {
+fn open_log(paths: &Paths, options: OpenOptions) -> Result<CertificateLog, OpenError> {
     let Paths { disk, dir, subnet, segment_epochs, .. } = paths;
-    CertificateLog::open_with(disk, dir, subnet, *segment_epochs, opening)
+    CertificateLog::open_with(disk, dir, subnet, *segment_epochs, options)
 }
 
 /// Checks schema and subnet, and finishes an interrupted step. Returns the schema and the applied epoch.
 pub(crate) fn open_tables(paths: &Paths, tables: &Tables) -> Result<(u32, Option<u64>), OpenError> {
     let dir = &paths.dir;
-    let in_state = |error| from_store(dir, error);
-    let Some(schema) = tables.get(&META, &MetaKey::Schema).map_err(in_state)? else {
-        if !tables.is_empty().map_err(in_state)? {
+    let to_open_error = |error| from_store(dir, error);
+    let Some(schema) = tables.get(&META, &MetaKey::Schema).map_err(to_open_error)? else {
+        if !tables.is_empty().map_err(to_open_error)? {
             return Err(OpenError::damaged(dir, Part::State, Damage::Schema));
         }
         let mut step = Step::default();
         step.put(&META, &MetaKey::Schema, SCHEMA.to_be_bytes().to_vec());
         step.put(&META, &MetaKey::Subnet, paths.subnet.to_vec());
-        tables.commit(step).and_then(|()| tables.flush()).map_err(in_state)?;
+        tables.commit(step).and_then(|()| tables.flush()).map_err(to_open_error)?;
         return Ok((SCHEMA, None));
     };
     let found = schema.try_into().map_or(0, u32::from_be_bytes);
@@ -352,26 +352,26 @@ pub(crate) fn open_tables(paths: &Paths, tables: &Tables) -> Result<(u32, Option
     if found == 0 {
         return Err(OpenError::damaged(dir, Part::State, Damage::Schema));
     }
-    match tables.get(&META, &MetaKey::Subnet).map_err(in_state)? {
+    match tables.get(&META, &MetaKey::Subnet).map_err(to_open_error)? {
         Some(subnet) if subnet == paths.subnet => {}
         Some(_) => return Err(OpenError::OtherSubnet { dir: dir.clone() }),
         None => return Err(OpenError::damaged(dir, Part::State, Damage::Schema)),
     }
-    tables.redo_journal().map_err(in_state)?;
-    let applied = tables.get(&META, &MetaKey::Applied).map_err(in_state)?;
+    tables.redo_journal().map_err(to_open_error)?;
+    let applied = tables.get(&META, &MetaKey::Applied).map_err(to_open_error)?;
     let damaged = || OpenError::damaged(dir, Part::State, Damage::Row { table: META.name });
     let applied = applied.map(|bytes| bytes.try_into().map(u64::from_be_bytes));
     Ok((found, applied.transpose().map_err(|_| damaged())?))
 }
 
-pub(crate) type Judgement = (SigningStatus, Option<AgreementLog>, Option<u64>);
+pub(crate) type SigningState = (SigningStatus, Option<AgreementLog>, Option<u64>);
 
 /// Determines the signing status by comparing the agreement logs with the watermark. Also returns
 /// the open log, if it is intact, and the last epoch at which the node must not sign.
-pub(crate) fn judge(
+pub(crate) fn determine_signing_status(
     paths: &Paths,
     found: Option<&(WatermarkFile, Watermark)>,
-) -> Result<Judgement, OpenError> {
+) -> Result<SigningState, OpenError> {
     // The `retired` file is separate, so that a lost or outdated watermark cannot let two machines
     // sign.
     let names = paths.disk.list(&paths.dir).map_err(OpenError::io(&paths.dir))?;
@@ -405,7 +405,7 @@ pub(crate) fn judge(
     // The log is synced before a slot is written, so a power loss never tears both. If both are
     // invalid, the slot may have referred to the lost record. Keep the tail, so that the next start
     // detects this too.
-    if file.is_doubtful() && agreement_log::has_tail(disk, &paths.dir, &paths.subnet, epoch)? {
+    if file.has_invalid_slot() && agreement_log::has_tail(disk, &paths.dir, &paths.subnet, epoch)? {
         return Ok(mute_through(epoch));
     }
     match AgreementLog::open(disk, &paths.dir, &paths.subnet, epoch, last)? {
@@ -414,7 +414,7 @@ pub(crate) fn judge(
     }
 }
 
-fn mute_through(epoch: u64) -> Judgement {
+fn mute_through(epoch: u64) -> SigningState {
     tracing::warn!(epoch, "the agreement log is incomplete; this node signs nothing at this epoch");
     (SigningStatus::MuteThrough { epoch }, None, Some(epoch))
 }
@@ -429,7 +429,7 @@ pub(crate) fn from_store(dir: &Path, error: StoreError) -> OpenError {
             source: io::Error::new(io::ErrorKind::StorageFull, reason),
         },
         // A device error does not imply corrupt data, so it must not lead to a quarantine.
-        StoreError::Database { reason, .. } if means_failing(&reason) => {
+        StoreError::Database { reason, .. } if mentions_device_error(&reason) => {
             OpenError::Io { path: dir.join(STATE_DIR), source: io::Error::from_raw_os_error(EIO) }
         }
         other => OpenError::damaged(dir, Part::State, Damage::Database(other.to_string())),

@@ -8,7 +8,7 @@
 use std::{io, path::Path, sync::Arc};
 
 use crate::{
-    disk::{Disk, parent, remove_if_there},
+    disk::{Disk, parent, remove_if_exists},
     error::StoreError,
     frame::{FrameFile, Identity, Opened},
     snapshots::{PART_BYTES_MAX, PARTS_MAX},
@@ -18,7 +18,7 @@ const MAGIC: &[u8; 8] = b"GNGLJOIN";
 /// The frame kind used for every piece.
 const PIECE: u8 = 0;
 /// Size of the header before its hash: magic, format and snapshot id.
-const NAMED_BYTES: usize = 44;
+const ID_END: usize = 44;
 
 /// The open file of a snapshot download.
 #[derive(Debug)]
@@ -35,14 +35,14 @@ fn identity(of: &[u8; 32]) -> Identity<'_> {
 }
 
 /// Reads the snapshot id from the file's header; `None` if the file is missing or too short.
-pub(crate) fn named(disk: &dyn Disk, path: &Path) -> io::Result<Option<[u8; 32]>> {
+pub(crate) fn read_snapshot_id(disk: &dyn Disk, path: &Path) -> io::Result<Option<[u8; 32]>> {
     let file = match disk.open(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         other => other?,
     };
-    let mut head = [0; NAMED_BYTES];
+    let mut head = [0; ID_END];
     let read = file.read_at(0, &mut head)?;
-    Ok((read == NAMED_BYTES).then(|| head.last_chunk::<32>().copied()).flatten())
+    Ok((read == ID_END).then(|| head.last_chunk::<32>().copied()).flatten())
 }
 
 /// Opens the download file of the snapshot with id `of`, and returns it with the pieces already
@@ -57,7 +57,7 @@ pub(crate) fn resume(
     let opened = FrameFile::open(disk.as_ref(), path, identity(of)).map_err(error)?;
     let (file, frames) = match opened {
         Opened::Frames(mut file, frames) => {
-            file.cut_tail().map_err(error)?;
+            file.truncate_tail().map_err(error)?;
             (file, frames)
         }
         Opened::Missing | Opened::BadHeader | Opened::Newer(_) => {
@@ -73,8 +73,8 @@ pub(crate) fn resume(
 }
 
 /// Deletes the download file, if it exists.
-pub(crate) fn forget(disk: &dyn Disk, path: &Path) -> Result<(), StoreError> {
-    remove_if_there(disk, path).map_err(StoreError::io(path))
+pub(crate) fn remove(disk: &dyn Disk, path: &Path) -> Result<(), StoreError> {
+    remove_if_exists(disk, path).map_err(StoreError::io(path))
 }
 
 impl Partial {
@@ -112,22 +112,22 @@ mod tests {
     fn pieces_survive_a_restart_and_not_another_snapshot() {
         let faulty = FaultyDisk::new();
         let disk: Arc<dyn Disk> = Arc::new(faulty.clone());
-        assert_eq!(named(disk.as_ref(), &path()).unwrap(), None);
+        assert_eq!(read_snapshot_id(disk.as_ref(), &path()).unwrap(), None);
         let (mut partial, pieces) = resume(&disk, &path(), &of(1)).unwrap();
         assert!(pieces.is_empty());
         partial.keep(3, b"three").unwrap();
         partial.keep(0, b"").unwrap();
         assert!(partial.keep(1, &vec![0; PART_BYTES_MAX + 1]).is_err());
         faulty.crash(Crash::KeepAll);
-        assert_eq!(named(disk.as_ref(), &path()).unwrap(), Some(of(1)));
+        assert_eq!(read_snapshot_id(disk.as_ref(), &path()).unwrap(), Some(of(1)));
         let (mut partial, pieces) = resume(&disk, &path(), &of(1)).unwrap();
         assert_eq!(pieces, [(3, b"three".to_vec()), (0, Vec::new())]);
         partial.keep(4, b"four").unwrap();
         assert_eq!(resume(&disk, &path(), &of(1)).unwrap().1.len(), 3);
         assert_eq!(resume(&disk, &path(), &of(2)).unwrap().1, []);
         assert_eq!(resume(&disk, &path(), &of(1)).unwrap().1, []);
-        forget(disk.as_ref(), &path()).unwrap();
-        forget(disk.as_ref(), &path()).unwrap();
+        remove(disk.as_ref(), &path()).unwrap();
+        remove(disk.as_ref(), &path()).unwrap();
     }
 
     #[test]

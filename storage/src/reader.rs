@@ -119,13 +119,13 @@ impl Reader {
             let record = if is_recorded { self.required(&RESULTS, before, record)? } else { None };
             return record.map_or(Ok(None), |record| record.next_committee());
         }
-        let noted = record.map_or(Ok(None), |record| record.next_committee());
-        if matches!(noted, Ok(Some(_))) {
-            return noted;
+        let recorded = record.map_or(Ok(None), |record| record.next_committee());
+        if matches!(recorded, Ok(Some(_))) {
+            return recorded;
         }
-        let Some(Logged::Cut(bytes)) = self.logged(epoch)? else { return noted };
+        let Some(Logged::Cut(bytes)) = self.logged(epoch)? else { return recorded };
         let logged = Parts::decode(&bytes).and_then(Parts::committee);
-        logged.map_or(noted, |members| Ok(Some(members.to_vec())))
+        logged.map_or(recorded, |members| Ok(Some(members.to_vec())))
     }
 
     /// The snapshots of this node.
@@ -223,7 +223,7 @@ impl Reader {
         let rows =
             self.tables.scan(&RESULTS, &epoch.to_be_bytes(), None, usize::from(u16::MAX) + 1)?;
         if Fields::new(&expected).u32() != u32::try_from(rows.len()).ok() {
-            return Err(gone(RESULTS.name, epoch));
+            return Err(missing_row(RESULTS.name, epoch));
         }
         Ok(Some(rows.into_iter().map(|((_, uid), row)| (uid, row)).collect()))
     }
@@ -374,10 +374,10 @@ impl Reader {
         if found.is_some() || (first > 1 && epoch < first) {
             return Ok(found);
         }
-        Err(gone(table.name, epoch))
+        Err(missing_row(table.name, epoch))
     }
 }
 
-fn gone(table: &'static str, epoch: u64) -> StoreError {
+fn missing_row(table: &'static str, epoch: u64) -> StoreError {
     StoreError::Damaged { part: Part::State, damage: Damage::Gone { table, epoch } }
 }

@@ -5,7 +5,7 @@ use std::{fs, path::Path};
 use crate::{error::OpenError, inspect::kind_of, lock::DirectoryLock};
 
 /// Kinds of files that belong to the node rather than to its subnet.
-const STAYING: [&str; 5] = ["lock", "ballast", "settings", "worker", "log"];
+const NODE_PARTS: [&str; 5] = ["lock", "ballast", "settings", "worker", "log"];
 
 /// Moves the store and the anchors from `dir` into the directory `into`, durably. After an interruption, a
 /// second call moves the rest.
@@ -17,7 +17,7 @@ pub fn relocate_store(dir: &Path, into: &Path) -> Result<(), OpenError> {
     let entries = fs::read_dir(dir).and_then(Iterator::collect::<Result<Vec<_>, _>>);
     for entry in entries.map_err(OpenError::io(dir))? {
         let (name, path) = (entry.file_name(), entry.path());
-        if name.to_str().and_then(kind_of).is_some_and(|kind| !STAYING.contains(&kind)) {
+        if name.to_str().and_then(kind_of).is_some_and(|kind| !NODE_PARTS.contains(&kind)) {
             fs::rename(&path, into.join(name)).map_err(OpenError::io(&path))?;
         }
     }

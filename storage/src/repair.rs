@@ -17,7 +17,7 @@ use std::{
 
 use crate::{
     agreement_log,
-    certificate_log::{behind_damage, rewrite, salvage},
+    certificate_log::{intact_suffix, rewrite, salvage},
     database::{Database, Engine, STATE_DIR},
     disk::{Disk, ReadOnlyDisk, RealDisk, write_atomic},
     error::{Damage, OpenError},
@@ -32,7 +32,7 @@ use crate::{
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion_storage::mend";
 
-const SAVED: &str = "certificates.new";
+const STAGING: &str = "certificates.new";
 /// Name of the repaired log's directory once it is complete and synced.
 const REPAIRED: &str = "certificates.mended";
 /// The single-file certificate log of older releases.
@@ -127,7 +127,7 @@ impl Repair {
     /// # Errors
     /// Returns any I/O error.
     pub fn behind_damage(&self) -> Result<Option<(u64, u64)>, OpenError> {
-        let found = behind_damage(&ReadOnlyDisk, &self.dir, &self.subnet);
+        let found = intact_suffix(&ReadOnlyDisk, &self.dir, &self.subnet);
         let found = found.map_err(|error| from_store(&self.dir, error))?;
         let (Some(rest), Some(applied)) = (found, self.applied()) else {
             return Ok(None);
@@ -160,7 +160,7 @@ impl Repair {
     /// # Errors
     /// Returns any I/O error.
     pub fn quarantine(&self, name: &str) -> Result<Option<PathBuf>, OpenError> {
-        set_aside(&self.dir, name).map_err(OpenError::io(&self.dir.join(name)))
+        move_to_quarantine(&self.dir, name).map_err(OpenError::io(&self.dir.join(name)))
     }
 
     /// Former name of [`Self::quarantine`].
@@ -177,26 +177,26 @@ impl Repair {
     pub fn repair_log(&self, keep: Keep) -> Result<RepairedLog, OpenError> {
         self.end_repair()?;
         let in_log = |error| from_store(&self.dir, error);
-        let (saved, disk) = (self.dir.join(SAVED), Arc::new(RealDisk) as Arc<dyn Disk>);
-        remove_dir(&saved).map_err(OpenError::io(&saved))?;
-        disk.create_dir(&saved).map_err(OpenError::io(&saved))?;
+        let (staging, disk) = (self.dir.join(STAGING), Arc::new(RealDisk) as Arc<dyn Disk>);
+        remove_dir(&staging).map_err(OpenError::io(&staging))?;
+        disk.create_dir(&staging).map_err(OpenError::io(&staging))?;
         let from = match keep {
             Keep::Before => (self.dir.as_path(), 0),
             Keep::Behind => {
-                let found = behind_damage(disk.as_ref(), &self.dir, &self.subnet);
+                let found = intact_suffix(disk.as_ref(), &self.dir, &self.subnet);
                 (self.dir.as_path(), found.map_err(in_log)?.map_or(0, |rest| rest.segment))
             }
-            Keep::Nothing => (saved.as_path(), 0),
+            Keep::Nothing => (staging.as_path(), 0),
         };
-        rewrite(&disk, from, &saved, &self.subnet).map_err(in_log)?;
-        if Self::look(&saved, self.subnet).log_state()?.whole.is_none() {
+        rewrite(&disk, from, &staging, &self.subnet).map_err(in_log)?;
+        if Self::look(&staging, self.subnet).log_state()?.whole.is_none() {
             // The node starts over, possibly on the other side of a fork, so its results may not
             // apply.
             self.quarantine(RESULTS_DIR)?;
         }
-        fs::rename(&saved, self.dir.join(REPAIRED))
+        fs::rename(&staging, self.dir.join(REPAIRED))
             .and_then(|()| disk.sync_dir(&self.dir))
-            .map_err(OpenError::io(&saved))?;
+            .map_err(OpenError::io(&staging))?;
         let aside = self.end_repair()?;
         Ok(RepairedLog { kept: self.log_state()?.whole, aside })
     }
@@ -219,13 +219,13 @@ impl Repair {
     /// # Errors
     /// Returns any I/O error.
     pub fn end_repair(&self) -> Result<Option<PathBuf>, OpenError> {
-        let mended = self.dir.join(REPAIRED);
+        let repaired = self.dir.join(REPAIRED);
         let end = || {
             // Segment 0 is moved into place first. Until then, every segment in the data directory
             // is old.
-            let is_old = Self::log_files(&mended)?.first().is_some_and(|path| is_first(path));
+            let is_old = Self::log_files(&repaired)?.first().is_some_and(|path| is_first(path));
             let aside = if is_old { self.quarantine_log()? } else { None };
-            self.put_log_in_place(&mended)?;
+            self.install_log(&repaired)?;
             Ok(aside)
         };
         if Self::has_repair(&self.dir) { end().map_err(OpenError::io(&self.dir)) } else { Ok(None) }
@@ -257,13 +257,13 @@ impl Repair {
         Ok(Some(aside))
     }
 
-    fn put_log_in_place(&self, saved: &Path) -> io::Result<()> {
+    fn install_log(&self, staging: &Path) -> io::Result<()> {
         // Move in ascending order, so that an interruption leaves a valid prefix of the log.
-        for path in Self::log_files(saved)? {
+        for path in Self::log_files(staging)? {
             fs::rename(&path, self.dir.join(path.file_name().unwrap_or_default()))?;
         }
         RealDisk.sync_dir(&self.dir)?;
-        remove_dir(saved)
+        remove_dir(staging)
     }
 
     /// Writes what may hang in the air after a failed write into new files: the watermark, the agreement logs, and the last
@@ -273,7 +273,7 @@ impl Repair {
     /// # Errors
     /// Returns any I/O error. Every file is then either unchanged or completely rewritten.
     pub fn renew(&self) -> Result<(), OpenError> {
-        for path in Self::renewed(&self.dir).map_err(OpenError::io(&self.dir))? {
+        for path in Self::files_to_renew(&self.dir).map_err(OpenError::io(&self.dir))? {
             let renewed = write_atomic(&RealDisk, &path, &[], |new| {
                 // Copy in pieces, since a log may be 1 GiB. `io::copy` could share the old file's
                 // blocks.
@@ -290,7 +290,7 @@ impl Repair {
         Ok(())
     }
 
-    fn renewed(dir: &Path) -> io::Result<Vec<PathBuf>> {
+    fn files_to_renew(dir: &Path) -> io::Result<Vec<PathBuf>> {
         let mut paths = Self::agreement_logs(dir)?;
         paths.extend(Self::log_files(dir)?.pop());
         let results = RealDisk.list(&dir.join(RESULTS_DIR))?;
@@ -316,11 +316,11 @@ impl Repair {
     /// # Errors
     /// Returns any I/O error, typically because the disk is full or read-only.
     pub fn probe(dir: &Path) -> io::Result<()> {
-        const ROOM: u64 = 8 << 20;
+        const SPARE_BYTES: u64 = 8 << 20;
         // Space freed by deleting the ballast is only for reading, and does not count as available.
         let ballast = if dir.join(BALLAST).try_exists()? { 0 } else { BALLAST_BYTES };
-        let mut bytes = ROOM.saturating_add(ballast);
-        for path in Self::renewed(dir)? {
+        let mut bytes = SPARE_BYTES.saturating_add(ballast);
+        for path in Self::files_to_renew(dir)? {
             bytes = bytes.saturating_add(fs::metadata(path)?.len());
         }
         let path = dir.join("probe.new");
@@ -404,7 +404,7 @@ fn free_name(dir: &Path, name: &str) -> io::Result<PathBuf> {
     }
 }
 
-fn set_aside(dir: &Path, name: &str) -> io::Result<Option<PathBuf>> {
+fn move_to_quarantine(dir: &Path, name: &str) -> io::Result<Option<PathBuf>> {
     let path = dir.join(name);
     if !path.try_exists()? {
         return Ok(None);
@@ -426,7 +426,7 @@ fn set_aside(dir: &Path, name: &str) -> io::Result<Option<PathBuf>> {
 /// # Errors
 /// [`io::ErrorKind::NotFound`] if there is no state database, or any other I/O error.
 pub fn quarantine(dir: &Path) -> io::Result<PathBuf> {
-    set_aside(dir, "state")?.ok_or_else(|| io::ErrorKind::NotFound.into())
+    move_to_quarantine(dir, "state")?.ok_or_else(|| io::ErrorKind::NotFound.into())
 }
 
 #[cfg(test)]
@@ -436,7 +436,7 @@ mod tests {
 
     const SUBNET: [u8; 32] = [7; 32];
 
-    fn lived(dir: &Path, epochs: u64) {
+    fn populate(dir: &Path, epochs: u64) {
         Store::init(dir, SUBNET).unwrap();
         let (mut store, _) = Store::open(dir, SUBNET).unwrap();
         store.commit_genesis(b"genesis".to_vec(), Vec::new()).unwrap();
@@ -459,11 +459,11 @@ mod tests {
     }
 
     /// Repairs the log with the same steps as `ganglion recover`.
-    fn mend(dir: &Path) -> Option<(u64, u64)> {
-        let workshop = Repair::open(dir, SUBNET).unwrap();
-        let kept = workshop.repair_log(Keep::Before).unwrap().kept;
-        workshop.quarantine("state").unwrap();
-        workshop.mark_ahead().unwrap();
+    fn repair_log(dir: &Path) -> Option<(u64, u64)> {
+        let repair = Repair::open(dir, SUBNET).unwrap();
+        let kept = repair.repair_log(Keep::Before).unwrap().kept;
+        repair.quarantine("state").unwrap();
+        repair.mark_ahead().unwrap();
         kept
     }
 
@@ -484,12 +484,12 @@ mod tests {
     fn a_log_torn_inside_keeps_the_epochs_before_and_a_copy_of_all() {
         for (file, least) in [("certificates-00000000.log", 1), ("certificates-00000001.log", 64)] {
             let dir = tempfile::tempdir().unwrap();
-            lived(dir.path(), 130);
+            populate(dir.path(), 130);
             damage(dir.path(), file);
             let damaged = fs::read(dir.path().join(file)).unwrap();
             let refused = Store::open(dir.path(), SUBNET).unwrap_err();
             assert!(!refused.is_rebuildable() && refused.to_string().contains("ganglion recover"));
-            let kept = mend(dir.path());
+            let kept = repair_log(dir.path());
             let (first, last) = kept.unwrap();
             assert!(first == 1 && (least..least + 64).contains(&last), "{kept:?}");
             let copy = dir.path().join("certificates.corrupt-1");
@@ -502,10 +502,10 @@ mod tests {
     #[test]
     fn a_log_that_is_gone_begins_anew() {
         let dir = tempfile::tempdir().unwrap();
-        lived(dir.path(), 3);
+        populate(dir.path(), 3);
         fs::remove_file(dir.path().join("certificates-00000000.log")).unwrap();
         assert!(Store::open(dir.path(), SUBNET).is_err());
-        assert_eq!(mend(dir.path()), None);
+        assert_eq!(repair_log(dir.path()), None);
         opens_after(dir.path(), None, 3);
     }
 
@@ -514,20 +514,20 @@ mod tests {
     #[test]
     fn an_interrupted_repair_is_finished_by_the_next() {
         let made = tempfile::tempdir().unwrap();
-        lived(made.path(), 130);
+        populate(made.path(), 130);
         damage(made.path(), "certificates-00000002.log");
-        let whole = mend_copy(made.path(), |_| ());
+        let whole = repair_copy(made.path(), |_| ());
         assert!(whole.is_some_and(|(first, last)| first == 1 && last >= 128), "{whole:?}");
-        let saved = |dir: &Path| {
-            let mended = dir.join(REPAIRED);
-            fs::create_dir(&mended).unwrap();
+        let stage = |dir: &Path| {
+            let repaired = dir.join(REPAIRED);
+            fs::create_dir(&repaired).unwrap();
             let disk: Arc<dyn Disk> = Arc::new(RealDisk);
-            rewrite(&disk, (dir, 0), &mended, &SUBNET).unwrap();
-            mended
+            rewrite(&disk, (dir, 0), &repaired, &SUBNET).unwrap();
+            repaired
         };
         for moved in 0..=3 {
-            let again = mend_copy(made.path(), |dir| {
-                saved(dir);
+            let again = repair_copy(made.path(), |dir| {
+                stage(dir);
                 let aside = dir.join("certificates.corrupt-1");
                 fs::create_dir(&aside).unwrap();
                 for path in Repair::log_files(dir).unwrap().iter().rev().take(moved) {
@@ -535,10 +535,10 @@ mod tests {
                 }
             });
             assert_eq!(again, whole, "{moved} old files were aside");
-            let again = mend_copy(made.path(), |dir| {
-                let mended = saved(dir);
+            let again = repair_copy(made.path(), |dir| {
+                let repaired = stage(dir);
                 Repair::open(dir, SUBNET).unwrap().quarantine_log().unwrap();
-                for path in Repair::log_files(&mended).unwrap().iter().take(moved) {
+                for path in Repair::log_files(&repaired).unwrap().iter().take(moved) {
                     fs::rename(path, dir.join(path.file_name().unwrap())).unwrap();
                 }
             });
@@ -549,14 +549,14 @@ mod tests {
     #[test]
     fn with_sound_tables_the_log_behind_its_damage_is_kept_and_the_node_goes_on() {
         let dir = tempfile::tempdir().unwrap();
-        lived(dir.path(), 200);
+        populate(dir.path(), 200);
         damage(dir.path(), "certificates-00000000.log");
         assert!(Store::open(dir.path(), SUBNET).is_err());
-        let workshop = Repair::open(dir.path(), SUBNET).unwrap();
-        assert_eq!(workshop.behind_damage().unwrap(), Some((65, 200)));
-        let mended = workshop.repair_log(Keep::Behind).unwrap();
-        assert_eq!(mended.kept, Some((65, 200)));
-        drop(workshop);
+        let repair = Repair::open(dir.path(), SUBNET).unwrap();
+        assert_eq!(repair.behind_damage().unwrap(), Some((65, 200)));
+        let repaired = repair.repair_log(Keep::Behind).unwrap();
+        assert_eq!(repaired.kept, Some((65, 200)));
+        drop(repair);
         let (mut store, found) = Store::open(dir.path(), SUBNET).unwrap();
         assert_eq!((found.certified, found.applied), (Some(200), Some(200)));
         assert!(matches!(found.standing, SigningStatus::Whole { .. }), "it is not even silent");
@@ -564,10 +564,10 @@ mod tests {
         store.begin_epoch(201).unwrap();
         drop(store);
         // Without valid tables, the node cannot resume from the segments after the damage.
-        let workshop = || Repair::open(dir.path(), SUBNET).unwrap();
-        workshop().quarantine("state").unwrap();
+        let repair = || Repair::open(dir.path(), SUBNET).unwrap();
+        repair().quarantine("state").unwrap();
         damage(dir.path(), "certificates-00000000.log");
-        assert_eq!(workshop().behind_damage().unwrap(), None);
+        assert_eq!(repair().behind_damage().unwrap(), None);
     }
 
     #[test]
@@ -581,11 +581,11 @@ mod tests {
             fs::write(dir.path().join(OLD_LOG), &bytes).unwrap();
             fs::write(dir.path().join("watermark"), "").unwrap();
             assert!(Store::open(dir.path(), subnet).is_err());
-            let workshop = Repair::open(dir.path(), subnet).unwrap();
-            let mended = workshop.repair_log(Keep::Before).unwrap();
-            assert_eq!(mended.kept.is_some(), at > 80, "{mended:?}");
-            assert_eq!(fs::read(mended.aside.unwrap().join(OLD_LOG)).unwrap(), bytes);
-            drop(workshop);
+            let repair = Repair::open(dir.path(), subnet).unwrap();
+            let repaired = repair.repair_log(Keep::Before).unwrap();
+            assert_eq!(repaired.kept.is_some(), at > 80, "{repaired:?}");
+            assert_eq!(fs::read(repaired.aside.unwrap().join(OLD_LOG)).unwrap(), bytes);
+            drop(repair);
             Store::open(dir.path(), subnet).unwrap();
             fs::remove_dir_all(dir.path().join("state")).unwrap();
             for path in Repair::log_files(dir.path()).unwrap() {
@@ -598,7 +598,7 @@ mod tests {
     fn what_is_renewed_is_the_same_in_other_files() {
         use std::os::unix::fs::MetadataExt as _;
         let dir = tempfile::tempdir().unwrap();
-        lived(dir.path(), 70);
+        populate(dir.path(), 70);
         let names = ["watermark", "certificates-00000001.log"];
         let seen = |name: &str| {
             let path = dir.path().join(name);
@@ -626,7 +626,7 @@ mod tests {
         }
     }
 
-    fn mend_copy(from: &Path, first: impl Fn(&Path)) -> Option<(u64, u64)> {
+    fn repair_copy(from: &Path, first: impl Fn(&Path)) -> Option<(u64, u64)> {
         let dir = tempfile::tempdir().unwrap();
         for entry in fs::read_dir(from).unwrap() {
             let entry = entry.unwrap();
@@ -635,6 +635,6 @@ mod tests {
             }
         }
         first(dir.path());
-        mend(dir.path())
+        repair_log(dir.path())
     }
 }

@@ -25,7 +25,7 @@ use crate::{
     codec::Context,
     disk::RealDisk,
     error::OpenError,
-    look::Copy,
+    look::TempCopy,
     small_file,
     store::Paths,
     watermark::{Watermark, WatermarkFile},
@@ -35,22 +35,22 @@ static CONTEXT: Context = Context::new("ganglion storage signer file");
 const MAGIC: &[u8; 8] = b"GNGLSIGN";
 const FORMAT: u32 = 1;
 /// Separates an archived file's original name from the hotkey that owns it.
-const OF: &str = ".of-";
+const OWNER_SEPARATOR: &str = ".of-";
 /// Suffix of archived files whose hotkey is unknown.
-const OF_UNKNOWN: &str = ".of-unknown";
+const UNKNOWN_OWNER_SUFFIX: &str = ".of-unknown";
 
 /// Strips the `.of-<hotkey>` suffix from the name of an archived file.
-pub(crate) fn plain(name: &str) -> &str {
-    name.split_once(OF).map_or(name, |(plain, _)| plain)
+pub(crate) fn base_name(name: &str) -> &str {
+    name.split_once(OWNER_SEPARATOR).map_or(name, |(base_name, _)| base_name)
 }
 
 /// Activates this key's slashing-protection data. A directory that predates the `signer` file is
 /// assumed to belong to this key.
-pub(crate) fn serve(paths: &Paths, hotkey: &[u8; 32]) -> Result<(), OpenError> {
+pub(crate) fn activate(paths: &Paths, hotkey: &[u8; 32]) -> Result<(), OpenError> {
     // Leave a directory of another subnet or a newer release unchanged.
     match CertificateLog::check_header(paths.disk.as_ref(), &paths.dir, &paths.subnet) {
         Err(error @ (OpenError::OtherSubnet { .. } | OpenError::Newer { .. })) => Err(error),
-        _ => change(paths, hotkey).map_err(OpenError::io(&paths.dir)),
+        _ => switch_signer(paths, hotkey).map_err(OpenError::io(&paths.dir)),
     }
 }
 
@@ -59,48 +59,48 @@ pub(crate) fn serve(paths: &Paths, hotkey: &[u8; 32]) -> Result<(), OpenError> {
 pub(crate) fn preview(
     paths: &Paths,
     hotkey: &[u8; 32],
-) -> Result<Option<(Paths, Copy)>, OpenError> {
+) -> Result<Option<(Paths, TempCopy)>, OpenError> {
     let in_dir = || OpenError::io(&paths.dir);
-    let is_in_place = match read(paths).map_err(in_dir())? {
+    let is_active = match read(paths).map_err(in_dir())? {
         Some(before) => before == *hotkey,
-        None => !has_watermark(paths, &ending(hotkey)).map_err(in_dir())?,
+        None => !has_watermark(paths, &owner_suffix(hotkey)).map_err(in_dir())?,
     };
-    if is_in_place {
+    if is_active {
         return Ok(None);
     }
-    let copy = Copy::empty()?;
-    let there = Paths::new(Arc::new(RealDisk), &copy.dir, paths.subnet);
-    let wanted = |name: &String| name == "signer" || is_history(plain(name));
+    let copy = TempCopy::empty()?;
+    let copy_paths = Paths::new(Arc::new(RealDisk), &copy.dir, paths.subnet);
+    let wanted = |name: &String| name == "signer" || is_protection_file(base_name(name));
     for name in names(paths).map_err(in_dir())?.iter().filter(|name| wanted(name)) {
         std::fs::copy(paths.dir.join(name), copy.dir.join(name))
             .map_err(OpenError::no_copy(&copy.dir))?;
     }
-    change(&there, hotkey).map_err(OpenError::no_copy(&copy.dir))?;
-    Ok(Some((there, copy)))
+    switch_signer(&copy_paths, hotkey).map_err(OpenError::no_copy(&copy.dir))?;
+    Ok(Some((copy_paths, copy)))
 }
 
-fn change(paths: &Paths, hotkey: &[u8; 32]) -> io::Result<()> {
+fn switch_signer(paths: &Paths, hotkey: &[u8; 32]) -> io::Result<()> {
     let before = read(paths)?;
-    if before.is_none() && in_place(paths)?.is_empty() {
+    if before.is_none() && active_files(paths)?.is_empty() {
         return Ok(());
     }
     if before != Some(*hotkey) {
         // If this key's files are archived, the active files must belong to another key.
-        let is_away = has_watermark(paths, &ending(hotkey))?;
-        let unknown = is_away.then(|| OF_UNKNOWN.to_owned());
-        if let Some(others) = before.as_ref().map(ending).or(unknown) {
+        let is_archived = has_watermark(paths, &owner_suffix(hotkey))?;
+        let unknown = is_archived.then(|| UNKNOWN_OWNER_SUFFIX.to_owned());
+        if let Some(previous_suffix) = before.as_ref().map(owner_suffix).or(unknown) {
             tracing::warn!(
                 "this node's hotkey has changed; the new one has its own slashing-protection data"
             );
-            if has_watermark(paths, OF_UNKNOWN)? {
-                keep_lost(paths, &ending(hotkey))?;
+            if has_watermark(paths, UNKNOWN_OWNER_SUFFIX)? {
+                archive_lost_watermark(paths, &owner_suffix(hotkey))?;
             }
-            begin(paths, hotkey)?;
-            put_away(paths, &others)?;
+            create_initial_watermark(paths, hotkey)?;
+            archive_active_files(paths, &previous_suffix)?;
         }
         write(paths, hotkey)?;
     }
-    bring_back(paths, hotkey)
+    restore_archived_files(paths, hotkey)
 }
 
 fn path(paths: &Paths) -> PathBuf {
@@ -122,17 +122,17 @@ fn read(paths: &Paths) -> io::Result<Option<[u8; 32]>> {
     }
 }
 
-fn ending(hotkey: &[u8; 32]) -> String {
-    format!("{OF}{}", ganglion_types::ids::hex(hotkey))
+fn owner_suffix(hotkey: &[u8; 32]) -> String {
+    format!("{OWNER_SEPARATOR}{}", ganglion_types::ids::hex(hotkey))
 }
 
-fn is_history(name: &str) -> bool {
+fn is_protection_file(name: &str) -> bool {
     ["watermark", "retired"].contains(&name) || agreement_log::epoch_of(Path::new(name)).is_some()
 }
 
 /// Names of the active slashing-protection files.
-fn in_place(paths: &Paths) -> io::Result<BTreeSet<String>> {
-    Ok(names(paths)?.into_iter().filter(|name| is_history(name)).collect())
+fn active_files(paths: &Paths) -> io::Result<BTreeSet<String>> {
+    Ok(names(paths)?.into_iter().filter(|name| is_protection_file(name)).collect())
 }
 
 fn names(paths: &Paths) -> io::Result<Vec<String>> {
@@ -141,8 +141,8 @@ fn names(paths: &Paths) -> io::Result<Vec<String>> {
 }
 
 /// Creates an initial archived watermark for a key that has none, since it never signed here.
-fn begin(paths: &Paths, hotkey: &[u8; 32]) -> io::Result<()> {
-    let name = format!("watermark{}", ending(hotkey));
+fn create_initial_watermark(paths: &Paths, hotkey: &[u8; 32]) -> io::Result<()> {
+    let name = format!("watermark{}", owner_suffix(hotkey));
     if names(paths)?.contains(&name) {
         return Ok(());
     }
@@ -150,35 +150,35 @@ fn begin(paths: &Paths, hotkey: &[u8; 32]) -> io::Result<()> {
     WatermarkFile::create(paths.disk.as_ref(), &path, &Watermark::default()).map(drop)
 }
 
-fn has_watermark(paths: &Paths, ending: &str) -> io::Result<bool> {
-    Ok(names(paths)?.contains(&format!("watermark{ending}")))
+fn has_watermark(paths: &Paths, suffix: &str) -> io::Result<bool> {
+    Ok(names(paths)?.contains(&format!("watermark{suffix}")))
 }
 
 /// Archives a lost watermark as an empty file. Without any file, its key would be mistaken for one
 /// that never signed here.
-fn keep_lost(paths: &Paths, ending: &str) -> io::Result<()> {
-    if !has_watermark(paths, ending)? {
-        let path = paths.dir.join(format!("watermark{ending}"));
+fn archive_lost_watermark(paths: &Paths, suffix: &str) -> io::Result<()> {
+    if !has_watermark(paths, suffix)? {
+        let path = paths.dir.join(format!("watermark{suffix}"));
         paths.disk.create(&path)?.sync_data()?;
     }
     Ok(())
 }
 
-fn put_away(paths: &Paths, ending: &str) -> io::Result<()> {
-    for name in in_place(paths)? {
-        let away = paths.dir.join(format!("{name}{ending}"));
-        paths.disk.rename(&paths.dir.join(&name), &away)?;
+fn archive_active_files(paths: &Paths, suffix: &str) -> io::Result<()> {
+    for name in active_files(paths)? {
+        let archived = paths.dir.join(format!("{name}{suffix}"));
+        paths.disk.rename(&paths.dir.join(&name), &archived)?;
     }
-    keep_lost(paths, ending)?;
+    archive_lost_watermark(paths, suffix)?;
     paths.disk.sync_dir(&paths.dir)
 }
 
-fn bring_back(paths: &Paths, hotkey: &[u8; 32]) -> io::Result<()> {
-    let ending = ending(hotkey);
+fn restore_archived_files(paths: &Paths, hotkey: &[u8; 32]) -> io::Result<()> {
+    let suffix = owner_suffix(hotkey);
     let mut any = false;
     for name in names(paths)? {
-        if let Some(plain) = name.strip_suffix(&ending) {
-            paths.disk.rename(&paths.dir.join(&name), &paths.dir.join(plain))?;
+        if let Some(base_name) = name.strip_suffix(&suffix) {
+            paths.disk.rename(&paths.dir.join(&name), &paths.dir.join(base_name))?;
             any = true;
         }
     }
@@ -204,7 +204,7 @@ mod tests {
     /// Opens the store with this key. Also returns its watermark's epoch and its number of
     /// agreement records.
     fn start(disk: &FaultyDisk, key: u8) -> (Store, Option<u64>, usize) {
-        serve(&paths(disk), &[key; 32]).unwrap();
+        activate(&paths(disk), &[key; 32]).unwrap();
         let (store, found) =
             Store::open_on(Arc::new(disk.clone()), Path::new(DIR), SUBNET).unwrap();
         let entries = match found.standing {
@@ -279,7 +279,7 @@ mod tests {
                 loop {
                     let disk = signed();
                     disk.cut_power_at(disk.operations() + operation);
-                    let changed = serve(&paths(&disk), &[2; 32]).is_ok();
+                    let changed = activate(&paths(&disk), &[2; 32]).is_ok();
                     disk.crash(crash);
                     let (store, epoch, entries) = start(&disk, next);
                     let expected = if next == 1 { (Some(1), 1) } else { (Some(0), 0) };
@@ -301,9 +301,9 @@ mod tests {
         let disk = signed();
         let before = disk.operations();
         let other = Paths { subnet: [8; 32], ..paths(&disk) };
-        assert!(matches!(serve(&other, &[2; 32]), Err(OpenError::OtherSubnet { .. })));
+        assert!(matches!(activate(&other, &[2; 32]), Err(OpenError::OtherSubnet { .. })));
         let nowhere = Paths { dir: "/e".into(), ..paths(&disk) };
-        serve(&nowhere, &[2; 32]).unwrap();
+        activate(&nowhere, &[2; 32]).unwrap();
         assert_eq!(disk.operations(), before);
     }
 }

@@ -12,11 +12,11 @@ use std::{collections::BTreeMap, path::Path, sync::Arc};
 
 use crate::{
     agreement_log::AgreementLog,
-    disk::{ReadOnlyDisk, RealDisk, remove_if_there},
+    disk::{ReadOnlyDisk, RealDisk, remove_if_exists},
     error::OpenError,
     local_file,
     lock::DirectoryLock,
-    open::{from_store, judge},
+    open::{determine_signing_status, from_store},
     signer,
     store::{Paths, SigningStatus, agreement_epochs},
     watermark::{Watermark, WatermarkFile},
@@ -29,8 +29,8 @@ pub struct SigningHistory {
     paths: Paths,
     open: Option<(WatermarkFile, Watermark)>,
     /// The previously exported watermark, from the `retired` file.
-    given: Option<Watermark>,
-    standing: SigningStatus,
+    exported: Option<Watermark>,
+    status: SigningStatus,
     _lock: DirectoryLock,
 }
 
@@ -69,14 +69,14 @@ impl SigningHistory {
         }
         let lock = DirectoryLock::acquire(dir)?;
         let paths = Paths::new(Arc::new(RealDisk), dir, subnet);
-        signer::serve(&paths, hotkey)?;
+        signer::activate(&paths, hotkey)?;
         let open = WatermarkFile::open(paths.disk.as_ref(), &paths.watermark())?;
-        let given = WatermarkFile::open(paths.disk.as_ref(), &paths.retired())?;
-        let given = given.map(|(_, given)| given);
+        let exported = WatermarkFile::open(paths.disk.as_ref(), &paths.retired())?;
+        let exported = exported.map(|(_, watermark)| watermark);
         // Use a read-only disk, so that no torn tail is truncated.
-        let looking = Paths { disk: Arc::new(ReadOnlyDisk), ..paths.clone() };
-        let (standing, ..) = judge(&looking, open.as_ref())?;
-        Ok(Self { paths, open, given, standing, _lock: lock })
+        let read_only = Paths { disk: Arc::new(ReadOnlyDisk), ..paths.clone() };
+        let (status, ..) = determine_signing_status(&read_only, open.as_ref())?;
+        Ok(Self { paths, open, exported, status, _lock: lock })
     }
 
     /// The stored watermark; `None` if its file is missing or both slots are invalid.
@@ -88,7 +88,7 @@ impl SigningHistory {
     /// Whether the slashing-protection data was exported.
     #[must_use]
     pub fn is_retired(&self) -> bool {
-        self.standing.is_retired()
+        self.status.is_retired()
     }
 
     /// The watermark to export to the machine that takes over the key; `None` if it is unknown. It
@@ -98,7 +98,7 @@ impl SigningHistory {
     /// copy. The export then covers every round of that later epoch.
     #[must_use]
     pub fn to_give_away(&self) -> Option<Watermark> {
-        let here = self.watermark().map(|watermark| match self.standing {
+        let current = self.watermark().map(|watermark| match self.status {
             SigningStatus::MuteThrough { epoch }
                 if epoch > watermark.epoch && !self.is_retired() =>
             {
@@ -107,7 +107,7 @@ impl SigningHistory {
             }
             _ => watermark,
         });
-        let known = [here, self.given].into_iter().flatten().reduce(later);
+        let known = [current, self.exported].into_iter().flatten().reduce(later);
         known.map(|known| Watermark { last_record: 0, ahead: false, retired: false, ..known })
     }
 
@@ -121,7 +121,7 @@ impl SigningHistory {
         let path = self.paths.retired();
         WatermarkFile::create(self.paths.disk.as_ref(), &path, &given)
             .map_err(OpenError::io(&path))?;
-        (self.given, self.standing) = (Some(given), SigningStatus::RETIRED);
+        (self.exported, self.status) = (Some(given), SigningStatus::RETIRED);
         self.change(|watermark| watermark.retired = true)
     }
 
@@ -134,28 +134,28 @@ impl SigningHistory {
             return Ok(());
         }
         // Set `ahead`: another machine may have signed in this same epoch meanwhile.
-        let back = self.to_give_away().map(|given| Watermark { ahead: true, ..given });
+        let restored = self.to_give_away().map(|given| Watermark { ahead: true, ..given });
         let (disk, path) = (Arc::clone(&self.paths.disk), self.paths.watermark());
-        if let (None, Some(back)) = (&self.open, back) {
-            let file = WatermarkFile::create(disk.as_ref(), &path, &back);
-            self.open = Some((file.map_err(OpenError::io(&path))?, back));
+        if let (None, Some(restored)) = (&self.open, restored) {
+            let file = WatermarkFile::create(disk.as_ref(), &path, &restored);
+            self.open = Some((file.map_err(OpenError::io(&path))?, restored));
         }
-        self.change(|watermark| *watermark = back.unwrap_or(*watermark))?;
-        self.remove_mark()?;
-        self.standing = back.map_or(SigningStatus::MuteUnknown, |at| SigningStatus::MuteThrough {
-            epoch: at.epoch,
+        self.change(|watermark| *watermark = restored.unwrap_or(*watermark))?;
+        self.remove_retired_file()?;
+        self.status = restored.map_or(SigningStatus::MuteUnknown, |at| {
+            SigningStatus::MuteThrough { epoch: at.epoch }
         });
         Ok(())
     }
 
     /// Removes the `retired` file. This must be the last step, since the directory is retired while
     /// it exists.
-    fn remove_mark(&mut self) -> Result<(), OpenError> {
-        let (disk, mark) = (self.paths.disk.as_ref(), self.paths.retired());
-        remove_if_there(disk, &mark)
+    fn remove_retired_file(&mut self) -> Result<(), OpenError> {
+        let (disk, marker) = (self.paths.disk.as_ref(), self.paths.retired());
+        remove_if_exists(disk, &marker)
             .and_then(|()| disk.sync_dir(&self.paths.dir))
-            .map_err(OpenError::io(&mark))?;
-        self.given = None;
+            .map_err(OpenError::io(&marker))?;
+        self.exported = None;
         Ok(())
     }
 
@@ -184,33 +184,33 @@ impl SigningHistory {
         given: &Watermark,
         local: &BTreeMap<&str, Vec<u8>>,
     ) -> Result<(), AdoptError> {
-        let here = self.watermark().ok_or(AdoptError::Unknown)?;
+        let current = self.watermark().ok_or(AdoptError::Unknown)?;
         // For the same epoch, the local log lacks what the other machine signed, whichever got
         // further.
-        let is_covered = given.epoch < here.epoch
+        let is_covered = given.epoch < current.epoch
             || given.epoch == 0
-            || (here.ahead && given.position() <= here.position());
-        let comes_back = self.comes_back(given);
-        if is_covered && given.item_seq_reserved <= here.item_seq_reserved && !comes_back {
-            return Err(AdoptError::NotLater { epoch: here.epoch, round: here.round });
+            || (current.ahead && given.position() <= current.position());
+        let is_key_returning = self.is_key_returning(given);
+        if is_covered && given.item_seq_reserved <= current.item_seq_reserved && !is_key_returning {
+            return Err(AdoptError::NotLater { epoch: current.epoch, round: current.round });
         }
         // Write the local values first, because writing the watermark completes the import.
         for (name, value) in local {
             local_file::write(&self.paths, name, value)
                 .map_err(|error| from_store(&self.paths.dir, error))?;
         }
-        let both = later(here, *given);
-        let retired = here.retired && !comes_back;
+        let both = later(current, *given);
+        let retired = current.retired && !is_key_returning;
         let next = if is_covered {
-            Watermark { item_seq_reserved: both.item_seq_reserved, retired, ..here }
+            Watermark { item_seq_reserved: both.item_seq_reserved, retired, ..current }
         } else {
-            self.note_epoch(given.epoch)?;
+            self.record_imported_epoch(given.epoch)?;
             Watermark { ahead: true, last_record: 0, retired, ..both }
         };
         self.change(|watermark| *watermark = next)?;
-        if comes_back {
-            self.remove_mark()?;
-            self.standing = SigningStatus::MuteThrough { epoch: next.epoch };
+        if is_key_returning {
+            self.remove_retired_file()?;
+            self.status = SigningStatus::MuteThrough { epoch: next.epoch };
         }
         Ok(())
     }
@@ -218,10 +218,10 @@ impl SigningHistory {
     /// Whether `given` is later than this retired directory's own export, which shows that the key
     /// has returned. Re-importing that same export does not prove that no other machine signs with
     /// the key.
-    fn comes_back(&self, given: &Watermark) -> bool {
+    fn is_key_returning(&self, given: &Watermark) -> bool {
         let progress = |one: &Watermark| (one.position(), one.item_seq_reserved);
-        let away = self.given.or(self.watermark()).filter(|_| self.is_retired());
-        away.is_some_and(|away| progress(given) > progress(&away))
+        let exported = self.exported.or(self.watermark()).filter(|_| self.is_retired());
+        exported.is_some_and(|exported| progress(given) > progress(&exported))
     }
 
     /// Reads a node-local value: see [`Store::put_local`](crate::Store::put_local).
@@ -235,7 +235,7 @@ impl SigningHistory {
     /// Creates a non-empty agreement log for `epoch`. Even if the watermark is then lost or
     /// replaced by an older copy, the node stays mute through that epoch and the directory is not
     /// mistaken for a new one.
-    fn note_epoch(&self, epoch: u64) -> Result<(), OpenError> {
+    fn record_imported_epoch(&self, epoch: u64) -> Result<(), OpenError> {
         let Paths { disk, dir, subnet, .. } = &self.paths;
         if agreement_epochs(&self.paths).map_err(OpenError::io(dir))?.contains(&epoch) {
             return Ok(());
@@ -285,7 +285,7 @@ mod tests {
         history(dir).to_give_away().unwrap()
     }
 
-    fn standing(dir: &Path) -> SigningStatus {
+    fn signing_status(dir: &Path) -> SigningStatus {
         Store::open(dir, SUBNET).unwrap().1.standing
     }
 
@@ -316,7 +316,7 @@ mod tests {
     fn a_retired_directory_signs_nothing_and_a_reinstated_one_not_at_that_epoch() {
         let dir = signed();
         history(dir.path()).retire().unwrap();
-        assert_eq!(standing(dir.path()), SigningStatus::MuteThrough { epoch: u64::MAX });
+        assert_eq!(signing_status(dir.path()), SigningStatus::MuteThrough { epoch: u64::MAX });
         let (mut store, found) = Store::open(dir.path(), SUBNET).unwrap();
         assert!(found.watermark.unwrap().retired);
         store.begin_epoch(1).unwrap_err();
@@ -324,7 +324,7 @@ mod tests {
         drop(store);
         assert_eq!(given(dir.path()).position(), (1, 3, 2), "what it gives away stays the same");
         history(dir.path()).reinstate().unwrap();
-        assert_eq!(standing(dir.path()), SigningStatus::MuteThrough { epoch: 1 });
+        assert_eq!(signing_status(dir.path()), SigningStatus::MuteThrough { epoch: 1 });
     }
 
     #[test]
@@ -352,7 +352,7 @@ mod tests {
             drop(store);
             assert_eq!(open().to_give_away(), first, "it says the same again");
             open().reinstate().unwrap();
-            assert_eq!(standing(dir.path()), SigningStatus::MuteThrough { epoch: 1 });
+            assert_eq!(signing_status(dir.path()), SigningStatus::MuteThrough { epoch: 1 });
         }
     }
 
@@ -386,17 +386,17 @@ mod tests {
     fn an_older_history_is_refused_and_a_lost_watermark_compares_with_nothing() {
         let dir = signed();
         let open = || history(dir.path());
-        let here = open().watermark().unwrap();
-        let older = Watermark { epoch: 0, ..here };
+        let current = open().watermark().unwrap();
+        let older = Watermark { epoch: 0, ..current };
         assert!(matches!(open().adopt(&older, &NONE), Err(AdoptError::NotLater { .. })));
-        assert_eq!(open().watermark(), Some(here));
+        assert_eq!(open().watermark(), Some(current));
         // Imported item numbers apply even with an older position, and the local log stays usable.
-        let numbers = Watermark { epoch: 0, item_seq_reserved: 128, ..here };
+        let numbers = Watermark { epoch: 0, item_seq_reserved: 128, ..current };
         open().adopt(&numbers, &NONE).unwrap();
-        assert_eq!(open().watermark(), Some(Watermark { item_seq_reserved: 128, ..here }));
-        assert!(matches!(standing(dir.path()), SigningStatus::Whole { .. }));
+        assert_eq!(open().watermark(), Some(Watermark { item_seq_reserved: 128, ..current }));
+        assert!(matches!(signing_status(dir.path()), SigningStatus::Whole { .. }));
         std::fs::remove_file(dir.path().join("watermark")).unwrap();
-        assert!(matches!(open().adopt(&here, &NONE), Err(AdoptError::Unknown)));
+        assert!(matches!(open().adopt(&current, &NONE), Err(AdoptError::Unknown)));
         assert_eq!(open().to_give_away(), None);
     }
 
@@ -417,19 +417,19 @@ mod tests {
         history(dir.path()).retire().unwrap();
         assert_eq!(given(dir.path()), first, "a second export says no less");
         history(dir.path()).reinstate().unwrap();
-        assert_eq!(standing(dir.path()), SigningStatus::MuteThrough { epoch: 2 });
+        assert_eq!(signing_status(dir.path()), SigningStatus::MuteThrough { epoch: 2 });
     }
 
     /// The local log lacks what the other machine signed, whatever round that machine reached.
     #[test]
     fn a_history_of_the_same_epoch_silences_it_also_from_an_earlier_round() {
         let dir = signed();
-        let here = history(dir.path()).watermark().unwrap();
-        let earlier = Watermark { round: 0, step: 1, item_seq_reserved: 0, ..here };
+        let current = history(dir.path()).watermark().unwrap();
+        let earlier = Watermark { round: 0, step: 1, item_seq_reserved: 0, ..current };
         history(dir.path()).adopt(&earlier, &NONE).unwrap();
-        assert_eq!(standing(dir.path()), SigningStatus::MuteThrough { epoch: 1 });
+        assert_eq!(signing_status(dir.path()), SigningStatus::MuteThrough { epoch: 1 });
         let now = history(dir.path()).watermark().unwrap();
-        assert_eq!((now.position(), now.item_seq_reserved), (here.position(), 64));
+        assert_eq!((now.position(), now.item_seq_reserved), (current.position(), 64));
         let again = history(dir.path()).adopt(&earlier, &NONE);
         assert!(matches!(again, Err(AdoptError::NotLater { .. })), "{again:?}");
     }
@@ -451,29 +451,29 @@ mod tests {
     #[test]
     fn a_key_that_comes_back_signs_again_where_it_was_given_away_first() {
         let (old, new) = (signed(), tempfile::tempdir().unwrap());
-        let away = given(old.path());
+        let exported = given(old.path());
         history(old.path()).retire().unwrap();
         let retired = |dir: &Path| history(dir).is_retired();
         // Re-importing this directory's own export does not prove that the key has returned.
-        history(old.path()).adopt(&away, &NONE).unwrap();
+        history(old.path()).adopt(&exported, &NONE).unwrap();
         assert!(retired(old.path()));
         Store::init(new.path(), SUBNET).unwrap();
-        history(new.path()).adopt(&away, &NONE).unwrap();
+        history(new.path()).adopt(&exported, &NONE).unwrap();
         let (mut store, _) = Store::open(new.path(), SUBNET).unwrap();
         store.commit_genesis(b"genesis".to_vec(), Vec::new()).unwrap();
         let commit = crate::EpochCommit { epoch: 1, ..crate::EpochCommit::default() };
         store.commit_epoch(commit).unwrap();
         store.begin_epoch(2).unwrap();
         drop(store);
-        let back = given(new.path());
+        let restored = given(new.path());
         history(new.path()).retire().unwrap();
         // An import that was interrupted before its last step is completed by the next one.
-        let mark = std::fs::read(old.path().join("retired")).unwrap();
+        let marker = std::fs::read(old.path().join("retired")).unwrap();
         for _ in 0..2 {
-            history(old.path()).adopt(&back, &NONE).unwrap();
+            history(old.path()).adopt(&restored, &NONE).unwrap();
             assert!(!retired(old.path()));
-            assert_eq!(standing(old.path()), SigningStatus::MuteThrough { epoch: 2 });
-            std::fs::write(old.path().join("retired"), &mark).unwrap();
+            assert_eq!(signing_status(old.path()), SigningStatus::MuteThrough { epoch: 2 });
+            std::fs::write(old.path().join("retired"), &marker).unwrap();
             assert!(retired(old.path()));
         }
         assert!(retired(new.path()));

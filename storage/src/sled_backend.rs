@@ -21,7 +21,7 @@ use crate::{
     backend::{Backend, BackendError, Operation, Row},
     disk::{EIO, takes_no_writes},
     error::{Damage, OpenError, Part},
-    look::Copy,
+    look::TempCopy,
 };
 
 const CACHE_BYTES: u64 = 64 << 20;
@@ -39,7 +39,7 @@ pub struct SledBackend {
     file: fs::File,
     blobs: PathBuf,
     /// The temporary directory, if this is a copy. It is removed after the database is closed.
-    _copy: Option<Copy>,
+    _copy: Option<TempCopy>,
 }
 
 impl SledBackend {
@@ -64,10 +64,10 @@ impl SledBackend {
         let damaged = |damage| OpenError::damaged(dir, Part::State, damage);
         let db = match receiver.recv_timeout(OPEN_LIMIT) {
             Ok(Ok(db)) => db,
-            Ok(Err(Failure::Sled(sled::Error::Io(source)))) if is_systems_fault(&source) => {
+            Ok(Err(Failure::Sled(sled::Error::Io(source)))) if is_os_fault(&source) => {
                 return Err(OpenError::Io { path: dir.to_owned(), source });
             }
-            Ok(Err(failure)) if means_failing(failure.text()) => {
+            Ok(Err(failure)) if mentions_device_error(failure.text()) => {
                 return Err(OpenError::Io {
                     path: dir.to_owned(),
                     source: io::Error::from_raw_os_error(EIO),
@@ -89,7 +89,7 @@ impl SledBackend {
 
     /// Opens a temporary copy of the database in `dir`, leaving the original unchanged.
     pub(crate) fn open_copy(dir: &Path) -> Result<Self, OpenError> {
-        let copy = Copy::of(dir)?;
+        let copy = TempCopy::of(dir)?;
         let mut opened = Self::open(&copy.dir).map_err(|error| match error {
             OpenError::Damaged { part, damage, .. } => OpenError::damaged(dir, part, damage),
             other => other,
@@ -210,10 +210,10 @@ impl From<Failure> for BackendError {
     fn from(failure: Failure) -> Self {
         let full = match &failure {
             Failure::Sled(sled::Error::Io(error)) => {
-                takes_no_writes(error) || means_full(failure.text())
+                takes_no_writes(error) || mentions_disk_full(failure.text())
             }
             // sled reports some I/O errors only in the text of a panic.
-            Failure::Panic(text) => means_full(text.clone()),
+            Failure::Panic(text) => mentions_disk_full(text.clone()),
             Failure::Sled(_) => false,
         };
         Self { reason: failure.text(), full }
@@ -222,19 +222,19 @@ impl From<Failure> for BackendError {
 
 /// Whether an error message contains the errno of a full or read-only disk: ENOSPC, EROFS or
 /// EDQUOT.
-fn means_full(text: impl AsRef<str>) -> bool {
+fn mentions_disk_full(text: impl AsRef<str>) -> bool {
     let numbers = ["(os error 28)", "code: 28,", "(os error 30)", "code: 30,", "(os error 122)"];
     numbers.iter().any(|number| text.as_ref().contains(number))
 }
 
 /// Whether an error message contains EIO. The data on a failing device may be intact, so this is no
 /// reason to quarantine the tables.
-pub(crate) fn means_failing(text: impl AsRef<str>) -> bool {
+pub(crate) fn mentions_device_error(text: impl AsRef<str>) -> bool {
     ["(os error 5)", "code: 5,"].iter().any(|number| text.as_ref().contains(number))
 }
 
 /// Whether an error comes from the operating system or its configuration, rather than corrupt data.
-fn is_systems_fault(error: &io::Error) -> bool {
+fn is_os_fault(error: &io::Error) -> bool {
     use io::ErrorKind::{
         PermissionDenied, QuotaExceeded, ReadOnlyFilesystem, StorageFull, WouldBlock,
     };
@@ -341,10 +341,10 @@ mod tests {
             Failure::Sled(sled::Error::Io(io::Error::from_raw_os_error(EIO))),
             Failure::Panic(format!("called `Result::unwrap()` on an `Err` value: {error:?}")),
         ] {
-            assert!(means_failing(failure.text()), "{}", failure.text());
+            assert!(mentions_device_error(failure.text()), "{}", failure.text());
             assert!(!BackendError::from(failure).full);
         }
-        assert!(!means_failing(io::Error::from_raw_os_error(28).to_string()));
+        assert!(!mentions_device_error(io::Error::from_raw_os_error(28).to_string()));
     }
 
     #[test]

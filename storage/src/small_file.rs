@@ -53,6 +53,6 @@ pub(crate) fn read(
         return Ok(None);
     };
     let payload = fields.rest();
-    let whole = found == head && digest == hash(context, &[head, payload]);
-    Ok(whole.then(|| payload.to_vec()))
+    let is_intact = found == head && digest == hash(context, &[head, payload]);
+    Ok(is_intact.then(|| payload.to_vec()))
 }

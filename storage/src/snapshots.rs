@@ -16,7 +16,7 @@ use std::{
 
 use crate::{
     codec::{Context, Fields, hash, len_u32},
-    disk::{Disk, RealDisk, parent, remove_if_there},
+    disk::{Disk, RealDisk, parent, remove_if_exists},
     error::StoreError,
     partial::{self, Partial, Piece},
 };
@@ -140,7 +140,7 @@ impl SnapshotFiles {
     /// Returns any I/O error.
     pub fn partial(&self) -> Result<Option<[u8; 32]>, StoreError> {
         let path = self.joining();
-        partial::named(self.disk.as_ref(), &path).map_err(StoreError::io(&path))
+        partial::read_snapshot_id(self.disk.as_ref(), &path).map_err(StoreError::io(&path))
     }
 
     /// Opens the download file of the snapshot with id `of`, and returns it with the pieces already
@@ -157,7 +157,7 @@ impl SnapshotFiles {
     /// # Errors
     /// Returns any I/O error.
     pub fn forget_partial(&self) -> Result<(), StoreError> {
-        partial::forget(self.disk.as_ref(), &self.joining())
+        partial::remove(self.disk.as_ref(), &self.joining())
     }
 
     /// The epochs that have a snapshot, in ascending order.
@@ -198,7 +198,7 @@ impl SnapshotFiles {
         for path in
             self.epochs()?.into_iter().filter(|epoch| *epoch < before).map(|epoch| self.path(epoch))
         {
-            remove_if_there(self.disk.as_ref(), &path).map_err(StoreError::io(&path))?;
+            remove_if_exists(self.disk.as_ref(), &path).map_err(StoreError::io(&path))?;
         }
         Ok(())
     }
@@ -207,7 +207,7 @@ impl SnapshotFiles {
         self.disk.create_dir(&self.dir)?;
         self.disk.sync_dir(parent(&self.dir))?;
         let temporary = path.with_extension("new");
-        remove_if_there(self.disk.as_ref(), &temporary)?;
+        remove_if_exists(self.disk.as_ref(), &temporary)?;
         let file = self.disk.create(&temporary)?;
         file.write_at(0, bytes)?;
         file.sync_data()?;

@@ -45,7 +45,7 @@ use crate::{
 pub const PEERS_MAX: usize = 1_000;
 /// When epochs are replayed from the log, the tables are flushed once per this many epochs. An
 /// interrupted rebuild repeats the last batch.
-const AGAIN_EPOCHS: u64 = 64;
+const REPLAY_FLUSH_EPOCHS: u64 = 64;
 /// Maximum size of one peer record.
 pub const PEER_BYTES_MAX: usize = 8 << 10;
 
@@ -176,7 +176,7 @@ pub struct Store {
     pub(crate) mute_through: Option<u64>,
     pub(crate) item_seq_reserved: u64,
     /// While the watermark is lost: the first epoch whose start this process has seen.
-    pub(crate) seen_beginning: Option<u64>,
+    pub(crate) first_epoch_seen: Option<u64>,
     pub(crate) applied: Option<u64>,
     pub(crate) items: AgedTable,
     pub(crate) lists: AgedTable,
@@ -366,7 +366,7 @@ impl Store {
         // A replay can flush in batches: the node signs nothing until the log's last epoch is
         // applied.
         let last = self.log.last().is_none_or(|last| epoch >= last);
-        if last || epoch.is_multiple_of(AGAIN_EPOCHS) {
+        if last || epoch.is_multiple_of(REPLAY_FLUSH_EPOCHS) {
             self.flush_tables()?;
         }
         if is_new && injected::is(Bug::TablesBeforeLog) {
@@ -435,7 +435,7 @@ impl Store {
             if let Some(mute) = store.mute_through.filter(|mute| epoch <= *mute) {
                 return Err(StoreError::Mute { epoch: Some(mute) });
             }
-            if store.watermark.is_none() && store.seen_beginning.get_or_insert(epoch) == &epoch {
+            if store.watermark.is_none() && store.first_epoch_seen.get_or_insert(epoch) == &epoch {
                 return Ok(());
             }
             store.start_log(epoch)

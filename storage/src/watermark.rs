@@ -19,7 +19,7 @@ use ganglion_types::injected::{self, Bug};
 
 use crate::{
     codec::{Context, Fields, hash},
-    disk::{Disk, DiskFile, parent, remove_if_there},
+    disk::{Disk, DiskFile, parent, remove_if_exists},
     error::{OpenError, Part},
 };
 
@@ -84,7 +84,7 @@ pub struct WatermarkFile {
     file: Arc<dyn DiskFile>,
     generation: u64,
     /// Whether one slot was invalid when the file was opened. It may have been the newer one.
-    doubtful: bool,
+    has_invalid_slot: bool,
 }
 
 impl WatermarkFile {
@@ -94,8 +94,9 @@ impl WatermarkFile {
     /// Returns any I/O error.
     pub fn create(disk: &dyn Disk, path: &Path, first: &Watermark) -> io::Result<Self> {
         let temporary = path.with_extension("new");
-        remove_if_there(disk, &temporary)?;
-        let mut created = Self { file: disk.create(&temporary)?, generation: 0, doubtful: false };
+        remove_if_exists(disk, &temporary)?;
+        let mut created =
+            Self { file: disk.create(&temporary)?, generation: 0, has_invalid_slot: false };
         created.write_both(first)?;
         disk.rename(&temporary, path)?;
         disk.sync_dir(parent(path))?;
@@ -113,7 +114,7 @@ impl WatermarkFile {
             other => other.map_err(OpenError::io(path))?,
         };
         let mut newest: Option<(u64, Watermark)> = None;
-        let mut held = 0;
+        let mut valid_slots = 0;
         for slot in 0..2 {
             let mut bytes = [0; SLOT_BYTES];
             let read =
@@ -126,26 +127,29 @@ impl WatermarkFile {
                 Slot::Newer(found) => {
                     return Err(OpenError::Newer { part: Part::Watermark, found, known: FORMAT });
                 }
-                Slot::Whole { generation, watermark } => {
-                    held += 1;
+                Slot::Valid { generation, watermark } => {
+                    valid_slots += 1;
                     // Ignore a slot whose generation has the wrong parity: this code never writes
                     // one.
-                    let in_place = generation % 2 == slot || injected::is(Bug::WatermarkOneSlot);
-                    if in_place && newest.is_none_or(|(other, _)| generation > other) {
+                    let has_right_parity =
+                        generation % 2 == slot || injected::is(Bug::WatermarkOneSlot);
+                    if has_right_parity && newest.is_none_or(|(other, _)| generation > other) {
                         newest = Some((generation, watermark));
                     }
                 }
             }
         }
         file.sync_data().map_err(OpenError::io(path))?;
-        let doubtful = held < 2;
-        Ok(newest.map(|(generation, watermark)| (Self { file, generation, doubtful }, watermark)))
+        let has_invalid_slot = valid_slots < 2;
+        Ok(newest.map(|(generation, watermark)| {
+            (Self { file, generation, has_invalid_slot }, watermark)
+        }))
     }
 
     /// Whether a slot was invalid at open and has not been rewritten. It may have referred to a
     /// later agreement record of the same epoch.
-    pub(crate) fn is_doubtful(&self) -> bool {
-        self.doubtful
+    pub(crate) fn has_invalid_slot(&self) -> bool {
+        self.has_invalid_slot
     }
 
     /// Overwrites the older slot and syncs it.
@@ -159,7 +163,7 @@ impl WatermarkFile {
         self.file.write_at(offset, &encode(generation, watermark))?;
         self.file.sync_data()?;
         self.generation = generation;
-        self.doubtful = false;
+        self.has_invalid_slot = false;
         Ok(())
     }
 
@@ -176,11 +180,11 @@ impl WatermarkFile {
 enum Slot {
     Bad,
     Newer(u32),
-    Whole { generation: u64, watermark: Watermark },
+    Valid { generation: u64, watermark: Watermark },
 }
 
 fn encode(generation: u64, watermark: &Watermark) -> Vec<u8> {
-    let nowhere = RoundCut { round: 0, cut: [0; 32] };
+    let unset = RoundCut { round: 0, cut: [0; 32] };
     let flags = u8::from(watermark.locked.is_some())
         | u8::from(watermark.valid.is_some()) << 1
         | u8::from(watermark.ahead) << 2
@@ -196,7 +200,7 @@ fn encode(generation: u64, watermark: &Watermark) -> Vec<u8> {
     out.push(watermark.step);
     out.push(flags);
     for value in [watermark.locked, watermark.valid] {
-        let value = value.unwrap_or(nowhere);
+        let value = value.unwrap_or(unset);
         out.extend_from_slice(&value.round.to_be_bytes());
         out.extend_from_slice(&value.cut);
     }
@@ -240,7 +244,7 @@ fn decode_fields(mut fields: Fields<'_>) -> Option<Slot> {
         ahead: flags & 4 != 0,
         retired: flags & 8 != 0,
     };
-    fields.end(Slot::Whole { generation, watermark })
+    fields.end(Slot::Valid { generation, watermark })
 }
 
 #[cfg(test)]

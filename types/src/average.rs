@@ -57,16 +57,16 @@ fn cap(row: &mut [(u16, u64)], limit: u16) {
     }
     for _ in 0..64 {
         let sum = row.iter().fold(0u128, |sum, entry| sum.saturating_add(entry.1.into()));
-        let most = sum.saturating_mul(limit.into()) / 65_535;
-        let most = u64::try_from(most).unwrap_or(u64::MAX);
-        if row.iter().all(|entry| entry.1 <= most) {
+        let maximum = sum.saturating_mul(limit.into()) / 65_535;
+        let maximum = u64::try_from(maximum).unwrap_or(u64::MAX);
+        if row.iter().all(|entry| entry.1 <= maximum) {
             return;
         }
-        if most == 0 {
+        if maximum == 0 {
             break;
         }
         for entry in row.iter_mut() {
-            entry.1 = entry.1.min(most);
+            entry.1 = entry.1.min(maximum);
         }
     }
     for entry in row {

@@ -152,8 +152,8 @@ impl BundleIndexer {
         *entry = (self.index.size, length);
         self.index.size = size;
         while !bytes.is_empty() {
-            let room = limits::BUNDLE_PART_BYTES.saturating_sub(self.part_bytes);
-            let (head, rest) = bytes.split_at(room.min(bytes.len()));
+            let capacity = limits::BUNDLE_PART_BYTES.saturating_sub(self.part_bytes);
+            let (head, rest) = bytes.split_at(capacity.min(bytes.len()));
             self.part.update(head);
             self.part_bytes = self.part_bytes.saturating_add(head.len());
             if self.part_bytes == limits::BUNDLE_PART_BYTES {

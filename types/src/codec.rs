@@ -107,7 +107,7 @@ pub(crate) fn u16_field(field: &'static str, value: u32) -> Result<u16, DecodeEr
 }
 
 /// Decodes a strictly ascending list of at most `max` 32-byte ids.
-pub(crate) fn rising_ids<T: Ord>(
+pub(crate) fn ascending_ids<T: Ord>(
     field: &'static str,
     ids: &[Vec<u8>],
     max: usize,

@@ -84,7 +84,7 @@ impl Canonical for ListBody {
     }
 
     fn from_proto(proto: proto::ListBody) -> Result<Self, DecodeError> {
-        let ids = codec::rising_ids("ids", &proto.ids, limits::LIST_IDS, ItemId::new)?;
+        let ids = codec::ascending_ids("ids", &proto.ids, limits::LIST_IDS, ItemId::new)?;
         Ok(Self { ids })
     }
 }

@@ -22,7 +22,7 @@ const CHAINS: usize = 1_024;
 type Statement = (Digest, Digest);
 
 #[derive(Debug, Default)]
-struct Memory {
+struct Cache {
     verdicts: BTreeMap<(Statement, Signature), bool>,
     signatures: BTreeMap<Statement, Signature>,
     keys: BTreeMap<[u8; 32], bool>,
@@ -32,7 +32,7 @@ struct Memory {
 }
 
 thread_local! {
-    static MEMORY: RefCell<Option<Memory>> = const { RefCell::new(None) };
+    static CACHE: RefCell<Option<Cache>> = const { RefCell::new(None) };
     static CHECKS: RefCell<Option<Vec<Signature>>> = const { RefCell::new(None) };
 }
 
@@ -45,42 +45,42 @@ pub fn record_checks<T>(work: impl FnOnce() -> T) -> (T, Vec<Signature>) {
 
 /// Enables caching on this thread.
 pub fn begin() {
-    MEMORY.with_borrow_mut(|memory| {
-        memory.get_or_insert_default();
+    CACHE.with_borrow_mut(|cache| {
+        cache.get_or_insert_default();
     });
 }
 
 pub(crate) fn is_on() -> bool {
-    MEMORY.with_borrow(Option::is_some)
+    CACHE.with_borrow(Option::is_some)
 }
 
 /// Clears the cached signatures, verification results and key checks, which another subnet cannot
 /// reuse. Seed chains stay cached.
 pub fn forget() {
-    MEMORY.with_borrow_mut(|memory| {
-        if let Some(memory) = memory {
-            memory.verdicts.clear();
-            memory.signatures.clear();
-            memory.keys.clear();
+    CACHE.with_borrow_mut(|cache| {
+        if let Some(cache) = cache {
+            cache.verdicts.clear();
+            cache.signatures.clear();
+            cache.keys.clear();
         }
     });
 }
 
-fn remember<K: Ord, V: Copy>(
-    table: impl Fn(&mut Memory) -> &mut BTreeMap<K, V>,
+fn cached<K: Ord, V: Copy>(
+    table: impl Fn(&mut Cache) -> &mut BTreeMap<K, V>,
     key: K,
     compute: impl FnOnce() -> V,
 ) -> V {
-    let known = MEMORY
-        .with_borrow_mut(|memory| memory.as_mut().map(|memory| table(memory).get(&key).copied()));
+    let known =
+        CACHE.with_borrow_mut(|cache| cache.as_mut().map(|cache| table(cache).get(&key).copied()));
     match known {
         None => compute(),
         Some(Some(value)) => value,
         Some(None) => {
             let value = compute();
-            MEMORY.with_borrow_mut(|memory| {
-                if let Some(memory) = memory {
-                    let table = table(memory);
+            CACHE.with_borrow_mut(|cache| {
+                if let Some(cache) = cache {
+                    let table = table(cache);
                     if table.len() >= ENTRIES {
                         table.clear();
                     }
@@ -97,30 +97,30 @@ pub(crate) fn signature(
     hash: &[u8; 32],
     sign: impl FnOnce() -> Signature,
 ) -> Signature {
-    remember(|memory| &mut memory.signatures, (Digest::new(*hash), Digest::new(*signer)), sign)
+    cached(|cache| &mut cache.signatures, (Digest::new(*hash), Digest::new(*signer)), sign)
 }
 
 pub(crate) fn verdict(
     signer: &[u8; 32],
     hash: &[u8; 32],
     signature: &Signature,
-    holds: impl FnOnce() -> bool,
+    is_valid: impl FnOnce() -> bool,
 ) -> bool {
     CHECKS.with_borrow_mut(|checks| checks.iter_mut().for_each(|checks| checks.push(*signature)));
     let statement = (Digest::new(*hash), Digest::new(*signer));
-    let made = MEMORY.with_borrow(|memory| memory.as_ref()?.signatures.get(&statement).copied());
+    let made = CACHE.with_borrow(|cache| cache.as_ref()?.signatures.get(&statement).copied());
     made == Some(*signature)
-        || remember(|memory| &mut memory.verdicts, (statement, *signature), holds)
+        || cached(|cache| &mut cache.verdicts, (statement, *signature), is_valid)
 }
 
-pub(crate) fn soundness(key: &[u8; 32], is_sound: impl FnOnce() -> bool) -> bool {
-    remember(|memory| &mut memory.keys, *key, is_sound)
+pub(crate) fn key_validity(key: &[u8; 32], is_sound: impl FnOnce() -> bool) -> bool {
+    cached(|cache| &mut cache.keys, *key, is_sound)
 }
 
 /// Returns the element `distance` steps before the tail of a seed chain. A cache miss walks the
 /// chain once, and also caches the elements near the tail.
 pub(crate) fn element(start: &Digest, distance: u64, walk: impl Fn(u64) -> Digest) -> Digest {
-    let whole = || {
+    let compute = || {
         let first = distance.max(ELEMENTS);
         let mut element = walk(first);
         let mut wanted = element;
@@ -128,22 +128,22 @@ pub(crate) fn element(start: &Digest, distance: u64, walk: impl Fn(u64) -> Diges
             if at == distance {
                 wanted = element;
             }
-            MEMORY.with_borrow_mut(|memory| {
-                if let Some(memory) = memory {
-                    memory.elements.insert((*start, at), element);
-                    memory.distances.insert((*start, element), Some(at));
+            CACHE.with_borrow_mut(|cache| {
+                if let Some(cache) = cache {
+                    cache.elements.insert((*start, at), element);
+                    cache.distances.insert((*start, element), Some(at));
                 }
             });
             element = seed::step(&element);
         }
         wanted
     };
-    remember(|memory| &mut memory.elements, (*start, distance), whole)
+    cached(|cache| &mut cache.elements, (*start, distance), compute)
 }
 
 pub(crate) fn chain(start: &Digest, walk: impl FnOnce() -> seed::Chain) -> seed::Chain {
-    MEMORY.with_borrow_mut(|memory| {
-        let Some(Memory { chains, .. }) = memory else { return walk() };
+    CACHE.with_borrow_mut(|cache| {
+        let Some(Cache { chains, .. }) = cache else { return walk() };
         if chains.len() >= CHAINS {
             chains.clear();
         }
@@ -158,7 +158,7 @@ pub(crate) fn distance(start: &Digest, element: &Digest) -> Option<u64> {
         let chain = std::iter::successors(Some(*start), |one| Some(seed::step(one)));
         (0..=seed::CHAIN_LENGTH).rev().zip(chain).find(|(_, one)| one == element).map(|(at, _)| at)
     };
-    remember(|memory| &mut memory.distances, (*start, *element), search)
+    cached(|cache| &mut cache.distances, (*start, *element), search)
 }
 
 #[cfg(test)]

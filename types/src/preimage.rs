@@ -1,27 +1,27 @@
 //! Computes the blake3 hash of the concatenation of many short byte strings.
 
 /// Size in bytes of the input buffer: one blake3 chunk. Votes, ids and Merkle nodes are shorter.
-const GATHERED: usize = 1_024;
+const BUFFER_BYTES: usize = 1_024;
 
 /// Buffers the input of a hash. The result equals that of [`blake3::Hasher`], which is slower for
 /// short pieces because each update costs as much as hashing the piece.
 pub(crate) struct Preimage {
-    head: [u8; GATHERED],
+    buffer: [u8; BUFFER_BYTES],
     length: usize,
     /// The streaming hasher that receives all input once the buffer has overflowed.
-    long: Option<Box<blake3::Hasher>>,
+    overflow: Option<Box<blake3::Hasher>>,
 }
 
 impl Preimage {
     pub(crate) const fn new() -> Self {
-        Self { head: [0; GATHERED], length: 0, long: None }
+        Self { buffer: [0; BUFFER_BYTES], length: 0, overflow: None }
     }
 
     #[inline]
     pub(crate) fn push(&mut self, piece: &[u8]) {
         let end = self.length.saturating_add(piece.len());
-        match self.head.get_mut(self.length..end) {
-            Some(room) => room.copy_from_slice(piece),
+        match self.buffer.get_mut(self.length..end) {
+            Some(free) => free.copy_from_slice(piece),
             None => self.spill(piece),
         }
         self.length = end;
@@ -29,14 +29,14 @@ impl Preimage {
 
     fn spill(&mut self, piece: &[u8]) {
         // After the first overflow, `length` exceeds the buffer, so this slice is empty.
-        let gathered = self.head.get(..self.length).unwrap_or_default();
-        self.long.get_or_insert_default().update(gathered).update(piece);
+        let buffered = self.buffer.get(..self.length).unwrap_or_default();
+        self.overflow.get_or_insert_default().update(buffered).update(piece);
     }
 
     pub(crate) fn hash(&self) -> [u8; 32] {
-        match &self.long {
+        match &self.overflow {
             Some(hasher) => hasher.finalize().into(),
-            None => blake3::hash(self.head.get(..self.length).unwrap_or_default()).into(),
+            None => blake3::hash(self.buffer.get(..self.length).unwrap_or_default()).into(),
         }
     }
 }

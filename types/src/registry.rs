@@ -205,7 +205,7 @@ impl ExternalRegistry {
     /// valid ed25519 signature in this subnet.
     #[must_use]
     pub fn listed(&self, proven: &BTreeSet<Hotkey>) -> Vec<ListedMember> {
-        let standing = |member: &ExternalMember| {
+        let status = |member: &ExternalMember| {
             if !member.permit || member.stake.is_zero() {
                 PermitStatus::NotPermitted
             } else if proven.contains(&member.hotkey) {
@@ -215,7 +215,7 @@ impl ExternalRegistry {
             }
         };
         let list =
-            |member: &ExternalMember| ListedMember { member: *member, standing: standing(member) };
+            |member: &ExternalMember| ListedMember { member: *member, standing: status(member) };
         self.members.iter().map(list).collect()
     }
 }

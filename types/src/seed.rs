@@ -55,12 +55,12 @@ impl Chain {
     #[must_use]
     pub fn new(start: &Digest) -> Self {
         #[cfg(feature = "simulation")]
-        return crate::memo::chain(start, || Self::walked(start));
+        return crate::memo::chain(start, || Self::compute(start));
         #[cfg(not(feature = "simulation"))]
-        Self::walked(start)
+        Self::compute(start)
     }
 
-    fn walked(start: &Digest) -> Self {
+    fn compute(start: &Digest) -> Self {
         let (mut checkpoints, mut element) = (vec![*start], *start);
         for _ in 0..CHAIN_LENGTH / SPACING {
             element = walk(element, SPACING);
@@ -118,17 +118,17 @@ pub fn element(start: &Digest, distance: u64) -> Option<Digest> {
     Some(walk(*start, steps))
 }
 
-/// The element `steps` steps before `shown` in the chain that starts at `start`. `None` if `shown`
+/// The element `steps` steps before `revealed` in the chain that starts at `start`. `None` if `revealed`
 /// is not in the chain or is too close to its start, or if `steps` exceeds [`GAP_MAX`]. Walks the
 /// chain, which takes about 10 ms.
 #[must_use]
-pub fn before(start: &Digest, shown: &Digest, steps: u64) -> Option<Digest> {
+pub fn before(start: &Digest, revealed: &Digest, steps: u64) -> Option<Digest> {
     if steps > GAP_MAX {
         return None;
     }
     #[cfg(feature = "simulation")]
     if crate::memo::is_on() {
-        return element(start, crate::memo::distance(start, shown)?.checked_add(steps)?);
+        return element(start, crate::memo::distance(start, revealed)?.checked_add(steps)?);
     }
     let window = usize::try_from(steps).ok()?.saturating_add(1);
     // A sliding window of the last `steps + 1` elements, including the current one.
@@ -139,7 +139,7 @@ pub fn before(start: &Digest, shown: &Digest, steps: u64) -> Option<Digest> {
         if passed.len() > window {
             passed.pop_front();
         }
-        if element == *shown {
+        if element == *revealed {
             return passed.front().copied().filter(|_| passed.len() == window);
         }
         element = step(&element);
@@ -147,12 +147,12 @@ pub fn before(start: &Digest, shown: &Digest, steps: u64) -> Option<Digest> {
     None
 }
 
-/// Whether `element` hashes to the earlier revealed element `shown` in `epoch - shown_epoch` steps,
+/// Whether `element` hashes to the earlier element `revealed` in `epoch - revealed_epoch` steps,
 /// which must be 1 to `GAP_MAX`.
 #[must_use]
-pub fn leads_to(element: &Digest, epoch: Epoch, shown: &Digest, shown_epoch: Epoch) -> bool {
-    match epoch.get().checked_sub(shown_epoch.get()) {
-        Some(steps @ 1..=GAP_MAX) => walk(*element, steps) == *shown,
+pub fn leads_to(element: &Digest, epoch: Epoch, revealed: &Digest, revealed_epoch: Epoch) -> bool {
+    match epoch.get().checked_sub(revealed_epoch.get()) {
+        Some(steps @ 1..=GAP_MAX) => walk(*element, steps) == *revealed,
         _ => false,
     }
 }

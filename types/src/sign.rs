@@ -47,14 +47,14 @@ pub fn sign(key: &SigningKey, hash: &[u8; 32]) -> Signature {
 /// small-order or malformed key.
 #[must_use]
 pub fn verify(signer: &[u8; 32], hash: &[u8; 32], signature: &Signature) -> bool {
-    let holds = || {
+    let is_valid = || {
         let Ok(key) = VerifyingKey::from_bytes(signer) else { return false };
         let signature = ed25519_dalek::Signature::from_bytes(signature.as_bytes());
         key.verify_strict(&message(hash), &signature).is_ok()
     };
     #[cfg(feature = "simulation")]
-    let holds = || crate::memo::verdict(signer, hash, signature, holds);
-    holds()
+    let is_valid = || crate::memo::verdict(signer, hash, signature, is_valid);
+    is_valid()
 }
 
 /// Whether a key may be registered: it must encode a curve point that is not of small order.
@@ -62,7 +62,7 @@ pub fn verify(signer: &[u8; 32], hash: &[u8; 32], signature: &Signature) -> bool
 pub fn is_sound_key(key: &[u8; 32]) -> bool {
     let is_sound = || VerifyingKey::from_bytes(key).is_ok_and(|key| !key.is_weak());
     #[cfg(feature = "simulation")]
-    let is_sound = || crate::memo::soundness(key, is_sound);
+    let is_sound = || crate::memo::key_validity(key, is_sound);
     is_sound()
 }
 

@@ -302,8 +302,8 @@ pub fn score_leaf(
         output.as_bytes(),
         &score.to_be_bytes(),
     ];
-    for (place, byte) in leaf.iter_mut().zip(parts.into_iter().flatten()) {
-        *place = *byte;
+    for (target, byte) in leaf.iter_mut().zip(parts.into_iter().flatten()) {
+        *target = *byte;
     }
     leaf
 }

@@ -11,7 +11,7 @@ use ganglion_types::{
 use super::context::{Ctx, Height, SharedCut};
 use super::convert;
 use super::output::Ignored;
-use super::running::Running;
+use super::running::RunningEpoch;
 use crate::certificate::{CertificateError, tally};
 
 /// Maximum number of rounds that a vote or proposal may be ahead of the engine's current round.
@@ -21,7 +21,7 @@ pub const ROUNDS_AHEAD: u32 = 10;
 /// verified. Two are enough to prove an equivocation.
 const PROPOSALS_PER_ROUND: usize = 4;
 
-impl Running {
+impl RunningEpoch {
     /// Converts a message into an input for the BFT core, unless it is invalid, irrelevant or
     /// already known. `own` is this node's hotkey.
     pub(super) fn check(
@@ -50,14 +50,14 @@ impl Running {
 
     /// Succeeds only if `epoch` is the engine's current epoch and is still undecided.
     pub(super) fn check_open(&self, epoch: Epoch) -> Result<(), Ignored> {
-        let mine = self.handler.epoch;
-        if epoch < mine {
+        let current = self.handler.epoch;
+        if epoch < current {
             Err(Ignored::PastEpoch(epoch))
-        } else if epoch == mine && self.decided {
+        } else if epoch == current && self.decided {
             Err(Ignored::Decided)
-        } else if epoch == mine {
+        } else if epoch == current {
             Ok(())
-        } else if epoch == mine.next() {
+        } else if epoch == current.next() {
             Err(Ignored::NextEpoch(epoch))
         } else {
             Err(Ignored::FarEpoch(epoch))
@@ -76,7 +76,7 @@ impl Running {
 
     fn check_vote(&mut self, vote: &Vote, own: Option<Hotkey>) -> Result<Input<Ctx>, Ignored> {
         self.check_signer(&vote.signer, vote.round)?;
-        let signed = convert::vote_in(vote);
+        let signed = convert::vote_to_bft(vote);
         let votes = self.state.driver.votes();
         if votes.has_vote(&signed) {
             return Err(Ignored::Repeated);
@@ -84,11 +84,15 @@ impl Running {
         if votes.is_saturated_conflict(&signed) {
             return Err(Ignored::Saturated);
         }
-        if self.handler.own.contains(&vote.signature) && !injected::is(Bug::OwnVotesForeign) {
+        if self.handler.own_signatures.contains(&vote.signature)
+            && !injected::is(Bug::OwnVotesForeign)
+        {
             return Err(Ignored::Repeated);
         }
         if own == Some(vote.signer) {
-            return Err(self.own_key(vote.signer, vote.verify(&self.handler.subnet)));
+            return Err(
+                self.classify_own_key_message(vote.signer, vote.verify(&self.handler.subnet))
+            );
         }
         Ok(Input::Vote(signed))
     }
@@ -100,7 +104,7 @@ impl Running {
     ) -> Result<Input<Ctx>, Ignored> {
         let (signer, round) = (proposal.signer, proposal.round);
         self.check_signer(&signer, round)?;
-        if self.seats.proposer(round.get()) != signer {
+        if self.validators.proposer(round.get()) != signer {
             return Err(Ignored::NotProposer(signer));
         }
         if proposal.pol_round.is_some_and(|polka| polka >= round) {
@@ -114,37 +118,39 @@ impl Running {
         }
         let height = Height(self.handler.epoch);
         if known.is_some_and(|known| known.len() >= PROPOSALS_PER_ROUND)
-            || self.state.exceeds_per_round_cap(height, convert::round_in(round), &id)
+            || self.state.exceeds_per_round_cap(height, convert::round_to_bft(round), &id)
         {
             return Err(Ignored::Saturated);
         }
-        if self.handler.own.contains(&proposal.signature) {
+        if self.handler.own_signatures.contains(&proposal.signature) {
             return Err(Ignored::Repeated);
         }
         if own == Some(signer) {
-            return Err(self.own_key(signer, proposal.verify(&self.handler.subnet)));
+            return Err(
+                self.classify_own_key_message(signer, proposal.verify(&self.handler.subnet))
+            );
         }
-        Ok(Input::Proposal(convert::proposal_in(&proposal, cut)))
+        Ok(Input::Proposal(convert::proposal_to_bft(&proposal, cut)))
     }
 
     /// Classifies a message that names this node as its signer but that this engine did not create,
     /// depending on whether its signature is valid.
-    fn own_key(&mut self, signer: Hotkey, holds: bool) -> Ignored {
+    fn classify_own_key_message(&mut self, signer: Hotkey, is_valid: bool) -> Ignored {
         self.handler.verified.count = self.handler.verified.count.saturating_add(1);
-        if holds { Ignored::OwnKey } else { Ignored::BadSignature(signer) }
+        if is_valid { Ignored::OwnKey } else { Ignored::BadSignature(signer) }
     }
 
     fn check_polka(&self, polka: &PolkaCertificate) -> Result<Input<Ctx>, Ignored> {
-        let round = convert::round_in(polka.round);
+        let round = convert::round_to_bft(polka.round);
         let known = self.state.polka_certificate(round, &polka.cut).is_some();
         if known || self.is_below_lock(round, &polka.cut) {
             return Err(Ignored::Repeated);
         }
-        let held =
+        let signed_stake =
             tally(&self.handler.committee, polka.signatures.iter().map(|(signer, _)| signer))
                 .map_err(Ignored::BadCertificate)?;
-        self.check_stake(held, self.handler.committee.is_quorum(held))?;
-        Ok(Input::PolkaCertificate(convert::polka_in(polka)))
+        self.check_stake(signed_stake, self.handler.committee.is_quorum(signed_stake))?;
+        Ok(Input::PolkaCertificate(convert::polka_to_bft(polka)))
     }
 
     /// Whether a polka is for a different cut than this node's lock and from an earlier round. Such
@@ -168,16 +174,20 @@ impl Running {
             return Err(Ignored::MixedVotes);
         }
         let committee = &self.handler.committee;
-        let held = tally(committee, votes.iter().map(|vote| &vote.signer))
+        let signed_stake = tally(committee, votes.iter().map(|vote| &vote.signer))
             .map_err(Ignored::BadCertificate)?;
-        let enough = if *skip { committee.exceeds_third(held) } else { committee.is_quorum(held) };
-        self.check_stake(held, enough)?;
-        Ok(Input::RoundCertificate(convert::round_certificate_in(certificate)))
+        let enough = if *skip {
+            committee.exceeds_third(signed_stake)
+        } else {
+            committee.is_quorum(signed_stake)
+        };
+        self.check_stake(signed_stake, enough)?;
+        Ok(Input::RoundCertificate(convert::round_certificate_to_bft(certificate)))
     }
 
-    fn check_stake(&self, held: u64, enough: bool) -> Result<(), Ignored> {
+    fn check_stake(&self, signed_stake: u64, enough: bool) -> Result<(), Ignored> {
         let total = self.handler.committee.total_stake();
-        let error = CertificateError::TooLittleStake { held, total };
+        let error = CertificateError::TooLittleStake { held: signed_stake, total };
         if enough { Ok(()) } else { Err(Ignored::BadCertificate(error)) }
     }
 }

@@ -102,15 +102,15 @@ impl bft::Value for SharedCut {
 
 /// A signature wrapper that implements `Ord`, as the core requires.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Mark(pub(super) Signature);
+pub(super) struct OrderedSignature(pub(super) Signature);
 
-impl PartialOrd for Mark {
+impl PartialOrd for OrderedSignature {
     fn partial_cmp(&self, other: &Self) -> Option<std::cmp::Ordering> {
         Some(self.cmp(other))
     }
 }
 
-impl Ord for Mark {
+impl Ord for OrderedSignature {
     fn cmp(&self, other: &Self) -> std::cmp::Ordering {
         self.0.as_bytes().cmp(other.0.as_bytes())
     }
@@ -123,16 +123,16 @@ pub(super) struct Scheme;
 
 impl bft::SigningScheme for Scheme {
     type DecodingError = DecodeError;
-    type Signature = Mark;
+    type Signature = OrderedSignature;
     type PublicKey = Hotkey;
     type PrivateKey = ();
 
-    fn decode_signature(bytes: &[u8]) -> Result<Mark, DecodeError> {
+    fn decode_signature(bytes: &[u8]) -> Result<OrderedSignature, DecodeError> {
         let wrong = DecodeError::field("signature", "must be 64 bytes");
-        Signature::from_slice(bytes).map(Mark).ok_or(wrong)
+        Signature::from_slice(bytes).map(OrderedSignature).ok_or(wrong)
     }
 
-    fn encode_signature(signature: &Mark) -> Vec<u8> {
+    fn encode_signature(signature: &OrderedSignature) -> Vec<u8> {
         signature.0.as_bytes().to_vec()
     }
 
@@ -147,12 +147,12 @@ impl bft::SigningScheme for Scheme {
 
 /// A committee member, as the core's validator type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct CommitteeSlot {
+pub(super) struct BftValidator {
     address: Address,
     stake: u64,
 }
 
-impl bft::Validator<Ctx> for CommitteeSlot {
+impl bft::Validator<Ctx> for BftValidator {
     fn address(&self) -> &Address {
         &self.address
     }
@@ -169,48 +169,48 @@ impl bft::Validator<Ctx> for CommitteeSlot {
 /// The core's validator set: one epoch's committee and its proposer order. The order is stored here
 /// because the core selects a proposer from only the set, the height and the round.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct CommitteeSlots(Arc<Table>);
+pub(super) struct BftValidatorSet(Arc<ValidatorSetInner>);
 
 #[derive(Debug, PartialEq, Eq)]
-struct Table {
-    sorted: Vec<CommitteeSlot>,
+struct ValidatorSetInner {
+    sorted: Vec<BftValidator>,
     total: u64,
-    first: CommitteeSlot,
-    order: Vec<CommitteeSlot>,
+    first: BftValidator,
+    order: Vec<BftValidator>,
 }
 
-impl CommitteeSlots {
+impl BftValidatorSet {
     pub(super) fn new(
         subnet: &SubnetId,
         epoch: Epoch,
         previous: &CutId,
         committee: &Committee,
     ) -> Self {
-        let registered = |hotkey: &Hotkey| CommitteeSlot {
+        let validator = |hotkey: &Hotkey| BftValidator {
             address: Address(*hotkey),
             stake: committee.stake_of(hotkey).unwrap_or(0),
         };
-        let order: Vec<CommitteeSlot> =
-            proposer_order(subnet, epoch, previous, committee).iter().map(registered).collect();
-        let sorted = committee.members().iter().map(|member| registered(&member.hotkey)).collect();
+        let order: Vec<BftValidator> =
+            proposer_order(subnet, epoch, previous, committee).iter().map(validator).collect();
+        let sorted = committee.members().iter().map(|member| validator(&member.hotkey)).collect();
         // A committee is never empty, so the fallback to the zero key is unreachable.
-        let first = order.first().copied().unwrap_or_else(|| registered(&Hotkey::default()));
-        Self(Arc::new(Table { sorted, total: committee.total_stake(), first, order }))
+        let first = order.first().copied().unwrap_or_else(|| validator(&Hotkey::default()));
+        Self(Arc::new(ValidatorSetInner { sorted, total: committee.total_stake(), first, order }))
     }
 
     pub(super) fn proposer(&self, round: u32) -> Hotkey {
-        self.seat(round).address.0
+        self.validator_for_round(round).address.0
     }
 
-    fn seat(&self, round: u32) -> &CommitteeSlot {
-        let table = &self.0;
-        let members = u32::try_from(table.order.len()).unwrap_or(u32::MAX);
-        let place = round.checked_rem(members).unwrap_or(0);
-        usize::try_from(place).ok().and_then(|place| table.order.get(place)).unwrap_or(&table.first)
+    fn validator_for_round(&self, round: u32) -> &BftValidator {
+        let inner = &self.0;
+        let members = u32::try_from(inner.order.len()).unwrap_or(u32::MAX);
+        let index = round.checked_rem(members).unwrap_or(0);
+        usize::try_from(index).ok().and_then(|index| inner.order.get(index)).unwrap_or(&inner.first)
     }
 }
 
-impl bft::ValidatorSet<Ctx> for CommitteeSlots {
+impl bft::ValidatorSet<Ctx> for BftValidatorSet {
     fn count(&self) -> usize {
         self.0.sorted.len()
     }
@@ -225,20 +225,19 @@ impl bft::ValidatorSet<Ctx> for CommitteeSlots {
         self.0.total
     }
 
-    fn get_by_address(&self, address: &Address) -> Option<&CommitteeSlot> {
-        let at =
-            self.0.sorted.binary_search_by(|registered| registered.address.cmp(address)).ok()?;
+    fn get_by_address(&self, address: &Address) -> Option<&BftValidator> {
+        let at = self.0.sorted.binary_search_by(|validator| validator.address.cmp(address)).ok()?;
         self.0.sorted.get(at)
     }
 
-    fn get_by_index(&self, index: usize) -> Option<&CommitteeSlot> {
+    fn get_by_index(&self, index: usize) -> Option<&BftValidator> {
         self.0.sorted.get(index)
     }
 }
 
 /// A proposal without its signature.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Motion {
+pub(super) struct UnsignedProposal {
     pub(super) height: Height,
     pub(super) round: bft::Round,
     pub(super) cut: SharedCut,
@@ -246,7 +245,7 @@ pub(super) struct Motion {
     pub(super) proposer: Address,
 }
 
-impl bft::Proposal<Ctx> for Motion {
+impl bft::Proposal<Ctx> for UnsignedProposal {
     fn height(&self) -> Height {
         self.height
     }
@@ -274,7 +273,7 @@ impl bft::Proposal<Ctx> for Motion {
 
 /// A vote without its signature.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Ballot {
+pub(super) struct UnsignedVote {
     pub(super) kind: bft::VoteType,
     pub(super) height: Height,
     pub(super) round: bft::Round,
@@ -282,7 +281,7 @@ pub(super) struct Ballot {
     pub(super) voter: Address,
 }
 
-impl bft::Vote<Ctx> for Ballot {
+impl bft::Vote<Ctx> for UnsignedVote {
     fn height(&self) -> Height {
         self.height
     }
@@ -324,9 +323,9 @@ impl bft::Vote<Ctx> for Ballot {
 /// Placeholder for the core's proposal parts, which are unused because a proposal contains its
 /// entire cut.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct NoPart;
+pub(super) struct NoProposalPart;
 
-impl bft::ProposalPart<Ctx> for NoPart {
+impl bft::ProposalPart<Ctx> for NoProposalPart {
     fn is_first(&self) -> bool {
         true
     }
@@ -343,23 +342,23 @@ pub(super) struct Ctx;
 impl bft::Context for Ctx {
     type Address = Address;
     type Height = Height;
-    type ProposalPart = NoPart;
-    type Proposal = Motion;
-    type Validator = CommitteeSlot;
-    type ValidatorSet = CommitteeSlots;
+    type ProposalPart = NoProposalPart;
+    type Proposal = UnsignedProposal;
+    type Validator = BftValidator;
+    type ValidatorSet = BftValidatorSet;
     type Timeouts = bft::LinearTimeouts;
     type Value = SharedCut;
-    type Vote = Ballot;
+    type Vote = UnsignedVote;
     type Extension = ();
     type SigningScheme = Scheme;
 
     fn select_proposer<'a>(
         &self,
-        seats: &'a CommitteeSlots,
+        validators: &'a BftValidatorSet,
         _: Height,
         round: bft::Round,
-    ) -> &'a CommitteeSlot {
-        seats.seat(round.as_u32().unwrap_or(0))
+    ) -> &'a BftValidator {
+        validators.validator_for_round(round.as_u32().unwrap_or(0))
     }
 
     fn new_proposal(
@@ -369,8 +368,8 @@ impl bft::Context for Ctx {
         cut: SharedCut,
         pol_round: bft::Round,
         proposer: Address,
-    ) -> Motion {
-        Motion { height, round, cut, pol_round, proposer }
+    ) -> UnsignedProposal {
+        UnsignedProposal { height, round, cut, pol_round, proposer }
     }
 
     fn new_prevote(
@@ -379,8 +378,8 @@ impl bft::Context for Ctx {
         round: bft::Round,
         cut: bft::NilOrVal<CutId>,
         voter: Address,
-    ) -> Ballot {
-        Ballot { kind: bft::VoteType::Prevote, height, round, cut, voter }
+    ) -> UnsignedVote {
+        UnsignedVote { kind: bft::VoteType::Prevote, height, round, cut, voter }
     }
 
     fn new_precommit(
@@ -389,7 +388,7 @@ impl bft::Context for Ctx {
         round: bft::Round,
         cut: bft::NilOrVal<CutId>,
         voter: Address,
-    ) -> Ballot {
-        Ballot { kind: bft::VoteType::Precommit, height, round, cut, voter }
+    ) -> UnsignedVote {
+        UnsignedVote { kind: bft::VoteType::Precommit, height, round, cut, voter }
     }
 }

@@ -17,18 +17,18 @@ use ganglion_types::{
     AgreementMessage, Cut, CutId, Epoch, Hotkey, Round, Signature, SubnetId, sign,
 };
 
-use super::context::{Ballot, Ctx, Mark, Motion, SharedCut};
+use super::context::{Ctx, OrderedSignature, SharedCut, UnsignedProposal, UnsignedVote};
 use super::convert::{self, SignedProposal, SignedVote};
 use super::output::{Decision, EngineError, Equivocation, Ignored, Output, Timer, TimerKind};
 use super::wal;
-use crate::certificate::{CertificateError, Committee, Verified};
+use crate::certificate::{CertificateError, Committee, SignatureCache};
 
 /// The last round without a minimum duration. Later rounds are slowed down even if they can no
 /// longer reach a decision.
-const QUICK_ROUNDS: u32 = 20;
-/// Number of rounds after `QUICK_ROUNDS` over which the minimum duration of a round grows by one
+const UNTHROTTLED_ROUNDS: u32 = 20;
+/// Number of rounds after `UNTHROTTLED_ROUNDS` over which the minimum duration of a round grows by one
 /// maximum timeout. The growth is linear and has no cap.
-const SLOWER_BY_MAX: u32 = 50;
+const ROUNDS_PER_MAX_TIMEOUT: u32 = 50;
 
 /// A cut seen in this epoch.
 #[derive(Debug)]
@@ -59,34 +59,34 @@ pub(super) struct Handler {
     pub(super) decision: Option<Decision>,
     pub(super) fault: Option<EngineError>,
     /// The reason why this step's message failed verification, if it did.
-    pub(super) refused: Option<Ignored>,
+    pub(super) rejection: Option<Ignored>,
     /// Whether a vote or proposal passed signature verification in this step.
-    pub(super) vouched: bool,
+    pub(super) message_verified: bool,
     /// Whether a complete polka or round certificate passed verification in this step.
-    pub(super) vouched_whole: bool,
+    pub(super) certificate_verified: bool,
     /// Proposed cuts with the wrong subnet, epoch or previous cut. They are marked invalid after
     /// the step, without asking the caller.
-    pub(super) hopeless: Vec<CutId>,
+    pub(super) foreign_cuts: Vec<CutId>,
     /// The round for which the core requested a cut during replay. The request is deferred until
     /// replay ends.
-    pub(super) build: Option<Round>,
+    pub(super) deferred_build: Option<Round>,
     /// The latest round with a quorum of nil precommits whose exit timer has been scheduled, so
     /// that the timer is not restarted.
-    leaving: bft::Round,
+    exit_timer_round: bft::Round,
 
     /// Signatures made in this step, which need not be verified.
-    signed: Vec<Signature>,
+    step_signatures: Vec<Signature>,
     /// All of this node's signatures in this epoch, including those in the log. The core prunes the
     /// votes of past rounds, so this set is needed to recognise them when peers send them back.
-    pub(super) own: BTreeSet<Signature>,
+    pub(super) own_signatures: BTreeSet<Signature>,
     pub(super) cuts: BTreeMap<CutId, KnownCut>,
     /// The newest authentic proposal, sent again on the rebroadcast timer.
     pub(super) proposal: Option<SignedProposal>,
     /// The polka round and cut id of each authentic proposal, by round.
     pub(super) proposals: BTreeMap<Round, BTreeSet<(Option<Round>, CutId)>>,
     /// Members whose votes were seen in this epoch.
-    pub(super) heard: BTreeSet<Hotkey>,
-    pub(super) verified: Verified,
+    pub(super) voters_seen: BTreeSet<Hotkey>,
+    pub(super) verified: SignatureCache,
 }
 
 impl Handler {
@@ -110,73 +110,73 @@ impl Handler {
             outputs: Vec::new(),
             decision: None,
             fault: None,
-            refused: None,
-            vouched: false,
-            vouched_whole: false,
-            hopeless: Vec::new(),
-            build: None,
-            leaving: bft::Round::Nil,
-            signed: Vec::new(),
-            own: BTreeSet::new(),
+            rejection: None,
+            message_verified: false,
+            certificate_verified: false,
+            foreign_cuts: Vec::new(),
+            deferred_build: None,
+            exit_timer_round: bft::Round::Nil,
+            step_signatures: Vec::new(),
+            own_signatures: BTreeSet::new(),
             cuts: BTreeMap::new(),
             proposal: None,
             proposals: BTreeMap::new(),
-            heard: BTreeSet::new(),
-            verified: Verified::default(),
+            voters_seen: BTreeSet::new(),
+            verified: SignatureCache::default(),
         }
     }
 
     pub(super) fn begin_step(&mut self) {
-        self.signed.clear();
-        self.refused = None;
-        self.vouched = false;
-        self.vouched_whole = false;
+        self.step_signatures.clear();
+        self.rejection = None;
+        self.message_verified = false;
+        self.certificate_verified = false;
     }
 
-    pub(super) fn on(&mut self, effect: Effect<Ctx>) -> Resume<Ctx> {
+    pub(super) fn handle(&mut self, effect: Effect<Ctx>) -> Resume<Ctx> {
         match effect {
-            Effect::SignVote(ballot, r) => r.resume_with(self.sign_vote(ballot)),
-            Effect::SignProposal(motion, r) => r.resume_with(self.sign_proposal(motion)),
+            Effect::SignVote(unsigned, r) => r.resume_with(self.sign_vote(unsigned)),
+            Effect::SignProposal(unsigned, r) => r.resume_with(self.sign_proposal(unsigned)),
             Effect::VerifySignature(message, _, r) => r.resume_with(self.verify(&message)),
             Effect::VerifyPolkaCertificate(polka, _, _, r) => {
-                r.resume_with(self.verify_polka(&polka).ok_or(REFUSED))
+                r.resume_with(self.verify_polka(&polka).ok_or(INVALID_CERTIFICATE))
             }
             Effect::VerifyRoundCertificate(certificate, _, _, r) => {
-                r.resume_with(self.verify_round(&certificate).ok_or(REFUSED))
+                r.resume_with(self.verify_round(&certificate).ok_or(INVALID_CERTIFICATE))
             }
             // `decide` verifies the certificate instead, because the core would panic on an error
             // here.
             Effect::VerifyCommitCertificate(_, _, _, r) => r.resume_with(Ok(())),
             // Fetched certificates never go through the core, and vote extensions are off.
             Effect::VerifyExtendedCommitCertificate(.., r) => {
-                self.broken("extended certificate");
-                r.resume_with(Err(REFUSED))
+                self.fail_unexpected("extended certificate");
+                r.resume_with(Err(INVALID_CERTIFICATE))
             }
             Effect::ExtendVote(.., r) => {
-                self.broken("vote extension");
+                self.fail_unexpected("vote extension");
                 r.resume_with(None)
             }
             Effect::VerifyVoteExtension(.., r) => {
-                self.broken("vote extension");
+                self.fail_unexpected("vote extension");
                 r.resume_with(Err(VoteExtensionError::InvalidVoteExtension))
             }
-            told => {
-                self.told(told);
+            other => {
+                self.handle_notification(other);
                 Resume::Continue
             }
         }
     }
 
     /// Handles the effects that return no value to the core.
-    fn told(&mut self, effect: Effect<Ctx>) {
+    fn handle_notification(&mut self, effect: Effect<Ctx>) {
         match effect {
             Effect::CancelAllTimeouts(_) => self.push(Output::CancelAll),
             Effect::CancelTimeout(timeout, _) => self.cancel(timeout),
             Effect::ScheduleTimeout(timeout, _) => self.schedule(timeout),
             Effect::StartRound(_, round, proposer, _, _) => {
-                self.round_started(convert::round_out(round), proposer.0);
+                self.round_started(convert::round_from_bft(round), proposer.0);
             }
-            Effect::GetValue(_, round, _, _) => self.wants_cut(round),
+            Effect::GetValue(_, round, _, _) => self.request_cut(round),
             // The proposal message contains the entire cut, so there is nothing to stream.
             Effect::RestreamProposal(..) => {}
             Effect::PublishConsensusMsg(message, _) => {
@@ -186,17 +186,17 @@ impl Handler {
                 self.push(Output::Send(liveness_message(&message)));
             }
             Effect::RepublishVote(vote, _) => {
-                let vote = AgreementMessage::Vote(convert::vote_out(&vote));
+                let vote = AgreementMessage::Vote(convert::vote_from_bft(&vote));
                 self.push(Output::Resend(vote));
             }
             Effect::RepublishRoundCertificate(certificate, _) => {
-                let certificate = convert::round_certificate_out(&certificate);
+                let certificate = convert::round_certificate_from_bft(&certificate);
                 self.push(Output::Resend(AgreementMessage::RoundCertificate(certificate)));
             }
             Effect::WalAppend(_, input, _) => self.log(&input),
             Effect::Decide(certificate, _, _) => self.decide(&certificate),
             Effect::Finalize(_, _, evidence, _) => self.finalize(evidence),
-            _ => self.broken("sync"),
+            _ => self.fail_unexpected("sync"),
         }
     }
 
@@ -204,7 +204,7 @@ impl Handler {
         self.outputs.push(output);
     }
 
-    fn broken(&mut self, what: &str) {
+    fn fail_unexpected(&mut self, what: &str) {
         let detail = format!("unexpected {what} effect");
         self.fault.get_or_insert(EngineError::Broken { detail });
     }
@@ -217,7 +217,7 @@ impl Handler {
             bft::TimeoutKind::Rebroadcast => TimerKind::Rebroadcast,
             bft::TimeoutKind::FinalizeHeight(_) => return None,
         };
-        Some(Timer { epoch: self.epoch, round: convert::round_out(timeout.round), kind })
+        Some(Timer { epoch: self.epoch, round: convert::round_from_bft(timeout.round), kind })
     }
 
     fn cancel(&mut self, timeout: bft::Timeout) {
@@ -231,33 +231,37 @@ impl Handler {
             return;
         }
         if let Some(timer) = self.timer(timeout) {
-            self.push(Output::Schedule(timer, self.wait(timeout)));
+            self.push(Output::Schedule(timer, self.timeout_duration(timeout)));
         }
     }
 
-    fn wait(&self, timeout: bft::Timeout) -> Duration {
+    fn timeout_duration(&self, timeout: bft::Timeout) -> Duration {
         let wait = self.timeouts.duration_for(timeout);
         match timeout.kind {
-            bft::TimeoutKind::Precommit => wait.max(self.least_round(timeout.round)),
+            bft::TimeoutKind::Precommit => wait.max(self.min_round_duration(timeout.round)),
             _ => wait,
         }
     }
 
     /// The minimum precommit timeout of a round. Every round adds records to the log, so the
     /// minimum grows with the round number to limit the log's growth.
-    fn least_round(&self, round: bft::Round) -> Duration {
-        let late = round.as_u32().unwrap_or(0).saturating_sub(QUICK_ROUNDS);
-        let least = self.timeouts.max_timeout.saturating_mul(late).checked_div(SLOWER_BY_MAX);
-        least.unwrap_or_default()
+    fn min_round_duration(&self, round: bft::Round) -> Duration {
+        let throttled_rounds = round.as_u32().unwrap_or(0).saturating_sub(UNTHROTTLED_ROUNDS);
+        let minimum = self
+            .timeouts
+            .max_timeout
+            .saturating_mul(throttled_rounds)
+            .checked_div(ROUNDS_PER_MAX_TIMEOUT);
+        minimum.unwrap_or_default()
     }
 
     /// Returns true if `round`, which can no longer reach a decision, may be left immediately.
-    /// After `QUICK_ROUNDS`, returns false and schedules the precommit timer, once, for the round's
+    /// After `UNTHROTTLED_ROUNDS`, returns false and schedules the precommit timer, once, for the round's
     /// minimum duration.
-    pub(super) fn leave_lost(&mut self, round: bft::Round) -> bool {
-        let wait = self.least_round(round);
-        if !wait.is_zero() && self.leaving != round {
-            self.leaving = round;
+    pub(super) fn may_leave_failed_round(&mut self, round: bft::Round) -> bool {
+        let wait = self.min_round_duration(round);
+        if !wait.is_zero() && self.exit_timer_round != round {
+            self.exit_timer_round = round;
             if let Some(timer) = self.timer(bft::Timeout::precommit(round)) {
                 self.push(Output::Schedule(timer, wait));
             }
@@ -270,85 +274,85 @@ impl Handler {
         self.push(Output::RoundStarted { round, proposer, mine });
     }
 
-    fn wants_cut(&mut self, round: bft::Round) {
-        let round = convert::round_out(round);
+    fn request_cut(&mut self, round: bft::Round) {
+        let round = convert::round_from_bft(round);
         if self.replaying {
             // Defer the request, because a later record of the log may contain the cut.
-            self.build = Some(round);
+            self.deferred_build = Some(round);
         } else {
             self.push(Output::Build { round });
         }
     }
 
-    fn sign(&mut self, hash: &[u8; 32]) -> Mark {
+    fn sign(&mut self, hash: &[u8; 32]) -> OrderedSignature {
         let Some(key) = &self.key else {
             // Unreachable: the core requests signatures only if this node votes.
-            self.broken("signing");
-            return Mark(Signature::new([0; 64]));
+            self.fail_unexpected("signing");
+            return OrderedSignature(Signature::new([0; 64]));
         };
         let signature = sign::sign(key, hash);
-        self.signed.push(signature);
-        self.own.insert(signature);
-        Mark(signature)
+        self.step_signatures.push(signature);
+        self.own_signatures.insert(signature);
+        OrderedSignature(signature)
     }
 
-    fn sign_vote(&mut self, mut ballot: Ballot) -> SignedVote {
+    fn sign_vote(&mut self, mut unsigned: UnsignedVote) -> SignedVote {
         if injected::is(Bug::LockIgnored)
-            && ballot.kind == bft::VoteType::Prevote
+            && unsigned.kind == bft::VoteType::Prevote
             && let Some(newest) = &self.proposal
-            && newest.message.round == ballot.round
+            && newest.message.round == unsigned.round
         {
             let id = newest.message.cut.cut_id();
             if self.cuts.get(&id).is_some_and(|known| known.valid == Some(true)) {
-                ballot.cut = bft::NilOrVal::Val(id);
+                unsigned.cut = bft::NilOrVal::Val(id);
             }
         }
-        let mark = self.sign(&convert::ballot_hash(&self.subnet, &ballot));
-        SignedVote::new(ballot, mark)
+        let signature = self.sign(&convert::unsigned_vote_hash(&self.subnet, &unsigned));
+        SignedVote::new(unsigned, signature)
     }
 
-    fn sign_proposal(&mut self, motion: Motion) -> SignedProposal {
-        let mark = self.sign(&convert::motion_hash(&self.subnet, &motion));
-        SignedProposal::new(motion, mark)
+    fn sign_proposal(&mut self, unsigned: UnsignedProposal) -> SignedProposal {
+        let signature = self.sign(&convert::unsigned_proposal_hash(&self.subnet, &unsigned));
+        SignedProposal::new(unsigned, signature)
     }
 
     fn verify(&mut self, message: &bft::SignedMessage<Ctx, ConsensusMsg<Ctx>>) -> bool {
-        if self.signed.contains(&message.signature.0) {
+        if self.step_signatures.contains(&message.signature.0) {
             return true;
         }
         let (signer, hash) = match &message.message {
-            ConsensusMsg::Vote(ballot) => {
-                (ballot.voter.0, convert::ballot_hash(&self.subnet, ballot))
+            ConsensusMsg::Vote(unsigned) => {
+                (unsigned.voter.0, convert::unsigned_vote_hash(&self.subnet, unsigned))
             }
-            ConsensusMsg::Proposal(motion) => {
-                (motion.proposer.0, convert::motion_hash(&self.subnet, motion))
+            ConsensusMsg::Proposal(unsigned) => {
+                (unsigned.proposer.0, convert::unsigned_proposal_hash(&self.subnet, unsigned))
             }
         };
         let is_vote = matches!(message.message, ConsensusMsg::Vote(_));
-        let holds = (is_vote && injected::is(Bug::VoteUnverified))
+        let is_valid = (is_vote && injected::is(Bug::VoteUnverified))
             || self.verified.verify(signer.as_bytes(), &hash, &message.signature.0);
-        if !holds {
-            self.refused = Some(Ignored::BadSignature(signer));
+        if !is_valid {
+            self.rejection = Some(Ignored::BadSignature(signer));
         }
-        self.vouched |= holds;
-        holds
+        self.message_verified |= is_valid;
+        is_valid
     }
 
     fn verify_polka(&mut self, polka: &bft::PolkaCertificate<Ctx>) -> Option<()> {
-        let ours = convert::polka_out(polka);
-        let checked = self.verified.polka(&ours, &self.subnet, &self.committee);
-        self.keep_reason(checked)
+        let converted = convert::polka_from_bft(polka);
+        let checked = self.verified.polka(&converted, &self.subnet, &self.committee);
+        self.record_certificate_check(checked)
     }
 
     fn verify_round(&mut self, certificate: &bft::RoundCertificate<Ctx>) -> Option<()> {
-        let ours = convert::round_certificate_out(certificate);
-        let checked = self.verified.round_certificate(&ours, &self.subnet, &self.committee);
-        self.keep_reason(checked)
+        let converted = convert::round_certificate_from_bft(certificate);
+        let checked = self.verified.round_certificate(&converted, &self.subnet, &self.committee);
+        self.record_certificate_check(checked)
     }
 
-    fn keep_reason(&mut self, checked: Result<(), CertificateError>) -> Option<()> {
-        self.vouched_whole |= checked.is_ok();
-        checked.map_err(|reason| self.refused = Some(Ignored::BadCertificate(reason))).ok()
+    fn record_certificate_check(&mut self, checked: Result<(), CertificateError>) -> Option<()> {
+        self.certificate_verified |= checked.is_ok();
+        checked.map_err(|reason| self.rejection = Some(Ignored::BadCertificate(reason))).ok()
     }
 
     /// Writes an input to the agreement log and tracks its voter, proposal or verdict. The core
@@ -356,41 +360,41 @@ impl Handler {
     fn log(&mut self, input: &Input<Ctx>) {
         let own = match input {
             Input::Vote(vote) => {
-                self.heard.insert(vote.message.voter.0);
-                self.signed.contains(&vote.signature.0)
+                self.voters_seen.insert(vote.message.voter.0);
+                self.step_signatures.contains(&vote.signature.0)
             }
-            Input::Proposal(proposal) => self.signed.contains(&proposal.signature.0),
+            Input::Proposal(proposal) => self.step_signatures.contains(&proposal.signature.0),
             _ => false,
         };
         // Only a voting node needs a log. If the core requests a new signature during replay, the
         // crash happened before that message was recorded, so it was never sent and is recorded
         // now.
-        let forgets = own && injected::is(Bug::OwnVoteNotLogged);
-        if self.key.is_some() && (own || !self.replaying) && !forgets {
+        let skips_log = own && injected::is(Bug::OwnVoteNotLogged);
+        if self.key.is_some() && (own || !self.replaying) && !skips_log {
             let has_proposal =
                 |id: &CutId| self.cuts.get(id).is_some_and(|known| known.proposal.is_some());
             match wal::encode(input, has_proposal) {
                 Some(record) => self.records.push(record),
-                None => self.broken("log"),
+                None => self.fail_unexpected("log"),
             }
         }
         match input {
-            Input::Proposal(proposal) => self.note_proposal(proposal),
-            Input::ProposedValue(value, _) => self.note_verdict(value),
+            Input::Proposal(proposal) => self.track_proposal(proposal),
+            Input::ProposedValue(value, _) => self.track_verdict(value),
             _ => {}
         }
     }
 
-    fn note_proposal(&mut self, proposal: &SignedProposal) {
-        let motion = &proposal.message;
-        self.let_in(motion);
+    fn track_proposal(&mut self, proposal: &SignedProposal) {
+        let unsigned = &proposal.message;
+        self.register_proposal(unsigned);
         // A late proposal from an earlier round does not replace the one to rebroadcast.
-        if self.proposal.as_ref().is_none_or(|newest| newest.message.round <= motion.round) {
+        if self.proposal.as_ref().is_none_or(|newest| newest.message.round <= unsigned.round) {
             self.proposal = Some(proposal.clone());
         }
-        let id = motion.cut.cut_id();
+        let id = unsigned.cut.cut_id();
         let known = self.cuts.entry(id).or_insert_with(|| KnownCut {
-            cut: motion.cut.clone(),
+            cut: unsigned.cut.clone(),
             proposal: None,
             valid: None,
         });
@@ -398,17 +402,17 @@ impl Handler {
         if known.valid == Some(true) || self.replaying {
             return;
         }
-        if self.extends(motion.cut.cut()) {
-            self.push(Output::Judge(Box::new(convert::proposal_out(proposal))));
+        if self.extends(unsigned.cut.cut()) {
+            self.push(Output::Judge(Box::new(convert::proposal_from_bft(proposal))));
         } else {
-            self.hopeless.push(id);
+            self.foreign_cuts.push(id);
         }
     }
 
     /// Records an authentic proposal, for duplicate detection and the per-round limit.
-    pub(super) fn let_in(&mut self, motion: &Motion) {
-        let slot = (convert::pol_round_out(motion.pol_round), motion.cut.cut_id());
-        self.proposals.entry(convert::round_out(motion.round)).or_default().insert(slot);
+    pub(super) fn register_proposal(&mut self, unsigned: &UnsignedProposal) {
+        let slot = (convert::pol_round_from_bft(unsigned.pol_round), unsigned.cut.cut_id());
+        self.proposals.entry(convert::round_from_bft(unsigned.round)).or_default().insert(slot);
     }
 
     /// Whether a cut belongs to this subnet and epoch and links to the previous cut.
@@ -416,7 +420,7 @@ impl Handler {
         cut.subnet == self.subnet && cut.epoch == self.epoch && cut.prev == self.previous
     }
 
-    fn note_verdict(&mut self, value: &ProposedValue<Ctx>) {
+    fn track_verdict(&mut self, value: &ProposedValue<Ctx>) {
         let known = self.cuts.entry(value.value.cut_id()).or_insert_with(|| KnownCut {
             cut: value.value.clone(),
             proposal: None,
@@ -429,7 +433,7 @@ impl Handler {
     }
 
     fn decide(&mut self, certificate: &bft::CommitCertificate<Ctx>) {
-        let certificate = convert::certificate_out(self.epoch, certificate);
+        let certificate = convert::certificate_from_bft(self.epoch, certificate);
         // Every vote was verified on arrival, so this check should pass. It is repeated because the
         // node forwards this certificate to others.
         let checked = self.verified.certificate(&certificate, &self.subnet, &self.committee);
@@ -455,41 +459,44 @@ impl Handler {
 }
 
 /// The error returned to the core for any invalid certificate. The actual reason is stored in
-/// `Handler::refused`.
-const REFUSED: bft::CertificateError<Ctx> = bft::CertificateError::VerificationError(None);
+/// `Handler::rejection`.
+const INVALID_CERTIFICATE: bft::CertificateError<Ctx> =
+    bft::CertificateError::VerificationError(None);
 
 /// Converts the core's evidence into equivocations: first votes, then proposals, each grouped by
 /// offender.
 pub(super) fn equivocations(evidence: MisbehaviorEvidence<Ctx>) -> Vec<Equivocation> {
     let votes = evidence.votes.iter().flat_map(|(_, pairs)| pairs).map(|(first, second)| {
         Equivocation::Votes {
-            first: Box::new(convert::vote_out(first)),
-            second: Box::new(convert::vote_out(second)),
+            first: Box::new(convert::vote_from_bft(first)),
+            second: Box::new(convert::vote_from_bft(second)),
         }
     });
     let proposals = evidence.proposals.iter().flat_map(|(_, pairs)| pairs);
     let proposals = proposals.map(|(first, second)| Equivocation::Proposals {
-        first: Box::new(convert::proposal_out(first)),
-        second: Box::new(convert::proposal_out(second)),
+        first: Box::new(convert::proposal_from_bft(first)),
+        second: Box::new(convert::proposal_from_bft(second)),
     });
     votes.chain(proposals).collect()
 }
 
 fn consensus_message(message: &SignedConsensusMsg<Ctx>) -> AgreementMessage {
     match message {
-        SignedConsensusMsg::Vote(vote) => AgreementMessage::Vote(convert::vote_out(vote)),
+        SignedConsensusMsg::Vote(vote) => AgreementMessage::Vote(convert::vote_from_bft(vote)),
         SignedConsensusMsg::Proposal(proposal) => {
-            AgreementMessage::Proposal(Box::new(convert::proposal_out(proposal)))
+            AgreementMessage::Proposal(Box::new(convert::proposal_from_bft(proposal)))
         }
     }
 }
 
 fn liveness_message(message: &LivenessMsg<Ctx>) -> AgreementMessage {
     match message {
-        LivenessMsg::Vote(vote) => AgreementMessage::Vote(convert::vote_out(vote)),
-        LivenessMsg::PolkaCertificate(polka) => AgreementMessage::Polka(convert::polka_out(polka)),
+        LivenessMsg::Vote(vote) => AgreementMessage::Vote(convert::vote_from_bft(vote)),
+        LivenessMsg::PolkaCertificate(polka) => {
+            AgreementMessage::Polka(convert::polka_from_bft(polka))
+        }
         LivenessMsg::SkipRoundCertificate(certificate) => {
-            AgreementMessage::RoundCertificate(convert::round_certificate_out(certificate))
+            AgreementMessage::RoundCertificate(convert::round_certificate_from_bft(certificate))
         }
     }
 }

@@ -8,7 +8,7 @@ use ganglion_types::{
 };
 
 use super::output::{EngineError, Ignored, Output, Received, Step, Timeouts, Timer};
-use super::running::Running;
+use super::running::RunningEpoch;
 use crate::certificate::Committee;
 
 /// The engine's settings that stay the same in every epoch.
@@ -52,7 +52,7 @@ pub struct EpochStart {
 pub struct Engine {
     config: EngineConfig,
     hotkey: Option<Hotkey>,
-    running: Option<Running>,
+    running: Option<RunningEpoch>,
     failed: bool,
     verified: u64,
 }
@@ -61,7 +61,7 @@ impl fmt::Debug for Engine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Engine")
             .field("hotkey", &self.hotkey)
-            .field("watermark", &self.running.as_ref().map(Running::watermark))
+            .field("watermark", &self.running.as_ref().map(RunningEpoch::watermark))
             .field("failed", &self.failed)
             .finish_non_exhaustive()
     }
@@ -97,7 +97,7 @@ impl Engine {
         if let Some(before) = &self.running {
             self.verified = self.verified.saturating_add(before.handler.verified.count);
         }
-        let mut running = Running::new(&self.config, self.hotkey, start);
+        let mut running = RunningEpoch::new(&self.config, self.hotkey, start);
         let outputs = running.begin(log);
         self.running = Some(running);
         self.stop_on_error(outputs)
@@ -198,13 +198,13 @@ impl Engine {
     /// The current round; 0 before the first start.
     #[must_use]
     pub fn round(&self) -> Round {
-        self.running.as_ref().map_or(Round::default(), Running::round)
+        self.running.as_ref().map_or(Round::default(), RunningEpoch::round)
     }
 
     /// The current step of the round. Before the first start, this is [`Step::Decided`].
     #[must_use]
     pub fn step(&self) -> Step {
-        self.running.as_ref().map_or(Step::Decided, Running::step_name)
+        self.running.as_ref().map_or(Step::Decided, RunningEpoch::step_name)
     }
 
     /// Whether this node votes in this epoch.
@@ -216,9 +216,9 @@ impl Engine {
     /// Stake in rao of the members whose votes were seen in this epoch, including this node.
     #[must_use]
     pub fn stake_seen(&self) -> u64 {
-        self.running
-            .as_ref()
-            .map_or(0, |running| running.handler.committee.stake_of_all(&running.handler.heard))
+        self.running.as_ref().map_or(0, |running| {
+            running.handler.committee.stake_of_all(&running.handler.voters_seen)
+        })
     }
 
     /// Former name of [`Self::stake_seen`].
@@ -231,7 +231,7 @@ impl Engine {
     /// The proposer of `round` in the current epoch; `None` before the first start.
     #[must_use]
     pub fn proposer(&self, round: Round) -> Option<Hotkey> {
-        self.running.as_ref().map(|running| running.seats.proposer(round.get()))
+        self.running.as_ref().map(|running| running.validators.proposer(round.get()))
     }
 
     /// Number of signature verifications since the engine was created.
@@ -242,7 +242,7 @@ impl Engine {
     }
 
     /// The state of the current epoch, if one has started and is still undecided.
-    fn current(&mut self) -> Result<Option<&mut Running>, EngineError> {
+    fn current(&mut self) -> Result<Option<&mut RunningEpoch>, EngineError> {
         if self.failed {
             return Err(EngineError::Stopped);
         }

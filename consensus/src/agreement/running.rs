@@ -10,7 +10,7 @@ use arc_malachitebft_core_types as bft;
 use ganglion_types::injected::{self, Bug};
 use ganglion_types::{AgreementMessage, Certificate, Cut, CutId, Epoch, Hotkey, Proposal, Round};
 
-use super::context::{Address, CommitteeSlots, Ctx, Height, SharedCut};
+use super::context::{Address, BftValidatorSet, Ctx, Height, SharedCut};
 use super::convert::{self, SignedProposal};
 use super::effects::{Handler, equivocations};
 use super::engine::{EngineConfig, EpochStart};
@@ -24,9 +24,9 @@ use super::wal;
 const QUEUED_HEIGHTS: usize = 1;
 
 /// The state of one epoch: the BFT core's state and the handler for its effects.
-pub(super) struct Running {
+pub(super) struct RunningEpoch {
     pub(super) state: State<Ctx>,
-    pub(super) seats: CommitteeSlots,
+    pub(super) validators: BftValidatorSet,
     pub(super) handler: Handler,
     pub(super) decided: bool,
     /// Whether the log may contain records that have not been synced yet.
@@ -34,12 +34,12 @@ pub(super) struct Running {
     synced: Option<Watermark>,
 }
 
-impl Running {
+impl RunningEpoch {
     pub(super) fn new(config: &EngineConfig, hotkey: Option<Hotkey>, start: EpochStart) -> Self {
         let EpochStart { epoch, previous, committee, mute } = start;
-        let seats = CommitteeSlots::new(&config.subnet, epoch, &previous, &committee);
-        let seated = hotkey.is_some_and(|hotkey| committee.stake_of(&hotkey).is_some());
-        let key = config.key.clone().filter(|_| seated && !mute);
+        let validators = BftValidatorSet::new(&config.subnet, epoch, &previous, &committee);
+        let is_member = hotkey.is_some_and(|hotkey| committee.stake_of(&hotkey).is_some());
+        let key = config.key.clone().filter(|_| is_member && !mute);
         let params = Params {
             address: Address(hotkey.unwrap_or_default()),
             threshold_params: bft::ThresholdParams::default(),
@@ -48,22 +48,28 @@ impl Running {
             value_payload: bft::ValuePayload::ProposalAndParts,
             enabled: key.is_some(),
         };
-        let state =
-            State::new(Ctx, Height(epoch), seats.clone(), params, QUEUED_HEIGHTS, QUEUED_HEIGHTS);
-        let timeouts = linear(&config.timeouts);
+        let state = State::new(
+            Ctx,
+            Height(epoch),
+            validators.clone(),
+            params,
+            QUEUED_HEIGHTS,
+            QUEUED_HEIGHTS,
+        );
+        let timeouts = linear_timeouts(&config.timeouts);
         let handler = Handler::new(config.subnet, epoch, previous, committee, key, timeouts);
-        Self { state, seats, handler, decided: false, dirty: false, synced: None }
+        Self { state, validators, handler, decided: false, dirty: false, synced: None }
     }
 
     pub(super) fn begin(&mut self, log: &[Vec<u8>]) -> Result<Vec<Output>, EngineError> {
         let height = Height(self.handler.epoch);
         let policy = bft::VoteExtensionPolicy::Disabled;
-        let start = Input::StartHeight(height, self.seats.clone(), false, None, policy);
+        let start = Input::StartHeight(height, self.validators.clone(), false, None, policy);
         if log.is_empty() || injected::is(Bug::LogNotReplayed) {
             self.step(start)?;
             return self.finish();
         }
-        let mut inputs = self.read(log)?;
+        let mut inputs = self.read_log(log)?;
         if injected::is(Bug::LogEndNotReplayed) {
             inputs.pop();
         }
@@ -75,13 +81,13 @@ impl Running {
                 _ => true,
             });
         }
-        self.remember_own(&inputs);
+        self.restore_own_signatures(&inputs);
         self.state.index_wal_entries(inputs.iter());
         self.handler.replaying = true;
         self.step(start)?;
         for (index, input) in inputs.into_iter().enumerate() {
             self.step(input)?;
-            if let Some(reason) = self.handler.refused.take() {
+            if let Some(reason) = self.handler.rejection.take() {
                 let epoch = self.handler.epoch;
                 return Err(EngineError::Unverified { epoch, index, reason });
             }
@@ -93,23 +99,23 @@ impl Running {
         self.handler.replaying = false;
         // The replayed records may not have been synced to disk before the restart.
         self.dirty = self.handler.key.is_some();
-        self.resume()?;
+        self.finish_replay()?;
         self.finish()
     }
 
     /// Remembers this node's signatures in the log, so that they are not mistaken for another
     /// process using the key when peers send them back.
-    fn remember_own(&mut self, inputs: &[Input<Ctx>]) {
+    fn restore_own_signatures(&mut self, inputs: &[Input<Ctx>]) {
         let me = self.state.address().0;
         let signatures = inputs.iter().filter_map(|input| match input {
             Input::Vote(vote) if vote.message.voter.0 == me => Some(vote.signature.0),
             Input::Proposal(one) if one.message.proposer.0 == me => Some(one.signature.0),
             _ => None,
         });
-        self.handler.own.extend(signatures);
+        self.handler.own_signatures.extend(signatures);
     }
 
-    fn read(&self, log: &[Vec<u8>]) -> Result<Vec<Input<Ctx>>, EngineError> {
+    fn read_log(&self, log: &[Vec<u8>]) -> Result<Vec<Input<Ctx>>, EngineError> {
         let epoch = self.handler.epoch;
         let mut reader = wal::Reader::new(epoch);
         let records = log.iter().enumerate();
@@ -123,11 +129,12 @@ impl Running {
 
     /// Finishes a replay: drops the outputs that are obsolete, and repeats the requests for
     /// verdicts and for a cut that are still unanswered.
-    fn resume(&mut self) -> Result<(), EngineError> {
+    fn finish_replay(&mut self) -> Result<(), EngineError> {
         let round = self.round();
-        let said = std::mem::take(&mut self.handler.outputs);
-        let last = said.iter().rposition(|output| matches!(output, Output::RoundStarted { .. }));
-        let (before, since) = said.split_at(last.unwrap_or(0));
+        let replayed = std::mem::take(&mut self.handler.outputs);
+        let last =
+            replayed.iter().rposition(|output| matches!(output, Output::RoundStarted { .. }));
+        let (before, since) = replayed.split_at(last.unwrap_or(0));
         let outputs = &mut self.handler.outputs;
         outputs.push(Output::CancelAll);
         // Peers may still need this node's votes from the previous round, but not older ones.
@@ -149,14 +156,14 @@ impl Running {
             .collect();
         for proposal in open {
             if self.handler.extends(proposal.message.cut.cut()) {
-                let proposal = Box::new(convert::proposal_out(&proposal));
+                let proposal = Box::new(convert::proposal_from_bft(&proposal));
                 self.handler.outputs.push(Output::Judge(proposal));
             } else {
-                self.handler.hopeless.push(proposal.message.cut.cut_id());
+                self.handler.foreign_cuts.push(proposal.message.cut.cut_id());
             }
         }
-        let build = self.handler.build.take().filter(|at| *at == self.round());
-        if let Some(round) = build.filter(|_| self.state.driver.step_is_propose()) {
+        let deferred_build = self.handler.deferred_build.take().filter(|at| *at == self.round());
+        if let Some(round) = deferred_build.filter(|_| self.state.driver.step_is_propose()) {
             self.handler.outputs.push(Output::Build { round });
         }
         // The core republishes recorded votes, but not a recorded proposal.
@@ -167,18 +174,18 @@ impl Running {
             let message = AgreementMessage::Proposal(Box::new(proposal));
             self.handler.outputs.push(Output::Send(message));
         }
-        self.judge_hopeless()
+        self.reject_foreign_cuts()
     }
 
     /// The newest proposal, if it is for the current round.
     fn proposal_of_round(&self) -> Option<Proposal> {
         let proposal = self.handler.proposal.as_ref()?;
-        let current = convert::round_out(proposal.message.round) == self.round();
-        current.then(|| convert::proposal_out(proposal))
+        let current = convert::round_from_bft(proposal.message.round) == self.round();
+        current.then(|| convert::proposal_from_bft(proposal))
     }
 
     pub(super) fn propose(&mut self, round: Round, cut: Cut) -> Result<Vec<Output>, EngineError> {
-        if !self.is_turn(round) {
+        if !self.is_own_turn(round) {
             return Ok(Vec::new());
         }
         // Another member may have proposed the same cut for a later round. The core does not check
@@ -187,8 +194,8 @@ impl Running {
         if let Some(value) = self.verdict(cut.id(), true) {
             self.advance(value)?;
         }
-        if self.is_turn(round) {
-            let (height, round) = (Height(self.handler.epoch), convert::round_in(round));
+        if self.is_own_turn(round) {
+            let (height, round) = (Height(self.handler.epoch), convert::round_to_bft(round));
             let value = LocallyProposedValue::new(height, round, SharedCut::new(cut));
             self.advance(Input::Propose(value))?;
         }
@@ -197,10 +204,10 @@ impl Running {
 
     /// Whether this node is the voting proposer of `round`, and that round is current and in its
     /// propose step.
-    fn is_turn(&self, round: Round) -> bool {
-        let mine = self.seats.proposer(round.get()) == self.state.address().0;
-        let on = round == self.round() && self.state.driver.step_is_propose();
-        on && mine && self.handler.key.is_some()
+    fn is_own_turn(&self, round: Round) -> bool {
+        let mine = self.validators.proposer(round.get()) == self.state.address().0;
+        let is_current = round == self.round() && self.state.driver.step_is_propose();
+        is_current && mine && self.handler.key.is_some()
     }
 
     pub(super) fn judged(&mut self, cut: CutId, valid: bool) -> Result<Vec<Output>, EngineError> {
@@ -217,12 +224,12 @@ impl Running {
         if known.valid == Some(true) || known.valid == Some(valid) {
             return None;
         }
-        let motion = &known.proposal.as_ref()?.message;
+        let unsigned = &known.proposal.as_ref()?.message;
         let value = ProposedValue {
-            height: motion.height,
-            round: motion.round,
-            valid_round: motion.pol_round,
-            proposer: motion.proposer,
+            height: unsigned.height,
+            round: unsigned.round,
+            valid_round: unsigned.pol_round,
+            proposer: unsigned.proposer,
             value: known.cut.clone(),
             validity: bft::Validity::from_bool(valid),
         };
@@ -233,7 +240,7 @@ impl Running {
         if timer.epoch != self.handler.epoch || timer.round != self.round() {
             return Ok(Vec::new());
         }
-        let round = convert::round_in(timer.round);
+        let round = convert::round_to_bft(timer.round);
         let timeout = match timer.kind {
             TimerKind::Propose => bft::Timeout::propose(round),
             TimerKind::Prevote => bft::Timeout::prevote(round),
@@ -261,24 +268,29 @@ impl Running {
             Ok(input) => input,
             Err(reason) => return Ok(Received::Ignored(reason)),
         };
-        let motion = match &input {
+        let unsigned = match &input {
             Input::Proposal(proposal) => Some(proposal.message.clone()),
             _ => None,
         };
-        let whole = matches!(input, Input::PolkaCertificate(_) | Input::RoundCertificate(_));
+        let is_certificate =
+            matches!(input, Input::PolkaCertificate(_) | Input::RoundCertificate(_));
         self.step(input)?;
-        if let Some(reason) = self.handler.refused.take() {
+        if let Some(reason) = self.handler.rejection.take() {
             return Ok(Received::Ignored(reason));
         }
         // The core skips a message that adds nothing new, after verifying none or only some of its
         // signatures. Such a message may be forged, so it must be neither stored nor forwarded.
-        if !(if whole { self.handler.vouched_whole } else { self.handler.vouched }) {
+        if !(if is_certificate {
+            self.handler.certificate_verified
+        } else {
+            self.handler.message_verified
+        }) {
             return Ok(Received::Ignored(Ignored::Repeated));
         }
-        if let Some(motion) = motion {
-            self.handler.let_in(&motion);
+        if let Some(unsigned) = unsigned {
+            self.handler.register_proposal(&unsigned);
         }
-        self.judge_hopeless()?;
+        self.reject_foreign_cuts()?;
         self.finish().map(Received::Accepted)
     }
 
@@ -304,18 +316,18 @@ impl Running {
             self.handler.outputs.push(Output::Misbehaviour(pairs));
         }
         self.handler.decision = Some(Decision { cut, certificate });
-        Received::Accepted(self.collect())
+        Received::Accepted(self.take_outputs())
     }
 
     /// Passes one input to the core, and then marks as invalid any proposed cut that has the wrong
     /// subnet, epoch or previous cut.
     fn advance(&mut self, input: Input<Ctx>) -> Result<(), EngineError> {
         self.step(input)?;
-        self.judge_hopeless()
+        self.reject_foreign_cuts()
     }
 
-    fn judge_hopeless(&mut self) -> Result<(), EngineError> {
-        while let Some(cut) = self.handler.hopeless.pop() {
+    fn reject_foreign_cuts(&mut self) -> Result<(), EngineError> {
+        while let Some(cut) = self.handler.foreign_cuts.pop() {
             if let Some(input) = self.verdict(cut, false) {
                 self.step(input)?;
             }
@@ -330,23 +342,23 @@ impl Running {
             input: input,
             state: state,
             metrics: &(),
-            with: effect => Ok::<_, Infallible>(handler.on(effect))
+            with: effect => Ok::<_, Infallible>(handler.handle(effect))
         );
-        result.map_err(|error| broken(self.handler.epoch, &error))?;
+        result.map_err(|error| engine_error(self.handler.epoch, &error))?;
         self.handler.fault.take().map_or(Ok(()), Err)
     }
 
     fn finish(&mut self) -> Result<Vec<Output>, EngineError> {
-        self.leave_lost_rounds()?;
-        self.handler.fault.take().map_or_else(|| Ok(self.collect()), Err)
+        self.leave_failed_rounds()?;
+        self.handler.fault.take().map_or_else(|| Ok(self.take_outputs()), Err)
     }
 
     /// Stops waiting for precommits in each round that can no longer reach a decision, unless the
     /// round has a minimum duration.
-    fn leave_lost_rounds(&mut self) -> Result<(), EngineError> {
-        while self.handler.decision.is_none() && !self.decided && self.round_is_lost() {
+    fn leave_failed_rounds(&mut self) -> Result<(), EngineError> {
+        while self.handler.decision.is_none() && !self.decided && self.has_round_failed() {
             let round = self.state.round();
-            if !self.handler.leave_lost(round) {
+            if !self.handler.may_leave_failed_round(round) {
                 break;
             }
             self.advance(Input::TimeoutElapsed(bft::Timeout::precommit(round)))?;
@@ -359,7 +371,7 @@ impl Running {
 
     /// Whether more than 2/3 of stake has precommitted nil in the current round. The round then
     /// cannot decide, because a quorum for a cut would have to share honest members with them.
-    fn round_is_lost(&self) -> bool {
+    fn has_round_failed(&self) -> bool {
         let votes = self.state.driver.votes();
         let nil = bft::Threshold::Nil;
         votes.is_threshold_met(&self.state.round(), bft::VoteType::Precommit, nil)
@@ -369,7 +381,7 @@ impl Running {
     ///
     /// All records go first. Writing a record earlier than necessary is always safe, and a single
     /// sync then covers the entire call.
-    fn collect(&mut self) -> Vec<Output> {
+    fn take_outputs(&mut self) -> Vec<Output> {
         let records = std::mem::take(&mut self.handler.records);
         let mut rest = std::mem::take(&mut self.handler.outputs);
         if let Some(decision) = self.handler.decision.take() {
@@ -381,18 +393,22 @@ impl Running {
         let mut outputs: Vec<Output> = records.into_iter().map(Output::Log).collect();
         // Starting round 0 needs no sync, because a restart begins there anyway. Neither does a
         // decision, which becomes durable with its certificate.
-        let promises = rest.iter().any(|output| match output {
+        let needs_durability = rest.iter().any(|output| match output {
             Output::Send(_) | Output::Resend(_) => true,
             Output::RoundStarted { round, .. } => round.get() > 0,
             _ => false,
         });
         let watermark = self.watermark();
-        let news = self.dirty || self.synced != Some(watermark);
-        if injected::is(Bug::SentBeforeSync) && self.handler.key.is_some() && promises && news {
+        let has_changes = self.dirty || self.synced != Some(watermark);
+        if injected::is(Bug::SentBeforeSync)
+            && self.handler.key.is_some()
+            && needs_durability
+            && has_changes
+        {
             self.dirty = false;
             self.synced = Some(watermark);
             rest.push(Output::Sync(watermark));
-        } else if self.handler.key.is_some() && promises && news {
+        } else if self.handler.key.is_some() && needs_durability && has_changes {
             outputs.push(Output::Sync(watermark));
             self.dirty = false;
             self.synced = Some(watermark);
@@ -402,7 +418,7 @@ impl Running {
     }
 
     pub(super) fn round(&self) -> Round {
-        convert::round_out(self.state.round())
+        convert::round_from_bft(self.state.round())
     }
 
     pub(super) fn step_name(&self) -> Step {
@@ -423,7 +439,7 @@ impl Running {
         let locked = state.locked.as_ref().map(|lock| (lock.round, &lock.value));
         let valid = state.valid.as_ref().map(|polka| (polka.round, &polka.value));
         let named =
-            |(round, cut): (bft::Round, &SharedCut)| (convert::round_out(round), cut.cut_id());
+            |(round, cut): (bft::Round, &SharedCut)| (convert::round_from_bft(round), cut.cut_id());
         Watermark {
             epoch: self.handler.epoch,
             round: self.round(),
@@ -434,11 +450,11 @@ impl Running {
     }
 }
 
-fn broken(epoch: Epoch, error: &CoreError<Ctx>) -> EngineError {
+fn engine_error(epoch: Epoch, error: &CoreError<Ctx>) -> EngineError {
     match error {
         CoreError::ReplayDivergence(kind, _, round) => EngineError::ReplayDivergence {
             epoch,
-            round: convert::round_out(*round),
+            round: convert::round_from_bft(*round),
             what: match kind {
                 RecordKind::Prevote => "prevote",
                 RecordKind::Precommit => "precommit",
@@ -449,7 +465,7 @@ fn broken(epoch: Epoch, error: &CoreError<Ctx>) -> EngineError {
     }
 }
 
-const fn linear(timeouts: &Timeouts) -> bft::LinearTimeouts {
+const fn linear_timeouts(timeouts: &Timeouts) -> bft::LinearTimeouts {
     bft::LinearTimeouts {
         propose: timeouts.propose,
         propose_delta: timeouts.delta,

@@ -72,9 +72,11 @@ struct VerdictProto {
 /// returns whether a proposal for the given cut has already been logged.
 pub(super) fn encode(input: &Input<Ctx>, has_proposal: impl Fn(&CutId) -> bool) -> Option<Vec<u8>> {
     let record = match input {
-        Input::Vote(vote) => Record::Vote(convert::vote_out(vote).to_proto()),
-        Input::Proposal(proposal) => Record::Proposal(convert::proposal_out(proposal).to_proto()),
-        Input::PolkaCertificate(polka) => Record::Polka(convert::polka_out(polka).to_proto()),
+        Input::Vote(vote) => Record::Vote(convert::vote_from_bft(vote).to_proto()),
+        Input::Proposal(proposal) => {
+            Record::Proposal(convert::proposal_from_bft(proposal).to_proto())
+        }
+        Input::PolkaCertificate(polka) => Record::Polka(convert::polka_from_bft(polka).to_proto()),
         Input::TimeoutElapsed(timeout) => Record::Timeout(TimeoutProto {
             kind: timeout_number(timeout.kind)?,
             round: timeout.round.as_u32()?,
@@ -128,19 +130,19 @@ impl Reader {
         Ok(match record {
             Record::Vote(vote) => {
                 let vote = Vote::from_proto(vote)?;
-                self.in_epoch(vote.epoch)?;
-                Input::Vote(convert::vote_in(&vote))
+                self.check_epoch(vote.epoch)?;
+                Input::Vote(convert::vote_to_bft(&vote))
             }
             Record::Proposal(proposal) => {
                 let proposal = Proposal::from_proto(proposal)?;
-                self.in_epoch(proposal.epoch)?;
+                self.check_epoch(proposal.epoch)?;
                 let cut = self.remember(proposal.cut.clone());
-                Input::Proposal(convert::proposal_in(&proposal, cut))
+                Input::Proposal(convert::proposal_to_bft(&proposal, cut))
             }
             Record::Polka(polka) => {
                 let polka = PolkaCertificate::from_proto(polka)?;
-                self.in_epoch(polka.epoch)?;
-                Input::PolkaCertificate(convert::polka_in(&polka))
+                self.check_epoch(polka.epoch)?;
+                Input::PolkaCertificate(convert::polka_to_bft(&polka))
             }
             Record::Timeout(timeout) => {
                 let kind = match timeout.kind {
@@ -182,7 +184,7 @@ impl Reader {
         cut
     }
 
-    fn in_epoch(&self, epoch: Epoch) -> Result<(), DecodeError> {
+    fn check_epoch(&self, epoch: Epoch) -> Result<(), DecodeError> {
         if epoch == self.epoch {
             Ok(())
         } else {

@@ -14,17 +14,17 @@ use ganglion_types::{
 use super::{CertificateError, Committee, check_quorum, check_round_stake};
 
 /// Capacity of the cache, enough for two rounds of the largest committee. A full cache is cleared.
-const KEPT: usize = 1_024;
+const CACHE_CAPACITY: usize = 1_024;
 
 /// Valid signatures, each with its signer and the hash that it signs.
 #[derive(Debug, Default)]
-pub(crate) struct Verified {
+pub(crate) struct SignatureCache {
     valid: BTreeSet<([u8; 32], [u8; 32], Signature)>,
     /// Number of signature verifications performed, excluding cache hits.
     pub(crate) count: u64,
 }
 
-impl Verified {
+impl SignatureCache {
     /// Cached version of [`sign::verify`], with the same result.
     pub(crate) fn verify(
         &mut self,
@@ -116,7 +116,7 @@ impl Verified {
     }
 
     fn insert(&mut self, signer: &[u8; 32], hash: &[u8; 32], signature: &Signature) {
-        if self.valid.len() >= KEPT {
+        if self.valid.len() >= CACHE_CAPACITY {
             self.valid.clear();
         }
         self.valid.insert((*signer, *hash, *signature));
@@ -138,7 +138,7 @@ mod tests {
         let key = SigningKey::from_bytes(&[7; 32]);
         let (signer, hash) = (*sign::hotkey_of(&key).as_bytes(), [3; 32]);
         let signature = sign::sign(&key, &hash);
-        let mut verified = Verified::default();
+        let mut verified = SignatureCache::default();
         for _ in 0..2 {
             assert!(verified.verify(&signer, &hash, &signature));
             assert!(!verified.verify(&signer, &[4; 32], &signature));

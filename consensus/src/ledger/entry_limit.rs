@@ -49,30 +49,30 @@ impl State {
         let hotkeys: BTreeSet<Hotkey> = self.entering.keys().map(|(hotkey, _)| *hotkey).collect();
         for hotkey in hotkeys {
             let Some(uid) = self.uid_of(&hotkey) else { continue };
-            let Some((room, one)) = self.entry_room(uid).zip(self.participant(uid)) else {
+            let Some((capacity, one)) = self.entry_room(uid).zip(self.participant(uid)) else {
                 continue;
             };
             let queued = self.entering.range(of_hotkey(hotkey));
             let (own, delegated): (Vec<_>, Vec<_>) = queued
                 .map(|((_, coldkey), amount)| (*coldkey, amount.get()))
                 .partition(|(coldkey, _)| *coldkey == one.coldkey);
-            let room = self.refund_above(hotkey, &own, room.get());
-            self.refund_above(hotkey, &delegated, room);
+            let capacity = self.refund_above(hotkey, &own, capacity.get());
+            self.refund_above(hotkey, &delegated, capacity);
         }
     }
 
-    /// Reduces the queued amounts in proportion until they total at most `room`, refunds the
-    /// excess, and returns the unused part of `room`.
-    fn refund_above(&mut self, hotkey: Hotkey, queued: &[(Coldkey, u64)], room: u64) -> u64 {
+    /// Reduces the queued amounts in proportion until they total at most `capacity`, refunds the
+    /// excess, and returns the unused part of `capacity`.
+    fn refund_above(&mut self, hotkey: Hotkey, queued: &[(Coldkey, u64)], capacity: u64) -> u64 {
         let amounts: Vec<u64> = queued.iter().map(|(_, amount)| *amount).collect();
         let total = amounts.iter().copied().fold(0, u64::saturating_add);
-        if total > room && !injected::has(RuleBug::EntryUnlimited) {
-            for ((coldkey, amount), kept) in queued.iter().zip(split(room, &amounts)) {
+        if total > capacity && !injected::has(RuleBug::EntryUnlimited) {
+            for ((coldkey, amount), kept) in queued.iter().zip(split(capacity, &amounts)) {
                 let excess = Rao::new(amount.saturating_sub(kept));
                 take(&mut self.entering, &(hotkey, *coldkey), excess);
                 self.credit(*coldkey, excess);
             }
         }
-        room.saturating_sub(total)
+        capacity.saturating_sub(total)
     }
 }

@@ -54,7 +54,7 @@ pub struct Share {
 
 /// The result and the payout of one run of Yuma.
 #[derive(Debug)]
-pub(super) struct Closed {
+pub(super) struct ClosedEpoch {
     pub(super) result: EpochResult,
     pub(super) payout: Payout,
 }
@@ -66,7 +66,7 @@ pub(super) fn close(
     state: &mut State,
     forfeits: &BTreeSet<Uid>,
     evaluations: &Evaluations,
-) -> Result<Closed, YumaError> {
+) -> Result<ClosedEpoch, YumaError> {
     let budget = state.hyperparameters().emission;
     let owner_part = state.manifest.owner.map_or(0, |_| fraction(budget.get(), OWNER_CUT));
     let shared = budget.get().saturating_sub(owner_part);
@@ -121,7 +121,7 @@ pub(super) fn close(
     let merit = earned(&output.raw_incentive) || earned(&output.raw_dividends);
     let basis = if merit { Basis::Dividends } else { Basis::Stake };
     let payout = Payout { basis, shared: Rao::new(shared), shares: payout };
-    Ok(Closed { result: EpochResult { header, rows }, payout })
+    Ok(ClosedEpoch { result: EpochResult { header, rows }, payout })
 }
 
 /// Returns `amount * share / 65535`, rounded down. `share` must be at most 65535.
@@ -212,8 +212,8 @@ fn claims(state: &State, output: &EpochOutput, forfeits: &BTreeSet<Uid>) -> Vec<
 /// Yuma gives the owner's uid a permit in addition to the regular ones. That permit is withheld if
 /// the committee would otherwise exceed its maximum size.
 fn grant_permits(state: &mut State, permits: &[bool]) {
-    let crowded = permits.iter().filter(|permit| **permit).count() > limits::COMMITTEE;
-    let refused = state.owner_uid().filter(|_| crowded).map(Uid::index);
+    let is_oversized = permits.iter().filter(|permit| **permit).count() > limits::COMMITTEE;
+    let refused = state.owner_uid().filter(|_| is_oversized).map(Uid::index);
     let permits = permits.iter().enumerate();
     let permits: Vec<bool> = permits.map(|(at, one)| *one && Some(at) != refused).collect();
     let grant = |slot: &mut Option<Participant>, permit: bool| {
@@ -277,10 +277,10 @@ impl Payment {
         let uid = share.uid;
         let one = state.participant(uid);
         let owner = one.map(|one| one.coldkey).unwrap_or_default();
-        let whole = Rao::new(paid);
+        let total = Rao::new(paid);
         let (coldkeys, stakes): (Vec<Coldkey>, Vec<Rao>) = state.delegations(uid).unzip();
         if coldkeys.is_empty() {
-            return Self { uid, owner, paid: whole, kept: whole, delegators: Vec::new() };
+            return Self { uid, owner, paid: total, kept: total, delegators: Vec::new() };
         }
         let validating = split(paid, &[share.mining, share.validating]).pop().unwrap_or(0);
         let take = fraction(validating, one.map_or(0, |one| one.take.into()));
@@ -291,7 +291,7 @@ impl Payment {
         let delegators: Vec<(Coldkey, Rao)> = coldkeys.into_iter().zip(parts).collect();
         let given = sum(delegators.iter().map(|(_, amount)| *amount));
         let kept = Rao::new(paid.saturating_sub(given.get()));
-        Self { uid, owner, paid: whole, kept, delegators }
+        Self { uid, owner, paid: total, kept, delegators }
     }
 }
 

@@ -58,13 +58,13 @@ impl State {
     /// win.
     pub(super) fn external_permits(&self) -> Option<Vec<bool>> {
         let external = self.external.as_ref()?;
-        let may = |(uid, one): &(Uid, &Participant)| {
+        let qualifies = |(uid, one): &(Uid, &Participant)| {
             external.permits.contains(uid)
                 && one.stake_weight() > 0
                 && !self.was_slashed(&one.hotkey)
                 && !self.is_unseated(*uid)
         };
-        let permitted = self.participants().filter(may);
+        let permitted = self.participants().filter(qualifies);
         let mut ranked: Vec<(Reverse<u64>, Uid)> =
             permitted.map(|(uid, one)| (Reverse(one.stake.get()), uid)).collect();
         ranked.sort_unstable();
@@ -81,7 +81,7 @@ impl State {
     ///
     /// With links enabled, the first snapshot must keep members with over 2/3 of the current stake.
     /// Otherwise the first validator to link its hotkey would become the entire committee.
-    pub(super) fn has_members_in(&self, registry: &ExternalRegistry) -> bool {
+    pub(super) fn keeps_committee(&self, registry: &ExternalRegistry) -> bool {
         let member = |member: &ExternalMember| {
             let known = self.uid_of(&member.hotkey).and_then(|uid| self.participant(uid));
             member.permit
@@ -118,11 +118,13 @@ impl State {
     ///
     /// A hotkey that is already registered keeps its role, seed and nonce. A uid that changes hands
     /// loses its weights, bonds and other data, and all entries that refer to it are removed.
-    pub(super) fn take_registry(&mut self, registry: &ExternalRegistry, epoch: Epoch) {
+    pub(super) fn adopt_registry(&mut self, registry: &ExternalRegistry, epoch: Epoch) {
         self.end_absent_links(registry);
         let members = self.acting_members(registry);
-        let next: BTreeMap<Uid, Participant> =
-            members.iter().map(|member| (member.uid, self.seated(member, epoch))).collect();
+        let next: BTreeMap<Uid, Participant> = members
+            .iter()
+            .map(|member| (member.uid, self.participant_for_member(member, epoch)))
+            .collect();
         let last = next.keys().next_back().map_or(0, |uid| uid.index().saturating_add(1));
         let slots = self.slots.len().max(last);
         self.weights.resize(slots, SparseRow::new());
@@ -132,7 +134,7 @@ impl State {
         for uid in uids {
             let hotkey = next.get(&uid).map(|one| one.hotkey);
             if self.participant(uid).map(|one| one.hotkey) != hotkey {
-                self.forget(uid);
+                self.clear_uid_data(uid);
             }
             if let Some(slot) = self.slots.get_mut(uid.index()) {
                 *slot = next.get(&uid).copied();
@@ -141,7 +143,7 @@ impl State {
         self.trim();
         self.uids = index(&self.slots);
         for one in next.values() {
-            self.open(one.coldkey);
+            self.open_account(one.coldkey);
         }
         let permitted = members.iter().filter(|member| member.permit);
         let permits = permitted.map(|member| member.uid).collect();
@@ -155,13 +157,13 @@ impl State {
     }
 
     /// Builds the participant for a snapshot member, keeping the local data of a known hotkey.
-    fn seated(&self, member: &ExternalMember, epoch: Epoch) -> Participant {
-        let was = self.uid_of(&member.hotkey);
-        let mut one = match was.and_then(|uid| self.participant(uid)) {
+    fn participant_for_member(&self, member: &ExternalMember, epoch: Epoch) -> Participant {
+        let previous_uid = self.uid_of(&member.hotkey);
+        let mut one = match previous_uid.and_then(|uid| self.participant(uid)) {
             Some(known) => *known,
             None => Participant::newcomer(&newcomer(member), epoch),
         };
-        if was.is_some_and(|uid| uid != member.uid) {
+        if previous_uid.is_some_and(|uid| uid != member.uid) {
             (one.registered_at, one.last_update) = (epoch, epoch);
         }
         (one.coldkey, one.stake) = (member.coldkey, member.stake);
@@ -178,8 +180,8 @@ const fn newcomer(member: &ExternalMember) -> Newcomer {
 /// The registry observations and snapshots that committee members submitted in one cut.
 #[derive(Debug, Default)]
 pub(super) struct Observed<'a> {
-    pub(super) by: BTreeMap<ExternalPoint, BTreeSet<Hotkey>>,
-    pub(super) shown: BTreeMap<Digest, &'a ExternalRegistry>,
+    pub(super) observers: BTreeMap<ExternalPoint, BTreeSet<Hotkey>>,
+    pub(super) snapshots: BTreeMap<Digest, &'a ExternalRegistry>,
 }
 
 impl<'a> Observed<'a> {
@@ -188,19 +190,23 @@ impl<'a> Observed<'a> {
     /// Members with more than 1/3 of the stake must have observed it, the cut must contain it, and
     /// it must leave a committee. Among several, the newest wins, then the one observed by more
     /// stake, then the lower digest.
-    pub(super) fn taken(&self, before: &State, state: &State) -> Option<&'a ExternalRegistry> {
+    pub(super) fn choose_snapshot(
+        &self,
+        before: &State,
+        state: &State,
+    ) -> Option<&'a ExternalRegistry> {
         let committee = before.committee();
         let total = stake_of(committee.iter().map(|one| one.stake.get()));
         let stakes: BTreeMap<Hotkey, u64> =
             committee.into_iter().map(|one| (one.hotkey, one.stake.get())).collect();
         let candidate = |(point, members): (&ExternalPoint, &BTreeSet<Hotkey>)| {
-            let held = stake_of(members.iter().filter_map(|one| stakes.get(one).copied()));
-            let registry = *self.shown.get(&point.digest)?;
-            let alike = held.saturating_mul(3) > total && registry.point() == *point;
-            let rank = (point.height, held, Reverse(point.digest));
-            (alike && state.has_members_in(registry)).then_some((rank, registry))
+            let stake = stake_of(members.iter().filter_map(|one| stakes.get(one).copied()));
+            let registry = *self.snapshots.get(&point.digest)?;
+            let is_agreed = stake.saturating_mul(3) > total && registry.point() == *point;
+            let rank = (point.height, stake, Reverse(point.digest));
+            (is_agreed && state.keeps_committee(registry)).then_some((rank, registry))
         };
-        let candidates = self.by.iter().filter_map(candidate);
+        let candidates = self.observers.iter().filter_map(candidate);
         candidates.max_by_key(|(rank, _)| *rank).map(|(_, registry)| registry)
     }
 }

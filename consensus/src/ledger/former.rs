@@ -6,7 +6,7 @@
 
 use ganglion_types::{Epoch, Hotkey, Uid};
 
-use super::state::{State, repeatable_epochs};
+use super::state::{State, replay_window_epochs};
 
 /// The record of a hotkey that was rotated out or slashed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,8 +46,8 @@ impl State {
 
     /// The epoch at whose end a former hotkey's record is removed. By then its last signatures are
     /// too old to be evidence, and its proof-of-work registration can no longer be replayed.
-    pub(super) fn forgotten(&self, one: &Former) -> Epoch {
-        let wait = self.hyperparameters().unbonding_epochs.max(repeatable_epochs());
+    pub(super) fn retention_end(&self, one: &Former) -> Epoch {
+        let wait = self.hyperparameters().unbonding_epochs.max(replay_window_epochs());
         Epoch::new(one.epoch.get().saturating_add(wait))
     }
 
@@ -58,13 +58,13 @@ impl State {
     #[must_use]
     pub fn former_until(&self, hotkey: &Hotkey) -> Option<Epoch> {
         let former = self.former.get(hotkey).filter(|_| self.uid_of(hotkey).is_none())?;
-        Some(self.forgotten(former).next())
+        Some(self.retention_end(former).next())
     }
 
     /// The first epoch in which a hotkey that got its uid by rotation may be rotated itself; `None`
     /// if no predecessor of it is recorded.
-    pub(super) fn rotates_from(&self, hotkey: &Hotkey) -> Option<Epoch> {
+    pub(super) fn earliest_rotation(&self, hotkey: &Hotkey) -> Option<Epoch> {
         let before = self.former.values().filter(|one| one.successor == Some(*hotkey));
-        before.map(|one| self.forgotten(one).next()).max()
+        before.map(|one| self.retention_end(one).next()).max()
     }
 }

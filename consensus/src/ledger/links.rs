@@ -48,7 +48,7 @@ impl State {
     /// The first epoch whose cut may change a link again.
     #[must_use]
     pub fn link_changes_from(&self, link: &Link) -> Epoch {
-        self.forgotten(&Former { successor: None, epoch: link.epoch }).next()
+        self.retention_end(&Former { successor: None, epoch: link.epoch }).next()
     }
 
     /// The participant that a link operation signed by `signer` affects. An inclusion list names at
@@ -63,7 +63,7 @@ impl State {
 
     /// Whether the uid behind `key` is liable for messages that `key` signed in `epoch`. With an
     /// external registry, it is liable only for epochs in which the link was in force.
-    pub(super) fn answers_for(&self, key: &Hotkey, epoch: Epoch) -> bool {
+    pub(super) fn is_liable_for(&self, key: &Hotkey, epoch: Epoch) -> bool {
         if self.external.is_none() {
             return true;
         }
@@ -126,7 +126,7 @@ impl State {
         self.check_link(&signer, op)?;
         let (epoch, key) = (self.next_epoch(), (!op.revoke).then_some(signer));
         if self.external.is_some() {
-            self.rename(&op.hotkey, key);
+            self.reassign_uid(&op.hotkey, key);
         } else if key.is_some() {
             self.move_link(&signer, None);
         }
@@ -136,7 +136,7 @@ impl State {
 
     /// Moves the uid of `hotkey` to `key`. With `None`, the uid returns to the hotkey and becomes a
     /// miner, because an sr25519 hotkey cannot sign as a validator.
-    fn rename(&mut self, hotkey: &Hotkey, key: Option<Hotkey>) {
+    fn reassign_uid(&mut self, hotkey: &Hotkey, key: Option<Hotkey>) {
         let (from, to, epoch) =
             (self.acting_key(hotkey), key.unwrap_or(*hotkey), self.next_epoch());
         let Some(uid) = self.uids.remove(&from) else { return };
@@ -145,7 +145,7 @@ impl State {
             self.former.insert(from, Former { successor: Some(to), epoch });
         }
         if key.is_none() {
-            self.silence(uid);
+            self.clear_validator_state(uid);
         }
         if let Some(one) = self.participant_mut(uid) {
             (one.hotkey, one.nonce) = (to, first_nonce(epoch));
@@ -163,7 +163,7 @@ impl State {
     }
 
     /// Removes links that have ended and may change again in the epoch after the one being closed.
-    pub(super) fn forget_links(&mut self) {
+    pub(super) fn remove_ended_links(&mut self) {
         let (links, next) = (std::mem::take(&mut self.links), self.next_epoch().next());
         let stays = |link: &Link| link.key.is_some() || next < self.link_changes_from(link);
         self.links = links.into_iter().filter(|(_, link)| stays(link)).collect();

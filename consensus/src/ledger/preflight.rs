@@ -82,9 +82,9 @@ fn passes_from(state: &State, op: &RegistryOp, failure: &Failure) -> Option<Epoc
             let missing = needed.get().saturating_sub(held.get());
             released_by(state, &Coldkey::new(op.signer), missing)
         }
-        Failure::Price { price, max } => cheap_from(state, *price, *max),
+        Failure::Price { price, max } => affordable_from(state, *price, *max),
         Failure::Revisions { .. } | Failure::OwnRevisions { .. } => {
-            place_from(state, &op.operation, &Coldkey::new(op.signer), failure)
+            revision_capacity_from(state, &op.operation, &Coldkey::new(op.signer), failure)
         }
         _ => None,
     }
@@ -112,7 +112,7 @@ fn released_by(state: &State, coldkey: &Coldkey, missing: u64) -> Option<Epoch> 
 
 /// The first epoch in which the burn price is at most `max`, provided that nobody else registers by
 /// burn; `None` if `min_burn` is above `max`.
-fn cheap_from(state: &State, price: Rao, max: Rao) -> Option<Epoch> {
+fn affordable_from(state: &State, price: Rao, max: Rao) -> Option<Epoch> {
     let least = state.hyperparameters().min_burn;
     if least > max {
         return None;
@@ -127,7 +127,7 @@ fn cheap_from(state: &State, price: Rao, max: Rao) -> Option<Epoch> {
 }
 
 /// The first epoch in which one of the blocking revisions has taken effect or lapsed.
-fn place_from(
+fn revision_capacity_from(
     state: &State,
     operation: &Operation,
     proposer: &Coldkey,

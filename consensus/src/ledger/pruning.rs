@@ -27,7 +27,7 @@ impl State {
         let (mut immune, mut others) = (Vec::new(), Vec::new());
         let (mut former, mut queued) = (Vec::new(), Vec::new());
         for (uid, one) in self.participants() {
-            if one.is_member() || protected.contains(&uid) || epoch < one.leaves_from() {
+            if one.is_member() || protected.contains(&uid) || epoch < one.earliest_exit() {
                 continue;
             }
             if self.is_freshly_carried(one) {
@@ -40,7 +40,7 @@ impl State {
                 Some(entry) if entry.status == SubmissionStatus::Queued => {
                     queued.push((entry.submitted_at, uid));
                 }
-                _ if self.is_paid_former(uid) => former.push(key),
+                _ if self.is_paid_former_leader(uid) => former.push(key),
                 _ if age < rules.immunity_period => immune.push(key),
                 _ => others.push(key),
             }

@@ -116,7 +116,7 @@ pub enum Failure {
     /// The hotkey was recently rotated out or slashed.
     #[error(
         "{hotkey} was replaced by another hotkey or slashed: it may register again {}",
-        again(.until.as_ref())
+        describe_reregistration(.until.as_ref())
     )]
     FormerHotkey {
         /// The former hotkey.
@@ -371,7 +371,7 @@ impl Failure {
 }
 
 /// Describes, for an error message, when a former hotkey may register again.
-pub(super) fn again(until: Option<&Epoch>) -> String {
+pub(super) fn describe_reregistration(until: Option<&Epoch>) -> String {
     until
         .map_or_else(|| "once it has left its uid".into(), |epoch| format!("from epoch {epoch} on"))
 }

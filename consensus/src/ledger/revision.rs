@@ -76,7 +76,7 @@ impl State {
     }
 
     /// Whether the subnet's owner proposed the revision and may decide it alone.
-    fn is_of_owner(&self, revision: &Revision) -> bool {
+    fn is_owner_decision(&self, revision: &Revision) -> bool {
         self.deciding_class(revision.class()) == ParameterClass::Owner
             && self.manifest.owner == Some(revision.proposer)
     }
@@ -103,8 +103,8 @@ impl State {
     #[must_use]
     pub fn support(&self, revision: &Revision) -> Rao {
         let members = self.participants().filter(|(_, one)| one.is_member());
-        let behind = members.filter(|(_, one)| revision.approvals.contains(&one.coldkey));
-        sum(behind.map(|(_, one)| one.stake))
+        let approving = members.filter(|(_, one)| revision.approvals.contains(&one.coldkey));
+        sum(approving.map(|(_, one)| one.stake))
     }
 
     /// The total stake of the committee.
@@ -115,18 +115,18 @@ impl State {
 
     /// The earliest epoch in which a revision can apply if it is approved at the end of `epoch`;
     /// `None` if it lacks the required support.
-    pub(super) fn decided(&self, revision: &Revision, epoch: Epoch) -> Option<Epoch> {
-        let alone = self.is_of_owner(revision);
-        if !alone {
-            let held = u128::from(self.support(revision).get()).saturating_mul(3);
+    pub(super) fn earliest_effective(&self, revision: &Revision, epoch: Epoch) -> Option<Epoch> {
+        let is_owner_only = self.is_owner_decision(revision);
+        if !is_owner_only {
+            let approving_stake = u128::from(self.support(revision).get()).saturating_mul(3);
             let thirds = if injected::has(RuleBug::RevisedByThird) { 1 } else { 2 };
             let all = u128::from(self.committee_stake().get()).saturating_mul(thirds);
-            if held <= all {
+            if approving_stake <= all {
                 return None;
             }
         }
         // New task params may name a new model, so the full delay applies even to the owner.
-        let delay = if alone && revision.task_params.is_none() {
+        let delay = if is_owner_only && revision.task_params.is_none() {
             OWNER_DELAY
         } else {
             self.hyperparameters().revision_delay
@@ -139,7 +139,7 @@ impl State {
     /// fewer uids than are in use.
     #[must_use]
     pub fn revised(&self, changes: &[Change]) -> Option<Parameters> {
-        self.changed(self.parameters, changes)
+        self.with_changes(self.parameters, changes)
     }
 
     /// The parameters of the epoch after the next one. They are already final, because a revision
@@ -149,16 +149,18 @@ impl State {
         let due = self.next_epoch().next();
         let approved = self.revisions.values().filter(|one| one.approved_at.is_some());
         approved.filter(|one| one.effective <= due).fold(self.parameters, |parameters, one| {
-            self.changed(parameters, &one.changes).unwrap_or(parameters)
+            self.with_changes(parameters, &one.changes).unwrap_or(parameters)
         })
     }
 
-    fn changed(&self, mut parameters: Parameters, changes: &[Change]) -> Option<Parameters> {
+    fn with_changes(&self, mut parameters: Parameters, changes: &[Change]) -> Option<Parameters> {
         let set = changes.iter().all(|change| parameters.set(change));
         let rules = &parameters.hyperparameters;
         // With `registry.max_uids`, that field bounds the uids instead.
-        let room = rules.registry_max_uids.is_some() || rules.max_allowed_uids >= self.uid_count();
-        (set && room && parameters.violations(&self.manifest).is_empty()).then_some(parameters)
+        let has_capacity =
+            rules.registry_max_uids.is_some() || rules.max_allowed_uids >= self.uid_count();
+        (set && has_capacity && parameters.violations(&self.manifest).is_empty())
+            .then_some(parameters)
     }
 
     /// Puts `parameters` in force, and clamps the difficulty and the burn price to the new bounds.

@@ -49,7 +49,7 @@ impl State {
     }
 
     /// The epoch from which a validator's absence counts; `None` if it has never been present.
-    fn present_at(&self, uid: Uid) -> Option<Epoch> {
+    fn last_present(&self, uid: Uid) -> Option<Epoch> {
         let one = self.participant(uid)?;
         self.seats.get(&uid).and_then(|seat| seat.heard).or(one.permit.then_some(one.registered_at))
     }
@@ -63,7 +63,7 @@ impl State {
             return None;
         }
         let next = |at: Epoch| Epoch::new(at.get().saturating_add(rules.heartbeat_interval()));
-        Some(self.present_at(uid).map_or(Epoch::GENESIS, next))
+        Some(self.last_present(uid).map_or(Epoch::GENESIS, next))
     }
 
     /// The epoch at whose end a uid loses its permit unless a heartbeat is included by then; `None`
@@ -72,7 +72,7 @@ impl State {
     pub fn absent_from(&self, uid: Uid) -> Option<Epoch> {
         let period = u64::from(self.hyperparameters().extensions.committee.absence_epochs);
         let end = |at: Epoch| Epoch::new(at.get().saturating_add(period));
-        (period > 0).then(|| self.present_at(uid).map_or(Epoch::GENESIS, end))
+        (period > 0).then(|| self.last_present(uid).map_or(Epoch::GENESIS, end))
     }
 
     fn is_overdue(&self, uid: Uid) -> bool {
@@ -97,7 +97,7 @@ impl State {
         let overdue =
             members.filter(|(uid, _)| self.is_overdue(*uid) && !injected::has(RuleBug::AbsentKept));
         let overdue: BTreeSet<_> =
-            overdue.map(|(uid, one)| (self.present_at(uid), uid, one.stake)).collect();
+            overdue.map(|(uid, one)| (self.last_present(uid), uid, one.stake)).collect();
         let (total, mut unseated) = (self.committee_stake().get(), 0_u64);
         for (_, uid, stake) in overdue {
             let more = unseated.saturating_add(stake.get());
@@ -180,7 +180,7 @@ impl State {
     }
 
     /// Records a heartbeat. Returns `false` if the hotkey lost its uid earlier in this cut.
-    pub(super) fn hear(&mut self, hotkey: &Hotkey) -> bool {
+    pub(super) fn record_heartbeat(&mut self, hotkey: &Hotkey) -> bool {
         let (uid, epoch) = (self.uid_of(hotkey), self.next_epoch());
         uid.map(|uid| self.change_seat(uid, |seat| seat.heard = Some(epoch))).is_some()
     }

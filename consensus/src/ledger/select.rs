@@ -11,12 +11,12 @@ use ganglion_types::{
 
 use super::admission::{Registration, admissible};
 use super::external::stake_of;
-use super::sizes::{KindCounts, Saying, required, within_capacity};
+use super::sizes::{KindCounts, VersionKey, required, within_capacity};
 use super::state::State;
 
 /// The limit in one inclusion list on each of proof-of-work registrations, heartbeats and other
 /// hotkey operations: a quarter of the list's operations.
-const LIST_TENANCIES: usize = limits::LIST_OPERATIONS / 4;
+const LIST_GROUP_LIMIT: usize = limits::LIST_OPERATIONS / 4;
 
 /// Selects the items for a member's inclusion list. The same candidates always give the same list.
 ///
@@ -47,11 +47,11 @@ pub fn select(state: &State, candidates: &[Item]) -> Vec<ItemId> {
     let mut operations = pool.registrations();
     operations.extend(pool.registry(state));
     operations.extend(pool.heartbeats(state));
-    let room = limits::LIST_OPERATIONS.saturating_sub(operations.len());
-    let standings = state.priorities(&at_stake);
-    operations.extend(in_turns(&pool.hotkeys, &standings, room.min(LIST_TENANCIES)));
-    let room = limits::LIST_OPERATIONS.saturating_sub(operations.len());
-    operations.extend(in_turns(&pool.accounts, &state.holdings(), room));
+    let capacity = limits::LIST_OPERATIONS.saturating_sub(operations.len());
+    let priorities = state.priorities(&at_stake);
+    operations.extend(round_robin(&pool.hotkeys, &priorities, capacity.min(LIST_GROUP_LIMIT)));
+    let capacity = limits::LIST_OPERATIONS.saturating_sub(operations.len());
+    operations.extend(round_robin(&pool.accounts, &state.holdings(), capacity));
     chosen.append(&mut operations);
     let ids: BTreeSet<&ItemId> = chosen.iter().collect();
     let fitting = required(candidates.iter().filter(|item| ids.contains(&item.id())));
@@ -82,21 +82,21 @@ pub fn propose_items(state: &State, demanded: &[Item], pool: &[Item]) -> Vec<Ite
 /// Operations of each signer by nonce.
 type Queues<K> = BTreeMap<K, BTreeMap<u64, ItemId>>;
 
-/// Takes up to `room` operations round-robin from the signers' queues, highest rank first.
-fn in_turns<K: Ord, R: Ord>(
+/// Takes up to `capacity` operations round-robin from the signers' queues, highest rank first.
+fn round_robin<K: Ord, R: Ord>(
     queues: &Queues<K>,
     ranks: &BTreeMap<K, R>,
-    room: usize,
+    capacity: usize,
 ) -> Vec<ItemId> {
     let mut signers: Vec<_> =
         queues.iter().map(|(key, queue)| (Reverse(ranks.get(key)), key, queue)).collect();
     signers.sort_unstable_by_key(|(rank, key, _)| (*rank, *key));
     let mut waiting: Vec<_> = signers.into_iter().map(|(_, _, queue)| queue.values()).collect();
     let mut chosen = Vec::new();
-    while chosen.len() < room {
+    while chosen.len() < capacity {
         let before = chosen.len();
         let turn = waiting.iter_mut().filter_map(Iterator::next);
-        chosen.extend(turn.take(room.saturating_sub(before)).copied());
+        chosen.extend(turn.take(capacity.saturating_sub(before)).copied());
         if chosen.len() == before {
             break;
         }
@@ -107,7 +107,7 @@ fn in_turns<K: Ord, R: Ord>(
 /// Admissible items, grouped by kind and indexed for selection.
 #[derive(Default)]
 struct Pool {
-    weights: BTreeMap<Saying, (Reverse<u64>, ItemId)>,
+    weights: BTreeMap<VersionKey, (Reverse<u64>, ItemId)>,
     /// The preferred evidence against each offender: whether it is about weights (which ranks
     /// last), and its id.
     evidence: BTreeMap<Hotkey, (bool, ItemId)>,
@@ -125,16 +125,16 @@ struct Pool {
 impl Pool {
     fn add(&mut self, state: &State, item: &Item) {
         let id = item.id();
-        if let Some((saying, seq)) = Saying::of(item) {
+        if let Some((key, seq)) = VersionKey::of(item) {
             let best = (Reverse(seq), id);
-            let held = self.weights.entry(saying).or_insert(best);
-            *held = best.min(*held);
+            let entry = self.weights.entry(key).or_insert(best);
+            *entry = best.min(*entry);
         }
         match item.body() {
             Body::Evidence(evidence) => {
                 let best = (!evidence.slashes(), id);
-                let held = self.evidence.entry(*evidence.offender()).or_insert(best);
-                *held = best.min(*held);
+                let entry = self.evidence.entry(*evidence.offender()).or_insert(best);
+                *entry = best.min(*entry);
             }
             Body::RegistryOp(op) => self.add_operation(state, id, op),
             _ => {}
@@ -145,29 +145,29 @@ impl Pool {
         let signer = Hotkey::new(op.signer);
         match &op.operation {
             Operation::ObserveRegistry { point } => {
-                let held = self.observations.entry(signer).or_insert((id, *point));
-                *held = (id, *point).min(*held);
+                let entry = self.observations.entry(signer).or_insert((id, *point));
+                *entry = (id, *point).min(*entry);
             }
             Operation::ProvideRegistry { registry } => {
-                let held = self.snapshots.entry(registry.digest()).or_insert(id);
-                *held = id.min(*held);
+                let entry = self.snapshots.entry(registry.digest()).or_insert(id);
+                *entry = id.min(*entry);
             }
             operation if operation.is_heartbeat() => {
-                let held = self.heartbeats.entry(signer).or_insert(id);
-                *held = id.min(*held);
+                let entry = self.heartbeats.entry(signer).or_insert(id);
+                *entry = id.min(*entry);
             }
             operation => {
                 if let Some(registration) = Registration::of(op) {
                     let best = (registration.work(state.subnet()), id);
-                    let held = self.registrations.entry(signer).or_insert(best);
-                    *held = best.min(*held);
+                    let entry = self.registrations.entry(signer).or_insert(best);
+                    *entry = best.min(*entry);
                     return;
                 }
                 if let Some(link) = operation.as_link() {
                     // One link operation per participant, queued after its other operations.
                     let queue = self.hotkeys.entry(state.link_subject(signer, link)).or_default();
-                    let held = queue.entry(u64::MAX).or_insert(id);
-                    *held = id.min(*held);
+                    let entry = queue.entry(u64::MAX).or_insert(id);
+                    *entry = id.min(*entry);
                     return;
                 }
                 // If two operations share a nonce, only the lower id is executed, so only it is
@@ -177,8 +177,8 @@ impl Pool {
                 } else {
                     self.accounts.entry(Coldkey::new(op.signer)).or_default()
                 };
-                let held = queue.entry(op.nonce).or_insert(id);
-                *held = id.min(*held);
+                let entry = queue.entry(op.nonce).or_insert(id);
+                *entry = id.min(*entry);
             }
         }
     }
@@ -189,31 +189,32 @@ impl Pool {
     fn registry(&self, state: &State) -> Vec<ItemId> {
         let committee = state.committee();
         let total = stake_of(committee.iter().map(|one| one.stake.get()));
-        let mut words = Vec::new();
-        let mut held: BTreeMap<Digest, u128> = BTreeMap::new();
+        let mut observation_ids = Vec::new();
+        let mut observed_stake: BTreeMap<Digest, u128> = BTreeMap::new();
         for member in committee {
             if let Some((id, point)) = self.observations.get(&member.hotkey) {
-                words.push((Reverse(member.stake), *id));
-                let stake = held.entry(point.digest).or_default();
+                observation_ids.push((Reverse(member.stake), *id));
+                let stake = observed_stake.entry(point.digest).or_default();
                 *stake = stake.saturating_add(member.stake.get().into());
             }
         }
-        words.sort_unstable();
-        let words = words.into_iter().map(|(_, id)| id).take(limits::LIST_OBSERVATIONS);
-        let alike = held.iter().filter(|(_, stake)| stake.saturating_mul(3) > total);
-        let shown = alike.filter_map(|(digest, _)| self.snapshots.get(digest).copied());
-        words.chain(shown.take(limits::LIST_SNAPSHOTS)).collect()
+        observation_ids.sort_unstable();
+        let observation_ids =
+            observation_ids.into_iter().map(|(_, id)| id).take(limits::LIST_OBSERVATIONS);
+        let agreed = observed_stake.iter().filter(|(_, stake)| stake.saturating_mul(3) > total);
+        let snapshot_ids = agreed.filter_map(|(digest, _)| self.snapshots.get(digest).copied());
+        observation_ids.chain(snapshot_ids.take(limits::LIST_SNAPSHOTS)).collect()
     }
 
     /// Selects the weight vectors and commits, then the reveals. Neither limit can be exceeded:
     /// permits are bounded by the committee size, and each has one commit per epoch and mechanism.
     fn weights(&self) -> impl Iterator<Item = ItemId> {
-        let said = |reveals: bool| {
+        let of_kind = |reveals: bool| {
             let all = self.weights.iter();
-            all.filter(move |(saying, _)| (saying.kind == Kind::WeightReveal) == reveals)
+            all.filter(move |(key, _)| (key.kind == Kind::WeightReveal) == reveals)
                 .map(|(_, (_, id))| *id)
         };
-        said(false).take(limits::COMMITTEE).chain(said(true).take(limits::LIST_REVEALS))
+        of_kind(false).take(limits::COMMITTEE).chain(of_kind(true).take(limits::LIST_REVEALS))
     }
 
     fn evidence(&self, at_stake: &BTreeMap<Hotkey, Rao>) -> Vec<ItemId> {
@@ -234,13 +235,14 @@ impl Pool {
             Some((deadline.is_none(), deadline, Reverse(one.stake), *id))
         });
         let ranked: BTreeSet<_> = ranked.collect();
-        let room = if injected::has(RuleBug::HeartbeatsUnlisted) { 0 } else { LIST_TENANCIES };
-        ranked.into_iter().take(room).map(|(.., id)| id).collect()
+        let capacity =
+            if injected::has(RuleBug::HeartbeatsUnlisted) { 0 } else { LIST_GROUP_LIMIT };
+        ranked.into_iter().take(capacity).map(|(.., id)| id).collect()
     }
 
     fn registrations(&self) -> Vec<ItemId> {
         let ranked: BTreeSet<(Digest, ItemId)> = self.registrations.values().copied().collect();
-        ranked.into_iter().take(LIST_TENANCIES).map(|(_, id)| id).collect()
+        ranked.into_iter().take(LIST_GROUP_LIMIT).map(|(_, id)| id).collect()
     }
 }
 
@@ -332,8 +334,8 @@ mod tests {
         };
         let lists: Vec<Vec<ItemId>> = (0..8).map(chosen).collect();
         assert!(lists.iter().all(|list| list.len() == 64 && list[0] == serve[0].id()));
-        let heard = |item: &&Item| lists.iter().any(|list| list.contains(&item.id()));
-        assert_eq!(serve.iter().filter(heard).count(), serve.len());
+        let is_listed = |item: &&Item| lists.iter().any(|list| list.contains(&item.id()));
+        assert_eq!(serve.iter().filter(is_listed).count(), serve.len());
     }
 
     #[test]

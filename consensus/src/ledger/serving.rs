@@ -18,8 +18,8 @@ pub const GATEWAYS_MAX: usize = 8;
 #[must_use]
 pub fn gateways_in(record: &[u8]) -> Vec<Hotkey> {
     let words = str::from_utf8(record).unwrap_or_default().split_ascii_whitespace();
-    let most = if injected::has(RuleBug::GatewaysUnlimited) { usize::MAX } else { GATEWAYS_MAX };
-    words.filter_map(|word| word.parse().ok()).take(most).collect()
+    let limit = if injected::has(RuleBug::GatewaysUnlimited) { usize::MAX } else { GATEWAYS_MAX };
+    words.filter_map(|word| word.parse().ok()).take(limit).collect()
 }
 
 impl State {
@@ -38,12 +38,12 @@ impl State {
     /// miner's capacity.
     #[must_use]
     pub fn callers(&self) -> Option<BTreeMap<Hotkey, Uid>> {
-        let least = self.hyperparameters().extensions.least_stake;
-        if least == 0 {
+        let min_share = self.hyperparameters().extensions.least_stake;
+        if min_share == 0 {
             return None;
         }
         let stakes = self.participants().map(|(_, one)| u128::from(one.stake_weight()));
-        let needed = stakes.fold(0, u128::saturating_add).saturating_mul(least.into());
+        let needed = stakes.fold(0, u128::saturating_add).saturating_mul(min_share.into());
         let needed = if injected::has(RuleBug::SmallValidatorServed) { 0 } else { needed };
         let has_enough = |stake: u64| u128::from(stake).saturating_mul(MILLION.into()) >= needed;
         let mut validators: Vec<_> = (self.participants())

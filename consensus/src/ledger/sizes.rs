@@ -23,7 +23,7 @@ const OPERATIONS_MAX: usize = limits::LIST_OPERATIONS * limits::CUT_FACTOR;
 /// The maximum size in bytes of agreement evidence, or of evidence of two conflicting commits.
 const EVIDENCE_BYTES: usize = 512;
 /// The maximum size in bytes of evidence of two conflicting weight vectors.
-const ROWS_EVIDENCE_BYTES: usize = 50 * 1024;
+const WEIGHTS_EVIDENCE_BYTES: usize = 50 * 1024;
 
 /// The bytes that an item counts against [`limits::CUT_BYTES`].
 ///
@@ -31,7 +31,7 @@ const ROWS_EVIDENCE_BYTES: usize = 50 * 1024;
 /// id even if their sizes differ, and nodes with different proofs must agree on which items fit.
 fn size_in_cut(item: &Item) -> usize {
     match item.body() {
-        Body::Evidence(evidence) if evidence.kind() == Kind::Weights => ROWS_EVIDENCE_BYTES,
+        Body::Evidence(evidence) if evidence.kind() == Kind::Weights => WEIGHTS_EVIDENCE_BYTES,
         Body::Evidence(_) => EVIDENCE_BYTES,
         _ => item.encoded_len(),
     }
@@ -40,14 +40,14 @@ fn size_in_cut(item: &Item) -> usize {
 /// Groups the versions of one weight vector, commit or reveal. An inclusion list names one version,
 /// and a cut contains at most four.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Saying {
+pub(super) struct VersionKey {
     pub(super) kind: Kind,
     signer: Hotkey,
     mechid: u16,
     epoch: Epoch,
 }
 
-impl Saying {
+impl VersionKey {
     /// Returns the item's group and sequence number; `None` unless the item is a weight vector,
     /// commit or reveal.
     pub(super) fn of(item: &Item) -> Option<(Self, u64)> {
@@ -64,7 +64,7 @@ impl Saying {
 /// The number of items of each kind in a cut, and their total size.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KindCounts {
-    weights: BTreeMap<Saying, usize>,
+    weights: BTreeMap<VersionKey, usize>,
     operations: usize,
     evidence: usize,
     others: usize,
@@ -131,8 +131,8 @@ impl KindCounts {
 
     /// Adds one item to the counts.
     pub fn add(&mut self, item: &Item) {
-        let count = match (Saying::of(item), item.kind()) {
-            (Some((saying, _)), _) => self.weights.entry(saying).or_default(),
+        let count = match (VersionKey::of(item), item.kind()) {
+            (Some((key, _)), _) => self.weights.entry(key).or_default(),
             (None, Kind::RegistryOp) => &mut self.operations,
             (None, Kind::Evidence) => &mut self.evidence,
             (None, _) => &mut self.others,
@@ -147,10 +147,8 @@ impl KindCounts {
         if self.bytes.saturating_add(size_in_cut(item)) > limits::CUT_BYTES {
             return false;
         }
-        match (Saying::of(item), item.kind()) {
-            (Some((saying, _)), _) => {
-                self.weights.get(&saying).is_none_or(|count| *count < WEIGHTS_MAX)
-            }
+        match (VersionKey::of(item), item.kind()) {
+            (Some((key, _)), _) => self.weights.get(&key).is_none_or(|count| *count < WEIGHTS_MAX),
             (None, Kind::RegistryOp) => self.operations < OPERATIONS_MAX,
             (None, Kind::Evidence) => self.evidence < EVIDENCE_MAX,
             (None, _) => false,
@@ -171,8 +169,8 @@ impl KindCounts {
     /// The first limit that is exceeded. The counts are checked before the total size.
     pub fn check(&self) -> Result<(), CutSize> {
         let limit = WEIGHTS_MAX;
-        if let Some((saying, count)) = self.weights.iter().find(|(_, count)| **count > limit) {
-            let Saying { kind, signer, .. } = *saying;
+        if let Some((key, count)) = self.weights.iter().find(|(_, count)| **count > limit) {
+            let VersionKey { kind, signer, .. } = *key;
             return Err(CutSize::Weights { kind, signer, count: *count, limit });
         }
         let (count, limit) = (self.evidence, EVIDENCE_MAX);
@@ -209,7 +207,7 @@ pub(super) fn within_capacity<'a>(
     items: impl IntoIterator<Item = &'a Item>,
     counts: &mut KindCounts,
 ) -> Vec<&'a Item> {
-    let mut items = in_turn(items);
+    let mut items = by_priority(items);
     items.retain(|item| {
         let fits = counts.has_capacity_for(item);
         if fits {
@@ -225,18 +223,18 @@ pub(super) fn within_capacity<'a>(
 /// Small items of bounded number come first. Weight vectors and reveals follow, oldest epoch first,
 /// because the oldest commits expire first. Revisions of task params are large and can wait, so
 /// they come last and never displace a reveal.
-fn in_turn<'a>(items: impl IntoIterator<Item = &'a Item>) -> Vec<&'a Item> {
-    let mut versions: BTreeMap<Saying, BTreeSet<(Reverse<u64>, ItemId)>> = BTreeMap::new();
+fn by_priority<'a>(items: impl IntoIterator<Item = &'a Item>) -> Vec<&'a Item> {
+    let mut versions: BTreeMap<VersionKey, BTreeSet<(Reverse<u64>, ItemId)>> = BTreeMap::new();
     let items: Vec<&Item> = items.into_iter().collect();
     for item in &items {
-        if let Some((saying, seq)) = Saying::of(item) {
-            versions.entry(saying).or_default().insert((Reverse(seq), item.id()));
+        if let Some((key, seq)) = VersionKey::of(item) {
+            versions.entry(key).or_default().insert((Reverse(seq), item.id()));
         }
     }
     // As in an inclusion list, the version that counts has the highest `seq`, then the lowest id.
     let counts: BTreeSet<ItemId> =
         versions.values().filter_map(|ids| ids.first().map(|first| first.1)).collect();
-    let turn = |item: &Item| {
+    let priority = |item: &Item| {
         let id = item.id();
         let (rank, epoch) = match item.body() {
             Body::Evidence(evidence) if evidence.slashes() => (0, Epoch::GENESIS),
@@ -249,10 +247,10 @@ fn in_turn<'a>(items: impl IntoIterator<Item = &'a Item>) -> Vec<&'a Item> {
             Body::Weights(row) => (3, row.epoch),
             _ => (4, Epoch::GENESIS),
         };
-        (Saying::of(item).is_some() && !counts.contains(&id), rank, epoch, id)
+        (VersionKey::of(item).is_some() && !counts.contains(&id), rank, epoch, id)
     };
-    let turns: BTreeMap<_, _> = items.into_iter().map(|item| (turn(item), item)).collect();
-    turns.into_values().collect()
+    let ordered: BTreeMap<_, _> = items.into_iter().map(|item| (priority(item), item)).collect();
+    ordered.into_values().collect()
 }
 
 #[cfg(test)]

@@ -189,8 +189,8 @@ pub fn digests(stages: &[Stage]) -> Vec<StageDigest> {
 #[must_use]
 pub fn roots_of(digests: &[StageDigest]) -> Option<Roots> {
     let (tables, [result, committee]) = digests.split_last_chunk()?;
-    let rising = digests.is_sorted_by(|a, b| a.number < b.number);
-    if !rising || result.number != RESULT || committee.number != COMMITTEE {
+    let is_ascending = digests.is_sorted_by(|a, b| a.number < b.number);
+    if !is_ascending || result.number != RESULT || committee.number != COMMITTEE {
         return None;
     }
     Some(Roots {
@@ -248,10 +248,10 @@ mod tests {
         let row = |key: u8, value: u8| (vec![0, key], vec![value]);
         let stage = |rows: &[StageRow]| Stage { number: 5, rows: rows.to_vec() };
         let ours = stage(&[row(1, 1), row(2, 2), row(4, 4)]);
-        let said = |theirs: &[StageRow]| {
+        let describe = |theirs: &[StageRow]| {
             ours.first_difference(&stage(theirs)).map(|found| found.to_string())
         };
-        assert_eq!(said(&ours.rows), None);
+        assert_eq!(describe(&ours.rows), None);
         let cases = [
             (vec![row(1, 1), row(2, 3), row(4, 4)], "bonds, uid 2: 0x02 here, 0x03 there"),
             (vec![row(1, 1), row(4, 4)], "bonds, uid 2: 0x02 here, no such row there"),
@@ -260,7 +260,7 @@ mod tests {
             (vec![], "bonds, uid 1: 0x01 here, no such row there"),
         ];
         for (theirs, expected) in cases {
-            assert_eq!(said(&theirs).as_deref(), Some(expected));
+            assert_eq!(describe(&theirs).as_deref(), Some(expected));
         }
         let longer = stage(&[row(1, 1), row(2, 2), row(4, 4), row(9, 9)]);
         let found = ours.first_difference(&longer).unwrap();

@@ -21,7 +21,7 @@ use super::state::{Participant, State};
 /// At most the committee's stake divided by this number may enter per epoch, and as much may leave.
 const CHURN_DIVISOR: u64 = 10;
 /// An amount below the committee's stake divided by this number counts as 0 in a hotkey's priority.
-const TRIFLE_DIVISOR: u64 = 1_024;
+const DUST_DIVISOR: u64 = 1_024;
 
 /// The rank of a hotkey's operations in an inclusion list, greatest first: its amount at stake,
 /// then a tie-breaking hash that changes with every cut.
@@ -52,8 +52,8 @@ impl Supply {
     /// The sum of all parts.
     #[must_use]
     pub const fn total(&self) -> u128 {
-        let held = self.balances.saturating_add(self.stakes);
-        held.saturating_add(self.entering).saturating_add(self.unbonding)
+        let sum = self.balances.saturating_add(self.stakes);
+        sum.saturating_add(self.entering).saturating_add(self.unbonding)
     }
 }
 
@@ -79,16 +79,16 @@ pub(super) fn of_hotkey(hotkey: Hotkey) -> RangeInclusive<(Hotkey, Coldkey)> {
 /// Adds `amount` to the entry for `key`. Never creates an entry with the value 0.
 pub(super) fn add<K: Ord>(amounts: &mut BTreeMap<K, Rao>, key: K, amount: Rao) {
     if !amount.is_zero() {
-        let held = amounts.entry(key).or_default();
-        *held = Rao::new(held.get().saturating_add(amount.get()));
+        let entry = amounts.entry(key).or_default();
+        *entry = Rao::new(entry.get().saturating_add(amount.get()));
     }
 }
 
 /// Subtracts `amount` from the entry for `key`, saturating, and removes the entry if it reaches 0.
 pub(super) fn take<K: Ord>(amounts: &mut BTreeMap<K, Rao>, key: &K, amount: Rao) {
-    let Some(held) = amounts.get_mut(key) else { return };
-    *held = Rao::new(held.get().saturating_sub(amount.get()));
-    if held.is_zero() {
+    let Some(entry) = amounts.get_mut(key) else { return };
+    *entry = Rao::new(entry.get().saturating_sub(amount.get()));
+    if entry.is_zero() {
         amounts.remove(key);
     }
 }
@@ -152,8 +152,8 @@ impl State {
     #[must_use]
     pub fn staying(&self, uid: Uid, coldkey: &Coldkey) -> Rao {
         let leaving = self.leaving.get(&(uid, *coldkey)).copied().unwrap_or_default();
-        let held = self.staked_by(uid, coldkey);
-        Rao::new(held.get().saturating_sub(leaving.get()))
+        let staked = self.staked_by(uid, coldkey);
+        Rao::new(staked.get().saturating_sub(leaving.get()))
     }
 
     /// The amount that agreement evidence against each hotkey could slash: its stake and unbonding
@@ -163,20 +163,20 @@ impl State {
     /// proof-of-work registration can name any owner.
     #[must_use]
     pub fn at_stake(&self) -> BTreeMap<Hotkey, Rao> {
-        let mut held = BTreeMap::new();
+        let mut staked = BTreeMap::new();
         for (_, one) in self.participants() {
-            add(&mut held, one.hotkey, one.stake);
+            add(&mut staked, one.hotkey, one.stake);
         }
         for ((_, hotkey, _), amount) in &self.unbonding {
-            add(&mut held, *hotkey, *amount);
+            add(&mut staked, *hotkey, *amount);
         }
-        let passed_on =
-            |(name, one): (&Hotkey, &Former)| Some((*name, *held.get(&one.successor?)?));
-        let passed_on: Vec<(Hotkey, Rao)> = self.former.iter().filter_map(passed_on).collect();
-        for (name, amount) in passed_on {
-            add(&mut held, name, amount);
+        let inherited =
+            |(name, one): (&Hotkey, &Former)| Some((*name, *staked.get(&one.successor?)?));
+        let inherited: Vec<(Hotkey, Rao)> = self.former.iter().filter_map(inherited).collect();
+        for (name, amount) in inherited {
+            add(&mut staked, name, amount);
         }
-        held
+        staked
     }
 
     /// The priority of each participant's hotkey operations, given the amounts
@@ -184,14 +184,14 @@ impl State {
     #[must_use]
     pub fn priorities(&self, at_stake: &BTreeMap<Hotkey, Rao>) -> BTreeMap<Hotkey, Priority> {
         let committee = self.committee_stake().get();
-        let trifle = Rao::new(committee.checked_div(TRIFLE_DIVISOR).unwrap_or(0));
-        let standing = |(_, one): (Uid, &Participant)| {
-            let held = at_stake.get(&one.hotkey).copied().filter(|held| *held >= trifle);
+        let dust = Rao::new(committee.checked_div(DUST_DIVISOR).unwrap_or(0));
+        let priority = |(_, one): (Uid, &Participant)| {
+            let staked = at_stake.get(&one.hotkey).copied().filter(|staked| *staked >= dust);
             let parts: [&[u8]; 2] = [self.head.as_bytes(), one.hotkey.as_bytes()];
-            let turn = tagged_hash("ganglion/hotkey-turn", &parts);
-            (one.hotkey, (held.unwrap_or_default(), Reverse(turn)))
+            let tie_breaker = tagged_hash("ganglion/hotkey-turn", &parts);
+            (one.hotkey, (staked.unwrap_or_default(), Reverse(tie_breaker)))
         };
-        self.participants().map(standing).collect()
+        self.participants().map(priority).collect()
     }
 
     /// Former name of [`Self::priorities`].
@@ -206,10 +206,11 @@ impl State {
     /// was never on the committee.
     pub(super) fn has_at_stake(&self, hotkey: &Hotkey, epoch: Epoch) -> bool {
         let member = self.uid_behind(hotkey).and_then(|uid| self.participant(uid));
-        let answers =
-            member.and_then(|one| self.answers_from(one)).is_some_and(|from| from <= epoch);
-        let unbonds = |name: Hotkey| self.unbonding.keys().any(|(_, behind, _)| *behind == name);
-        answers || self.successors(hotkey).any(unbonds)
+        let is_liable =
+            member.and_then(|one| self.liable_from(one)).is_some_and(|from| from <= epoch);
+        let unbonds =
+            |name: Hotkey| self.unbonding.keys().any(|(_, staked_on, _)| *staked_on == name);
+        is_liable || self.successors(hotkey).any(unbonds)
     }
 
     /// For each hotkey with anything at stake, the first epoch whose offences can be slashed.
@@ -218,14 +219,14 @@ impl State {
     /// piece of evidence.
     #[must_use]
     pub fn answering(&self) -> BTreeMap<Hotkey, Epoch> {
-        let seats = self.participants();
-        let seats = seats.filter_map(|(_, one)| Some((one.hotkey, self.answers_from(one)?)));
-        let mut from: BTreeMap<Hotkey, Epoch> = seats.collect();
+        let liable = self.participants();
+        let liable = liable.filter_map(|(_, one)| Some((one.hotkey, self.liable_from(one)?)));
+        let mut from: BTreeMap<Hotkey, Epoch> = liable.collect();
         from.extend(self.unbonding.keys().map(|(_, hotkey, _)| (*hotkey, Epoch::GENESIS)));
-        let passed_on =
+        let inherited =
             |(name, one): (&Hotkey, &Former)| Some((*name, *from.get(&one.successor?)?));
-        let passed_on: Vec<(Hotkey, Epoch)> = self.former.iter().filter_map(passed_on).collect();
-        for (name, epoch) in passed_on {
+        let inherited: Vec<(Hotkey, Epoch)> = self.former.iter().filter_map(inherited).collect();
+        for (name, epoch) in inherited {
             let first = from.entry(name).or_insert(epoch);
             *first = epoch.min(*first);
         }
@@ -238,7 +239,7 @@ impl State {
     /// Offences from an earlier membership cost only the amounts still unbonding from it.
     /// Otherwise, raising `unbonding_epochs` would revive offences that were already settled. With
     /// an external registry nothing unbonds, so the stake is liable for every epoch.
-    fn answers_from(&self, one: &Participant) -> Option<Epoch> {
+    fn liable_from(&self, one: &Participant) -> Option<Epoch> {
         let from = if self.follows() { Epoch::GENESIS } else { one.registered_at.next() };
         (!one.stake.is_zero()).then_some(from)
     }
@@ -250,26 +251,26 @@ impl State {
 
     /// Each delegator's amount on a uid, including amounts that are still entering.
     pub(super) fn delegators(&self, uid: Uid) -> BTreeMap<Coldkey, Rao> {
-        let mut held: BTreeMap<Coldkey, Rao> = self.delegations(uid).collect();
-        let Some(one) = self.participant(uid) else { return held };
+        let mut staked: BTreeMap<Coldkey, Rao> = self.delegations(uid).collect();
+        let Some(one) = self.participant(uid) else { return staked };
         for ((_, coldkey), amount) in self.entering.range(of_hotkey(one.hotkey)) {
             if *coldkey != one.coldkey {
-                add(&mut held, *coldkey, *amount);
+                add(&mut staked, *coldkey, *amount);
             }
         }
-        held
+        staked
     }
 
     /// Ends a coldkey's delegation to a uid. Its entering amount is refunded, and its stake starts
     /// to unbond immediately.
-    pub(super) fn send_away(&mut self, uid: Uid, coldkey: Coldkey, epoch: Epoch) {
+    pub(super) fn evict_delegator(&mut self, uid: Uid, coldkey: Coldkey, epoch: Epoch) {
         let Some(hotkey) = self.participant(uid).map(|one| one.hotkey) else { return };
         if let Some(amount) = self.entering.remove(&(hotkey, coldkey)) {
             self.credit(coldkey, amount);
         }
-        let held = self.staked_by(uid, &coldkey);
+        let staked = self.staked_by(uid, &coldkey);
         if let Some(one) = self.participant_mut(uid) {
-            one.stake = Rao::new(one.stake.get().saturating_sub(held.get()));
+            one.stake = Rao::new(one.stake.get().saturating_sub(staked.get()));
         }
         self.end_delegation(uid, hotkey, coldkey, epoch);
     }
@@ -345,7 +346,7 @@ impl State {
     }
 
     /// Refunds all amounts queued to become stake of `hotkey`.
-    pub(super) fn return_entering(&mut self, hotkey: Hotkey) {
+    pub(super) fn refund_entering(&mut self, hotkey: Hotkey) {
         let waiting: Vec<((Hotkey, Coldkey), Rao)> =
             self.entering.range(of_hotkey(hotkey)).map(|(key, amount)| (*key, *amount)).collect();
         for (key, amount) in waiting {
@@ -363,7 +364,7 @@ impl State {
         let Some(one) = self.participant(uid).copied() else { return };
         let own = self.own_stake(uid);
         let delegating: Vec<Coldkey> = self.delegations(uid).map(|(coldkey, _)| coldkey).collect();
-        self.return_entering(one.hotkey);
+        self.refund_entering(one.hotkey);
         for coldkey in delegating {
             self.end_delegation(uid, one.hotkey, coldkey, epoch);
         }
@@ -377,7 +378,7 @@ impl State {
         if self.external.is_none() && !injected::has(RuleBug::LinkInherited) {
             self.move_link(&one.hotkey, None);
         }
-        self.forget(uid);
+        self.clear_uid_data(uid);
         self.uids.remove(&one.hotkey);
         if let Some(slot) = self.slots.get_mut(uid.index()) {
             *slot = None;
@@ -387,8 +388,8 @@ impl State {
 
     /// Removes trailing vacant slots, restoring the invariant that the last slot is occupied.
     pub(super) fn trim(&mut self) {
-        let held = self.slots.iter().rposition(Option::is_some);
-        let slots = held.map_or(0, |last| last.saturating_add(1));
+        let last_occupied = self.slots.iter().rposition(Option::is_some);
+        let slots = last_occupied.map_or(0, |last| last.saturating_add(1));
         self.slots.truncate(slots);
         self.weights.truncate(slots);
         self.bonds.truncate(slots);

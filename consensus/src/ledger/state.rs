@@ -20,7 +20,7 @@ use super::marking::MarkingRecord;
 use super::records::Record;
 use super::result::EpochResult;
 use super::revision::Revision;
-use super::rows::KnownDigests;
+use super::rows::CachedDigests;
 use super::seats::Seat;
 use crate::yuma::SparseRow;
 
@@ -110,7 +110,7 @@ pub(super) const fn first_nonce(epoch: Epoch) -> u64 {
 
 /// The number of epochs after a proof-of-work registration in which its proof is still recent
 /// enough for the item to be replayed.
-pub(super) fn repeatable_epochs() -> u64 {
+pub(super) fn replay_window_epochs() -> u64 {
     u64::try_from(RECENT_CUTS).unwrap_or(u64::MAX)
 }
 
@@ -145,10 +145,10 @@ impl Participant {
 
     /// The first epoch in which the participant may deregister or be pruned. If it left earlier,
     /// anyone could replay its registration and have it executed a second time.
-    pub(super) fn leaves_from(&self) -> Epoch {
+    pub(super) fn earliest_exit(&self) -> Epoch {
         match self.registered_at {
             Epoch::GENESIS => Epoch::GENESIS,
-            epoch => Epoch::new(epoch.get().saturating_add(repeatable_epochs())),
+            epoch => Epoch::new(epoch.get().saturating_add(replay_window_epochs())),
         }
     }
 
@@ -211,8 +211,8 @@ pub struct State {
     /// An index from hotkey to uid, derived from `slots`.
     pub(super) uids: BTreeMap<Hotkey, Uid>,
     /// Cached table digests. Changing any row makes them stale, so modify only a copy made with
-    /// [`State::to_modify`].
-    pub(super) digests: KnownDigests,
+    /// [`State::mutable_copy`].
+    pub(super) digests: CachedDigests,
 }
 
 impl State {
@@ -280,12 +280,12 @@ impl State {
             links: BTreeMap::new(),
             seats: BTreeMap::new(),
             uids: index(&slots),
-            digests: KnownDigests::default(),
+            digests: CachedDigests::default(),
             slots,
             manifest,
         };
         let mut state = state.inherit()?;
-        state.head = state.cut_zero().id();
+        state.head = state.build_genesis_cut().id();
         Ok(state)
     }
 
@@ -293,10 +293,10 @@ impl State {
     /// because it is derived from the manifest.
     #[must_use]
     pub fn genesis_cut(&self) -> Option<Cut> {
-        (self.chain.epoch == Epoch::GENESIS).then(|| self.cut_zero())
+        (self.chain.epoch == Epoch::GENESIS).then(|| self.build_genesis_cut())
     }
 
-    fn cut_zero(&self) -> Cut {
+    fn build_genesis_cut(&self) -> Cut {
         Cut {
             subnet: self.subnet,
             epoch: Epoch::GENESIS,
@@ -495,7 +495,7 @@ impl State {
     }
 
     /// The account of a coldkey, which is opened if there is none.
-    pub(super) fn open(&mut self, coldkey: Coldkey) -> &mut Account {
+    pub(super) fn open_account(&mut self, coldkey: Coldkey) -> &mut Account {
         let nonce = first_nonce(self.next_epoch());
         self.accounts.entry(coldkey).or_insert(Account { balance: Rao::ZERO, nonce })
     }
@@ -503,7 +503,7 @@ impl State {
     /// Adds `amount` to a coldkey's balance, opening its account if needed. Returns `false` and
     /// leaves the balance unchanged if it would overflow `u64`.
     pub(super) fn credit(&mut self, coldkey: Coldkey, amount: Rao) -> bool {
-        let account = self.open(coldkey);
+        let account = self.open_account(coldkey);
         match account.balance.checked_add(amount) {
             Some(balance) => {
                 account.balance = balance;
@@ -514,12 +514,12 @@ impl State {
     }
 
     /// Places a new participant at a vacant uid, and clears any data left by the previous one.
-    pub(super) fn seat(&mut self, uid: Uid, newcomer: Participant) {
+    pub(super) fn insert_participant(&mut self, uid: Uid, newcomer: Participant) {
         let slots = self.slots.len().max(uid.index().saturating_add(1));
         self.slots.resize(slots, None);
         self.weights.resize(slots, SparseRow::new());
         self.bonds.resize(slots, SparseRow::new());
-        self.forget(uid);
+        self.clear_uid_data(uid);
         if let Some(slot) = self.slots.get_mut(uid.index()) {
             *slot = Some(newcomer);
             self.uids.insert(newcomer.hotkey, uid);
@@ -527,7 +527,7 @@ impl State {
     }
 
     /// Clears a uid's validator state: its weights, bonds, open commits and permit.
-    pub(super) fn silence(&mut self, uid: Uid) {
+    pub(super) fn clear_validator_state(&mut self, uid: Uid) {
         for rows in [&mut self.weights, &mut self.bonds] {
             if let Some(row) = rows.get_mut(uid.index()) {
                 row.clear();
@@ -541,10 +541,10 @@ impl State {
 
     /// Clears the data that a uid's next participant must not inherit, including the entries for
     /// the uid in all other weight and bond vectors.
-    pub(super) fn forget(&mut self, uid: Uid) {
-        self.silence(uid);
-        self.forget_marking(uid);
-        self.forget_contest(uid);
+    pub(super) fn clear_uid_data(&mut self, uid: Uid) {
+        self.clear_validator_state(uid);
+        self.clear_marking(uid);
+        self.clear_contest(uid);
         self.seats.remove(&uid);
         self.records.retain(|(of, _), _| *of != uid || injected::has(RuleBug::RecordsInherited));
         if let Some(value) = self.consensus.as_mut().and_then(|all| all.get_mut(uid.index())) {
@@ -573,8 +573,8 @@ fn genesis_accounts(manifest: &Manifest) -> BTreeMap<Coldkey, Account> {
 
 /// The uid of each hotkey.
 pub(super) fn index(slots: &[Option<Participant>]) -> BTreeMap<Hotkey, Uid> {
-    let held = (0..=u16::MAX).zip(slots);
-    held.filter_map(|(uid, slot)| Some((slot.as_ref()?.hotkey, Uid::new(uid)))).collect()
+    let numbered = (0..=u16::MAX).zip(slots);
+    numbered.filter_map(|(uid, slot)| Some((slot.as_ref()?.hotkey, Uid::new(uid)))).collect()
 }
 
 #[cfg(test)]

@@ -110,7 +110,9 @@ fn yuma2(
         });
         average.blend(row.values, &scratch);
         add_to_columns(row, &mut sums);
-        columns.update(row.values.iter(), &mut maxima, |bond, most| *most = (*most).max(*bond));
+        columns.update(row.values.iter(), &mut maxima, |bond, maximum| {
+            *maximum = (*maximum).max(*bond)
+        });
     }
 
     let sums = ColumnSums::new(sums)?;

@@ -40,7 +40,7 @@ use ganglion_types::ConsensusMode;
 use bonds::{Bonds, Shares};
 use fixed::{Q, proportion};
 use matrix::Matrix;
-use weights::Judgement;
+use weights::Clipped;
 
 /// The result of one epoch. Vectors have one element per uid.
 ///
@@ -155,7 +155,7 @@ fn run_at(
     let kappa = proportion(input.parameters.kappa);
     let consensus = dispatch!(level, simd => median::consensus(simd, &rows, &active_stake, kappa));
     let penalty = proportion(input.parameters.bonds_penalty);
-    let Judgement { trust, incentive } =
+    let Clipped { trust, incentive } =
         dispatch!(level, _ => weights::clip(&mut rows, &consensus, &active_stake, penalty));
 
     let previous = liquid::previous_consensus(input, mode, stored);

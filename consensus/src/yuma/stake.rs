@@ -86,8 +86,8 @@ pub(super) fn permits(input: &EpochInput<'_>, stake: &[Q]) -> Vec<bool> {
 /// The normalised stake of the uids that are active and have a permit or are the owner. All others
 /// get zero.
 pub(super) fn active_stake(input: &EpochInput<'_>, stake: &[Q], active: &[bool]) -> Vec<Q> {
-    let held = (0..input.n).zip(input.validator_permit);
-    let votes = held.map(|(uid, permit)| *permit || input.is_owner(uid));
+    let permits = (0..input.n).zip(input.validator_permit);
+    let votes = permits.map(|(uid, permit)| *permit || input.is_owner(uid));
     let mut voting: Vec<Q> = stake
         .iter()
         .zip(active)

@@ -5,7 +5,7 @@ use super::fixed::{ONE, Q, mul, normalise, total};
 use super::matrix::Row;
 
 /// The results of clipping, by uid.
-pub(super) struct Judgement {
+pub(super) struct Clipped {
     /// The sum of each validator's clipped weights.
     pub(super) trust: Vec<Q>,
     /// Normalised ranks: the stake-weighted sum of the clipped weights on each uid.
@@ -20,7 +20,7 @@ pub(super) fn clip(
     consensus: &[Q],
     active_stake: &[Q],
     penalty: Q,
-) -> Judgement {
+) -> Clipped {
     let n = consensus.len();
     let (mut trust, mut ranks) = (vec![0; n], vec![0_u64; n]);
     let mut clipped = Vec::new();
@@ -40,5 +40,5 @@ pub(super) fn clip(
         });
     }
     normalise(&mut ranks);
-    Judgement { trust, incentive: ranks }
+    Clipped { trust, incentive: ranks }
 }

@@ -13,7 +13,7 @@ use crate::ledger::{Random, check, decide};
 
 /// A description of a test item, before it is signed.
 #[derive(Clone, Debug)]
-enum Saying {
+enum ItemSpec {
     Row { number: u16, seq: u64, choice: u16 },
     Commit { number: u16, seq: u64, choice: u16 },
     Reveal { number: u16, back: u64, seq: u64, said: u64, choice: u16, preimage: bool },
@@ -23,28 +23,28 @@ enum Saying {
     Unstake { number: u16, amount: u64 },
 }
 
-fn sayings() -> impl Strategy<Value = Saying> {
+fn item_specs() -> impl Strategy<Value = ItemSpec> {
     let number = 0..5_u16;
     let (seq, choice) = (0..2_u64, 0..3_u16);
     let common = (number.clone(), seq.clone(), choice.clone());
-    let spoken = |(number, seq, choice)| Saying::Row { number, seq, choice };
-    let hidden = |(number, seq, choice)| Saying::Commit { number, seq, choice };
+    let spoken = |(number, seq, choice)| ItemSpec::Row { number, seq, choice };
+    let hidden = |(number, seq, choice)| ItemSpec::Commit { number, seq, choice };
     let preimage = prop::bool::weighted(0.95);
     prop_oneof![
         3 => common.clone().prop_map(spoken),
         6 => common.prop_map(hidden),
         8 => (number.clone(), 1..5_u64, seq.clone(), 0..3_u64, choice, preimage).prop_map(
             |(number, back, seq, said, choice, preimage)| {
-                Saying::Reveal { number, back, seq, said, choice, preimage }
+                ItemSpec::Reveal { number, back, seq, said, choice, preimage }
             }
         ),
-        1 => (number.clone(), 0..5_u64).prop_map(|(number, back)| Saying::Vote { number, back }),
+        1 => (number.clone(), 0..5_u64).prop_map(|(number, back)| ItemSpec::Vote { number, back }),
         1 => (number.clone(), 0..3_u64, 0..2_u32)
-            .prop_map(|(number, back, round)| Saying::Proposal { number, back, round }),
+            .prop_map(|(number, back, round)| ItemSpec::Proposal { number, back, round }),
         2 => (number.clone(), 0..4_u64, seq, any::<bool>()).prop_map(
-            |(number, back, seq, hidden)| Saying::Twice { number, back, seq, hidden }
+            |(number, back, seq, hidden)| ItemSpec::Twice { number, back, seq, hidden }
         ),
-        1 => (number, 1..40 * Rao::PER_UNIT).prop_map(|(number, amount)| Saying::Unstake { number, amount }),
+        1 => (number, 1..40 * Rao::PER_UNIT).prop_map(|(number, amount)| ItemSpec::Unstake { number, amount }),
     ]
 }
 
@@ -53,12 +53,12 @@ fn row(choice: u16) -> [(u16, u16); 2] {
     [[(4, 65_535), (5, 7)], [(5, 65_535), (6, 9)], [(4, 3), (6, 65_535)]][usize::from(choice)]
 }
 
-fn sign(subnet: &Subnet, state: &State, saying: &Saying) -> Item {
+fn sign(subnet: &Subnet, state: &State, spec: &ItemSpec) -> Item {
     let epoch = state.next_epoch().get();
-    match *saying {
-        Saying::Row { number, seq, choice } => subnet.weights(number, epoch, seq, &row(choice)),
-        Saying::Commit { number, seq, choice } => subnet.commit(number, epoch, seq, &row(choice)),
-        Saying::Reveal { number, back, seq, said, choice, preimage } => {
+    match *spec {
+        ItemSpec::Row { number, seq, choice } => subnet.weights(number, epoch, seq, &row(choice)),
+        ItemSpec::Commit { number, seq, choice } => subnet.commit(number, epoch, seq, &row(choice)),
+        ItemSpec::Reveal { number, back, seq, said, choice, preimage } => {
             let epoch = epoch.saturating_sub(back);
             let mut body =
                 WeightReveal { seq: said, ..subnet.shown(number, epoch, seq, &row(choice)) };
@@ -67,11 +67,11 @@ fn sign(subnet: &Subnet, state: &State, saying: &Saying) -> Item {
             }
             subnet.item(Body::WeightReveal(body), &hot(number))
         }
-        Saying::Vote { number, back } => subnet.double_vote(number, epoch.saturating_sub(back)),
-        Saying::Proposal { number, back, round } => {
+        ItemSpec::Vote { number, back } => subnet.double_vote(number, epoch.saturating_sub(back)),
+        ItemSpec::Proposal { number, back, round } => {
             subnet.double_proposal(number, epoch.saturating_sub(back), round)
         }
-        Saying::Twice { number, back, seq, hidden } => {
+        ItemSpec::Twice { number, back, seq, hidden } => {
             let epoch = epoch.saturating_sub(back);
             let [one, other] = [0, 1].map(|choice| match hidden {
                 true => subnet.commit(number, epoch, seq, &row(choice)),
@@ -79,14 +79,14 @@ fn sign(subnet: &Subnet, state: &State, saying: &Saying) -> Item {
             });
             subnet.double_items(&one, &other)
         }
-        Saying::Unstake { number, amount } => {
+        ItemSpec::Unstake { number, amount } => {
             let nonce = state.account(&crate::fixture::coldkey(number)).nonce;
             subnet.unstake(number, nonce, amount)
         }
     }
 }
 
-fn soup(hidden: bool, grace: u16, fraction: u16) -> Subnet {
+fn test_subnet(hidden: bool, grace: u16, fraction: u16) -> Subnet {
     Subnet::with(&[40, 30, 20, 7].map(|units| units * Rao::PER_UNIT), 3, |manifest| {
         manifest.owner = Some(crate::fixture::coldkey(1));
         let rules = &mut manifest.hyperparameters;
@@ -98,7 +98,7 @@ fn soup(hidden: bool, grace: u16, fraction: u16) -> Subnet {
 }
 
 /// Asserts the invariants of stored commits and weights that apply after any cut.
-fn hidden_rows_hold(state: &State, grace: u16) {
+fn assert_commit_invariants(state: &State, grace: u16) {
     for (key, commit) in state.commits() {
         assert!(key.epoch <= state.epoch());
         assert!(key.epoch.get() + u64::from(grace) >= state.epoch().get(), "it is past its grace");
@@ -148,18 +148,18 @@ proptest! {
 
     #[test]
     fn hidden_weights_and_evidence_are_executed_alike_in_any_order(
-        epochs in prop::collection::vec(prop::collection::vec(sayings(), 0..16), 1..8),
+        epochs in prop::collection::vec(prop::collection::vec(item_specs(), 0..16), 1..8),
         (hidden, grace) in (prop::bool::weighted(0.8), 1..=3_u16),
         fraction in prop_oneof![Just(3_277_u16), Just(u16::MAX), any::<u16>()],
         seed: u64,
     ) {
-        let subnet = soup(hidden, grace, fraction);
+        let subnet = test_subnet(hidden, grace, fraction);
         let mut random = Random(seed);
         let mut state = State::genesis(subnet.manifest.clone()).unwrap();
-        for sayings in epochs {
-            let all: Vec<Item> = sayings.iter().map(|one| sign(&subnet, &state, one)).collect();
+        for specs in epochs {
+            let all: Vec<Item> = specs.iter().map(|one| sign(&subnet, &state, one)).collect();
             let after = decide(close(&state, &all, &mut random));
-            hidden_rows_hold(&after, grace);
+            assert_commit_invariants(&after, grace);
             let back = State::from_rows(after.manifest().clone(), after.head(), &after.rows());
             prop_assert_eq!(back.as_ref(), Ok(&after));
             let mut rows = state.rows();
@@ -181,11 +181,11 @@ proptest! {
 fn every_outcome_comes_up_in_a_long_run() {
     let mut seen: BTreeMap<&str, u32> = BTreeMap::new();
     for seed in 0..4 {
-        let subnet = soup(true, 2, 3_277);
+        let subnet = test_subnet(true, 2, 3_277);
         let mut random = Random(seed);
         let mut state = State::genesis(subnet.manifest.clone()).unwrap();
         for _ in 0..60 {
-            let all = random_sayings(&mut random);
+            let all = random_specs(&mut random);
             let all: Vec<Item> = all.iter().map(|one| sign(&subnet, &state, one)).collect();
             let all: Vec<Item> =
                 all.into_iter().filter(|item| admissible(&state, item).is_ok()).collect();
@@ -204,7 +204,7 @@ fn every_outcome_comes_up_in_a_long_run() {
             let forfeited = executed.payout.shares.iter().filter(|share| share.forfeited).count();
             *seen.entry("forfeited").or_default() += u32::try_from(forfeited).unwrap();
             state = decide(executed);
-            hidden_rows_hold(&state, 2);
+            assert_commit_invariants(&state, 2);
         }
         let slashed = u32::from(state.chain().slashed > Rao::ZERO);
         *seen.entry("slashed").or_default() += slashed;
@@ -216,35 +216,35 @@ fn every_outcome_comes_up_in_a_long_run() {
     }
 }
 
-fn random_sayings(random: &mut Random) -> Vec<Saying> {
+fn random_specs(random: &mut Random) -> Vec<ItemSpec> {
     let mut all = Vec::new();
     for number in 0..4 {
         for _ in 0..1 + random.below(2) {
             let choice = random.number(3);
-            all.push(Saying::Commit { number, seq: random.below(2), choice });
+            all.push(ItemSpec::Commit { number, seq: random.below(2), choice });
         }
         // The commit is one of six possibilities, so a guess matches in about one of three epochs.
         for back in 1..4 {
             for _ in 0..4 {
                 let (seq, choice) = (random.below(2), random.number(3));
                 let said = random.below(3);
-                all.push(Saying::Reveal { number, back, seq, said, choice, preimage: true });
+                all.push(ItemSpec::Reveal { number, back, seq, said, choice, preimage: true });
             }
         }
         if random.below(20) == 0 {
             let (back, seq) = (random.below(4), random.below(2));
-            all.push(Saying::Twice { number, back, seq, hidden: true });
+            all.push(ItemSpec::Twice { number, back, seq, hidden: true });
         }
     }
     if random.below(40) == 0 {
-        all.push(Saying::Vote { number: random.number(4), back: random.below(3) });
+        all.push(ItemSpec::Vote { number: random.number(4), back: random.below(3) });
     }
     all
 }
 
 #[test]
 fn a_commit_says_nothing_about_its_row() {
-    let subnet = soup(true, 1, 3_277);
+    let subnet = test_subnet(true, 1, 3_277);
     let commits = [0, 1].map(|choice| subnet.commit(0, 1, 1, &row(choice)));
     let [one, other] = commits.each_ref().map(|item| match item.body() {
         Body::WeightCommit(WeightCommit { commitment, .. }) => *commitment,

@@ -159,7 +159,7 @@ fn two_hundred_epochs_give_one_state_in_any_order_and_conserve_to_the_rao() {
 
 /// A description of a test item, before it is signed.
 #[derive(Clone, Debug)]
-enum Saying {
+enum ItemSpec {
     Row { number: u16, ahead: u64, seq: u64, row: Vec<(u16, u16)>, preimage: bool },
     Move { kind: u8, number: u16, nonce: u64, other: u16, amount: u64 },
     Register { number: u16, role: Role, difficulty: u64 },
@@ -169,7 +169,7 @@ fn amounts() -> impl Strategy<Value = u64> {
     prop_oneof![1..60_u64, 1..200 * Rao::PER_UNIT, any::<u64>()]
 }
 
-fn sayings() -> impl Strategy<Value = Saying> {
+fn item_specs() -> impl Strategy<Value = ItemSpec> {
     let entry = (0..9_u16, prop_oneof![Just(65_535_u16), any::<u16>()]);
     let rising = prop::collection::btree_map(
         entry.clone().prop_map(|one| one.0),
@@ -181,28 +181,28 @@ fn sayings() -> impl Strategy<Value = Saying> {
     let preimage = prop::bool::weighted(0.95);
     prop_oneof![
         4 => (0..5_u16, ahead, 0..3_u64, row, preimage).prop_map(
-            |(number, ahead, seq, row, preimage)| Saying::Row { number, ahead, seq, row, preimage }
+            |(number, ahead, seq, row, preimage)| ItemSpec::Row { number, ahead, seq, row, preimage }
         ),
         5 => (0..3_u8, 0..9_u16, prop_oneof![8 => 0..3_u64, 1 => any::<u64>()], 0..14_u16, amounts())
             .prop_map(|(kind, number, nonce, other, amount)| {
-                Saying::Move { kind, number, nonce, other, amount }
+                ItemSpec::Move { kind, number, nonce, other, amount }
             }),
         1 => (5..14_u16, prop::bool::ANY, 1..4_u64).prop_map(|(number, validator, difficulty)| {
             let role = if validator { Role::Validator } else { Role::Miner };
-            Saying::Register { number, role, difficulty }
+            ItemSpec::Register { number, role, difficulty }
         }),
     ]
 }
 
-fn sign(subnet: &Subnet, state: &State, saying: &Saying) -> Item {
-    match saying {
-        Saying::Row { number, ahead, seq, row, preimage } => {
+fn sign(subnet: &Subnet, state: &State, spec: &ItemSpec) -> Item {
+    match spec {
+        ItemSpec::Row { number, ahead, seq, row, preimage } => {
             let epoch = state.epoch().get() + ahead;
             let right = subnet.row(*number, epoch, *seq, row);
             let task_preimage = if *preimage { right.task_preimage } else { element(*number, 400) };
             subnet.item(Body::Weights(Weights { task_preimage, ..right }), &hot(*number))
         }
-        Saying::Move { kind, number, nonce, other, amount } => {
+        ItemSpec::Move { kind, number, nonce, other, amount } => {
             let nonce = state.account(&coldkey(*number)).nonce.wrapping_add(*nonce);
             match kind {
                 0 => subnet.stake(*number, nonce, *amount),
@@ -210,14 +210,14 @@ fn sign(subnet: &Subnet, state: &State, saying: &Saying) -> Item {
                 _ => subnet.transfer(*number, nonce, *other, *amount),
             }
         }
-        Saying::Register { number, role, difficulty } => {
+        ItemSpec::Register { number, role, difficulty } => {
             subnet.register(*number, *role, state.head(), *difficulty)
         }
     }
 }
 
 /// Three validators and two miners, with capacity for three more uids.
-fn soup_subnet(owner: bool, yuma3: bool, liquid: bool) -> Subnet {
+fn test_subnet(owner: bool, yuma3: bool, liquid: bool) -> Subnet {
     Subnet::with(&[30, 20, 7], 2, |manifest| {
         manifest.owner = owner.then(|| coldkey(13));
         let rules = &mut manifest.hyperparameters;
@@ -235,15 +235,15 @@ proptest! {
 
     #[test]
     fn any_items_are_executed_alike_or_refused_by_name(
-        epochs in prop::collection::vec(prop::collection::vec(sayings(), 0..14), 1..5),
+        epochs in prop::collection::vec(prop::collection::vec(item_specs(), 0..14), 1..5),
         (owner, yuma3, liquid) in any::<(bool, bool, bool)>(),
         seed: u64,
     ) {
-        let subnet = soup_subnet(owner, yuma3, liquid);
+        let subnet = test_subnet(owner, yuma3, liquid);
         let mut random = Random(seed);
         let mut state = State::genesis(subnet.manifest.clone()).unwrap();
-        for sayings in epochs {
-            let mut all: Vec<Item> = sayings.iter().map(|one| sign(&subnet, &state, one)).collect();
+        for specs in epochs {
+            let mut all: Vec<Item> = specs.iter().map(|one| sign(&subnet, &state, one)).collect();
             let time = state.chain().time + 1;
             let good: Vec<Item> =
                 all.iter().filter(|item| admissible(&state, item).is_ok()).cloned().collect();

@@ -20,7 +20,7 @@ const KEYS: u16 = 12;
 const UNIT: u64 = Rao::PER_UNIT;
 
 /// Configures a subnet of eight uids with short delays, for three validators and three miners.
-fn lively(manifest: &mut Manifest) {
+fn short_delays(manifest: &mut Manifest) {
     manifest.owner = Some(coldkey(0));
     manifest.task.params = Some(model("first"));
     let rules = &mut manifest.hyperparameters;
@@ -62,14 +62,14 @@ impl Clients<'_> {
         self.state.participants().find_map(staying)
     }
 
-    fn speak(&mut self) {
+    fn add_operation(&mut self) {
         let by = self.random.number(KEYS);
         let other = self.random.number(KEYS);
         let most = [100, 2 * UNIT, 40 * UNIT][self.random.below(3) as usize];
         let amount = 1 + self.random.below(most);
         match self.random.below(100) {
-            0..20 => return self.speak_as_hotkey(by),
-            20..22 => return self.offend(by),
+            0..20 => return self.add_hotkey_operation(by),
+            20..22 => return self.add_evidence(by),
             _ => {}
         }
         let nonce = self.nonce(by);
@@ -103,13 +103,13 @@ impl Clients<'_> {
     }
 
     /// Adds evidence that hotkey `by` voted twice in a recent epoch.
-    fn offend(&mut self, by: u16) {
+    fn add_evidence(&mut self, by: u16) {
         let epoch = self.state.next_epoch().get();
         let epoch = epoch.saturating_sub(self.random.below(6)).max(1);
         self.items.push(self.subnet.double_vote(by, epoch));
     }
 
-    fn speak_as_hotkey(&mut self, by: u16) {
+    fn add_hotkey_operation(&mut self, by: u16) {
         let seat = self.state.uid_of(&hotkey(by)).and_then(|uid| self.state.participant(uid));
         let Some(nonce) = seat.map(|one| one.nonce) else {
             let difficulty = self.state.chain().difficulty;
@@ -126,10 +126,10 @@ impl Clients<'_> {
 }
 
 /// Generates `many` random items for one epoch, and returns the admissible ones.
-fn sayings(subnet: &Subnet, state: &State, random: &mut Random, many: u64) -> Vec<Item> {
+fn random_items(subnet: &Subnet, state: &State, random: &mut Random, many: u64) -> Vec<Item> {
     let mut clients = Clients { subnet, state, random, nonces: BTreeMap::new(), items: Vec::new() };
     for _ in 0..many {
-        clients.speak();
+        clients.add_operation();
     }
     let mut items = clients.items;
     items.retain(|item| admissible(state, item).is_ok());
@@ -227,7 +227,11 @@ fn check_preflight(state: &State, item: &Item) {
     }
 }
 
-fn names(applied: &mut BTreeMap<&'static str, u32>, items: &[Item], done: impl Fn(&Item) -> bool) {
+fn count_applied(
+    applied: &mut BTreeMap<&'static str, u32>,
+    items: &[Item],
+    done: impl Fn(&Item) -> bool,
+) {
     for item in items.iter().filter(|item| done(item)) {
         let name = match item.body() {
             Body::RegistryOp(RegistryOp { operation, .. }) => operation.name(),
@@ -243,7 +247,7 @@ fn run(subnet: &Subnet, seed: u64, epochs: u64, many: u64) -> BTreeMap<&'static 
     let mut applied = BTreeMap::new();
     let mut state = State::genesis(subnet.manifest.clone()).unwrap();
     for _ in 0..epochs {
-        let mut items = sayings(subnet, &state, &mut random, many);
+        let mut items = random_items(subnet, &state, &mut random, many);
         let time = state.chain().time + 1;
         let executed = execute(&state, time, &items).unwrap();
         check(&state, &executed, &items);
@@ -252,7 +256,7 @@ fn run(subnet: &Subnet, seed: u64, epochs: u64, many: u64) -> BTreeMap<&'static 
         }
         let outcomes: BTreeMap<_, _> =
             executed.receipts.iter().map(|one| (one.item, one.outcome)).collect();
-        names(&mut applied, &items, |item| outcomes[&item.id()] == Outcome::Applied);
+        count_applied(&mut applied, &items, |item| outcomes[&item.id()] == Outcome::Applied);
         random.shuffle(&mut items);
         assert_eq!(execute(&state, time, &items).as_ref(), Ok(&executed));
         let next = decide(executed);
@@ -275,7 +279,7 @@ proptest! {
         stakes in prop::collection::vec(prop_oneof![1..50_u64, UNIT..60 * UNIT], 3..=3),
         many in 1..24_u64,
     ) {
-        let subnet = Subnet::with(&stakes, 3, lively);
+        let subnet = Subnet::with(&stakes, 3, short_delays);
         run(&subnet, seed, 30, many);
     }
 }
@@ -284,7 +288,7 @@ proptest! {
 /// of a few runs.
 #[test]
 fn every_operation_takes_effect_in_some_run() {
-    let subnet = Subnet::with(&[40 * UNIT, 30 * UNIT, 20 * UNIT], 3, lively);
+    let subnet = Subnet::with(&[40 * UNIT, 30 * UNIT, 20 * UNIT], 3, short_delays);
     let mut applied: BTreeMap<&str, u32> = BTreeMap::new();
     for seed in 0..8 {
         for (name, count) in run(&subnet, seed, 30, 20) {

@@ -11,7 +11,7 @@ use super::PARTS_BEFORE_CHUNKS;
 pub const PRUNED: u32 = 20;
 
 /// Decodes a bundle; `None` unless it has all items of its cut, so that a peer can execute it.
-fn whole(bundle: &[u8]) -> Option<proto::EpochBundle> {
+fn complete_bundle(bundle: &[u8]) -> Option<proto::EpochBundle> {
     let bundle = proto::EpochBundle::decode(bundle).ok()?;
     let named = bundle.cut.as_ref()?.items.len();
     (bundle.items.len() == named).then_some(bundle)
@@ -42,7 +42,7 @@ pub(crate) fn epochs(reader: &Reader, asked: &proto::EpochsRequest) -> Response 
         if bytes > limits::RESPONSE_ITEMS_BYTES && !epochs.is_empty() {
             break;
         }
-        let Some(bundle) = whole(&bundle) else { break };
+        let Some(bundle) = complete_bundle(&bundle) else { break };
         epochs.push(bundle);
     }
     Response::Epochs(proto::Epochs { epochs })
@@ -71,11 +71,11 @@ pub(crate) fn chunk(reader: &Reader, asked: &proto::ChunkRequest) -> Response {
 /// Serves certified cuts without their items. A cut includes its committee only if that differs
 /// from the previous cut's in the response.
 pub(crate) fn cuts(reader: &Reader, asked: &proto::CutsRequest) -> Response {
-    let most = usize::try_from(asked.max).unwrap_or(usize::MAX).min(limits::RESPONSE_CUTS);
+    let max = usize::try_from(asked.max).unwrap_or(usize::MAX).min(limits::RESPONSE_CUTS);
     let mut cuts = Vec::new();
     let mut bytes = 0;
     let mut last_committee = Vec::new();
-    for epoch in (asked.from..).take(most) {
+    for epoch in (asked.from..).take(max) {
         let Some((certified, committee)) = certified(reader, epoch, &last_committee) else { break };
         bytes += certified.encoded_len();
         if bytes > limits::RESPONSE_ITEMS_BYTES && !cuts.is_empty() {
@@ -101,8 +101,8 @@ fn certified(reader: &Reader, epoch: u64, last: &[u8]) -> Option<(proto::Certifi
         return None;
     }
     let committee = committee.unwrap_or_default();
-    let told =
+    let changed =
         (committee != last).then(|| proto::CommitteeMembers::decode(committee.as_slice()).ok());
-    let told = told.flatten();
-    Some((proto::CertifiedCut { cut: Some(cut), certificate, committee: told }, committee))
+    let changed = changed.flatten();
+    Some((proto::CertifiedCut { cut: Some(cut), certificate, committee: changed }, committee))
 }

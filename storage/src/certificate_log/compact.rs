@@ -11,8 +11,8 @@
 use std::{io, path::Path, sync::Arc};
 
 use super::{
-    BUNDLE_BYTES_MAX, Logged, Segment, Shared, lost,
-    segment::{SegmentFile, SegmentHeader, Walked, encode_record, path_of},
+    BUNDLE_BYTES_MAX, Logged, Segment, Shared, damaged_record,
+    segment::{SegmentFile, SegmentHeader, WalkSummary, encode_record, path_of},
 };
 use crate::{disk::write_atomic, error::StoreError, lock::DirectoryLock};
 
@@ -53,7 +53,7 @@ impl Compactor {
         through: u64,
         cut_of: impl FnMut(u64, &[u8]) -> Option<Vec<u8>>,
     ) -> Result<Option<Compacted>, StoreError> {
-        let Ok(_alone) = self.shared.compacting.try_lock() else { return Ok(None) };
+        let Ok(_guard) = self.shared.compacting.try_lock() else { return Ok(None) };
         let segments = self.shared.segments();
         // The last segment is being written to.
         let closed = segments.split_last().map_or(&[][..], |(_, closed)| closed);
@@ -85,9 +85,9 @@ impl Compactor {
         let (records, walked) = records(&file, &path)?;
         if walked.range != segment.range || walked.end != walked.size {
             let epoch = walked.range.map_or(0, |(_, last)| last.saturating_add(1));
-            return Err(lost(epoch, walked.end));
+            return Err(damaged_record(epoch, walked.end));
         }
-        let header = SegmentHeader { end: file.first_end(&walked), ..file.header };
+        let header = SegmentHeader { end: file.original_last_hash(&walked), ..file.header };
         let (mut bytes, header_hash) = header.encode(subnet);
         let mut prev = header_hash;
         for (epoch, record) in records {
@@ -105,14 +105,14 @@ impl Compactor {
             prev = hash;
         }
         let after = bytes.len() as u64;
-        let expected = Walked { last_cut: walked.range.map(|(_, last)| last), ..walked };
+        let expected = WalkSummary { last_cut: walked.range.map(|(_, last)| last), ..walked };
         write_atomic(disk.as_ref(), &path, &bytes, |file| {
             let written = SegmentFile::of(Arc::clone(file), dir, subnet, ordinal);
             let written = written.map_err(io::Error::other)?.walk(u64::MAX, |_, _| Ok(()))?;
-            let whole = written.range == expected.range
+            let is_intact = written.range == expected.range
                 && written.last_cut == expected.last_cut
                 && written.end == after;
-            whole
+            is_intact
                 .then_some(())
                 .ok_or_else(|| io::Error::other("the data read back differs from the data written"))
         })
@@ -122,18 +122,21 @@ impl Compactor {
 }
 
 /// Reads all records of a segment, and returns them with the summary of the walk.
-fn records(file: &SegmentFile, path: &Path) -> Result<(Vec<(u64, Logged)>, Walked), StoreError> {
-    let mut places = Vec::new();
+fn records(
+    file: &SegmentFile,
+    path: &Path,
+) -> Result<(Vec<(u64, Logged)>, WalkSummary), StoreError> {
+    let mut headers = Vec::new();
     let walked = file
         .walk(0, |offset, header| {
-            places.push((offset, *header));
+            headers.push((offset, *header));
             Ok(())
         })
         .map_err(StoreError::io(path))?;
-    let mut records = Vec::with_capacity(places.len());
-    for (offset, header) in places {
+    let mut records = Vec::with_capacity(headers.len());
+    for (offset, header) in headers {
         let record = file.payload(offset, &header).map_err(StoreError::io(path))?;
-        records.push((header.epoch, record.ok_or_else(|| lost(header.epoch, offset))?));
+        records.push((header.epoch, record.ok_or_else(|| damaged_record(header.epoch, offset))?));
     }
     Ok((records, walked))
 }

@@ -32,12 +32,12 @@ use std::{
 };
 
 pub use compact::{Compacted, Compactor};
-pub(crate) use salvage::{behind_damage, latest, rewrite, salvage};
-pub(crate) use scan::Opening;
+pub(crate) use salvage::{intact_suffix, latest_epoch, rewrite, salvage};
+pub(crate) use scan::OpenOptions;
 
 use ganglion_types::injected::{self, Bug, RuleBug};
 
-use self::scan::{Found, last_of, scan, settle_tail};
+use self::scan::{ScanResult, check_tail, last_epoch, scan};
 use self::segment::{
     HEADER_BYTES, RecordHeader, SegmentFile, SegmentHeader, encode_record, ordinals, path_of,
 };
@@ -103,7 +103,7 @@ struct Shared {
     compacting: Mutex<()>,
     /// Offset cache for the most recently read segment: its first epoch, and the record offsets
     /// found so far.
-    bookmarks: Mutex<(u64, Vec<u64>)>,
+    offset_cache: Mutex<(u64, Vec<u64>)>,
 }
 
 /// The range of durable epochs in one segment file.
@@ -116,10 +116,10 @@ struct Segment {
 }
 
 impl Segment {
-    fn push(&mut self, epoch: u64, whole: bool) {
+    fn push(&mut self, epoch: u64, has_items: bool) {
         let first = self.range.map_or(epoch, |(first, _)| first);
         self.range = Some((first, epoch));
-        if !whole {
+        if !has_items {
             self.last_cut = Some(epoch);
         }
     }
@@ -142,7 +142,7 @@ impl Shared {
     }
 
     /// The first epoch from which every record has its items.
-    fn whole_from(&self) -> Option<u64> {
+    fn complete_from(&self) -> Option<u64> {
         let segments = self.segments.read().unwrap_or_else(PoisonError::into_inner);
         let first = segments.first()?.range?.0;
         let last_cut = segments.iter().rev().find_map(|segment| segment.last_cut);
@@ -189,8 +189,8 @@ impl Shared {
             let header = file.record_at(offset).map_err(failed);
             header.map(|header| header.filter(|header| header.epoch == at))
         };
-        let bookmarks = || self.bookmarks.lock().unwrap_or_else(PoisonError::into_inner);
-        let (of, mut offsets) = std::mem::take(&mut *bookmarks());
+        let offset_cache = || self.offset_cache.lock().unwrap_or_else(PoisonError::into_inner);
+        let (of, mut offsets) = std::mem::take(&mut *offset_cache());
         let nearest = (first..=epoch).zip(offsets.iter().copied()).last().filter(|_| of == first);
         // A record's hash covers its file header and offset, so a stale offset into a replaced file
         // fails verification.
@@ -200,21 +200,24 @@ impl Shared {
             None => {
                 let start = HEADER_BYTES as u64;
                 offsets = vec![start];
-                (start, header_at(start, first)?.ok_or_else(|| lost(first, start))?)
+                (start, header_at(start, first)?.ok_or_else(|| damaged_record(first, start))?)
             }
         };
         while header.epoch < epoch {
             let at = header.epoch + 1;
             offset = header.next_offset(offset);
-            header = header_at(offset, at)?.ok_or_else(|| lost(at, offset))?;
+            header = header_at(offset, at)?.ok_or_else(|| damaged_record(at, offset))?;
             offsets.push(offset);
         }
-        *bookmarks() = (first, offsets);
-        read(&file, offset, &header).map_err(failed)?.ok_or_else(|| lost(epoch, offset)).map(Some)
+        *offset_cache() = (first, offsets);
+        read(&file, offset, &header)
+            .map_err(failed)?
+            .ok_or_else(|| damaged_record(epoch, offset))
+            .map(Some)
     }
 }
 
-fn lost(epoch: u64, offset: u64) -> StoreError {
+fn damaged_record(epoch: u64, offset: u64) -> StoreError {
     let damage = Damage::Record { epoch, offset };
     StoreError::Damaged { part: Part::CertificateLog, damage }
 }
@@ -246,7 +249,7 @@ impl CertificateLog {
             segment_epochs,
             segments: RwLock::new(segments),
             compacting: Mutex::new(()),
-            bookmarks: Mutex::default(),
+            offset_cache: Mutex::default(),
         };
         Self {
             shared: Arc::new(shared),
@@ -279,7 +282,7 @@ impl CertificateLog {
             dir,
             subnet,
             segment_epochs,
-            Opening { durable, ..Opening::default() },
+            OpenOptions { durable, ..OpenOptions::default() },
         )
     }
 
@@ -288,11 +291,11 @@ impl CertificateLog {
         dir: &Path,
         subnet: &[u8; 32],
         segment_epochs: u64,
-        opening: Opening,
+        options: OpenOptions,
     ) -> Result<Self, OpenError> {
-        let skimmed = opening.quick.then_some(segment_epochs);
-        let Found { segments, last, walked } = scan(disk.as_ref(), dir, subnet, skimmed)?;
-        settle_tail(dir, &last, &walked, last_of(&segments), opening)?;
+        let skimmed = options.quick.then_some(segment_epochs);
+        let ScanResult { segments, last, walked } = scan(disk.as_ref(), dir, subnet, skimmed)?;
+        check_tail(dir, &last, &walked, last_epoch(&segments), options)?;
         let mut log = Self::with(disk, dir, subnet, segment_epochs.max(1), segments, last);
         log.last_hash = walked.last_hash;
         log.end = walked.end;
@@ -377,7 +380,7 @@ impl CertificateLog {
         let pending = std::mem::take(&mut self.pending);
         self.shared.change(|segments| {
             if let Some(segment) = segments.last_mut() {
-                pending.iter().for_each(|(epoch, whole)| segment.push(*epoch, *whole));
+                pending.iter().for_each(|(epoch, has_items)| segment.push(*epoch, *has_items));
             }
         });
         Ok(())
@@ -446,6 +449,6 @@ impl CertificateReader {
     /// has. `None` for an empty log.
     #[must_use]
     pub fn whole_from(&self) -> Option<u64> {
-        self.0.whole_from()
+        self.0.complete_from()
     }
 }

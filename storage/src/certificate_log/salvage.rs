@@ -52,14 +52,14 @@ fn salvage_from(
             Err(OpenError::Io { path, source }) => return Err(StoreError::Io { path, source }),
             Ok(_) | Err(_) => return Ok(Some((Damage::Header, next))),
         };
-        let mut places = Vec::new();
+        let mut headers = Vec::new();
         let walked = file
             .walk(u64::MAX, |offset, header| {
-                places.push((offset, *header));
+                headers.push((offset, *header));
                 Ok(())
             })
             .map_err(StoreError::io(&path))?;
-        for (offset, header) in places {
+        for (offset, header) in headers {
             let follows = last.is_none_or(|last| last.saturating_add(1) == header.epoch);
             let record = file.payload(offset, &header).map_err(StoreError::io(&path))?;
             match record.filter(|_| follows) {
@@ -75,13 +75,13 @@ fn salvage_from(
             let epoch = last.map_or(1, |last| last.saturating_add(1));
             return Ok(Some((Damage::Record { epoch, offset: walked.end }, next)));
         }
-        link = Some(file.first_end(&walked));
+        link = Some(file.original_last_hash(&walked));
     }
     Ok(None)
 }
 
 /// The intact part of a log after its last damaged segment.
-pub(crate) struct Rest {
+pub(crate) struct IntactSuffix {
     /// Ordinal of the first segment of this part.
     pub(crate) segment: u64,
     /// First and last epoch of this part.
@@ -93,11 +93,11 @@ pub(crate) struct Rest {
 ///
 /// # Errors
 /// Returns any I/O error.
-pub(crate) fn behind_damage(
+pub(crate) fn intact_suffix(
     disk: &dyn Disk,
     dir: &Path,
     subnet: &[u8; 32],
-) -> Result<Option<Rest>, StoreError> {
+) -> Result<Option<IntactSuffix>, StoreError> {
     let end = ordinals(disk, dir).map_err(StoreError::io(dir))?.pop().unwrap_or(0);
     let mut from = 0;
     loop {
@@ -110,7 +110,7 @@ pub(crate) fn behind_damage(
             Some((_, next)) if next <= end => from = next,
             _ => {
                 let epochs = range.filter(|_| from > 0);
-                return Ok(epochs.map(|epochs| Rest { segment: from, epochs }));
+                return Ok(epochs.map(|epochs| IntactSuffix { segment: from, epochs }));
             }
         }
     }
@@ -120,7 +120,7 @@ pub(crate) fn behind_damage(
 ///
 /// # Errors
 /// Returns any I/O error.
-pub(crate) fn latest(
+pub(crate) fn latest_epoch(
     disk: &dyn Disk,
     dir: &Path,
     subnet: &[u8; 32],

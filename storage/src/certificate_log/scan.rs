@@ -4,7 +4,7 @@ use std::path::Path;
 
 use super::{
     Segment, VERIFIED_BYTES,
-    segment::{HEADER_BYTES, SegmentFile, Walked, ordinals, path_of},
+    segment::{HEADER_BYTES, SegmentFile, WalkSummary, ordinals, path_of},
 };
 use crate::{
     disk::Disk,
@@ -16,7 +16,7 @@ const RECENT_SEGMENTS: u64 = 16;
 
 /// Options for opening a log.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Opening {
+pub(crate) struct OpenOptions {
     /// The last epoch that other data proves to have been in the log.
     pub(crate) durable: Option<u64>,
     /// Whether several records after `durable` may have been written without a sync between them.
@@ -27,13 +27,13 @@ pub(crate) struct Opening {
 }
 
 /// The result of scanning a log, before its tail is classified as torn or damaged.
-pub(super) struct Found {
+pub(super) struct ScanResult {
     pub(super) segments: Vec<Segment>,
     pub(super) last: SegmentFile,
-    pub(super) walked: Walked,
+    pub(super) walked: WalkSummary,
 }
 
-pub(super) fn last_of(segments: &[Segment]) -> Option<u64> {
+pub(super) fn last_epoch(segments: &[Segment]) -> Option<u64> {
     segments.iter().rev().find_map(|segment| segment.range).map(|(_, last)| last)
 }
 
@@ -51,14 +51,14 @@ fn skim(
         let file = open(ordinal)?;
         let walked = file.walk(0, |_, _| Ok(())).ok().filter(|walked| walked.end == walked.size)?;
         let segment = Segment { ordinal, range: Some(walked.range?), last_cut: walked.last_cut };
-        Some((segment, file.first_end(&walked)))
+        Some((segment, file.original_last_hash(&walked)))
     };
     let (first, _) = walk(0)?;
     let (_, first_ends) = first.range?;
     let (mut pruned, mut complete) = (0, count);
     while complete - pruned > 1 {
         let middle = pruned.midpoint(complete);
-        match open(middle)?.record_at(HEADER_BYTES as u64).ok()??.whole {
+        match open(middle)?.record_at(HEADER_BYTES as u64).ok()??.has_items {
             true => complete = middle,
             false => pruned = middle,
         }
@@ -88,7 +88,7 @@ pub(super) fn scan(
     dir: &Path,
     subnet: &[u8; 32],
     skimmed: Option<u64>,
-) -> Result<Found, OpenError> {
+) -> Result<ScanResult, OpenError> {
     let damaged = |damage| OpenError::damaged(dir, Part::CertificateLog, damage);
     let numbers = ordinals(disk, dir).map_err(OpenError::io(dir))?;
     let count = numbers.len() as u64;
@@ -112,11 +112,11 @@ pub(super) fn scan(
         }
         // The size of all later segments determines how much of this one is within
         // `VERIFIED_BYTES`.
-        let behind = total.saturating_sub(before).saturating_sub(*size);
+        let later_bytes = total.saturating_sub(before).saturating_sub(*size);
         let walked = file
-            .walk(VERIFIED_BYTES.saturating_sub(behind), |_, _| Ok(()))
+            .walk(VERIFIED_BYTES.saturating_sub(later_bytes), |_, _| Ok(()))
             .map_err(OpenError::io(&path_of(dir, ordinal)))?;
-        let last = last_of(&segments);
+        let last = last_epoch(&segments);
         let follows = match (walked.range, last) {
             (Some((first, _)), Some(last)) => first == last.saturating_add(1),
             _ => true,
@@ -130,21 +130,21 @@ pub(super) fn scan(
         }
         segments.push(Segment { ordinal, range: walked.range, last_cut: walked.last_cut });
         before += size;
-        link = file.first_end(&walked);
+        link = file.original_last_hash(&walked);
         found = Some((file, walked));
     }
     let (last, walked) = found.ok_or_else(|| damaged(Damage::Missing))?;
-    Ok(Found { segments, last, walked })
+    Ok(ScanResult { segments, last, walked })
 }
 
 /// Classifies the bytes after the last valid record: truncates a torn tail, and reports damage as
 /// an error.
-pub(super) fn settle_tail(
+pub(super) fn check_tail(
     dir: &Path,
     last: &SegmentFile,
-    walked: &Walked,
+    walked: &WalkSummary,
     end: Option<u64>,
-    Opening { durable, grouped, .. }: Opening,
+    OpenOptions { durable, grouped, .. }: OpenOptions,
 ) -> Result<(), OpenError> {
     let path = path_of(dir, last.header.ordinal);
     let lost = end.map_or(1, |end| end + 1);

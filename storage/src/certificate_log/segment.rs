@@ -57,7 +57,7 @@ impl SegmentHeader {
 /// A record header whose hash has been verified.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct RecordHeader {
-    pub(super) whole: bool,
+    pub(super) has_items: bool,
     pub(super) length: usize,
     pub(super) epoch: u64,
     pub(super) prev: [u8; 32],
@@ -81,7 +81,7 @@ pub(super) struct SegmentFile {
 
 /// Summary of a walk along a segment's hash chain.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Walked {
+pub(super) struct WalkSummary {
     /// First and last epoch with a valid record.
     pub(super) range: Option<(u64, u64)>,
     /// Last epoch without items.
@@ -184,9 +184,9 @@ impl SegmentFile {
         let read = file.read_at(0, &mut found);
         let read = read.map_err(OpenError::io(&path_of(dir, ordinal)))?;
         let (covered, digest) = found.split_last_chunk::<32>().ok_or_else(damaged)?;
-        let holds = read == HEADER_BYTES && hash(&HEADER_CONTEXT, &[covered]) == *digest;
+        let is_valid = read == HEADER_BYTES && hash(&HEADER_CONTEXT, &[covered]) == *digest;
         let mut fields = Fields::new(covered);
-        if !holds || fields.array::<8>().as_ref() != Some(MAGIC) {
+        if !is_valid || fields.array::<8>().as_ref() != Some(MAGIC) {
             return Err(damaged());
         }
         let format = fields.u32().ok_or_else(damaged)?;
@@ -213,7 +213,7 @@ impl SegmentFile {
     fn decode(&self, offset: u64, bytes: &[u8; RECORD_HEADER_BYTES]) -> Option<RecordHeader> {
         let (covered, found) = bytes.split_last_chunk::<32>()?;
         let mut fields = Fields::new(covered);
-        let whole = match &fields.array::<4>()? {
+        let has_items = match &fields.array::<4>()? {
             COMPLETE_MAGIC => true,
             CUT_MAGIC => false,
             _ => return None,
@@ -222,7 +222,7 @@ impl SegmentFile {
         let epoch = fields.u64()?;
         let (prev, digest) = (fields.array()?, fields.array()?);
         (length <= BUNDLE_BYTES_MAX && record_hash(&self.header_hash, offset, covered) == *found)
-            .then_some(RecordHeader { whole, length, epoch, prev, digest, hash: *found })
+            .then_some(RecordHeader { has_items, length, epoch, prev, digest, hash: *found })
     }
 
     /// The record header at `offset`, if a valid one is there.
@@ -238,7 +238,7 @@ impl SegmentFile {
     pub(super) fn payload(&self, offset: u64, header: &RecordHeader) -> io::Result<Option<Logged>> {
         let payload = self.unchecked_payload(offset, header.length)?;
         let intact = payload.len() == header.length && payload_digest(&payload) == header.digest;
-        let logged = if header.whole { Logged::Whole(payload) } else { Logged::Cut(payload) };
+        let logged = if header.has_items { Logged::Whole(payload) } else { Logged::Cut(payload) };
         Ok(intact.then_some(logged))
     }
 
@@ -257,9 +257,9 @@ impl SegmentFile {
         &self,
         verified: u64,
         mut each: impl FnMut(u64, &RecordHeader) -> io::Result<()>,
-    ) -> io::Result<Walked> {
+    ) -> io::Result<WalkSummary> {
         let size = self.file.size()?;
-        let mut walked = Walked {
+        let mut walked = WalkSummary {
             range: None,
             last_cut: None,
             last_hash: self.header_hash,
@@ -277,7 +277,7 @@ impl SegmentFile {
                 break;
             }
             each(walked.end, &header)?;
-            if !header.whole {
+            if !header.has_items {
                 walked.last_cut = Some(header.epoch);
             }
             let first = walked.range.map_or(header.epoch, |(first, _)| first);
@@ -289,7 +289,7 @@ impl SegmentFile {
     }
 
     /// The original (pre-compaction) hash of the last record, to which the next segment links.
-    pub(super) fn first_end(&self, walked: &Walked) -> [u8; 32] {
+    pub(super) fn original_last_hash(&self, walked: &WalkSummary) -> [u8; 32] {
         if self.header.end == [0; 32] { walked.last_hash } else { self.header.end }
     }
 

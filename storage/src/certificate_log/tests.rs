@@ -25,7 +25,7 @@ fn cut(epoch: u64) -> Vec<u8> {
     vec![epoch as u8; 3]
 }
 
-fn whole(epoch: u64) -> Logged {
+fn with_items(epoch: u64) -> Logged {
     Logged::Whole(bundle(epoch))
 }
 
@@ -47,7 +47,7 @@ fn segments_of(epochs: std::ops::RangeInclusive<u64>, length: u64) -> FaultyDisk
     let disk = empty();
     let mut log = open_segments(&disk, length, None).unwrap();
     for epoch in epochs {
-        log.append(epoch, &whole(epoch)).unwrap();
+        log.append(epoch, &with_items(epoch)).unwrap();
         log.sync().unwrap();
     }
     disk
@@ -72,7 +72,7 @@ fn epochs_read_back_over_several_segments_and_a_reopen() {
     assert_eq!((log.first(), log.last()), (Some(1), Some(100)));
     let reader = log.reader();
     for epoch in 1..=100 {
-        assert_eq!(reader.read(epoch).unwrap().unwrap(), whole(epoch));
+        assert_eq!(reader.read(epoch).unwrap().unwrap(), with_items(epoch));
     }
     assert!(reader.read(0).unwrap().is_none() && reader.read(101).unwrap().is_none());
 }
@@ -82,10 +82,10 @@ fn a_log_may_begin_at_any_epoch_but_has_no_gaps() {
     let disk = log_of(40..=60);
     let mut log = open(&disk, None).unwrap();
     assert_eq!(log.first(), Some(40));
-    assert_eq!(log.reader().read(57).unwrap().unwrap(), whole(57));
-    let refused = log.append(62, &whole(62)).unwrap_err();
+    assert_eq!(log.reader().read(57).unwrap().unwrap(), with_items(57));
+    let refused = log.append(62, &with_items(62)).unwrap_err();
     assert!(matches!(refused, StoreError::OutOfOrder { expected: 61, .. }));
-    let refused = log.append(60, &whole(60)).unwrap_err();
+    let refused = log.append(60, &with_items(60)).unwrap_err();
     assert!(matches!(refused, StoreError::OutOfOrder { expected: 61, .. }));
 }
 
@@ -94,10 +94,10 @@ fn nothing_is_readable_before_its_sync() {
     let disk = log_of(1..=1);
     let mut log = open(&disk, None).unwrap();
     let reader = log.reader();
-    log.append(2, &whole(2)).unwrap();
+    log.append(2, &with_items(2)).unwrap();
     assert!(reader.read(2).unwrap().is_none());
     log.sync().unwrap();
-    assert_eq!(reader.read(2).unwrap().unwrap(), whole(2));
+    assert_eq!(reader.read(2).unwrap().unwrap(), with_items(2));
 }
 
 #[test]
@@ -236,12 +236,12 @@ fn compact(log: &CertificateLog, through: u64) -> Result<Vec<(u64, u64)>, StoreE
 }
 
 /// Asserts that epochs up to `gone` have no items, and that the later ones up to `last` do.
-fn assert_holds(log: &CertificateLog, gone: u64, last: u64) {
+fn assert_compacted_through(log: &CertificateLog, gone: u64, last: u64) {
     let reader = log.reader();
     assert_eq!(reader.range(), Some((1, last)));
     assert_eq!(reader.whole_from(), Some(gone + 1));
     for epoch in 1..=last {
-        let expected = if epoch <= gone { Logged::Cut(cut(epoch)) } else { whole(epoch) };
+        let expected = if epoch <= gone { Logged::Cut(cut(epoch)) } else { with_items(epoch) };
         assert_eq!(reader.read(epoch).unwrap(), Some(expected), "epoch {epoch}");
     }
 }
@@ -252,16 +252,16 @@ fn items_go_by_whole_segments_up_to_the_epoch_given_and_never_from_the_last() {
     assert_eq!(compact(&log, 3).unwrap(), []);
     assert_eq!(compact(&log, 11).unwrap(), [(1, 4), (5, 8)]);
     assert_eq!(compact(&log, 11).unwrap(), [], "again");
-    assert_holds(&log, 8, 14);
+    assert_compacted_through(&log, 8, 14);
     let mut log = open_segments(&disk, 4, Some(14)).unwrap();
-    assert_holds(&log, 8, 14);
+    assert_compacted_through(&log, 8, 14);
     assert_eq!(compact(&log, 100).unwrap(), [(9, 12)]);
     for epoch in 15..=18 {
-        log.append(epoch, &whole(epoch)).unwrap();
+        log.append(epoch, &with_items(epoch)).unwrap();
         log.sync().unwrap();
     }
-    assert_holds(&log, 12, 18);
-    assert_holds(&open_segments(&disk, 4, Some(18)).unwrap(), 12, 18);
+    assert_compacted_through(&log, 12, 18);
+    assert_compacted_through(&open_segments(&disk, 4, Some(18)).unwrap(), 12, 18);
 }
 
 #[test]
@@ -278,7 +278,7 @@ fn a_segment_of_which_one_record_cannot_be_cut_stays() {
     let (disk, log) = segments();
     let left = log.compactor(None).compact(8, |epoch, _| (epoch != 3).then(|| cut(epoch)));
     assert_eq!(left.unwrap(), None);
-    assert_holds(&open_segments(&disk, 4, Some(14)).unwrap(), 0, 14);
+    assert_compacted_through(&open_segments(&disk, 4, Some(14)).unwrap(), 0, 14);
 }
 
 #[test]
@@ -314,7 +314,7 @@ fn any_flip_in_a_compacted_log_or_a_segment_that_is_gone_or_foreign_is_damage() 
     }
     let other = segments_of(1..=14, 4);
     let mut log = open_segments(&other, 4, Some(14)).unwrap();
-    log.append(15, &whole(15)).unwrap();
+    log.append(15, &with_items(15)).unwrap();
     let foreign = empty();
     let mut log = open_segments(&foreign, 4, None).unwrap();
     for epoch in 1..=14 {
@@ -334,7 +334,7 @@ fn wherever_the_power_goes_while_items_are_removed_no_epoch_is_lost() {
         let mut last = 9;
         let mut go = || {
             for epoch in 10..=14 {
-                log.append(epoch, &whole(epoch))?;
+                log.append(epoch, &with_items(epoch))?;
                 log.sync()?;
                 last = epoch;
                 compact(&log, epoch.saturating_sub(5))?;
@@ -366,9 +366,9 @@ fn wherever_the_power_goes_while_items_are_removed_no_epoch_is_lost() {
             let gone = log.reader().whole_from().unwrap() - 1;
             assert!(gone <= 8 && gone.is_multiple_of(4), "{what}: {gone}");
             half_done += u64::from(gone == 4);
-            assert_holds(&log, gone, last);
+            assert_compacted_through(&log, gone, last);
             compact(&log, 9).unwrap();
-            assert_holds(&open_segments(&disk, 4, Some(last)).unwrap(), 8, last);
+            assert_compacted_through(&open_segments(&disk, 4, Some(last)).unwrap(), 8, last);
         }
     }
     assert!(half_done > 20, "{half_done}");
@@ -389,21 +389,21 @@ fn a_failing_disk_costs_no_epoch_either() {
             let reader = log.reader();
             let gone = reader.whole_from().unwrap() - 1;
             // A replaced segment counts as compacted only once its directory is synced.
-            let is_unsynced = reader.read(gone + 1).unwrap() != Some(whole(gone + 1));
+            let is_unsynced = reader.read(gone + 1).unwrap() != Some(with_items(gone + 1));
             assert!(!is_unsynced || (failed && sync), "{nth}, {sync}");
             let replaced = if is_unsynced { gone + 4 } else { gone };
             for epoch in 1..=14 {
                 let expected =
-                    if epoch <= replaced { Logged::Cut(cut(epoch)) } else { whole(epoch) };
+                    if epoch <= replaced { Logged::Cut(cut(epoch)) } else { with_items(epoch) };
                 assert_eq!(reader.read(epoch).unwrap(), Some(expected), "epoch {epoch}");
             }
             disk.crash(Crash::LoseAll);
             let log = open_segments(&disk, 4, Some(14)).unwrap();
             let gone = log.reader().whole_from().unwrap() - 1;
-            assert_holds(&log, gone, 14);
+            assert_compacted_through(&log, gone, 14);
             assert!(failed || gone == 8, "{nth}, {sync}");
             compact(&log, 8).unwrap();
-            assert_holds(&log, 8, 14);
+            assert_compacted_through(&log, 8, 14);
         }
     }
 }

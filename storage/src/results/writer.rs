@@ -6,7 +6,7 @@ use ganglion_types::injected::{self, RuleBug};
 
 use super::{Record, ResultFiles, Slot, index::Index, lock};
 use crate::{
-    disk::{DiskFile, parent, remove_if_there},
+    disk::{DiskFile, parent, remove_if_exists},
     error::StoreError,
 };
 
@@ -113,7 +113,7 @@ impl ResultWriter {
         self.active.take_if(|active| active.first == first);
         lock(&self.files.0.files).remove(&first);
         let path = self.files.path(first);
-        remove_if_there(self.files.0.disk.as_ref(), &path).map_err(StoreError::io(&path))
+        remove_if_exists(self.files.0.disk.as_ref(), &path).map_err(StoreError::io(&path))
     }
 
     /// Makes the file for `epoch` the active one, syncing the previously active file first.

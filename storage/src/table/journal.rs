@@ -3,7 +3,7 @@
 
 use super::{
     Tables,
-    row::{PIECE_BYTES, behind, damaged, piece_key},
+    row::{PIECE_BYTES, damaged, piece_key, prefix_end},
 };
 use crate::{
     backend::{
@@ -87,15 +87,15 @@ impl Tables {
                 None => return Ok(None),
             }
         }
-        let whole = check(&JOURNAL_CONTEXT, &[&bytes]) == expected;
-        Ok(if whole { decode_operations(&bytes) } else { None })
+        let is_intact = check(&JOURNAL_CONTEXT, &[&bytes]) == expected;
+        Ok(if is_intact { decode_operations(&bytes) } else { None })
     }
 
     fn clear_journal_pieces(&self) -> Result<(), StoreError> {
         let prefix = [CHUNKS, JOURNAL];
         loop {
             let rows: Vec<Row> =
-                self.backend.scan(&prefix, &behind(&prefix), BATCH_OPERATIONS_MAX)?;
+                self.backend.scan(&prefix, &prefix_end(&prefix), BATCH_OPERATIONS_MAX)?;
             if rows.is_empty() {
                 return Ok(());
             }

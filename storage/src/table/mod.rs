@@ -22,7 +22,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use self::{
     journal::size_of_all,
-    row::{Stored, behind, damaged, expand_row, full_key, piece_key, row_check},
+    row::{Stored, damaged, expand_row, full_key, piece_key, prefix_end, row_check},
 };
 use crate::{
     backend::{BATCH_BYTES_MAX, BATCH_OPERATIONS_MAX, Backend, BackendError, Operation, Row},
@@ -160,7 +160,7 @@ impl Tables {
     ) -> Result<Vec<(K, Vec<u8>)>, StoreError> {
         let mut first = vec![table.prefix];
         first.extend_from_slice(prefix);
-        let end = behind(&first);
+        let end = prefix_end(&first);
         if let Some(after) = after {
             first = full_key(table, after);
             first.push(0);

@@ -31,7 +31,7 @@ pub(super) fn piece_key(full_key: &[u8], piece: u32) -> Vec<u8> {
 
 /// The smallest key above all keys that begin with `prefix`. It exists because table prefixes are
 /// below 0xff.
-pub(super) fn behind(prefix: &[u8]) -> Vec<u8> {
+pub(super) fn prefix_end(prefix: &[u8]) -> Vec<u8> {
     let mut out = prefix.to_vec();
     while let Some(last) = out.pop() {
         if let Some(next) = last.checked_add(1) {

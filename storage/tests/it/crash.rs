@@ -38,7 +38,7 @@ fn vote(epoch: u64, number: u8) -> (u8, Vec<u8>) {
 }
 
 /// Runs a node from its current state through epoch `until`.
-fn live(store: &mut Store, acked: &mut Acked, until: u64) -> Result<(), StoreError> {
+fn run_epochs(store: &mut Store, acked: &mut Acked, until: u64) -> Result<(), StoreError> {
     if store.applied().is_none() {
         store.commit_genesis(b"genesis".to_vec(), model::genesis())?;
     }
@@ -93,7 +93,7 @@ fn run(disk: &FaultyDisk) -> Acked {
     }
     acked.init = true;
     if let Ok((mut store, _)) = open(disk)
-        && live(&mut store, &mut acked, EPOCHS).is_err()
+        && run_epochs(&mut store, &mut acked, EPOCHS).is_err()
     {
         // After any failure, the store must reject further writes.
         let refused = store.begin_epoch(acked.committed + 1).unwrap_err();
@@ -147,7 +147,7 @@ fn restart(disk: &FaultyDisk, acked: &mut Acked, what: &str) {
         store.commit_epoch(model::commit(epoch)).unwrap_or_else(|e| panic!("{what}: {e}"));
         acked.committed = epoch;
     }
-    live(&mut store, acked, EPOCHS + 1).unwrap_or_else(|error| panic!("{what}: {error}"));
+    run_epochs(&mut store, acked, EPOCHS + 1).unwrap_or_else(|error| panic!("{what}: {error}"));
     model::compare(store.reader()).unwrap();
     model::compare_log(store.reader());
 }
@@ -256,7 +256,7 @@ fn a_drive_that_lies_about_syncing_is_caught_by_the_same_check() {
         disk.cut_power_at(disk.operations() + operation);
         let mut acked = Acked { init: true, ..Acked::default() };
         let Ok((mut store, _)) = open(&disk) else { return false };
-        let _ = live(&mut store, &mut acked, EPOCHS);
+        let _ = run_epochs(&mut store, &mut acked, EPOCHS);
         drop(store);
         disk.crash(Crash::Seeded(*operation));
         let found = std::panic::catch_unwind(move || restart(&disk, &mut acked, "lying drive"));

@@ -25,7 +25,7 @@ fn started() -> (FaultyDisk, Store) {
 }
 
 /// Runs epochs until a call fails. Returns the last acknowledged epoch and the error.
-fn live(store: &mut Store, until: u64) -> (u64, Option<StoreError>) {
+fn run_epochs(store: &mut Store, until: u64) -> (u64, Option<StoreError>) {
     let mut committed = 0;
     let mut epochs = || -> Result<(), StoreError> {
         for epoch in 1..=until {
@@ -70,7 +70,7 @@ fn fail_every(mut arm: impl FnMut(&FaultyDisk, u64)) -> u64 {
     for nth in 0.. {
         let (disk, mut store) = started();
         arm(&disk, nth);
-        let (committed, failure) = live(&mut store, 3);
+        let (committed, failure) = run_epochs(&mut store, 3);
         let Some(failure) = failure else { break };
         failed += 1;
         let expected = matches!(failure, StoreError::Io { .. } | StoreError::Database { .. });
@@ -104,7 +104,7 @@ fn every_failing_sync_poisons_the_store_and_loses_nothing() {
 fn a_full_disk_is_named_and_a_restart_with_room_goes_on() {
     let (disk, mut store) = started();
     disk.set_capacity(Some(disk.used() + 100_000));
-    let (committed, failure) = live(&mut store, 100);
+    let (committed, failure) = run_epochs(&mut store, 100);
     let failure = failure.unwrap();
     assert!(failure.is_full(), "{failure}");
     assert!(committed > 0 && committed < 100, "{committed}");
@@ -139,7 +139,7 @@ fn a_refusal_that_wrote_nothing_does_not_poison() {
     assert!(matches!(store.record(0, b"vote"), Err(StoreError::Mute { epoch: None })));
     assert!(store.poisoned().is_none());
     assert_eq!(store.reader().certified(), None, "a refused bundle is not in the log");
-    assert_eq!(live(&mut store, 3).0, 3);
+    assert_eq!(run_epochs(&mut store, 3).0, 3);
     let refused = store.persist(Position::default());
     assert!(matches!(refused, Err(StoreError::Backwards { round: 0, step: 0 })));
 }

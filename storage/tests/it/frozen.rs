@@ -27,7 +27,7 @@ fn open(disk: &FaultyDisk) -> (Store, SigningStatus) {
 }
 
 /// One epoch certified, votes in the second, and a row in every table.
-fn lived() -> FaultyDisk {
+fn populated_disk() -> FaultyDisk {
     let disk = FaultyDisk::new();
     Store::init_on(Arc::new(disk.clone()), Path::new(DIR), SUBNET).unwrap();
     let (mut store, _) = open(&disk);
@@ -76,7 +76,7 @@ fn without_items() -> Vec<u8> {
 /// Large files are frozen by digest, since they are only compared and never decoded from the
 /// fixture.
 fn lines() -> Vec<Line> {
-    let disk = lived();
+    let disk = populated_disk();
     let content = |name: &str| disk.content(&path(name)).unwrap();
     let line = |name: &str, bytes: &[u8]| {
         let digest = blake3::hash(bytes);
@@ -112,7 +112,7 @@ fn a_changed_byte_is_told_with_the_name_of_its_file() {
 
 #[test]
 fn the_frozen_files_open_as_what_they_were() {
-    let (store, standing) = open(&lived());
+    let (store, standing) = open(&populated_disk());
     let SigningStatus::Whole { entries } = standing else { panic!("mute") };
     assert_eq!(entries.len(), 2);
     let reader = store.reader();

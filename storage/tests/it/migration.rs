@@ -63,7 +63,7 @@ fn old(change: impl FnOnce(&MemoryBackend)) -> FaultyDisk {
     disk
 }
 
-fn assert_whole(store: &Store) {
+fn assert_complete(store: &Store) {
     let reader = store.reader();
     compare(reader, |epoch| epoch < RESULTS_FROM);
     assert_eq!(reader.item(&[9; 32]).unwrap(), Some((21, b"not in a cut".to_vec())));
@@ -80,7 +80,7 @@ fn assert_whole(store: &Store) {
 fn everything_is_served_as_before_and_history_leaves_the_tables() {
     let disk = old(|_| ());
     let (mut store, _) = open(&disk).unwrap();
-    assert_whole(&store);
+    assert_complete(&store);
     store.commit_epoch(commit(EPOCHS + 1)).unwrap();
     drop(store);
     assert_eq!(disk.list(&path("results")).unwrap(), [9, 17].map(results_file));
@@ -103,7 +103,7 @@ fn a_migration_resumes_after_a_power_loss_at_any_point() {
             copy.crash(crash);
             open(&copy).unwrap();
             copy.crash(Crash::LoseAll);
-            assert_whole(&open(&copy).unwrap().0);
+            assert_complete(&open(&copy).unwrap().0);
             if crash == Crash::KeepAll {
                 assert_eq!(copy.content(&results_file(9)), done.content(&results_file(9)));
             }

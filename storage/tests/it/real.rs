@@ -14,7 +14,7 @@ use ganglion_storage::{
 
 use crate::model::{self, SUBNET};
 
-fn live(store: &mut Store, until: u64, mut each: impl FnMut(u64)) {
+fn run_epochs(store: &mut Store, until: u64, mut each: impl FnMut(u64)) {
     if store.applied().is_none() {
         store.commit_genesis(b"genesis".to_vec(), model::genesis()).unwrap();
     }
@@ -42,7 +42,7 @@ fn node(epochs: u64) -> tempfile::TempDir {
     let dir = tempfile::tempdir().unwrap();
     Store::init(dir.path(), SUBNET).unwrap();
     let (mut store, _) = Store::open(dir.path(), SUBNET).unwrap();
-    live(&mut store, epochs, |_| ());
+    run_epochs(&mut store, epochs, |_| ());
     dir
 }
 
@@ -66,7 +66,7 @@ fn a_node_lives_restarts_and_lives_on() {
     assert_eq!((recovered.applied, recovered.certified), (Some(20), Some(20)));
     model::compare(store.reader()).unwrap();
     model::compare_log(store.reader());
-    live(&mut store, 25, |_| ());
+    run_epochs(&mut store, 25, |_| ());
     model::compare(store.reader()).unwrap();
 }
 
@@ -120,7 +120,7 @@ fn readers_on_other_threads_see_whole_epochs_only() {
             });
         }
         let _done = Done(&done);
-        live(&mut store, 60, |_| ());
+        run_epochs(&mut store, 60, |_| ());
     });
 }
 
@@ -319,7 +319,7 @@ fn writer() {
     };
     let (mut store, recovered) = Store::open(&dir, SUBNET).unwrap();
     catch_up(&mut store, &recovered);
-    live(&mut store, 100_000, |epoch| {
+    run_epochs(&mut store, 100_000, |epoch| {
         let mut out = std::io::stdout().lock();
         writeln!(out, "\nacked {epoch}").and_then(|()| out.flush()).unwrap();
     });

@@ -129,9 +129,9 @@ impl Manifest {
         }
         // Besides the uids for the committee, the owner's permit, the leader and the trials, one
         // must remain to receive the weights of a round in which every submission scores 0.
-        let least = rules.max_validators.saturating_add(table.trials).saturating_add(3);
-        if rules.max_allowed_uids < least {
-            let rule = format!("must be at least {least} with [competition]");
+        let minimum = rules.max_validators.saturating_add(table.trials).saturating_add(3);
+        if rules.max_allowed_uids < minimum {
+            let rule = format!("must be at least {minimum} with [competition]");
             let hint = "raise it, or lower max_validators or competition.trials";
             reject(found, "hyperparameters.max_allowed_uids", &rule, hint);
         }

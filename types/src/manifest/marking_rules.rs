@@ -7,9 +7,9 @@ use crate::Marking;
 impl Manifest {
     pub(super) fn check_marking(&self, found: &mut Vec<Violation>) {
         let Some(marking) = self.hyperparameters.marking else { return };
-        let most = Marking::marks_max(self.task.batch_size);
-        if marking.marks > most {
-            let rule = format!("must be at most a quarter of task.batch_size, which is {most}");
+        let maximum = Marking::marks_max(self.task.batch_size);
+        if marking.marks > maximum {
+            let rule = format!("must be at most a quarter of task.batch_size, which is {maximum}");
             reject(found, "marking.marks", &rule, "lower it, or use larger batches");
         }
         for (field, value, hint) in [
@@ -49,10 +49,10 @@ impl Manifest {
             Some(_) => ("registry.max_uids", rules.registry_limit()),
             None => ("hyperparameters.max_allowed_uids", rules.max_allowed_uids.into()),
         };
-        let most = marking.uids_max(self.task.batch_size);
-        if uids > most {
+        let maximum = marking.uids_max(self.task.batch_size);
+        if uids > maximum {
             let rule =
-                format!("must be at most {most} with [marking], for a sheet to fit a reveal");
+                format!("must be at most {maximum} with [marking], for a sheet to fit a reveal");
             reject(found, field, &rule, "lower it, task.batch_size or marking.marks");
         }
     }

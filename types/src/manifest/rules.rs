@@ -122,15 +122,15 @@ impl Manifest {
     }
     fn check_task(&self, found: &mut Vec<Violation>) {
         let task = &self.task;
-        let word = |text: &str| {
+        let is_name = |text: &str| {
             let fits = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
             (1..=64).contains(&text.len()) && text.chars().all(fits)
         };
         let hint = "use a short lowercase name with hyphens, such as my-task";
-        if !word(&task.task_type) {
+        if !is_name(&task.task_type) {
             reject(found, "task.type", "must be 1 to 64 characters from a-z, 0-9 and -", hint);
         }
-        if !word(&task.scorer) {
+        if !is_name(&task.scorer) {
             reject(found, "task.scorer", "must be 1 to 64 characters from a-z, 0-9 and -", hint);
         }
         let batch = usize::try_from(task.batch_size).unwrap_or(usize::MAX);
@@ -168,8 +168,8 @@ impl Manifest {
     }
     fn check_hyperparameters(&self, found: &mut Vec<Violation>) {
         let h = &self.hyperparameters;
-        let mut check = |holds: bool, field: &str, rule: &str, hint: &str| {
-            if !holds {
+        let mut check = |is_valid: bool, field: &str, rule: &str, hint: &str| {
+            if !is_valid {
                 reject(found, &format!("hyperparameters.{field}"), rule, hint);
             }
         };
@@ -217,8 +217,8 @@ impl Manifest {
     }
     fn check_spans(&self, found: &mut Vec<Violation>) {
         let h = &self.hyperparameters;
-        let mut check = |holds: bool, field: &str, rule: &str, hint: &str| {
-            if !holds {
+        let mut check = |is_valid: bool, field: &str, rule: &str, hint: &str| {
+            if !is_valid {
                 reject(found, &format!("hyperparameters.{field}"), rule, hint);
             }
         };
@@ -232,8 +232,8 @@ impl Manifest {
     }
     fn check_registration(&self, found: &mut Vec<Violation>) {
         let h = &self.hyperparameters;
-        let mut check = |holds: bool, field: &str, rule: &str, hint: &str| {
-            if !holds {
+        let mut check = |is_valid: bool, field: &str, rule: &str, hint: &str| {
+            if !is_valid {
                 reject(found, &format!("hyperparameters.{field}"), rule, hint);
             }
         };
@@ -283,8 +283,8 @@ impl Manifest {
     }
     fn check_stake(&self, found: &mut Vec<Violation>) {
         let h = &self.hyperparameters;
-        let mut check = |holds: bool, field: &str, rule: &str, hint: &str| {
-            if !holds {
+        let mut check = |is_valid: bool, field: &str, rule: &str, hint: &str| {
+            if !is_valid {
                 reject(found, &format!("hyperparameters.{field}"), rule, hint);
             }
         };
@@ -310,8 +310,8 @@ impl Manifest {
         );
     }
     fn check_participants(&self, found: &mut Vec<Violation>) {
-        let many = self.participants.len();
-        if many > usize::from(self.hyperparameters.max_allowed_uids) {
+        let count = self.participants.len();
+        if count > usize::from(self.hyperparameters.max_allowed_uids) {
             let rule = "must not list more participants than hyperparameters.max_allowed_uids";
             reject(found, "participants", rule, "raise max_allowed_uids or remove participants");
         }

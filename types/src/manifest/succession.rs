@@ -209,7 +209,7 @@ impl Succession {
         Ok(Self {
             subnet: codec::hash32("subnet", &proto.subnet, SubnetId::new)?,
             epoch: Epoch::new(proto.epoch),
-            without: codec::rising_ids("without", &proto.without, limits::UIDS, Hotkey::new)?,
+            without: codec::ascending_ids("without", &proto.without, limits::UIDS, Hotkey::new)?,
             members: members.collect::<Result<_, DecodeError>>()?,
             amounts: amounts.collect::<Result<_, _>>()?,
             rows: rows.collect::<Result<_, _>>()?,
@@ -247,8 +247,8 @@ impl Manifest {
     /// The genesis participants with their uids, which are their positions except in a successor.
     pub fn participants_by_uid(&self) -> impl Iterator<Item = (Uid, &GenesisParticipant)> {
         let members = self.succession().map_or(&[][..], |succession| &succession.members);
-        (0..=u16::MAX).zip(&self.participants).map(move |(place, one)| {
-            (members.get(usize::from(place)).map_or(Uid::new(place), |member| member.uid), one)
+        (0..=u16::MAX).zip(&self.participants).map(move |(index, one)| {
+            (members.get(usize::from(index)).map_or(Uid::new(index), |member| member.uid), one)
         })
     }
 
@@ -261,8 +261,8 @@ impl Manifest {
                 .get(uid.index())
                 .is_some_and(|one| one.role == Role::Validator);
         };
-        let place = members.binary_search_by_key(&uid, |one| one.uid).ok();
-        place.and_then(|place| members.get(place)).is_some_and(|one| one.founder)
+        let index = members.binary_search_by_key(&uid, |one| one.uid).ok();
+        index.and_then(|index| members.get(index)).is_some_and(|one| one.founder)
     }
 
     /// The number that `epoch` would have if no ancestor of this subnet had been relaunched.

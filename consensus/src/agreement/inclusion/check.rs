@@ -125,12 +125,12 @@ pub fn check_cut(
     }
     check_sorted(&cut.lists)?;
     check_sorted(&cut.items)?;
-    let cited = cited(cut, context, lists)?;
+    let cited = cited_lists(cut, context, lists)?;
     check_sizes(cut, kinds)?;
     let present: BTreeSet<&ItemId> = cut.items.iter().collect();
-    let must = mandatory(context.committee, cited.iter().copied());
+    let required = mandatory(context.committee, cited.iter().copied());
     let omitted = |id: &&ItemId| !present.contains(id) && !context.excused.contains(id);
-    if let Some(id) = must.iter().find(omitted)
+    if let Some(id) = required.iter().find(omitted)
         && !injected::is(Bug::OmissionUnseen)
     {
         return Err(CutError::Omits(*id));
@@ -149,7 +149,7 @@ fn check_sorted(ids: &[ItemId]) -> Result<(), CutError> {
 
 /// Looks up the cited lists. Each must be available and be for this epoch, and their signers must
 /// be distinct members with more than 2/3 of stake.
-fn cited<'a>(
+fn cited_lists<'a>(
     cut: &Cut,
     context: &CutContext<'_>,
     lists: &'a [List],
@@ -268,7 +268,7 @@ mod tests {
         assert_eq!(check(&good, &committee, &lists), Ok(()));
 
         let other_subnet = SubnetId::new([9; 32]);
-        let stranger = list(9, 100, &[1]);
+        let outsider = list(9, 100, &[1]);
         let old = list_of(3, EPOCH.previous(), 100, &[1]);
         let double = list(2, 101, &[1]);
         let with = |extra: &List, kept: usize| {
@@ -306,9 +306,9 @@ mod tests {
                 CutError::TooFewLists { held: 20, total: 30 },
             ),
             {
-                let (cut, held) = with(&stranger, 3);
-                let signer = stranger.header.signer;
-                (cut, held, CutError::NotMember { list: stranger.id, signer })
+                let (cut, held) = with(&outsider, 3);
+                let signer = outsider.header.signer;
+                (cut, held, CutError::NotMember { list: outsider.id, signer })
             },
             {
                 let (cut, held) = with(&old, 2);
@@ -392,8 +392,8 @@ mod tests {
                 })
                 .collect();
             let shuffled: Vec<List> = order.iter().map(|at| lists[*at].clone()).collect();
-            let must = mandatory(&committee, &lists);
-            prop_assert_eq!(&must, &mandatory(&committee, &shuffled));
+            let required = mandatory(&committee, &lists);
+            prop_assert_eq!(&required, &mandatory(&committee, &shuffled));
             let time = median_time(&committee, &lists, 7);
             prop_assert_eq!(time, median_time(&committee, &shuffled, 7));
             prop_assert_eq!(
@@ -403,7 +403,7 @@ mod tests {
 
             // A cut with exactly the mandatory items is valid, and omitting any one of them makes
             // it invalid.
-            let items: Vec<u8> = must.iter().map(|id| id.as_bytes()[0]).collect();
+            let items: Vec<u8> = required.iter().map(|id| id.as_bytes()[0]).collect();
             let context = CutContext {
                 subnet: SUBNET,
                 epoch: EPOCH,

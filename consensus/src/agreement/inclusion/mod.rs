@@ -125,17 +125,19 @@ pub fn mandatory<'a>(
     committee: &Committee,
     lists: impl IntoIterator<Item = &'a List>,
 ) -> BTreeSet<ItemId> {
-    let mut named: BTreeMap<ItemId, u64> = BTreeMap::new();
+    let mut stake_by_item: BTreeMap<ItemId, u64> = BTreeMap::new();
     for list in lists {
         let stake = committee.stake_of(&list.header.signer).unwrap_or(0);
         for id in list.items() {
-            let held = named.entry(*id).or_insert(0);
-            *held = held.saturating_add(stake);
+            let listed_stake = stake_by_item.entry(*id).or_insert(0);
+            *listed_stake = listed_stake.saturating_add(stake);
         }
     }
-    let named = named.into_iter().filter(|(_, held)| committee.exceeds_third(*held));
-    let most = if injected::is(Bug::MandatoryCapped) { 4 } else { usize::MAX };
-    named.map(|(id, _)| id).take(most).collect()
+    let stake_by_item = stake_by_item
+        .into_iter()
+        .filter(|(_, listed_stake)| committee.exceeds_third(*listed_stake));
+    let limit = if injected::is(Bug::MandatoryCapped) { 4 } else { usize::MAX };
+    stake_by_item.map(|(id, _)| id).take(limit).collect()
 }
 
 /// The time, in Unix milliseconds, of a cut that cites `lists`, which must contain at most one list
@@ -159,11 +161,11 @@ pub fn median_time<'a>(
         readings = readings.pop().into_iter().collect();
     }
     let total = readings.iter().fold(0_u64, |total, (_, stake)| total.saturating_add(*stake));
-    let mut passed = 0_u64;
+    let mut cumulative = 0_u64;
     let median = readings.into_iter().find(|(_, stake)| {
-        passed = passed.saturating_add(*stake);
+        cumulative = cumulative.saturating_add(*stake);
         // The doubling cannot saturate, because a committee's stake is below 2^62.
-        passed.saturating_mul(2) >= total
+        cumulative.saturating_mul(2) >= total
     });
     median.map_or(0, |(time, _)| time).max(previous.saturating_add(1))
 }

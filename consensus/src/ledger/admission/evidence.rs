@@ -11,8 +11,8 @@ pub(super) fn admit_evidence(state: &State, evidence: &Evidence) -> Result<(), I
         return admit_slashing(state, evidence);
     }
     let (hotkey, epoch) = (*evidence.offender(), evidence.epoch());
-    match lost_epoch(state, evidence) {
-        Some(lost) if lost.commit.is_some() || lost.row => Ok(()),
+    match forfeiture(state, evidence) {
+        Some(forfeited) if forfeited.commit.is_some() || forfeited.row => Ok(()),
         _ => Err(Inadmissible::NothingToLose { hotkey, epoch }),
     }
 }
@@ -27,7 +27,7 @@ fn admit_slashing(state: &State, evidence: &Evidence) -> Result<(), Inadmissible
     if state.was_slashed(&hotkey) {
         return Err(Inadmissible::AlreadySlashed { hotkey });
     }
-    if state.has_at_stake(&hotkey, epoch) && state.answers_for(&hotkey, epoch) {
+    if state.has_at_stake(&hotkey, epoch) && state.is_liable_for(&hotkey, epoch) {
         Ok(())
     } else {
         Err(Inadmissible::NotSlashable { hotkey })
@@ -35,7 +35,7 @@ fn admit_slashing(state: &State, evidence: &Evidence) -> Result<(), Inadmissible
 }
 
 /// The stored data that a validator forfeits for equivocating on weights in one epoch.
-pub(in crate::ledger) struct LostEpoch {
+pub(in crate::ledger) struct Forfeiture {
     pub(in crate::ledger) uid: Uid,
     /// The validator's open commit from the epoch of the offence, if any.
     pub(in crate::ledger) commit: Option<CommitKey>,
@@ -44,13 +44,13 @@ pub(in crate::ledger) struct LostEpoch {
 }
 
 /// Finds the data forfeited by evidence about weights; `None` if no uid is liable for the offender.
-pub(in crate::ledger) fn lost_epoch(state: &State, evidence: &Evidence) -> Option<LostEpoch> {
+pub(in crate::ledger) fn forfeiture(state: &State, evidence: &Evidence) -> Option<Forfeiture> {
     let (offender, epoch): (_, Epoch) = (evidence.offender(), evidence.epoch());
-    let uid = state.uid_behind(offender).filter(|_| state.answers_for(offender, epoch))?;
+    let uid = state.uid_behind(offender).filter(|_| state.is_liable_for(offender, epoch))?;
     let mechid = u16::try_from(evidence.round()).ok()?;
     let key = CommitKey { uid, mechid, epoch };
     let updated = state.participant(uid).is_some_and(|one| one.last_update == epoch);
-    Some(LostEpoch {
+    Some(Forfeiture {
         uid,
         commit: state.commit(&key).map(|_| key),
         row: updated && !state.weights(uid).is_empty(),

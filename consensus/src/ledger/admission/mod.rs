@@ -6,7 +6,7 @@ use ganglion_types::{
     SubnetId, Uid, seed,
 };
 
-use super::receipt::{ExtensionRefusal, again};
+use super::receipt::{ExtensionRefusal, describe_reregistration};
 use super::state::{State, TAKE_MAX};
 
 mod evidence;
@@ -16,7 +16,7 @@ mod reveals;
 mod weights;
 
 use evidence::admit_evidence;
-pub(super) use evidence::{LostEpoch, lost_epoch};
+pub(super) use evidence::{Forfeiture, forfeiture};
 pub(super) use operations::Registration;
 pub(super) use operations::admit_operation;
 use reveals::admit_reveal;
@@ -290,7 +290,7 @@ pub enum Inadmissible {
     /// The hotkey was recently rotated out or slashed.
     #[error(
         "{hotkey} was replaced by another hotkey or slashed: it may register again {}",
-        again(.until.as_ref())
+        describe_reregistration(.until.as_ref())
     )]
     FormerHotkey {
         /// The signer.

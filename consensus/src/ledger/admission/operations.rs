@@ -49,7 +49,7 @@ pub(in crate::ledger) fn admit_operation(
     } else {
         admit_account(state, op)?;
     }
-    admit_terms(state, op)
+    admit_operation_rules(state, op)
 }
 
 /// Whether the operation changes registrations or stake, which an external registry would control.
@@ -109,24 +109,24 @@ fn admit_observation(state: &State, op: &RegistryOp) -> Result<(), Inadmissible>
 }
 
 /// Checks the rules that are specific to the kind of operation.
-fn admit_terms(state: &State, op: &RegistryOp) -> Result<(), Inadmissible> {
+fn admit_operation_rules(state: &State, op: &RegistryOp) -> Result<(), Inadmissible> {
     let coldkey = Coldkey::new(op.signer);
     match &op.operation {
         // The key of an existing account was checked when the account was opened.
         Operation::Transfer { to, .. } if !state.accounts().contains_key(to) => {
-            sound("receiver", to.as_bytes())
+            admit_key("receiver", to.as_bytes())
         }
         Operation::BurnRegister { hotkey, role, seed_tail, .. } => {
-            admit_newcomers(state)?;
+            admit_new_participant(state)?;
             admit_tail(*role, seed_tail.as_ref())?;
-            sound("hotkey", hotkey.as_bytes())
+            admit_key("hotkey", hotkey.as_bytes())
         }
         Operation::Serve { role, seed_tail } => admit_tail(*role, seed_tail.as_ref()),
         Operation::Extension(extension) => admit_extension(state, op, extension),
         Operation::SetTake { take, .. } if *take > TAKE_MAX => {
             Err(Inadmissible::Take { take: *take })
         }
-        Operation::RotateHotkey { to, .. } => sound("hotkey", to.as_bytes()),
+        Operation::RotateHotkey { to, .. } => admit_key("hotkey", to.as_bytes()),
         Operation::Revise { .. } | Operation::ReviseTaskParams { .. }
             if !state.may_propose(&coldkey) =>
         {
@@ -157,7 +157,7 @@ fn admit_effective(state: &State, effective: Epoch) -> Result<(), Inadmissible> 
     Ok(())
 }
 
-fn admit_newcomers(state: &State) -> Result<(), Inadmissible> {
+fn admit_new_participant(state: &State) -> Result<(), Inadmissible> {
     let rules = state.hyperparameters();
     if rules.registration_allowed && rules.max_registrations_per_epoch > 0 {
         Ok(())
@@ -171,7 +171,7 @@ fn admit_tail(role: Role, tail: Option<&Digest>) -> Result<(), Inadmissible> {
     if fits { Ok(()) } else { Err(Inadmissible::SeedTail { role }) }
 }
 
-fn sound(which: &'static str, key: &[u8; 32]) -> Result<(), Inadmissible> {
+fn admit_key(which: &'static str, key: &[u8; 32]) -> Result<(), Inadmissible> {
     if is_sound_key(key) { Ok(()) } else { Err(Inadmissible::WeakKey { which }) }
 }
 
@@ -246,7 +246,7 @@ impl Registration {
 }
 
 fn admit_registration(state: &State, one: &Registration) -> Result<(), Inadmissible> {
-    admit_newcomers(state)?;
+    admit_new_participant(state)?;
     admit_tail(one.role, one.seed_tail.as_ref())?;
     let hotkey = one.hotkey;
     if let Some(uid) = state.uid_of(&hotkey) {
@@ -266,6 +266,6 @@ fn admit_registration(state: &State, one: &Registration) -> Result<(), Inadmissi
     if !one.challenge(state.subnet()).is_solved_by(one.pow_nonce, difficulty) {
         return Err(Inadmissible::LittleWork { difficulty });
     }
-    sound("hotkey", hotkey.as_bytes())?;
-    sound("coldkey", one.coldkey.as_bytes())
+    admit_key("hotkey", hotkey.as_bytes())?;
+    admit_key("coldkey", one.coldkey.as_bytes())
 }

@@ -24,7 +24,7 @@ pub(super) fn admit_reveal(state: &State, reveal: &WeightReveal) -> Result<(), I
         admit_sheet(state, reveal, commit.marks)
             .map_err(|reason| Inadmissible::Sheet { reason })?;
     } else if reveal.sheet.is_empty() {
-        RowRules::since(state, uid, epoch).admit(&reveal.entries)?;
+        RowRules::for_reveal(state, uid, epoch).admit(&reveal.entries)?;
     } else {
         let reason = DecodeError::field("sheet", "must be empty in an epoch without marking");
         return Err(Inadmissible::Sheet { reason });

@@ -6,8 +6,9 @@ use super::super::state::{Participant, State};
 use super::Inadmissible;
 
 pub(super) fn admit_weights(state: &State, weights: &Weights) -> Result<(), Inadmissible> {
-    let signer = admit_statement(state, false, weights.epoch, weights.mechid, &weights.signer)?;
-    RowRules::now(state, signer.0).admit(&weights.entries)?;
+    let signer =
+        admit_weights_or_commit(state, false, weights.epoch, weights.mechid, &weights.signer)?;
+    RowRules::for_plain_weights(state, signer.0).admit(&weights.entries)?;
     let (_, signer) = signer;
     if !seed::leads_to(&weights.task_preimage, weights.epoch, &signer.seed, signer.seed_epoch) {
         return Err(wrong_preimage(signer.seed_epoch, weights.epoch));
@@ -16,7 +17,7 @@ pub(super) fn admit_weights(state: &State, weights: &Weights) -> Result<(), Inad
 }
 
 pub(super) fn admit_commit(state: &State, commit: &WeightCommit) -> Result<(), Inadmissible> {
-    admit_statement(state, true, commit.epoch, commit.mechid, &commit.signer).map(|_| ())
+    admit_weights_or_commit(state, true, commit.epoch, commit.mechid, &commit.signer).map(|_| ())
 }
 
 pub(super) fn wrong_preimage(shown: Epoch, epoch: Epoch) -> Inadmissible {
@@ -24,17 +25,17 @@ pub(super) fn wrong_preimage(shown: Epoch, epoch: Epoch) -> Inadmissible {
 }
 
 /// Checks the rules shared by weight vectors and commits: mode, epoch, mechanism, signer and rate
-/// limit. `hides` is true for a commit.
-fn admit_statement<'a>(
+/// limit. `is_commit` is true for a commit.
+fn admit_weights_or_commit<'a>(
     state: &'a State,
-    hides: bool,
+    is_commit: bool,
     epoch: Epoch,
     mechid: u16,
     hotkey: &Hotkey,
 ) -> Result<(Uid, &'a Participant), Inadmissible> {
     let rules = state.hyperparameters();
     let (hidden, expected) = (rules.commit_reveal_weights_enabled, state.next_epoch());
-    if hides != hidden {
+    if is_commit != hidden {
         return Err(Inadmissible::WeightsMode { hidden });
     }
     if epoch != expected {
@@ -96,15 +97,15 @@ impl RowRules {
     #[must_use]
     pub fn to_write(state: &State, signer: Uid) -> Self {
         if !state.hyperparameters().commit_reveal_weights_enabled {
-            return Self::now(state, signer);
+            return Self::for_plain_weights(state, signer);
         }
         let rules = state.parameters_to_come().hyperparameters;
-        let others = others(state, &rules, state.next_epoch());
+        let others = count_other_participants(state, &rules, state.next_epoch());
         Self::new(&rules, signer, state.uid_count(), others)
     }
 
     /// The rules for plain weights in the epoch being closed.
-    fn now(state: &State, signer: Uid) -> Self {
+    fn for_plain_weights(state: &State, signer: Uid) -> Self {
         let count = state.uid_count();
         Self::new(state.hyperparameters(), signer, count, count.saturating_sub(1))
     }
@@ -112,10 +113,10 @@ impl RowRules {
     /// The rules for revealing a vector committed in `epoch`. It may name uids that have been
     /// vacated since, and participants that registered since do not raise the minimum number of
     /// entries.
-    pub(super) fn since(state: &State, signer: Uid, epoch: Epoch) -> Self {
+    pub(super) fn for_reveal(state: &State, signer: Uid, epoch: Epoch) -> Self {
         let rules = state.hyperparameters();
         let count = state.uid_count().max(rules.max_allowed_uids);
-        Self::new(rules, signer, count, others(state, rules, epoch))
+        Self::new(rules, signer, count, count_other_participants(state, rules, epoch))
     }
 
     fn new(rules: &Hyperparameters, signer: Uid, count: u16, others: u16) -> Self {
@@ -167,8 +168,9 @@ impl RowRules {
 
 /// The number of participants registered before `epoch`, minus one for the signer. Counting stops
 /// at `min_allowed_weights`, because no vector needs more entries.
-fn others(state: &State, rules: &Hyperparameters, epoch: Epoch) -> u16 {
-    let then = state.participants().filter(|(_, one)| one.registered_at < epoch);
-    let then = then.take(usize::from(rules.min_allowed_weights).saturating_add(1)).count();
-    u16::try_from(then).unwrap_or(u16::MAX).saturating_sub(1)
+fn count_other_participants(state: &State, rules: &Hyperparameters, epoch: Epoch) -> u16 {
+    let registered = state.participants().filter(|(_, one)| one.registered_at < epoch);
+    let registered =
+        registered.take(usize::from(rules.min_allowed_weights).saturating_add(1)).count();
+    u16::try_from(registered).unwrap_or(u16::MAX).saturating_sub(1)
 }

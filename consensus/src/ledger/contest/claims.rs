@@ -11,7 +11,7 @@ use super::super::split::split;
 use super::super::state::State;
 
 /// The sum of Yuma's raw incentives, ignoring rounding, when any uid has an incentive.
-const WHOLE_PART: u64 = 1 << 32;
+const TOTAL_INCENTIVE: u64 = 1 << 32;
 
 /// Replaces the mining claims in `shares`. Returns the claim that is burned.
 pub(in crate::ledger) fn redistribute(
@@ -21,7 +21,7 @@ pub(in crate::ledger) fn redistribute(
 ) -> u64 {
     let Some(rules) = state.hyperparameters().extensions.active_payout() else { return 0 };
     let part = match total(shares.iter().map(|share| share.mining)) {
-        0 if rules.leader => WHOLE_PART,
+        0 if rules.leader => TOTAL_INCENTIVE,
         part => part,
     };
     let is_paid =

@@ -104,7 +104,7 @@ impl State {
     }
 
     /// Whether a uid is a former leader that has a share of the pay.
-    pub(super) fn is_paid_former(&self, uid: Uid) -> bool {
+    pub(super) fn is_paid_former_leader(&self, uid: Uid) -> bool {
         let Some(rules) = self.hyperparameters().extensions.leader_rule() else { return false };
         let mut paid = self.lead.former.iter().zip(rules.shares.into_iter().skip(1));
         paid.any(|(reign, share)| share > 0 && reign.uid == Some(uid))
@@ -125,7 +125,7 @@ impl State {
     }
 
     /// Removes all contest data of a uid that changes hands, including its tallies as a validator.
-    pub(super) fn forget_contest(&mut self, uid: Uid) {
+    pub(super) fn clear_contest(&mut self, uid: Uid) {
         self.withdraw_miner(uid);
         self.lead.evaluated.remove(&uid);
         for submission in self.submissions.values_mut() {
@@ -221,12 +221,12 @@ pub(super) fn advance(
     let counted = state.count_epoch(evaluations);
     let challenger = if extensions.competition.is_some() {
         trials::advance(state, &rules, evaluations);
-        trials::foremost(state)
+        trials::top_challenger(state)
     } else {
         if counted {
             streaks::advance(state, &rules, &output.consensus);
         }
-        streaks::foremost(state, &output.consensus)
+        streaks::top_challenger(state, &output.consensus)
     };
     Some(standings(state, &rules, counted, challenger))
 }

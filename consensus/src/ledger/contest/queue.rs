@@ -120,7 +120,7 @@ impl State {
     #[must_use]
     pub fn queue(&self) -> Vec<Uid> {
         let pending = self.submissions.iter().filter(|(_, one)| one.status.is_pending());
-        let carried = self.carried_places();
+        let carried = self.carried_queue_positions();
         let mut queue: Vec<_> =
             pending.map(|(uid, one)| (one.submitted_at, carried.get(uid), *uid)).collect();
         queue.sort_unstable();
@@ -196,9 +196,9 @@ impl State {
         let (next, trials) = (self.next_epoch().next(), usize::from(rules.trials));
         let fetched = Epoch::new(next.get().saturating_add(rules.fetch_epochs.into()));
         let mut may_run = true;
-        for (place, uid) in self.queue().into_iter().enumerate() {
+        for (position, uid) in self.queue().into_iter().enumerate() {
             let Some(one) = self.submissions.get_mut(&uid) else { continue };
-            if place < trials.saturating_mul(2) {
+            if position < trials.saturating_mul(2) {
                 one.starts.get_or_insert(if injected::has(RuleBug::FetchTimeSkipped) {
                     next
                 } else {
@@ -206,7 +206,7 @@ impl State {
                 });
             }
             let is_due = one.starts.is_some_and(|starts| starts <= next);
-            may_run &= place < trials && is_due;
+            may_run &= position < trials && is_due;
             match (one.status, may_run) {
                 (SubmissionStatus::Queued, true) => {
                     (one.status, one.starts) = (SubmissionStatus::OnTrial, Some(next));

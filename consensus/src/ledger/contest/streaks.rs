@@ -60,9 +60,9 @@ fn rank(state: &State, consensus: &[u16], uid: Uid) -> impl Ord + use<> {
 pub(super) fn advance(state: &mut State, rules: &PayoutRules, consensus: &[u16]) {
     let leader = state.leader_uid().map_or(0, |uid| weight(consensus, uid));
     let margin = if injected::has(RuleBug::MarginIgnored) { 0 } else { state.margin() };
-    let bar = u64::from(leader).saturating_mul(MILLION.saturating_add(margin).into());
+    let threshold = u64::from(leader).saturating_mul(MILLION.saturating_add(margin).into());
     let is_ahead =
-        |uid: &Uid| u64::from(weight(consensus, *uid)).saturating_mul(MILLION.into()) > bar;
+        |uid: &Uid| u64::from(weight(consensus, *uid)).saturating_mul(MILLION.into()) > threshold;
     let longer = |uid| {
         let epochs = state.lead.streaks.get(&uid).map_or(0, |streak| streak.epochs);
         (uid, Streak { epochs: epochs.saturating_add(1), lead: lead_of(state, consensus, uid) })
@@ -80,7 +80,7 @@ pub(super) fn advance(state: &mut State, rules: &PayoutRules, consensus: &[u16])
 }
 
 /// The rival with the longest streak, and among those the highest consensus weight.
-pub(super) fn foremost(state: &State, consensus: &[u16]) -> Option<Contender> {
+pub(super) fn top_challenger(state: &State, consensus: &[u16]) -> Option<Contender> {
     let epochs = |uid: &Uid| state.lead.streaks.get(uid).map_or(0, |streak| streak.epochs);
     let uid =
         rivals(state, consensus).max_by_key(|uid| (epochs(uid), rank(state, consensus, *uid)))?;

@@ -9,14 +9,14 @@ use super::super::state::State;
 use super::{Contender, Evaluations, Submission, SubmissionStatus, relative};
 
 /// The minimum of the cap on one epoch's lead, in millionths.
-const LEAST_CAP: u32 = 250_000;
+const MIN_LEAD_CAP: u32 = 250_000;
 /// A validator considers a submission clearly behind once its leads sum to this many times the
 /// negative cap.
 const BEHIND_EPOCHS: i64 = 4;
 
 /// Adds the new evaluations to every trial, and decides those that are due.
 pub(super) fn advance(state: &mut State, rules: &PayoutRules, evaluations: &Evaluations) {
-    let cap = rules.margin.saturating_mul(2).max(LEAST_CAP).cast_signed();
+    let cap = rules.margin.saturating_mul(2).max(MIN_LEAD_CAP).cast_signed();
     let trials = state.on_trial();
     for uid in &trials {
         count(state, *uid, evaluations, cap);
@@ -53,12 +53,14 @@ pub(super) fn advance(state: &mut State, rules: &PayoutRules, evaluations: &Eval
 fn count(state: &mut State, uid: Uid, evaluations: &Evaluations, cap: i32) {
     let Some(mut trial) = state.submissions.get(&uid).cloned() else { return };
     let starts = trial.starts;
-    let judges = evaluations.iter().filter(|(_, made)| starts.is_some_and(|first| **made >= first));
-    let judges = judges.map(|(validator, _)| *validator);
-    if !state.is_majority(judges.clone()) {
+    let evaluators = evaluations
+        .iter()
+        .filter(|(_, evaluated_at)| starts.is_some_and(|first| **evaluated_at >= first));
+    let evaluators = evaluators.map(|(validator, _)| *validator);
+    if !state.is_majority(evaluators.clone()) {
         return;
     }
-    for validator in judges {
+    for validator in evaluators {
         let tally = trial.tallies.entry(validator).or_default();
         tally.epochs = tally.epochs.saturating_add(1);
         tally.sum = tally.sum.saturating_add(compare(state, validator, uid, cap).into());
@@ -102,7 +104,7 @@ fn is_behind(state: &State, trial: &Submission, cap: i32) -> bool {
 }
 
 /// The trial that is decided next.
-pub(super) fn foremost(state: &State) -> Option<Contender> {
+pub(super) fn top_challenger(state: &State) -> Option<Contender> {
     let uid = state.on_trial().into_iter().next()?;
     let trial = state.submissions.get(&uid)?;
     Some(Contender { uid, epochs: trial.epochs.into(), lead: trial.lead })

@@ -22,23 +22,23 @@ impl Execution {
         } else {
             self.state.churn_capacity().get()
         };
-        for ((hotkey, coldkey), amount) in share(&self.state.entering, capacity) {
-            self.take_in(hotkey, coldkey, amount);
+        for ((hotkey, coldkey), amount) in pro_rata(&self.state.entering, capacity) {
+            self.activate_stake(hotkey, coldkey, amount);
         }
         let capacity = capacity.saturating_sub(self.displaced.get());
-        for ((uid, coldkey), amount) in share(&self.state.leaving, capacity) {
-            self.let_go(uid, coldkey, amount);
+        for ((uid, coldkey), amount) in pro_rata(&self.state.leaving, capacity) {
+            self.withdraw_stake(uid, coldkey, amount);
         }
         self.release();
-        self.forget_names();
-        self.state.forget_links();
+        self.remove_expired_hotkeys();
+        self.state.remove_ended_links();
         self.close_accounts();
     }
 
     /// Removes the former hotkeys whose retention period has ended. A slashed hotkey is kept while
     /// it still has a uid or, with an external registry (which assigns uids regardless of
     /// slashing), while it is on the committee.
-    fn forget_names(&mut self) {
+    fn remove_expired_hotkeys(&mut self) {
         let state = &self.state;
         let stays = |hotkey: &Hotkey| {
             let one = state.uid_of(hotkey).and_then(|uid| state.participant(uid));
@@ -47,7 +47,7 @@ impl Execution {
         let old = state
             .former
             .iter()
-            .filter(|(hotkey, one)| state.forgotten(one) <= self.epoch && !stays(hotkey));
+            .filter(|(hotkey, one)| state.retention_end(one) <= self.epoch && !stays(hotkey));
         let old: Vec<Hotkey> = old.map(|(hotkey, _)| *hotkey).collect();
         for hotkey in old {
             self.state.former.remove(&hotkey);
@@ -77,7 +77,7 @@ impl Execution {
         }
     }
 
-    fn take_in(&mut self, hotkey: Hotkey, coldkey: Coldkey, amount: Rao) {
+    fn activate_stake(&mut self, hotkey: Hotkey, coldkey: Coldkey, amount: Rao) {
         // The uid exists, because ending a membership refunds its entering amounts.
         let Some(uid) = self.state.uid_of(&hotkey) else { return };
         let Some(one) = self.state.participant_mut(uid) else { return };
@@ -90,7 +90,7 @@ impl Execution {
 
     /// Moves a leaving amount from stake to unbonding. An amount whose removal would empty the
     /// committee stays queued.
-    fn let_go(&mut self, uid: Uid, coldkey: Coldkey, amount: Rao) {
+    fn withdraw_stake(&mut self, uid: Uid, coldkey: Coldkey, amount: Rao) {
         let Some(one) = self.state.participant(uid).copied() else { return };
         let rest = Rao::new(one.stake.get().saturating_sub(amount.get()));
         let other = |(other, one): (Uid, &Participant)| other != uid && one.is_member();
@@ -125,7 +125,7 @@ const ZERO_COLDKEY: Coldkey = Coldkey::new([0; 32]);
 
 /// The part of each queued amount that moves in this epoch: all of it, or its proportional share of
 /// `capacity` if the total exceeds that.
-fn share<K: Copy>(waiting: &std::collections::BTreeMap<K, Rao>, capacity: u64) -> Vec<(K, Rao)> {
+fn pro_rata<K: Copy>(waiting: &std::collections::BTreeMap<K, Rao>, capacity: u64) -> Vec<(K, Rao)> {
     let amounts: Vec<u64> = waiting.values().map(|amount| amount.get()).collect();
     // The amounts are part of the supply, so their sum is far below 2^64.
     let all = amounts.iter().fold(0_u64, |sum, amount| sum.saturating_add(*amount));

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ganglion_types::injected::{self, Bug};
 use ganglion_types::{Coldkey, Evidence, Hotkey, ItemId, Rao, Uid};
 
-use super::super::admission::{LostEpoch, lost_epoch};
+use super::super::admission::{Forfeiture, forfeiture};
 use super::super::former::Former;
 use super::super::receipt::Outcome;
 use super::super::stake::{sum, take};
@@ -14,14 +14,14 @@ use super::Execution;
 
 impl Execution {
     /// Applies evidence about weights first, then agreement evidence, which may end memberships.
-    pub(super) fn punish(&mut self, all: &BTreeMap<ItemId, &Evidence>) {
-        let mut lost: BTreeMap<(Uid, u64, u32), ItemId> = BTreeMap::new();
+    pub(super) fn apply_evidence(&mut self, all: &BTreeMap<ItemId, &Evidence>) {
+        let mut first_evidence: BTreeMap<(Uid, u64, u32), ItemId> = BTreeMap::new();
         for (id, evidence) in all.iter().filter(|(_, one)| !one.slashes()) {
-            let outcome = match lost_epoch(&self.state, evidence) {
-                Some(loss) => {
-                    let place = (loss.uid, evidence.epoch().get(), evidence.round());
-                    let by = *lost.entry(place).or_insert(*id);
-                    self.take_epoch(&loss);
+            let outcome = match forfeiture(&self.state, evidence) {
+                Some(forfeited) => {
+                    let key = (forfeited.uid, evidence.epoch().get(), evidence.round());
+                    let by = *first_evidence.entry(key).or_insert(*id);
+                    self.apply_forfeiture(&forfeited);
                     if by == *id { Outcome::Applied } else { Outcome::Superseded { by } }
                 }
                 None => Outcome::Applied,
@@ -31,45 +31,45 @@ impl Execution {
         self.slash(all);
     }
 
-    fn take_epoch(&mut self, loss: &LostEpoch) {
-        if let Some(key) = loss.commit {
+    fn apply_forfeiture(&mut self, forfeited: &Forfeiture) {
+        if let Some(key) = forfeited.commit {
             self.state.commits.remove(&key);
         }
-        if loss.row {
-            self.clear_row(loss.uid);
+        if forfeited.row {
+            self.clear_weights(forfeited.uid);
         }
-        self.forfeits.insert(loss.uid);
+        self.forfeits.insert(forfeited.uid);
     }
 
     /// Slashes each offender once, whichever of its hotkeys signed the conflicting messages.
     fn slash(&mut self, all: &BTreeMap<ItemId, &Evidence>) {
         let mut offenders: BTreeMap<Hotkey, Offender> = BTreeMap::new();
         for (id, evidence) in all.iter().filter(|(_, one)| one.slashes()) {
-            let names: Vec<Hotkey> = self.state.successors(evidence.offender()).collect();
-            let last = names.last().copied().unwrap_or(*evidence.offender());
-            let first = Offender { by: *id, names: BTreeSet::new() };
+            let hotkeys: Vec<Hotkey> = self.state.successors(evidence.offender()).collect();
+            let last = hotkeys.last().copied().unwrap_or(*evidence.offender());
+            let first = Offender { by: *id, hotkeys: BTreeSet::new() };
             let offender = offenders.entry(last).or_insert(first);
-            offender.names.extend(names);
+            offender.hotkeys.extend(hotkeys);
             let by = offender.by;
             let outcome = if by == *id { Outcome::Applied } else { Outcome::Superseded { by } };
             self.receipts.insert(*id, outcome);
         }
-        let seats: BTreeSet<Uid> =
+        let offender_uids: BTreeSet<Uid> =
             offenders.keys().filter_map(|hotkey| self.state.uid_of(hotkey)).collect();
-        let keep = !self.can_spare(&seats);
+        let keep = !self.can_remove_members(&offender_uids);
         for (hotkey, offender) in &offenders {
-            self.retire(*hotkey, &offender.names, keep);
+            self.penalize_offender(*hotkey, &offender.hotkeys, keep);
         }
     }
 
-    /// Whether the rest of the committee has stake, and at least as much as the members in `seats`.
+    /// Whether the rest of the committee has stake, and at least as much as the members in `offender_uids`.
     ///
     /// If not, removing those members would hand the subnet to validators with negligible stake. In
     /// that case the evidence also cannot have been certified without the offenders' votes.
-    fn can_spare(&self, seats: &BTreeSet<Uid>) -> bool {
-        let stake_of = |theirs: bool| {
+    fn can_remove_members(&self, offender_uids: &BTreeSet<Uid>) -> bool {
+        let stake_of = |is_offender: bool| {
             let members = self.state.participants().filter(|(_, one)| one.is_member());
-            let members = members.filter(|(uid, _)| seats.contains(uid) == theirs);
+            let members = members.filter(|(uid, _)| offender_uids.contains(uid) == is_offender);
             sum(members.map(|(_, one)| one.stake))
         };
         let rest = stake_of(false);
@@ -78,7 +78,7 @@ impl Execution {
 
     /// Slashes an offender and ends its membership. With `keep`, the committee cannot spare the
     /// offenders, so an offender that is a member stays, with its remaining stake.
-    fn retire(&mut self, hotkey: Hotkey, names: &BTreeSet<Hotkey>, keep: bool) {
+    fn penalize_offender(&mut self, hotkey: Hotkey, hotkeys: &BTreeSet<Hotkey>, keep: bool) {
         let fraction = self.state.hyperparameters().slash_fraction;
         let registered = self.state.uid_of(&hotkey);
         let member = |uid| self.state.participant(uid).is_some_and(Participant::is_member);
@@ -86,7 +86,7 @@ impl Execution {
         let staked = registered.map_or(0, |uid| self.slash_stake(uid, fraction, stays));
         // External stake only counts for less until the next snapshot. Nothing leaves the supply.
         let staked = if self.state.follows() { 0 } else { staked };
-        let waiting = self.slash_waiting(names, fraction);
+        let waiting = self.slash_in_transit(hotkeys, fraction);
         let slashed = self.state.chain.slashed.get().saturating_add(staked);
         self.state.chain.slashed = Rao::new(slashed.saturating_add(waiting));
         if let Some(uid) = registered.filter(|_| !stays) {
@@ -97,7 +97,7 @@ impl Execution {
 
     /// Ends the memberships of slashed members that were kept on the committee, once the other
     /// members have at least as much stake.
-    pub(super) fn relieve(&mut self) {
+    pub(super) fn remove_slashed_members(&mut self) {
         let former = self.state.former.iter();
         let slashed = former.filter(|(_, one)| one.successor.is_none());
         let mut kept: BTreeSet<Uid> =
@@ -107,7 +107,7 @@ impl Execution {
             // seat.
             kept.retain(|uid| self.state.participant(*uid).is_some_and(Participant::is_member));
         }
-        if self.can_spare(&kept) {
+        if self.can_remove_members(&kept) {
             for uid in kept {
                 self.state.vacate(uid, self.epoch);
             }
@@ -119,42 +119,42 @@ impl Execution {
     fn slash_stake(&mut self, uid: Uid, fraction: u16, stays: bool) -> u64 {
         let state = &mut self.state;
         let delegated: Vec<(Coldkey, Rao)> = state.delegations(uid).collect();
-        let mut taken = part_of(state.own_stake(uid), fraction);
+        let mut total = slashed_part(state.own_stake(uid), fraction);
         for (coldkey, amount) in delegated {
-            let part = part_of(amount, fraction);
+            let part = slashed_part(amount, fraction);
             take(&mut state.delegations, &(uid, coldkey), Rao::new(part));
-            taken = taken.saturating_add(part);
+            total = total.saturating_add(part);
         }
         // Leaving amounts are part of this stake, so they shrink by the same fraction.
         for (_, amount) in state.leaving.iter_mut().filter(|(key, _)| key.0 == uid) {
-            *amount = less(*amount, fraction);
+            *amount = after_slash(*amount, fraction);
         }
         state.leaving.retain(|_, amount| !amount.is_zero());
         let Some(one) = state.participant_mut(uid) else { return 0 };
         let stake = one.stake.get();
-        let most = if stays { stake.saturating_sub(1) } else { stake };
-        let taken = taken.min(most);
+        let maximum = if stays { stake.saturating_sub(1) } else { stake };
+        let total = total.min(maximum);
         if !injected::is(Bug::SlashKept) {
-            one.stake = Rao::new(stake.saturating_sub(taken));
+            one.stake = Rao::new(stake.saturating_sub(total));
         }
-        taken
+        total
     }
 
     /// Slashes `fraction / 65535`, rounded down, of each amount that is entering or unbonding under
-    /// one of the hotkeys in `names`. Returns the total in rao.
-    fn slash_waiting(&mut self, names: &BTreeSet<Hotkey>, fraction: u16) -> u64 {
-        let mut taken = 0_u64;
+    /// one of `hotkeys`. Returns the total in rao.
+    fn slash_in_transit(&mut self, hotkeys: &BTreeSet<Hotkey>, fraction: u16) -> u64 {
+        let mut total = 0_u64;
         let mut slash = |hotkey: &Hotkey, amount: &mut Rao| {
-            if names.contains(hotkey) {
-                let rest = less(*amount, fraction);
-                taken = taken.saturating_add(amount.get().saturating_sub(rest.get()));
+            if hotkeys.contains(hotkey) {
+                let rest = after_slash(*amount, fraction);
+                total = total.saturating_add(amount.get().saturating_sub(rest.get()));
                 *amount = rest;
             }
             !amount.is_zero()
         };
         self.state.entering.retain(|(hotkey, _), amount| slash(hotkey, amount));
         self.state.unbonding.retain(|(_, hotkey, _), amount| slash(hotkey, amount));
-        taken
+        total
     }
 }
 
@@ -163,16 +163,16 @@ struct Offender {
     /// The piece of evidence that counts.
     by: ItemId,
     /// The offender's known hotkeys: those named in the evidence, and their successors.
-    names: BTreeSet<Hotkey>,
+    hotkeys: BTreeSet<Hotkey>,
 }
 
 /// `amount * fraction / 65535` rao, rounded down.
-fn part_of(amount: Rao, fraction: u16) -> u64 {
+fn slashed_part(amount: Rao, fraction: u16) -> u64 {
     let product = u128::from(amount.get()).saturating_mul(fraction.into());
     product.checked_div(65_535).and_then(|part| u64::try_from(part).ok()).unwrap_or(0)
 }
 
 /// Returns `amount` minus `fraction / 65535` of it. The subtracted part is rounded down.
-fn less(amount: Rao, fraction: u16) -> Rao {
-    Rao::new(amount.get().saturating_sub(part_of(amount, fraction)))
+fn after_slash(amount: Rao, fraction: u16) -> Rao {
+    Rao::new(amount.get().saturating_sub(slashed_part(amount, fraction)))
 }

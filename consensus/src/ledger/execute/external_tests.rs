@@ -15,7 +15,7 @@ use super::*;
 const GENESIS: Digest = Digest::new([7; 32]);
 const UNIT: u64 = Rao::PER_UNIT;
 
-fn followed(stakes: &[u64], miners: usize) -> Subnet {
+fn external_subnet(stakes: &[u64], miners: usize) -> Subnet {
     Subnet::with(stakes, miners, |manifest| {
         manifest.hyperparameters.unbonding_epochs = 6;
         manifest.registry = Some(RegistrySource { genesis: GENESIS, netuid: 11, every: 100 });
@@ -40,24 +40,32 @@ fn snapshot(height: u64, members: &[ExternalMember]) -> ExternalRegistry {
 }
 
 impl Subnet {
-    fn say(&self, number: u16, epoch: u64, operation: Operation) -> Item {
+    fn registry_operation(&self, number: u16, epoch: u64, operation: Operation) -> Item {
         let (signer, valid_until) = (*hotkey(number).as_bytes(), Epoch::new(epoch));
         let op = RegistryOp { signer, nonce: 0, valid_until, operation };
         self.item(Body::RegistryOp(op), &hot(number))
     }
 
     fn observe(&self, number: u16, epoch: u64, registry: &ExternalRegistry) -> Item {
-        self.say(number, epoch, Operation::ObserveRegistry { point: registry.point() })
+        self.registry_operation(
+            number,
+            epoch,
+            Operation::ObserveRegistry { point: registry.point() },
+        )
     }
 
-    fn show(&self, number: u16, epoch: u64, registry: &ExternalRegistry) -> Item {
-        self.say(number, epoch, Operation::ProvideRegistry { registry: registry.clone() })
+    fn provide(&self, number: u16, epoch: u64, registry: &ExternalRegistry) -> Item {
+        self.registry_operation(
+            number,
+            epoch,
+            Operation::ProvideRegistry { registry: registry.clone() },
+        )
     }
 
     /// The items in which validator 0 provides the snapshot and the validators in `by` observe it.
-    fn said(&self, by: &[u16], epoch: u64, registry: &ExternalRegistry) -> Vec<Item> {
+    fn observations(&self, by: &[u16], epoch: u64, registry: &ExternalRegistry) -> Vec<Item> {
         let seen = by.iter().map(|number| self.observe(*number, epoch, registry));
-        seen.chain([self.show(0, epoch, registry)]).collect()
+        seen.chain([self.provide(0, epoch, registry)]).collect()
     }
 }
 
@@ -71,18 +79,26 @@ fn height(state: &State) -> Option<u64> {
 
 #[test]
 fn more_than_a_third_that_read_alike_is_enough_and_a_third_is_not() {
-    let subnet = followed(&[10, 10, 10], 1);
+    let subnet = external_subnet(&[10, 10, 10], 1);
     let state = genesis(&subnet);
     let registry = snapshot(100, &[member(0, 0, 7), member(1, 1, 9)]);
     let other = snapshot(100, &[member(0, 0, 8), member(1, 1, 9)]);
     for (items, taken) in [
-        (subnet.said(&[0], 1, &registry), false),
-        (subnet.said(&[0, 1], 1, &registry), true),
+        (subnet.observations(&[0], 1, &registry), false),
+        (subnet.observations(&[0, 1], 1, &registry), true),
         (vec![subnet.observe(0, 1, &registry), subnet.observe(1, 1, &registry)], false),
         // Two members that observe different snapshots each support theirs with only a third.
-        ([subnet.said(&[0], 1, &registry), subnet.said(&[1], 1, &other)].concat(), false),
+        (
+            [subnet.observations(&[0], 1, &registry), subnet.observations(&[1], 1, &other)]
+                .concat(),
+            false,
+        ),
         // A repeated observation does not count twice.
-        ([subnet.said(&[0], 1, &registry), vec![subnet.observe(0, 1, &registry)]].concat(), false),
+        (
+            [subnet.observations(&[0], 1, &registry), vec![subnet.observe(0, 1, &registry)]]
+                .concat(),
+            false,
+        ),
     ] {
         let executed = run(&state, &items);
         let after = executed.state();
@@ -100,7 +116,7 @@ fn more_than_a_third_that_read_alike_is_enough_and_a_third_is_not() {
 
 #[test]
 fn participants_are_those_of_the_chain_and_only_who_signed_here_is_permitted() {
-    let subnet = followed(&[10 * UNIT, 10 * UNIT], 2);
+    let subnet = external_subnet(&[10 * UNIT, 10 * UNIT], 2);
     let state = genesis(&subnet);
     // Validator 1 comes to uid 5, miner 2 stays, 3 is gone, 8 and 9 are new, 9 without a permit.
     let mut idle = member(6, 9, 50 * UNIT);
@@ -109,7 +125,7 @@ fn participants_are_those_of_the_chain_and_only_who_signed_here_is_permitted() {
         [member(0, 0, 20 * UNIT), member(2, 2, 0), member(4, 8, 90 * UNIT), member(5, 1, 30), idle];
     let registry = snapshot(300, &members);
     let row = subnet.weights(0, 1, 1, &[(2, MAX), (3, MAX)]);
-    let items = [subnet.said(&[0, 1], 1, &registry), vec![row]].concat();
+    let items = [subnet.observations(&[0, 1], 1, &registry), vec![row]].concat();
     let state = close(&state, &items);
     let seats: Vec<(u16, Role, u64, bool)> = state
         .participants()
@@ -150,15 +166,17 @@ fn participants_are_those_of_the_chain_and_only_who_signed_here_is_permitted() {
 
 #[test]
 fn the_newest_is_taken_and_an_older_one_is_not_admitted_after_it() {
-    let subnet = followed(&[10, 10, 10, 10, 10], 0);
+    let subnet = external_subnet(&[10, 10, 10, 10, 10], 0);
     let state = genesis(&subnet);
     let members: Vec<ExternalMember> = (0..5).map(|n| member(n, n, 10)).collect();
     let (old, new) = (snapshot(100, &members), snapshot(200, &members[..4]));
-    let both = [subnet.said(&[0, 1, 2], 1, &old), subnet.said(&[3, 4], 1, &new)].concat();
+    let both =
+        [subnet.observations(&[0, 1, 2], 1, &old), subnet.observations(&[3, 4], 1, &new)].concat();
     assert_eq!(height(run(&state, &both).state()), Some(200));
     // At equal heights, the snapshot that more stake observed wins.
     let other = snapshot(200, &members[..3]);
-    let three = [subnet.said(&[0, 1], 1, &other), subnet.said(&[2, 3, 4], 1, &new)].concat();
+    let three = [subnet.observations(&[0, 1], 1, &other), subnet.observations(&[2, 3, 4], 1, &new)]
+        .concat();
     let state = close(&state, &three);
     assert_eq!(state.registry_digest(), new.digest());
     assert_eq!(state.uid_count(), 4);
@@ -177,7 +195,7 @@ fn the_newest_is_taken_and_an_older_one_is_not_admitted_after_it() {
 
 #[test]
 fn what_another_chain_decides_is_not_decided_here() {
-    let subnet = followed(&[10, 10], 1);
+    let subnet = external_subnet(&[10, 10], 1);
     let state = genesis(&subnet);
     let elsewhere = [
         subnet.stake(0, 0, 5),
@@ -202,16 +220,16 @@ fn what_another_chain_decides_is_not_decided_here() {
         ExternalRegistry::new(GENESIS, block, 12, members.clone()).unwrap(),
         ExternalRegistry::new(GENESIS, (150, block.1), 11, members).unwrap(),
     ] {
-        assert_eq!(refusal(&state, &subnet.show(0, 1, &other)), "other_registry");
+        assert_eq!(refusal(&state, &subnet.provide(0, 1, &other)), "other_registry");
     }
-    assert_eq!(refusal(&state, &subnet.show(2, 1, &registry)), "no_seat");
+    assert_eq!(refusal(&state, &subnet.provide(2, 1, &registry)), "no_seat");
     let own = Subnet::new(&[10, 10], 1);
-    assert_eq!(refusal(&genesis(&own), &own.show(0, 1, &registry)), "no_registry");
+    assert_eq!(refusal(&genesis(&own), &own.provide(0, 1, &registry)), "no_registry");
 }
 
 #[test]
 fn a_snapshot_after_which_nobody_could_close_an_epoch_is_not_taken() {
-    let subnet = followed(&[10, 10], 1);
+    let subnet = external_subnet(&[10, 10], 1);
     let state = genesis(&subnet);
     let mut idle = member(0, 0, 10);
     idle.permit = false;
@@ -224,20 +242,20 @@ fn a_snapshot_after_which_nobody_could_close_an_epoch_is_not_taken() {
         vec![member(0, 2, 10)],
     ] {
         let registry = snapshot(100, &members);
-        let after = close(&state, &subnet.said(&[0, 1], 1, &registry));
+        let after = close(&state, &subnet.observations(&[0, 1], 1, &registry));
         assert_eq!((height(&after), after.committee().len()), (None, 2));
     }
 }
 
 #[test]
 fn the_stake_of_another_chain_is_no_part_of_the_supply() {
-    let subnet = followed(&[10 * UNIT, 10 * UNIT], 1);
+    let subnet = external_subnet(&[10 * UNIT, 10 * UNIT], 1);
     let state = genesis(&subnet);
     assert_eq!(state.supply_parts().stakes, 0);
     let largest = Rao::SUPPLY_MAX.get() - 20 * UNIT;
     let registry = snapshot(100, &[member(0, 0, largest), member(1, 1, UNIT)]);
     // The external stake adds nothing to the supply, and new coldkeys get empty accounts.
-    let after = close(&state, &subnet.said(&[0, 1], 1, &registry));
+    let after = close(&state, &subnet.observations(&[0, 1], 1, &registry));
     assert_eq!(after.supply_parts().stakes, 0);
     let after = close(&after, &[]);
     assert_eq!(after.supply(), state.supply() + u128::from(after.chain().emitted.get()));
@@ -245,7 +263,7 @@ fn the_stake_of_another_chain_is_no_part_of_the_supply() {
 
 #[test]
 fn who_was_slashed_is_listed_and_not_permitted_until_that_is_forgotten() {
-    let subnet = followed(&[10 * UNIT, 10 * UNIT, 10 * UNIT], 1);
+    let subnet = external_subnet(&[10 * UNIT, 10 * UNIT, 10 * UNIT], 1);
     let state = close(&genesis(&subnet), &[]);
     let executed = run(&state, &[subnet.double_vote(1, 1)]);
     // Slashing takes nothing from stake on the external chain.
@@ -254,7 +272,7 @@ fn who_was_slashed_is_listed_and_not_permitted_until_that_is_forgotten() {
     assert_eq!((state.uid_of(&hotkey(1)), state.unbonding().len()), (None, 0));
     let members: Vec<ExternalMember> = (0..3).map(|n| member(n, n, 10 * UNIT)).collect();
     let registry = snapshot(100, &members);
-    let state = close(&state, &subnet.said(&[0, 2], 3, &registry));
+    let state = close(&state, &subnet.observations(&[0, 2], 3, &registry));
     let registered = |state: &State| *state.participant(Uid::new(1)).unwrap();
     assert!(!registered(&state).is_member());
     let state = close(&state, &[subnet.serve(1, registered(&state).nonce, Role::Validator)]);
@@ -271,7 +289,7 @@ fn who_was_slashed_is_listed_and_not_permitted_until_that_is_forgotten() {
 
 #[test]
 fn a_list_names_words_by_stake_and_only_what_a_third_speaks_of() {
-    let subnet = followed(&[10, 20, 30], 1);
+    let subnet = external_subnet(&[10, 20, 30], 1);
     let state = genesis(&subnet);
     let (registry, lie) = (snapshot(100, &[member(0, 0, 7)]), snapshot(100, &[member(0, 0, 8)]));
     let words = [
@@ -279,8 +297,11 @@ fn a_list_names_words_by_stake_and_only_what_a_third_speaks_of() {
         subnet.observe(1, 1, &registry),
         subnet.observe(2, 1, &registry),
     ];
-    let shown =
-        [subnet.show(0, 1, &lie), subnet.show(1, 1, &registry), subnet.show(2, 1, &registry)];
+    let shown = [
+        subnet.provide(0, 1, &lie),
+        subnet.provide(1, 1, &registry),
+        subnet.provide(2, 1, &registry),
+    ];
     let all: Vec<Item> = words.iter().chain(&shown).cloned().collect();
     let chosen: BTreeSet<ItemId> = select(&state, &all).into_iter().collect();
     let mut expected: BTreeSet<ItemId> = words.iter().map(Item::id).collect();
@@ -326,13 +347,13 @@ impl Random {
             let nonce = nonce.map_or(0, |one| one.nonce);
             items.push(match self.below(7) {
                 0..3 => subnet.observe(number, epoch, registry),
-                3 => subnet.show(number, epoch, registry),
+                3 => subnet.provide(number, epoch, registry),
                 4 => subnet.serve(number, nonce, Role::Validator),
                 5 => subnet.serve(number, nonce, Role::Miner),
                 _ => subnet.weights(number, epoch, epoch, &[(self.number(12), MAX)]),
             });
         }
-        items.extend(seen.iter().map(|registry| subnet.show(0, epoch, registry)));
+        items.extend(seen.iter().map(|registry| subnet.provide(0, epoch, registry)));
         if self.below(12) == 0 {
             items.push(subnet.double_vote(self.number(10), epoch.saturating_sub(1)));
         }
@@ -346,7 +367,7 @@ fn whatever_members_read_the_books_hold_and_the_chain_is_followed() {
     let (mut taken, mut members) = (0, 0);
     for seed in 0..60 {
         let mut random = Random(seed);
-        let subnet = followed(&[50 * UNIT, 40 * UNIT, 10 * UNIT], 2);
+        let subnet = external_subnet(&[50 * UNIT, 40 * UNIT, 10 * UNIT], 2);
         let mut state = genesis(&subnet);
         for _ in 0..12 {
             let mut items = random.items(&subnet, &state);
@@ -403,10 +424,10 @@ fn crowd(uids: u16) -> ExternalRegistry {
 
 #[test]
 fn more_than_1024_members_are_refused_with_the_name_of_the_field() {
-    let subnet = followed(&[10], 0);
+    let subnet = external_subnet(&[10], 0);
     let state = genesis(&subnet);
-    assert_eq!(refusal(&state, &subnet.show(0, 1, &crowd(1_024))), "admissible");
-    let reason = admissible(&state, &subnet.show(0, 1, &crowd(1_025))).unwrap_err();
+    assert_eq!(refusal(&state, &subnet.provide(0, 1, &crowd(1_024))), "admissible");
+    let reason = admissible(&state, &subnet.provide(0, 1, &crowd(1_025))).unwrap_err();
     assert_eq!(reason.name(), "registry_size");
     assert!(reason.to_string().contains("registry.max_uids"), "{reason}");
 }
@@ -417,7 +438,7 @@ fn a_registry_of_2500_uids_is_adopted_paid_stored_and_leaves_revisions_possible(
         manifest.registry = Some(RegistrySource { genesis: GENESIS, netuid: 11, every: 100 });
         manifest.hyperparameters.registry_max_uids = Some(2_500);
     });
-    let items = subnet.said(&[0], 1, &crowd(2_500));
+    let items = subnet.observations(&[0], 1, &crowd(2_500));
     assert_eq!(select(&genesis(&subnet), &items).len(), 2);
     let state = close(&genesis(&subnet), &items);
     assert_eq!(state.uid_count(), 2_500);
@@ -432,15 +453,15 @@ fn a_registry_of_2500_uids_is_adopted_paid_stored_and_leaves_revisions_possible(
 
 #[test]
 fn local_data_follows_a_hotkey_swap_or_a_move_but_not_a_new_registration() {
-    let subnet = followed(&[10], 0);
+    let subnet = external_subnet(&[10], 0);
     let old = |uid, number| ExternalMember { registered_at: 50, ..member(uid, number, 5) };
     let members: Vec<ExternalMember> = (0..6).map(|uid| old(uid, uid)).collect();
-    let before = close(&genesis(&subnet), &subnet.said(&[0], 1, &snapshot(100, &members)));
+    let before = close(&genesis(&subnet), &subnet.observations(&[0], 1, &snapshot(100, &members)));
     let swapped = ExternalMember { hotkey: hotkey(11), ..old(1, 1) };
     let registered_again = ExternalMember { hotkey: hotkey(12), registered_at: 101, ..old(2, 2) };
     let (other_owner, moved) = (old(3, 13), old(4, 5));
     let members = [old(0, 0), swapped, registered_again, other_owner, moved];
-    let items = subnet.said(&[0], 2, &snapshot(200, &members));
+    let items = subnet.observations(&[0], 2, &snapshot(200, &members));
     let mut data: BTreeMap<Hotkey, u16> = (0..6).map(|number| (hotkey(number), number)).collect();
     assert!(HotkeyChanges::between(&before, &close(&before, &items), &items).apply(&mut data));
     assert_eq!(data, [(hotkey(0), 0), (hotkey(11), 1), (hotkey(5), 5)].into());

@@ -10,11 +10,11 @@ use super::Execution;
 
 impl Execution {
     pub(super) fn deregister(&mut self, uid: Uid, hotkey: Hotkey) -> Result<(), Failure> {
-        let again = self.state.participant(uid).map_or(Epoch::GENESIS, Participant::leaves_from);
+        let again = self.state.participant(uid).map_or(Epoch::GENESIS, Participant::earliest_exit);
         if self.epoch < again {
             return Err(Failure::TooSoon { again });
         }
-        self.must_not_be_last(uid, hotkey)?;
+        self.check_not_last_member(uid, hotkey)?;
         self.state.vacate(uid, self.epoch);
         Ok(())
     }
@@ -30,9 +30,9 @@ impl Execution {
     ) -> Result<(), Failure> {
         let was = self.state.participant(uid).map(|one| one.role);
         if role == Role::Miner && was != Some(role) {
-            self.must_not_be_last(uid, hotkey)?;
-            self.state.silence(uid);
-            self.state.return_entering(hotkey);
+            self.check_not_last_member(uid, hotkey)?;
+            self.state.clear_validator_state(uid);
+            self.state.refund_entering(hotkey);
         }
         if role == Role::Validator && was != Some(role) {
             self.state.withdraw_miner(uid);
@@ -52,14 +52,14 @@ impl Execution {
         from: &Hotkey,
         to: &Hotkey,
     ) -> Result<(), Failure> {
-        let uid = self.owned(by, from)?;
+        let uid = self.owned_uid(by, from)?;
         // A slashed member may not rotate: it keeps its seat only until the others have as much
         // stake.
         if self.state.was_slashed(from) {
             return Err(Failure::FormerHotkey { hotkey: *from, until: None });
         }
-        self.must_be_new(to)?;
-        if let Some(again) = self.state.rotates_from(from) {
+        self.check_new_hotkey(to)?;
+        if let Some(again) = self.state.earliest_rotation(from) {
             return Err(Failure::TooSoon { again });
         }
         let nonce = first_nonce(self.epoch);
@@ -84,7 +84,7 @@ impl Execution {
 
     /// Checks that a hotkey may get a uid: it has none, and was not recently rotated out or
     /// slashed.
-    pub(super) fn must_be_new(&self, hotkey: &Hotkey) -> Result<(), Failure> {
+    pub(super) fn check_new_hotkey(&self, hotkey: &Hotkey) -> Result<(), Failure> {
         if let Some(uid) = self.state.uid_of(hotkey) {
             return Err(Failure::HotkeyTaken { hotkey: *hotkey, uid });
         }
@@ -95,7 +95,7 @@ impl Execution {
         Ok(())
     }
 
-    fn must_not_be_last(&self, uid: Uid, hotkey: Hotkey) -> Result<(), Failure> {
+    fn check_not_last_member(&self, uid: Uid, hotkey: Hotkey) -> Result<(), Failure> {
         let member = |uid| self.state.participant(uid).is_some_and(|one| one.is_member());
         let others =
             || self.state.participants().any(|(other, one)| other != uid && one.is_member());

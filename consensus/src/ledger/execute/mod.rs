@@ -160,19 +160,19 @@ impl Executed {
 pub fn execute(state: &State, time: u64, items: &[Item]) -> Result<Executed, ExecuteError> {
     let inputs = Inputs::sort(state, items)?;
     let mut run = Execution::new(state, time);
-    run.punish(&inputs.evidence);
+    run.apply_evidence(&inputs.evidence);
     run.reveal(&inputs.reveals);
     run.set_weights(&inputs.weights);
     run.commit(&inputs.commits);
     run.expire();
     run.compare_sheets(state);
-    run.hear(&inputs.heartbeats);
+    run.apply_heartbeats(&inputs.heartbeats);
     run.state.unseat_absent();
     let weights = run.state.derived_weights();
     let mut closed = run.close().map_err(ExecuteError::Yuma)?;
     run.execute_operations(&inputs);
-    run.follow(state, &inputs);
-    run.relieve();
+    run.apply_registry_observations(state, &inputs);
+    run.remove_slashed_members();
     run.churn();
     run.halve_emission();
     run.revise();
@@ -180,8 +180,8 @@ pub fn execute(state: &State, time: u64, items: &[Item]) -> Result<Executed, Exe
     run.state.chain.epoch = run.epoch;
 
     let header = &mut closed.result.header;
-    header.burned = since(run.state.chain.burned, state.chain.burned);
-    header.slashed = since(run.state.chain.slashed, state.chain.slashed);
+    header.burned = increase(run.state.chain.burned, state.chain.burned);
+    header.slashed = increase(run.state.chain.slashed, state.chain.slashed);
     let terms = Terms {
         before: state.supply_parts(),
         emitted: header.emitted,
@@ -216,13 +216,13 @@ pub(super) fn try_operation(state: &State, op: &RegistryOp) -> Result<Outcome, Y
     let id = ItemId::default();
     inputs.operation(state, id, op);
     run.expire();
-    run.hear(&inputs.heartbeats);
+    run.apply_heartbeats(&inputs.heartbeats);
     run.close()?;
     run.execute_operations(&inputs);
     Ok(run.receipts.remove(&id).unwrap_or(Outcome::Applied))
 }
 
-fn since(now: Rao, before: Rao) -> Rao {
+fn increase(now: Rao, before: Rao) -> Rao {
     Rao::new(now.get().saturating_sub(before.get()))
 }
 
@@ -253,7 +253,7 @@ struct Inputs<'a> {
     /// The operations signed by each coldkey.
     operations: BTreeMap<Coldkey, Queue<'a>>,
     /// The operations signed by each hotkey.
-    tenancies: BTreeMap<Hotkey, Queue<'a>>,
+    hotkey_operations: BTreeMap<Hotkey, Queue<'a>>,
     /// The link operations with their signers, by item id.
     links: BTreeMap<ItemId, (Hotkey, &'a LinkOp)>,
     /// The signers of the heartbeats, by item id.
@@ -263,7 +263,7 @@ struct Inputs<'a> {
     /// The observations and snapshots of the external registry.
     observed: Observed<'a>,
     /// The ids of the items that `observed` was built from.
-    observing: Vec<ItemId>,
+    observation_ids: Vec<ItemId>,
 }
 
 impl<'a> Inputs<'a> {
@@ -280,18 +280,18 @@ impl<'a> Inputs<'a> {
             };
             match item.body() {
                 Body::Weights(body) => {
-                    let place = (member(&body.signer)?, body.mechid);
-                    let rows = inputs.weights.entry(place).or_default();
+                    let key = (member(&body.signer)?, body.mechid);
+                    let rows = inputs.weights.entry(key).or_default();
                     rows.insert((Reverse(body.seq), id), body);
                 }
                 Body::WeightCommit(body) => {
-                    let place = (member(&body.signer)?, body.mechid);
-                    let commits = inputs.commits.entry(place).or_default();
+                    let key = (member(&body.signer)?, body.mechid);
+                    let commits = inputs.commits.entry(key).or_default();
                     commits.insert((Reverse(body.seq), id), body);
                 }
                 Body::WeightReveal(body) => {
-                    let place = (body.epoch, member(&body.signer)?, body.mechid);
-                    let reveals = inputs.reveals.entry(place).or_default();
+                    let key = (body.epoch, member(&body.signer)?, body.mechid);
+                    let reveals = inputs.reveals.entry(key).or_default();
                     reveals.insert((Reverse(body.seq), id), body);
                 }
                 Body::Evidence(body) => drop(inputs.evidence.insert(id, body)),
@@ -318,18 +318,18 @@ impl<'a> Inputs<'a> {
         }
         match &op.operation {
             Operation::ObserveRegistry { point } => {
-                let members = self.observed.by.entry(*point).or_default();
+                let members = self.observed.observers.entry(*point).or_default();
                 members.insert(Hotkey::new(op.signer));
-                return self.observing.push(id);
+                return self.observation_ids.push(id);
             }
             Operation::ProvideRegistry { registry } => {
-                self.observed.shown.insert(registry.digest(), registry);
-                return self.observing.push(id);
+                self.observed.snapshots.insert(registry.digest(), registry);
+                return self.observation_ids.push(id);
             }
             _ => {}
         }
         let queue = if op.operation.is_of_hotkey() {
-            self.tenancies.entry(Hotkey::new(op.signer)).or_default()
+            self.hotkey_operations.entry(Hotkey::new(op.signer)).or_default()
         } else {
             self.operations.entry(Coldkey::new(op.signer)).or_default()
         };
@@ -351,7 +351,7 @@ struct Execution {
     /// The number of successful registrations in this epoch, by burn or by proof of work.
     registered: u16,
     /// The number of successful proof-of-work registrations in this epoch.
-    worked: u32,
+    pow_registrations: u32,
     /// The stake of the delegators evicted in this epoch. It reduces the capacity for leaving
     /// stake.
     displaced: Rao,
@@ -359,7 +359,7 @@ struct Execution {
 
 impl Execution {
     fn new(before: &State, time: u64) -> Self {
-        let mut state = before.to_modify();
+        let mut state = before.mutable_copy();
         state.chain.time = time;
         state.chain.recent_cuts.insert(0, before.head);
         state.chain.recent_cuts.truncate(RECENT_CUTS);
@@ -372,21 +372,21 @@ impl Execution {
             evaluations: Evaluations::new(),
             sheets: BTreeMap::new(),
             registered: 0,
-            worked: 0,
+            pow_registrations: 0,
             displaced: Rao::ZERO,
         }
     }
 
     /// Checks that `hotkey` still has `uid` after this cut's evidence has been applied.
-    fn seated(&self, uid: Uid, hotkey: &Hotkey) -> Result<(), Failure> {
-        let seated = self.state.uid_of(hotkey) == Some(uid);
-        if seated { Ok(()) } else { Err(Failure::NotRegistered { hotkey: *hotkey }) }
+    fn check_registered(&self, uid: Uid, hotkey: &Hotkey) -> Result<(), Failure> {
+        let is_registered = self.state.uid_of(hotkey) == Some(uid);
+        if is_registered { Ok(()) } else { Err(Failure::NotRegistered { hotkey: *hotkey }) }
     }
 }
 
 impl Execution {
     /// Runs Yuma and the leader rule, and pays the emission.
-    fn close(&mut self) -> Result<epoch::Closed, YumaError> {
+    fn close(&mut self) -> Result<epoch::ClosedEpoch, YumaError> {
         // A forfeit may have cleared the validator's weights, so its evaluation does not count.
         self.evaluations.retain(|uid, _| !self.forfeits.contains(uid));
         epoch::close(&mut self.state, &self.forfeits, &self.evaluations)
@@ -395,10 +395,10 @@ impl Execution {
     /// Executes account operations, then hotkey operations, links and proof-of-work registrations.
     fn execute_operations(&mut self, inputs: &Inputs<'_>) {
         for (coldkey, operations) in &inputs.operations {
-            self.operate(Signer::Coldkey(*coldkey), operations);
+            self.execute_queue(Signer::Coldkey(*coldkey), operations);
         }
-        for (hotkey, operations) in &inputs.tenancies {
-            self.operate(Signer::Hotkey(*hotkey), operations);
+        for (hotkey, operations) in &inputs.hotkey_operations {
+            self.execute_queue(Signer::Hotkey(*hotkey), operations);
         }
         for (id, (signer, link)) in &inputs.links {
             let linked = self.state.link(*signer, link).map_err(Failure::Extension);
@@ -418,11 +418,11 @@ impl Execution {
 
     /// Adopts the external registry snapshot that the committee of `before` agrees on, if there is
     /// one.
-    fn follow(&mut self, before: &State, inputs: &Inputs<'_>) {
-        let said = inputs.observing.iter().map(|id| (*id, Outcome::Applied));
-        self.receipts.extend(said);
-        if let Some(registry) = inputs.observed.taken(before, &self.state) {
-            self.state.take_registry(registry, self.epoch);
+    fn apply_registry_observations(&mut self, before: &State, inputs: &Inputs<'_>) {
+        let receipts = inputs.observation_ids.iter().map(|id| (*id, Outcome::Applied));
+        self.receipts.extend(receipts);
+        if let Some(registry) = inputs.observed.choose_snapshot(before, &self.state) {
+            self.state.adopt_registry(registry, self.epoch);
         }
     }
 }

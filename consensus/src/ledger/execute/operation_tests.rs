@@ -13,9 +13,9 @@ use super::tests::stake_of;
 use super::tests::{BALANCE, MAX, all_paid, balance, close, failure, genesis, outcome, paid, run};
 use super::*;
 
-mod beforehand;
 mod delegation;
 mod membership;
+mod predictions;
 mod registrations;
 mod stake;
 
@@ -42,11 +42,11 @@ fn short_unbonding(epochs: u64) -> impl FnOnce(&mut Manifest) {
     move |manifest| manifest.hyperparameters.unbonding_epochs = epochs
 }
 
-fn seat(state: &State, number: u16) -> super::super::Participant {
+fn participant_of(state: &State, number: u16) -> super::super::Participant {
     *state.participant(state.uid_of(&hotkey(number)).unwrap()).unwrap()
 }
 
-fn told(state: &State, item: &Item) -> Preflight {
+fn predict(state: &State, item: &Item) -> Preflight {
     let Body::RegistryOp(op) = item.body() else { panic!() };
     preflight(state, op)
 }

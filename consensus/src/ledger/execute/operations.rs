@@ -9,7 +9,7 @@ use super::{Execution, Queue, Signer};
 
 impl Execution {
     /// Executes one signer's operations in nonce order, from its next nonce up to the first gap.
-    pub(super) fn operate(&mut self, signer: Signer, operations: &Queue<'_>) {
+    pub(super) fn execute_queue(&mut self, signer: Signer, operations: &Queue<'_>) {
         let mut next = self.next_nonce(signer);
         let mut last: Option<(u64, ItemId)> = None;
         for ((nonce, id), operation) in operations {
@@ -54,12 +54,16 @@ impl Execution {
 
     fn apply(&mut self, signer: Signer, operation: &Operation) -> Result<(), Failure> {
         match signer {
-            Signer::Coldkey(coldkey) => self.apply_of_coldkey(&coldkey, operation),
-            Signer::Hotkey(hotkey) => self.apply_of_hotkey(hotkey, operation),
+            Signer::Coldkey(coldkey) => self.apply_coldkey_operation(&coldkey, operation),
+            Signer::Hotkey(hotkey) => self.apply_hotkey_operation(hotkey, operation),
         }
     }
 
-    fn apply_of_coldkey(&mut self, by: &Coldkey, operation: &Operation) -> Result<(), Failure> {
+    fn apply_coldkey_operation(
+        &mut self,
+        by: &Coldkey,
+        operation: &Operation,
+    ) -> Result<(), Failure> {
         match operation {
             Operation::Stake { hotkey, amount } => self.stake(by, hotkey, *amount),
             Operation::Unstake { hotkey, amount } => self.unstake(by, hotkey, *amount),
@@ -92,7 +96,7 @@ impl Execution {
         }
     }
 
-    fn apply_of_hotkey(&mut self, by: Hotkey, operation: &Operation) -> Result<(), Failure> {
+    fn apply_hotkey_operation(&mut self, by: Hotkey, operation: &Operation) -> Result<(), Failure> {
         let uid = self.state.uid_of(&by).ok_or(Failure::NotRegistered { hotkey: by })?;
         match operation {
             Operation::Deregister => self.deregister(uid, by),
@@ -109,7 +113,7 @@ impl Execution {
 
     fn transfer(&mut self, from: &Coldkey, to: &Coldkey, amount: Rao) -> Result<(), Failure> {
         let least = self.state.hyperparameters().min_balance;
-        let rest = self.affordable(from, amount)?;
+        let rest = self.balance_after_paying(from, amount)?;
         // An account is stored as long as it owns anything, so opening one requires `min_balance`.
         if !self.state.accounts().contains_key(to) && amount < least {
             return Err(Failure::Receiver { least });
@@ -126,7 +130,7 @@ impl Execution {
         self.pay(from, amount)?;
         if injected::is(Bug::SelfTransfer) {
             let balance = Rao::new(before.balance.get().saturating_add(amount.get()));
-            self.state.open(*to).balance = balance;
+            self.state.open_account(*to).balance = balance;
             return Ok(());
         }
         // The credit cannot overflow: the amount and the balance are part of the supply, below
@@ -137,19 +141,23 @@ impl Execution {
 
     /// Returns the balance that would remain after paying `amount`, or fails if the balance is too
     /// low.
-    pub(super) fn affordable(&self, coldkey: &Coldkey, amount: Rao) -> Result<Rao, Failure> {
+    pub(super) fn balance_after_paying(
+        &self,
+        coldkey: &Coldkey,
+        amount: Rao,
+    ) -> Result<Rao, Failure> {
         let held = self.state.account(coldkey).balance;
         held.checked_sub(amount).ok_or(Failure::Balance { needed: amount, held })
     }
 
     pub(super) fn pay(&mut self, coldkey: &Coldkey, amount: Rao) -> Result<(), Failure> {
-        let rest = self.affordable(coldkey, amount)?;
-        self.state.open(*coldkey).balance = rest;
+        let rest = self.balance_after_paying(coldkey, amount)?;
+        self.state.open_account(*coldkey).balance = rest;
         Ok(())
     }
 
     /// Returns the uid of `hotkey`, or fails unless it is registered and owned by `coldkey`.
-    pub(super) fn owned(&self, coldkey: &Coldkey, hotkey: &Hotkey) -> Result<Uid, Failure> {
+    pub(super) fn owned_uid(&self, coldkey: &Coldkey, hotkey: &Hotkey) -> Result<Uid, Failure> {
         let missing = Failure::NotRegistered { hotkey: *hotkey };
         let uid = self.state.uid_of(hotkey).ok_or(missing)?;
         let participant = self.state.participant(uid).ok_or(missing)?;

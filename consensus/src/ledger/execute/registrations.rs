@@ -39,13 +39,13 @@ impl Execution {
         newcomer: &Newcomer,
         max_price: Rao,
     ) -> Result<(), Failure> {
-        self.has_room(newcomer)?;
+        self.check_capacity(newcomer)?;
         let price = self.state.chain.burn_price;
         if price > max_price {
             return Err(Failure::Price { price, max: max_price });
         }
         self.pay(&newcomer.coldkey, price)?;
-        self.seat(newcomer)?;
+        self.assign_uid(newcomer)?;
         let max = self.state.hyperparameters().max_burn;
         let chain = &mut self.state.chain;
         if !injected::is(Bug::BurnUncounted) {
@@ -60,26 +60,27 @@ impl Execution {
     pub(super) fn register(&mut self, registrations: &BTreeMap<(Digest, ItemId), Registration>) {
         for ((_, id), registration) in registrations {
             let newcomer = registration.newcomer();
-            let outcome = match self.has_room(&newcomer).and_then(|()| self.seat(&newcomer)) {
-                Ok(()) => {
-                    self.worked = self.worked.saturating_add(1);
-                    Outcome::Applied
-                }
-                Err(failure) => Outcome::Failed(failure),
-            };
+            let outcome =
+                match self.check_capacity(&newcomer).and_then(|()| self.assign_uid(&newcomer)) {
+                    Ok(()) => {
+                        self.pow_registrations = self.pow_registrations.saturating_add(1);
+                        Outcome::Applied
+                    }
+                    Err(failure) => Outcome::Failed(failure),
+                };
             self.receipts.insert(*id, outcome);
         }
         let rules = *self.state.hyperparameters();
         let chain = &mut self.state.chain;
         chain.registrations = u32::from(self.registered);
         let (min, max) = (rules.min_difficulty, rules.max_difficulty);
-        chain.difficulty = next_difficulty(chain.difficulty, self.worked, min, max);
+        chain.difficulty = next_difficulty(chain.difficulty, self.pow_registrations, min, max);
         let rest = Rao::new(chain.burn_price.get() >> 1);
         chain.burn_price = rest.max(rules.min_burn).min(rules.max_burn);
     }
 
-    fn has_room(&self, one: &Newcomer) -> Result<(), Failure> {
-        self.must_be_new(&one.hotkey)?;
+    fn check_capacity(&self, one: &Newcomer) -> Result<(), Failure> {
+        self.check_new_hotkey(&one.hotkey)?;
         let rules = self.state.hyperparameters();
         if self.registered >= rules.max_registrations_per_epoch {
             return Err(Failure::EpochLimit { max: rules.max_registrations_per_epoch });
@@ -90,10 +91,10 @@ impl Execution {
         Ok(())
     }
 
-    fn seat(&mut self, one: &Newcomer) -> Result<(), Failure> {
+    fn assign_uid(&mut self, one: &Newcomer) -> Result<(), Failure> {
         let uid = self.free_uid()?;
-        self.state.open(one.coldkey);
-        self.state.seat(uid, Participant::newcomer(one, self.epoch));
+        self.state.open_account(one.coldkey);
+        self.state.insert_participant(uid, Participant::newcomer(one, self.epoch));
         self.registered = self.registered.saturating_add(1);
         Ok(())
     }

@@ -23,18 +23,18 @@ impl Execution {
             let key = CommitKey { uid: *uid, mechid: *mechid, epoch: *epoch };
             let rest = reveals.keys().map(|(_, id)| (*id, Outcome::Superseded { by: *first }));
             self.receipts.extend(rest);
-            let outcome = self.open(key, reveal, &registrations);
+            let outcome = self.apply_reveal(key, reveal, &registrations);
             self.receipts.insert(*first, outcome);
         }
     }
 
-    fn open(
+    fn apply_reveal(
         &mut self,
         key: CommitKey,
         reveal: &WeightReveal,
         registrations: &[Option<Epoch>],
     ) -> Outcome {
-        if let Err(failure) = self.seated(key.uid, &reveal.signer) {
+        if let Err(failure) = self.check_registered(key.uid, &reveal.signer) {
             return Outcome::Failed(failure);
         }
         // The commit was open before this cut, so if it is missing, evidence in this cut closed it.
@@ -43,17 +43,19 @@ impl Execution {
         if key.epoch < row {
             return Outcome::Outdated { row };
         }
-        self.note_evaluation(key, reveal.score_root != weights::score_root(Vec::new()));
-        let derived = (commit.marks > 0).then(|| self.open_sheet(key, reveal, commit.marks));
+        self.record_evaluation(key, reveal.score_root != weights::score_root(Vec::new()));
+        let derived = (commit.marks > 0).then(|| self.reveal_sheet(key, reveal, commit.marks));
         let (entries, preimage) =
             (derived.as_ref().unwrap_or(&reveal.entries), reveal.task_preimage);
         // The commit cannot refer to participants that registered in its own epoch or later.
-        self.set_row(key.uid, key.epoch, entries, preimage, registrations, |at| at < key.epoch);
+        self.store_weights(key.uid, key.epoch, entries, preimage, registrations, |at| {
+            at < key.epoch
+        });
         Outcome::Applied
     }
 
     /// Records whether a validator's latest revealed weights come from a round that it scored.
-    fn note_evaluation(&mut self, key: CommitKey, is_new: bool) {
+    fn record_evaluation(&mut self, key: CommitKey, is_new: bool) {
         if is_new || injected::has(RuleBug::StaleWeightsCount) {
             self.evaluations.insert(key.uid, key.epoch);
         } else {
@@ -63,10 +65,15 @@ impl Execution {
 
     /// Returns the weights derived from a reveal's sheet. Keeps the sheet for comparison, unless it
     /// was revealed later than the epoch after its commit.
-    fn open_sheet(&mut self, key: CommitKey, reveal: &WeightReveal, marks: u16) -> Vec<(u16, u16)> {
+    fn reveal_sheet(
+        &mut self,
+        key: CommitKey,
+        reveal: &WeightReveal,
+        marks: u16,
+    ) -> Vec<(u16, u16)> {
         // The reveal is admissible, so its sheet decodes.
         let sheet = Sheet::decode(&reveal.sheet).unwrap_or_default();
-        self.note_evaluation(key, sheet.own.is_some());
+        self.record_evaluation(key, sheet.own.is_some());
         let weights = self.state.apply_sheet(key.uid, key.epoch, &sheet);
         if key.epoch.next() == self.epoch || injected::has(RuleBug::LateSheetCompared) {
             self.sheets.insert(key.uid, Revealed { sheet, element: reveal.task_preimage, marks });

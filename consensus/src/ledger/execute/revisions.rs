@@ -36,7 +36,7 @@ impl Execution {
             approved_at: None,
             task_params: task_params.cloned(),
         };
-        self.make_room(&revision)?;
+        self.evict_weakest_revision(&revision)?;
         let number = self.state.chain.next_revision;
         self.state.revisions.insert(number, revision);
         self.state.chain.next_revision = number.saturating_add(1);
@@ -44,15 +44,15 @@ impl Execution {
     }
 
     /// If the maximum number of revisions are pending, evicts the unapproved one with the least
-    /// support (the newest in a tie). Fails unless `newcomer` has more support than that one.
-    fn make_room(&mut self, newcomer: &Revision) -> Result<(), Failure> {
+    /// support (the newest in a tie). Fails unless `proposed` has more support than that one.
+    fn evict_weakest_revision(&mut self, proposed: &Revision) -> Result<(), Failure> {
         if self.state.revisions.len() < REVISIONS_MAX {
             return Ok(());
         }
         let open = self.state.revisions.iter().filter(|(_, one)| one.approved_at.is_none());
-        let least = open.map(|(number, one)| (self.state.support(one), Reverse(*number))).min();
-        match least {
-            Some((support, Reverse(number))) if support < self.state.support(newcomer) => {
+        let weakest = open.map(|(number, one)| (self.state.support(one), Reverse(*number))).min();
+        match weakest {
+            Some((support, Reverse(number))) if support < self.state.support(proposed) => {
                 self.state.revisions.remove(&number);
                 Ok(())
             }
@@ -74,12 +74,12 @@ impl Execution {
     pub(super) fn revise(&mut self) {
         let absence = |state: &State| state.hyperparameters().extensions.committee.absence_epochs;
         let period = absence(&self.state);
-        let (epoch, voices) = (self.epoch, self.state.eligible_voters());
+        let (epoch, voters) = (self.epoch, self.state.eligible_voters());
         for number in self.state.revisions.keys().copied().collect::<Vec<_>>() {
             let Some(mut revision) = self.state.revisions.remove(&number) else { continue };
             if revision.approved_at.is_none() {
-                revision.approvals.retain(|coldkey| voices.contains(coldkey));
-                if let Some(earliest) = self.state.decided(&revision, epoch) {
+                revision.approvals.retain(|coldkey| voters.contains(coldkey));
+                if let Some(earliest) = self.state.earliest_effective(&revision, epoch) {
                     revision.effective = revision.effective.max(earliest);
                     revision.approved_at = Some(epoch);
                 }

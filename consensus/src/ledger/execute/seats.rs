@@ -9,17 +9,17 @@ use super::super::receipt::{Failure, Outcome};
 use super::Execution;
 
 impl Execution {
-    pub(super) fn hear(&mut self, heartbeats: &BTreeMap<ItemId, Hotkey>) {
+    pub(super) fn apply_heartbeats(&mut self, heartbeats: &BTreeMap<ItemId, Hotkey>) {
         for (id, hotkey) in heartbeats {
             let gone = Outcome::Failed(Failure::NotRegistered { hotkey: *hotkey });
-            let outcome = if self.state.hear(hotkey) { Outcome::Applied } else { gone };
+            let outcome = if self.state.record_heartbeat(hotkey) { Outcome::Applied } else { gone };
             self.receipts.insert(*id, outcome);
         }
     }
 
     pub(super) fn admit(&mut self, by: &Coldkey, hotkey: &Hotkey) -> Result<(), Failure> {
         let uid = self.state.uid_of(hotkey).ok_or(Failure::NotRegistered { hotkey: *hotkey })?;
-        self.validator(uid, hotkey)?;
+        self.check_validator(uid, hotkey)?;
         self.state.approve_admission(*by, uid).map_err(Failure::Extension)
     }
 
@@ -29,9 +29,9 @@ impl Execution {
         hotkey: &Hotkey,
         on: bool,
     ) -> Result<(), Failure> {
-        let uid = self.owned(by, hotkey)?;
+        let uid = self.owned_uid(by, hotkey)?;
         if on {
-            self.validator(uid, hotkey)?;
+            self.check_validator(uid, hotkey)?;
         }
         self.state.change_seat(uid, |seat| {
             seat.restakes = on || (seat.restakes && injected::has(RuleBug::RestakeSticks))

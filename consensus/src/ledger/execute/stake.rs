@@ -21,9 +21,9 @@ impl Execution {
         hotkey: &Hotkey,
         amount: Rao,
     ) -> Result<(), Failure> {
-        let uid = self.owned(by, hotkey)?;
-        self.admitted(uid, hotkey)?;
-        self.enter(by, hotkey, amount)
+        let uid = self.owned_uid(by, hotkey)?;
+        self.check_admitted(uid, hotkey)?;
+        self.queue_entering(by, hotkey, amount)
     }
 
     pub(super) fn unstake(
@@ -32,8 +32,8 @@ impl Execution {
         hotkey: &Hotkey,
         amount: Rao,
     ) -> Result<(), Failure> {
-        let uid = self.owned(by, hotkey)?;
-        self.leave(uid, by, hotkey, amount)
+        let uid = self.owned_uid(by, hotkey)?;
+        self.queue_leaving(uid, by, hotkey, amount)
     }
 
     pub(super) fn delegate(
@@ -42,13 +42,13 @@ impl Execution {
         hotkey: &Hotkey,
         amount: Rao,
     ) -> Result<(), Failure> {
-        let uid = self.others(by, hotkey)?;
+        let uid = self.delegation_target(by, hotkey)?;
         if injected::has(RuleBug::DelegationUnadmitted) {
-            self.validator(uid, hotkey)?;
+            self.check_validator(uid, hotkey)?;
         } else {
-            self.admitted(uid, hotkey)?;
+            self.check_admitted(uid, hotkey)?;
         }
-        self.affordable(by, amount)?;
+        self.balance_after_paying(by, amount)?;
         let waiting = self.state.entering().get(&(*hotkey, *by)).copied().unwrap_or_default();
         let held = self.state.staked_by(uid, by).get().saturating_add(waiting.get());
         let least = self.state.hyperparameters().min_balance;
@@ -56,9 +56,9 @@ impl Execution {
             return Err(Failure::SmallDelegation { least });
         }
         if held == 0 {
-            self.make_place(uid, hotkey, amount)?;
+            self.evict_smallest_delegator(uid, hotkey, amount)?;
         }
-        self.enter(by, hotkey, amount)
+        self.queue_entering(by, hotkey, amount)
     }
 
     /// If a uid has the maximum number of delegators, evicts the smallest in favour of a larger
@@ -67,7 +67,12 @@ impl Execution {
     /// Without eviction, an attacker could block the uid with many minimal delegations. Evicted
     /// stake leaves immediately, so it is limited to the epoch's churn capacity. Otherwise an
     /// attacker that outbids all delegators could drain a member's stake at once.
-    fn make_place(&mut self, uid: Uid, hotkey: &Hotkey, amount: Rao) -> Result<(), Failure> {
+    fn evict_smallest_delegator(
+        &mut self,
+        uid: Uid,
+        hotkey: &Hotkey,
+        amount: Rao,
+    ) -> Result<(), Failure> {
         let delegators = self.state.delegators(uid);
         if delegators.len() < DELEGATORS_MAX {
             return Ok(());
@@ -81,7 +86,7 @@ impl Execution {
             return Err(full);
         }
         self.displaced = displaced;
-        self.state.send_away(uid, coldkey, self.epoch);
+        self.state.evict_delegator(uid, coldkey, self.epoch);
         Ok(())
     }
 
@@ -92,12 +97,12 @@ impl Execution {
         hotkey: &Hotkey,
         amount: Rao,
     ) -> Result<(), Failure> {
-        let uid = self.others(by, hotkey)?;
+        let uid = self.delegation_target(by, hotkey)?;
         let held = self.state.staying(uid, by);
         let rest = held.checked_sub(amount);
         let rest = rest.ok_or(Failure::Stake { needed: amount, held })?;
         let small = rest < self.state.hyperparameters().min_balance;
-        self.leave(uid, by, hotkey, if small { held } else { amount })
+        self.queue_leaving(uid, by, hotkey, if small { held } else { amount })
     }
 
     pub(super) fn set_take(
@@ -106,7 +111,7 @@ impl Execution {
         hotkey: &Hotkey,
         take: u16,
     ) -> Result<(), Failure> {
-        let uid = self.owned(by, hotkey)?;
+        let uid = self.owned_uid(by, hotkey)?;
         let epoch = self.epoch;
         let missing = Failure::NotRegistered { hotkey: *hotkey };
         let one = self.state.participant_mut(uid).ok_or(missing)?;
@@ -122,14 +127,19 @@ impl Execution {
     }
 
     /// Moves `amount` from the balance of `by` to the queue of entering stake.
-    fn enter(&mut self, by: &Coldkey, hotkey: &Hotkey, amount: Rao) -> Result<(), Failure> {
+    fn queue_entering(
+        &mut self,
+        by: &Coldkey,
+        hotkey: &Hotkey,
+        amount: Rao,
+    ) -> Result<(), Failure> {
         self.pay(by, amount)?;
         add(&mut self.state.entering, (*hotkey, *by), amount);
         Ok(())
     }
 
     /// Queues `amount` to leave stake. It starts to unbond when the churn limit allows.
-    fn leave(
+    fn queue_leaving(
         &mut self,
         uid: Uid,
         by: &Coldkey,
@@ -159,13 +169,13 @@ impl Execution {
         member && !self.state.participants().any(stays)
     }
 
-    fn admitted(&self, uid: Uid, hotkey: &Hotkey) -> Result<(), Failure> {
-        self.validator(uid, hotkey)?;
+    fn check_admitted(&self, uid: Uid, hotkey: &Hotkey) -> Result<(), Failure> {
+        self.check_validator(uid, hotkey)?;
         let refused = Failure::Extension(ExtensionRefusal::NotAdmitted);
         if self.state.is_admitted(uid) { Ok(()) } else { Err(refused) }
     }
 
-    pub(super) fn validator(&self, uid: Uid, hotkey: &Hotkey) -> Result<(), Failure> {
+    pub(super) fn check_validator(&self, uid: Uid, hotkey: &Hotkey) -> Result<(), Failure> {
         match self.state.participant(uid) {
             Some(one) if one.role == Role::Validator => Ok(()),
             _ => Err(Failure::NotValidator { hotkey: *hotkey }),
@@ -174,8 +184,8 @@ impl Execution {
 
     /// Returns the uid of `hotkey`, or fails unless it is registered and owned by a coldkey other
     /// than `by`.
-    fn others(&self, by: &Coldkey, hotkey: &Hotkey) -> Result<Uid, Failure> {
-        match self.owned(by, hotkey) {
+    fn delegation_target(&self, by: &Coldkey, hotkey: &Hotkey) -> Result<Uid, Failure> {
+        match self.owned_uid(by, hotkey) {
             Ok(_) => Err(Failure::Own { hotkey: *hotkey }),
             Err(Failure::NotOwned { .. }) => {
                 self.state.uid_of(hotkey).ok_or(Failure::NotRegistered { hotkey: *hotkey })

@@ -9,8 +9,8 @@ use super::super::receipt::Failure;
 use super::super::state::State;
 use super::*;
 
+mod commit_reveal;
 mod evidence;
-mod hidden;
 
 pub(super) const MAX: u16 = 65_535;
 pub(super) const BALANCE: u64 = 100 * Rao::PER_UNIT;

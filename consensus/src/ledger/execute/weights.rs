@@ -11,9 +11,18 @@ impl Execution {
     pub(super) fn set_weights(&mut self, all: &ByUid<'_, Weights>) {
         let registrations = self.registration_epochs();
         for ((uid, _), rows) in all {
-            let Some((id, row)) = self.counting(*uid, rows, |row| &row.signer) else { continue };
+            let Some((id, row)) = self.select_version(*uid, rows, |row| &row.signer) else {
+                continue;
+            };
             let epoch = self.epoch;
-            self.set_row(*uid, epoch, &row.entries, row.task_preimage, &registrations, |_| true);
+            self.store_weights(
+                *uid,
+                epoch,
+                &row.entries,
+                row.task_preimage,
+                &registrations,
+                |_| true,
+            );
             self.evaluations.insert(*uid, epoch);
             self.receipts.insert(id, Outcome::Applied);
         }
@@ -22,7 +31,9 @@ impl Execution {
     /// Records each signer's commit with the highest sequence number as open.
     pub(super) fn commit(&mut self, all: &ByUid<'_, WeightCommit>) {
         for ((uid, mechid), commits) in all {
-            let Some((id, one)) = self.counting(*uid, commits, |one| &one.signer) else { continue };
+            let Some((id, one)) = self.select_version(*uid, commits, |one| &one.signer) else {
+                continue;
+            };
             let key = CommitKey { uid: *uid, mechid: *mechid, epoch: self.epoch };
             let WeightCommit { signer: hotkey, commitment, seq, .. } = *one;
             let chain = self.state.participant(*uid).map(|one| (one.seed, one.seed_epoch));
@@ -37,34 +48,34 @@ impl Execution {
     /// Writes provisional receipts for all versions in `all`, and returns the version that counts.
     /// Returns `None` if the signer lost its uid in this cut, or equivocated and so forfeits the
     /// epoch.
-    fn counting<'a, T>(
+    fn select_version<'a, T>(
         &mut self,
         uid: Uid,
         all: &Statements<'a, T>,
         signer: impl Fn(&T) -> &Hotkey,
     ) -> Option<(ItemId, &'a T)> {
         let ((_, first), statement) = all.first_key_value()?;
-        let away = self.seated(uid, signer(statement)).err().map(Outcome::Failed);
+        let unregistered = self.check_registered(uid, signer(statement)).err().map(Outcome::Failed);
         let keys = || all.keys();
-        let twice = keys().zip(keys().skip(1)).any(|(one, next)| one.0 == next.0);
-        let rest = match away {
-            Some(away) => away,
-            None if twice => Outcome::Equivocated,
+        let equivocated = keys().zip(keys().skip(1)).any(|(one, next)| one.0 == next.0);
+        let rest = match unregistered {
+            Some(unregistered) => unregistered,
+            None if equivocated => Outcome::Equivocated,
             None => Outcome::Superseded { by: *first },
         };
         self.receipts.extend(all.keys().map(|(_, id)| (*id, rest)));
-        if away.is_none() && twice {
-            self.lose_epoch(uid);
+        if unregistered.is_none() && equivocated {
+            self.forfeit_epoch(uid);
         }
-        (away.is_none() && !twice).then_some((*first, *statement))
+        (unregistered.is_none() && !equivocated).then_some((*first, *statement))
     }
 
     /// Penalises an equivocation within this cut: the uid forfeits its dividend and, without
     /// commit-reveal, its stored weight vector.
-    fn lose_epoch(&mut self, uid: Uid) {
+    fn forfeit_epoch(&mut self, uid: Uid) {
         self.forfeits.insert(uid);
         if !self.state.hyperparameters().commit_reveal_weights_enabled {
-            self.clear_row(uid);
+            self.clear_weights(uid);
         }
     }
 
@@ -79,13 +90,13 @@ impl Execution {
             self.state.commits.remove(&key);
             let row = self.state.participant(key.uid).map(|one| one.last_update);
             if row.is_some_and(|updated| updated <= key.epoch) {
-                self.clear_row(key.uid);
+                self.clear_weights(key.uid);
             }
             self.forfeits.insert(key.uid);
         }
     }
 
-    pub(super) fn clear_row(&mut self, uid: Uid) {
+    pub(super) fn clear_weights(&mut self, uid: Uid) {
         if let Some(row) = self.state.weights.get_mut(uid.index()) {
             row.clear();
         }
@@ -101,7 +112,7 @@ impl Execution {
     /// Stores a uid's weight vector of `epoch`, and advances its seed to `preimage` if that is
     /// newer. Drops the entries for vacant uids, and for uids whose registration epoch fails
     /// `known`.
-    pub(super) fn set_row(
+    pub(super) fn store_weights(
         &mut self,
         uid: Uid,
         epoch: Epoch,

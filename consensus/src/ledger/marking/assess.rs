@@ -9,11 +9,11 @@ use ganglion_types::{Epoch, Marking, Uid};
 use super::super::epoch::Share;
 use super::super::split::split;
 use super::super::state::State;
-use super::{Assessment, MarkingStatus, Measure, PairSums, WHOLE, fraction, total};
+use super::{Assessment, MarkingStatus, Measure, ONE, PairSums, fraction, total};
 
 const MILLION: u32 = 1_000_000;
 /// The lowest standard of coverage, in millionths.
-const LEAST_COVERAGE: u32 = 800_000;
+const MIN_COVERAGE: u32 = 800_000;
 
 /// Assesses every committee member; empty if marking is off. Inactive ones are included because
 /// their bonds can still earn.
@@ -27,10 +27,10 @@ pub(in crate::ledger) fn assess(state: &State) -> BTreeMap<Uid, Assessment> {
     let coverage = committee.measures(
         |uid| {
             let (as_author, as_marker) = committee.medians(uid, PairSums::coverage);
-            let share = as_author.unwrap_or(WHOLE);
-            (Some(scaled(share, committee.completion(uid).into(), WHOLE.into())), as_marker)
+            let share = as_author.unwrap_or(ONE);
+            (Some(scaled(share, committee.completion(uid).into(), ONE.into())), as_marker)
         },
-        (LEAST_COVERAGE, rules.slack),
+        (MIN_COVERAGE, rules.slack),
     );
     let factor = |uid: &Uid| Some(agreement.get(uid)?.factor().min(coverage.get(uid)?.factor()));
     let failing = committee.active.iter().filter(|(uid, _)| factor(uid) == Some(0));
@@ -41,7 +41,7 @@ pub(in crate::ledger) fn assess(state: &State) -> BTreeMap<Uid, Assessment> {
         let counts = matches!(status, MarkingStatus::Observed | MarkingStatus::Enforced);
         Some(Assessment {
             status,
-            factor: if counts { factor(&uid)? } else { WHOLE },
+            factor: if counts { factor(&uid)? } else { ONE },
             completion: committee.completion(uid),
             agreement: *agreement.get(&uid)?,
             coverage: *coverage.get(&uid)?,
@@ -53,11 +53,11 @@ pub(in crate::ledger) fn assess(state: &State) -> BTreeMap<Uid, Assessment> {
 /// Multiplies each validating share by its applied factor, then scales all of them back to their
 /// former sum. The shares stay unchanged if all would become 0.
 pub(in crate::ledger) fn withhold(shares: &mut [Share], assessments: &BTreeMap<Uid, Assessment>) {
-    if assessments.values().all(|one| one.applied_factor() == WHOLE) {
+    if assessments.values().all(|one| one.applied_factor() == ONE) {
         return;
     }
     let factor =
-        |share: &Share| assessments.get(&share.uid).map_or(WHOLE, Assessment::applied_factor);
+        |share: &Share| assessments.get(&share.uid).map_or(ONE, Assessment::applied_factor);
     // Shares are at most 2^32, so the products fit in `u64`.
     let claims: Vec<u64> =
         shares.iter().map(|share| share.validating.saturating_mul(factor(share).into())).collect();
@@ -85,7 +85,7 @@ impl Committee<'_> {
     }
 
     fn completion(&self, uid: Uid) -> u16 {
-        self.state.marking_record(uid).map_or(WHOLE, |record| record.completion)
+        self.state.marking_record(uid).map_or(ONE, |record| record.completion)
     }
 
     fn medians(&self, uid: Uid, value: fn(&PairSums) -> Option<u16>) -> Sides {

@@ -3,7 +3,7 @@
 use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::proto;
 
-use super::{WHOLE, fraction};
+use super::{ONE, fraction};
 
 /// Whether a validator's factor is applied and, if not, the reason.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -76,9 +76,9 @@ impl Measure {
     /// least the floor, and falls linearly to 0 at twice the floor's distance below the standard.
     #[must_use]
     pub fn factor(&self) -> u16 {
-        let shortfall = self.floor.saturating_sub(self.standing().unwrap_or(WHOLE));
+        let shortfall = self.floor.saturating_sub(self.standing().unwrap_or(ONE));
         let allowance = self.standard.saturating_sub(self.floor);
-        WHOLE.saturating_sub(fraction(shortfall.into(), allowance.into()).unwrap_or(0))
+        ONE.saturating_sub(fraction(shortfall.into(), allowance.into()).unwrap_or(0))
     }
 
     fn to_proto(self) -> proto::Measure {
@@ -127,7 +127,7 @@ impl Assessment {
     pub fn applied_factor(&self) -> u16 {
         let is_applied =
             self.status == MarkingStatus::Enforced || injected::has(RuleBug::ObservedFactorApplied);
-        if is_applied { self.factor } else { WHOLE }
+        if is_applied { self.factor } else { ONE }
     }
 
     /// Converts the assessment to its protobuf message.
@@ -164,9 +164,9 @@ mod tests {
         let factor = |as_author, as_marker| {
             Measure { as_author, as_marker, standard: 50_000, floor: 40_000 }.factor()
         };
-        assert_eq!(factor(None, None), WHOLE);
-        assert_eq!(factor(Some(40_000), Some(WHOLE)), WHOLE);
-        assert_eq!(factor(Some(WHOLE), Some(35_000)), 32_768);
+        assert_eq!(factor(None, None), ONE);
+        assert_eq!(factor(Some(40_000), Some(ONE)), ONE);
+        assert_eq!(factor(Some(ONE), Some(35_000)), 32_768);
         assert_eq!(factor(Some(30_000), None), 0);
         assert_eq!(factor(None, Some(0)), 0);
     }

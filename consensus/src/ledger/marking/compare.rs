@@ -7,12 +7,12 @@ use ganglion_types::{CutId, Digest, Epoch, Sheet, Uid, seed};
 
 use super::super::state::State;
 use super::importance::Importance;
-use super::{PairSums, WHOLE, fraction, total};
+use super::{ONE, PairSums, fraction, total};
 
-/// A pair's sums decay by `1 / PAIR_MEMORY` in each comparison.
-const PAIR_MEMORY: u64 = 16;
-/// In each epoch, completion moves `1 / COMPLETION_MEMORY` of the way to the epoch's value.
-const COMPLETION_MEMORY: u64 = 64;
+/// A pair's sums decay by `1 / PAIR_DECAY_DIVISOR` in each comparison.
+const PAIR_DECAY_DIVISOR: u64 = 16;
+/// In each epoch, completion moves `1 / COMPLETION_DECAY_DIVISOR` of the way to the epoch's value.
+const COMPLETION_DECAY_DIVISOR: u64 = 64;
 /// The number of `miss` and `chance` units in one score step. The fine unit lets small sums decay
 /// evenly.
 const DISTANCE_UNIT: u64 = 256;
@@ -48,7 +48,7 @@ pub(in crate::ledger) fn compare(
         let present = own_lines(uid).map_or(0, Lines::present);
         let share = fraction(present.try_into().unwrap_or(0), batch_size.into()).unwrap_or(0);
         let record = state.marking.entry(*uid).or_default();
-        record.completion = moved(record.completion, share);
+        record.completion = update_average(record.completion, share);
         if record.since == Epoch::GENESIS {
             record.since = epoch;
         }
@@ -57,12 +57,12 @@ pub(in crate::ledger) fn compare(
     let unclaimed = state.hyperparameters().extensions.excuse_unanswered.then(|| {
         sheets.keys().map(|uid| (*uid, importance.unclaimed(state.weights(*uid)))).collect()
     });
-    let round = Round { previous, importance, unclaimed };
+    let comparison = Comparison { previous, importance, unclaimed };
     for (marker, marking) in sheets {
         let sample = Sample::new(previous, &marking.element);
         for selection in before.select_marks(*marker, &sample, marking.marks) {
             let Some(author) = sheets.get(&selection.author) else { continue };
-            let Some(added) = round.sums(author, (*marker, &marking.sheet), &selection) else {
+            let Some(added) = comparison.sums(author, (*marker, &marking.sheet), &selection) else {
                 continue;
             };
             let pairs = &mut state.marking.entry(selection.author).or_default().pairs;
@@ -73,8 +73,8 @@ pub(in crate::ledger) fn compare(
 
 /// Moves the completion `average` one step towards `share`. The step is rounded up, so that the
 /// average eventually reaches a constant share.
-fn moved(average: u16, share: u16) -> u16 {
-    let step = u64::from(average.abs_diff(share)).div_ceil(COMPLETION_MEMORY);
+fn update_average(average: u16, share: u16) -> u16 {
+    let step = u64::from(average.abs_diff(share)).div_ceil(COMPLETION_DECAY_DIVISOR);
     let step = u16::try_from(step).unwrap_or(0);
     if share > average { average.saturating_add(step) } else { average.saturating_sub(step) }
 }
@@ -82,7 +82,7 @@ fn moved(average: u16, share: u16) -> u16 {
 impl PairSums {
     fn decay_and_add(&mut self, added: &Self) {
         let next = |sum: u64, added: u64| {
-            sum.saturating_sub(sum.div_ceil(PAIR_MEMORY)).saturating_add(added)
+            sum.saturating_sub(sum.div_ceil(PAIR_DECAY_DIVISOR)).saturating_add(added)
         };
         let due = next(self.due, added.due);
         *self = Self {
@@ -109,7 +109,7 @@ struct Excuse {
     unclaimed: [u64; 2],
 }
 
-struct Round<'a> {
+struct Comparison<'a> {
     /// The cut before the sheets' epoch.
     previous: &'a CutId,
     importance: Importance,
@@ -121,7 +121,7 @@ fn score(line: &[u8], column: usize) -> Option<i16> {
     line.get(column).filter(|score| **score != NO_SCORE).map(|score| i16::from(*score))
 }
 
-impl Round<'_> {
+impl Comparison<'_> {
     /// The amounts that one selection of tasks adds to the sums of its author and marker; `None` if
     /// the author has no lines to compare.
     fn sums(
@@ -144,12 +144,12 @@ impl Round<'_> {
         let mut sums = PairSums { due: 0, done: 0, miss: 0, chance: 0 };
         for (position, task) in selection.tasks.iter().enumerate() {
             let Some(line) = own.get(*task) else { continue };
-            sums.due = sums.due.saturating_add(WHOLE.into());
+            sums.due = sums.due.saturating_add(ONE.into());
             let Some(mark) = marks.and_then(|marks| marks.get(position)) else { continue };
             let others = lines.iter().skip(task.saturating_add(1)).chain(lines.iter().take(*task));
             let next: Vec<&[u8]> = others.flatten().copied().take(reach).collect();
             let covered = add_distances(&mut sums, &columns, [line, mark], &next);
-            let done = self.done(covered, excused(&excuses, [line, mark]));
+            let done = self.coverage_credit(covered, excused(&excuses, [line, mark]));
             sums.done = sums.done.saturating_add(done);
         }
         (sums.due > 0).then_some(sums)
@@ -183,12 +183,12 @@ impl Round<'_> {
     /// The coverage credit for one mark, in units of 1/65535. Covering two thirds of the expected
     /// importance earns full credit, because honest validators lose some answers. With
     /// `excuse_unanswered`, a mark that covers more makes up for one that covers less.
-    fn done(&self, covered: u128, excused: u128) -> u64 {
+    fn coverage_credit(&self, covered: u128, excused: u128) -> u64 {
         let expected = self.importance.total.saturating_sub(excused);
-        let done = covered.saturating_mul(3).saturating_mul(WHOLE.into());
+        let done = covered.saturating_mul(3).saturating_mul(ONE.into());
         let done = done.checked_div(expected.saturating_mul(2)).unwrap_or(0);
-        let most = if self.unclaimed.is_some() { u64::MAX } else { WHOLE.into() };
-        u64::try_from(done).unwrap_or(u64::MAX).min(most)
+        let maximum = if self.unclaimed.is_some() { u64::MAX } else { ONE.into() };
+        u64::try_from(done).unwrap_or(u64::MAX).min(maximum)
     }
 }
 
@@ -264,9 +264,9 @@ mod tests {
 
     #[test]
     fn completion_reaches_a_constant_share() {
-        assert_eq!(moved(WHOLE, 0), 64_511);
-        for share in [0, 30_000, WHOLE] {
-            assert_eq!((0..1_000).fold(40_000, |average, _| moved(average, share)), share);
+        assert_eq!(update_average(ONE, 0), 64_511);
+        for share in [0, 30_000, ONE] {
+            assert_eq!((0..1_000).fold(40_000, |average, _| update_average(average, share)), share);
         }
     }
 }

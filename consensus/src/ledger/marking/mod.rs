@@ -23,12 +23,12 @@ use super::state::State;
 use crate::yuma::SparseRow;
 
 /// The value that represents 1 in fractions out of 65535.
-const WHOLE: u16 = u16::MAX;
+const ONE: u16 = u16::MAX;
 
 /// Returns `part / whole` out of 65535, capped at 1; `None` if `whole` is 0.
 fn fraction(part: u128, whole: u128) -> Option<u16> {
-    let scaled = part.saturating_mul(WHOLE.into()).checked_div(whole)?;
-    Some(u16::try_from(scaled).unwrap_or(WHOLE))
+    let scaled = part.saturating_mul(ONE.into()).checked_div(whole)?;
+    Some(u16::try_from(scaled).unwrap_or(ONE))
 }
 
 fn total(values: impl Iterator<Item = u64>) -> u128 {
@@ -75,7 +75,7 @@ impl State {
     }
 
     /// Removes a uid's cross-marking record, and its entries in all other records.
-    pub(super) fn forget_marking(&mut self, uid: Uid) {
+    pub(super) fn clear_marking(&mut self, uid: Uid) {
         self.marking.remove(&uid);
         for record in self.marking.values_mut() {
             record.averages.remove(&uid);

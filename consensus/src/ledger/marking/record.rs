@@ -6,7 +6,7 @@ use ganglion_types::marking::{NO_SCORE, TOP_SCORE};
 use ganglion_types::{Epoch, Role, Sheet, Uid, average};
 
 use super::super::state::State;
-use super::{WHOLE, fraction};
+use super::{ONE, fraction};
 use crate::yuma::SparseRow;
 
 /// The number of millionths in one step of a sheet's score.
@@ -31,7 +31,7 @@ pub struct MarkingRecord {
 impl Default for MarkingRecord {
     fn default() -> Self {
         let (averages, pairs) = Default::default();
-        Self { since: Epoch::GENESIS, completion: WHOLE, averages, pairs }
+        Self { since: Epoch::GENESIS, completion: ONE, averages, pairs }
     }
 }
 
@@ -50,7 +50,7 @@ pub struct PairSums {
 
 impl Default for PairSums {
     fn default() -> Self {
-        let prior = PRIOR_MARKS.saturating_mul(WHOLE.into());
+        let prior = PRIOR_MARKS.saturating_mul(ONE.into());
         Self { due: prior, done: prior, miss: 0, chance: 0 }
     }
 }

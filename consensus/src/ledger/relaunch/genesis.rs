@@ -15,8 +15,8 @@ impl State {
     pub(in crate::ledger) fn inherit(mut self) -> Result<Self, Vec<Violation>> {
         let manifest = self.manifest.clone();
         let Some(succession) = manifest.succession() else { return Ok(self) };
-        self.place_members(succession);
-        self.place_amounts(succession);
+        self.restore_members(succession);
+        self.restore_amounts(succession);
         let mut rows = self.rows();
         rows.retain(|(table, key), _| !CarriedRow::is_allowed(*table, key));
         let carried = succession.rows.iter();
@@ -31,7 +31,7 @@ impl State {
         })
     }
 
-    fn place_members(&mut self, succession: &Succession) {
+    fn restore_members(&mut self, succession: &Succession) {
         let listed = std::mem::take(&mut self.slots).into_iter().flatten();
         for (one, member) in listed.zip(&succession.members) {
             self.slots.resize(member.uid.index(), None);
@@ -42,7 +42,7 @@ impl State {
         self.bonds = self.weights.clone();
     }
 
-    fn place_amounts(&mut self, succession: &Succession) {
+    fn restore_amounts(&mut self, succession: &Succession) {
         for one in &succession.amounts {
             let (hotkey, coldkey, amount) = (one.hotkey, one.coldkey, one.amount);
             // The manifest's rules ensure that only unbonding amounts can name a hotkey without a
@@ -64,7 +64,7 @@ impl State {
 
     /// The position in the parent's queue of each carried submission that has not been replaced
     /// since.
-    pub(in crate::ledger) fn carried_places(&self) -> BTreeMap<Uid, u16> {
+    pub(in crate::ledger) fn carried_queue_positions(&self) -> BTreeMap<Uid, u16> {
         let queue = self.manifest.succession().into_iter().flat_map(|one| &one.queue);
         let is_carried = |uid: &Uid| {
             self.submissions.get(uid).is_some_and(|one| one.submitted_at == Epoch::GENESIS)

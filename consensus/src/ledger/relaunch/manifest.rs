@@ -31,7 +31,7 @@ impl State {
         if self.follows() {
             return Err(RelaunchError::Registry);
         }
-        let mut state = self.to_modify();
+        let mut state = self.mutable_copy();
         for hotkey in without {
             let staked = |uid: &Uid| self.participant(*uid).is_some_and(|one| !one.stake.is_zero());
             let uid = self.uid_of(hotkey).filter(staked).ok_or(RelaunchError::NoStake(*hotkey))?;
@@ -85,9 +85,9 @@ impl State {
         let Some(one) = self.participant(uid).copied() else { return };
         let (own, epoch) = (self.own_stake(uid), self.epoch());
         for coldkey in self.delegators(uid).into_keys() {
-            self.send_away(uid, coldkey, epoch);
+            self.evict_delegator(uid, coldkey, epoch);
         }
-        self.return_entering(one.hotkey);
+        self.refund_entering(one.hotkey);
         self.leaving.remove(&(uid, one.coldkey));
         self.unbond(one.hotkey, one.coldkey, own, epoch);
         if let Some(one) = self.participant_mut(uid) {

@@ -12,9 +12,9 @@ type Digests = Vec<(&'static str, Digest)>;
 ///
 /// They are derived from the rest of the state, so equality ignores them.
 #[derive(Clone, Debug, Default, Eq)]
-pub(in crate::ledger) struct KnownDigests(Option<Digests>);
+pub(in crate::ledger) struct CachedDigests(Option<Digests>);
 
-impl PartialEq for KnownDigests {
+impl PartialEq for CachedDigests {
     fn eq(&self, _: &Self) -> bool {
         true
     }
@@ -44,8 +44,8 @@ impl State {
     }
 
     /// A copy without the cached digests, which any change to a row would make stale.
-    pub(in crate::ledger) fn to_modify(&self) -> Self {
-        Self { digests: KnownDigests::default(), ..self.clone() }
+    pub(in crate::ledger) fn mutable_copy(&self) -> Self {
+        Self { digests: CachedDigests::default(), ..self.clone() }
     }
 
     fn hash_tables(&self) -> Digests {

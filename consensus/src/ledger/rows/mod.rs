@@ -31,7 +31,7 @@ mod marking;
 mod read;
 mod values;
 
-pub(super) use digests::{KnownDigests, leaf};
+pub(super) use digests::{CachedDigests, leaf};
 use extensions::ExtensionKey;
 use keys::{CONSENSUS, Key, TASK_PARAMS};
 use values::Value;
@@ -309,7 +309,7 @@ fn only_row(value: Cell<'_>) -> Rows<'_> {
 
 /// Calls `visit` with the key and both values of each row that differs, until it returns `false`.
 /// Both iterators must be in ascending order of key.
-fn differ<'a>(
+fn visit_differences<'a>(
     ours: Rows<'a>,
     theirs: Rows<'a>,
     mut visit: impl FnMut(Vec<u8>, Option<Cell<'a>>, Option<Cell<'a>>) -> bool,
@@ -390,7 +390,7 @@ impl State {
     pub fn changed_rows(&self, previous: &Self) -> Vec<(u8, Vec<u8>, Option<Vec<u8>>)> {
         let mut changed = Vec::new();
         for table in Table::ALL {
-            differ(self.table(table), previous.table(table), |key, ours, _| {
+            visit_differences(self.table(table), previous.table(table), |key, ours, _| {
                 changed.push((table.number(), key, ours.map(Cell::to_bytes)));
                 true
             });
@@ -403,7 +403,7 @@ impl State {
     pub fn first_difference(&self, other: &Self) -> Option<RowDifference> {
         Table::ALL.into_iter().find_map(|table| {
             let mut found = None;
-            differ(self.table(table), other.table(table), |key, ours, theirs| {
+            visit_differences(self.table(table), other.table(table), |key, ours, theirs| {
                 let (ours, theirs) = (ours.map(Cell::to_bytes), theirs.map(Cell::to_bytes));
                 found = Some(RowDifference { table, key, ours, theirs });
                 false
@@ -444,7 +444,7 @@ mod tests {
     #[test]
     fn the_root_is_built_from_the_rows_as_specified() {
         let (_, state) = state();
-        let mut state = state.to_modify();
+        let mut state = state.mutable_copy();
         let point = ExternalPoint { height: 100, block: Digest::ZERO, digest: Digest::ZERO };
         let external = External { point, permits: [Uid::new(0)].into() };
         // Tables after 13 are leaves up to the last one that has rows.

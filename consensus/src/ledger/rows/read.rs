@@ -19,7 +19,7 @@ use super::values::Value;
 use super::{RowKey, StateError, Table};
 use crate::yuma::SparseRow;
 
-const PAST_THE_LAST: &str = "is past the last uid that the subnet may have";
+const UID_OUT_OF_RANGE: &str = "is past the last uid that the subnet may have";
 
 /// Collects the decoded rows while a state is being loaded.
 #[derive(Default)]
@@ -115,7 +115,7 @@ impl Reader {
             links: self.extensions.links,
             seats: self.extensions.seats,
             uids: index(&slots),
-            digests: super::KnownDigests::default(),
+            digests: super::CachedDigests::default(),
             slots,
             manifest,
         })
@@ -157,11 +157,19 @@ impl State {
         self.check_marking()?;
         self.check_extensions()?;
         if self.external.is_some() && !self.follows() {
-            return Err(bad(Table::External, &(), "is in a subnet that keeps its own registry"));
+            return Err(row_error(
+                Table::External,
+                &(),
+                "is in a subnet that keeps its own registry",
+            ));
         }
         let revisions = self.revisions.keys().find(|id| **id >= self.chain.next_revision);
         if let Some(id) = revisions {
-            return Err(bad(Table::Revisions, id, "has a number that has not been assigned yet"));
+            return Err(row_error(
+                Table::Revisions,
+                id,
+                "has a number that has not been assigned yet",
+            ));
         }
         let supply = self.supply();
         if supply >= u128::from(Rao::SUPPLY_MAX.get()) {
@@ -182,7 +190,7 @@ impl State {
         match (&self.manifest.task.params, &self.task_params, proposed) {
             (Some(_), None, _) => Err(row("is missing")),
             (None, Some(_), _) => Err(row(UNEXPECTED)),
-            (None, None, Some((id, _))) => Err(bad(Table::Revisions, id, UNEXPECTED)),
+            (None, None, Some((id, _))) => Err(row_error(Table::Revisions, id, UNEXPECTED)),
             _ => Ok(()),
         }
     }
@@ -203,7 +211,7 @@ impl State {
         for (uid, record) in &self.marking {
             let mut named = record.averages.keys().chain(record.pairs.keys()).chain([uid]);
             if named.any(|uid| self.participant(*uid).is_none()) {
-                return Err(bad(Table::Marking, uid, "names a vacant uid"));
+                return Err(row_error(Table::Marking, uid, "names a vacant uid"));
             }
         }
         Ok(())
@@ -215,10 +223,10 @@ impl State {
         let limit = if self.follows() { limits::UIDS } else { own };
         for (uid, one) in self.participants() {
             if uid.index() >= limit {
-                return Err(bad(Table::Participants, &uid, PAST_THE_LAST));
+                return Err(row_error(Table::Participants, &uid, UID_OUT_OF_RANGE));
             }
             if self.uid_of(&one.hotkey) != Some(uid) {
-                return Err(bad(Table::Participants, &uid, "has the hotkey of another uid"));
+                return Err(row_error(Table::Participants, &uid, "has the hotkey of another uid"));
             }
         }
         Ok(())
@@ -226,19 +234,19 @@ impl State {
 
     fn check_commits(&self) -> Result<(), StateError> {
         for (key, commit) in self.commits() {
-            let bad = |rule| Err(bad(Table::Commits, key, rule));
+            let invalid = |rule| Err(row_error(Table::Commits, key, rule));
             if self.participant(key.uid).is_none() {
-                return bad("belongs to no participant");
+                return invalid("belongs to no participant");
             }
             if key.epoch > self.epoch() {
-                return bad("is for a future epoch");
+                return invalid("is for a future epoch");
             }
             if commit.seed_epoch >= key.epoch {
-                return bad("follows an element of the same or a later epoch");
+                return invalid("follows an element of the same or a later epoch");
             }
             let open = self.commits_of(key.uid).filter(|(other, _)| other.mechid == key.mechid);
             if open.count() > limits::OPEN_COMMITS {
-                return bad("exceeds the limit of open commits for its uid");
+                return invalid("exceeds the limit of open commits for its uid");
             }
         }
         Ok(())
@@ -249,9 +257,11 @@ impl State {
     fn check_stake(&self) -> Result<(), StateError> {
         for key in self.delegations.keys() {
             match self.participant(key.0) {
-                None => return Err(bad(Table::Delegations, key, "belongs to no participant")),
+                None => {
+                    return Err(row_error(Table::Delegations, key, "belongs to no participant"));
+                }
                 Some(one) if one.coldkey == key.1 => {
-                    return Err(bad(Table::Delegations, key, "is the owner's own stake"));
+                    return Err(row_error(Table::Delegations, key, "is the owner's own stake"));
                 }
                 Some(_) => {}
             }
@@ -259,22 +269,26 @@ impl State {
         for (uid, one) in self.participants() {
             if self.delegated(uid) > one.stake {
                 let rule = "has less stake than was delegated to it";
-                return Err(bad(Table::Participants, &uid, rule));
+                return Err(row_error(Table::Participants, &uid, rule));
             }
         }
         for (key, amount) in &self.leaving {
             if *amount > self.staked_by(key.0, &key.1) {
-                return Err(bad(Table::Leaving, key, "exceeds the stake that can be withdrawn"));
+                return Err(row_error(
+                    Table::Leaving,
+                    key,
+                    "exceeds the stake that can be withdrawn",
+                ));
             }
         }
         match self.entering.keys().find(|key| self.uid_of(&key.0).is_none()) {
-            Some(key) => Err(bad(Table::Entering, key, "belongs to a hotkey without a uid")),
+            Some(key) => Err(row_error(Table::Entering, key, "belongs to a hotkey without a uid")),
             None => Ok(()),
         }
     }
 }
 
-fn bad(table: Table, key: &impl Key, rule: &'static str) -> StateError {
+fn row_error(table: Table, key: &impl Key, rule: &'static str) -> StateError {
     StateError::Row { table, key: key.to_key(), rule }
 }
 
@@ -284,7 +298,7 @@ fn slots(participants: BTreeMap<Uid, Participant>) -> Result<Vec<Option<Particip
     if let Some((uid, _)) =
         participants.last_key_value().filter(|(uid, _)| uid.index() >= limits::UIDS)
     {
-        return Err(bad(Table::Participants, uid, PAST_THE_LAST));
+        return Err(row_error(Table::Participants, uid, UID_OUT_OF_RANGE));
     }
     let mut slots = Vec::new();
     for (uid, one) in participants {
@@ -304,11 +318,11 @@ fn dense(
     let mut all = vec![SparseRow::new(); slots.len()];
     for (uid, row) in rows {
         if row.last().is_some_and(|(target, _)| usize::from(*target) >= slots.len()) {
-            return Err(bad(table, &uid, "names a uid that the subnet does not have"));
+            return Err(row_error(table, &uid, "names a uid that the subnet does not have"));
         }
         match (slots.get(uid.index()), all.get_mut(uid.index())) {
-            (Some(Some(_)), Some(place)) => *place = row,
-            _ => return Err(bad(table, &uid, "belongs to no participant")),
+            (Some(Some(_)), Some(entry)) => *entry = row,
+            _ => return Err(row_error(table, &uid, "belongs to no participant")),
         }
     }
     Ok(all)

@@ -287,7 +287,7 @@ impl Cluster {
         match event {
             Event::Deliver { to, from, bytes } => self.deliver(to, from, &bytes),
             Event::Fetched { to, decision } => self.fetched(to, &decision),
-            Event::Status { to, from, epoch } => self.help(to, from, epoch),
+            Event::Status { to, from, epoch } => self.send_decision(to, from, epoch),
             Event::StatusTick { node } => self.status_tick(node),
             Event::Timer { node, timer, generation } => {
                 if self.nodes[node].timers.get(&timer) == Some(&generation) {
@@ -352,7 +352,7 @@ impl Cluster {
         // If the sender is behind, send it the certificate of its epoch.
         let epoch = message.epoch().get();
         if epoch <= self.previous(to).epoch.get() {
-            self.help(to, from, epoch);
+            self.send_decision(to, from, epoch);
         } else {
             self.receive(to, message);
         }
@@ -423,7 +423,7 @@ impl Cluster {
                 self.nodes[node].durable = self.nodes[node].log.len();
                 self.report.syncs += 1;
             }
-            Output::Send(message) | Output::Resend(message) => self.say(node, message),
+            Output::Send(message) | Output::Resend(message) => self.publish(node, message),
             Output::Schedule(timer, wait) => {
                 self.generation += 1;
                 let generation = self.generation;
@@ -504,8 +504,8 @@ impl Cluster {
     }
 
     /// Sends the decision of `epoch` from node `me` to node `other`, which lacks it.
-    fn help(&mut self, me: usize, other: usize, epoch: u64) {
-        if !self.may_speak(me) || !self.linked(me, other) {
+    fn send_decision(&mut self, me: usize, other: usize, epoch: u64) {
+        if !self.may_send(me) || !self.linked(me, other) {
             return;
         }
         let at = usize::try_from(epoch).unwrap().checked_sub(1);
@@ -519,7 +519,7 @@ impl Cluster {
 
     fn status_tick(&mut self, node: usize) {
         self.at(2_000, Event::StatusTick { node });
-        if self.nodes[node].engine.is_none() || !self.may_speak(node) {
+        if self.nodes[node].engine.is_none() || !self.may_send(node) {
             return;
         }
         let epoch = self.previous(node).epoch.next().get();
@@ -539,7 +539,7 @@ impl Cluster {
         !self.plan.partitions.iter().any(parted)
     }
 
-    fn may_speak(&self, node: usize) -> bool {
+    fn may_send(&self, node: usize) -> bool {
         !matches!(self.nodes[node].role, Role::SilentUntil(until) if self.now < until)
     }
 
@@ -548,9 +548,9 @@ impl Cluster {
         self.rng.between(low, high)
     }
 
-    fn say(&mut self, node: usize, message: AgreementMessage) {
+    fn publish(&mut self, node: usize, message: AgreementMessage) {
         match self.nodes[node].role {
-            Role::Equivocator => self.say_twice(node, &message),
+            Role::Equivocator => self.equivocate(node, &message),
             Role::Observer | Role::Deaf => {
                 self.report.errors.push(format!("observer {node} sent {message:?}"));
             }
@@ -601,7 +601,7 @@ impl Cluster {
 
     /// Equivocates: sends one proposal to the even nodes and another to the odd ones, and votes for
     /// every known cut of the round.
-    fn say_twice(&mut self, node: usize, message: &AgreementMessage) {
+    fn equivocate(&mut self, node: usize, message: &AgreementMessage) {
         match message {
             AgreementMessage::Proposal(proposal) if proposal.signer == self.nodes[node].hotkey => {
                 let other = self.other_proposal(node, proposal);

@@ -49,10 +49,10 @@ fn subnet() -> Subnet {
 }
 
 /// The operations and evidence of one epoch.
-fn said(subnet: &Subnet, state: &State, epoch: u64) -> Vec<Item> {
+fn operations_of(subnet: &Subnet, state: &State, epoch: u64) -> Vec<Item> {
     let nonce = |number: u16| {
-        let seat = state.uid_of(&hotkey(number)).and_then(|uid| state.participant(uid));
-        seat.map_or(0, |one| one.nonce)
+        let participant = state.uid_of(&hotkey(number)).and_then(|uid| state.participant(uid));
+        participant.map_or(0, |one| one.nonce)
     };
     match epoch {
         1 => vec![
@@ -97,7 +97,7 @@ fn said(subnet: &Subnet, state: &State, epoch: u64) -> Vec<Item> {
 
 /// The items of one epoch's cut: commits and reveals of validators 0 to 3, operations and evidence.
 fn items(subnet: &Subnet, state: &State, epoch: u64) -> Vec<Item> {
-    let mut items = said(subnet, state, epoch);
+    let mut items = operations_of(subnet, state, epoch);
     let holds = |number: u16| state.uid_of(&hotkey(number)).is_some();
     // Validator 1 sets no more weights after its rotation, and validator 3 never reveals its
     // commits.

@@ -1,7 +1,7 @@
 //! Links between sr25519 hotkeys and the keys of nodes. The ledger assumes that signatures are
 //! already verified, so these tests use dummy ones.
 
-mod beside_chain;
+mod external_registry;
 mod own_registry;
 mod properties;
 

@@ -10,28 +10,28 @@ use ganglion_types::proto::{self, request::Request, response::Response};
 use ganglion_types::{Canonical as _, Hotkey, Snapshot};
 
 use super::progress::Progress;
-use super::{BadOffer, Peers, Surroundings, ask};
+use super::{BadOffer, Offers, Surroundings, ask};
 
 /// Maximum concurrent chunk requests, one per peer. With 8 MiB responses, at most 32 MiB await
 /// verification.
-const AT_A_TIME: usize = 4;
+const CONCURRENT_REQUESTS: usize = 4;
 
 /// A partially downloaded snapshot. Every chunk in it has been verified against the header.
-pub(super) struct Held {
+pub(super) struct Download {
     header: Snapshot,
     chunks: Vec<Option<Vec<u8>>>,
     file: Partial,
 }
 
 /// The id under which a snapshot's downloaded chunks are stored: the hash of its header.
-pub(super) fn name_of(header: &Snapshot) -> [u8; 32] {
+pub(super) fn snapshot_id(header: &Snapshot) -> [u8; 32] {
     *blake3::hash(&header.to_bytes()).as_bytes()
 }
 
-impl Held {
+impl Download {
     /// Starts a download, reusing the valid chunks that an earlier attempt stored.
     pub(super) fn resume(files: &SnapshotFiles, header: &Snapshot) -> Result<Self, StoreError> {
-        let (file, pieces) = files.resume(&name_of(header))?;
+        let (file, pieces) = files.resume(&snapshot_id(header))?;
         let mut chunks = vec![None; header.chunks.len()];
         for (number, bytes) in pieces {
             let index = usize::try_from(number).unwrap_or(usize::MAX);
@@ -45,9 +45,9 @@ impl Held {
     }
 
     /// The number and total size of the chunks downloaded so far.
-    pub(super) fn have(&self) -> (usize, u64) {
-        let here = self.chunks.iter().flatten();
-        here.fold((0, 0), |(many, bytes), one| (many + 1, bytes + one.len() as u64))
+    pub(super) fn downloaded(&self) -> (usize, u64) {
+        let present = self.chunks.iter().flatten();
+        present.fold((0, 0), |(count, bytes), one| (count + 1, bytes + one.len() as u64))
     }
 
     fn missing(&self) -> VecDeque<usize> {
@@ -57,7 +57,7 @@ impl Held {
 
     /// Stores a chunk. A failed write is harmless: the chunk is only downloaded again after a
     /// restart.
-    fn keep(&mut self, index: usize, bytes: Vec<u8>) {
+    fn store(&mut self, index: usize, bytes: Vec<u8>) {
         let number = u32::try_from(index).unwrap_or(u32::MAX);
         if let Err(error) = self.file.keep(number, &bytes) {
             tracing::debug!(%error, "a chunk is kept in memory only");
@@ -68,7 +68,7 @@ impl Held {
     }
 
     /// All chunks, if none is missing.
-    pub(super) fn whole(self) -> Option<Vec<Vec<u8>>> {
+    pub(super) fn into_complete(self) -> Option<Vec<Vec<u8>>> {
         self.chunks.into_iter().collect()
     }
 }
@@ -77,44 +77,44 @@ impl Held {
 /// another peer is asked. Returns when no chunk is missing, no peer is left, or the time limit
 /// passes.
 pub(super) async fn fetch(
-    world: &impl Surroundings,
-    offering: &mut Peers,
-    held: &mut Held,
+    env: &impl Surroundings,
+    offering: &mut Offers,
+    download: &mut Download,
     progress: &mut Progress,
 ) {
-    let mut missing = held.missing();
-    let mut idle: VecDeque<Hotkey> = offering.of(&held.header).into();
-    let mut under_way = FuturesUnordered::new();
-    let began = world.elapsed();
+    let mut missing = download.missing();
+    let mut idle: VecDeque<Hotkey> = offering.of(&download.header).into();
+    let mut in_flight = FuturesUnordered::new();
+    let began = env.elapsed();
     loop {
-        while under_way.len() < AT_A_TIME && !missing.is_empty() && !idle.is_empty() {
+        while in_flight.len() < CONCURRENT_REQUESTS && !missing.is_empty() && !idle.is_empty() {
             let (Some(index), Some(peer)) = (missing.pop_front(), idle.pop_front()) else { break };
-            let epoch = held.header.epoch.get();
+            let epoch = download.header.epoch.get();
             let number = u32::try_from(index).unwrap_or(u32::MAX);
             let request = Request::Chunk(proto::ChunkRequest { epoch, index: number });
-            under_way.push(async move { (peer, index, ask(world, peer, request).await) });
+            in_flight.push(async move { (peer, index, ask(env, peer, request).await) });
         }
-        let Some((peer, index, answer)) = under_way.next().await else { return };
-        match judge(&held.header, index, answer) {
+        let Some((peer, index, answer)) = in_flight.next().await else { return };
+        match verify_chunk(&download.header, index, answer) {
             Ok(bytes) => {
-                held.keep(index, bytes);
+                download.store(index, bytes);
                 idle.push_back(peer);
-                progress.chunks(world, held.have());
+                progress.chunks(env, download.downloaded());
             }
             Err(error) => {
                 missing.push_front(index);
-                offering.lost(world, peer, &error);
+                offering.drop_peer(env, peer, &error);
             }
         }
-        let is_late = world.elapsed() - began >= offering.chunks_time;
-        if is_late && !held.missing().is_empty() {
-            offering.chunks_late = true;
-            return offering.all_lost(world, &held.header, &BadOffer::Slow);
+        let is_late = env.elapsed() - began >= offering.chunks_time_limit;
+        if is_late && !download.missing().is_empty() {
+            offering.chunks_timed_out = true;
+            return offering.drop_offering_peers(env, &download.header, &BadOffer::Slow);
         }
     }
 }
 
-fn judge(
+fn verify_chunk(
     header: &Snapshot,
     index: usize,
     answer: Result<Response, BadOffer>,

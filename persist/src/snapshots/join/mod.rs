@@ -13,11 +13,11 @@
 //! Peers and time are accessed only through [`Surroundings`]: the real network and clock in a node,
 //! simulated ones in the simulator.
 
+mod checkpoint_chain;
 mod chunks;
 mod progress;
 #[cfg(test)]
 mod tests;
-mod way;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::pin::pin;
@@ -35,26 +35,26 @@ use ganglion_types::{
     proto::{self, request::Request, response::Response},
 };
 
-use self::chunks::{Held, name_of};
+use self::checkpoint_chain::CheckpointChain;
+use self::chunks::{Download, snapshot_id};
 pub use self::progress::Joining;
 use self::progress::Progress;
-use self::way::Way;
 use super::{BadSnapshot, Checkpoint, Loaded, make, state_of};
 
 /// Delay between two rounds of asking peers for their snapshots.
-const PAUSE: Duration = Duration::from_secs(1);
+const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Time after which joining fails if peers respond but offer no usable snapshot.
-const PATIENCE: Duration = Duration::from_secs(60);
+const OFFER_DEADLINE: Duration = Duration::from_secs(60);
 /// Timeout for one request.
 pub const ANSWER: Duration = Duration::from_secs(10);
 /// Back-off for a peer that failed, during which other peers are preferred.
-const REST: Duration = Duration::from_secs(30);
+const BACKOFF: Duration = Duration::from_secs(30);
 /// Time for which other peers' offers are awaited after the first offer arrives.
-const LATE: Duration = Duration::from_secs(1);
+const OFFER_GRACE: Duration = Duration::from_secs(1);
 /// Time for which one peer may serve cuts before another takes over, and the initial time limit for
 /// one snapshot's chunks before another offer is tried. Without it, a peer could stall a joining
 /// node forever with valid but slow responses.
-const TURN: Duration = Duration::from_secs(30);
+const PEER_TIME_LIMIT: Duration = Duration::from_secs(30);
 
 /// Why a node could not join from a snapshot.
 #[derive(Debug, thiserror::Error)]
@@ -77,7 +77,7 @@ pub enum JoinError {
 #[derive(Debug, thiserror::Error)]
 enum BadOffer {
     #[error("no answer: {0}")]
-    Silent(String),
+    NoResponse(String),
     #[error("the transfer is too slow; other peers are tried first")]
     Slow,
     #[error("the response is empty")]
@@ -103,7 +103,7 @@ enum BadOffer {
 impl BadOffer {
     fn is_innocent(&self) -> bool {
         match self {
-            Self::Silent(_) | Self::Slow | Self::NoCommittee(_) => true,
+            Self::NoResponse(_) | Self::Slow | Self::NoCommittee(_) => true,
             Self::Empty => !injected::is(Bug::PrunedBlamed),
             _ => false,
         }
@@ -166,31 +166,34 @@ impl<S: Surroundings> Joiner<'_, S> {
 
     async fn fetch(&self) -> Result<Fetched, JoinError> {
         let genesis = State::genesis(Arc::clone(self.manifest)).map_err(|_| JoinError::Manifest)?;
-        let begin = |stops| Way::from(self.checkpoint, &genesis, stops).ok_or(JoinError::Manifest);
-        let mut way = begin(BTreeSet::new())?;
-        // A second chain serves offers for epochs that `way` has already passed, so that a peer
-        // cannot reset the progress of `way` by making such an offer.
-        let mut second = begin(BTreeSet::new())?;
-        let mut resting = Resting::default();
+        let begin = |targets| {
+            CheckpointChain::from(self.checkpoint, &genesis, targets).ok_or(JoinError::Manifest)
+        };
+        let mut chain = begin(BTreeSet::new())?;
+        // A second chain serves offers for epochs that `chain` has already passed, so that a peer
+        // cannot reset the progress of `chain` by making such an offer.
+        let mut second_chain = begin(BTreeSet::new())?;
+        let mut backoff = Backoff::default();
         let mut progress = Progress::default();
         let mut first_answer = None;
-        let mut chunks_time = TURN;
+        let mut chunks_time_limit = PEER_TIME_LIMIT;
         loop {
-            let asked = resting.awake(self.world.connected(), self.world.elapsed());
-            let mut peers = self.offers(&asked, chunks_time).await;
-            let stops = peers.epochs();
-            let is_offered = !stops.is_empty();
+            let asked = backoff.available(self.world.connected(), self.world.elapsed());
+            let mut peers = self.offers(&asked, chunks_time_limit).await;
+            let targets = peers.epochs();
+            let is_offered = !targets.is_empty();
             let (ahead, passed): (BTreeSet<_>, BTreeSet<_>) =
-                stops.into_iter().partition(|stop| way.leads_to(*stop));
-            way.aim(ahead);
-            if !passed.iter().all(|stop| second.leads_to(*stop)) {
-                second = begin(BTreeSet::new())?;
+                targets.into_iter().partition(|target| chain.can_reach(*target));
+            chain.set_targets(ahead);
+            if !passed.iter().all(|target| second_chain.can_reach(*target)) {
+                second_chain = begin(BTreeSet::new())?;
             }
-            second.aim(passed);
-            let begun = self.files.partial()?;
-            for header in peers.headers(begun) {
-                let way = if way.leads_to(header.epoch) { &mut way } else { &mut second };
-                let taken = self.take(&header, way, &mut peers, &mut progress).await?;
+            second_chain.set_targets(passed);
+            let partial_id = self.files.partial()?;
+            for header in peers.headers(partial_id) {
+                let chain =
+                    if chain.can_reach(header.epoch) { &mut chain } else { &mut second_chain };
+                let taken = self.try_offer(&header, chain, &mut peers, &mut progress).await?;
                 if let Some((loaded, parts)) = taken {
                     report(self.checkpoint, &loaded);
                     return Ok((loaded, parts));
@@ -199,89 +202,89 @@ impl<S: Surroundings> Joiner<'_, S> {
             let now = self.world.elapsed();
             // Back-off starts at the end of the round, so peers that it missed get their turn in
             // the next.
-            resting.add(&peers.lost, now);
-            if peers.chunks_late {
+            backoff.add(&peers.dropped, now);
+            if peers.chunks_timed_out {
                 // The connection may be slow. Trying another offer discards the stored chunks, so
                 // the limit must grow for any download to finish.
-                chunks_time *= 2;
+                chunks_time_limit *= 2;
             }
             if is_offered {
                 first_answer = None;
-            } else if peers.answered && now - *first_answer.get_or_insert(now) > PATIENCE {
+            } else if peers.answered && now - *first_answer.get_or_insert(now) > OFFER_DEADLINE {
                 return Err(JoinError::Nobody { epoch: self.checkpoint.epoch() });
             }
-            self.world.sleep(PAUSE).await;
+            self.world.sleep(RETRY_DELAY).await;
         }
     }
 
     /// Asks all peers for their snapshots concurrently. After the first offer, it waits at most
-    /// `LATE` for the others.
-    async fn offers(&self, asked: &BTreeSet<Hotkey>, chunks_time: Duration) -> Peers {
+    /// `OFFER_GRACE` for the others.
+    async fn offers(&self, asked: &BTreeSet<Hotkey>, chunks_time_limit: Duration) -> Offers {
         let request = || Request::Snapshots(proto::SnapshotsRequest {});
         let answers = asked
             .iter()
             .map(|peer| async move { (*peer, ask(self.world, *peer, request()).await) });
         let mut answers: FuturesUnordered<_> = answers.collect();
-        let mut peers = Peers { chunks_time, ..Peers::default() };
-        let mut late = pin!(Fuse::terminated());
+        let mut peers = Offers { chunks_time_limit, ..Offers::default() };
+        let mut grace = pin!(Fuse::terminated());
         loop {
-            let next = select(answers.next(), late.as_mut()).await;
+            let next = select(answers.next(), grace.as_mut()).await;
             let Either::Left((Some((peer, answer)), _)) = next else { return peers };
-            self.hear(&mut peers, peer, answer);
-            if late.is_terminated() && !peers.offers.is_empty() {
-                late.set(self.world.sleep(LATE).fuse());
+            self.record_offers(&mut peers, peer, answer);
+            if grace.is_terminated() && !peers.offers.is_empty() {
+                grace.set(self.world.sleep(OFFER_GRACE).fuse());
             }
         }
     }
 
-    fn hear(&self, peers: &mut Peers, peer: Hotkey, answer: Result<Response, BadOffer>) {
+    fn record_offers(&self, peers: &mut Offers, peer: Hotkey, answer: Result<Response, BadOffer>) {
         match answer {
-            Ok(Response::Snapshots(told)) => {
+            Ok(Response::Snapshots(response)) => {
                 peers.answered = true;
-                for header in told.snapshots.into_iter().take(limits::RESPONSE_SNAPSHOTS) {
+                for header in response.snapshots.into_iter().take(limits::RESPONSE_SNAPSHOTS) {
                     match Snapshot::from_proto(header) {
                         Ok(header) => peers.offer(peer, header, self.checkpoint.epoch()),
                         Err(error) => {
-                            return peers.lost(self.world, peer, &BadOffer::Decode(error));
+                            return peers.drop_peer(self.world, peer, &BadOffer::Decode(error));
                         }
                     }
                 }
             }
             Ok(_) => {}
-            Err(error) => peers.lost(self.world, peer, &error),
+            Err(error) => peers.drop_peer(self.world, peer, &error),
         }
     }
 
     /// Verifies the cuts up to one snapshot and downloads it from the peers that offer it. `None`
     /// if the snapshot is invalid or those peers fail.
-    async fn take(
+    async fn try_offer(
         &self,
         header: &Snapshot,
-        way: &mut Way,
-        peers: &mut Peers,
+        chain: &mut CheckpointChain,
+        peers: &mut Offers,
         progress: &mut Progress,
     ) -> Result<Option<Fetched>, JoinError> {
         for peer in peers.of(header) {
-            match self.follow(peer, way, header.epoch, progress).await {
+            match self.sync_cuts(peer, chain, header.epoch, progress).await {
                 Ok(()) => break,
-                Err(error) => peers.lost(self.world, peer, &error),
+                Err(error) => peers.drop_peer(self.world, peer, &error),
             }
         }
-        let Some((cut, certificate, committee)) = way.at(header.epoch).cloned() else {
+        let Some((cut, certificate, committee)) = chain.at(header.epoch).cloned() else {
             return Ok(None);
         };
         if cut.id() != header.cut || header.subnet != cut.subnet {
-            peers.all_lost(self.world, header, &BadOffer::OtherCut);
+            peers.drop_offering_peers(self.world, header, &BadOffer::OtherCut);
             return Ok(None);
         }
         if peers.of(header).is_empty() {
             // No peer is left, and starting this download would discard another snapshot's chunks.
             return Ok(None);
         }
-        let mut held = Held::resume(&self.files, header)?;
-        progress.begin(self.world, header, held.have());
-        chunks::fetch(self.world, peers, &mut held, progress).await;
-        let Some(chunks) = held.whole() else { return Ok(None) };
+        let mut download = Download::resume(&self.files, header)?;
+        progress.begin(self.world, header, download.downloaded());
+        chunks::fetch(self.world, peers, &mut download, progress).await;
+        let Some(chunks) = download.into_complete() else { return Ok(None) };
         let made = state_of(header, &cut, &chunks, self.manifest)
             .and_then(|state| Ok((make(&state, &cut, &certificate)?, state)));
         match made {
@@ -292,7 +295,7 @@ impl<S: Surroundings> Joiner<'_, S> {
             // The chunks match the header, so the header itself is false. Penalize all peers that
             // offered it.
             Err(error) => {
-                peers.all_lost(self.world, header, &BadOffer::Snapshot(error));
+                peers.drop_offering_peers(self.world, header, &BadOffer::Snapshot(error));
                 self.files.forget_partial()?;
                 Ok(None)
             }
@@ -300,35 +303,35 @@ impl<S: Surroundings> Joiner<'_, S> {
     }
 
     /// Requests and verifies consecutive cuts from one peer, up to epoch `to` and for at most
-    /// `TURN`.
-    async fn follow(
+    /// `PEER_TIME_LIMIT`.
+    async fn sync_cuts(
         &self,
         peer: Hotkey,
-        way: &mut Way,
+        chain: &mut CheckpointChain,
         to: Epoch,
         progress: &mut Progress,
     ) -> Result<(), BadOffer> {
         let began = self.world.elapsed();
-        while way.next() <= to {
-            if self.world.elapsed() - began >= TURN {
+        while chain.next() <= to {
+            if self.world.elapsed() - began >= PEER_TIME_LIMIT {
                 return Err(BadOffer::Slow);
             }
-            let from = way.next();
+            let from = chain.next();
             let max = u32::try_from(limits::RESPONSE_CUTS).unwrap_or(u32::MAX);
             let asked = Request::Cuts(proto::CutsRequest { from: from.get(), max });
-            let Response::Cuts(told) = ask(self.world, peer, asked).await? else {
+            let Response::Cuts(response) = ask(self.world, peer, asked).await? else {
                 return Err(BadOffer::Empty);
             };
-            for certified in told.cuts.into_iter().take(limits::RESPONSE_CUTS) {
-                way.take(certified)?;
-                if way.next() > to {
+            for certified in response.cuts.into_iter().take(limits::RESPONSE_CUTS) {
+                chain.extend(certified)?;
+                if chain.next() > to {
                     break;
                 }
             }
-            if way.next() == from {
+            if chain.next() == from {
                 return Err(BadOffer::Empty);
             }
-            progress.cuts(self.world, way.next().previous(), to);
+            progress.cuts(self.world, chain.next().previous(), to);
         }
         Ok(())
     }
@@ -336,18 +339,18 @@ impl<S: Surroundings> Joiner<'_, S> {
 
 /// The snapshots that each peer offers in one round of requests.
 #[derive(Default)]
-struct Peers {
+struct Offers {
     offers: BTreeMap<Hotkey, Vec<Snapshot>>,
     /// Peers that failed and are not used again in this round.
-    lost: BTreeSet<Hotkey>,
+    dropped: BTreeSet<Hotkey>,
     answered: bool,
     /// Time limit for downloading the chunks of one offer.
-    chunks_time: Duration,
-    /// Whether a download exceeded `chunks_time`.
-    chunks_late: bool,
+    chunks_time_limit: Duration,
+    /// Whether a download exceeded `chunks_time_limit`.
+    chunks_timed_out: bool,
 }
 
-impl Peers {
+impl Offers {
     fn offer(&mut self, peer: Hotkey, header: Snapshot, from: Epoch) {
         if header.epoch >= from {
             self.offers.entry(peer).or_default().push(header);
@@ -360,8 +363,8 @@ impl Peers {
 
     /// The distinct offered headers, in the order to try them: the partially downloaded one first,
     /// then those with the most peers, then the newest. Honest peers all offer the same headers,
-    /// while each forged one can waste a full `chunks_time`.
-    fn headers(&self, begun: Option<[u8; 32]>) -> Vec<Snapshot> {
+    /// while each forged one can waste a full `chunks_time_limit`.
+    fn headers(&self, partial_id: Option<[u8; 32]>) -> Vec<Snapshot> {
         let mut headers: Vec<Snapshot> = Vec::new();
         for header in self.offers.values().flatten() {
             if !headers.contains(header) {
@@ -369,8 +372,8 @@ impl Peers {
             }
         }
         headers.sort_by_cached_key(|header| {
-            let is_begun = begun == Some(name_of(header));
-            std::cmp::Reverse((is_begun, self.of(header).len(), header.epoch))
+            let is_partial = partial_id == Some(snapshot_id(header));
+            std::cmp::Reverse((is_partial, self.of(header).len(), header.epoch))
         });
         headers
     }
@@ -382,18 +385,23 @@ impl Peers {
     }
 
     /// Drops a peer for this round and logs the reason. The peer is penalized if it is at fault.
-    fn lost(&mut self, world: &impl Surroundings, peer: Hotkey, error: &BadOffer) {
+    fn drop_peer(&mut self, env: &impl Surroundings, peer: Hotkey, error: &BadOffer) {
         tracing::warn!(%peer, %error, "not using this peer for the snapshot for now");
         self.offers.remove(&peer);
-        self.lost.insert(peer);
+        self.dropped.insert(peer);
         if !error.is_innocent() {
-            world.penalize(peer);
+            env.penalize(peer);
         }
     }
 
-    fn all_lost(&mut self, world: &impl Surroundings, header: &Snapshot, error: &BadOffer) {
+    fn drop_offering_peers(
+        &mut self,
+        env: &impl Surroundings,
+        header: &Snapshot,
+        error: &BadOffer,
+    ) {
         for peer in self.of(header) {
-            self.lost(world, peer, error);
+            self.drop_peer(env, peer, error);
         }
     }
 }
@@ -401,20 +409,20 @@ impl Peers {
 /// The time at which each failed peer's back-off ends. Disconnected peers are removed in every
 /// round.
 #[derive(Default)]
-struct Resting(BTreeMap<Hotkey, Duration>);
+struct Backoff(BTreeMap<Hotkey, Duration>);
 
-impl Resting {
-    fn add(&mut self, lost: &BTreeSet<Hotkey>, now: Duration) {
-        self.0.extend(lost.iter().map(|peer| (*peer, now + REST)));
+impl Backoff {
+    fn add(&mut self, dropped: &BTreeSet<Hotkey>, now: Duration) {
+        self.0.extend(dropped.iter().map(|peer| (*peer, now + BACKOFF)));
     }
 
     /// The connected peers that are not in back-off, or all connected peers if every one of them
     /// is.
-    fn awake(&mut self, connected: BTreeSet<Hotkey>, now: Duration) -> BTreeSet<Hotkey> {
+    fn available(&mut self, connected: BTreeSet<Hotkey>, now: Duration) -> BTreeSet<Hotkey> {
         self.0.retain(|peer, until| *until > now && connected.contains(peer));
-        let awake: BTreeSet<Hotkey> =
+        let available: BTreeSet<Hotkey> =
             connected.iter().filter(|peer| !self.0.contains_key(peer)).copied().collect();
-        if awake.is_empty() { connected } else { awake }
+        if available.is_empty() { connected } else { available }
     }
 }
 
@@ -425,11 +433,11 @@ pub fn not_yet() -> proto::Refused {
 }
 
 async fn ask(
-    world: &impl Surroundings,
+    env: &impl Surroundings,
     peer: Hotkey,
     request: Request,
 ) -> Result<Response, BadOffer> {
-    let answer = world.ask(peer, request).await.map_err(BadOffer::Silent)?;
+    let answer = env.ask(peer, request).await.map_err(BadOffer::NoResponse)?;
     answer.response.ok_or(BadOffer::Empty)
 }
 
@@ -449,16 +457,18 @@ fn report(checkpoint: Checkpoint, loaded: &Loaded) {
 /// Verifies a response's cuts in order from genesis, and returns the ids of those before the first
 /// invalid one.
 #[must_use]
-pub fn follow_all(genesis: &State, told: proto::Cuts) -> Vec<CutId> {
+pub fn follow_all(genesis: &State, response: proto::Cuts) -> Vec<CutId> {
     let every = (0..=limits::RESPONSE_CUTS as u64).map(Epoch::new).collect();
-    let Some(mut way) = Way::from(Checkpoint::Genesis, genesis, every) else { return Vec::new() };
+    let Some(mut chain) = CheckpointChain::from(Checkpoint::Genesis, genesis, every) else {
+        return Vec::new();
+    };
     let mut passed = Vec::new();
-    for certified in told.cuts.into_iter().take(limits::RESPONSE_CUTS) {
-        let epoch = way.next();
-        if way.take(certified).is_err() {
+    for certified in response.cuts.into_iter().take(limits::RESPONSE_CUTS) {
+        let epoch = chain.next();
+        if chain.extend(certified).is_err() {
             break;
         }
-        passed.extend(way.at(epoch).map(|(cut, ..)| cut.id()));
+        passed.extend(chain.at(epoch).map(|(cut, ..)| cut.id()));
     }
     passed
 }

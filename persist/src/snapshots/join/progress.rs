@@ -7,7 +7,7 @@ use ganglion_types::{Epoch, Snapshot};
 use super::Surroundings;
 
 /// Minimum interval between progress lines in the log.
-const LOG: Duration = Duration::from_secs(5);
+const LOG_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The progress of joining from a snapshot.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -49,16 +49,16 @@ pub(super) struct Progress {
 
 impl Progress {
     /// Reports that the cuts through `epoch` are verified, on the way to epoch `to`.
-    pub(super) fn cuts(&mut self, world: &impl Surroundings, epoch: Epoch, to: Epoch) {
+    pub(super) fn cuts(&mut self, env: &impl Surroundings, epoch: Epoch, to: Epoch) {
         self.now.cut = epoch.get();
         self.now.epoch = to.get();
-        self.show(world);
+        self.show(env);
     }
 
     /// Reports the start of a snapshot's download, with the chunks and bytes already stored.
     pub(super) fn begin(
         &mut self,
-        world: &impl Surroundings,
+        env: &impl Surroundings,
         header: &Snapshot,
         (chunks, bytes): (usize, u64),
     ) {
@@ -72,27 +72,27 @@ impl Progress {
             bytes_all: all,
             bytes_per_second: None,
         };
-        (self.since, self.before) = (world.elapsed(), bytes);
+        (self.since, self.before) = (env.elapsed(), bytes);
         if chunks > 0 {
             tracing::info!(epoch = %header.epoch, chunks, bytes, "resuming the snapshot download");
         }
-        self.show(world);
+        self.show(env);
     }
 
     /// Reports the total chunks and bytes downloaded so far.
-    pub(super) fn chunks(&mut self, world: &impl Surroundings, (chunks, bytes): (usize, u64)) {
+    pub(super) fn chunks(&mut self, env: &impl Surroundings, (chunks, bytes): (usize, u64)) {
         (self.now.chunks, self.now.bytes) = (chunks, bytes);
-        let millis = (world.elapsed() - self.since).as_millis().max(1);
-        let came = u128::from(bytes.saturating_sub(self.before));
-        self.now.bytes_per_second = u64::try_from(came.saturating_mul(1_000) / millis).ok();
-        self.show(world);
+        let millis = (env.elapsed() - self.since).as_millis().max(1);
+        let received = u128::from(bytes.saturating_sub(self.before));
+        self.now.bytes_per_second = u64::try_from(received.saturating_mul(1_000) / millis).ok();
+        self.show(env);
     }
 
-    fn show(&mut self, world: &impl Surroundings) {
+    fn show(&mut self, env: &impl Surroundings) {
         let now = self.now;
-        world.show(now);
-        let time = world.elapsed();
-        if self.logged.is_some_and(|last| time - last < LOG) {
+        env.show(now);
+        let time = env.elapsed();
+        if self.logged.is_some_and(|last| time - last < LOG_INTERVAL) {
             return;
         }
         self.logged = Some(time);

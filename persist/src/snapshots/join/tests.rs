@@ -24,9 +24,9 @@ use crate::snapshots::{keep, read_committee, serve};
 use crate::{epoch_commit, restart, stored_answer};
 
 /// The subnet's last epoch, and the epoch that has a snapshot.
-const LIVED: u64 = 40;
-const KEPT: u64 = 32;
-const SOON: Duration = Duration::from_millis(20);
+const LAST_EPOCH: u64 = 40;
+const SNAPSHOT_EPOCH: u64 = 32;
+const FAST: Duration = Duration::from_millis(20);
 /// A delay just below the request timeout.
 const SLOW: Duration = Duration::from_secs(9);
 /// The delay of a peer that never responds.
@@ -36,7 +36,7 @@ const NEVER: Duration = Duration::MAX;
 type Script<'a> = Box<dyn Fn(Request, Duration) -> (Duration, Response) + Send + Sync + 'a>;
 
 #[derive(Default)]
-struct Desk {
+struct MockState {
     now: Duration,
     last: u64,
     waits: BTreeMap<(Duration, u64), oneshot::Sender<()>>,
@@ -44,14 +44,14 @@ struct Desk {
 }
 
 #[derive(Default)]
-struct Made<'a> {
+struct MockNetwork<'a> {
     peers: BTreeMap<Hotkey, Script<'a>>,
-    desk: Mutex<Desk>,
+    state: Mutex<MockState>,
 }
 
-impl<'a> Made<'a> {
-    fn desk(&self) -> MutexGuard<'_, Desk> {
-        self.desk.lock().unwrap()
+impl<'a> MockNetwork<'a> {
+    fn state(&self) -> MutexGuard<'_, MockState> {
+        self.state.lock().unwrap()
     }
 
     fn with(
@@ -74,17 +74,17 @@ impl<'a> Made<'a> {
             if let Poll::Ready(joined) = polled {
                 return joined;
             }
-            let mut desk = self.desk();
-            let ((due, _), wait) = desk.waits.pop_first().expect("somebody waits");
+            let mut state = self.state();
+            let ((due, _), wait) = state.waits.pop_first().expect("somebody waits");
             assert!(due < Duration::from_secs(3_600), "joining does not end");
-            desk.now = due;
-            drop(desk);
+            state.now = due;
+            drop(state);
             let _ = wait.send(());
         }
     }
 }
 
-impl Surroundings for Made<'_> {
+impl Surroundings for MockNetwork<'_> {
     fn connected(&self) -> BTreeSet<Hotkey> {
         self.peers.keys().copied().collect()
     }
@@ -97,20 +97,20 @@ impl Surroundings for Made<'_> {
     }
 
     fn penalize(&self, peer: Hotkey) {
-        self.desk().blamed.insert(peer);
+        self.state().blamed.insert(peer);
     }
 
     fn elapsed(&self) -> Duration {
-        self.desk().now
+        self.state().now
     }
 
     async fn sleep(&self, time: Duration) {
         let (sender, moment) = oneshot::channel();
         {
-            let mut desk = self.desk();
-            desk.last += 1;
-            let key = (desk.now + time, desk.last);
-            desk.waits.insert(key, sender);
+            let mut state = self.state();
+            state.last += 1;
+            let key = (state.now + time, state.last);
+            state.waits.insert(key, sender);
         }
         let _ = moment.await;
     }
@@ -157,11 +157,11 @@ fn open(disk: &FaultyDisk) -> (Store, ganglion_storage::Recovered) {
 }
 
 /// The store of a node that has every epoch since genesis.
-fn lived() -> Store {
+fn populated_store() -> Store {
     let manifest = manifest();
     let (mut store, found) = open(&FaultyDisk::new());
     let mut state = restart::recover(&mut store, &found, &manifest).unwrap();
-    for epoch in (1..=LIVED).map(Epoch::new) {
+    for epoch in (1..=LAST_EPOCH).map(Epoch::new) {
         let time = manifest.genesis_time + epoch.get() * manifest.epoch_ms;
         let executed = execute(&state, time, &[]).unwrap();
         let cut = Cut {
@@ -183,7 +183,7 @@ fn lived() -> Store {
         let (result, receipts) = (executed.result.clone(), executed.receipts.clone());
         let weights = executed.weights.clone();
         let next = executed.into_state(id);
-        if epoch.get() == KEPT {
+        if epoch.get() == SNAPSHOT_EPOCH {
             keep(store.reader().snapshots(), &next, &cut, &certificate);
         }
         let (rows, after) = (next.changed_rows(&state), Arc::new(next.clone()));
@@ -205,83 +205,84 @@ fn cut_at(store: &Store, epoch: u64) -> Cut {
 
 /// The store's genuine snapshot offers, modified by `change`.
 fn offering(store: &Store, change: impl Fn(&mut proto::Snapshot)) -> Response {
-    let mut told = serve::snapshots(store.reader());
-    if let Response::Snapshots(told) = &mut told {
-        told.snapshots.iter_mut().for_each(change);
+    let mut response = serve::snapshots(store.reader());
+    if let Response::Snapshots(response) = &mut response {
+        response.snapshots.iter_mut().for_each(change);
     }
-    told
+    response
 }
 
 #[test]
 fn a_peer_that_tells_true_cuts_one_by_one_keeps_nobody_for_long() {
-    let store = lived();
-    let world = Made::default()
+    let store = populated_store();
+    let network = MockNetwork::default()
         .with(1, |request, _| match request {
             Request::Snapshots(_) => {
-                (SOON, offering(&store, |header| header.epoch = 1_000_000_000))
+                (FAST, offering(&store, |header| header.epoch = 1_000_000_000))
             }
             Request::Cuts(asked) => {
                 let asked = proto::CutsRequest { max: 1, ..asked };
                 (SLOW, answer(&store, Request::Cuts(asked)))
             }
-            request => (SOON, answer(&store, request)),
+            request => (FAST, answer(&store, request)),
         })
-        .with(2, |request, _| (SOON, answer(&store, request)));
-    let (loaded, _) = world.join(Checkpoint::Genesis).unwrap();
-    assert_eq!(loaded.cut.epoch.get(), KEPT);
-    assert!(world.elapsed() < Duration::from_secs(60), "{:?}", world.elapsed());
-    assert!(world.desk().blamed.is_empty(), "slow is no lie");
+        .with(2, |request, _| (FAST, answer(&store, request)));
+    let (loaded, _) = network.join(Checkpoint::Genesis).unwrap();
+    assert_eq!(loaded.cut.epoch.get(), SNAPSHOT_EPOCH);
+    assert!(network.elapsed() < Duration::from_secs(60), "{:?}", network.elapsed());
+    assert!(network.state().blamed.is_empty(), "slow is no lie");
 }
 
 /// A peer that offers a forged snapshot of the last epoch and serves its chunks slowly.
-fn making_up(
+fn forging_peer(
     store: &Store,
     by: u8,
 ) -> impl Fn(Request, Duration) -> (Duration, Response) + Send + Sync {
     let chunk = move |index: u32| [[by; 4], index.to_be_bytes()].concat();
     let chunks: Vec<ChunkInfo> =
         (0..256).map(|at| ChunkInfo { bytes: 8, digest: chunk_digest(&chunk(at)) }).collect();
-    let newest = cut_at(store, LIVED);
+    let newest = cut_at(store, LAST_EPOCH);
     let (subnet, epoch, cut) = (newest.subnet, newest.epoch, newest.id());
     let header = Snapshot { subnet, epoch, cut, tables: Vec::new(), chunks };
     move |request, _| match request {
         Request::Snapshots(_) => {
             let snapshots = vec![header.to_proto()];
-            (SOON, Response::Snapshots(proto::Snapshots { snapshots }))
+            (FAST, Response::Snapshots(proto::Snapshots { snapshots }))
         }
         Request::Chunk(asked) => {
             (SLOW, Response::Chunk(proto::Chunk { bytes: chunk(asked.index) }))
         }
-        request => (SOON, answer(store, request)),
+        request => (FAST, answer(store, request)),
     }
 }
 
 #[test]
 fn chunks_that_are_made_up_and_slow_keep_nobody_for_long() {
-    let store = lived();
-    let honest = |request, _| (SOON, answer(&store, request));
-    let world = Made::default().with(1, making_up(&store, 1)).with(2, honest);
-    let (loaded, _) = world.join(Checkpoint::Genesis).unwrap();
-    assert_eq!(loaded.cut.epoch.get(), KEPT);
-    assert!(world.elapsed() < Duration::from_secs(60), "{:?}", world.elapsed());
+    let store = populated_store();
+    let honest = |request, _| (FAST, answer(&store, request));
+    let network = MockNetwork::default().with(1, forging_peer(&store, 1)).with(2, honest);
+    let (loaded, _) = network.join(Checkpoint::Genesis).unwrap();
+    assert_eq!(loaded.cut.epoch.get(), SNAPSHOT_EPOCH);
+    assert!(network.elapsed() < Duration::from_secs(60), "{:?}", network.elapsed());
 
     // A header that several peers offer is tried before each Byzantine peer's own forgery.
-    let liars = (1..=5).fold(Made::default(), |world, by| world.with(by, making_up(&store, by)));
-    let world = liars.with(6, honest).with(7, honest);
-    world.join(Checkpoint::Genesis).unwrap();
-    assert!(world.elapsed() < Duration::from_secs(5), "{:?}", world.elapsed());
+    let byzantine = (1..=5)
+        .fold(MockNetwork::default(), |network, by| network.with(by, forging_peer(&store, by)));
+    let network = byzantine.with(6, honest).with(7, honest);
+    network.join(Checkpoint::Genesis).unwrap();
+    assert!(network.elapsed() < Duration::from_secs(5), "{:?}", network.elapsed());
 }
 
 /// The honest peer is slow and needs many turns to send all cuts. Meanwhile a Byzantine peer offers
 /// epochs that were already verified.
 #[test]
 fn offers_of_epochs_that_were_passed_do_not_undo_the_way() {
-    let store = lived();
-    let world = Made::default()
+    let store = populated_store();
+    let network = MockNetwork::default()
         .with(1, |request, now| match request {
             Request::Snapshots(_) => {
                 let epoch = 1 + now.as_secs() % 7;
-                (SOON, offering(&store, |header| header.epoch = epoch))
+                (FAST, offering(&store, |header| header.epoch = epoch))
             }
             request => (NEVER, answer(&store, request)),
         })
@@ -290,71 +291,72 @@ fn offers_of_epochs_that_were_passed_do_not_undo_the_way() {
                 let asked = proto::CutsRequest { max: 1, ..asked };
                 (SLOW, answer(&store, Request::Cuts(asked)))
             }
-            request => (SOON, answer(&store, request)),
+            request => (FAST, answer(&store, request)),
         });
-    let (loaded, _) = world.join(Checkpoint::Genesis).unwrap();
-    assert_eq!(loaded.cut.epoch.get(), KEPT);
+    let (loaded, _) = network.join(Checkpoint::Genesis).unwrap();
+    assert_eq!(loaded.cut.epoch.get(), SNAPSHOT_EPOCH);
 }
 
 #[test]
 fn it_goes_on_as_long_as_peers_offer_something() {
-    let store = lived();
+    let store = populated_store();
     // For minutes, the peer does not serve the cuts for the snapshot that it offers.
-    let world = Made::default().with(1, |request, now| match request {
+    let network = MockNetwork::default().with(1, |request, now| match request {
         Request::Cuts(_) if now < Duration::from_secs(200) => {
             (NEVER, Response::Cuts(proto::Cuts::default()))
         }
-        request => (SOON, answer(&store, request)),
+        request => (FAST, answer(&store, request)),
     });
-    world.join(Checkpoint::Genesis).unwrap();
+    network.join(Checkpoint::Genesis).unwrap();
     // Joining fails if no snapshot is as new as the checkpoint.
-    let world = Made::default().with(1, |request, _| (SOON, answer(&store, request)));
-    let late = Checkpoint::Cut(Epoch::new(LIVED), cut_at(&store, LIVED).id());
-    assert!(matches!(world.join(late), Err(JoinError::Nobody { .. })));
+    let network = MockNetwork::default().with(1, |request, _| (FAST, answer(&store, request)));
+    let late = Checkpoint::Cut(Epoch::new(LAST_EPOCH), cut_at(&store, LAST_EPOCH).id());
+    assert!(matches!(network.join(late), Err(JoinError::Nobody { .. })));
 }
 
 #[test]
 fn a_silent_peer_costs_a_second_and_a_quick_liar_crowds_nobody_out() {
-    let store = lived();
-    let honest = |request, _| (SOON, answer(&store, request));
+    let store = populated_store();
+    let honest = |request, _| (FAST, answer(&store, request));
     let silent = |request, _| (NEVER, answer(&store, request));
-    let world = Made::default().with(1, silent).with(2, honest);
-    world.join(Checkpoint::Genesis).unwrap();
-    assert!(world.elapsed() < Duration::from_secs(2), "{:?}", world.elapsed());
+    let network = MockNetwork::default().with(1, silent).with(2, honest);
+    network.join(Checkpoint::Genesis).unwrap();
+    assert!(network.elapsed() < Duration::from_secs(2), "{:?}", network.elapsed());
 
     // The honest peer's offer arrives after the grace period that follows the first offer.
-    let world = Made::default()
+    let network = MockNetwork::default()
         .with(1, |request, _| match request {
-            Request::Snapshots(_) => (SOON, offering(&store, |header| header.cut = vec![5; 32])),
-            request => (SOON, answer(&store, request)),
+            Request::Snapshots(_) => (FAST, offering(&store, |header| header.cut = vec![5; 32])),
+            request => (FAST, answer(&store, request)),
         })
-        .with(2, |request, _| (LATE * 3, answer(&store, request)));
-    world.join(Checkpoint::Genesis).unwrap();
-    assert!(world.elapsed() < Duration::from_secs(20), "{:?}", world.elapsed());
-    assert_eq!(world.desk().blamed, BTreeSet::from([Hotkey::new([1; 32])]));
+        .with(2, |request, _| (OFFER_GRACE * 3, answer(&store, request)));
+    network.join(Checkpoint::Genesis).unwrap();
+    assert!(network.elapsed() < Duration::from_secs(20), "{:?}", network.elapsed());
+    assert_eq!(network.state().blamed, BTreeSet::from([Hotkey::new([1; 32])]));
 }
 
 /// The committee that a node serves with the cut of the snapshot's epoch.
-fn told(store: &Store) -> Option<proto::CommitteeMembers> {
-    let asked = proto::CutsRequest { from: KEPT, max: 1 };
-    let Response::Cuts(mut told) = serve::cuts(store.reader(), &asked) else { return None };
-    told.cuts.pop().unwrap().committee
+fn served_committee(store: &Store) -> Option<proto::CommitteeMembers> {
+    let asked = proto::CutsRequest { from: SNAPSHOT_EPOCH, max: 1 };
+    let Response::Cuts(mut response) = serve::cuts(store.reader(), &asked) else { return None };
+    response.cuts.pop().unwrap().committee
 }
 
 #[test]
 fn whoever_joined_hands_on_who_certified_its_first_epoch_if_that_was_checked() {
-    let (store, manifest) = (lived(), manifest());
+    let (store, manifest) = (populated_store(), manifest());
     let join = |checkpoint| {
-        let world = Made::default().with(1, |request, _| (SOON, answer(&store, request)));
-        let (loaded, parts) = world.join(checkpoint).unwrap();
+        let network = MockNetwork::default().with(1, |request, _| (FAST, answer(&store, request)));
+        let (loaded, parts) = network.join(checkpoint).unwrap();
         let disk = FaultyDisk::new();
         let (mut joined, _) = open(&disk);
         restart::begin_with(&mut joined, &loaded, &parts).unwrap();
         (disk, joined)
     };
-    let before = cut_at(&store, KEPT - 1);
+    let before = cut_at(&store, SNAPSHOT_EPOCH - 1);
     let (disk, joined) = join(Checkpoint::Cut(before.epoch, before.id()));
-    let committee = told(&joined).and_then(|committee| read_committee(&committee)).unwrap();
+    let committee =
+        served_committee(&joined).and_then(|committee| read_committee(&committee)).unwrap();
     assert_eq!(committee.digest(), before.next_committee_root);
     drop(joined);
     // The committee is still known after the tables are lost and rebuilt.
@@ -362,9 +364,13 @@ fn whoever_joined_hands_on_who_certified_its_first_epoch_if_that_was_checked() {
     let (mut joined, found) = open(&disk);
     assert_eq!(found.applied, None);
     restart::recover(&mut joined, &found, &manifest).unwrap();
-    assert_eq!(told(&joined).and_then(|committee| read_committee(&committee)), Some(committee));
+    assert_eq!(
+        served_committee(&joined).and_then(|committee| read_committee(&committee)),
+        Some(committee)
+    );
 
     // The checkpoint's own certificate is never verified, so its committee is not stored.
-    let (_, joined) = join(Checkpoint::Cut(Epoch::new(KEPT), cut_at(&store, KEPT).id()));
-    assert_eq!(told(&joined), None);
+    let (_, joined) =
+        join(Checkpoint::Cut(Epoch::new(SNAPSHOT_EPOCH), cut_at(&store, SNAPSHOT_EPOCH).id()));
+    assert_eq!(served_committee(&joined), None);
 }

@@ -139,12 +139,15 @@ fn a_take_falls_at_any_time_and_rises_once_in_six_hundred_epochs() {
     let items = [11_000, 5_000, 6_000].into_iter().zip(0..);
     let items: Vec<Item> = items.map(|(take, nonce)| subnet.set_take(0, nonce, take)).collect();
     let mut state = done(&state, &items);
-    assert_eq!((seat(&state, 0).take, seat(&state, 0).take_raised_at), (6_000, Epoch::new(1)));
+    assert_eq!(
+        (participant_of(&state, 0).take, participant_of(&state, 0).take_raised_at),
+        (6_000, Epoch::new(1))
+    );
     let again = Failure::TakeRaise { again: Epoch::new(601) };
     let rise = subnet.set_take(0, 3, 6_001);
     assert_eq!(failure(&state, &rise), again);
     let from = Some(Epoch::new(601));
-    assert_eq!(told(&state, &rise), Preflight::Fails { failure: again, from });
+    assert_eq!(predict(&state, &rise), Preflight::Fails { failure: again, from });
     state.chain.epoch = Epoch::new(599);
     assert_eq!(failure(&state, &subnet.operation_until(0, 3, 700, rise_to(6_001))), again);
     state.chain.epoch = Epoch::new(600);

@@ -41,7 +41,7 @@ fn the_last_slot_is_taken_away_with_who_held_it() {
     // A deregistered hotkey may register again at once. Its nonces start above all old ones.
     let register = subnet.register(3, Role::Miner, state.head(), 1);
     let state = done(&state, &[register]);
-    assert_eq!(seat(&state, 3).nonce, 3 << 20);
+    assert_eq!(participant_of(&state, 3).nonce, 3 << 20);
     assert_eq!(refusal(&state, &subnet.deregister(3, 0)), "nonce");
 }
 
@@ -92,7 +92,7 @@ fn a_hotkey_changes_its_role_and_its_chain() {
     let state = close(&genesis(&subnet), &rows);
     let items = [subnet.stake(1, 0, 50 * UNIT), subnet.serve(1, 0, Role::Miner)];
     let after = done(&state, &items);
-    let one = seat(&after, 1);
+    let one = participant_of(&after, 1);
     assert_eq!((one.role, one.permit, one.seed), (Role::Miner, false, Digest::ZERO));
     // The new miner keeps its stake. Its entering amount is refunded, and its weights and bonds are
     // cleared.
@@ -100,7 +100,7 @@ fn a_hotkey_changes_its_role_and_its_chain() {
     assert!(after.entering().is_empty() && after.committee().len() == 1);
     assert!(after.weights(Uid::new(1)).is_empty() && after.bonds(Uid::new(1)).is_empty());
     let after = done(&after, &[subnet.serve(1, 1, Role::Validator)]);
-    let one = seat(&after, 1);
+    let one = participant_of(&after, 1);
     assert_eq!(
         (one.role, one.seed, one.seed_epoch),
         (Role::Validator, element(1, 0), Epoch::new(3))
@@ -109,7 +109,7 @@ fn a_hotkey_changes_its_role_and_its_chain() {
     assert_eq!(done(&after, &[]).committee().len(), 2);
     // A validator may start a new task-seed chain.
     let after = done(&after, &[subnet.serve(1, 2, Role::Validator)]);
-    assert_eq!(seat(&after, 1).seed_epoch, Epoch::new(4));
+    assert_eq!(participant_of(&after, 1).seed_epoch, Epoch::new(4));
     assert_eq!(
         refusal(
             &after,
@@ -125,11 +125,11 @@ fn a_rotated_hotkey_passes_everything_on() {
     let subnet = Subnet::with(&[30 * UNIT, 20 * UNIT], 1, short_unbonding(4));
     let row = subnet.weights(0, 1, 1, &[(2, MAX)]);
     let state = close(&genesis(&subnet), &[row, subnet.stake(0, 0, 9 * UNIT)]);
-    let (before, waiting) = (seat(&state, 0), state.entering()[&(hotkey(0), coldkey(0))]);
+    let (before, waiting) = (participant_of(&state, 0), state.entering()[&(hotkey(0), coldkey(0))]);
     let state = done(&state, &[subnet.rotate(0, 1, 0, 30)]);
     let uid = Uid::new(0);
     assert_eq!((state.uid_of(&hotkey(0)), state.uid_of(&hotkey(30))), (None, Some(uid)));
-    let one = seat(&state, 30);
+    let one = participant_of(&state, 30);
     assert_eq!((one.coldkey, one.registered_at), (before.coldkey, Epoch::GENESIS));
     assert_eq!(one.nonce, 2 << 20);
     let enters = u64::try_from(state.supply_parts().entering).unwrap();
@@ -177,7 +177,7 @@ fn rotations_that_break_a_rule_fail_by_its_name() {
     let former = Failure::FormerHotkey { hotkey: hotkey(0), until };
     assert_eq!(failure(&state, &subnet.rotate(1, 0, 1, 0)), former);
     assert_eq!(failure(&state, &subnet.burn(1, 0, 0, UNIT)), former);
-    let told = told(&state, &subnet.burn(1, 0, 0, UNIT));
+    let told = predict(&state, &subnet.burn(1, 0, 0, UNIT));
     assert_eq!(told, Preflight::Fails { failure: former, from: until });
     let mut weak = [0; 32];
     weak[0] = 1;
@@ -194,7 +194,7 @@ fn a_uid_changes_its_hotkey_once_while_a_former_one_is_remembered() {
     let state = done(&genesis(&subnet), &[subnet.rotate(1, 0, 1, 30)]);
     let early = Failure::TooSoon { again: Epoch::new(6) };
     assert_eq!(failure(&state, &subnet.rotate(1, 1, 30, 31)), early);
-    let told = told(&state, &subnet.rotate(1, 1, 30, 31));
+    let told = predict(&state, &subnet.rotate(1, 1, 30, 31));
     assert_eq!(told, Preflight::Fails { failure: early, from: Some(Epoch::new(6)) });
     assert_eq!(failure(&wait(state.clone(), 3), &subnet.rotate(1, 1, 30, 31)), early);
     let state = done(&wait(state, 4), &[subnet.rotate(1, 1, 30, 31)]);
@@ -260,7 +260,7 @@ fn operations_of_hotkeys_come_after_those_of_accounts() {
     assert_eq!(outcome(&executed, &items[0]), Outcome::Failed(gone));
     // A hotkey's operations run in nonce order, like an account's.
     let items = [subnet.serve(1, 1, Role::Validator), subnet.serve(1, 0, Role::Validator)];
-    assert_eq!(seat(&done(&state, &items), 1).nonce, 2);
+    assert_eq!(participant_of(&done(&state, &items), 1).nonce, 2);
     let executed = run(&state, &items[..1]);
     assert_eq!(outcome(&executed, &items[0]), Outcome::Gap { next: 0 });
 }

@@ -19,8 +19,8 @@ fn a_registration_by_burn_costs_the_price_and_raises_it_at_once() {
     // The burn price was raised twice, then halved for the next epoch. The difficulty is unchanged.
     assert_eq!(after.chain().burn_price.get(), UNIT * 126 / 100 * 126 / 100 / 2);
     assert_eq!(after.chain().difficulty, 1);
-    assert_eq!(seat(after, 20).coldkey, coldkey(1));
-    assert_eq!(seat(after, 20).nonce, 1 << 20);
+    assert_eq!(participant_of(after, 20).coldkey, coldkey(1));
+    assert_eq!(participant_of(after, 20).nonce, 1 << 20);
 }
 
 #[test]
@@ -47,7 +47,7 @@ fn registrations_by_burn_that_break_a_rule_fail_by_its_name() {
     // The price halves at the end of each epoch, so it is low enough in epoch 2.
     let from = Some(Epoch::new(2));
     let failure_of = Failure::Price { price: Rao::new(UNIT), max };
-    assert_eq!(told(&state, &low), Preflight::Fails { failure: failure_of, from });
+    assert_eq!(predict(&state, &low), Preflight::Fails { failure: failure_of, from });
     let taken = Failure::HotkeyTaken { hotkey: hotkey(2), uid: Uid::new(2) };
     assert_eq!(failure(&state, &subnet.burn(1, 0, 2, UNIT)), taken);
     let mut poor = state.clone();

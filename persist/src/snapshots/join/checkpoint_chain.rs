@@ -17,54 +17,54 @@ pub(super) type Certified = (Cut, Certificate, Option<Committee>);
 
 /// The chain of cuts verified so far from a checkpoint. It stays valid whichever peers supplied the
 /// cuts.
-pub(super) struct Way {
+pub(super) struct CheckpointChain {
     /// The checkpoint's epoch and cut id, which the first cut must match; `None` when starting at
     /// genesis.
-    wanted: Option<(Epoch, CutId)>,
+    checkpoint_cut: Option<(Epoch, CutId)>,
     chain: Option<CutChain>,
     committee: Option<Committee>,
     /// Epochs whose cuts are kept.
-    stops: BTreeSet<Epoch>,
-    passed: BTreeMap<Epoch, Certified>,
+    targets: BTreeSet<Epoch>,
+    verified: BTreeMap<Epoch, Certified>,
 }
 
-impl Way {
-    /// Starts at a checkpoint, and will keep the cuts of the epochs in `stops`. `None` if no
+impl CheckpointChain {
+    /// Starts at a checkpoint, and will keep the cuts of the epochs in `targets`. `None` if no
     /// genesis cut can be derived.
     pub(super) fn from(
         checkpoint: Checkpoint,
         genesis: &State,
-        stops: BTreeSet<Epoch>,
+        targets: BTreeSet<Epoch>,
     ) -> Option<Self> {
-        let (wanted, chain, committee) = match checkpoint {
+        let (checkpoint_cut, chain, committee) = match checkpoint {
             Checkpoint::Genesis => {
                 let chain = CutChain::new(&genesis.genesis_cut()?);
                 (None, Some(chain), crate::committee_of(genesis))
             }
             Checkpoint::Cut(epoch, id) => (Some((epoch, id)), None, None),
         };
-        Some(Self { wanted, chain, committee, stops, passed: BTreeMap::new() })
+        Some(Self { checkpoint_cut, chain, committee, targets, verified: BTreeMap::new() })
     }
 
     /// Whether this epoch's cut has been kept or has not been reached yet.
-    pub(super) fn leads_to(&self, stop: Epoch) -> bool {
-        stop >= self.next() || self.passed.contains_key(&stop)
+    pub(super) fn can_reach(&self, target: Epoch) -> bool {
+        target >= self.next() || self.verified.contains_key(&target)
     }
 
     /// Sets the epochs whose cuts are kept, and discards the cuts of all others.
-    pub(super) fn aim(&mut self, stops: BTreeSet<Epoch>) {
-        self.passed.retain(|epoch, _| stops.contains(epoch));
-        self.stops = stops;
+    pub(super) fn set_targets(&mut self, targets: BTreeSet<Epoch>) {
+        self.verified.retain(|epoch, _| targets.contains(epoch));
+        self.targets = targets;
     }
 
-    /// The certified cut of an epoch in `stops`, once it has been verified.
+    /// The certified cut of an epoch in `targets`, once it has been verified.
     pub(super) fn at(&self, epoch: Epoch) -> Option<&Certified> {
-        self.passed.get(&epoch)
+        self.verified.get(&epoch)
     }
 
     /// The epoch whose cut is needed next.
     pub(super) fn next(&self) -> Epoch {
-        match (&self.chain, self.wanted) {
+        match (&self.chain, self.checkpoint_cut) {
             (Some(chain), _) => chain.epoch().next(),
             (None, Some((epoch, _))) => epoch,
             (None, None) => Epoch::GENESIS,
@@ -72,24 +72,26 @@ impl Way {
     }
 
     /// Verifies the next cut and extends the chain with it.
-    pub(super) fn take(&mut self, certified: proto::CertifiedCut) -> Result<(), BadOffer> {
+    pub(super) fn extend(&mut self, certified: proto::CertifiedCut) -> Result<(), BadOffer> {
         let cut = Cut::from_proto(certified.cut.ok_or(BadOffer::Empty)?)?;
         let certificate = Certificate::from_proto(certified.certificate.ok_or(BadOffer::Empty)?)?;
-        let is_told = certified.committee.is_some();
-        let told = certified.committee.as_ref().and_then(read_committee);
-        let committee = told.or_else(|| self.committee.clone());
+        let has_committee = certified.committee.is_some();
+        let attached = certified.committee.as_ref().and_then(read_committee);
+        let committee = attached.or_else(|| self.committee.clone());
         let is_checked = self.chain.is_some();
         match &mut self.chain {
             Some(chain) if injected::is(Bug::CutsUnverified) => *chain = CutChain::new(&cut),
             Some(chain) => {
                 let followed = chain.follow(&cut, &certificate, committee.clone());
                 followed.map_err(|error| match error {
-                    ChainError::Committee { epoch } if !is_told => BadOffer::NoCommittee(epoch),
+                    ChainError::Committee { epoch } if !has_committee => {
+                        BadOffer::NoCommittee(epoch)
+                    }
                     error => BadOffer::Chain(error),
                 })?;
             }
             none => {
-                let (_, expected) = self.wanted.ok_or(BadOffer::Empty)?;
+                let (_, expected) = self.checkpoint_cut.ok_or(BadOffer::Empty)?;
                 let found = cut.id();
                 if found != expected {
                     return Err(BadOffer::OtherCheckpoint { expected, found });
@@ -98,9 +100,9 @@ impl Way {
                 *none = Some(CutChain::new(&cut));
             }
         }
-        if self.stops.contains(&cut.epoch) {
+        if self.targets.contains(&cut.epoch) {
             let checked = committee.clone().filter(|_| is_checked);
-            self.passed.insert(cut.epoch, (cut, certificate, checked));
+            self.verified.insert(cut.epoch, (cut, certificate, checked));
         }
         self.committee = committee;
         Ok(())
@@ -146,7 +148,7 @@ mod tests {
     }
 
     /// The cut as a peer would send it: certified by the signer `by`, with `committee` attached.
-    fn told(cut: &Cut, by: u8, committee: Option<Committee>) -> proto::CertifiedCut {
+    fn certified_cut(cut: &Cut, by: u8, committee: Option<Committee>) -> proto::CertifiedCut {
         let (epoch, round, id) = (cut.epoch, Round::new(0), cut.id());
         let hash = vote_hash(&SUBNET, VoteType::Precommit, epoch, round, Some(&id));
         let signatures: Vec<(Hotkey, _)> =
@@ -163,20 +165,20 @@ mod tests {
     fn a_peer_that_does_not_know_a_committee_is_not_to_blame_and_one_that_names_another_is() {
         let trusted = cut(None, 1);
         let next = cut(Some(&trusted), 1);
-        let mut way = Way {
-            wanted: Some((trusted.epoch, trusted.id())),
+        let mut chain = CheckpointChain {
+            checkpoint_cut: Some((trusted.epoch, trusted.id())),
             chain: None,
             committee: None,
-            stops: BTreeSet::from([next.epoch]),
-            passed: BTreeMap::new(),
+            targets: BTreeSet::from([next.epoch]),
+            verified: BTreeMap::new(),
         };
-        way.take(told(&trusted, 9, Some(committee(9)))).unwrap();
-        let error = way.take(told(&next, 1, None)).unwrap_err();
+        chain.extend(certified_cut(&trusted, 9, Some(committee(9)))).unwrap();
+        let error = chain.extend(certified_cut(&next, 1, None)).unwrap_err();
         assert!(error.is_innocent() && matches!(error, BadOffer::NoCommittee(_)), "{error}");
-        let error = way.take(told(&next, 4, Some(committee(4)))).unwrap_err();
+        let error = chain.extend(certified_cut(&next, 4, Some(committee(4)))).unwrap_err();
         assert!(!error.is_innocent(), "{error}");
-        assert!(way.at(next.epoch).is_none());
-        way.take(told(&next, 1, Some(committee(1)))).unwrap();
-        assert!(way.at(next.epoch).is_some());
+        assert!(chain.at(next.epoch).is_none());
+        chain.extend(certified_cut(&next, 1, Some(committee(1)))).unwrap();
+        assert!(chain.at(next.epoch).is_some());
     }
 }

@@ -6,20 +6,20 @@ use super::*;
 fn an_operation_is_told_as_the_next_cut_would_have_it() {
     let subnet = Subnet::new(&[30, 20], 1);
     let state = genesis(&subnet);
-    assert_eq!(told(&state, &subnet.stake(0, 0, 5)), Preflight::Succeeds);
-    assert_eq!(told(&state, &subnet.stake(0, 3, 5)), Preflight::Waits { next: 0 });
+    assert_eq!(predict(&state, &subnet.stake(0, 0, 5)), Preflight::Succeeds);
+    assert_eq!(predict(&state, &subnet.stake(0, 3, 5)), Preflight::Waits { next: 0 });
     // The epoch's payment is credited before the operation runs.
     let emission = subnet.manifest.hyperparameters.emission.get();
-    assert_eq!(told(&state, &subnet.stake(0, 0, BALANCE + emission / 2)), Preflight::Succeeds);
+    assert_eq!(predict(&state, &subnet.stake(0, 0, BALANCE + emission / 2)), Preflight::Succeeds);
     let register = subnet.register(9, Role::Miner, state.head(), 1);
-    assert_eq!(told(&state, &register), Preflight::Succeeds);
+    assert_eq!(predict(&state, &register), Preflight::Succeeds);
     let too_early = subnet.operation_until(0, 0, 1_003, Operation::Approve { revision: 1 });
     assert!(matches!(
-        told(&state, &too_early),
+        predict(&state, &too_early),
         Preflight::Inadmissible { from: Some(from), .. } if from == Epoch::new(3)
     ));
     assert!(matches!(
-        told(&state, &subnet.stake(0, 99, 1)),
+        predict(&state, &subnet.stake(0, 99, 1)),
         Preflight::Inadmissible { from: None, .. }
     ));
 }
@@ -32,7 +32,7 @@ fn a_lack_of_balance_is_told_with_the_epoch_of_its_release() {
     });
     let state = done(&genesis(&subnet), &[subnet.unstake(0, 0, 2 * UNIT)]);
     let state = done(&state, &[subnet.unstake(0, 1, 3 * UNIT)]);
-    let from = |amount| match told(&state, &subnet.transfer(0, 2, 1, amount)) {
+    let from = |amount| match predict(&state, &subnet.transfer(0, 2, 1, amount)) {
         Preflight::Fails { failure: Failure::Balance { .. }, from } => from,
         other => panic!("{other:?}"),
     };

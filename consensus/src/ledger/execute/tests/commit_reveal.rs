@@ -10,15 +10,19 @@ use super::super::super::state::Newcomer;
 use super::super::super::state::Participant;
 use super::*;
 
-fn hidden_with(stakes: &[u64], miners: usize, change: impl FnOnce(&mut Manifest)) -> Subnet {
+fn commit_reveal_subnet_with(
+    stakes: &[u64],
+    miners: usize,
+    change: impl FnOnce(&mut Manifest),
+) -> Subnet {
     Subnet::with(stakes, miners, |manifest| {
         manifest.hyperparameters.commit_reveal_weights_enabled = true;
         change(manifest);
     })
 }
 
-fn hidden(grace: u16) -> Subnet {
-    hidden_with(&[30, 20], 3, |m| m.hyperparameters.reveal_grace = grace)
+fn commit_reveal_subnet(grace: u16) -> Subnet {
+    commit_reveal_subnet_with(&[30, 20], 3, |m| m.hyperparameters.reveal_grace = grace)
 }
 
 fn refusal(state: &State, item: &Item) -> &'static str {
@@ -64,7 +68,7 @@ fn vacate(state: &mut State, uid: u16) {
 
 #[test]
 fn a_row_counts_once_it_is_shown_and_is_of_the_epoch_of_its_commit() {
-    let subnet = hidden(1);
+    let subnet = commit_reveal_subnet(1);
     let row = [(2, MAX), (3, 9)];
     let state = genesis(&subnet);
     let commit = subnet.commit(0, 1, 7, &row);
@@ -89,16 +93,16 @@ fn a_row_counts_once_it_is_shown_and_is_of_the_epoch_of_its_commit() {
 #[test]
 fn commits_are_taken_where_weights_are_hidden_and_rows_where_they_are_plain() {
     let plain = Subnet::new(&[30, 20], 3);
-    let (shown, secret) = (genesis(&plain), genesis(&hidden(1)));
+    let (shown, secret) = (genesis(&plain), genesis(&commit_reveal_subnet(1)));
     let row = [(2, MAX)];
     assert_eq!(refusal(&shown, &plain.commit(0, 1, 1, &row)), "weights_mode");
-    assert_eq!(refusal(&secret, &hidden(1).weights(0, 1, 1, &row)), "weights_mode");
-    assert_eq!(refusal(&secret, &hidden(1).commit(0, 1, 1, &row)), "admissible");
+    assert_eq!(refusal(&secret, &commit_reveal_subnet(1).weights(0, 1, 1, &row)), "weights_mode");
+    assert_eq!(refusal(&secret, &commit_reveal_subnet(1).commit(0, 1, 1, &row)), "admissible");
 }
 
 #[test]
 fn a_commit_is_of_a_permitted_validator_for_the_epoch_being_closed() {
-    let subnet = hidden_with(&[30, 20, 10], 1, |m| {
+    let subnet = commit_reveal_subnet_with(&[30, 20, 10], 1, |m| {
         m.hyperparameters.stake_threshold = Rao::new(20);
     });
     let mut state = genesis(&subnet);
@@ -117,7 +121,7 @@ fn a_commit_is_of_a_permitted_validator_for_the_epoch_being_closed() {
 
 #[test]
 fn a_reveal_opens_one_open_commit_of_its_signer_and_nothing_else() {
-    let subnet = hidden(1);
+    let subnet = commit_reveal_subnet(1);
     let row = [(2, MAX), (3, 9)];
     let first = genesis(&subnet);
     assert_eq!(refusal(&first, &subnet.reveal(0, 1, 7, &row)), "no_commit");
@@ -145,7 +149,8 @@ fn a_reveal_opens_one_open_commit_of_its_signer_and_nothing_else() {
 
 #[test]
 fn a_row_that_breaks_the_rules_stays_hidden() {
-    let subnet = hidden_with(&[30, 20], 3, |m| m.hyperparameters.min_allowed_weights = 2);
+    let subnet =
+        commit_reveal_subnet_with(&[30, 20], 3, |m| m.hyperparameters.min_allowed_weights = 2);
     for (row, reason) in [
         (&[(2, MAX)][..], "too_few_weights"),
         (&[(2, MAX - 1), (3, 1)], "not_upscaled"),
@@ -160,7 +165,8 @@ fn a_row_that_breaks_the_rules_stays_hidden() {
 
 #[test]
 fn who_comes_or_goes_between_commit_and_reveal_makes_no_row_wrong() {
-    let subnet = hidden_with(&[30, 20], 3, |m| m.hyperparameters.min_allowed_weights = 16);
+    let subnet =
+        commit_reveal_subnet_with(&[30, 20], 3, |m| m.hyperparameters.min_allowed_weights = 16);
     let all = [(1, 5), (2, MAX), (3, 1), (4, 1)];
     let before = close(&genesis(&subnet), &[subnet.commit(0, 1, 1, &all)]);
     let reveal = subnet.reveal(0, 1, 1, &all);
@@ -175,7 +181,7 @@ fn who_comes_or_goes_between_commit_and_reveal_makes_no_row_wrong() {
 
 #[test]
 fn a_task_preimage_may_lie_on_either_side_of_the_one_shown_last() {
-    let subnet = hidden(2);
+    let subnet = commit_reveal_subnet(2);
     let row = [(2, MAX)];
     let state = close(&genesis(&subnet), &[subnet.commit(0, 1, 1, &row)]);
     let state = close(&state, &[subnet.commit(0, 2, 2, &row)]);
@@ -195,7 +201,7 @@ fn a_task_preimage_may_lie_on_either_side_of_the_one_shown_last() {
 
 #[test]
 fn a_chain_begun_between_commit_and_reveal_leaves_open_commits_on_the_one_before() {
-    let subnet = hidden(2);
+    let subnet = commit_reveal_subnet(2);
     let row = [(2, MAX)];
     let state = close(&genesis(&subnet), &[subnet.commit(0, 1, 1, &row)]);
     // Start a new chain with the tail of hotkey 7. The commit in the same cut uses the old chain.
@@ -220,7 +226,7 @@ fn a_chain_begun_between_commit_and_reveal_leaves_open_commits_on_the_one_before
 
 #[test]
 fn reveals_are_executed_by_the_epoch_of_their_commits() {
-    let subnet = hidden(2);
+    let subnet = commit_reveal_subnet(2);
     let (one, two) = ([(2, MAX)], [(3, MAX)]);
     let state = close(&genesis(&subnet), &[subnet.commit(0, 1, 9, &one)]);
     let state = close(&state, &[subnet.commit(0, 2, 2, &two)]);
@@ -233,7 +239,7 @@ fn reveals_are_executed_by_the_epoch_of_their_commits() {
 
 #[test]
 fn of_several_reveals_of_one_commit_one_counts() {
-    let subnet = hidden(1);
+    let subnet = commit_reveal_subnet(1);
     let row = [(2, MAX)];
     let state = close(&genesis(&subnet), &[subnet.commit(0, 1, 1, &row)]);
     let again = WeightReveal { seq: 2, ..subnet.shown(0, 1, 1, &row) };
@@ -246,7 +252,7 @@ fn of_several_reveals_of_one_commit_one_counts() {
 
 #[test]
 fn of_several_commits_the_highest_number_counts() {
-    let subnet = hidden(1);
+    let subnet = commit_reveal_subnet(1);
     let commits = [(1, 10), (3, 30), (2, 20)]
         .map(|(seq, value)| subnet.commit(0, 1, seq, &[(2, MAX), (3, value)]));
     let executed = run(&genesis(&subnet), &commits);
@@ -263,7 +269,7 @@ fn of_several_commits_the_highest_number_counts() {
 
 #[test]
 fn two_commits_with_one_number_cost_the_epoch_and_not_the_row() {
-    let subnet = hidden(1);
+    let subnet = commit_reveal_subnet(1);
     let row = [(2, MAX)];
     let state = close(&genesis(&subnet), &[0, 1].map(|n| subnet.commit(n, 1, 1, &row)));
     let state = close(&state, &[0, 1].map(|n| subnet.reveal(n, 1, 1, &row)));
@@ -284,7 +290,7 @@ fn two_commits_with_one_number_cost_the_epoch_and_not_the_row() {
 #[test]
 fn a_commit_may_be_shown_within_its_grace_and_then_expires() {
     for grace in 1..=3 {
-        let subnet = hidden(grace);
+        let subnet = commit_reveal_subnet(grace);
         let (row, other) = ([(2, MAX)], [(3, MAX)]);
         // The weights of epoch 1 are stored, and the commit of epoch 2 is never revealed.
         let mut state = close(&genesis(&subnet), &[0, 1].map(|n| subnet.commit(n, 1, 1, &row)));
@@ -316,7 +322,7 @@ fn a_commit_may_be_shown_within_its_grace_and_then_expires() {
 
 #[test]
 fn an_expired_commit_leaves_a_newer_row_alone() {
-    let subnet = hidden(1);
+    let subnet = commit_reveal_subnet(1);
     let (old, new) = ([(2, MAX)], [(3, MAX)]);
     let state = close(&genesis(&subnet), &[subnet.commit(0, 1, 1, &old)]);
     let state = close(&state, &[subnet.commit(0, 2, 2, &new)]);
@@ -327,7 +333,7 @@ fn an_expired_commit_leaves_a_newer_row_alone() {
 
 #[test]
 fn at_most_four_commits_of_a_validator_are_open() {
-    let subnet = hidden(3);
+    let subnet = commit_reveal_subnet(3);
     let mut state = genesis(&subnet);
     for epoch in 1..=8 {
         state = close(&state, &[subnet.commit(0, epoch, epoch, &[(2, MAX)])]);
@@ -367,7 +373,7 @@ fn rows_and_commits_keep_their_distance() {
 
 #[test]
 fn a_rotated_hotkey_shows_what_it_committed_to_before() {
-    let subnet = hidden(1);
+    let subnet = commit_reveal_subnet(1);
     let row = [(2, MAX)];
     let state = close(&genesis(&subnet), &[subnet.commit(0, 1, 1, &row)]);
     let state = rotated(&state, 0, 40);
@@ -422,7 +428,7 @@ fn a_uid_that_changes_hands_anywhere_in_the_cycle_inherits_nothing() {
         for change in [Change::Replaced, Change::Vacant(1), Change::Vacant(2), Change::Vacant(5)] {
             for at in 1..=delay + 4 {
                 cases += 1;
-                let subnet = hidden(grace);
+                let subnet = commit_reveal_subnet(grace);
                 let mut state = genesis(&subnet);
                 let vacant = match change {
                     Change::Replaced => 0,
@@ -469,7 +475,7 @@ fn a_validator_that_goes_takes_its_rows_and_commits_along() {
     let row = [(2, 7), (3, MAX), (4, 9)];
     for at in 1..=6 {
         for replaced in [false, true] {
-            let subnet = hidden(2);
+            let subnet = commit_reveal_subnet(2);
             let mut state = genesis(&subnet);
             for _ in 0..at {
                 state = close(&state, &cycle(&subnet, &state, 2, &row));
@@ -501,7 +507,7 @@ fn a_validator_that_goes_takes_its_rows_and_commits_along() {
 fn yuma_sees_the_oldest_open_commit() {
     // Miner 4 registers in epoch 2. The weights for it are from epoch 3, but the commit of epoch 1
     // is still open.
-    let subnet = hidden(3);
+    let subnet = commit_reveal_subnet(3);
     let row = [(2, MAX), (4, MAX)];
     let state = close(&genesis(&subnet), &[subnet.commit(0, 1, 1, &row)]);
     let mut state = close(&state, &[]);
@@ -519,7 +525,7 @@ fn yuma_sees_the_oldest_open_commit() {
 
 #[test]
 fn open_commits_are_shown_even_where_weights_became_plain() {
-    let subnet = hidden(1);
+    let subnet = commit_reveal_subnet(1);
     let row = [(2, MAX)];
     let mut state = close(&genesis(&subnet), &[subnet.commit(0, 1, 1, &row)]);
     state.parameters.hyperparameters.commit_reveal_weights_enabled = false;
@@ -532,7 +538,7 @@ fn open_commits_are_shown_even_where_weights_became_plain() {
 
 #[test]
 fn the_owners_uid_is_that_of_its_oldest_validator() {
-    let subnet = hidden_with(&[30, 20, 10], 1, |m| m.owner = Some(coldkey(3)));
+    let subnet = commit_reveal_subnet_with(&[30, 20, 10], 1, |m| m.owner = Some(coldkey(3)));
     let mut state = genesis(&subnet);
     assert_eq!(state.owner_uid(), None, "a miner is none");
     for uid in [0, 1, 2] {
@@ -580,7 +586,7 @@ fn no_committee_is_larger_than_256_for_the_owners_sake() {
 
 #[test]
 fn a_reveal_never_takes_the_seed_back() {
-    let subnet = hidden(1);
+    let subnet = commit_reveal_subnet(1);
     let row = [(2, MAX)];
     let mut state = close(&genesis(&subnet), &[subnet.commit(0, 1, 1, &row)]);
     let signer = state.slots[0].as_mut().unwrap();
@@ -593,7 +599,7 @@ fn a_reveal_never_takes_the_seed_back() {
 
 #[test]
 fn an_expired_commit_takes_a_row_of_its_own_epoch_along() {
-    let subnet = hidden(1);
+    let subnet = commit_reveal_subnet(1);
     let mut state = close(&genesis(&subnet), &[subnet.commit(0, 1, 1, &[(2, MAX)])]);
     state = close(&state, &[]);
     for (updated, rest) in [(1, 0), (2, 1)] {
