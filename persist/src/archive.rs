@@ -349,7 +349,7 @@ pub fn import(
         record = stream.record()?;
     }
     let snapshot = (!parts.is_empty()).then(|| first.saturating_sub(1));
-    let mut state = initial_state(store, found, manifest, (first, &parts), trusted)?;
+    let mut state = initial_state(store, found, manifest, first, &parts, trusted)?;
     stream.after = first.saturating_sub(1);
     let (mut epochs, total) = (0_u64, last.saturating_sub(first).saturating_add(1));
     for epoch in first..=last {
@@ -375,7 +375,8 @@ fn initial_state(
     store: &mut Store,
     found: &Found,
     manifest: &Arc<Manifest>,
-    (first, parts): (u64, &[Vec<u8>]),
+    first: u64,
+    parts: &[Vec<u8>],
     trusted: Option<(Epoch, CutId)>,
 ) -> Result<State, ArchiveError> {
     if let Some(have) = found.certified {

@@ -9,6 +9,7 @@
 
 use std::{
     fs, io,
+    ops::Range,
     path::{Path, PathBuf},
     sync::{Arc, PoisonError, RwLock},
 };
@@ -198,7 +199,7 @@ fn reopen_error(dir: &Path, error: OpenError) -> StoreError {
 /// Calls `each` with successive pages of the rows in `start..end`.
 fn pages(
     from: &dyn Backend,
-    (start, end): (&[u8], &[u8]),
+    Range { start, end }: Range<&[u8]>,
     mut each: impl FnMut(Vec<Row>) -> Result<(), BackendError>,
 ) -> Result<(), BackendError> {
     let mut start = start.to_vec();
@@ -211,13 +212,13 @@ fn pages(
 }
 
 /// A key range that covers every row, since all table prefixes are below 0xff.
-const ALL_ROWS: (&[u8], &[u8]) = (&[], &[u8::MAX]);
+const ALL_ROWS: Range<&[u8]> = &[]..&[u8::MAX];
 
 /// Copies a range of raw rows unchanged, including their checksums.
 pub(crate) fn copy_rows(
     from: &dyn Backend,
     to: &dyn Backend,
-    range: (&[u8], &[u8]),
+    range: Range<&[u8]>,
 ) -> Result<(), BackendError> {
     pages(from, range, |page| {
         to.apply(&page.into_iter().map(|(key, value)| (key, Some(value))).collect::<Vec<_>>())

@@ -200,8 +200,8 @@ impl<'a> Migration<'a> {
         new: &Tables,
     ) -> Result<(), StoreError> {
         for table in LIVE_TABLES {
-            copy_rows(from, to, (&[table], &[table + 1]))?;
-            copy_rows(from, to, (&[CHUNKS, table], &[CHUNKS, table + 1]))?;
+            copy_rows(from, to, &[table]..&[table + 1])?;
+            copy_rows(from, to, &[CHUNKS, table]..&[CHUNKS, table + 1])?;
         }
         self.copy_items(new)?;
         self.copy_committees(new)?;

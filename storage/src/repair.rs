@@ -180,7 +180,7 @@ impl Repair {
         let (staging, disk) = (self.dir.join(STAGING), Arc::new(RealDisk) as Arc<dyn Disk>);
         remove_dir(&staging).map_err(OpenError::io(&staging))?;
         disk.create_dir(&staging).map_err(OpenError::io(&staging))?;
-        let from = match keep {
+        let (from, first) = match keep {
             Keep::Before => (self.dir.as_path(), 0),
             Keep::Behind => {
                 let found = intact_suffix(disk.as_ref(), &self.dir, &self.subnet);
@@ -188,7 +188,7 @@ impl Repair {
             }
             Keep::Nothing => (staging.as_path(), 0),
         };
-        rewrite(&disk, from, &staging, &self.subnet).map_err(in_log)?;
+        rewrite(&disk, from, first, &staging, &self.subnet).map_err(in_log)?;
         if Self::look(&staging, self.subnet).log_state()?.whole.is_none() {
             // The node starts over, possibly on the other side of a fork, so its results may not
             // apply.
@@ -522,7 +522,7 @@ mod tests {
             let repaired = dir.join(REPAIRED);
             fs::create_dir(&repaired).unwrap();
             let disk: Arc<dyn Disk> = Arc::new(RealDisk);
-            rewrite(&disk, (dir, 0), &repaired, &SUBNET).unwrap();
+            rewrite(&disk, dir, 0, &repaired, &SUBNET).unwrap();
             repaired
         };
         for moved in 0..=3 {

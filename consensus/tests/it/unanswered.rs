@@ -34,7 +34,7 @@ fn blank(lines: &mut Lines, tasks: &[usize], is_blank: impl Fn(usize, usize) -> 
 
 /// Returns the validators' result rows of each epoch after the tenth. `edit` is applied to the
 /// victim's sheet last.
-fn run(is_excused: bool, (ignores, victim): (Ignores, Judge), edit: Edit) -> Vec<Vec<ResultRow>> {
+fn run(is_excused: bool, ignores: Ignores, victim: Judge, edit: Edit) -> Vec<Vec<ResultRow>> {
     let mut run = MarkedSubnet::new(&[20; 5], 3, |manifest| {
         manifest.hyperparameters.extensions.excuse_unanswered = is_excused;
     });
@@ -84,8 +84,8 @@ fn a_miner_that_ignores_a_validator_lowers_no_factor() {
         ("no bundles", |_, _, _| false, withheld),
     ];
     for (name, ignores, edit) in ways {
-        assert!(lowest_factor(&run(false, (ignores, judge), edit)) < ONE / 2, "{name}");
-        assert_eq!(lowest_factor(&run(true, (ignores, judge), edit)), ONE, "{name}");
+        assert!(lowest_factor(&run(false, ignores, judge, edit)) < ONE / 2, "{name}");
+        assert_eq!(lowest_factor(&run(true, ignores, judge, edit)), ONE, "{name}");
     }
 }
 
@@ -97,7 +97,7 @@ fn a_miner_that_ignores_it_from_time_to_time_lowers_no_factor() {
         |epoch, _, column| column == BEST && epoch % 20 >= 10,
     ];
     for (at, ignores) in ways.into_iter().enumerate() {
-        assert_eq!(lowest_factor(&run(true, (ignores, judge), |_| ())), ONE, "{at}");
+        assert_eq!(lowest_factor(&run(true, ignores, judge, |_| ())), ONE, "{at}");
     }
 }
 
@@ -110,7 +110,7 @@ fn pay(epochs: &[Vec<ResultRow>]) -> u64 {
 
 #[test]
 fn a_validator_that_rarely_asks_is_not_excused() {
-    let pay_if = |ignores: Ignores| pay(&run(true, (ignores, judge), |_| ()));
+    let pay_if = |ignores: Ignores| pay(&run(true, ignores, judge, |_| ()));
     // If no miner answers, the victim is penalised through its completion, which falls more slowly.
     assert!(pay_if(|epoch, _, _| epoch % 10 != 0) < 20);
     assert_eq!(pay_if(|epoch, _, column| column != PUPPET && epoch % 10 != 0), 0);
@@ -125,5 +125,5 @@ fn a_copier_is_not_excused_for_miners_that_it_weighs() {
         blank(own, &Vec::from_iter(0..32), |task, column| task > 3 && column != PUPPET);
         own.tags[BEST..=WEAK].fill([0, 0]);
     };
-    assert_eq!(pay(&run(true, (|_, _, _| false, copying), hide)), 0);
+    assert_eq!(pay(&run(true, |_, _, _| false, copying, hide)), 0);
 }

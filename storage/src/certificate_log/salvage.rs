@@ -147,7 +147,8 @@ pub(crate) fn latest_epoch(
 /// Returns any I/O error.
 pub(crate) fn rewrite(
     disk: &Arc<dyn Disk>,
-    (from, first): (&Path, u64),
+    from: &Path,
+    first: u64,
     to: &Path,
     subnet: &[u8; 32],
 ) -> Result<Option<(u64, u64)>, StoreError> {

@@ -159,7 +159,8 @@ impl State {
     /// Executes `submit`.
     pub(in crate::ledger) fn submit(
         &mut self,
-        (uid, author): (Uid, Hotkey),
+        uid: Uid,
+        author: Hotkey,
         commitment: Digest,
         size: u64,
     ) -> Result<(), ExtensionRefusal> {

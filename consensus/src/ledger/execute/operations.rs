@@ -105,7 +105,7 @@ impl Execution {
                 self.state.set_record(uid, name, value).map_err(Failure::Extension)
             }
             Operation::Extension(ExtensionOp::Submit { commitment, size, .. }) => {
-                self.state.submit((uid, by), *commitment, *size).map_err(Failure::Extension)
+                self.state.submit(uid, by, *commitment, *size).map_err(Failure::Extension)
             }
             _ => Ok(()),
         }

@@ -22,7 +22,7 @@ pub(in crate::ledger) fn assess(state: &State) -> BTreeMap<Uid, Assessment> {
     let committee = Committee { state, active: state.active_members().collect() };
     let agreement = committee.measures(
         |uid| committee.medians(uid, PairSums::agreement),
-        (rules.least_agreement, rules.tolerance),
+        Thresholds { min_standard: rules.least_agreement, tolerance: rules.tolerance },
     );
     let coverage = committee.measures(
         |uid| {
@@ -30,7 +30,7 @@ pub(in crate::ledger) fn assess(state: &State) -> BTreeMap<Uid, Assessment> {
             let share = as_author.unwrap_or(ONE);
             (Some(scaled(share, committee.completion(uid).into(), ONE.into())), as_marker)
         },
-        (MIN_COVERAGE, rules.slack),
+        Thresholds { min_standard: MIN_COVERAGE, tolerance: rules.slack },
     );
     let factor = |uid: &Uid| Some(agreement.get(uid)?.factor().min(coverage.get(uid)?.factor()));
     let failing = committee.active.iter().filter(|(uid, _)| factor(uid) == Some(0));
@@ -73,6 +73,15 @@ pub(in crate::ledger) fn withhold(shares: &mut [Share], assessments: &BTreeMap<U
 /// A validator's values as author and as marker.
 type Sides = (Option<u16>, Option<u16>);
 
+/// The thresholds of one measure, in millionths.
+#[derive(Clone, Copy)]
+struct Thresholds {
+    /// The lowest value that the standard can have.
+    min_standard: u32,
+    /// The fraction by which a validator may be below the standard without a penalty.
+    tolerance: u32,
+}
+
 struct Committee<'a> {
     state: &'a State,
     /// The stake of each active member.
@@ -100,12 +109,11 @@ impl Committee<'_> {
         (over_partners(&|marker| pair(uid, marker)), over_partners(&|author| pair(author, uid)))
     }
 
-    /// Computes one measure (agreement or coverage) for each committee member. `least` and
-    /// `tolerance` are in millionths.
+    /// Computes one measure (agreement or coverage) for each committee member.
     fn measures(
         &self,
         sides: impl Fn(Uid) -> Sides,
-        (least, tolerance): (u32, u32),
+        thresholds: Thresholds,
     ) -> BTreeMap<Uid, Measure> {
         let members = self.state.participants().filter(|(_, one)| one.is_member());
         let mut measures: BTreeMap<Uid, Measure> = members
@@ -116,9 +124,9 @@ impl Committee<'_> {
             .collect();
         let standing = |uid| measures.get(uid).and_then(Measure::standing).unwrap_or(0);
         let standings = self.active.iter().map(|(uid, stake)| (standing(uid), *stake));
-        let least = fraction(least.into(), MILLION.into()).unwrap_or(0);
-        let standard = median(standings.collect()).unwrap_or(0).max(least);
-        let floor = scaled(standard, MILLION.saturating_sub(tolerance), MILLION);
+        let minimum = fraction(thresholds.min_standard.into(), MILLION.into()).unwrap_or(0);
+        let standard = median(standings.collect()).unwrap_or(0).max(minimum);
+        let floor = scaled(standard, MILLION.saturating_sub(thresholds.tolerance), MILLION);
         for measure in measures.values_mut() {
             (measure.standard, measure.floor) = (standard, floor);
         }

@@ -62,7 +62,7 @@ pub(in crate::ledger) fn compare(
         let sample = Sample::new(previous, &marking.element);
         for selection in before.select_marks(*marker, &sample, marking.marks) {
             let Some(author) = sheets.get(&selection.author) else { continue };
-            let Some(added) = comparison.sums(author, (*marker, &marking.sheet), &selection) else {
+            let Some(added) = comparison.sums(author, *marker, &marking.sheet, &selection) else {
                 continue;
             };
             let pairs = &mut state.marking.entry(selection.author).or_default().pairs;
@@ -92,6 +92,13 @@ impl PairSums {
             chance: next(self.chance, added.chance),
         };
     }
+}
+
+/// Lines of scores, and the miner of each of their columns.
+#[derive(Clone, Copy)]
+struct ScoreTable<'a> {
+    miners: &'a [Uid],
+    lines: &'a Lines,
 }
 
 /// A miner whose answers the author and the marker both scored.
@@ -127,7 +134,8 @@ impl Comparison<'_> {
     fn sums(
         &self,
         author: &Revealed,
-        (marker_uid, marker): (Uid, &Sheet),
+        marker_uid: Uid,
+        marker: &Sheet,
         selection: &Selection,
     ) -> Option<PairSums> {
         let own = author.sheet.own.as_ref().filter(|own| own.present() >= 2)?;
@@ -135,7 +143,10 @@ impl Comparison<'_> {
         let marks = marker.marks.iter().find(|marks| marks.author == selection.author);
         let marks = marks.filter(|marks| marks.seed == seed).map(|marks| &marks.lines);
         let columns = marks.map_or_else(Vec::new, |marks| {
-            self.columns((&author.sheet.miners, own), (&marker.miners, marks))
+            self.columns(
+                ScoreTable { miners: &author.sheet.miners, lines: own },
+                ScoreTable { miners: &marker.miners, lines: marks },
+            )
         });
         let excuses = self.excuses([(selection.author, &author.sheet), (marker_uid, marker)]);
         let lines: Vec<Option<&[u8]>> = (0..own.iter().len()).map(|task| own.get(task)).collect();
@@ -157,14 +168,14 @@ impl Comparison<'_> {
 
     /// The miners that are in both sheets with equal answer tags. A miner whose tags differ gave
     /// the author and the marker different answers.
-    fn columns(&self, author: (&[Uid], &Lines), marker: (&[Uid], &Lines)) -> Vec<Column> {
-        let tagged = author.0.iter().zip(&author.1.tags).enumerate();
+    fn columns(&self, author: ScoreTable<'_>, marker: ScoreTable<'_>) -> Vec<Column> {
+        let tagged = author.miners.iter().zip(&author.lines.tags).enumerate();
         tagged
             .filter_map(|(in_author, (uid, tag))| {
-                let in_marker = marker.0.binary_search(uid).ok()?;
+                let in_marker = marker.miners.binary_search(uid).ok()?;
                 let importance = *self.importance.by_miner.get(uid)?;
                 let column = Column { in_author, in_marker, importance };
-                (marker.1.tags.get(in_marker) == Some(tag)).then_some(column)
+                (marker.lines.tags.get(in_marker) == Some(tag)).then_some(column)
             })
             .collect()
     }

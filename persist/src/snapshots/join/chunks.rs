@@ -23,6 +23,13 @@ pub(super) struct Download {
     file: Partial,
 }
 
+/// The number and total size of the chunks that a download has so far.
+#[derive(Clone, Copy)]
+pub(super) struct Downloaded {
+    pub(super) chunks: usize,
+    pub(super) bytes: u64,
+}
+
 /// The id under which a snapshot's downloaded chunks are stored: the hash of its header.
 pub(super) fn snapshot_id(header: &Snapshot) -> [u8; 32] {
     *blake3::hash(&header.to_bytes()).as_bytes()
@@ -44,10 +51,10 @@ impl Download {
         Ok(Self { header: header.clone(), chunks, file })
     }
 
-    /// The number and total size of the chunks downloaded so far.
-    pub(super) fn downloaded(&self) -> (usize, u64) {
+    pub(super) fn downloaded(&self) -> Downloaded {
         let present = self.chunks.iter().flatten();
-        present.fold((0, 0), |(count, bytes), one| (count + 1, bytes + one.len() as u64))
+        let bytes = present.clone().map(|chunk| chunk.len() as u64).sum();
+        Downloaded { chunks: present.count(), bytes }
     }
 
     fn missing(&self) -> VecDeque<usize> {

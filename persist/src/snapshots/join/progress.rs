@@ -5,6 +5,7 @@ use std::time::Duration;
 use ganglion_types::{Epoch, Snapshot};
 
 use super::Surroundings;
+use super::chunks::Downloaded;
 
 /// Minimum interval between progress lines in the log.
 const LOG_INTERVAL: Duration = Duration::from_secs(5);
@@ -60,7 +61,7 @@ impl Progress {
         &mut self,
         env: &impl Surroundings,
         header: &Snapshot,
-        (chunks, bytes): (usize, u64),
+        Downloaded { chunks, bytes }: Downloaded,
     ) {
         let all = header.chunks.iter().map(|chunk| u64::from(chunk.bytes)).sum();
         self.now = Joining {
@@ -80,7 +81,11 @@ impl Progress {
     }
 
     /// Reports the total chunks and bytes downloaded so far.
-    pub(super) fn chunks(&mut self, env: &impl Surroundings, (chunks, bytes): (usize, u64)) {
+    pub(super) fn chunks(
+        &mut self,
+        env: &impl Surroundings,
+        Downloaded { chunks, bytes }: Downloaded,
+    ) {
         (self.now.chunks, self.now.bytes) = (chunks, bytes);
         let millis = (env.elapsed() - self.since).as_millis().max(1);
         let received = u128::from(bytes.saturating_sub(self.before));
