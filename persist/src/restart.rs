@@ -324,7 +324,7 @@ fn last_decided(
     let certificate = reader.certificate(epoch.get())?.unwrap_or_default();
     let certificate =
         Certificate::from_bytes(&certificate, limits::AGREEMENT_BYTES).map_err(stored)?;
-    // A node can start without it.
+    // Ignore a read error, because a node can start without this committee.
     let committee = match reader.committee_of_epoch(epoch.get()).ok().flatten() {
         Some(bytes) => {
             let members = CommitteeMembers::from_bytes(&bytes, limits::AGREEMENT_BYTES);

@@ -29,7 +29,8 @@ impl Store {
             state.append(&mut commit.state);
             commit.state = state;
             let mut step = Step::default();
-            // The results files outlive the tables, and tell how far retention had come.
+            // The results files outlive the tables, so the oldest one shows how far retention has
+            // pruned.
             let kept_from =
                 store.reader.results.first_epoch().map_or(epoch, |first| first.min(epoch));
             if store.log.first().is_some_and(|first| first < kept_from) {
@@ -87,7 +88,7 @@ impl Store {
         })
     }
 
-    /// Retention may have deleted the results files before this epoch, and no later one.
+    /// The first epoch whose results file retention cannot have deleted.
     fn results_kept_from(&self) -> u64 {
         let needed = self.reader.complete_from().unwrap_or(0).saturating_sub(1);
         self.results.file_start(needed).min(self.reader.results.first_epoch().unwrap_or(u64::MAX))

@@ -4,8 +4,9 @@
 //!  rows ─► state/next/ ─ sync ─ read back ─► state/next/db is renamed to state/db ─► state/next/ is removed
 //! ```
 //!
-//! sled 0.34 cannot shrink its file: a few lasting rows pin each segment. The old database counts until the rename.
-//! Everything happens inside `state/`, which may be a link or a mount point.
+//! sled 0.34 cannot shrink its file, because a few long-lived rows pin each segment. The old
+//! database stays authoritative until the rename. Everything happens inside `state/`, which may be
+//! a link or a mount point.
 
 use std::{
     fs, io,
@@ -63,7 +64,8 @@ impl Engine {
         if self == Self::Sled { path.join("db") } else { path }
     }
 
-    /// No smaller database is rewritten. The journal's limit is low enough for simulated nodes to reach it.
+    /// The minimum size of a database that is rewritten. The journal's limit is low enough for
+    /// simulated nodes to reach it.
     const fn min_rewrite_bytes(self) -> u64 {
         match self {
             Self::Sled => 32 << 20,
@@ -79,7 +81,7 @@ impl Engine {
         })
     }
 
-    /// Gives the closed database the rows of its copy, atomically.
+    /// Atomically replaces the file of the closed database with that of its copy.
     fn replace(self, paths: &Paths) -> io::Result<()> {
         let (disk, file) = (paths.disk.as_ref(), self.file(paths, self.name()));
         if self == Self::Sled {
@@ -89,7 +91,7 @@ impl Engine {
         disk.sync_dir(parent(&file))
     }
 
-    /// Removes what is left of a rewrite.
+    /// Removes the leftover files of a rewrite.
     fn remove_next(self, paths: &Paths) -> io::Result<()> {
         let path = paths.dir.join(self.next());
         match self {
@@ -181,7 +183,7 @@ impl Database {
         let mut backend = self.backend.write().unwrap_or_else(PoisonError::into_inner);
         *backend = None;
         let replaced = engine.replace(paths);
-        // Also after a failure, so that reads go on.
+        // Reopen even if the replacement failed, so that reads keep working.
         *backend =
             Some(engine.open(paths, engine.name()).map_err(|error| reopen_error(dir, error))?);
         drop(backend);

@@ -79,7 +79,7 @@ pub struct Contents {
     pub forks: Vec<(u64, bool)>,
     /// Paths of the quarantined parts.
     pub set_aside: Vec<PathBuf>,
-    /// Files that no part of the node made.
+    /// Files that the node did not create.
     pub strays: Vec<PathBuf>,
 }
 

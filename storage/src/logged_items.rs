@@ -82,7 +82,8 @@ impl Reader {
         let ItemIndex { entries, last_read, .. } = &mut *index;
         for (_, epoch) in entries.range((key(id), 0)..=(key(id), u64::MAX)) {
             if last_read.as_ref().is_none_or(|(last, _)| last != epoch) {
-                // Anyone can make up an id with a known beginning, and a bundle is much larger than its cut.
+                // Check the cut before reading the much larger bundle, because anyone can request
+                // an id with a known prefix.
                 if !self.logged_item_ids(*epoch)?.contains(id) {
                     continue;
                 }

@@ -39,8 +39,9 @@ const SPARE_BYTES: u64 = 32 << 20;
 /// Maximum number of progress lines that a migration logs.
 const PROGRESS_LINES: u64 = 20;
 
-/// Brings tables of schema 1 to the current schema, unless they are a temporary copy. If rows are damaged, it saves all
-/// other results and returns the damage, so that a rebuild loses as little as possible.
+/// Migrates tables of schema 1 to the current schema, unless they are a temporary copy. If rows are
+/// damaged, it saves all other results and returns the damage, so that a rebuild loses as little as
+/// possible.
 pub(crate) fn migrate_tables(
     reader: &mut Reader,
     database: &Database,
@@ -185,7 +186,7 @@ impl<'a> Migration<'a> {
 
     fn record(&self, epoch: u64, parts: Option<Parts<'_>>) -> Result<Record, StoreError> {
         let rows = self.old.results(epoch)?.unwrap_or_default();
-        // The rows are worth more than a damaged committee.
+        // Ignore a damaged committee, so that the result rows are still saved.
         let old = &self.old.tables;
         let by_root = || old.get(&COMMITTEES, &next_committee_root(parts?.cut)?).ok()?;
         let committee = old.get(&COMMITTEES_BY_EPOCH, &(epoch + 1)).ok().flatten().or_else(by_root);

@@ -260,7 +260,7 @@ pub(crate) fn open_and_recover(
         _lock: lock,
     };
     let mut results = ResultWriter::new(results, paths.segment_epochs);
-    // First, so that the results are saved even if other rows turn out to be damaged.
+    // Migrate before verifying, so that the results are saved even if other rows are damaged.
     migrate_tables(&mut reader, &database, &mut results, progress).map_err(to_open_error)?;
     verify_applied(&reader).map_err(to_open_error)?;
     let (items, lists, blobs) = aged_tables(&reader.tables).map_err(to_open_error)?;

@@ -115,7 +115,8 @@ impl Reader {
         let is_recorded = self.schema > 1 && before > 0 && self.is_applied(before)?;
         let record = if is_recorded { self.results.record(before)? } else { None };
         if self.complete_from().is_none_or(|from| epoch >= from) {
-            // The only copy. If its loss went unnoticed, compaction would remove the items that can restore it.
+            // The record has the only copy of the committee, so its loss is an error. Otherwise
+            // compaction would remove the items from which it can be restored.
             let record = if is_recorded { self.required(&RESULTS, before, record)? } else { None };
             return record.map_or(Ok(None), |record| record.next_committee());
         }

@@ -122,7 +122,9 @@ impl Repair {
         Ok(LogState { whole, damage })
     }
 
-    /// First and last epoch of the log behind its damage, if the tables hold and need no others: then only earlier epochs are lost.
+    /// First and last epoch of the intact part of the log after its damage, if the tables are valid
+    /// and that part covers the applied and the last decided epoch. Keeping it then loses only
+    /// earlier epochs.
     ///
     /// # Errors
     /// Returns any I/O error.
@@ -266,9 +268,10 @@ impl Repair {
         remove_dir(staging)
     }
 
-    /// Writes what may hang in the air after a failed write into new files: the watermark, the agreement logs, and the last
-    /// segment of the certificate log and the results file written last. The pages that a failed sync left may count as clean, so another sync of the same
-    /// file would prove nothing; a new file's does.
+    /// Copies the files that a failed write may have left unsynced into new files: the watermark,
+    /// the agreement logs, the last segment of the certificate log and the most recently written
+    /// results file. After a failed sync the kernel may treat their pages as clean, so only syncing
+    /// a new file makes the data durable.
     ///
     /// # Errors
     /// Returns any I/O error. Every file is then either unchanged or completely rewritten.
@@ -294,7 +297,7 @@ impl Repair {
         let mut paths = Self::agreement_logs(dir)?;
         paths.extend(Self::log_files(dir)?.pop());
         let results = RealDisk.list(&dir.join(RESULTS_DIR))?;
-        // A rebuild writes to earlier files too.
+        // Choose by modification time, because a rebuild also writes to earlier files.
         let results = results.into_iter().filter(|path| first_epoch_of(path).is_some());
         paths
             .extend(results.max_by_key(|path| path.metadata().and_then(|one| one.modified()).ok()));

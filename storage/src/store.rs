@@ -355,7 +355,7 @@ impl Store {
             append(&mut self.log)?;
         }
         match logged {
-            // The epoch of a snapshot comes without results, but this node may have them.
+            // A snapshot has no results for its epoch, so keep any that this node already has.
             Logged::Cut(_) if !is_new => self.results.put_keeping_results(&record)?,
             _ => self.results.put(&record)?,
         }

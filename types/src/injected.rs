@@ -43,119 +43,119 @@ mod rules;
 pub use rules::RuleBug;
 
 bugs! {
-    /// A mistake that can be planted.
+    /// A bug that can be injected.
     enum Bug;
-    /// A quorum is more than half.
+    /// A quorum is more than half of the stake.
     SimpleMajority = "simple-majority",
-    /// A quorum is 2/3, not more than that.
+    /// Exactly 2/3 of the stake counts as a quorum.
     QuorumTwoThirds = "quorum-two-thirds",
     /// A signer that a certificate names twice counts twice.
     SignerCountedTwice = "signer-counted-twice",
-    /// A vote counts whoever signed it.
+    /// The signature of a vote is not verified.
     VoteUnverified = "vote-unverified",
     /// Signatures do not cover the subnet.
     SubnetUnsigned = "subnet-unsigned",
     /// A locked node prevotes for whatever valid cut is proposed.
     LockIgnored = "lock-ignored",
-    /// From round 1 on timers are not set.
+    /// Timers are not set after round 0.
     RoundTimerLost = "round-timer-lost",
     /// Own votes are not written to the agreement log.
     OwnVoteNotLogged = "own-vote-not-logged",
-    /// Votes leave before their records are synced.
+    /// Votes are sent before their records are synced.
     SentBeforeSync = "sent-before-sync",
-    /// A restart begins the height without its log.
+    /// A restart does not replay the agreement log.
     LogNotReplayed = "log-not-replayed",
     /// A restart leaves out the last record of the log.
     LogEndNotReplayed = "log-end-not-replayed",
-    /// A restart reads back own votes only, and so no lock.
+    /// A restart replays only the node's own votes, and so loses its lock.
     LockNotRestored = "lock-not-restored",
-    /// Item numbers begin with 0 again after a restart.
+    /// Item sequence numbers start at 0 again after a restart.
     NumbersFromZero = "numbers-from-zero",
-    /// A restart forgets the rows that were committed to.
+    /// A restart loses the weight vectors that were committed to.
     SealedLost = "sealed-lost",
-    /// After a restart another row is committed to for the same epoch, and the first one is forgotten.
+    /// A restarted node commits to different weights for the same epoch.
     CommitMadeAnew = "commit-made-anew",
-    /// In the first epoch the log is read and not kept to.
+    /// A restart in the first epoch does not resume agreement from the log.
     FirstHeightNotResumed = "first-height-not-resumed",
-    /// Own votes of before a restart are taken for those of another process.
+    /// Own votes from before a restart are mistaken for those of another process.
     OwnVotesForeign = "own-votes-foreign",
-    /// What a list or a voted cut names is held in memory alone.
+    /// The items of a list or of a voted cut are not written to the agreement log.
     ItemsNotLogged = "items-not-logged",
     /// The agreement log is written and not synced.
     RecordNotSynced = "record-not-synced",
-    /// A new file's name is not synced.
+    /// The directory entry of a new file is not synced.
     NameNotSynced = "name-not-synced",
-    /// A sync that failed is tried again, and then believed.
+    /// A failed sync is retried, and the second result is trusted.
     SyncTriedAgain = "sync-tried-again",
     /// The certificate log is written and not synced.
     CertificateNotSynced = "certificate-not-synced",
     /// The tables are written before the certificate log.
     TablesBeforeLog = "tables-before-log",
-    /// What a power loss tore off stays in the agreement log, and new records come behind it.
+    /// A torn tail stays in the agreement log, and new records are appended after it.
     TornTailKept = "torn-tail-kept",
-    /// Both slots of the watermark are one.
+    /// The watermark is always written to the same slot.
     WatermarkOneSlot = "watermark-one-slot",
-    /// A snapshot has no open commits in it.
+    /// A snapshot omits the open commits.
     SnapshotIncomplete = "snapshot-incomplete",
-    /// Whoever joins takes the certified cuts of a peer without a look at their certificates.
+    /// A joining node accepts a peer's cuts without verifying their certificates.
     CutsUnverified = "cuts-unverified",
-    /// Chunks of a snapshot are not compared with what its header lists.
+    /// The chunks of a snapshot are not verified against its header.
     ChunkUnverified = "chunk-unverified",
-    /// A peer that no longer has what it offered is blamed.
+    /// A peer that has pruned the data it offered is penalized.
     PrunedBlamed = "pruned-blamed",
     /// A cut may cite two lists of one member.
     MemberCitedTwice = "member-cited-twice",
-    /// Lists of the epoch before count.
+    /// A cut may cite lists of another epoch.
     StaleListCounted = "stale-list-counted",
-    /// Of a member that signed more than two lists, what a proposal cites is not taken.
+    /// A member's third list is refused even if a proposal cites it.
     ThirdListRefused = "third-list-refused",
-    /// Nobody looks whether a cut leaves out what must be in.
+    /// A cut is not checked for omitted mandatory items.
     OmissionUnseen = "omission-unseen",
-    /// Of what must be in, only the first few are looked at.
+    /// Only the first four mandatory items are required.
     MandatoryCapped = "mandatory-capped",
-    /// A cut's time is the latest clock's.
+    /// A cut's time is that of the fastest clock instead of the median.
     TimeOfFastest = "time-of-fastest",
-    /// Evidence is taken without a look at its signatures.
+    /// The signatures in evidence are not verified.
     EvidenceUnverified = "evidence-unverified",
-    /// Two statements with different numbers are taken for a contradiction.
+    /// Two statements with different sequence numbers count as an equivocation.
     EvidenceOfNone = "evidence-of-none",
-    /// Two votes or proposals of one slot are noticed, and nobody is told.
+    /// Conflicting votes or proposals are detected, but no evidence is submitted.
     EquivocatorSpared = "equivocator-spared",
-    /// Whoever forwards something old is blamed.
+    /// A peer that forwards a stale message is penalized.
     LateBlamed = "late-blamed",
-    /// A transfer to oneself credits what was read before the debit.
+    /// A transfer to oneself adds the amount to the balance from before the debit.
     SelfTransfer = "self-transfer",
-    /// What unbonds is paid out and keeps waiting.
+    /// An unbonded amount is paid out and also stays in the queue.
     UnbondedTwice = "unbonded-twice",
-    /// What is left over when an amount is shared out is lost.
+    /// The remainder of a split amount is lost.
     RemainderLost = "remainder-lost",
-    /// What registrations burn is not counted as burned.
+    /// Registration fees are not added to the burned total.
     BurnUncounted = "burn-uncounted",
-    /// What a slash takes is counted and stays.
+    /// Slashed stake is counted as slashed but not deducted.
     SlashKept = "slash-kept",
-    /// All waiting stake enters and leaves at once.
+    /// All queued stake enters and leaves at once.
     ChurnUnbounded = "churn-unbounded",
-    /// Bonds on a uid outlive its holder.
+    /// The bonds on a uid pass to its next participant.
     BondsInherited = "bonds-inherited",
-    /// Remainders go to whoever a hash map names first.
+    /// Remainders are assigned in hash map order.
     UnstableOrder = "unstable-order",
-    /// A row is shown together with the commit that hides it.
+    /// A weight vector is revealed together with its commit.
     ShownEarly = "shown-early",
-    /// A fetched epoch is taken without a look at its certificate.
+    /// The certificate of a fetched epoch is not verified.
     CertificateUnverified = "certificate-unverified",
     /// A fetched cut need not be the one that its certificate names.
     CutUnbound = "cut-unbound",
-    /// A peer that cannot give what it claims is asked again for ever.
+    /// A syncing node never switches from a peer that does not deliver the epochs it claims.
     LiarAskedForever = "liar-asked-forever",
-    /// The bodies of lists that gossip lost are not asked for.
+    /// List bodies that gossip lost are not requested.
     BodiesNotFetched = "bodies-not-fetched",
-    /// What is missing is asked for once.
+    /// Missing data is requested only once.
     FetchedOnce = "fetched-once",
-    /// What was said is pushed once, and never compared with what others hold.
+    /// Messages are sent once, and never resent or reconciled with peers.
     SaidOnce = "said-once",
-    /// The committee stays that of genesis until a restart.
+    /// The committee is not updated until a restart.
     CommitteeKept = "committee-kept",
-    /// Agreement begins with the lists of all or not at all.
+    /// Agreement starts only once the lists of all members have arrived.
     WaitsForAll = "waits-for-all",
 }
 

@@ -118,9 +118,9 @@ pub fn element(start: &Digest, distance: u64) -> Option<Digest> {
     Some(walk(*start, steps))
 }
 
-/// The element `steps` steps before `revealed` in the chain that starts at `start`. `None` if `revealed`
-/// is not in the chain or is too close to its start, or if `steps` exceeds [`GAP_MAX`]. Walks the
-/// chain, which takes about 10 ms.
+/// The element `steps` steps before `revealed` in the chain that starts at `start`. `None` if
+/// `revealed` is not in the chain or is too close to its start, or if `steps` exceeds [`GAP_MAX`].
+/// Walks the chain, which takes about 10 ms.
 #[must_use]
 pub fn before(start: &Digest, revealed: &Digest, steps: u64) -> Option<Digest> {
     if steps > GAP_MAX {

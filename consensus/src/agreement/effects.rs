@@ -26,8 +26,8 @@ use crate::certificate::{CertificateError, Committee, SignatureCache};
 /// The last round without a minimum duration. Later rounds are slowed down even if they can no
 /// longer reach a decision.
 const UNTHROTTLED_ROUNDS: u32 = 20;
-/// Number of rounds after `UNTHROTTLED_ROUNDS` over which the minimum duration of a round grows by one
-/// maximum timeout. The growth is linear and has no cap.
+/// Number of rounds after `UNTHROTTLED_ROUNDS` over which the minimum duration of a round grows by
+/// one maximum timeout. The growth is linear and has no cap.
 const ROUNDS_PER_MAX_TIMEOUT: u32 = 50;
 
 /// A cut seen in this epoch.
@@ -256,8 +256,8 @@ impl Handler {
     }
 
     /// Returns true if `round`, which can no longer reach a decision, may be left immediately.
-    /// After `UNTHROTTLED_ROUNDS`, returns false and schedules the precommit timer, once, for the round's
-    /// minimum duration.
+    /// After `UNTHROTTLED_ROUNDS`, returns false and schedules the precommit timer, once, for the
+    /// round's minimum duration.
     pub(super) fn may_leave_failed_round(&mut self, round: bft::Round) -> bool {
         let wait = self.min_round_duration(round);
         if !wait.is_zero() && self.exit_timer_round != round {

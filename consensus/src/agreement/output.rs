@@ -114,7 +114,7 @@ pub struct Decision {
 /// Two conflicting messages, both validly signed by one key, for the same epoch, round and message
 /// type.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[allow(missing_docs, reason = "`first` and `second` are said above")]
+#[allow(missing_docs, reason = "`first` and `second` are documented on the enum")]
 pub enum Equivocation {
     /// Two votes of one type, epoch and round.
     Votes { first: Box<Vote>, second: Box<Vote> },

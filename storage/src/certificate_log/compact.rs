@@ -63,7 +63,8 @@ impl Compactor {
         });
         let Some((segment, first, last)) = due else { return Ok(None) };
         let Some((before, after)) = self.rewrite(segment, cut_of)? else { return Ok(None) };
-        // First, because retention deletes the other copy of the committees once the segment counts as compacted.
+        // Sync before marking the segment as compacted, because retention then deletes the other
+        // copy of its committees.
         let Shared { disk, dir, .. } = self.shared.as_ref();
         disk.sync_dir(dir).map_err(StoreError::io(dir))?;
         self.shared.change(|segments| {

@@ -1,7 +1,7 @@
 //! Injected bugs in the optional rules, bundles and group commits.
 
 bugs! {
-    /// A mistake that can be injected, beyond those of [`Bug`](super::Bug).
+    /// A bug that can be injected, beyond those of [`Bug`](super::Bug).
     #[non_exhaustive]
     enum RuleBug;
     /// `records.per_uid` does not limit new records.

@@ -55,7 +55,7 @@ impl Marking {
     /// The maximum number of uids for which a sheet fits in a reveal.
     #[must_use]
     pub fn uids_max(&self, batch_size: u32) -> usize {
-        // Beside its scores, a column has a uid, three tags and a service factor.
+        // Besides its scores, a column has a uid, three tags and a service factor.
         const COLUMN_EXTRA: usize = 9;
         const COLUMNS_BYTES: usize = super::SHEET_BYTES - 256;
         let lines = usize::try_from(batch_size.saturating_add(self.marks.into()));

@@ -62,7 +62,8 @@ impl Execution {
         }
     }
 
-    /// Whether the rest of the committee has stake, and at least as much as the members in `offender_uids`.
+    /// Whether the rest of the committee has stake, and at least as much as the members in
+    /// `offender_uids`.
     ///
     /// If not, removing those members would hand the subnet to validators with negligible stake. In
     /// that case the evidence also cannot have been certified without the offenders' votes.

@@ -1,4 +1,4 @@
-//! How much each miner counts for coverage.
+//! The weight of each miner in coverage.
 
 use std::collections::BTreeMap;
 
