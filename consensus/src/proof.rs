@@ -424,7 +424,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_canonical_row_is_refused() {
+    fn a_non_canonical_row_is_refused() {
         let good = row(3, vec![7; 32], 9);
         let refused = |bytes: &[u8]| assert_eq!(row_owner(bytes), None, "{bytes:?}");
         refused(&[]);

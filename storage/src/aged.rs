@@ -209,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn the_oldest_epochs_make_room_and_the_bound_holds() {
+    fn the_oldest_epochs_are_evicted_to_stay_within_the_limit() {
         let tables = tables();
         let mut items = AgedTable::open(&tables, &AGED_ITEMS).unwrap();
         items.set_bytes_max(1_000);
@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn one_step_that_needs_much_room_evicts_each_row_once() {
+    fn a_large_step_evicts_each_row_once() {
         let tables = tables();
         let mut items = AgedTable::open(&tables, &AGED_ITEMS).unwrap();
         items.set_bytes_max(1_000);

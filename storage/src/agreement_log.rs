@@ -268,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn a_flip_at_any_byte_makes_the_log_not_whole_or_loses_only_what_no_watermark_names() {
+    fn a_flipped_byte_makes_the_log_incomplete_or_loses_only_records_after_the_watermark() {
         let disk = log_of(3);
         let path = path_of(&dir(), 3);
         let size = disk.content(&path).unwrap().len();
@@ -283,7 +283,7 @@ mod tests {
     }
 
     #[test]
-    fn a_tail_torn_at_any_byte_is_cut_and_writing_goes_on_behind_it() {
+    fn a_tail_torn_at_any_byte_is_truncated_and_appending_continues() {
         let disk = log_of(2);
         let path = path_of(&dir(), 3);
         let whole = disk.content(&path).unwrap();
@@ -307,7 +307,7 @@ mod tests {
     }
 
     #[test]
-    fn a_log_short_of_the_named_record_of_another_epoch_or_subnet_is_not_whole() {
+    fn a_log_that_is_too_short_or_of_another_epoch_or_subnet_is_incomplete() {
         let disk = log_of(2);
         assert!(open(&disk, 3).is_none());
         let other = AgreementLog::open(&disk, &dir(), &[6; 32], 3, 0).unwrap();

@@ -613,7 +613,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_disk_says_so_and_takes_writes_again_when_there_is_room() {
+    fn a_full_disk_is_reported_and_accepts_writes_once_space_is_free() {
         let (disk, file, path) = disk_with(b"1234");
         disk.set_capacity(Some(6));
         assert_eq!(file.write_at(4, b"5678").unwrap_err().kind(), io::ErrorKind::StorageFull);

@@ -332,7 +332,7 @@ mod tests {
 
     /// The given key's status is reported even before a start with that key activates its data.
     #[test]
-    fn what_is_judged_is_what_the_given_key_signed() {
+    fn the_signing_status_is_that_of_the_given_key() {
         let dir = tempfile::tempdir().unwrap();
         drop(populate(dir.path()));
         let (one, other) = ([1; 32], [2; 32]);

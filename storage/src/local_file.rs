@@ -61,7 +61,7 @@ mod tests {
     use crate::faulty::{Crash, FaultyDisk};
 
     #[test]
-    fn a_value_is_there_whole_as_it_was_before_or_as_it_was_put() {
+    fn a_value_is_replaced_atomically() {
         let disk = FaultyDisk::new();
         let paths = Paths::new(Arc::new(disk.clone()), Path::new("/d"), [1; 32]);
         paths.disk.create_dir(&paths.dir).unwrap();

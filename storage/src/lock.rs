@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn what_root_makes_in_a_services_directory_is_the_services() {
+    fn files_that_root_creates_pass_to_the_directorys_owner() {
         const SERVICE: u32 = 61_234;
         let dir = tempfile::tempdir().unwrap();
         if fs::metadata(dir.path()).unwrap().uid() != 0 {

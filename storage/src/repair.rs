@@ -503,7 +503,7 @@ mod tests {
     }
 
     #[test]
-    fn a_log_that_is_gone_begins_anew() {
+    fn a_missing_log_is_recreated() {
         let dir = tempfile::tempdir().unwrap();
         populate(dir.path(), 3);
         fs::remove_file(dir.path().join("certificates-00000000.log")).unwrap();
@@ -550,7 +550,7 @@ mod tests {
     }
 
     #[test]
-    fn with_sound_tables_the_log_behind_its_damage_is_kept_and_the_node_goes_on() {
+    fn with_valid_tables_the_log_after_the_damage_is_kept() {
         let dir = tempfile::tempdir().unwrap();
         populate(dir.path(), 200);
         damage(dir.path(), "certificates-00000000.log");
@@ -574,7 +574,7 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_log_of_one_file_is_put_aside_with_what_could_be_read_of_it_kept() {
+    fn a_damaged_single_file_log_is_quarantined_and_its_readable_part_kept() {
         let dir = tempfile::tempdir().unwrap();
         let old = include_bytes!("../tests/fixtures/format-1/certificates.log");
         let subnet = [0x51; 32];
@@ -598,7 +598,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_renewed_is_the_same_in_other_files() {
+    fn renewing_copies_the_same_contents_into_new_files() {
         use std::os::unix::fs::MetadataExt as _;
         let dir = tempfile::tempdir().unwrap();
         populate(dir.path(), 70);

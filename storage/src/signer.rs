@@ -256,7 +256,7 @@ mod tests {
     /// The owner of the active files is then unknown, except that it is not a key with archived
     /// files.
     #[test]
-    fn with_a_damaged_signer_no_key_takes_anothers_place_nor_begins_anew() {
+    fn with_a_damaged_signer_file_no_key_uses_anothers_data_or_starts_empty() {
         let disk = signed();
         let (mut store, ..) = start(&disk, 2);
         store.begin_epoch(1).unwrap();

@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_takes_a_history_over_is_mute_through_its_epoch_and_keeps_the_numbers() {
+    fn an_import_mutes_through_its_epoch_and_keeps_the_reserved_numbers() {
         let (source, target) = (signed(), tempfile::tempdir().unwrap());
         let given = given(source.path());
         assert_eq!((given.position(), given.item_seq_reserved), ((1, 3, 2), 64));
@@ -357,7 +357,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_took_a_history_over_and_lost_it_is_no_new_node() {
+    fn a_directory_that_lost_its_import_is_not_treated_as_new() {
         let given = given(signed().path());
         let fresh = |dir: &Path| {
             Store::init(dir, SUBNET).unwrap();
@@ -401,7 +401,7 @@ mod tests {
     }
 
     #[test]
-    fn records_later_than_the_watermark_are_given_away_too() {
+    fn an_export_covers_records_later_than_the_watermark() {
         let dir = signed();
         let old = std::fs::read(dir.path().join("watermark")).unwrap();
         let (mut store, _) = Store::open(dir.path(), SUBNET).unwrap();
@@ -435,7 +435,7 @@ mod tests {
     }
     /// Simulates an import that fails midway, as on a full disk or when the process is killed.
     #[test]
-    fn a_history_whose_values_could_not_be_kept_is_taken_over_by_the_next_try() {
+    fn an_import_that_failed_to_store_its_values_can_be_repeated() {
         let (given, dir) = (given(signed().path()), tempfile::tempdir().unwrap());
         Store::init(dir.path(), SUBNET).unwrap();
         let local = BTreeMap::from([("sealed", b"rows".to_vec())]);
@@ -449,7 +449,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_that_comes_back_signs_again_where_it_was_given_away_first() {
+    fn a_returning_key_signs_again_in_the_directory_that_exported_it() {
         let (old, new) = (signed(), tempfile::tempdir().unwrap());
         let exported = given(old.path());
         history(old.path()).retire().unwrap();

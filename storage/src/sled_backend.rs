@@ -335,7 +335,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_failing_device_says_is_known_in_each_form() {
+    fn a_device_error_is_recognised_in_each_form() {
         let error = io::Error::from_raw_os_error(EIO);
         for failure in [
             Failure::Sled(sled::Error::Io(io::Error::from_raw_os_error(EIO))),

@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_amount_is_refused() {
+    fn an_invalid_amount_is_refused() {
         for bad in ["", ".", "1.", ".5", "-1", "+1", "1e3", "1 ", "1.2.3"] {
             assert_eq!(bad.parse::<Rao>(), Err(AmountError::Form), "{bad}");
         }

@@ -445,7 +445,7 @@ mod tests {
     }
 
     #[test]
-    fn statements_that_do_not_contradict_are_no_evidence() {
+    fn statements_that_do_not_conflict_are_not_evidence() {
         assert_eq!(Evidence::of_votes(&vote(None), &vote(None)), None);
         for other in [
             Vote { round: Round::new(2), ..vote(Some(2)) },
@@ -493,7 +493,7 @@ mod tests {
     }
 
     #[test]
-    fn evidence_never_holds_evidence() {
+    fn evidence_cannot_be_nested() {
         let mut wire = Item::evidence(SUBNET, all()[3].clone()).to_proto();
         for _ in 0..200 {
             let pair = proto::ItemPair { first: Some(wire.clone()), second: Some(wire.clone()) };

@@ -542,7 +542,7 @@ mod tests {
     }
 
     #[test]
-    fn work_is_about_the_difficulty_and_bound_to_what_it_says() {
+    fn work_matches_the_difficulty_and_is_bound_to_its_fields() {
         let mut tries = Vec::new();
         let mut nonce = 0;
         while tries.len() < 64 {

@@ -501,7 +501,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_field_cannot_hold_is_refused_and_changes_nothing() {
+    fn an_out_of_range_value_is_refused_and_changes_nothing() {
         let mut all = parameters();
         for (parameter, value) in [(2, 65_536), (3, 2), (7, 32_768), (101, 65_536), (99, 1), (0, 1)]
         {

@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_can_be_a_committee_decodes() {
+    fn only_a_valid_committee_decodes() {
         let good = members(&[(1, 5), (2, 7)]);
         assert_eq!(CommitteeMembers::from_bytes(&good.to_bytes(), 4_096), Ok(good));
         for bad in [

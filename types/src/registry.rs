@@ -287,7 +287,7 @@ mod tests {
     }
 
     #[test]
-    fn only_who_signed_for_itself_is_permitted() {
+    fn only_a_hotkey_that_has_signed_is_permitted() {
         let mut idle = member(2, 12, 50);
         idle.permit = false;
         let members = vec![member(0, 10, 50), member(1, 11, 50), idle, member(3, 13, 0)];
@@ -307,7 +307,7 @@ mod tests {
     }
 
     #[test]
-    fn the_digest_says_what_the_chain_said_and_where() {
+    fn the_digest_covers_the_members_and_the_block() {
         let base = registry(vec![member(0, 10, 50)]).unwrap();
         let mut others = vec![registry(vec![member(0, 10, 51)]).unwrap()];
         others.push(registry(vec![member(1, 10, 50)]).unwrap());
@@ -327,7 +327,7 @@ mod tests {
     }
 
     #[test]
-    fn what_no_registry_can_be_is_refused() {
+    fn an_invalid_registry_is_refused() {
         let many = (0..2_501_u16).map(|uid| ExternalMember {
             hotkey: Hotkey::new(*tagged_hash("x", &[&uid.to_be_bytes()]).as_bytes()),
             ..member(uid, 0, 1)

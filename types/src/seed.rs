@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn the_way_goes_on_from_any_element_that_was_shown() {
+    fn a_chain_continues_from_any_revealed_element() {
         let start = Digest::new([3; 32]);
         let at = |distance| element(&start, distance).unwrap();
         assert_eq!(before(&start, &at(0), 1), Some(at(1)));

@@ -442,7 +442,7 @@ mod tests {
     }
 
     #[test]
-    fn a_commitment_binds_all_but_who_reveals_and_when() {
+    fn a_commitment_binds_everything_but_the_revealer_and_sequence_number() {
         let good = reveal();
         let bound = good.commitment(&SUBNET);
         for other in [

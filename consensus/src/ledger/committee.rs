@@ -30,7 +30,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_root_binds_who_and_how_much_but_not_the_order() {
+    fn the_root_binds_members_and_stakes_but_not_their_order() {
         let member = |key, stake| Member { hotkey: Hotkey::new([key; 32]), stake: Rao::new(stake) };
         let root = committee_root(&[member(1, 5), member(2, 6)]);
         assert_eq!(root, committee_root(&[member(2, 6), member(1, 5)]));

@@ -301,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn hotkeys_are_heard_by_their_own_stake_and_leave_room_for_accounts() {
+    fn hotkeys_rank_by_their_own_stake_and_leave_capacity_for_accounts() {
         let subnet = subnet(2, 30);
         let mut state = genesis(&subnet);
         // A proof-of-work registration can name any owner, even the richest account.
@@ -321,7 +321,7 @@ mod tests {
     }
 
     #[test]
-    fn hotkeys_with_a_trifle_at_stake_keep_nobody_out_for_good() {
+    fn hotkeys_with_dust_at_stake_cannot_exclude_others_permanently() {
         let cheap = [1; 64];
         let stakes = [&[30 * Rao::PER_UNIT], &cheap[..]].concat();
         let subnet = Subnet::with(&stakes, 1, |m| m.hyperparameters.max_validators = 65);
@@ -473,7 +473,7 @@ mod tests {
     }
 
     #[test]
-    fn a_proposal_holds_what_is_mandatory_and_fills_up() {
+    fn a_proposal_has_the_mandatory_items_and_is_filled_from_the_pool() {
         let subnet = subnet(2, 2);
         let state = genesis(&subnet);
         let mandatory: Vec<Item> =

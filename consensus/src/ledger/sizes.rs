@@ -295,7 +295,7 @@ mod tests {
     }
 
     #[test]
-    fn two_proofs_of_one_offence_have_the_same_room() {
+    fn two_proofs_of_one_offence_count_as_the_same_size() {
         let subnet = Subnet::new(&[30], 2);
         let proof = |row: &[(u16, u16)]| {
             let [one, other] = [1, 2].map(|value| {
@@ -327,7 +327,7 @@ mod tests {
     }
 
     #[test]
-    fn no_evidence_is_larger_than_what_it_takes() {
+    fn no_evidence_is_larger_than_its_counted_size() {
         let subnet = Subnet::new(&[30], 2);
         let (late, epoch, mechid) = (u64::MAX, Epoch::new(u64::MAX), MAX);
         let mut row = widest();

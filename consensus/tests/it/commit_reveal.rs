@@ -147,7 +147,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(96))]
 
     #[test]
-    fn hidden_weights_and_evidence_are_executed_alike_in_any_order(
+    fn commits_reveals_and_evidence_give_the_same_result_in_any_order(
         epochs in prop::collection::vec(prop::collection::vec(item_specs(), 0..16), 1..8),
         (hidden, grace) in (prop::bool::weighted(0.8), 1..=3_u16),
         fraction in prop_oneof![Just(3_277_u16), Just(u16::MAX), any::<u16>()],
@@ -243,7 +243,7 @@ fn random_specs(random: &mut Random) -> Vec<ItemSpec> {
 }
 
 #[test]
-fn a_commit_says_nothing_about_its_row() {
+fn a_commit_leaks_nothing_about_its_weights() {
     let subnet = test_subnet(true, 1, 3_277);
     let commits = [0, 1].map(|choice| subnet.commit(0, 1, 1, &row(choice)));
     let [one, other] = commits.each_ref().map(|item| match item.body() {

@@ -155,7 +155,7 @@ fn assert_carried(parent: &State, successor: &State, without: &BTreeSet<Hotkey>)
 }
 
 #[test]
-fn any_history_is_relaunched_with_its_books_and_goes_on() {
+fn any_history_is_relaunched_with_its_ledger_and_continues() {
     let mut seen = BTreeSet::new();
     for seed in 0..16 {
         let mut random = Random(seed);

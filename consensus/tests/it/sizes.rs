@@ -102,7 +102,7 @@ fn the_largest_cut_is_an_epoch_that_can_be_kept_and_sent() {
 }
 
 #[test]
-fn what_everybody_says_in_one_epoch_of_the_largest_subnet_has_room() {
+fn all_items_of_one_epoch_of_the_largest_subnet_fit() {
     let subnet = subnet();
     let row = widest_row();
     let mut items: Vec<Item> = Vec::new();
@@ -120,7 +120,7 @@ fn what_everybody_says_in_one_epoch_of_the_largest_subnet_has_room() {
 }
 
 #[test]
-fn whoever_lists_too_much_pushes_nobody_out_and_blocks_no_cut() {
+fn oversized_lists_displace_no_item_and_block_no_cut() {
     let subnet = subnet();
     let row = widest_row();
     let honest: Vec<Item> = (0..200).map(|number| reveal(&subnet, number, 10, 1, &row)).collect();
@@ -139,7 +139,7 @@ fn whoever_lists_too_much_pushes_nobody_out_and_blocks_no_cut() {
 }
 
 #[test]
-fn what_expires_first_has_room_first() {
+fn items_that_expire_first_have_priority() {
     let subnet = subnet();
     let row = widest_row();
     let epochs = [12_u64, 10, 11];

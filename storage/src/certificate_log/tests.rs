@@ -145,7 +145,7 @@ fn without_other_knowledge_a_flip_before_the_last_record_is_still_damage() {
 }
 
 #[test]
-fn a_tail_torn_at_any_byte_is_cut_and_the_log_goes_on() {
+fn a_tail_torn_at_any_byte_is_truncated_and_the_log_continues() {
     let whole = log_of(1..=2).content(&path()).unwrap();
     let longer = log_of(1..=3).content(&path()).unwrap();
     for kept in whole.len()..longer.len() {

@@ -134,7 +134,7 @@ mod tests {
 
     /// A step of 2,501 operations takes several batches: for its journal, its rows and the cleanup.
     #[test]
-    fn a_step_larger_than_a_batch_happens_whole_or_not_at_all_wherever_the_power_goes() {
+    fn a_step_larger_than_a_batch_is_atomic_under_any_power_loss() {
         let base = FaultyDisk::new();
         let tables = open(&base);
         tables.commit(large_step(1)).unwrap();

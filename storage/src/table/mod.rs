@@ -363,7 +363,7 @@ mod tests {
     }
 
     #[test]
-    fn large_values_come_back_whole_and_leave_nothing_behind() {
+    fn large_values_round_trip_and_leave_no_pieces() {
         let tables = open(&FaultyDisk::new());
         for length in [0, 1, PIECE_BYTES, PIECE_BYTES + 1, 3 * PIECE_BYTES, 100_000, 1, 50_000] {
             let value: Vec<u8> = (0..length).map(|i| (i % 251) as u8).collect();
@@ -395,7 +395,7 @@ mod tests {
     }
 
     #[test]
-    fn scans_stop_at_prefix_and_limit_and_go_on_behind_a_key() {
+    fn scans_stop_at_prefix_and_limit_and_resume_after_a_key() {
         let tables = open(&FaultyDisk::new());
         let mut step = Step::default();
         for number in 0..10 {

@@ -153,7 +153,7 @@ fn restart(disk: &FaultyDisk, acked: &mut Acked, what: &str) {
 }
 
 #[test]
-fn wherever_the_power_goes_nothing_acknowledged_is_lost_and_the_node_goes_on() {
+fn no_power_loss_loses_acknowledged_data_or_prevents_a_restart() {
     let whole = FaultyDisk::new();
     let acked = run(&whole);
     assert_eq!(acked.committed, EPOCHS);
@@ -211,7 +211,7 @@ fn a_crash_during_the_restart_loses_nothing_either() {
 /// A killed process leaves data that is readable but not durable. The next process resends it and
 /// builds on it, so from then on it must survive a power loss.
 #[test]
-fn what_a_restart_found_after_a_kill_is_there_after_a_loss_of_power() {
+fn data_recovered_after_a_kill_survives_a_power_loss() {
     let whole = FaultyDisk::new();
     run(&whole);
     for operation in 0..=whole.operations() {
@@ -269,7 +269,7 @@ fn a_drive_that_lies_about_syncing_is_caught_by_the_same_check() {
 /// Replayed epochs are flushed in batches, so a power loss during a rebuild costs at most the last
 /// batch.
 #[test]
-fn tables_that_are_made_again_go_on_from_the_last_lot_wherever_the_power_went() {
+fn a_rebuild_resumes_from_the_last_batch_after_any_power_loss() {
     const LAST: u64 = 150;
     let lived = FaultyDisk::new();
     Store::init_on(Arc::new(lived.clone()), Path::new(DIR), SUBNET).unwrap();

@@ -101,7 +101,7 @@ fn every_failing_sync_poisons_the_store_and_loses_nothing() {
 }
 
 #[test]
-fn a_full_disk_is_named_and_a_restart_with_room_goes_on() {
+fn a_full_disk_is_reported_and_a_restart_with_free_space_succeeds() {
     let (disk, mut store) = started();
     disk.set_capacity(Some(disk.used() + 100_000));
     let (committed, failure) = run_epochs(&mut store, 100);

@@ -81,7 +81,7 @@ fn a_directory_with_anything_to_lose_is_not_initialised_again() {
 }
 
 #[test]
-fn a_whole_log_comes_back_with_its_records_and_the_node_goes_on_at_that_height() {
+fn an_intact_log_returns_its_records_and_the_node_resumes_that_height() {
     let disk = voting_in_the_third();
     let (mut store, recovered) = open(&disk);
     let SigningStatus::Whole { entries } = recovered.standing else { panic!("mute") };
@@ -291,7 +291,7 @@ fn values_of_the_nodes_own_are_durable_when_put() {
 }
 
 #[test]
-fn peers_are_bounded_and_the_one_expiring_first_makes_room() {
+fn peers_are_bounded_and_the_one_expiring_first_is_evicted() {
     let disk = voting_in_the_third();
     let hotkey = |number: usize| {
         let mut key = [0; 32];

@@ -61,7 +61,7 @@ fn a_power_loss_at_any_point_of_a_rewrite_loses_nothing() {
 }
 
 #[test]
-fn a_copy_that_does_not_fit_is_removed_and_the_store_goes_on() {
+fn a_copy_that_does_not_fit_is_removed_and_the_store_stays_writable() {
     let (disk, mut store) = aged(3, 0);
     let used = disk.used();
     disk.set_capacity(Some(used + 1_000));

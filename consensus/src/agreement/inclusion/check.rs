@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn what_no_cut_may_hold_need_not_be_in() {
+    fn an_excused_item_may_be_omitted() {
         let committee = committee(&[10]);
         let lists = [list(1, 100, &[1, 2])];
         let excused = BTreeSet::from([item(1)]);

@@ -242,7 +242,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_all_honest_members_hold_is_mandatory_in_any_valid_citation(
+        fn an_item_that_all_honest_members_list_is_always_mandatory(
             stakes in proptest::collection::vec(1_u64..1_000, 4..8),
             want_left_out in proptest::collection::vec(any::<bool>(), 8),
             want_faulty in proptest::collection::vec(any::<bool>(), 8),

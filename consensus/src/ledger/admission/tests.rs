@@ -146,7 +146,7 @@ fn operations_have_a_window_of_nonces() {
 }
 
 #[test]
-fn operations_need_an_account_that_holds_something() {
+fn operations_need_an_account_with_funds() {
     let subnet = Subnet::with(&[30, 20, 10], 1, |m| {
         m.hyperparameters.min_balance = Rao::new(25);
         m.accounts = vec![(coldkey(3), Rao::new(24))];
@@ -237,7 +237,7 @@ fn a_full_or_closed_subnet_refuses_clearly() {
 }
 
 #[test]
-fn only_what_no_state_admits_counts_against_the_sender() {
+fn only_items_that_no_state_admits_count_against_the_sender() {
     assert!(Inadmissible::Epoch { epoch: Epoch::new(1), expected: Epoch::new(2) }.is_innocent());
     assert!(Inadmissible::Full { max: 2 }.is_innocent());
     assert!(!Inadmissible::NotUpscaled { largest: 2 }.is_innocent());

@@ -78,7 +78,7 @@ fn height(state: &State) -> Option<u64> {
 }
 
 #[test]
-fn more_than_a_third_that_read_alike_is_enough_and_a_third_is_not() {
+fn adoption_needs_equal_observations_from_more_than_a_third() {
     let subnet = external_subnet(&[10, 10, 10], 1);
     let state = genesis(&subnet);
     let registry = snapshot(100, &[member(0, 0, 7), member(1, 1, 9)]);
@@ -115,7 +115,7 @@ fn more_than_a_third_that_read_alike_is_enough_and_a_third_is_not() {
 }
 
 #[test]
-fn participants_are_those_of_the_chain_and_only_who_signed_here_is_permitted() {
+fn participants_come_from_the_chain_and_permits_need_a_local_signature() {
     let subnet = external_subnet(&[10 * UNIT, 10 * UNIT], 2);
     let state = genesis(&subnet);
     // Validator 1 comes to uid 5, miner 2 stays, 3 is gone, 8 and 9 are new, 9 without a permit.
@@ -194,7 +194,7 @@ fn the_newest_is_taken_and_an_older_one_is_not_admitted_after_it() {
 }
 
 #[test]
-fn what_another_chain_decides_is_not_decided_here() {
+fn operations_that_the_external_chain_controls_are_refused() {
     let subnet = external_subnet(&[10, 10], 1);
     let state = genesis(&subnet);
     let elsewhere = [
@@ -228,7 +228,7 @@ fn what_another_chain_decides_is_not_decided_here() {
 }
 
 #[test]
-fn a_snapshot_after_which_nobody_could_close_an_epoch_is_not_taken() {
+fn a_snapshot_that_leaves_no_committee_is_not_adopted() {
     let subnet = external_subnet(&[10, 10], 1);
     let state = genesis(&subnet);
     let mut idle = member(0, 0, 10);
@@ -248,7 +248,7 @@ fn a_snapshot_after_which_nobody_could_close_an_epoch_is_not_taken() {
 }
 
 #[test]
-fn the_stake_of_another_chain_is_no_part_of_the_supply() {
+fn external_stake_is_not_part_of_the_supply() {
     let subnet = external_subnet(&[10 * UNIT, 10 * UNIT], 1);
     let state = genesis(&subnet);
     assert_eq!(state.supply_parts().stakes, 0);
@@ -262,7 +262,7 @@ fn the_stake_of_another_chain_is_no_part_of_the_supply() {
 }
 
 #[test]
-fn who_was_slashed_is_listed_and_not_permitted_until_that_is_forgotten() {
+fn a_slashed_hotkey_keeps_its_uid_without_a_permit_until_its_record_expires() {
     let subnet = external_subnet(&[10 * UNIT, 10 * UNIT, 10 * UNIT], 1);
     let state = close(&genesis(&subnet), &[]);
     let executed = run(&state, &[subnet.double_vote(1, 1)]);
@@ -288,7 +288,7 @@ fn who_was_slashed_is_listed_and_not_permitted_until_that_is_forgotten() {
 }
 
 #[test]
-fn a_list_names_words_by_stake_and_only_what_a_third_speaks_of() {
+fn a_list_ranks_observations_by_stake_and_names_only_snapshots_observed_by_a_third() {
     let subnet = external_subnet(&[10, 20, 30], 1);
     let state = genesis(&subnet);
     let (registry, lie) = (snapshot(100, &[member(0, 0, 7)]), snapshot(100, &[member(0, 0, 8)]));
@@ -363,7 +363,7 @@ impl Random {
 }
 
 #[test]
-fn whatever_members_read_the_books_hold_and_the_chain_is_followed() {
+fn any_observations_conserve_the_supply_and_follow_the_chain() {
     let (mut taken, mut members) = (0, 0);
     for seed in 0..60 {
         let mut random = Random(seed);

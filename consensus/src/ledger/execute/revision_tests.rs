@@ -62,7 +62,7 @@ fn the_owner_revises_its_parameters_alone_two_epochs_ahead() {
 }
 
 #[test]
-fn what_concerns_the_committee_takes_more_than_two_thirds_of_it() {
+fn a_committee_class_revision_needs_more_than_two_thirds() {
     let subnet = subnet();
     let items = [subnet.revise(3, 0, 0, &[(EMISSION, 5), (EPOCH_LENGTH, 20_000)])];
     let state = done(&genesis(&subnet), &items);
@@ -95,7 +95,7 @@ fn exactly_two_thirds_approve_nothing() {
 }
 
 #[test]
-fn members_propose_what_is_the_owners_and_approve_it_among_themselves() {
+fn members_can_propose_and_approve_an_owner_class_revision() {
     let subnet = subnet();
     let state = done(&genesis(&subnet), &[subnet.revise(0, 0, 0, &[(KAPPA, 9)])]);
     assert_eq!(state.revisions()[&1].approved_at, None);
@@ -104,7 +104,7 @@ fn members_propose_what_is_the_owners_and_approve_it_among_themselves() {
 }
 
 #[test]
-fn approvals_of_who_left_the_committee_do_not_count() {
+fn approvals_of_former_members_do_not_count() {
     let subnet = subnet();
     let state = done(&genesis(&subnet), &[subnet.revise(0, 0, 0, &[(EMISSION, 5)])]);
     let state = done(&state, &[subnet.deregister(0, 0)]);

@@ -326,7 +326,7 @@ fn the_last_committee_member_keeps_some_stake() {
 }
 
 #[test]
-fn members_keep_their_seats_where_no_permit_would_be_left() {
+fn members_keep_their_permits_if_none_would_be_left() {
     // Both stakes are below the threshold, so Yuma gives no permit at all.
     let subnet = Subnet::with(&[30, 10], 1, |m| m.hyperparameters.stake_threshold = Rao::new(31));
     let state = genesis(&subnet);

@@ -125,7 +125,7 @@ pub(super) fn others(node: usize) -> Vec<usize> {
 }
 
 #[test]
-fn the_engine_signs_exactly_what_the_types_sign() {
+fn the_engine_signs_the_same_hashes_as_the_types() {
     let proposer = order()[0];
     let mut engine = engine_of(Some(key(proposer)));
     let outputs = engine.start(start(false), &[]).unwrap();
@@ -286,7 +286,7 @@ fn late_answers_change_nothing() {
 }
 
 #[test]
-fn the_own_key_seen_from_outside_is_told() {
+fn use_of_the_own_key_elsewhere_is_reported() {
     let (node, mut engine, _) = follower();
     assert_eq!(ignored(&mut engine, prevote(node, 0, None)), Ignored::OwnKey);
     let AgreementMessage::Vote(own) = prevote(node, 0, None) else { unreachable!() };

@@ -164,12 +164,12 @@ fn rows_trees_proofs_and_a_whole_run_are_as_they_were_frozen() {
 }
 
 #[test]
-fn a_changed_byte_is_told_with_the_name_of_its_format() {
+fn a_changed_byte_is_reported_with_the_name_of_its_format() {
     vectors::every_change_is_named(&lines());
 }
 
 #[test]
-fn the_frozen_proof_holds_and_no_other_byte_does() {
+fn the_frozen_proof_is_valid_and_any_changed_byte_invalidates_it() {
     let (genesis, steps) = scenario::run();
     let proof = epoch_proof(&genesis, &steps[..3]);
     let checkpoint = Checkpoint { epoch: genesis.epoch, cut: genesis.id() };

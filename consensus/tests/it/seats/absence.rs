@@ -50,7 +50,7 @@ fn less_than_a_third_is_unseated_at_once_and_the_committee_never_empties() {
 }
 
 #[test]
-fn a_new_validator_gets_a_seat_only_once_its_node_is_heard() {
+fn a_new_validator_gets_a_seat_only_after_a_heartbeat() {
     let mut net = Net::with_absence(&[10; 4]);
     net.apply(&[net.serve(4, Role::Validator), net.stake(0, 1, UNIT)]);
     net.apply(&[net.stake(4, 4, UNIT)]);

@@ -213,7 +213,7 @@ fn offering(store: &Store, change: impl Fn(&mut proto::Snapshot)) -> Response {
 }
 
 #[test]
-fn a_peer_that_tells_true_cuts_one_by_one_keeps_nobody_for_long() {
+fn a_peer_that_sends_valid_cuts_slowly_does_not_stall_joining() {
     let store = populated_store();
     let network = MockNetwork::default()
         .with(1, |request, _| match request {
@@ -257,7 +257,7 @@ fn forging_peer(
 }
 
 #[test]
-fn chunks_that_are_made_up_and_slow_keep_nobody_for_long() {
+fn slow_forged_chunks_do_not_stall_joining() {
     let store = populated_store();
     let honest = |request, _| (FAST, answer(&store, request));
     let network = MockNetwork::default().with(1, forging_peer(&store, 1)).with(2, honest);
@@ -276,7 +276,7 @@ fn chunks_that_are_made_up_and_slow_keep_nobody_for_long() {
 /// The honest peer is slow and needs many turns to send all cuts. Meanwhile a Byzantine peer offers
 /// epochs that were already verified.
 #[test]
-fn offers_of_epochs_that_were_passed_do_not_undo_the_way() {
+fn offers_of_verified_epochs_do_not_reset_progress() {
     let store = populated_store();
     let network = MockNetwork::default()
         .with(1, |request, now| match request {
@@ -298,7 +298,7 @@ fn offers_of_epochs_that_were_passed_do_not_undo_the_way() {
 }
 
 #[test]
-fn it_goes_on_as_long_as_peers_offer_something() {
+fn joining_continues_while_peers_offer_a_snapshot() {
     let store = populated_store();
     // For minutes, the peer does not serve the cuts for the snapshot that it offers.
     let network = MockNetwork::default().with(1, |request, now| match request {
@@ -315,7 +315,7 @@ fn it_goes_on_as_long_as_peers_offer_something() {
 }
 
 #[test]
-fn a_silent_peer_costs_a_second_and_a_quick_liar_crowds_nobody_out() {
+fn a_silent_peer_costs_a_second_and_a_fast_byzantine_peer_excludes_no_other() {
     let store = populated_store();
     let honest = |request, _| (FAST, answer(&store, request));
     let silent = |request, _| (NEVER, answer(&store, request));
@@ -343,7 +343,7 @@ fn served_committee(store: &Store) -> Option<proto::CommitteeMembers> {
 }
 
 #[test]
-fn whoever_joined_hands_on_who_certified_its_first_epoch_if_that_was_checked() {
+fn a_joined_node_serves_its_first_committee_only_if_it_was_verified() {
     let (store, manifest) = (populated_store(), manifest());
     let join = |checkpoint| {
         let network = MockNetwork::default().with(1, |request, _| (FAST, answer(&store, request)));

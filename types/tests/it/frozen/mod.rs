@@ -405,7 +405,7 @@ fn every_format_has_the_bytes_that_it_was_frozen_with() {
 }
 
 #[test]
-fn a_changed_byte_is_told_with_the_name_of_its_format() {
+fn a_changed_byte_is_reported_with_the_name_of_its_format() {
     vectors::every_change_is_named(&lines());
 }
 

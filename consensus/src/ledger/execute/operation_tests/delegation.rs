@@ -105,7 +105,7 @@ fn of_a_thousand_and_twenty_four_delegators_the_least_yields_to_a_larger_one() {
 }
 
 #[test]
-fn delegators_yield_within_what_may_leave_in_an_epoch() {
+fn delegator_evictions_are_limited_by_the_churn_capacity() {
     let subnet = Subnet::new(&[5 * UNIT], 2);
     let mut state = genesis(&subnet);
     for number in 0..1_024 {

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn who_deregisters_leaves_nothing_behind_but_unbonding_stake() {
+fn deregistration_leaves_only_unbonding_stake() {
     let subnet = Subnet::new(&[30 * UNIT, 20 * UNIT], 2);
     let rows = [0, 1].map(|n| subnet.weights(n, 1, 1, &[(2, MAX), (3, 7)]));
     let items = [subnet.delegate(2, 0, 1, 2 * UNIT), subnet.delegate(3, 0, 1, 2 * UNIT)];
@@ -28,7 +28,7 @@ fn who_deregisters_leaves_nothing_behind_but_unbonding_stake() {
 }
 
 #[test]
-fn the_last_slot_is_taken_away_with_who_held_it() {
+fn the_last_slot_is_removed_with_its_participant() {
     let subnet = Subnet::new(&[30], 3);
     let row = subnet.weights(0, 1, 1, &[(2, MAX), (3, 7)]);
     let state = close(&genesis(&subnet), &[row, subnet.deregister(2, 0)]);
@@ -218,7 +218,7 @@ fn a_slashed_hotkey_comes_back_when_its_offences_are_past() {
 }
 
 #[test]
-fn an_offence_of_an_earlier_tenancy_is_answered_for_by_what_is_left_of_that_one() {
+fn an_offence_of_an_earlier_membership_costs_only_its_unbonding_stake() {
     let subnet = Subnet::with(&[30 * UNIT, 20 * UNIT], 1, short_unbonding(4));
     let offence = subnet.double_vote(1, 2);
     let state = done(&wait(genesis(&subnet), 2), &[subnet.deregister(1, 0)]);
@@ -241,7 +241,7 @@ fn an_offence_of_an_earlier_tenancy_is_answered_for_by_what_is_left_of_that_one(
 }
 
 #[test]
-fn who_was_slashed_and_stays_is_remembered_and_takes_no_other_name() {
+fn a_slashed_member_that_stays_is_recorded_and_cannot_rotate() {
     let subnet = Subnet::with(&[30], 1, short_unbonding(1));
     let state = wait(done(&genesis(&subnet), &[subnet.double_vote(0, 1)]), 9);
     assert!(state.was_slashed(&hotkey(0)) && state.uid_of(&hotkey(0)).is_some());

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn an_operation_is_told_as_the_next_cut_would_have_it() {
+fn preflight_predicts_the_outcome_in_the_next_cut() {
     let subnet = Subnet::new(&[30, 20], 1);
     let state = genesis(&subnet);
     assert_eq!(predict(&state, &subnet.stake(0, 0, 5)), Preflight::Succeeds);
@@ -25,7 +25,7 @@ fn an_operation_is_told_as_the_next_cut_would_have_it() {
 }
 
 #[test]
-fn a_lack_of_balance_is_told_with_the_epoch_of_its_release() {
+fn preflight_reports_when_unbonding_covers_a_missing_balance() {
     let subnet = Subnet::with(&[30 * UNIT, 20 * UNIT], 0, |m| {
         m.accounts.clear();
         m.hyperparameters.emission = Rao::ZERO;
@@ -42,7 +42,7 @@ fn a_lack_of_balance_is_told_with_the_epoch_of_its_release() {
 }
 
 #[test]
-fn a_broken_sum_is_told_with_all_its_terms() {
+fn a_conservation_error_shows_all_terms() {
     let subnet = Subnet::new(&[30], 1);
     let supply = genesis(&subnet).supply_parts();
     let terms = Terms {

@@ -94,7 +94,7 @@ fn registrations_by_burn_are_refused_where_work_is() {
 }
 
 #[test]
-fn a_full_subnet_replaces_who_earned_least_and_was_there_longest() {
+fn a_full_subnet_prunes_the_oldest_of_the_lowest_paid() {
     let subnet = Subnet::with(&[30, 20], 4, |m| {
         m.hyperparameters.max_allowed_uids = 6;
         m.hyperparameters.max_validators = 6;

@@ -20,7 +20,7 @@ fn unstaked_amounts_count_until_they_leave_and_come_back_after_unbonding() {
 }
 
 #[test]
-fn without_unbonding_time_what_leaves_is_balance_at_once() {
+fn without_unbonding_time_withdrawn_stake_is_credited_at_once() {
     let subnet = Subnet::with(&[30, 10], 1, short_unbonding(0));
     let executed = run(&genesis(&subnet), &[subnet.unstake(0, 0, 20)]);
     assert_eq!(balance(executed.state(), 0), BALANCE + 20 + paid(&executed, 0));

@@ -67,7 +67,7 @@ fn vacate(state: &mut State, uid: u16) {
 }
 
 #[test]
-fn a_row_counts_once_it_is_shown_and_is_of_the_epoch_of_its_commit() {
+fn weights_count_once_revealed_and_belong_to_the_epoch_of_their_commit() {
     let subnet = commit_reveal_subnet(1);
     let row = [(2, MAX), (3, 9)];
     let state = genesis(&subnet);
@@ -91,7 +91,7 @@ fn a_row_counts_once_it_is_shown_and_is_of_the_epoch_of_its_commit() {
 }
 
 #[test]
-fn commits_are_taken_where_weights_are_hidden_and_rows_where_they_are_plain() {
+fn commits_need_commit_reveal_and_plain_weights_need_it_off() {
     let plain = Subnet::new(&[30, 20], 3);
     let (shown, secret) = (genesis(&plain), genesis(&commit_reveal_subnet(1)));
     let row = [(2, MAX)];
@@ -148,7 +148,7 @@ fn a_reveal_opens_one_open_commit_of_its_signer_and_nothing_else() {
 }
 
 #[test]
-fn a_row_that_breaks_the_rules_stays_hidden() {
+fn invalid_weights_cannot_be_revealed() {
     let subnet =
         commit_reveal_subnet_with(&[30, 20], 3, |m| m.hyperparameters.min_allowed_weights = 2);
     for (row, reason) in [
@@ -164,7 +164,7 @@ fn a_row_that_breaks_the_rules_stays_hidden() {
 }
 
 #[test]
-fn who_comes_or_goes_between_commit_and_reveal_makes_no_row_wrong() {
+fn membership_changes_after_a_commit_do_not_invalidate_its_reveal() {
     let subnet =
         commit_reveal_subnet_with(&[30, 20], 3, |m| m.hyperparameters.min_allowed_weights = 16);
     let all = [(1, 5), (2, MAX), (3, 1), (4, 1)];
@@ -180,7 +180,7 @@ fn who_comes_or_goes_between_commit_and_reveal_makes_no_row_wrong() {
 }
 
 #[test]
-fn a_task_preimage_may_lie_on_either_side_of_the_one_shown_last() {
+fn a_task_preimage_may_be_older_or_newer_than_the_last_revealed_one() {
     let subnet = commit_reveal_subnet(2);
     let row = [(2, MAX)];
     let state = close(&genesis(&subnet), &[subnet.commit(0, 1, 1, &row)]);
@@ -288,7 +288,7 @@ fn two_commits_with_one_number_cost_the_epoch_and_not_the_row() {
 }
 
 #[test]
-fn a_commit_may_be_shown_within_its_grace_and_then_expires() {
+fn a_commit_may_be_revealed_within_its_grace_and_then_expires() {
     for grace in 1..=3 {
         let subnet = commit_reveal_subnet(grace);
         let (row, other) = ([(2, MAX)], [(3, MAX)]);
@@ -372,7 +372,7 @@ fn rows_and_commits_keep_their_distance() {
 }
 
 #[test]
-fn a_rotated_hotkey_shows_what_it_committed_to_before() {
+fn a_rotated_hotkey_reveals_its_earlier_commit() {
     let subnet = commit_reveal_subnet(1);
     let row = [(2, MAX)];
     let state = close(&genesis(&subnet), &[subnet.commit(0, 1, 1, &row)]);
@@ -524,7 +524,7 @@ fn yuma_sees_the_oldest_open_commit() {
 }
 
 #[test]
-fn open_commits_are_shown_even_where_weights_became_plain() {
+fn open_commits_can_be_revealed_after_commit_reveal_is_disabled() {
     let subnet = commit_reveal_subnet(1);
     let row = [(2, MAX)];
     let mut state = close(&genesis(&subnet), &[subnet.commit(0, 1, 1, &row)]);
@@ -554,7 +554,7 @@ fn the_owners_uid_is_that_of_its_oldest_validator() {
 }
 
 #[test]
-fn the_owners_validator_has_a_permit_beyond_the_seats() {
+fn the_owners_validator_has_a_permit_beyond_max_validators() {
     let subnet = Subnet::with(&[30, 20, 10], 1, |m| m.hyperparameters.max_validators = 3);
     let permits = |owner: bool| {
         let mut state = genesis(&subnet);

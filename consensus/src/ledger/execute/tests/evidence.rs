@@ -42,7 +42,7 @@ fn rotated(state: &State, from: u16, to: u16) -> State {
 }
 
 #[test]
-fn a_double_vote_costs_a_part_of_the_stake_and_the_seat() {
+fn a_double_vote_costs_part_of_the_stake_and_the_membership() {
     let subnet = subnet();
     let state = genesis(&subnet);
     for evidence in [subnet.double_vote(1, 1), subnet.double_proposal(1, 1, 4)] {
@@ -62,7 +62,7 @@ fn a_double_vote_costs_a_part_of_the_stake_and_the_seat() {
 }
 
 #[test]
-fn what_is_left_of_a_slashed_stake_waits_out_the_unbonding_time() {
+fn the_rest_of_a_slashed_stake_unbonds() {
     let subnet = subnet();
     let after = close(&genesis(&subnet), &[subnet.double_vote(1, 1)]);
     let part = 20 * UNIT * 3_277 / 65_535;
@@ -125,7 +125,7 @@ fn evidence_is_of_an_epoch_within_the_unbonding_time() {
 }
 
 #[test]
-fn only_who_has_something_to_lose_is_slashed() {
+fn only_an_offender_with_stake_is_slashed() {
     let subnet = subnet();
     let state = genesis(&subnet);
     assert_eq!(refusal(&state, &subnet.double_vote(3, 1)), "not_slashable");
@@ -163,7 +163,7 @@ fn evidence_against_a_former_hotkey_falls_on_its_successor() {
 }
 
 #[test]
-fn the_last_members_keep_their_seats_and_what_is_left() {
+fn the_last_members_stay_with_their_remaining_stake() {
     for fraction in [3_277, u16::MAX] {
         let subnet = subnet_with(|m| m.hyperparameters.slash_fraction = fraction);
         let state = genesis(&subnet);
@@ -184,7 +184,7 @@ fn the_last_members_keep_their_seats_and_what_is_left() {
 }
 
 #[test]
-fn offenders_leave_where_the_rest_holds_as_much() {
+fn offenders_leave_if_the_other_members_have_as_much_stake() {
     let subnet = subnet();
     let members = |offenders: [u16; 2]| {
         let votes = offenders.map(|number| subnet.double_vote(number, 1));
@@ -195,7 +195,7 @@ fn offenders_leave_where_the_rest_holds_as_much() {
 }
 
 #[test]
-fn who_kept_its_seat_leaves_once_others_hold_as_much() {
+fn a_slashed_member_leaves_once_the_others_have_as_much_stake() {
     let subnet = Subnet::with(&[2 * UNIT], 2, |m| {
         m.hyperparameters.unbonding_epochs = 6;
     });
@@ -221,7 +221,7 @@ fn who_kept_its_seat_leaves_once_others_hold_as_much() {
 }
 
 #[test]
-fn what_a_slashed_validator_said_in_the_same_cut_does_nothing() {
+fn items_of_a_validator_slashed_in_the_same_cut_have_no_effect() {
     for hides in [false, true] {
         let subnet = subnet_with(|m| m.hyperparameters.commit_reveal_weights_enabled = hides);
         let row = [(3, MAX)];
@@ -333,7 +333,7 @@ fn two_pieces_about_one_epoch_of_weights_cost_it_once() {
 }
 
 #[test]
-fn everything_behind_a_slashed_hotkey_loses_the_same_part() {
+fn all_stake_on_a_slashed_hotkey_loses_the_same_fraction() {
     let subnet = Subnet::with(&[30, 20, 10], 1, |m| {
         for (at, one) in m.participants.iter_mut().enumerate().take(3) {
             one.stake = Rao::new([30, 20, 10][at] * UNIT);
