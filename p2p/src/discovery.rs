@@ -273,7 +273,7 @@ impl Service {
     /// Tells a peer our record and asks for those it holds.
     pub(crate) fn ask_records(&mut self, peer: PeerId) {
         let held = self.peers.get_mut(&peer);
-        let within = held.is_some_and(|held| held.rates.asked.take(1.0, Instant::now()));
+        let within = held.is_some_and(|held| held.rates.asked.take(1, Instant::now()));
         if !within || !self.outbound.has_capacity(&peer, "peers") {
             return;
         }
@@ -359,7 +359,7 @@ impl Service {
         let terms = Terms { subnet: &self.subnet, now: unix_seconds(), held, expired_too: false };
         let sender = self.peers.get_mut(&from);
         record::check_form(&item, &terms)?;
-        if sender.is_some_and(|sender| !sender.rates.records.take(1.0, now)) {
+        if sender.is_some_and(|sender| !sender.rates.records.take(1, now)) {
             return Err(RecordFault::Full);
         }
         let verified = record::verify(item, &terms)?;

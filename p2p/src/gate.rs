@@ -220,7 +220,7 @@ impl Gate {
         if !self.loopback && addresses.iter().any(is_loopback) {
             return Err(Refusal::Loopback);
         }
-        if known.redials.take(1.0, now) { Ok(()) } else { Err(Refusal::Redial) }
+        if known.redials.take(1, now) { Ok(()) } else { Err(Refusal::Redial) }
     }
 
     fn admit(

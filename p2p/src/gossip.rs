@@ -212,7 +212,6 @@ impl Pending {
         size: usize,
         now: Instant,
     ) -> Option<MessageToken> {
-        let size = u32::try_from(size).map_or(f64::MAX, f64::from);
         if self.waiting.len() >= PENDING_MAX || !self.inflow.take(size, now) {
             return None;
         }

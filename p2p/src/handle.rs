@@ -428,13 +428,12 @@ impl Handle {
         )
     }
 
-    fn within_rate(&self, topic: Topic, bytes: usize) -> bool {
+    fn within_rate(&self, topic: Topic, size: usize) -> bool {
         let now = Instant::now();
-        let size = u32::try_from(bytes).map_or(f64::MAX, f64::from);
         let mut rates = self.shared.rates.lock().unwrap_or_else(PoisonError::into_inner);
         let at = Topic::ALL.iter().position(|other| *other == topic);
         at.and_then(|at| rates.get_mut(at))
-            .is_some_and(|(messages, bytes)| messages.take(1.0, now) && bytes.take(size, now))
+            .is_some_and(|(messages, bytes)| messages.take(1, now) && bytes.take(size, now))
     }
 
     /// Says what becomes of a gossiped message. Once per token; later ones, and those after 4 s, do nothing.

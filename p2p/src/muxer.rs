@@ -166,7 +166,7 @@ impl<S: AsyncRead + Unpin> AsyncRead for Paced<S> {
         let is_short = bytes < SMALL;
         let is_small = is_short && self.was_short;
         self.was_short = is_short && !is_small;
-        if is_small && !self.small.take(1.0, Instant::now()) {
+        if is_small && !self.small.take(1, Instant::now()) {
             self.pause = Some(Box::pin(sleep(PAUSE)));
         }
         Poll::Ready(Ok(bytes))

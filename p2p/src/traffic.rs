@@ -315,7 +315,7 @@ impl Service {
             return self.charge(from, Fault::Unhelpful);
         };
         let rates = self.peers.get_mut(&from).map(|peer| &mut peer.rates);
-        if !rates.is_some_and(|rates| rates.requests.take(1.0, now)) {
+        if !rates.is_some_and(|rates| rates.requests.take(1, now)) {
             let reason = "more requests than one peer may send";
             self.refuse(asker.channel, kind, refused::BUSY, reason);
             if self.peers.get_mut(&from).is_some_and(|peer| peer.rates.flooded(now)) {

@@ -24,6 +24,7 @@
 pub mod agreement;
 pub mod amount;
 pub mod average;
+pub mod bucket;
 pub mod bundle;
 pub mod codec;
 pub mod cut;

@@ -1,37 +1,39 @@
-//! A token bucket that limits the rate of log messages.
+//! Limits the rate of log messages.
 
 use std::time::{Duration, Instant};
+
+use ganglion_types::bucket::TokenBucket;
 
 /// Lets `burst` lines through at once and one more per `refill`, and counts the others.
 #[derive(Debug)]
 pub struct Bucket {
-    burst: u32,
+    tokens: TokenBucket,
     refill: Duration,
-    tokens: u32,
+    /// The time that `tokens` sees. It advances by whole refill periods, and drops the remainder.
+    clock: Duration,
+    /// When `clock` last advanced.
     filled_at: Instant,
     withheld: u64,
 }
 
 impl Bucket {
-    /// A full bucket.
+    /// Creates a full bucket.
     pub fn new(burst: u32, refill: Duration, now: Instant) -> Self {
-        Self { burst, refill, tokens: burst, filled_at: now, withheld: 0 }
+        let tokens = TokenBucket::new(burst.into(), 1, refill);
+        Self { tokens, refill, clock: Duration::ZERO, filled_at: now, withheld: 0 }
     }
 
-    /// Whether one more line may pass.
+    /// Returns whether one more line may pass.
     pub fn admit(&mut self, now: Instant) -> bool {
-        let earned =
+        let periods =
             now.saturating_duration_since(self.filled_at).as_millis() / self.refill.as_millis();
-        if let Ok(earned @ 1..) = u32::try_from(earned.min(u128::from(self.burst))) {
-            self.tokens = self.tokens.saturating_add(earned).min(self.burst);
+        if periods > 0 {
+            self.clock += self.refill * u32::try_from(periods).unwrap_or(u32::MAX);
             self.filled_at = now;
         }
-        if self.tokens == 0 {
-            self.withheld = self.withheld.saturating_add(1);
-            return false;
-        }
-        self.tokens -= 1;
-        true
+        let admitted = self.tokens.take(1, self.clock);
+        self.withheld = self.withheld.saturating_add((!admitted).into());
+        admitted
     }
 
     /// Lines that did not pass since this was asked last.

@@ -12,7 +12,7 @@ const REQUESTS_PER_SECOND: f64 = 64.0;
 /// Own requests keep to so much of that, so that no honest node is over.
 const OWN_SHARE: f64 = 0.875;
 /// Part of the own burst that bundle requests leave to other kinds: a fast transfer uses up any rate.
-const BUNDLE_RESERVE: f64 = 64.0;
+const BUNDLE_RESERVE: u64 = 64;
 /// Gossip messages first seen from one peer at once: an epoch's weights of 4,096 uids, should a newcomer
 /// get them all from one peer.
 const GOSSIP_BURST: f64 = 4096.0;
@@ -56,13 +56,12 @@ impl Rates {
 
     /// Whether one more own request of `kind` is within the rate.
     pub(crate) fn ask(&mut self, kind: &str, now: Instant) -> bool {
-        let reserve = if kind == BUNDLE { BUNDLE_RESERVE } else { 0.0 };
-        self.asked.take_leaving(1.0, reserve, now)
+        let reserve = if kind == BUNDLE { BUNDLE_RESERVE } else { 0 };
+        self.asked.take_leaving(1, reserve, now)
     }
 
     pub(crate) fn gossip(&mut self, size: usize, now: Instant) -> bool {
-        let size = u32::try_from(size).map_or(f64::MAX, f64::from);
-        self.messages.take(1.0, now) && self.bytes.take(size, now)
+        self.messages.take(1, now) && self.bytes.take(size, now)
     }
 
     /// Whether a flood is to be charged now.
@@ -93,8 +92,8 @@ mod tests {
         let mut rates = Rates::new(now);
         let passed = (0..10_000).take_while(|_| rates.gossip(1, now)).count();
         assert_eq!(passed, 4096);
-        let passed = (0..10_000).take_while(|_| rates.requests.take(1.0, now)).count();
-        let asked = (0..10_000).take_while(|_| rates.asked.take(1.0, now)).count();
+        let passed = (0..10_000).take_while(|_| rates.requests.take(1, now)).count();
+        let asked = (0..10_000).take_while(|_| rates.asked.take(1, now)).count();
         assert_eq!((passed, asked), (256, 224));
         assert!(rates.flooded(now));
         assert!(!rates.flooded(now + FLOOD_CHARGE / 2));

@@ -10,7 +10,9 @@
 //! cut.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
+use ganglion_types::bucket::TokenBucket;
 use ganglion_types::{
     Body, Canonical as _, DecodeError, Hotkey, Item, Kind, Manifest, Operation, Payload,
     RegistryOp, SubnetId, TaskSpec, limits,
@@ -256,25 +258,7 @@ pub const fn channel_of(kind: Kind) -> Option<Channel> {
 /// Token buckets by peer, on the monotonic clock.
 #[derive(Clone, Debug)]
 pub struct PeerRates {
-    buckets: BTreeMap<Hotkey, Bucket>,
-}
-
-#[derive(Clone, Copy, Debug)]
-struct Bucket {
-    /// The available tokens, in thousandths of a message.
-    tokens: u64,
-    at: u64,
-}
-
-impl Bucket {
-    const FULL: u64 = PeerRates::BURST.saturating_mul(1_000);
-
-    /// Returns the tokens available at time `mono`, after refilling.
-    fn filled(&self, mono: u64) -> u64 {
-        // A rate in messages per second equals a rate in thousandths of a message per millisecond.
-        let earned = mono.saturating_sub(self.at).saturating_mul(PeerRates::PER_SECOND);
-        self.tokens.saturating_add(earned).min(Self::FULL)
-    }
+    buckets: BTreeMap<Hotkey, TokenBucket>,
 }
 
 impl PeerRates {
@@ -295,24 +279,17 @@ impl PeerRates {
     /// Takes one token from the peer's bucket. Returns false if the peer is over its rate limit, or
     /// if it is new and the table is full.
     pub fn take(&mut self, peer: Hotkey, mono: u64) -> bool {
+        let now = Duration::from_millis(mono);
         if !self.buckets.contains_key(&peer) && self.buckets.len() >= Self::PEERS {
             // A full bucket is equivalent to no entry, so it can be dropped. Stale entries exist
             // because a peer's messages may be processed after it has disconnected.
-            self.buckets.retain(|_, bucket| bucket.filled(mono) < Bucket::FULL);
+            self.buckets.retain(|_, bucket| !bucket.is_full(now));
             if self.buckets.len() >= Self::PEERS {
                 return false;
             }
         }
-        let bucket = self.buckets.entry(peer).or_insert(Bucket { tokens: Bucket::FULL, at: mono });
-        bucket.tokens = bucket.filled(mono);
-        bucket.at = mono;
-        match bucket.tokens.checked_sub(1_000) {
-            Some(rest) => {
-                bucket.tokens = rest;
-                true
-            }
-            None => false,
-        }
+        let full = || TokenBucket::new(Self::BURST, Self::PER_SECOND, Duration::from_secs(1));
+        self.buckets.entry(peer).or_insert_with(full).take(1, now)
     }
 
     /// Forgets a peer that left.
