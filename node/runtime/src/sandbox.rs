@@ -31,7 +31,7 @@ pub(crate) fn settings_of(config: &Config) -> Settings {
 
 /// Tests the sandbox and the runner at startup and logs any failure, before a submission depends on
 /// them.
-pub(crate) async fn check_sandbox(sandbox: Sandbox, (limits, subnet): (Limits, Subnet)) {
+pub(crate) async fn check_sandbox(sandbox: Sandbox, limits: Limits, subnet: Subnet) {
     // Allow at least 30 s, because the machine is busy while the node starts.
     let limits = Limits { time: limits.time.max(Duration::from_secs(30)), ..limits };
     if let Err(fault) = Box::pin(sandbox.check(&limits, &subnet)).await {

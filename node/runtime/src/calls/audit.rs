@@ -147,7 +147,7 @@ impl Prober {
             Outcome::Unavailable if service.outage_counts(miner, source) => Some(Fault::Unserved),
             _ => return "excused",
         };
-        service.record_call(miner, source, (call.kind, user), fault);
+        service.record_call(miner, source, call.kind, user, fault);
         if fault.is_some() { "unserved" } else { "served" }
     }
 
@@ -164,7 +164,7 @@ impl Prober {
                 continue;
             };
             call_audited(label(source), if passed { "passed" } else { "rejected" });
-            self.workers.service().record_answer(miner, (kind, user), passed);
+            self.workers.service().record_answer(miner, kind, user, passed);
             judged.push(miner);
         }
         sleep(began.elapsed() * REST_FACTOR).await;

@@ -178,7 +178,8 @@ impl Prober {
     async fn make(
         &self,
         worker: &WorkerHandle,
-        (miner, source): (Hotkey, usize),
+        miner: Hotkey,
+        source: usize,
         time: Duration,
     ) -> Result<Probe, Unanswered> {
         let (subnet, mut seed) = (self.dispatcher.subnet(), [0; 32]);
@@ -198,7 +199,8 @@ impl Prober {
     async fn answered(
         &self,
         worker: &WorkerHandle,
-        (miner, source): (Hotkey, usize),
+        miner: Hotkey,
+        source: usize,
         time: Duration,
     ) -> Result<(Probe, Output), Unanswered> {
         let mut faults = Vec::new();
@@ -206,7 +208,7 @@ impl Prober {
             if attempt > 0 {
                 sleep(self.dispatcher.subnet().epoch / 8).await;
             }
-            let probe = self.make(worker, (miner, source), time).await?;
+            let probe = self.make(worker, miner, source, time).await?;
             let late =
                 || Unanswered::Loaded(ProbeFailure::Unserved, "it did not answer in time".into());
             match timeout(time, self.send(&probe)).await.unwrap_or_else(|_| Err(late())) {
@@ -230,7 +232,7 @@ impl Prober {
         source: usize,
     ) -> Result<Result<(), String>, Unanswered> {
         let time = self.dispatcher.subnet().epoch.max(TIME_MIN);
-        let (probe, output) = self.answered(worker, (miner, source), time).await?;
+        let (probe, output) = self.answered(worker, miner, source, time).await?;
         let (cut, output) =
             (output.reasons().is_err(), serde_json::from_slice(&output.to_result()));
         let call = ScoreProbe {

@@ -93,7 +93,7 @@ impl CallServer {
             let facts = self.outbound.facts();
             match self.admit(from, &head, &facts) {
                 Ok((head, permit)) => {
-                    drop(tokio::spawn(Arc::clone(&self).serve(call, (from, head), permit, facts)))
+                    drop(tokio::spawn(Arc::clone(&self).serve(call, from, head, permit, facts)))
                 }
                 Err(failure) => {
                     miner_call_ended(Err(failure));
@@ -139,7 +139,8 @@ impl CallServer {
     async fn serve(
         self: Arc<Self>,
         call: Call,
-        (from, head): (Hotkey, Head),
+        from: Hotkey,
+        head: Head,
         permit: Permit,
         facts: Arc<Facts>,
     ) {

@@ -202,7 +202,8 @@ impl Service {
         &self,
         miner: Hotkey,
         source: usize,
-        (kind, user): (Kind, u16),
+        kind: Kind,
+        user: u16,
         fault: Option<Fault>,
     ) {
         let mut records = self.records();
@@ -214,7 +215,7 @@ impl Service {
     }
 
     /// Records the verdict on the answer to a user's call.
-    pub(super) fn record_answer(&self, miner: Hotkey, (kind, user): (Kind, u16), passed: bool) {
+    pub(super) fn record_answer(&self, miner: Hotkey, kind: Kind, user: u16, passed: bool) {
         self.records().entry(miner).or_default().evidence.add_answer(kind, user, passed);
     }
 

@@ -14,7 +14,8 @@ use ganglion_types::{Canonical as _, Item, limits, proto};
 /// by descending incentive. If no miner answers, the result is an empty list when most of the
 /// reached miners refused the input, and an error otherwise.
 pub(crate) async fn ask(
-    (client, dispatcher): (&TaskClient, &Dispatcher),
+    client: &TaskClient,
+    dispatcher: &Dispatcher,
     input: &[u8],
     miners: u16,
     limit: Duration,
@@ -22,7 +23,7 @@ pub(crate) async fn ask(
     let (wanted, deadline) = (usize::from(miners.clamp(1, MINERS_MAX)), Instant::now() + limit);
     let mut search = dispatcher.search_for_task(miners, limit);
     let attempt = |lease: Lease| async move {
-        let result = exchange((client, dispatcher), lease.miner, input, deadline).await;
+        let result = exchange(client, dispatcher, lease.miner, input, deadline).await;
         (lease, result)
     };
     let (mut running, mut answers, mut failures) =
@@ -70,7 +71,8 @@ pub(crate) async fn ask(
 }
 
 async fn exchange(
-    (client, dispatcher): (&TaskClient, &Dispatcher),
+    client: &TaskClient,
+    dispatcher: &Dispatcher,
     miner: Miner,
     input: &[u8],
     deadline: Instant,

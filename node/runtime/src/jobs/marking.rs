@@ -2,23 +2,23 @@
 
 use ganglion_services::rounds::Cause;
 use ganglion_subnet::{JobId, Response};
-use ganglion_types::{Digest, Payload};
+use ganglion_types::Payload;
 use ganglion_worker::protocol::SAMPLING;
 use tokio::time::Instant;
 
 use super::JobContext;
 use super::scoring::Scores;
-use super::validating::Made;
+use super::validating::{Draw, Made};
 
 impl JobContext {
-    /// Regenerates another validator's tasks from `seed`. Returns one bundle reference if
+    /// Regenerates another validator's tasks from its seed. Returns one bundle reference if
     /// `as_bundle` is set, and otherwise one digest per task. Returns `None` if the tasks cannot be
     /// marked.
     pub(super) async fn redraw(
         &self,
         job: JobId,
-        seed: (Digest, u32),
-        (count, as_bundle): (u32, bool),
+        draw: Draw,
+        as_bundle: bool,
         deadline: Instant,
     ) -> Option<Vec<Payload>> {
         let worker = self.workers.scorer()?;
@@ -27,7 +27,7 @@ impl JobContext {
             self.problem(Cause::NotMarked, message.into());
             return None;
         }
-        let (inputs, secrets) = match self.draw(worker, seed, count, deadline).await {
+        let (inputs, secrets) = match self.draw(worker, draw, deadline).await {
             Ok(drawn) => drawn,
             Err(error) => {
                 let message =
@@ -41,7 +41,7 @@ impl JobContext {
         } else {
             self.digests(&inputs).await.ok()?
         };
-        self.keep_made(Made::new(job, false, (inputs, secrets)));
+        self.keep_made(Made::new(job, false, inputs, secrets));
         Some(payloads)
     }
 

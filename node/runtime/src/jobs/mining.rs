@@ -66,7 +66,7 @@ impl JobContext {
         let mut batch = Batch { caller, inputs, bundle: None, deadline, harmless, crashed };
         match self.prepare(worker, &mut batch, count).await {
             Ok(at_once) => tokio::select! {
-                () = self.answer_all(worker, &batch, (count, at_once), &mut answers) => {}
+                () = self.answer_all(worker, &batch, count, at_once, &mut answers) => {}
                 never = self.guard_round(deadline) => match never {},
             },
             Err(failure) => self.failed(count, failure),
@@ -118,7 +118,8 @@ impl JobContext {
         &self,
         worker: &WorkerHandle,
         batch: &Batch<'_>,
-        (count, at_once): (usize, usize),
+        count: usize,
+        at_once: usize,
         answers: &mut BundleWriter,
     ) {
         let call = |task| async move {

@@ -26,7 +26,7 @@ use ganglion_worker::{Launch, WorkerError, WorkerHandle};
 use tokio::sync::{RwLock, Semaphore, SemaphorePermit, mpsc};
 use tokio::time::Instant;
 
-use self::validating::Made;
+use self::validating::{Draw, Made};
 pub use self::weighing::feature_conflict;
 use crate::blobs::Blobs;
 use crate::bundles::{Bundle, Fetcher};
@@ -113,7 +113,7 @@ impl JobContext {
         let done = match job {
             Job::MakeTasks { job, seed, round, count } => {
                 let deadline = after(self.schedule().commit);
-                let inputs = self.make_tasks(job, (seed, round), count, deadline).await;
+                let inputs = self.make_tasks(job, Draw { seed, round, count }, deadline).await;
                 let launch = self.workers.scorer().map(WorkerHandle::launch);
                 if inputs.is_empty() && launch.is_some_and(|one| !matches!(one, Launch::Run(_))) {
                     Input::Extension(InputExtension::Abstain)
@@ -127,7 +127,7 @@ impl JobContext {
             }
             Job::Fetch { job, made, miner, digest, size, deadline_ms } => {
                 let outputs =
-                    self.fetch_answers(made, miner, (digest, size), after(deadline_ms)).await;
+                    self.fetch_answers(made, miner, digest, size, after(deadline_ms)).await;
                 Input::Fetched { job, outputs }
             }
             Job::Score { job, made, responses, deadline_ms } if self.is_competition() => {
@@ -141,7 +141,7 @@ impl JobContext {
                 let ends = weigher.map_or(deadline, |_| weighing::scoring_ends(deadline));
                 let (scores, factors) = self.score(made, &responses, ends).await;
                 if let Some(worker) = weigher {
-                    let weighed = self.weigh(worker, job, (&responses, &scores), deadline).await;
+                    let weighed = self.weigh(worker, job, &responses, &scores, deadline).await;
                     hand_over(&self.driver, &self.view, since, Input::Extension(weighed));
                 }
                 if !factors.is_empty() {
@@ -155,7 +155,8 @@ impl JobContext {
                 Input::Scored { job, scores }
             }
             Job::Redraw { job, seed, round, count, as_bundle, deadline_ms } => {
-                let drawn = self.redraw(job, (seed, round), (count, as_bundle), after(deadline_ms));
+                let drawn =
+                    self.redraw(job, Draw { seed, round, count }, as_bundle, after(deadline_ms));
                 Input::Redrawn { job, inputs: drawn.await.unwrap_or_default() }
             }
             Job::Mark { job, made, tasks, responses, deadline_ms } => {

@@ -15,6 +15,15 @@ use tokio::time::Instant;
 use super::{CALL_BYTES, JobContext, SHARED_BYTES, calls_at_once, feature_conflict};
 use crate::bundles::{Audience, Bundle, BundleWriter, FetchError, SpoolError, Wanted};
 
+/// The values from which a worker generates a round's tasks.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Draw {
+    pub(super) seed: Digest,
+    pub(super) round: u32,
+    /// The number of tasks.
+    pub(super) count: u32,
+}
+
 /// A round's tasks, and the answers that were fetched for them.
 #[derive(Debug)]
 pub(super) struct Made {
@@ -27,7 +36,7 @@ pub(super) struct Made {
 }
 
 impl Made {
-    pub(super) fn new(job: JobId, is_own: bool, (inputs, secrets): (Arc<Bundle>, Bundle)) -> Self {
+    pub(super) fn new(job: JobId, is_own: bool, inputs: Arc<Bundle>, secrets: Bundle) -> Self {
         Self { job, is_own, inputs, secrets, answers: Mutex::default() }
     }
 
@@ -52,8 +61,7 @@ impl JobContext {
     pub(super) async fn make_tasks(
         &self,
         job: JobId,
-        seed: (Digest, u32),
-        count: u32,
+        draw: Draw,
         deadline: Instant,
     ) -> Vec<Payload> {
         // Free the spool space of the previous round's bundles first.
@@ -65,11 +73,11 @@ impl JobContext {
         self.view.set_worker(worker);
         worker.configure(self.state.task_params().map(worker_params));
         let made = async {
-            let (inputs, secrets) = self.draw(worker, seed, count, deadline).await?;
+            let (inputs, secrets) = self.draw(worker, draw, deadline).await?;
             let payloads = self.publishable_tasks(&inputs).await.map_err(SpoolError::from)?;
             self.blobs.bundles.set_samples(Arc::clone(&inputs));
-            self.keep_made(Made::new(job, true, (inputs, secrets)));
-            self.report(|round| round.made(count));
+            self.keep_made(Made::new(job, true, inputs, secrets));
+            self.report(|round| round.made(draw.count));
             self.workers.service().follow(&self.state);
             self.workers.service().round_began.notify_one();
             Ok(payloads)
@@ -85,10 +93,10 @@ impl JobContext {
     pub(super) async fn draw(
         &self,
         worker: &WorkerHandle,
-        (seed, round): (Digest, u32),
-        count: u32,
+        draw: Draw,
         deadline: Instant,
     ) -> Result<(Arc<Bundle>, Bundle), MakeError> {
+        let Draw { seed, round, count } = draw;
         calls_at_once(worker, deadline).await?;
         if let Some(conflict) = feature_conflict(worker, self.state.hyperparameters()) {
             return Err(MakeError::Conflict(conflict));
@@ -173,7 +181,8 @@ impl JobContext {
         &self,
         made: JobId,
         miner: Hotkey,
-        (digest, size): (Digest, u64),
+        digest: Digest,
+        size: u64,
         deadline: Instant,
     ) -> Vec<Payload> {
         let Some(made) = self.made_by(made) else { return Vec::new() };

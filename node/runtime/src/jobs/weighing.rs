@@ -80,7 +80,8 @@ impl JobContext {
         &self,
         worker: &WorkerHandle,
         job: JobId,
-        (responses, scores): (&[Response], &Scores),
+        responses: &[Response],
+        scores: &Scores,
         deadline: Instant,
     ) -> InputExtension {
         let means = self.means(responses, scores);

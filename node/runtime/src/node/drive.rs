@@ -25,7 +25,10 @@ use ganglion_subnet::runner::Stopped;
 use ganglion_subnet::{Input, Participant};
 use ganglion_types::{Hotkey, Manifest, SubnetId, proto};
 
-use super::{NodeError, Opened, open_store, open_to_sign, show_forks, stopped, take_up};
+use super::{
+    NodeError, OpenedStore, Restored, open_store, open_to_sign, restore_participant, show_forks,
+    stopped,
+};
 use crate::driver::{self, DriverMessage};
 use crate::host::{NodeHost, Parts, Rest};
 use crate::signatures::CheckedEpochs;
@@ -42,13 +45,13 @@ const READERS_TRIES: u32 = 50;
 const LOG_EVERY: Duration = Duration::from_secs(60);
 
 /// The state that the driver thread needs to reopen the store and restart the participant.
-pub(super) struct Drive {
+pub(super) struct DriverThread {
     pub(super) dir: PathBuf,
     pub(super) manifest: Arc<Manifest>,
     pub(super) me: Hotkey,
-    pub(super) who: Who,
-    pub(super) library: SharedReader,
-    pub(super) mail: Receiver<DriverMessage>,
+    pub(super) identity: Who,
+    pub(super) reader: SharedReader,
+    pub(super) mailbox: Receiver<DriverMessage>,
     pub(super) checked: Arc<CheckedEpochs>,
     pub(super) history_epochs: Option<u64>,
 }
@@ -61,7 +64,26 @@ enum Waited {
     Stop,
 }
 
-impl Drive {
+/// The outcome of an attempt to resume after a suspension.
+enum Reopened {
+    Resumed {
+        participant: Box<Participant>,
+        host: Box<NodeHost>,
+    },
+    /// The error is transient, and `rest` is returned for another attempt.
+    Retry {
+        rest: Box<Rest>,
+        error: NodeError,
+    },
+}
+
+impl Reopened {
+    fn retry(rest: Rest, error: NodeError) -> Self {
+        Self::Retry { rest: Box::new(rest), error }
+    }
+}
+
+impl DriverThread {
     /// Runs the participant until the node is asked to stop or a fatal error occurs.
     ///
     /// # Errors
@@ -72,7 +94,7 @@ impl Drive {
             participant.use_signature_cache(Arc::clone(&self.checked) as _);
             host.keep_history(self.history_epochs);
             let clock = host.clock();
-            let (ended, result) = driver::run(participant, host, &self.mail, clock);
+            let (ended, result) = driver::run(participant, host, &self.mailbox, clock);
             let reason = match &result {
                 Err(Stopped::Store(error)) if error.is_full() => error.to_string(),
                 _ => return stopped(result, ended.view()),
@@ -89,10 +111,10 @@ impl Drive {
                 // some space.
                 take_ballast(&self.dir);
                 match self.reopen(rest)? {
-                    Ok(again) => break again,
-                    Err((given_back, error)) => {
+                    Reopened::Resumed { participant, host } => break (*participant, *host),
+                    Reopened::Retry { rest: returned, error } => {
                         tracing::warn!(target: LOG, %error, "cannot reopen the store yet");
-                        rest = given_back;
+                        rest = *returned;
                         // If readers still lock the old store, admit no new ones, or the lock might
                         // never be released.
                         if !matches!(error, NodeError::Open(OpenError::Locked { .. })) {
@@ -109,15 +131,15 @@ impl Drive {
     /// If that is not possible, as on a read-only medium, the existing reader is kept.
     fn open_to_read(&self, view: &View) -> Option<Store> {
         let has_room = Repair::drop_ballast(&self.dir).unwrap_or(false);
-        if !has_room && self.library.reader().is_some() {
+        if !has_room && self.reader.reader().is_some() {
             return None;
         }
-        self.library.close();
+        self.reader.close();
         for _ in 0..READERS_TRIES {
             view.turn();
             match open_store(&self.dir, &self.manifest.subnet_id(), &self.me) {
-                Ok((store, ..)) => {
-                    self.library.open(store.reader().clone());
+                Ok(OpenedStore { store, .. }) => {
+                    self.reader.open(store.reader().clone());
                     return Some(store);
                 }
                 // A reader still holds the old store open.
@@ -137,11 +159,11 @@ impl Drive {
         let (mut tried, mut told) = (Instant::now(), Instant::now());
         loop {
             rest.view.turn();
-            match self.mail.recv_timeout(Duration::from_millis(200)) {
+            match self.mailbox.recv_timeout(Duration::from_millis(200)) {
                 Ok(DriverMessage::Stop) | Err(RecvTimeoutError::Disconnected) => {
                     return Waited::Stop;
                 }
-                Ok(mail) => decline(rest, mail),
+                Ok(message) => decline(rest, message),
                 Err(RecvTimeoutError::Timeout) => {}
             }
             if tried.elapsed() < PROBE_EVERY {
@@ -159,33 +181,31 @@ impl Drive {
         }
     }
 
-    /// Opens the store and restores the participant as at startup. The inner error is transient,
-    /// and returns `rest` for another attempt. The outer error is fatal.
-    #[expect(
-        clippy::type_complexity,
-        reason = "either the resumed participant or the state for a retry"
-    )]
-    fn reopen(
-        &self,
-        rest: Rest,
-    ) -> Result<Result<(Participant, NodeHost), (Rest, NodeError)>, NodeError> {
-        self.library.close();
+    /// Opens the store and restores the participant as at startup. A returned error is fatal.
+    fn reopen(&self, rest: Rest) -> Result<Reopened, NodeError> {
+        self.reader.close();
         let opened = open_renewed(&self.dir, &self.manifest.subnet_id(), &self.me);
-        let (mut store, found, _) = match opened {
+        let OpenedStore { mut store, recovered, .. } = match opened {
             Ok(opened) => opened,
-            Err(error) if may_pass(&error) => return Ok(Err((rest, error))),
+            Err(error) if may_pass(&error) => return Ok(Reopened::retry(rest, error)),
             Err(error) => return Err(error),
         };
-        let state = match restart::recover(&mut store, &found, &self.manifest) {
+        let state = match restart::recover(&mut store, &recovered, &self.manifest) {
             Ok(state) => state,
             Err(RestartError::Store(error)) if error.is_full() => {
-                return Ok(Err((rest, error.into())));
+                return Ok(Reopened::retry(rest, error.into()));
             }
             Err(error) => return Err(error.into()),
         };
-        let taken = take_up(&store, found, state.clone(), &self.manifest, self.who.clone());
-        let (participant, forks) = match taken {
-            Err(error) if may_pass(&error) => return Ok(Err((rest, error))),
+        let restored = restore_participant(
+            &store,
+            recovered,
+            state.clone(),
+            &self.manifest,
+            self.identity.clone(),
+        );
+        let Restored { participant, forks } = match restored {
+            Err(error) if may_pass(&error) => return Ok(Reopened::retry(rest, error)),
             other => other?,
         };
         let reader = store.reader().clone();
@@ -194,7 +214,7 @@ impl Drive {
             view.state = Arc::new(state);
             view.storage = None;
         });
-        self.library.open(reader);
+        self.reader.open(reader);
         metrics::suspended(false);
         // Wait for a fresh peer list. The current one may omit a peer whose connect event was
         // dropped during the suspension.
@@ -206,13 +226,13 @@ impl Drive {
             host.push(Input::Connected(peer.hotkey));
         }
         tracing::info!(target: LOG, "the disk is writable again and the store is open: resuming");
-        Ok(Ok((participant, host)))
+        Ok(Reopened::Resumed { participant: Box::new(participant), host: Box::new(host) })
     }
 }
 
 /// Rewrites the files that a failed write may have left unsynced, then opens the store with the
 /// startup checks. Its slashing-protection data may have been exported while it was closed.
-fn open_renewed(dir: &Path, subnet: &SubnetId, me: &Hotkey) -> Result<Opened, NodeError> {
+fn open_renewed(dir: &Path, subnet: &SubnetId, me: &Hotkey) -> Result<OpenedStore, NodeError> {
     Repair::open(dir, *subnet.as_bytes())?.renew()?;
     open_to_sign(dir, subnet, me)
 }
@@ -255,8 +275,8 @@ fn suspend(rest: &Rest, reason: &str) {
 
 /// Handles a message during a suspension: refuses requests and submissions, and ignores everything
 /// else.
-fn decline(rest: &Rest, mail: DriverMessage) {
-    match mail {
+fn decline(rest: &Rest, message: DriverMessage) {
+    match message {
         DriverMessage::Gossip { token, .. } => rest.network.verdict(token, p2p::Verdict::Ignore),
         DriverMessage::Request { token, .. } => {
             let refused = proto::Refused { code: 1, reason: "the disk takes no writes".into() };
@@ -290,24 +310,23 @@ mod tests {
         let (manifest, me) = (Arc::clone(state.manifest()), hotkey.hotkey());
         let subnet = *manifest.subnet_id().as_bytes();
         Store::init(dir.path(), subnet).unwrap();
-        let library =
-            SharedReader::new(Store::open(dir.path(), subnet).unwrap().0.reader().clone());
-        let (dir, who) = (dir.path().to_owned(), parts::who(&hotkey, Behaviour::Honest));
-        let (_driver, mail) = crate::driver::Driver::channel();
-        let drive = Drive {
+        let reader = SharedReader::new(Store::open(dir.path(), subnet).unwrap().0.reader().clone());
+        let (dir, identity) = (dir.path().to_owned(), parts::identity(&hotkey, Behaviour::Honest));
+        let (_driver, mailbox) = crate::driver::Driver::channel();
+        let thread = DriverThread {
             dir,
             manifest,
             me,
-            who,
-            library: library.clone(),
-            mail,
+            identity,
+            reader: reader.clone(),
+            mailbox,
             checked: Arc::default(),
             history_epochs: None,
         };
         let view = View::new(me, state);
-        assert!(drive.open_to_read(&view).is_none(), "no room, and the old reader is as good");
-        library.close();
-        assert!(drive.open_to_read(&view).is_some() && library.reader().is_some());
+        assert!(thread.open_to_read(&view).is_none(), "no room, and the old reader is as good");
+        reader.close();
+        assert!(thread.open_to_read(&view).is_some() && reader.reader().is_some());
     }
 
     #[test]

@@ -21,7 +21,7 @@ use metrics_exporter_prometheus::PrometheusHandle;
 use tokio::sync::{mpsc, oneshot};
 
 use super::NodeError;
-use super::listeners::Listeners;
+use super::listeners::{Listeners, Services};
 use crate::snapshots::{Checkpoint, join};
 
 /// The error message for submissions and external tasks while the node is joining.
@@ -57,7 +57,10 @@ pub(super) struct Joining<'a> {
 }
 
 /// The state that a node starts from, and the peers already connected at that point.
-pub(super) type Begun = (State, BTreeSet<Hotkey>);
+pub(super) struct StartingPoint {
+    pub(super) state: State,
+    pub(super) connected: BTreeSet<Hotkey>,
+}
 
 impl Joining<'_> {
     /// Fetches a snapshot and initialises the store from it. Returns `None` if `shutdown` completes
@@ -68,14 +71,14 @@ impl Joining<'_> {
         events: &mut mpsc::Receiver<p2p::Event>,
         records: &mpsc::Sender<Item>,
         shutdown: Pin<&mut (impl Future<Output = ()> + Send)>,
-    ) -> Result<Option<Begun>, NodeError> {
+    ) -> Result<Option<StartingPoint>, NodeError> {
         let genesis = State::genesis(Arc::clone(self.manifest));
         let view = View::new(self.me, genesis.map_err(|_| JoinError::Manifest)?);
         view.update(|view| view.phase = "joining");
         let reader = self.store.reader().clone();
         let context = context(view.clone(), reader, self.network.clone(), self.metrics);
         let (stop, stopped) = oneshot::channel::<()>();
-        let serving = listeners.serve(context, (http::Router::new(), None, None), async {
+        let serving = listeners.serve(context, Services::default(), async {
             let _ = stopped.await;
         })?;
         let mismatches = watch_mismatches(view.clone(), self.network);
@@ -97,7 +100,7 @@ impl Joining<'_> {
         let _ = serving.await;
         let Some(((loaded, parts), connected)) = joined? else { return Ok(None) };
         restart::begin_with(self.store, &loaded, &parts)?;
-        Ok(Some((loaded.state, connected)))
+        Ok(Some(StartingPoint { state: loaded.state, connected }))
     }
 }
 

@@ -25,6 +25,17 @@ pub(super) struct Listeners {
     publishing: Explorer,
 }
 
+/// The optional parts of an HTTP server. A node that is still joining has none of them.
+#[derive(Default)]
+pub(super) struct Services<'a> {
+    /// The routes of a program that embeds the node.
+    pub(super) routes: http::Router,
+    /// If `None`, connections to the gateway socket wait for a later server.
+    pub(super) gateway: Option<Gateway>,
+    /// Provides the stores of submissions and packages.
+    pub(super) workers: Option<&'a Workers>,
+}
+
 fn bind(address: SocketAddr) -> io::Result<(TcpListener, SocketAddr)> {
     let socket = http::bind(address)?.into_std()?;
     let bound = socket.local_addr()?;
@@ -64,14 +75,14 @@ impl Listeners {
         Ok(Self { api, api_address, gateway, explorer, api_hosts, gateway_hosts, publishing })
     }
 
-    /// Starts a server on these sockets. If `gateway` is `None`, connections to the gateway socket
-    /// wait for a later server.
+    /// Starts a server on these sockets.
     pub(super) fn serve(
         &self,
         mut context: http::Context,
-        (routes, gateway, workers): (http::Router, Option<Gateway>, Option<&Workers>),
+        services: Services<'_>,
         shutdown: impl Future<Output = ()> + Send + 'static,
     ) -> Result<tokio::task::JoinHandle<io::Result<()>>, NodeError> {
+        let Services { routes, gateway, workers } = services;
         let share = |socket: &TcpListener| {
             let shared = socket.try_clone().and_then(tokio::net::TcpListener::from_std);
             shared.map_err(|source| NodeError::System { what: "cannot serve HTTP", source })

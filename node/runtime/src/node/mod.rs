@@ -11,6 +11,7 @@
 //! one of the tasks ends, the node stops and reports which. Shutdown order: HTTP, driver (after its
 //! current step), worker, network.
 
+mod background;
 mod drive;
 mod error;
 mod joining;
@@ -39,7 +40,7 @@ use ganglion_persist::restart::{self, Who};
 use ganglion_services::metrics;
 use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::view::View;
-use ganglion_storage::{OpenError, Recovered as Found, Store, StoreError, quarantine};
+use ganglion_storage::{OpenError, Recovered, Store, StoreError, quarantine};
 use ganglion_subnet::runner::Stopped;
 use ganglion_subnet::{Behaviour, Halt, Input, Job, Participant};
 use ganglion_types::{Hotkey, Item, Manifest, SubnetId};
@@ -47,10 +48,10 @@ use metrics_exporter_prometheus::PrometheusHandle;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinHandle;
 
-use self::drive::Drive;
-use self::joining::Joining;
-use self::listeners::Listeners;
-use self::parts::Beside;
+use self::background::BackgroundTasks;
+use self::drive::DriverThread;
+use self::joining::{Joining, StartingPoint};
+use self::listeners::{Listeners, Services};
 use crate::bridge::{self, Server};
 use crate::calls::Calls;
 use crate::driver::Driver;
@@ -84,12 +85,17 @@ pub struct Start {
     pub behaviour: Behaviour,
 }
 
-/// An open store, its contents at startup and, if the database had to be rebuilt from the
-/// certificate log, the error that caused this.
-type Opened = (Store, Found, Option<OpenError>);
+/// An open store and its contents at startup.
+#[derive(Debug)]
+struct OpenedStore {
+    store: Store,
+    recovered: Recovered,
+    /// The error that caused the database to be rebuilt from the certificate log, if any.
+    rebuilt: Option<OpenError>,
+}
 
 /// Opens the store. A damaged database is quarantined and rebuilt from the certificate log.
-fn open_store(dir: &Path, subnet: &SubnetId, me: &Hotkey) -> Result<Opened, NodeError> {
+fn open_store(dir: &Path, subnet: &SubnetId, me: &Hotkey) -> Result<OpenedStore, NodeError> {
     let open = || Store::open_for(dir, *subnet.as_bytes(), me.as_bytes());
     match open() {
         Err(error) if error.is_rebuildable() => {
@@ -98,18 +104,21 @@ fn open_store(dir: &Path, subnet: &SubnetId, me: &Hotkey) -> Result<Opened, Node
                 source,
             })?;
             tracing::warn!(target: LOG, %error, aside = %aside.display(), "rebuilding from the certificate log");
-            let (store, found) = open()?;
-            Ok((store, found, Some(error)))
+            let (store, recovered) = open()?;
+            Ok(OpenedStore { store, recovered, rebuilt: Some(error) })
         }
-        other => other.map(|(store, found)| (store, found, None)).map_err(NodeError::from),
+        other => {
+            let (store, recovered) = other?;
+            Ok(OpenedStore { store, recovered, rebuilt: None })
+        }
     }
 }
 
 /// Like `open_store`, but fails if the slashing-protection data was exported, because the key may
 /// then be signing elsewhere.
-fn open_to_sign(dir: &Path, subnet: &SubnetId, me: &Hotkey) -> Result<Opened, NodeError> {
+fn open_to_sign(dir: &Path, subnet: &SubnetId, me: &Hotkey) -> Result<OpenedStore, NodeError> {
     let opened = open_store(dir, subnet, me)?;
-    if opened.1.standing.is_retired() { Err(NodeError::Retired) } else { Ok(opened) }
+    if opened.recovered.standing.is_retired() { Err(NodeError::Retired) } else { Ok(opened) }
 }
 
 /// The state that a node recovers from disk at startup, before it sends or receives any message.
@@ -118,7 +127,7 @@ pub struct Resumed {
     /// The open store.
     pub store: Store,
     /// The store's contents at startup.
-    pub found: Found,
+    pub found: Recovered,
     /// The error that caused the database to be quarantined and rebuilt from the certificate log,
     /// if any.
     pub rebuilt: Option<OpenError>,
@@ -140,28 +149,35 @@ pub fn resume(
     manifest: &Arc<Manifest>,
     hotkey: &KeyPair,
 ) -> Result<Resumed, NodeError> {
-    let (mut store, found, rebuilt) = open_to_sign(dir, &manifest.subnet_id(), &hotkey.hotkey())?;
-    let state = restart::recover(&mut store, &found, manifest)?;
+    let OpenedStore { mut store, recovered, rebuilt } =
+        open_to_sign(dir, &manifest.subnet_id(), &hotkey.hotkey())?;
+    let state = restart::recover(&mut store, &recovered, manifest)?;
     let epoch = state.epoch().get();
-    let who = parts::who(hotkey, Behaviour::Honest);
-    let (participant, forks) = take_up(&store, found.clone(), state, manifest, who)?;
-    Ok(Resumed { store, found, rebuilt, epoch, forks: forks.len(), participant })
+    let identity = parts::identity(hotkey, Behaviour::Honest);
+    let Restored { participant, forks } =
+        restore_participant(&store, recovered.clone(), state, manifest, identity)?;
+    Ok(Resumed { store, found: recovered, rebuilt, epoch, forks: forks.len(), participant })
 }
 
-/// Restores the participant to its state when the previous process ended, and returns it with the
-/// known forks.
-fn take_up(
+/// A participant restored from the store, and the forks recorded there.
+struct Restored {
+    participant: Participant,
+    forks: Vec<KnownFork>,
+}
+
+/// Restores the participant to its state when the previous process ended.
+fn restore_participant(
     store: &Store,
-    found: Found,
+    recovered: Recovered,
     state: State,
     manifest: &Arc<Manifest>,
-    who: Who,
-) -> Result<(Participant, Vec<KnownFork>), NodeError> {
-    let past = restart::participant_past(store, found)?;
+    identity: Who,
+) -> Result<Restored, NodeError> {
+    let past = restart::participant_past(store, recovered)?;
     let forks = restart::known_forks(store)?;
     let reader = store.reader();
-    let participant = restart::participant(manifest, reader, (state, past), &forks, who)?;
-    Ok((participant, forks))
+    let participant = restart::participant(manifest, reader, (state, past), &forks, identity)?;
+    Ok(Restored { participant, forks })
 }
 
 /// Runs a node until `shutdown` completes.
@@ -186,12 +202,12 @@ pub async fn run_with(
         .map_err(|error| NodeError::Ended { task: "metrics", reason: error.to_string() })?;
     let disk = tokio::spawn(metrics::watch_disk(start.config.data_dir.clone()));
     let mut shutdown = std::pin::pin!(shutdown);
-    let Some(parts) = Box::pin(assemble(start, exporter.clone(), shutdown.as_mut())).await? else {
+    let Some(node) = Box::pin(assemble(start, exporter.clone(), shutdown.as_mut())).await? else {
         return Ok(());
     };
-    let routes = routes(&parts.context);
-    let announcing = tokio::spawn(relaunched::announce(parts.context.view.clone()));
-    let mut running = parts.begin(routes)?;
+    let routes = routes(&node.context);
+    let announcing = tokio::spawn(relaunched::announce(node.context.view.clone()));
+    let mut running = node.start(routes)?;
     let upkeep = tokio::spawn(metrics::upkeep(exporter));
     let outcome = running.until(shutdown).await;
     tracing::info!(target: LOG, "stopping");
@@ -206,18 +222,17 @@ pub async fn run_with(
 struct Assembly {
     participant: Participant,
     host: NodeHost,
-    drive: Drive,
+    driver_thread: DriverThread,
     driver: Driver,
     network: p2p::Handle,
     events: mpsc::Receiver<p2p::Event>,
-    records: mpsc::Sender<Item>,
-    jobs: mpsc::Receiver<Job>,
-    workers: Workers,
+    record_sender: mpsc::Sender<Item>,
+    job_receiver: mpsc::Receiver<Job>,
     server: Server,
     listeners: Listeners,
     calls: Calls,
     context: http::Context,
-    beside: Beside,
+    background: BackgroundTasks,
 }
 
 /// Builds a node's components. Returns `None` if `shutdown` completes while the node is joining
@@ -231,75 +246,78 @@ async fn assemble(
     let Start { config, manifest, hotkey, behaviour } = start;
     let manifest = Arc::new(manifest);
     let (subnet, me) = (manifest.subnet_id(), hotkey.hotkey());
-    let (mut store, found, _) = open_to_sign(&config.data_dir, &subnet, &me)?;
-    let history_epochs = parts::history_epochs(&config, &mut store, &found)?;
+    let OpenedStore { mut store, recovered, .. } = open_to_sign(&config.data_dir, &subnet, &me)?;
+    let history_epochs = parts::history_epochs(&config, &mut store, &recovered)?;
     drive::take_ballast(&config.data_dir);
-    let (network, mut events) =
-        p2p::start(parts::network_config(&config, &store, &hotkey, subnet)?).await?;
-    let (records, records_out) = mpsc::channel(RECORDS);
+
+    let network_config = parts::network_config(&config, &store, &hotkey, subnet)?;
+    let (network, mut events) = p2p::start(network_config).await?;
+    let (record_sender, record_receiver) = mpsc::channel(RECORDS);
     let listeners = Listeners::open(&config)?;
-    let api = listeners.api_address;
     let token = ApiToken::of(&config.data_dir)?;
-    let begun = match checkpoint_for(&config, &found) {
-        Some(checkpoint) => {
-            let (store, network, manifest) = (&mut store, &network, &manifest);
-            let metrics = exporter.clone();
-            let joining = Joining { store, network, manifest, me, checkpoint, metrics };
-            joining.run(&listeners, &mut events, &records, shutdown).await?
-        }
-        None => Some((restart::recover(&mut store, &found, &manifest)?, BTreeSet::new())),
+
+    let starting_point = if let Some(checkpoint) = checkpoint_for(&config, &recovered) {
+        let (store, network, manifest) = (&mut store, &network, &manifest);
+        let metrics = exporter.clone();
+        let joining = Joining { store, network, manifest, me, checkpoint, metrics };
+        joining.run(&listeners, &mut events, &record_sender, shutdown).await?
+    } else {
+        let state = restart::recover(&mut store, &recovered, &manifest)?;
+        Some(StartingPoint { state, connected: BTreeSet::new() })
     };
-    let Some((state, connected)) = begun else { return Ok(None) };
+    let Some(StartingPoint { state, connected }) = starting_point else { return Ok(None) };
+
     let view = View::new(me, state.clone());
     let workers = parts::workers(&config, &manifest, &view, &network)?;
-    let (driver, mail) = Driver::channel();
-    let (jobs_in, jobs) = mpsc::channel(jobs::JOBS_MAX);
-    let library = SharedReader::new(store.reader().clone());
-    let who = parts::who(&hotkey, behaviour);
-    let (participant, forks) = take_up(&store, found, state, &manifest, who.clone())?;
-    show_forks(&view, forks);
-    let host = parts::host(&config, store, &network, &view, (records_out, jobs_in));
-    let mut server = parts::server(&config, &hotkey, &manifest, workers.clone(), view);
-    let (dir, checked) = (config.data_dir.clone(), Arc::clone(&driver.checked));
-    let drive =
-        Drive { dir, manifest, me, who, library: library.clone(), mail, checked, history_epochs };
+    let (driver, mailbox) = Driver::channel();
+    let (job_sender, job_receiver) = mpsc::channel(jobs::JOBS_MAX);
+    let reader = SharedReader::new(store.reader().clone());
+    let identity = parts::identity(&hotkey, behaviour);
+    let restored = restore_participant(&store, recovered, state, &manifest, identity.clone())?;
+    show_forks(&view, restored.forks);
+    let host = parts::host(&config, store, &network, &view, record_receiver, job_sender);
+    let driver_thread = DriverThread {
+        dir: config.data_dir.clone(),
+        manifest: Arc::clone(&manifest),
+        me,
+        identity,
+        reader: reader.clone(),
+        mailbox,
+        checked: Arc::clone(&driver.checked),
+        history_epochs,
+    };
+
+    let mut server = parts::server(&config, &hotkey, &manifest, workers, view);
     let calls = Calls::new(&config, &server, &network)?;
-    let served = (&config, &server, &calls);
-    let mut context = parts::context(served, library, driver.clone(), network.clone(), exporter);
-    (context.token, context.hosts) = (Some(token), config.serving.api_hosts.clone());
-    let beside = parts::beside(
-        &config,
-        &drive.manifest,
-        &hotkey,
-        network.clone(),
-        (&mut server, &mut context),
-    );
+    let mut context = parts::context(&config, &server, &calls, reader, &driver, &network, exporter);
+    context.token = Some(token);
+    let background =
+        BackgroundTasks::new(&config, &manifest, &hotkey, &network, &mut server, &mut context);
     context.anchors.iter().for_each(|anchors| anchors.keep_entries(history_epochs));
     connected.into_iter().for_each(|peer| driver.input(Input::Connected(peer)));
-    tracing::info!(target: LOG, %api, hotkey = %me, subnet = %subnet, "running");
+    tracing::info!(target: LOG, api = %listeners.api_address, hotkey = %me, %subnet, "running");
     Ok(Some(Assembly {
-        participant,
+        participant: restored.participant,
         host,
-        drive,
+        driver_thread,
         driver,
         network,
         events,
-        records,
-        jobs,
-        workers,
+        record_sender,
+        job_receiver,
         server,
         listeners,
         calls,
         context,
-        beside,
+        background,
     }))
 }
 
 /// Returns the checkpoint to join from. A node with stored epochs ignores it and resumes from
 /// those.
-fn checkpoint_for(config: &Config, found: &Found) -> Option<Checkpoint> {
+fn checkpoint_for(config: &Config, recovered: &Recovered) -> Option<Checkpoint> {
     let checkpoint = config.checkpoint?;
-    if restart::is_fresh(found) {
+    if restart::is_fresh(recovered) {
         return Some(checkpoint);
     }
     tracing::info!(target: LOG, %checkpoint, "ignoring the checkpoint: this node can resume from its stored epochs");
@@ -321,15 +339,16 @@ struct Running {
     stop_serving: Option<oneshot::Sender<()>>,
     bridge: JoinHandle<String>,
     jobs: JoinHandle<()>,
-    beside: Vec<JoinHandle<()>>,
+    background: Vec<JoinHandle<()>>,
     gateway: Gateway,
     workers: Workers,
     network: p2p::Handle,
 }
 
 impl Assembly {
-    fn begin(self, routes: http::Router) -> Result<Running, NodeError> {
-        let Self { participant, host, drive, driver, network, server, workers, .. } = self;
+    fn start(self, routes: http::Router) -> Result<Running, NodeError> {
+        let Self { participant, host, driver_thread, driver, network, server, .. } = self;
+        let workers = server.workers.clone();
         let view = self.context.view.clone();
         let blobs = server.blobs.clone();
         let (ended, driver_ended) = oneshot::channel();
@@ -337,23 +356,29 @@ impl Assembly {
             .name("driver".into())
             .spawn(move || {
                 // The receiver lives as long as the node, so a send error can be ignored.
-                let _ = ended.send(drive.run(participant, host));
+                let _ = ended.send(driver_thread.run(participant, host));
             })
             .map_err(|source| NodeError::System {
                 what: "cannot start the driver thread",
                 source,
             })?;
         let gateway = self.calls.gateway.clone();
-        let beside = self.beside.start().into_iter().chain(self.calls.start()).collect();
+        let background = self.background.start().into_iter().chain(self.calls.start()).collect();
         let (stop_serving, stopped) = oneshot::channel::<()>();
-        let parts = (routes, Some(gateway.clone()), Some(&workers));
-        let serving = self.listeners.serve(self.context, parts, async {
+        let services = Services { routes, gateway: Some(gateway.clone()), workers: Some(&workers) };
+        let serving = self.listeners.serve(self.context, services, async {
             let _ = stopped.await;
         })?;
         let bridge =
-            bridge::run(self.events, network.clone(), driver.clone(), self.records, server);
-        let jobs =
-            jobs::run(self.jobs, workers.clone(), driver.clone(), network.clone(), blobs, view);
+            bridge::run(self.events, network.clone(), driver.clone(), self.record_sender, server);
+        let jobs = jobs::run(
+            self.job_receiver,
+            workers.clone(),
+            driver.clone(),
+            network.clone(),
+            blobs,
+            view,
+        );
         Ok(Running {
             driver,
             driver_ended,
@@ -362,7 +387,7 @@ impl Assembly {
             stop_serving: Some(stop_serving),
             bridge: tokio::spawn(bridge),
             jobs: tokio::spawn(jobs),
-            beside,
+            background,
             gateway,
             workers,
             network,
@@ -411,14 +436,14 @@ impl Running {
             let _ = tokio::time::timeout(Duration::from_secs(2), &mut self.driver_ended).await;
         }
         self.jobs.abort();
-        self.beside.iter().for_each(JoinHandle::abort);
+        self.background.iter().for_each(JoinHandle::abort);
         self.gateway.save_usage();
         if let Some(worker) = self.workers.running() {
             let _ = tokio::time::timeout(Duration::from_secs(1), worker.stop()).await;
         }
         self.network.shutdown();
         // A task that is still running would panic on a timer of the stopping runtime.
-        let aborted = futures::future::join_all(self.beside);
+        let aborted = futures::future::join_all(self.background);
         let _ = tokio::time::timeout(Duration::from_millis(500), aborted).await;
         if !self.bridge.is_finished() {
             let _ = tokio::time::timeout(Duration::from_millis(500), self.bridge).await;

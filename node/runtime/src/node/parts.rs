@@ -9,20 +9,15 @@ use ganglion_http as http;
 use ganglion_p2p as p2p;
 use ganglion_persist::restart::RestartError;
 use ganglion_persist::restart::Who;
-use ganglion_services::anchors::{Anchors, Exchange};
 use ganglion_services::metrics::DriverMetrics;
-use ganglion_services::registry_watcher::RegistryWatcher;
 use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::tasks::TaskClient;
 use ganglion_services::view::View;
-use ganglion_services::{anchors, registry_watcher};
-use ganglion_storage::Recovered as Found;
-use ganglion_storage::Store;
+use ganglion_storage::{Recovered, Store};
 use ganglion_subnet::{Behaviour, Job};
 use ganglion_types::{Canonical as _, Item, Manifest, Role, SubnetId, limits};
 use metrics_exporter_prometheus::PrometheusHandle;
 use tokio::sync::mpsc;
-use tokio::task::JoinHandle;
 
 use super::serving::Tasks;
 use super::{NodeError, SEED_CHAINS, worker_health};
@@ -38,64 +33,14 @@ use crate::sandbox::{check_sandbox, sandbox_of};
 use crate::submissions::{self, Submissions};
 use crate::workers::{Setup, Workers, conditions, server_options};
 
-/// Log target, which operators name in `log_level`.
-const LOG: &str = "ganglion::node::parts";
-
-/// Background tasks on which the subnet's progress does not depend.
-pub(super) struct Beside {
-    anchoring: Option<anchors::Task>,
-    exchange: Option<Exchange>,
-    observer: Option<RegistryWatcher>,
-    submissions: Option<Submissions>,
-    packages: Option<Packages>,
-}
-
-impl Beside {
-    pub(super) fn start(self) -> Vec<JoinHandle<()>> {
-        let anchoring = self.anchoring.map(|task| tokio::spawn(task.run()));
-        let exchange = self.exchange.map(|task| tokio::spawn(task.run()));
-        let observer = self.observer.map(|task| tokio::spawn(task.run()));
-        let packages = self.packages.map(|task| tokio::spawn(task.follow_ledger()));
-        let submissions = self.submissions.map(|task| tokio::spawn(task.follow_ledger()));
-        [anchoring, exchange, observer, packages, submissions].into_iter().flatten().collect()
-    }
-}
-
-/// Creates the background tasks, and gives the peer request server and the HTTP context access to
-/// them.
-pub(super) fn beside(
-    config: &Config,
-    manifest: &Manifest,
-    hotkey: &KeyPair,
-    network: p2p::Handle,
-    (server, context): (&mut Server, &mut http::Context),
-) -> Beside {
-    let node = (server.subnet, context.library.clone(), context.view.clone());
-    let (anchors, anchoring) = anchors(config, hotkey, node);
-    let shelf = anchors.as_ref().and_then(Anchors::witness_logs).cloned();
-    let exchange = shelf.map(|shelf| Exchange::new(network, context.view.clone(), shelf));
-    server.anchors.clone_from(&anchors);
-    context.anchors = anchors;
-    let observer = start_registry_watcher(config, manifest, hotkey, context);
-    let packages = server.workers.packages().cloned();
-    context.registry = observer.as_ref().map(RegistryWatcher::seen);
-    Beside {
-        anchoring,
-        exchange,
-        observer,
-        packages,
-        submissions: server.workers.submissions().cloned(),
-    }
-}
-
 /// Returns the number of epochs of history to keep, or `None` to keep all.
 pub(super) fn history_epochs(
     config: &Config,
     store: &mut Store,
-    found: &Found,
+    recovered: &Recovered,
 ) -> Result<Option<u64>, NodeError> {
     let default =
-        ganglion_persist::history::default_history(store, found).map_err(RestartError::from)?;
+        ganglion_persist::history::default_history(store, recovered).map_err(RestartError::from)?;
     let epochs = match config.serving.history {
         History::Auto => default,
         History::All => None,
@@ -109,7 +54,8 @@ pub(super) fn host(
     store: Store,
     network: &p2p::Handle,
     view: &View,
-    (records, jobs): (mpsc::Receiver<Item>, mpsc::Sender<Job>),
+    records: mpsc::Receiver<Item>,
+    jobs: mpsc::Sender<Job>,
 ) -> NodeHost {
     NodeHost::new(host::Parts {
         store,
@@ -205,12 +151,13 @@ pub(super) fn workers(
     let workers = Workers::start(worker, manifest, setup, &program, &dir)?.with_model_server(model);
     workers.running().inspect(|worker| view.set_worker(worker));
     let sandbox = manifest.hyperparameters.extensions.competition.map(|_| sandbox_of(config));
-    if let Some((sandbox, conditions)) = sandbox.clone().zip(conditions(&now.state))
+    if let Some(sandbox) = sandbox.clone()
+        && let Some((limits, subnet)) = conditions(&now.state)
         && (role == Some(Role::Validator) || config.competition().host_leader)
         && !(crate::package::of(&now.state).is_some()
             && packages.is_some_and(|packages| packages.provides_runner()))
     {
-        tokio::spawn(check_sandbox(sandbox, conditions));
+        tokio::spawn(check_sandbox(sandbox, limits, subnet));
     }
     Ok(workers.with_sandbox(sandbox).with_submissions(submissions(config, view, network)))
 }
@@ -234,7 +181,8 @@ fn submissions(config: &Config, view: &View, network: &p2p::Handle) -> Option<Su
     Some(Submissions::open(&config.data_dir, options, view.clone(), network.clone()))
 }
 
-pub(super) fn who(hotkey: &KeyPair, behaviour: Behaviour) -> Who {
+/// Returns the keys and the behaviour with which the participant acts.
+pub(super) fn identity(hotkey: &KeyPair, behaviour: Behaviour) -> Who {
     Who {
         key: Some(hotkey.signing_key().clone()),
         seed_chains: (0..SEED_CHAINS).map(|index| hotkey.seed_chain_start(index)).collect(),
@@ -242,11 +190,14 @@ pub(super) fn who(hotkey: &KeyPair, behaviour: Behaviour) -> Who {
     }
 }
 
+/// Builds the HTTP context, as yet without the API token and the state of background tasks.
 pub(super) fn context(
-    (config, server, calls): (&Config, &Server, &Calls),
-    library: SharedReader,
-    driver: Driver,
-    network: p2p::Handle,
+    config: &Config,
+    server: &Server,
+    calls: &Calls,
+    reader: SharedReader,
+    driver: &Driver,
+    network: &p2p::Handle,
     metrics: PrometheusHandle,
 ) -> http::Context {
     let tasks = TaskClient {
@@ -258,65 +209,20 @@ pub(super) fn context(
     };
     http::Context {
         view: server.view.clone(),
-        library,
-        submit: Arc::new(driver),
+        library: reader,
+        submit: Arc::new(driver.clone()),
         tasks: Arc::new(Tasks {
             client: tasks,
             dispatcher: calls.dispatcher.clone(),
             own: server.blobs.bundles.clone(),
             leader: hosted_leader(config, server),
         }),
-        network: Arc::new(network),
+        network: Arc::new(network.clone()),
         worker: worker_health(server.workers.clone()),
         metrics,
         anchors: None,
         registry: None,
         token: None,
-        hosts: Vec::new(),
-    }
-}
-
-/// Creates the task that anchors certified epochs, if one is configured. On failure, logs the error
-/// and lets the node run without anchoring.
-fn anchors(
-    config: &Config,
-    hotkey: &KeyPair,
-    node: (SubnetId, SharedReader, View),
-) -> (Option<Anchors>, Option<anchors::Task>) {
-    match anchors::start((&config.anchor, &config.anchor_fees), &config.data_dir, hotkey, node) {
-        Ok(Some((anchors, task))) => (Some(anchors), Some(task)),
-        Ok(None) => (None, None),
-        Err(error) => {
-            tracing::error!(target: LOG, %error, "anchoring is disabled; the node continues without it");
-            (None, None)
-        }
-    }
-}
-
-/// Creates the task that reports an external chain's registrations to the subnet. Returns `None` if
-/// the subnet has no external registry, `registry_rpc` is not set, or the registry cannot be
-/// opened.
-fn start_registry_watcher(
-    config: &Config,
-    manifest: &Manifest,
-    hotkey: &KeyPair,
-    context: &http::Context,
-) -> Option<RegistryWatcher> {
-    let source = manifest.registry.as_ref()?;
-    let Some(rpc) = &config.registry_rpc else {
-        tracing::info!(
-            target: LOG, "registry_rpc is not set: this node relies on other members' observations of the registry"
-        );
-        return None;
-    };
-    match registry_watcher::open(source, rpc) {
-        Ok(source) => {
-            let (view, submit) = (context.view.clone(), Arc::clone(&context.submit));
-            Some(RegistryWatcher::new(source, view, submit, hotkey.clone()))
-        }
-        Err(error) => {
-            tracing::error!(target: LOG, %error, "cannot open the registry; the node continues without reading it");
-            None
-        }
+        hosts: config.serving.api_hosts.clone(),
     }
 }

@@ -56,7 +56,7 @@ impl http::AskMiners for Tasks {
     ) -> BoxFuture<'_, Result<TaskAnswers, String>> {
         Box::pin(async move {
             let asked =
-                crate::calls::tasks::ask((&self.client, &self.dispatcher), &input, miners, timeout);
+                crate::calls::tasks::ask(&self.client, &self.dispatcher, &input, miners, timeout);
             asked.await.map_err(|error| error.to_string())
         })
     }

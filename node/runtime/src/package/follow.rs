@@ -196,11 +196,12 @@ impl Packages {
         let runs_submissions = self.0.hosts_leader || is_validator;
         // Check only the current package: an upgrade's runner may depend on params that are not in
         // force yet.
-        if let Some((sandbox, conditions)) = installed.sandbox.clone().zip(conditions(&state))
+        if let Some(sandbox) = installed.sandbox.clone()
+            && let Some((limits, subnet)) = conditions(&state)
             && runs_submissions
             && super::of(&state) == Some(id)
         {
-            tokio::spawn(check_sandbox(sandbox, conditions));
+            tokio::spawn(check_sandbox(sandbox, limits, subnet));
         }
         self.note(&id.digest, |known| (known.installed, known.failure) = (Some(installed), None));
         Ok(())

@@ -76,8 +76,8 @@ fn users_calls_lower_a_factor_and_the_miner_is_told_why() {
     let miners = [(0, MINER), (1, cheat)].map(|(uid, hotkey)| Miner { uid, hotkey, incentive: 1 });
     for _ in 0..16 {
         assert!(service.query(&miners).urgent);
-        service.record_call(MINER, 0, (Kind::Long, 0), None);
-        service.record_call(cheat, 0, (Kind::Long, 0), Some(Fault::Unserved));
+        service.record_call(MINER, 0, Kind::Long, 0, None);
+        service.record_call(cheat, 0, Kind::Long, 0, Some(Fault::Unserved));
     }
     service.round_scored(|_| true);
     assert_eq!([MINER, cheat].map(|miner| service.factor(&miner).0), [1.0, FACTOR_MIN]);
@@ -107,7 +107,7 @@ fn factors_survive_a_restart_a_rotation_and_a_new_order_of_gateways() {
     };
     let (file, service) = start(&["a", "b"], &before);
     fail(&service, hotkey(3), 2, "cheap");
-    service.record_call(hotkey(3), 0, (Kind::Short, 0), None);
+    service.record_call(hotkey(3), 0, Kind::Short, 0, None);
     service.round_scored(|_| true);
     file.save(&service);
 

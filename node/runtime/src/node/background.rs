@@ -1,0 +1,111 @@
+//! Creates and starts the background tasks, on which the subnet's progress does not depend.
+
+use std::sync::Arc;
+
+use ganglion_config::keys::KeyPair;
+use ganglion_config::settings::Config;
+use ganglion_http as http;
+use ganglion_p2p as p2p;
+use ganglion_services::anchors::{self, Anchors, Exchange};
+use ganglion_services::registry_watcher::{self, RegistryWatcher};
+use ganglion_types::{Manifest, SubnetId};
+use tokio::task::JoinHandle;
+
+use crate::bridge::Server;
+use crate::package::Packages;
+use crate::submissions::Submissions;
+
+/// Log target, which operators name in `log_level`.
+const LOG: &str = "ganglion::node::parts";
+
+/// The background tasks that the settings and the subnet call for, not yet started.
+pub(super) struct BackgroundTasks {
+    anchoring: Option<anchors::Task>,
+    witness_exchange: Option<Exchange>,
+    registry_watcher: Option<RegistryWatcher>,
+    submissions: Option<Submissions>,
+    packages: Option<Packages>,
+}
+
+impl BackgroundTasks {
+    /// Creates the tasks, and gives the peer request server and the HTTP context access to them.
+    pub(super) fn new(
+        config: &Config,
+        manifest: &Manifest,
+        hotkey: &KeyPair,
+        network: &p2p::Handle,
+        server: &mut Server,
+        context: &mut http::Context,
+    ) -> Self {
+        let (anchors, anchoring) = open_anchors(config, hotkey, server.subnet, context).unzip();
+        let witness_logs = anchors.as_ref().and_then(Anchors::witness_logs).cloned();
+        let witness_exchange =
+            witness_logs.map(|logs| Exchange::new(network.clone(), context.view.clone(), logs));
+        server.anchors.clone_from(&anchors);
+        context.anchors = anchors;
+        let registry_watcher = open_registry_watcher(config, manifest, hotkey, context);
+        context.registry = registry_watcher.as_ref().map(RegistryWatcher::seen);
+        Self {
+            anchoring,
+            witness_exchange,
+            registry_watcher,
+            submissions: server.workers.submissions().cloned(),
+            packages: server.workers.packages().cloned(),
+        }
+    }
+
+    pub(super) fn start(self) -> Vec<JoinHandle<()>> {
+        let handles = [
+            self.anchoring.map(|task| tokio::spawn(task.run())),
+            self.witness_exchange.map(|task| tokio::spawn(task.run())),
+            self.registry_watcher.map(|task| tokio::spawn(task.run())),
+            self.packages.map(|task| tokio::spawn(task.follow_ledger())),
+            self.submissions.map(|task| tokio::spawn(task.follow_ledger())),
+        ];
+        handles.into_iter().flatten().collect()
+    }
+}
+
+/// Creates the task that anchors certified epochs, if one is configured. On failure, logs the error
+/// and lets the node run without anchoring.
+fn open_anchors(
+    config: &Config,
+    hotkey: &KeyPair,
+    subnet: SubnetId,
+    context: &http::Context,
+) -> Option<(Anchors, anchors::Task)> {
+    let settings = (&config.anchor, &config.anchor_fees);
+    let ledger = (subnet, context.library.clone(), context.view.clone());
+    anchors::start(settings, &config.data_dir, hotkey, ledger).unwrap_or_else(|error| {
+        tracing::error!(target: LOG, %error, "anchoring is disabled; the node continues without it");
+        None
+    })
+}
+
+/// Creates the task that reports an external chain's registrations to the subnet. Returns `None` if
+/// the subnet has no external registry, `registry_rpc` is not set, or the registry cannot be
+/// opened.
+fn open_registry_watcher(
+    config: &Config,
+    manifest: &Manifest,
+    hotkey: &KeyPair,
+    context: &http::Context,
+) -> Option<RegistryWatcher> {
+    let source = manifest.registry.as_ref()?;
+    let Some(rpc) = &config.registry_rpc else {
+        tracing::info!(
+            target: LOG, "registry_rpc is not set: this node relies on other members' observations of the registry"
+        );
+        return None;
+    };
+    match registry_watcher::open(source, rpc) {
+        Ok(source) => {
+            let (view, submit) = (context.view.clone(), Arc::clone(&context.submit));
+            Some(RegistryWatcher::new(source, view, submit, hotkey.clone()))
+        }
+        Err(error) => {
+            tracing::error!(target: LOG, %error, "cannot open the registry; the node continues without reading it");
+            None
+        }
+    }
+}
