@@ -169,7 +169,7 @@ async fn fetch(
     network: &ganglion_p2p::Handle,
     deadline: Instant,
 ) -> Result<Vec<u8>, BlobError> {
-    let not_given = |reason: String| BlobError::NotGiven { digest, reason };
+    let unavailable = |reason: String| BlobError::NotGiven { digest, reason };
     let limit = PAYLOAD_BYTES_MAX;
     let fits = usize::try_from(size).ok().filter(|size| *size <= limit);
     let size = fits.ok_or(BlobError::TooLarge { size, limit })?;
@@ -184,7 +184,7 @@ async fn fetch(
                 sleep(RETRY).await;
                 continue;
             }
-            Err(error) => return Err(not_given(error.to_string())),
+            Err(error) => return Err(unavailable(error.to_string())),
         };
         match response.response {
             // Short parts are rejected. The timeout applies per part, so a peer that sent one byte
@@ -195,9 +195,9 @@ async fn fetch(
                 bytes.extend_from_slice(&part.bytes);
             }
             Some(proto::response::Response::Blob(part)) if !part.bytes.is_empty() => {
-                return Err(not_given("a part has the wrong size".into()));
+                return Err(unavailable("a part has the wrong size".into()));
             }
-            _ => return Err(not_given("the peer does not have it".into())),
+            _ => return Err(unavailable("the peer does not have it".into())),
         }
     }
     if Digest::new(*blake3::hash(&bytes).as_bytes()) == digest {

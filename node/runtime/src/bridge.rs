@@ -24,7 +24,7 @@ pub use crate::task_server::Server;
 const LOG: &str = "ganglion::bridge";
 
 /// Interval between attempts to deliver backlogged events to the driver.
-const OFFER: Duration = Duration::from_millis(100);
+const RETRY_EVERY: Duration = Duration::from_millis(100);
 
 /// An event that must eventually reach the driver, which waits for each of its requests to complete
 /// and tracks the connected peers.
@@ -42,10 +42,10 @@ enum PeerEvent {
 }
 
 impl PeerEvent {
-    fn mail(self) -> DriverMessage {
+    fn to_message(self) -> DriverMessage {
         match self {
             Self::Ended { id, from, blamed } => {
-                DriverMessage::Response { id, from, response: (!blamed).then(not_the_peers) }
+                DriverMessage::Response { id, from, response: (!blamed).then(local_failure) }
             }
             Self::Connected(peer) => DriverMessage::Input(Input::Connected(peer)),
             Self::Disconnected(peer) => DriverMessage::Input(Input::Disconnected(peer)),
@@ -59,21 +59,21 @@ impl PeerEvent {
 struct Backlog(VecDeque<PeerEvent>);
 
 impl Backlog {
-    /// Sends `mail` to the driver. If the mailbox is full or older events are still queued, queues
+    /// Sends `message` to the driver. If the mailbox is full or older events are still queued, queues
     /// `peer_event`, its summary, instead.
-    fn forward(&mut self, driver: &Driver, peer_event: PeerEvent, mail: DriverMessage) {
+    fn forward(&mut self, driver: &Driver, peer_event: PeerEvent, message: DriverMessage) {
         self.offer(driver);
-        if self.0.is_empty() && driver.offer(mail) {
+        if self.0.is_empty() && driver.offer(message) {
             return;
         }
         // A disconnect cancels the same peer's queued connect event.
-        let came = match peer_event {
+        let queued_connect = match peer_event {
             PeerEvent::Disconnected(peer) => {
                 self.0.iter().position(|n| *n == PeerEvent::Connected(peer))
             }
             PeerEvent::Ended { .. } | PeerEvent::Connected(_) => None,
         };
-        if let Some(at) = came {
+        if let Some(at) = queued_connect {
             self.0.remove(at);
         } else {
             self.0.push_back(peer_event);
@@ -81,7 +81,7 @@ impl Backlog {
     }
 
     fn offer(&mut self, driver: &Driver) {
-        while self.0.front().is_some_and(|peer_event| driver.offer(peer_event.mail())) {
+        while self.0.front().is_some_and(|peer_event| driver.offer(peer_event.to_message())) {
             self.0.pop_front();
         }
     }
@@ -97,7 +97,7 @@ pub async fn run(
 ) -> String {
     let (calls, manifest) = (Calls::default(), ManifestServer::default());
     let mut backlog = Backlog::default();
-    let mut offers = tokio::time::interval(OFFER);
+    let mut offers = tokio::time::interval(RETRY_EVERY);
     offers.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         let event = tokio::select! {
@@ -136,21 +136,21 @@ pub async fn run(
             p2p::Event::Response { id, peer, result } => {
                 let blamed = !matches!(result, Ok(_) | Err(p2p::RequestError::Busy));
                 let peer_event = PeerEvent::Ended { id, from: peer, blamed };
-                let mail = match result {
+                let message = match result {
                     Ok(response) => {
                         DriverMessage::Response { id, from: peer, response: Some(response) }
                     }
-                    Err(_) => peer_event.mail(),
+                    Err(_) => peer_event.to_message(),
                 };
-                backlog.forward(&driver, peer_event, mail);
+                backlog.forward(&driver, peer_event, message);
             }
             p2p::Event::Connected { peer } => {
                 let peer_event = PeerEvent::Connected(peer);
-                backlog.forward(&driver, peer_event, peer_event.mail());
+                backlog.forward(&driver, peer_event, peer_event.to_message());
             }
             p2p::Event::Disconnected { peer } => {
                 let peer_event = PeerEvent::Disconnected(peer);
-                backlog.forward(&driver, peer_event, peer_event.mail());
+                backlog.forward(&driver, peer_event, peer_event.to_message());
             }
             p2p::Event::Record { record } => {
                 // The record is dropped if the store's queue is full. The peer sends a newer one
@@ -188,7 +188,7 @@ fn answer(
     let respond = |response| {
         network.respond(token, proto::Response { response: Some(response) });
     };
-    let place = || calls.admit(from, server.view.state().uid_of(&from).is_some());
+    let admit = || calls.admit(from, server.view.state().uid_of(&from).is_some());
     // The number of spawned tasks is bounded, because the network limits unanswered requests.
     let later = |response: BoxFuture<'static, Response>| {
         let network = network.clone();
@@ -199,21 +199,21 @@ fn answer(
     match request.request {
         Some(Request::Blob(request)) => respond(Response::Blob(server.blobs.part(&request))),
         Some(Request::Witness(asked)) => {
-            let Some(place) = place() else {
+            let Some(permit) = admit() else {
                 return respond(refusal(refused::BUSY, "busy; try again"));
             };
             let (anchors, network) = (server.anchors.clone(), network.clone());
             tokio::task::spawn_blocking(move || {
                 let response = witness(anchors.as_ref(), asked.from);
                 network.respond(token, proto::Response { response: Some(response) });
-                drop(place);
+                drop(permit);
             });
         }
         Some(Request::Task(call)) => {
             later(Box::pin(calls.clone().serve(server.clone(), from, call)))
         }
-        Some(Request::Sample(asked)) => match place() {
-            Some(place) => later(Box::pin(server.clone().sample(asked, place))),
+        Some(Request::Sample(asked)) => match admit() {
+            Some(permit) => later(Box::pin(server.clone().sample(asked, permit))),
             None => respond(refusal(refused::BUSY, "busy; try again")),
         },
         Some(Request::Bundle(asked)) => {
@@ -252,7 +252,7 @@ fn answer(
 
 /// Returns the placeholder response that the participant gets when this node could not send a
 /// request or had to drop the response. It does not count against the peer.
-pub(crate) fn not_the_peers() -> proto::Response {
+pub(crate) fn local_failure() -> proto::Response {
     proto::Response { response: Some(refusal(refused::OWN, "no room at this node")) }
 }
 
@@ -262,9 +262,9 @@ pub(crate) fn refusal(code: u32, reason: &str) -> proto::response::Response {
 
 /// Answers a witness request with a page of this node's anchor log, starting at entry `from`.
 fn witness(anchors: Option<&Anchors>, from: u64) -> proto::response::Response {
-    let told =
+    let result =
         anchors.map_or_else(|| Ok((0, Vec::new())), |anchors| anchors.entries(from, ENTRIES));
-    match told {
+    match result {
         Ok((count, entries)) => proto::response::Response::Witness(proto::Witness {
             count,
             entries: entries.iter().map(Entry::to_bytes).collect(),
@@ -284,7 +284,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_full_mailbox_delays_what_the_driver_must_hear_and_loses_none_of_it() {
+    async fn a_full_mailbox_delays_peer_events_and_loses_none() {
         let config = p2p::Config::new(SigningKey::from_bytes(&[1; 32]), SubnetId::new([1; 32]));
         let (network, _events) = p2p::start(config).await.unwrap();
         let asked = proto::request::Request::Status(proto::StatusRequest::default());
@@ -303,16 +303,16 @@ mod tests {
             PeerEvent::Disconnected(peer(3)),
         ];
         for peer_event in peer_event {
-            backlog.forward(&driver, peer_event, peer_event.mail());
+            backlog.forward(&driver, peer_event, peer_event.to_message());
         }
-        while let Ok(mail) = mailbox.try_recv() {
-            assert!(matches!(mail, DriverMessage::Input(Input::Started)));
+        while let Ok(message) = mailbox.try_recv() {
+            assert!(matches!(message, DriverMessage::Input(Input::Started)));
         }
         backlog.offer(&driver);
         assert!(matches!(
             mailbox.try_recv(),
             Ok(DriverMessage::Response { id: ended, response, .. })
-                if ended == id && response == Some(not_the_peers())
+                if ended == id && response == Some(local_failure())
         ));
         let gone = mailbox.try_recv();
         assert!(

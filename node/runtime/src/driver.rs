@@ -100,8 +100,8 @@ impl Driver {
     /// Creates the driver's mailbox, and returns its sending handle and its receiver.
     #[must_use]
     pub fn channel() -> (Self, Receiver<DriverMessage>) {
-        let (mailbox, mail) = sync_channel(MAILBOX);
-        (Self { mailbox, checked: Arc::default() }, mail)
+        let (mailbox, receiver) = sync_channel(MAILBOX);
+        (Self { mailbox, checked: Arc::default() }, receiver)
     }
 
     /// Sends an input to the driver. If the mailbox is full, the input is dropped and counted in a
@@ -112,8 +112,8 @@ impl Driver {
 
     /// Sends a message to the driver without blocking. Returns `false` if the driver has stopped or
     /// the mailbox is full. In the latter case the message is counted as lost in a metric.
-    pub fn send(&self, mail: DriverMessage) -> bool {
-        match self.mailbox.try_send(mail) {
+    pub fn send(&self, message: DriverMessage) -> bool {
+        match self.mailbox.try_send(message) {
             Ok(()) => true,
             Err(TrySendError::Full(_)) => {
                 metrics::counter!("ganglion_driver_mail_lost_total").increment(1);
@@ -125,20 +125,20 @@ impl Driver {
 
     /// Former name of [`Self::send`].
     #[deprecated(note = "renamed to `send`")]
-    pub fn mail(&self, mail: DriverMessage) -> bool {
-        self.send(mail)
+    pub fn mail(&self, message: DriverMessage) -> bool {
+        self.send(message)
     }
 
     /// Tries to send a message without blocking, and returns whether it was queued. A failure is
     /// not counted as a lost message, because the caller is expected to retry.
-    pub fn offer(&self, mail: DriverMessage) -> bool {
-        self.mailbox.try_send(mail).is_ok()
+    pub fn offer(&self, message: DriverMessage) -> bool {
+        self.mailbox.try_send(message).is_ok()
     }
 
     /// Sends a message to the driver, blocking the thread while the mailbox is full.
-    pub(crate) fn send_blocking(&self, mail: DriverMessage) {
+    pub(crate) fn send_blocking(&self, message: DriverMessage) {
         // An error means that the driver has ended.
-        let _ = self.mailbox.send(mail);
+        let _ = self.mailbox.send(message);
     }
 
     /// Submits an operation and waits for the result of its admission checks.
@@ -172,17 +172,17 @@ impl Driver {
 pub fn run(
     participant: Participant,
     host: NodeHost,
-    mail: &Receiver<DriverMessage>,
+    mailbox: &Receiver<DriverMessage>,
     clock: Clock,
 ) -> (NodeHost, Result<(), Stopped<ganglion_storage::StoreError>>) {
     let mut runner = Runner::new(participant, host);
-    let result = turn(&mut runner, mail, clock);
+    let result = run_loop(&mut runner, mailbox, clock);
     (runner.into_host(), result)
 }
 
-fn turn(
+fn run_loop(
     runner: &mut Runner<NodeHost>,
-    mail: &Receiver<DriverMessage>,
+    mailbox: &Receiver<DriverMessage>,
     clock: Clock,
 ) -> Result<(), Stopped<ganglion_storage::StoreError>> {
     runner.host().view().turn();
@@ -196,10 +196,10 @@ fn turn(
         let wait = runner
             .next_timer()
             .map_or(IDLE, |at| Duration::from_millis(at.saturating_sub(now.mono)).min(IDLE));
-        match mail.recv_timeout(wait) {
+        match mailbox.recv_timeout(wait) {
             Ok(DriverMessage::Stop) | Err(RecvTimeoutError::Disconnected) => return Ok(()),
-            Ok(mail) => {
-                let input = runner.host_mut().translate(mail);
+            Ok(message) => {
+                let input = runner.host_mut().translate(message);
                 if let Some(input) = input {
                     runner.host_mut().monitor_input(clock.now(), &input);
                     runner.handle(clock.now(), input)?;

@@ -27,7 +27,7 @@ use ganglion_types::{Epoch, Fork, Hotkey, Item, ItemId, proto};
 use tokio::sync::{Semaphore, mpsc, oneshot};
 
 use self::partners::prefer_committee;
-use crate::bridge::not_the_peers;
+use crate::bridge::local_failure;
 use crate::driver::{Clock, DriverMessage};
 
 /// Log target, which operators name in `log_level`.
@@ -40,12 +40,12 @@ const TOKENS: usize = 8_192;
 const SYNC_LOG: Duration = Duration::from_secs(5);
 /// Maximum number of responses built from the store concurrently; further requests wait. Each
 /// response is at most 8 MiB, the size of the largest epoch.
-const BUILT_AT_ONCE: usize = 4;
+const CONCURRENT_RESPONSES: usize = 4;
 
 /// Carries out the participant's effects using the store, network, worker and view.
 #[derive(Debug)]
 pub struct NodeHost {
-    keeper: StoreWriter,
+    writer: StoreWriter,
     records: mpsc::Receiver<Item>,
     network: p2p::Handle,
     jobs: mpsc::Sender<Job>,
@@ -75,7 +75,7 @@ pub struct NodeHost {
     /// Whether items are being removed from the certificate log.
     compacting: Arc<AtomicBool>,
     /// When sync progress was last logged.
-    followed: Option<Instant>,
+    sync_logged_at: Option<Instant>,
     /// Statistics on the items of the most recently stored epoch, for metrics.
     tally: Tally,
     monitor: Monitor,
@@ -124,16 +124,16 @@ impl NodeHost {
         let Parts { store, rest } = parts;
         let Rest { records, network, jobs, view, metrics, clock, runtime, snapshot_every, archive } =
             rest;
-        let keeper = StoreWriter::new(store, archive);
+        let writer = StoreWriter::new(store, archive);
         let state = view.state();
         prefer_committee(&network, &state);
-        let oldest = snapshots::serve::oldest(keeper.reader());
+        let oldest = snapshots::serve::oldest(writer.reader());
         metrics.state(&state);
         Self {
             monitor: Monitor::new(view.clone()),
             next_assessment: 0,
             has_new_list: false,
-            keeper,
+            writer,
             records,
             network,
             jobs,
@@ -144,7 +144,7 @@ impl NodeHost {
             pending: VecDeque::new(),
             gossip: BTreeMap::new(),
             answers: BTreeMap::new(),
-            building: Arc::new(Semaphore::new(BUILT_AT_ONCE)),
+            building: Arc::new(Semaphore::new(CONCURRENT_RESPONSES)),
             asks: BTreeMap::new(),
             tickets: BTreeMap::new(),
             next_token: 0,
@@ -155,7 +155,7 @@ impl NodeHost {
             oldest,
             archive,
             compacting: Arc::default(),
-            followed: None,
+            sync_logged_at: None,
             tally: Tally::default(),
         }
     }
@@ -173,7 +173,7 @@ impl NodeHost {
     }
 
     pub(crate) const fn keep_history(&mut self, epochs: Option<u64>) {
-        self.keeper.keep_history(epochs);
+        self.writer.keep_history(epochs);
     }
 
     /// Queues an input that the driver handles before the next mailbox message.
@@ -209,10 +209,10 @@ impl NodeHost {
     /// Converts a driver message to a participant input, replacing network tokens and reply
     /// channels with local ids. Returns `None` for a stop message or a response to an unknown
     /// request.
-    pub fn translate(&mut self, mail: DriverMessage) -> Option<Input> {
+    pub fn translate(&mut self, message: DriverMessage) -> Option<Input> {
         self.next_token += 1;
         let number = self.next_token;
-        Some(match mail {
+        Some(match message {
             DriverMessage::Input(input) => input,
             DriverMessage::Gossip { from, token, channel, bytes } => {
                 bounded_insert(&mut self.gossip, number, token, TOKENS);
@@ -238,7 +238,7 @@ impl NodeHost {
     /// it has no certificate two epoch lengths after `deadline`.
     pub fn look_around(&mut self, now: Now, deadline: u64) {
         while let Ok(record) = self.records.try_recv() {
-            self.keeper.keep_record(&record);
+            self.writer.keep_record(&record);
         }
         let state = self.view.state();
         let closing = state.next_epoch();
@@ -259,12 +259,12 @@ impl NodeHost {
     /// Prunes old items from the certificate log on a blocking thread, and informs the participant
     /// when the oldest epoch with items changes.
     fn compact(&mut self, state: &State) {
-        let oldest = snapshots::serve::oldest(self.keeper.reader());
+        let oldest = snapshots::serve::oldest(self.writer.reader());
         if oldest != self.oldest {
             self.oldest = oldest;
             self.pending.push_back(Input::Oldest(Epoch::new(oldest)));
         }
-        let Some(compaction) = self.keeper.compaction(state) else { return };
+        let Some(compaction) = self.writer.compaction(state) else { return };
         if self.compacting.swap(true, Ordering::SeqCst) {
             return;
         }
@@ -324,33 +324,33 @@ impl Host for NodeHost {
     }
 
     fn log(&mut self, record: &[u8]) -> Result<(), StoreError> {
-        self.keeper.log(record)
+        self.writer.log(record)
     }
 
     fn sync(&mut self, watermark: &Watermark) -> Result<(), StoreError> {
         let start = Instant::now();
-        self.keeper.sync(watermark)?;
+        self.writer.sync(watermark)?;
         self.metrics.store_sync(start.elapsed());
         Ok(())
     }
 
     fn reset_log(&mut self, epoch: Epoch) -> Result<(), StoreError> {
-        self.keeper.reset_log(epoch)
+        self.writer.reset_log(epoch)
     }
 
     fn reserve_seq(&mut self, end: u64) -> Result<(), StoreError> {
-        self.keeper.reserve_seq(end)
+        self.writer.reserve_seq(end)
     }
 
     fn commit(&mut self, commit: &Commit) -> Result<(), StoreError> {
         let start = Instant::now();
         self.tally = Tally::of(commit, &self.view.state());
-        self.keeper.commit(commit)?;
+        self.writer.commit(commit)?;
         let changes =
             HotkeyChanges::between(&self.view.state(), &commit.state, &commit.bundle.items);
         self.view.update(|view| _ = changes.apply(&mut view.scores));
         self.metrics.store_commit(start.elapsed());
-        self.keeper.prune(&commit.state)?;
+        self.writer.prune(&commit.state)?;
         self.compact(&commit.state);
         let now = self.clock.now();
         self.certified(now, commit);
@@ -358,15 +358,15 @@ impl Host for NodeHost {
     }
 
     fn commit_group(&mut self, commits: &[&Commit]) -> Result<(), StoreError> {
-        self.keeper.commit_group(commits)
+        self.writer.commit_group(commits)
     }
 
     fn save_local(&mut self, key: &'static str, value: &[u8]) -> Result<(), StoreError> {
-        self.keeper.save_local(key, value)
+        self.writer.save_local(key, value)
     }
 
     fn keep_fork(&mut self, fork: &Fork) -> Result<(), StoreError> {
-        self.keeper.keep_fork(fork)
+        self.writer.keep_fork(fork)
     }
 
     fn publish(&mut self, channel: Channel, bytes: Vec<u8>) {
@@ -404,7 +404,7 @@ impl Host for NodeHost {
             }
             Err(error) => {
                 tracing::debug!(target: LOG, %error, %peer, "failed to send a request");
-                let response = Some(not_the_peers());
+                let response = Some(local_failure());
                 self.pending.push_back(Input::Response { id, from: peer, response });
             }
         }
@@ -418,9 +418,9 @@ impl Host for NodeHost {
 
     fn answer_from_store(&mut self, token: AnswerToken, request: proto::Request) {
         let Some(token) = self.answers.remove(&token.0) else { return };
-        let reader = self.keeper.reader().clone();
+        let reader = self.writer.reader().clone();
         let network = self.network.clone();
-        in_turn(&self.runtime, &self.building, move || {
+        spawn_limited(&self.runtime, &self.building, move || {
             let response = stored_answer(&reader, request);
             network.respond(token, proto::Response { response: Some(response) });
         });
@@ -453,7 +453,7 @@ impl Host for NodeHost {
         if let Report::Certified(certified) = &report {
             let tally = std::mem::take(&mut self.tally);
             let me = self.view.read(|view| view.hotkey);
-            if self.keeper.is_amid_group(&certified.state) {
+            if self.writer.is_amid_group(&certified.state) {
                 self.metrics.count_certified(certified, &tally, &me, now.wall);
             } else {
                 prefer_committee(&self.network, &certified.state);
@@ -509,7 +509,7 @@ impl NodeHost {
                     view.signing_reason = reason;
                 });
             }
-            Report::Following(following) => self.show_sync_progress(following),
+            Report::Following(progress) => self.show_sync_progress(progress),
             Report::Frozen(forks) => self.show_frozen(forks),
             Report::Stranded(stranded) => {
                 if let Some(stranded) = &stranded {
@@ -540,23 +540,23 @@ impl NodeHost {
         });
     }
 
-    fn show_sync_progress(&mut self, following: SyncProgress) {
-        let SyncProgress { epoch, best, verified, .. } = following;
-        let left = following.left();
-        self.metrics.syncing(&following);
+    fn show_sync_progress(&mut self, progress: SyncProgress) {
+        let SyncProgress { epoch, best, verified, .. } = progress;
+        let left = progress.left();
+        self.metrics.syncing(&progress);
         self.view.update(|view| {
             view.behind = (left > 0).then_some(best);
-            view.following = (left > 0).then_some(following);
+            view.following = (left > 0).then_some(progress);
         });
         let now = Instant::now();
-        let due = self.followed.is_none_or(|last| now.duration_since(last) >= SYNC_LOG);
+        let due = self.sync_logged_at.is_none_or(|last| now.duration_since(last) >= SYNC_LOG);
         if left > 0 && due {
-            self.followed = Some(now);
-            let rate = following.per_kilosecond.unwrap_or(0) / 1_000;
-            let eta_s = following.eta_ms().map(|ms| ms / 1_000);
+            self.sync_logged_at = Some(now);
+            let rate = progress.per_kilosecond.unwrap_or(0) / 1_000;
+            let eta_s = progress.eta_ms().map(|ms| ms / 1_000);
             tracing::info!(target: LOG, %epoch, %best, left, per_second = rate, eta_s, "catching up");
         } else if left == 0 {
-            self.followed = None;
+            self.sync_logged_at = None;
             tracing::info!(target: LOG, %epoch, verified, "caught up");
         }
     }
@@ -575,7 +575,7 @@ impl NodeHost {
         let signed = signers.fold(0_u64, |sum, member| sum.saturating_add(member.stake.get()));
         tracing::info!(target: LOG, %epoch, cut = %id, round, items = cut.items.len(), "certified");
         if self.snapshot_every > 0 && epoch.get().is_multiple_of(self.snapshot_every) {
-            let (files, state) = (self.keeper.reader().snapshots().clone(), Arc::clone(&state));
+            let (files, state) = (self.writer.reader().snapshots().clone(), Arc::clone(&state));
             self.runtime.spawn_blocking(move || {
                 snapshots::keep(&files, &state, &cut, &certificate);
             });
@@ -617,19 +617,19 @@ impl NodeHost {
     }
 }
 
-/// Runs `work` on a blocking thread after acquiring a permit from `places`.
-fn in_turn(
+/// Runs `work` on a blocking thread after acquiring a permit from `permits`.
+fn spawn_limited(
     runtime: &tokio::runtime::Handle,
-    places: &Arc<Semaphore>,
+    permits: &Arc<Semaphore>,
     work: impl FnOnce() + Send + 'static,
 ) {
-    let places = Arc::clone(places);
+    let permits = Arc::clone(permits);
     runtime.spawn(async move {
         // This fails only if the semaphore is closed, which never happens.
-        let Ok(place) = places.acquire_owned().await else { return };
+        let Ok(permit) = permits.acquire_owned().await else { return };
         tokio::task::spawn_blocking(move || {
             work();
-            drop(place);
+            drop(permit);
         });
     });
 }
@@ -652,24 +652,24 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn only_so_many_answers_are_built_at_once() {
-        let places = Arc::new(Semaphore::new(BUILT_AT_ONCE));
+    async fn the_number_of_responses_built_concurrently_is_bounded() {
+        let permits = Arc::new(Semaphore::new(CONCURRENT_RESPONSES));
         let (running, most) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicUsize::new(0)));
-        let together = Arc::new(Barrier::new(BUILT_AT_ONCE));
-        let (done, mut ended) = mpsc::channel(8 * BUILT_AT_ONCE);
-        for _ in 0..8 * BUILT_AT_ONCE {
+        let together = Arc::new(Barrier::new(CONCURRENT_RESPONSES));
+        let (done, mut ended) = mpsc::channel(8 * CONCURRENT_RESPONSES);
+        for _ in 0..8 * CONCURRENT_RESPONSES {
             let (running, most) = (Arc::clone(&running), Arc::clone(&most));
             let (together, done) = (Arc::clone(&together), done.clone());
-            in_turn(&tokio::runtime::Handle::current(), &places, move || {
+            spawn_limited(&tokio::runtime::Handle::current(), &permits, move || {
                 most.fetch_max(running.fetch_add(1, Ordering::SeqCst) + 1, Ordering::SeqCst);
                 together.wait();
                 running.fetch_sub(1, Ordering::SeqCst);
                 done.try_send(()).unwrap();
             });
         }
-        for _ in 0..8 * BUILT_AT_ONCE {
+        for _ in 0..8 * CONCURRENT_RESPONSES {
             ended.recv().await.unwrap();
         }
-        assert_eq!(most.load(Ordering::SeqCst), BUILT_AT_ONCE);
+        assert_eq!(most.load(Ordering::SeqCst), CONCURRENT_RESPONSES);
     }
 }

@@ -43,7 +43,7 @@ const CALLS_UNREGISTERED: usize = 4;
 const CALL_LIMIT: Duration = Duration::from_secs(60);
 /// Time for which one request waits for the model. It is shorter than the network's response
 /// timeout.
-const HOLD: Duration = Duration::from_millis(7_500);
+const POLL_WAIT: Duration = Duration::from_millis(7_500);
 /// A parked call is dropped if its caller does not poll again within this time.
 const PARKED: Duration = Duration::from_secs(5);
 /// Maximum size of an answer, chosen so that it fits into one response.
@@ -77,11 +77,11 @@ impl std::fmt::Debug for Server {
 /// Tracks the requests in progress by caller, to enforce the concurrency limits.
 #[derive(Clone, Debug, Default)]
 struct Permits {
-    taken: Arc<Mutex<Vec<CallerSlots>>>,
+    taken: Arc<Mutex<Vec<Slot>>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct CallerSlots {
+struct Slot {
     caller: Hotkey,
     registered: bool,
 }
@@ -89,33 +89,33 @@ struct CallerSlots {
 /// A slot for one request, released on drop.
 #[derive(Debug)]
 pub(crate) struct Permit {
-    places: Permits,
-    seat: CallerSlots,
+    permits: Permits,
+    slot: Slot,
 }
 
 impl Permits {
-    fn taken(&self) -> MutexGuard<'_, Vec<CallerSlots>> {
+    fn taken(&self) -> MutexGuard<'_, Vec<Slot>> {
         self.taken.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn take(&self, caller: Hotkey, registered: bool) -> Option<Permit> {
         let mut taken = self.taken();
-        let own = taken.iter().filter(|member| member.caller == caller).count();
-        let strangers = taken.iter().filter(|member| !member.registered).count();
-        let strange = !registered && strangers >= CALLS_UNREGISTERED;
-        if taken.len() >= CALLS || own >= CALLS_EACH || strange {
+        let own = taken.iter().filter(|slot| slot.caller == caller).count();
+        let unregistered = taken.iter().filter(|slot| !slot.registered).count();
+        let over_unregistered_limit = !registered && unregistered >= CALLS_UNREGISTERED;
+        if taken.len() >= CALLS || own >= CALLS_EACH || over_unregistered_limit {
             return None;
         }
-        let member = CallerSlots { caller, registered };
-        taken.push(member);
-        Some(Permit { places: self.clone(), seat: member })
+        let slot = Slot { caller, registered };
+        taken.push(slot);
+        Some(Permit { permits: self.clone(), slot })
     }
 }
 
 impl Drop for Permit {
     fn drop(&mut self) {
-        let mut taken = self.places.taken();
-        if let Some(at) = taken.iter().position(|member| *member == self.seat) {
+        let mut taken = self.permits.taken();
+        if let Some(at) = taken.iter().position(|slot| *slot == self.slot) {
             taken.swap_remove(at);
         }
     }
@@ -128,7 +128,7 @@ type Running = BoxFuture<'static, Response>;
 /// number.
 #[derive(Clone, Default)]
 pub(crate) struct Calls {
-    places: Permits,
+    permits: Permits,
     /// Calls that wait to be polled again, keyed by caller and nonce.
     parked: Arc<Mutex<BTreeMap<(Hotkey, u64), Running>>>,
 }
@@ -136,7 +136,7 @@ pub(crate) struct Calls {
 impl Calls {
     /// Returns a permit for an expensive request, or `None` if a concurrency limit is reached.
     pub(crate) fn admit(&self, caller: Hotkey, registered: bool) -> Option<Permit> {
-        self.places.take(caller, registered)
+        self.permits.take(caller, registered)
     }
 
     fn parked(&self) -> MutexGuard<'_, BTreeMap<(Hotkey, u64), Running>> {
@@ -161,17 +161,17 @@ impl Calls {
                 return refusal(refused::FAILED, "no such call is running");
             }
             None => match self.admit(from, server.view.state().uid_of(&from).is_some()) {
-                Some(place) => Box::pin(server.answer(from, call, place)),
+                Some(permit) => Box::pin(server.answer(from, call, permit)),
                 None => return refusal(refused::BUSY, "too many tasks at once; try again"),
             },
         };
-        if let Ok(response) = timeout(HOLD, &mut running).await {
+        if let Ok(response) = timeout(POLL_WAIT, &mut running).await {
             return response;
         }
         self.parked().insert(key, running);
         tokio::spawn(async move {
             // This timer cannot remove a call that was polled again: such a call is parked again
-            // only after `HOLD`, which is longer than `PARKED`.
+            // only after `POLL_WAIT`, which is longer than `PARKED`.
             sleep(PARKED).await;
             self.parked().remove(&key);
         });
@@ -280,7 +280,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_caller_is_never_told_what_the_worker_said() {
+    fn a_caller_never_receives_the_workers_error_text() {
         let secret = || "token=hunter2".to_owned();
         for error in [
             WorkerError::WentDown { reason: secret() },
@@ -303,16 +303,16 @@ mod tests {
     }
 
     #[test]
-    fn no_caller_takes_every_place_and_strangers_share_few() {
-        let places = Permits::default();
-        let take = |caller: u8, registered| places.take(Hotkey::new([caller; 32]), registered);
-        let strangers: Vec<_> = (0..32).filter_map(|caller| take(caller, false)).collect();
-        assert_eq!(strangers.len(), CALLS_UNREGISTERED);
+    fn no_caller_takes_every_permit_and_unregistered_callers_share_few() {
+        let permits = Permits::default();
+        let take = |caller: u8, registered| permits.take(Hotkey::new([caller; 32]), registered);
+        let unregistered: Vec<_> = (0..32).filter_map(|caller| take(caller, false)).collect();
+        assert_eq!(unregistered.len(), CALLS_UNREGISTERED);
         let one: Vec<_> = (0..32).filter_map(|_| take(100, true)).collect();
         assert_eq!(one.len(), CALLS_EACH);
         let others: Vec<_> = (101..200).filter_map(|caller| take(caller, true)).collect();
         assert_eq!(others.len(), CALLS - CALLS_UNREGISTERED - CALLS_EACH);
-        drop(strangers);
+        drop(unregistered);
         assert!(take(100, true).is_none() && take(0, false).is_some());
     }
 }

@@ -21,7 +21,7 @@ const PARTS: usize = 32;
 const PARTS_EACH: usize = 2;
 /// A request that runs longer than this releases its permit and continues without one, so that slow
 /// peers cannot delay fast ones.
-const TURN: Duration = Duration::from_millis(250);
+const PERMIT_TIME: Duration = Duration::from_millis(250);
 /// Maximum number of concurrent part requests across all fetches that have had a timeout. If this
 /// node's own link is slow, a few requests can succeed where many would all time out. If the peer
 /// is slow, it delays only other slow fetches.
@@ -144,9 +144,9 @@ impl Fetcher {
         let turn = self.turns.acquire().await;
         let left = wanted.deadline.saturating_duration_since(Instant::now());
         let mut asked = std::pin::pin!(self.network.ask(wanted.peer, request, left));
-        let in_turn = timeout(TURN, &mut asked).await;
+        let within_permit = timeout(PERMIT_TIME, &mut asked).await;
         drop(turn);
-        let response = match in_turn {
+        let response = match within_permit {
             Ok(response) => response,
             Err(_) => asked.await,
         };

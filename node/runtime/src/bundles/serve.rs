@@ -12,7 +12,7 @@ use super::{Bundle, Spool};
 
 /// A request that arrives at most this long before a bundle's release waits instead of being
 /// refused.
-const EARLY: Duration = Duration::from_millis(500);
+const RELEASE_WAIT_MAX: Duration = Duration::from_millis(500);
 
 /// The peers that may fetch a bundle.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -108,7 +108,7 @@ impl Bundles {
         let state = view.state();
         let permit = state.participant(state.uid_of(&peer)?)?.permit;
         if let Audience::Validators { from, .. } = offer.audience {
-            if !permit || from > Instant::now() + EARLY {
+            if !permit || from > Instant::now() + RELEASE_WAIT_MAX {
                 return None;
             }
             sleep_until(from).await;

@@ -54,7 +54,7 @@ impl Spool {
     }
 
     pub(super) fn body(&self, allowance: u64) -> Body {
-        Body { spool: self.clone(), allowance, len: 0, place: Location::Memory(Vec::new()) }
+        Body { spool: self.clone(), allowance, len: 0, location: Location::Memory(Vec::new()) }
     }
 
     fn take_memory(&self, bytes: u64) -> bool {
@@ -70,7 +70,7 @@ pub(super) struct Body {
     spool: Spool,
     allowance: u64,
     len: u64,
-    place: Location,
+    location: Location,
 }
 
 #[derive(Debug)]
@@ -86,7 +86,7 @@ impl Body {
         if offset + more > self.allowance {
             return Err(SpoolError::Quota(self.allowance));
         }
-        if let Location::Memory(held) = &mut self.place
+        if let Location::Memory(held) = &mut self.location
             && offset + more <= BODY_MEMORY_BYTES
             && self.spool.take_memory(more)
         {
@@ -104,7 +104,7 @@ impl Body {
     /// Returns the body's backing file. If the body is still in memory, moves it to a new file
     /// first.
     async fn file(&mut self) -> io::Result<Arc<File>> {
-        let held = match &self.place {
+        let held = match &self.location {
             Location::File(file) => return Ok(Arc::clone(file)),
             Location::Memory(held) => held.clone(),
         };
@@ -114,14 +114,14 @@ impl Body {
             file.write_all_at(&held, 0).map(|()| Arc::new(file))
         });
         let file = file.await?;
-        self.place = Location::File(Arc::clone(&file));
+        self.location = Location::File(Arc::clone(&file));
         self.spool.0.in_memory.fetch_sub(self.len, Ordering::Relaxed);
         self.spool.0.on_disk.fetch_add(self.len, Ordering::Relaxed);
         Ok(file)
     }
 
     pub(super) async fn read(&self, range: Range<usize>) -> io::Result<Vec<u8>> {
-        let file = match &self.place {
+        let file = match &self.location {
             Location::File(file) => Arc::clone(file),
             Location::Memory(held) => {
                 let bytes = held.get(range).ok_or(io::ErrorKind::UnexpectedEof)?;
@@ -138,7 +138,7 @@ impl Body {
 
 impl Drop for Body {
     fn drop(&mut self) {
-        let used = match self.place {
+        let used = match self.location {
             Location::Memory(_) => &self.spool.0.in_memory,
             Location::File(_) => &self.spool.0.on_disk,
         };

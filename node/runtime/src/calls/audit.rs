@@ -15,7 +15,7 @@ use serde_json::Value;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::outbound::Facts;
+use super::outbound::CallState;
 use super::probes::{Prober, TIME_MIN, label};
 
 const LOG: &str = "ganglion::probes";
@@ -53,14 +53,14 @@ impl Prober {
         let mut cursors = vec![Cursor::default(); self.audits.len() + 1];
         let (mut verifying, mut resting) = (JoinSet::new(), BTreeMap::new());
         loop {
-            let facts = self.outbound.facts();
-            let epoch = facts.subnet.epoch;
-            let has_routes = Route::ALL.iter().any(|route| route.task() == facts.subnet.task);
+            let call_state = self.outbound.call_state();
+            let epoch = call_state.subnet.epoch;
+            let has_routes = Route::ALL.iter().any(|route| route.task() == call_state.subnet.task);
             let pause = if has_routes { epoch / QUERIES_PER_EPOCH } else { EVERY_MAX };
             sleep(pause.clamp(EVERY_MIN, EVERY_MAX)).await;
             self.dispatcher.expire_sample();
-            let facts = self.outbound.facts();
-            let is_due = self.samples_calls && facts.is_validator && has_routes;
+            let call_state = self.outbound.call_state();
+            let is_due = self.samples_calls && call_state.is_validator && has_routes;
             let Some(worker) = self.workers.running().filter(|_| is_due) else { continue };
             for miner in verifying.try_join_next().and_then(Result::ok).unwrap_or_else(Vec::new) {
                 // The delay is exponentially distributed, so that a miner cannot predict which of
@@ -69,16 +69,16 @@ impl Prober {
                 resting.insert(miner, Instant::now() + pause);
             }
             resting.retain(|_, until| Instant::now() < *until);
-            let mut query = self.workers.service().query(&facts.subnet.miners);
+            let mut query = self.workers.service().query(&call_state.subnet.miners);
             if verifying.is_empty() && worker.has_feature(REAL_CALLS) {
-                let miners = facts.subnet.miners.iter();
+                let miners = call_state.subnet.miners.iter();
                 query.verify.extend(
                     miners.filter(|one| !resting.contains_key(&one.hotkey)).map(|one| one.uid),
                 );
             }
             let asking = cursors.iter_mut().enumerate();
             let asking =
-                asking.map(|(source, cursor)| self.collect(source, cursor, &query, &facts));
+                asking.map(|(source, cursor)| self.collect(source, cursor, &query, &call_state));
             let pending: Vec<_> = join_all(asking).await.into_iter().flatten().collect();
             if !pending.is_empty() && !query.verify.is_empty() {
                 verifying.spawn(Arc::clone(&self).verify(pending, epoch.max(TIME_MIN)));
@@ -93,7 +93,7 @@ impl Prober {
         source: usize,
         cursor: &mut Cursor,
         query: &Query,
-        facts: &Facts,
+        call_state: &CallState,
     ) -> Vec<Pending> {
         let mut query = query.clone();
         query.after = cursor.after;
@@ -113,12 +113,13 @@ impl Prober {
         self.note_hotkey(source, sample.gateway.parse().ok());
         let mut pending = Vec::new();
         for call in sample.calls {
-            let is_miner = |key: &Hotkey| facts.subnet.miners.iter().any(|one| one.hotkey == *key);
+            let is_miner =
+                |key: &Hotkey| call_state.subnet.miners.iter().any(|one| one.hotkey == *key);
             let Some(miner) = call.miner.parse().ok().filter(is_miner) else { continue };
             // Offset the user number by the source, since equal numbers at two gateways are
             // different users.
             let user = call.user.wrapping_add(u16::try_from(source).unwrap_or_default());
-            call_audited(label(source), self.count(source, miner, user, &call, facts));
+            call_audited(label(source), self.count(source, miner, user, &call, call_state));
             let (kind, content) =
                 (call.kind, call.content.filter(|_| pending.len() < ANSWERS_EACH));
             pending.extend(content.map(|content| Pending { miner, source, user, kind, content }));
@@ -134,10 +135,11 @@ impl Prober {
         miner: Hotkey,
         user: u16,
         call: &Call,
-        facts: &Facts,
+        call_state: &CallState,
     ) -> &'static str {
         let service = self.workers.service();
-        let may_refuse = may_refuse(call.kind, &facts.params, facts.admits_earlier_release);
+        let may_refuse =
+            may_refuse(call.kind, &call_state.params, call_state.admits_earlier_release);
         let fault = match call.outcome {
             Outcome::Served => None,
             Outcome::Failed => Some(Fault::Unserved),

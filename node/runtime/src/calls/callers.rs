@@ -41,8 +41,8 @@ impl Callers {
     /// Returns the identity and stake share under which admission control counts this hotkey's
     /// calls, or `None` if the hotkey is not served.
     pub(super) fn get(&self, hotkey: Hotkey) -> Option<Caller> {
-        let stranger = self.is_open.then_some(Caller { hotkey, stake: 0.0 });
-        self.known.get(&hotkey).copied().or(stranger)
+        let unregistered = self.is_open.then_some(Caller { hotkey, stake: 0.0 });
+        self.known.get(&hotkey).copied().or(unregistered)
     }
 }
 

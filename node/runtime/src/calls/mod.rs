@@ -28,7 +28,7 @@ use self::probes::Prober;
 use self::server::CallServer;
 use self::service::FactorFile;
 use crate::node::NodeError;
-use crate::task_server::Server as Identity;
+use crate::task_server::Server as TaskServer;
 
 /// Minimum interval between writes of the API keys' usage, and between writes of the service
 /// factors.
@@ -75,7 +75,7 @@ async fn save_factors(file: FactorFile, workers: crate::workers::Workers) {
 impl Calls {
     pub(crate) fn new(
         config: &Config,
-        node: &Identity,
+        node: &TaskServer,
         network: &p2p::Handle,
     ) -> Result<Self, NodeError> {
         let settings = &config.serving;

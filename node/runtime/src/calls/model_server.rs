@@ -24,7 +24,7 @@ const ASK_EVERY: Duration = Duration::from_secs(15);
 /// Interval at which a running round checks whether users' calls are blocking it.
 const GUARD_EVERY: Duration = Duration::from_millis(250);
 /// Minimum time that a call may wait for its first output before a round can evict it.
-const PATIENCE_MIN: Duration = Duration::from_secs(2);
+const FIRST_OUTPUT_WAIT_MIN: Duration = Duration::from_secs(2);
 
 #[derive(Debug)]
 pub(crate) struct ModelServer {
@@ -60,12 +60,12 @@ impl ModelServer {
     pub(super) async fn watch(self: Arc<Self>, outbound: Arc<Outbound>) {
         while ganglion_openai::Route::ALL
             .iter()
-            .any(|route| route.task() == outbound.facts().subnet.task)
+            .any(|route| route.task() == outbound.call_state().subnet.task)
         {
-            let facts = outbound.facts();
+            let call_state = outbound.call_state();
             // Like the worker, keep using the current model when the server adds another.
             let known = self.described();
-            let preferred = known.as_ref().map_or(&facts.subnet.model, |known| &known.model);
+            let preferred = known.as_ref().map_or(&call_state.subnet.model, |known| &known.model);
             let asking = self.server.describe(self.options.model.as_deref(), preferred);
             let Ok(Ok(described)) = timeout(ASK_EVERY, asking).await else {
                 sleep(ASK_SOON).await;
@@ -132,10 +132,10 @@ impl ModelServer {
                 progress_at = Instant::now();
             }
             match (slots, progress_at.elapsed()) {
-                (None, held_up) if held_up > time / 4 => {
-                    admission.evict_waiting((time / 4).max(PATIENCE_MIN))
+                (None, delay) if delay > time / 4 => {
+                    admission.evict_waiting((time / 4).max(FIRST_OUTPUT_WAIT_MIN))
                 }
-                (Some(slots), held_up) if held_up > time / 2 => {
+                (Some(slots), delay) if delay > time / 2 => {
                     admission.evict_running(time / 2, slots > 1)
                 }
                 _ => {}

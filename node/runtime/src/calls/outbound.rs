@@ -18,7 +18,7 @@ use super::callers::Callers;
 
 /// The values that calls need from the certified state, computed once per epoch.
 #[derive(Debug)]
-pub(super) struct Facts {
+pub(super) struct CallState {
     epoch: Epoch,
     pub(super) subnet: Arc<Subnet>,
     /// The task's parameters; null if it has none.
@@ -32,7 +32,7 @@ pub(super) struct Facts {
     pub(super) admits_earlier_release: bool,
 }
 
-impl Facts {
+impl CallState {
     /// Whether miners serve this hotkey's calls.
     pub(super) fn may_call(&self, hotkey: &Hotkey) -> bool {
         self.callers.get(*hotkey).is_some()
@@ -81,37 +81,37 @@ impl Facts {
 pub(super) struct Outbound {
     network: p2p::Handle,
     view: View,
-    facts: Mutex<Arc<Facts>>,
+    call_state: Mutex<Arc<CallState>>,
 }
 
 impl Outbound {
     pub(super) fn new(network: p2p::Handle, view: View) -> Self {
-        Self { network, facts: Mutex::new(Arc::new(view.read(Facts::of))), view }
+        Self { network, call_state: Mutex::new(Arc::new(view.read(CallState::of))), view }
     }
 
-    pub(super) fn facts(&self) -> Arc<Facts> {
-        let mut facts = self.facts.lock().unwrap_or_else(PoisonError::into_inner);
+    pub(super) fn call_state(&self) -> Arc<CallState> {
+        let mut call_state = self.call_state.lock().unwrap_or_else(PoisonError::into_inner);
         self.view.read(|now| {
-            if now.state.epoch() != facts.epoch {
-                *facts = Arc::new(Facts::of(now));
+            if now.state.epoch() != call_state.epoch {
+                *call_state = Arc::new(CallState::of(now));
             }
         });
-        Arc::clone(&facts)
+        Arc::clone(&call_state)
     }
 }
 
 impl Node for Outbound {
     fn subnet(&self) -> Arc<Subnet> {
-        Arc::clone(&self.facts().subnet)
+        Arc::clone(&self.call_state().subnet)
     }
 
     fn miners_admit(&self, request: &ganglion_openai::Request) -> bool {
         let pack = crate::workers::pack_of(&self.view.state().manifest().task);
-        pack.is_none_or(|pack| pack.admit(&mut request.clone(), &self.facts().params))
+        pack.is_none_or(|pack| pack.admit(&mut request.clone(), &self.call_state().params))
     }
 
     fn refusal(&self) -> Option<String> {
-        self.facts().refusal.clone()
+        self.call_state().refusal.clone()
     }
 
     fn call<'a>(

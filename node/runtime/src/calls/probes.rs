@@ -96,21 +96,23 @@ impl Prober {
             };
             while tasks.try_join_next().is_some() {}
             running.retain(|_, task| !task.is_finished());
-            let facts = self.outbound.facts();
-            if !facts.may_call(&facts.subnet.me) {
+            let call_state = self.outbound.call_state();
+            if !call_state.may_call(&call_state.subnet.me) {
                 self.workers.service().forget_probes();
                 continue;
             }
-            let count = ganglion_packs::probes_per_epoch(&facts.params);
-            let miners =
-                self.workers.service().due(facts.subnet.miners.iter().map(|miner| miner.hotkey));
+            let count = ganglion_packs::probes_per_epoch(&call_state.params);
+            let miners = self
+                .workers
+                .service()
+                .due(call_state.subnet.miners.iter().map(|miner| miner.hotkey));
             for (miner, source) in miners
                 .into_iter()
                 .flat_map(|miner| (0..=self.audits.len()).map(move |at| (miner, at)))
             {
                 let (prober, worker, slots) =
                     (Arc::clone(&self), worker.clone(), Arc::clone(&slots));
-                let spacing = facts.subnet.epoch * 3 / 4 / count.max(1);
+                let spacing = call_state.subnet.epoch * 3 / 4 / count.max(1);
                 // A miner gets no new probes through a gateway while its previous ones are still
                 // running.
                 running.entry((miner, source)).or_insert_with(|| {
@@ -138,15 +140,15 @@ impl Prober {
     /// Returns whether the gateway `source` has enough stake that miners guarantee it one
     /// concurrent call under any load.
     pub(super) fn is_guaranteed(&self, source: usize) -> bool {
-        let facts = self.outbound.facts();
+        let call_state = self.outbound.call_state();
         let hotkeys = self.hotkeys.lock().unwrap_or_else(PoisonError::into_inner);
         let hotkey = if source == 0 {
-            Some(facts.subnet.me)
+            Some(call_state.subnet.me)
         } else {
             hotkeys.get(&source).copied().flatten()
         };
         hotkey
-            .and_then(|key| facts.callers.get(key))
+            .and_then(|key| call_state.callers.get(key))
             .is_some_and(|one| one.stake >= GUARANTEED_STAKE)
     }
 

@@ -20,7 +20,7 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout};
 
 use super::model_server::ModelServer;
-use super::outbound::{self, Facts, Outbound};
+use super::outbound::{self, CallState, Outbound};
 use crate::task_server::Server;
 
 /// Time within which a caller must read a message. Gateways drop clients that stop reading before
@@ -48,7 +48,7 @@ pub(super) struct Admitted<'a> {
     head: Head,
     call: &'a Call,
     permit: Permit,
-    facts: Arc<Facts>,
+    call_state: Arc<CallState>,
 }
 
 impl Admitted<'_> {
@@ -90,11 +90,11 @@ impl Admitted<'_> {
 impl CallServer {
     pub(super) async fn run(self: Arc<Self>, mut calls: mpsc::Receiver<IncomingCall>) {
         while let Some(IncomingCall { from, head, call }) = calls.recv().await {
-            let facts = self.outbound.facts();
-            match self.admit(from, &head, &facts) {
-                Ok((head, permit)) => {
-                    drop(tokio::spawn(Arc::clone(&self).serve(call, from, head, permit, facts)))
-                }
+            let call_state = self.outbound.call_state();
+            match self.admit(from, &head, &call_state) {
+                Ok((head, permit)) => drop(tokio::spawn(
+                    Arc::clone(&self).serve(call, from, head, permit, call_state),
+                )),
                 Err(failure) => {
                     miner_call_ended(Err(failure));
                     call.refuse(&Reply::Failure(failure).encode());
@@ -103,12 +103,18 @@ impl CallServer {
         }
     }
 
-    fn admit(&self, from: Hotkey, head: &[u8], facts: &Facts) -> Result<(Head, Permit), Failure> {
-        let caller = facts.callers.get(from).ok_or(Failure::Declined)?;
+    fn admit(
+        &self,
+        from: Hotkey,
+        head: &[u8],
+        call_state: &CallState,
+    ) -> Result<(Head, Permit), Failure> {
+        let caller = call_state.callers.get(from).ok_or(Failure::Declined)?;
         let head = Head::parse(head)
-            .filter(|head| head.route.is_none_or(|route| route.task() == facts.subnet.task));
+            .filter(|head| head.route.is_none_or(|route| route.task() == call_state.subnet.task));
         let (head, workers) = (head.ok_or(Failure::Invalid)?, &self.node.workers);
-        let worker = workers.running().filter(|_| !facts.is_validator).ok_or(Failure::NoWorker)?;
+        let worker =
+            workers.running().filter(|_| !call_state.is_validator).ok_or(Failure::NoWorker)?;
         let capacity =
             match workers.model_server().and_then(|model| Some((model, model.described()?))) {
                 Some((model, described)) => model.options.user_capacity(&described),
@@ -142,10 +148,10 @@ impl CallServer {
         from: Hotkey,
         head: Head,
         permit: Permit,
-        facts: Arc<Facts>,
+        call_state: Arc<CallState>,
     ) {
         let limit = Duration::from_millis(head.deadline_ms.into()).min(self.time_limit);
-        let admitted = Admitted { from, limit, head, call: &call, permit, facts };
+        let admitted = Admitted { from, limit, head, call: &call, permit, call_state };
         let result = tokio::select! {
             biased;
             result = timeout(limit, self.answer(&admitted)) => result.unwrap_or(Err(Failure::Timeout)),
@@ -161,7 +167,7 @@ impl CallServer {
     }
 
     async fn answer(&self, call: &Admitted<'_>) -> Result<Ending, Failure> {
-        let subnet = &call.facts.subnet;
+        let subnet = &call.call_state.subnet;
         let received = outbound::receive(call.call, subnet.input_limit, &self.budget).await;
         let (body, _held) = received.map_err(|failure| {
             if failure == Failure::Overloaded { Failure::Busy } else { failure }
@@ -171,7 +177,7 @@ impl CallServer {
         };
         let mut request = Request::parse(route, &body).map_err(|_| Failure::Invalid)?;
         drop(body);
-        if !self.pack.is_none_or(|pack| pack.admit(&mut request, &call.facts.params)) {
+        if !self.pack.is_none_or(|pack| pack.admit(&mut request, &call.call_state.params)) {
             return Err(Failure::Declined);
         }
         let digest = receipt::digest(
@@ -217,7 +223,7 @@ impl CallServer {
 
     fn sign(&self, request: Digest, output: &[u8]) -> String {
         let statement =
-            receipt::statement(self.outbound.facts().subnet.me, request, output, now_ms());
+            receipt::statement(self.outbound.call_state().subnet.me, request, output, now_ms());
         hex::encode(
             Item::sign(self.node.subnet, Body::Receipt(statement), &self.node.key).to_bytes(),
         )

@@ -126,13 +126,13 @@ pub(super) async fn watch(
     let mut is_mute = false;
     loop {
         sleep(TICK).await;
-        let facts = outbound.facts();
-        if facts.is_validator && !needs_reference {
+        let call_state = outbound.call_state();
+        if call_state.is_validator && !needs_reference {
             worker.set_server_fault(None);
             continue;
         }
-        let task = facts.subnet.task.as_str();
-        let every = if facts.is_validator { REFERENCE_EVERY } else { MINER_EVERY };
+        let task = call_state.subnet.task.as_str();
+        let every = if call_state.is_validator { REFERENCE_EVERY } else { MINER_EVERY };
         let is_due = generated.elapsed() >= every
             || (traffic.has_failed.load(Relaxed) && generated.elapsed() >= REACH_EVERY);
         let (was_quiet, is_openai) = (is_quiet(), Route::ALL.iter().any(|one| one.task() == task));

@@ -20,7 +20,7 @@ const ANSWER_BLOBS: usize = 256 * 1024 * 1024;
 /// The limits shared by all blob fetches of one round.
 #[derive(Clone, Copy, Debug)]
 struct Fetching<'a> {
-    places: &'a Semaphore,
+    permits: &'a Semaphore,
     /// Maximum number of concurrent fetches from one miner.
     each: usize,
     /// Maximum total size of the blobs fetched from one miner.
@@ -38,10 +38,10 @@ impl JobContext {
         tasks: usize,
         deadline: tokio::time::Instant,
     ) -> Vec<Vec<Answer>> {
-        let (miners, places) = (responses.len().max(1), Semaphore::new(FETCHES));
+        let (miners, permits) = (responses.len().max(1), Semaphore::new(FETCHES));
         let each = (FETCHES / miners).clamp(1, FETCHES_EACH);
         let bytes = (ANSWER_BLOBS / miners) as u64;
-        let fetching = Fetching { places: &places, each, bytes, deadline };
+        let fetching = Fetching { permits: &permits, each, bytes, deadline };
         let miners = responses.iter().map(|response| self.answers_of(response, tasks, fetching));
         let miners = join_all(miners).await;
         let mut miners: Vec<_> = miners.into_iter().map(Vec::into_iter).collect();
@@ -55,12 +55,12 @@ impl JobContext {
         tasks: usize,
         fetching: Fetching<'_>,
     ) -> Vec<Answer> {
-        let mut room = fetching.bytes;
+        let mut bytes_left = fetching.bytes;
         let mut answers = Vec::with_capacity(tasks);
         while answers.len() < tasks {
             let some = answers.len()..tasks.min(answers.len() + fetching.each);
-            let some =
-                some.map(|at| self.answer(response, offered(response, at, &mut room), fetching));
+            let some = some
+                .map(|at| self.answer(response, offered(response, at, &mut bytes_left), fetching));
             answers.extend(join_all(some).await);
         }
         answers
@@ -92,7 +92,7 @@ impl JobContext {
         fetching: Fetching<'_>,
     ) -> Result<Vec<u8>, String> {
         let bytes = async {
-            let _place = fetching.places.acquire().await;
+            let _permit = fetching.permits.acquire().await;
             self.blobs.unwrap_until(blob, miner, &self.network, fetching.deadline).await
         };
         match tokio::time::timeout_at(fetching.deadline, bytes).await {
@@ -102,17 +102,18 @@ impl JobContext {
     }
 }
 
-/// Returns a miner's payload for task `at`, and deducts a blob's size from `room`, the miner's
+/// Returns a miner's payload for task `at`, and deducts a blob's size from `bytes_left`, the miner's
 /// remaining byte budget. Fails if there is no answer or the budget is exceeded.
 fn offered<'a>(
     response: &'a Response,
     at: usize,
-    room: &mut u64,
+    bytes_left: &mut u64,
 ) -> Result<&'a Payload, &'static str> {
     let payload = response.outputs.get(at).filter(|payload| !payload.is_empty());
     let payload = payload.ok_or("no answer")?;
     if let Payload::Blob { size, .. } = payload {
-        *room = room.checked_sub(*size).ok_or("the answers exceed the total size limit")?;
+        *bytes_left =
+            bytes_left.checked_sub(*size).ok_or("the answers exceed the total size limit")?;
     }
     Ok(payload)
 }

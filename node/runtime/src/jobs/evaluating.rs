@@ -21,7 +21,7 @@ use tokio::time::{Instant, timeout_at};
 
 use super::JobContext;
 use super::scoring::Scores;
-use super::validating::Made;
+use super::validating::RoundTasks;
 use crate::bundles::{Bundle, BundleWriter, SpoolError};
 use crate::submissions::Unavailable;
 use crate::workers::conditions;
@@ -39,15 +39,15 @@ pub(super) struct History {
 }
 
 /// Why a round is void; `None` if the round report already contains the reason.
-struct Void(Option<(Cause, String)>);
+struct VoidRound(Option<(Cause, String)>);
 
-impl Void {
-    const fn because(cause: Cause, reason: String) -> Self {
+impl VoidRound {
+    const fn new(cause: Cause, reason: String) -> Self {
         Self(Some((cause, reason)))
     }
 
     fn storage(error: impl std::fmt::Display) -> Self {
-        Self::because(Cause::Storage, format!("{error}. Free some disk space"))
+        Self::new(Cause::Storage, format!("{error}. Free some disk space"))
     }
 }
 
@@ -110,7 +110,7 @@ impl JobContext {
         contestants: Vec<Response>,
         deadline: Instant,
     ) -> Scores {
-        let Some(made) = self.made_by(made) else { return Vec::new() };
+        let Some(made) = self.tasks_of(made) else { return Vec::new() };
         let entries = async {
             let mut entries = self.run_all(&made, contestants, deadline).await?;
             self.score_all(&made, &mut entries, deadline).await?;
@@ -118,7 +118,7 @@ impl JobContext {
         };
         match entries.await {
             Ok(entries) => self.conclude(entries),
-            Err(Void(reason)) => {
+            Err(VoidRound(reason)) => {
                 if let Some((cause, reason)) = reason {
                     self.problem(cause, format!("the round is void: {reason}"));
                 }
@@ -134,21 +134,21 @@ impl JobContext {
     /// Runs the submissions one at a time, so that none can take CPU time or memory from another.
     async fn run_all(
         &self,
-        made: &Made,
+        made: &RoundTasks,
         contestants: Vec<Response>,
         deadline: Instant,
-    ) -> Result<Vec<Entry<'_>>, Void> {
+    ) -> Result<Vec<Entry<'_>>, VoidRound> {
         let schedule = self.schedule();
         let due = deadline - Duration::from_millis(schedule.weights - schedule.score);
         let mut entries = Vec::new();
         for response in contestants {
-            let submission = self.state.submissions().get(&response.uid).ok_or(Void(None))?;
+            let submission = self.state.submissions().get(&response.uid).ok_or(VoidRound(None))?;
             let scores = vec![None; made.inputs.index.count()];
             let mut entry = Entry { submission, response, answers: None, scores, problem: None };
             timeout_at(due, self.run_one(made, &mut entry)).await.map_err(|_| {
                 let reason = "the time ended before all submissions had run. Check that this \
                               machine is not overloaded and that make_task is fast";
-                Void::because(Cause::Late, reason.into())
+                VoidRound::new(Cause::Late, reason.into())
             })??;
             if let Some(problem) = entry.problem.clone() {
                 self.report(|round| round.miner_problem(&entry.response.hotkey, problem));
@@ -158,19 +158,19 @@ impl JobContext {
         Ok(entries)
     }
 
-    async fn run_one(&self, made: &Made, entry: &mut Entry<'_>) -> Result<(), Void> {
+    async fn run_one(&self, made: &RoundTasks, entry: &mut Entry<'_>) -> Result<(), VoidRound> {
         let parts = self.workers.submissions().zip(self.workers.runners());
         let ((submissions, runners), (limits, subnet)) =
-            parts.zip(conditions(&self.state)).ok_or(Void(None))?;
+            parts.zip(conditions(&self.state)).ok_or(VoidRound(None))?;
         let (sandbox, _) =
-            runners.sandbox(&self.state).map_err(|why| Void::because(Cause::NoWorker, why))?;
+            runners.sandbox(&self.state).map_err(|why| VoidRound::new(Cause::NoWorker, why))?;
         let unpacked = submissions.unpacked(entry.submission).await;
         if entry.submission.status == SubmissionStatus::Leading {
             self.wait_for_leader(unpacked.as_ref().err())?;
         }
         let unpacked = match unpacked {
             Ok(unpacked) => unpacked,
-            Err(Unavailable::Machine(why)) => return Err(Void::because(Cause::Storage, why)),
+            Err(Unavailable::Machine(why)) => return Err(VoidRound::new(Cause::Storage, why)),
             Err(Unavailable::Missing(why) | Unavailable::Invalid(why)) => {
                 entry.problem = Some(why);
                 return Ok(());
@@ -182,7 +182,7 @@ impl JobContext {
         let mut exchange = Exchange { inputs: &made.inputs, answers, task: 0, dropped: None };
         let run = Box::pin(sandbox.evaluate(unpacked.path(), &limits, &subnet, &mut exchange));
         let run = run.await.map_err(|fault| {
-            Void::because(Cause::WorkerDown, format!("{fault}. {}", fault.hint()))
+            VoidRound::new(Cause::WorkerDown, format!("{fault}. {}", fault.hint()))
         })?;
         if let Some(failure) = run.failure {
             entry.problem = Some(failure.message);
@@ -191,7 +191,7 @@ impl JobContext {
         let unanswered = |why| format!("it left {} tasks unanswered: {why}", run.unanswered);
         entry.problem = run.first_error.map(unanswered).or(exchange.dropped);
         let answers = exchange.answers.finish();
-        entry.response.outputs = self.digests(&answers).await.map_err(Void::storage)?;
+        entry.response.outputs = self.digests(&answers).await.map_err(VoidRound::storage)?;
         entry.response.latency_ms = u64::try_from(run.time.as_millis()).unwrap_or(u64::MAX);
         entry.answers = (answers.index.size() > 0).then_some(answers);
         Ok(())
@@ -200,7 +200,7 @@ impl JobContext {
     /// Voids the round if the leader's archive is missing. Other validators have it, so its absence
     /// is this node's fault. At most `hold` consecutive rounds are voided, or a leader whose
     /// archive was lost everywhere could never be replaced.
-    fn wait_for_leader(&self, unavailable: Option<&Unavailable>) -> Result<(), Void> {
+    fn wait_for_leader(&self, unavailable: Option<&Unavailable>) -> Result<(), VoidRound> {
         let mut history = self.history();
         let Some(Unavailable::Missing(why)) = unavailable else {
             history.without_leader = 0;
@@ -212,17 +212,17 @@ impl JobContext {
             return Ok(());
         }
         let reason = format!("the leader's submission is not here yet: {why}");
-        Err(Void::because(Cause::InputUnavailable, reason))
+        Err(VoidRound::new(Cause::InputUnavailable, reason))
     }
 
     /// Scores each submission in separate calls and with an equal share of the time, so that an
     /// answer that breaks the scorer does not affect other submissions' scores.
     async fn score_all(
         &self,
-        made: &Made,
+        made: &RoundTasks,
         entries: &mut [Entry<'_>],
         deadline: Instant,
-    ) -> Result<(), Void> {
+    ) -> Result<(), VoidRound> {
         let slow = {
             let slow = &mut self.history().slow;
             slow.retain(|known| entries.iter().any(|one| one.submission.commitment == *known));
@@ -242,7 +242,7 @@ impl JobContext {
                          happens with every submission, use a faster scorer",
                         entry.response.uid
                     );
-                    return Err(Void::because(Cause::ScorerSlow, reason));
+                    return Err(VoidRound::new(Cause::ScorerSlow, reason));
                 }
             }
             scored = scored.max(entry.scores.iter().flatten().count());
@@ -251,20 +251,20 @@ impl JobContext {
         let mut history = self.history();
         let is_broken = count > 0 && scored == 0 && history.without_scores < VOID_ROUNDS;
         history.without_scores = if is_broken { history.without_scores + 1 } else { 0 };
-        if is_broken { Err(Void(None)) } else { Ok(()) }
+        if is_broken { Err(VoidRound(None)) } else { Ok(()) }
     }
 
     /// Scores one submission's answers, and returns whether the scorer finished by `deadline`.
     async fn score_one(
         &self,
-        made: &Made,
+        made: &RoundTasks,
         entry: &mut Entry<'_>,
         deadline: Instant,
-    ) -> Result<bool, Void> {
+    ) -> Result<bool, VoidRound> {
         let (tasks, response) = (entry.scores.len(), std::slice::from_ref(&entry.response));
         made.answers().extend(entry.answers.take().map(|bundle| (entry.response.hotkey, bundle)));
         let tally = self.tally(made, (0..tasks).collect(), response, deadline).await;
-        let tally = tally.ok_or(Void(None))?;
+        let tally = tally.ok_or(VoidRound(None))?;
         let is_finished = tally.unfinished().next().is_none();
         entry.scores = tally.into_scores(response).pop().map(|(_, row)| row).unwrap_or_default();
         if entry.scores.iter().all(Option::is_none) {

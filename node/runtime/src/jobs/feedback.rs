@@ -13,8 +13,8 @@ impl JobContext {
         let Some(worker) = self.workers.running() else { return };
         let scores = self.view.rounds().latest_scores();
         let scores = scores.and_then(|scores| serde_json::to_value(scores).ok());
-        if let Some(told) = worker_feedback(feedback)
-            && let Err(error) = worker.feedback_with_scores(told, scores).await
+        if let Some(message) = worker_feedback(feedback)
+            && let Err(error) = worker.feedback_with_scores(message, scores).await
         {
             tracing::debug!(target: LOG, %error, "failed to deliver feedback to the worker");
         }
@@ -27,16 +27,16 @@ fn share(value: u16) -> f64 {
 }
 
 fn worker_feedback(feedback: &Feedback) -> Option<WorkerFeedback> {
-    let own = feedback.field.iter().find(|standing| standing.uid == feedback.uid)?;
+    let own = feedback.field.iter().find(|performance| performance.uid == feedback.uid)?;
     // A miner's score is its consensus weight relative to the highest consensus weight.
-    let best = feedback.field.iter().map(|standing| standing.consensus).max().unwrap_or(0);
+    let best = feedback.field.iter().map(|performance| performance.consensus).max().unwrap_or(0);
     let score = |consensus: u16| (best > 0).then(|| f64::from(consensus) / f64::from(best));
-    let row = |standing: &ganglion_subnet::EpochPerformance| FieldRow {
-        uid: standing.uid.get(),
-        hotkey: standing.hotkey.to_string(),
-        score: score(standing.consensus),
-        incentive: share(standing.incentive),
-        rank: standing.rank.into(),
+    let row = |performance: &ganglion_subnet::EpochPerformance| FieldRow {
+        uid: performance.uid.get(),
+        hotkey: performance.hotkey.to_string(),
+        score: score(performance.consensus),
+        incentive: share(performance.incentive),
+        rank: performance.rank.into(),
     };
     Some(WorkerFeedback {
         epoch: feedback.epoch,

@@ -8,7 +8,7 @@ use tokio::time::Instant;
 
 use super::JobContext;
 use super::scoring::Scores;
-use super::validating::{Draw, Made};
+use super::validating::{Draw, RoundTasks};
 
 impl JobContext {
     /// Regenerates another validator's tasks from its seed. Returns one bundle reference if
@@ -41,7 +41,7 @@ impl JobContext {
         } else {
             self.digests(&inputs).await.ok()?
         };
-        self.keep_made(Made::new(job, false, inputs, secrets));
+        self.store_tasks(RoundTasks::new(job, false, inputs, secrets));
         Some(payloads)
     }
 
@@ -54,7 +54,7 @@ impl JobContext {
         responses: &[Response],
         deadline: Instant,
     ) -> Scores {
-        let Some(made) = self.made_by(made) else { return Vec::new() };
+        let Some(made) = self.tasks_of(made) else { return Vec::new() };
         let Some(tally) = self.tally(&made, tasks, responses, deadline).await else {
             return Vec::new();
         };

@@ -14,7 +14,7 @@ use ganglion_worker::{WorkerError, WorkerHandle};
 use tokio::sync::OwnedRwLockReadGuard;
 use tokio::time::{Instant, timeout_at};
 
-use super::{JobContext, SHARED_BYTES, calls_at_once};
+use super::{JobContext, SHARED_BYTES, call_concurrency};
 use crate::bundles::{Audience, Bundle, BundleWriter, FetchError, Wanted};
 
 /// One validator's tasks.
@@ -65,8 +65,8 @@ impl JobContext {
         let crashed = AtomicBool::new(false);
         let mut batch = Batch { caller, inputs, bundle: None, deadline, harmless, crashed };
         match self.prepare(worker, &mut batch, count).await {
-            Ok(at_once) => tokio::select! {
-                () = self.answer_all(worker, &batch, count, at_once, &mut answers) => {}
+            Ok(concurrency) => tokio::select! {
+                () = self.answer_all(worker, &batch, count, concurrency, &mut answers) => {}
                 never = self.guard_round(deadline) => match never {},
             },
             Err(failure) => self.failed(count, failure),
@@ -111,7 +111,7 @@ impl JobContext {
                 error => batch.input_failure(&error),
             })?);
         }
-        calls_at_once(worker, batch.deadline).await.map_err(Failure::Worker)
+        call_concurrency(worker, batch.deadline).await.map_err(Failure::Worker)
     }
 
     async fn answer_all(
@@ -119,14 +119,14 @@ impl JobContext {
         worker: &WorkerHandle,
         batch: &Batch<'_>,
         count: usize,
-        at_once: usize,
+        concurrency: usize,
         answers: &mut BundleWriter,
     ) {
         let call = |task| async move {
             let answer = timeout_at(batch.deadline, self.answer_task(worker, batch, task));
             (task, answer.await.unwrap_or(Err(Failure::Late)))
         };
-        let mut calls = stream::iter(0..count).map(call).buffer_unordered(at_once);
+        let mut calls = stream::iter(0..count).map(call).buffer_unordered(concurrency);
         while let Some((task, answer)) = calls.next().await {
             self.workers.model_server().inspect(|model| model.answered(answer.is_ok()));
             let stored = match answer {

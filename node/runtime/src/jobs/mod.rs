@@ -26,7 +26,7 @@ use ganglion_worker::{Launch, WorkerError, WorkerHandle};
 use tokio::sync::{RwLock, Semaphore, SemaphorePermit, mpsc};
 use tokio::time::Instant;
 
-use self::validating::{Draw, Made};
+use self::validating::{Draw, RoundTasks};
 pub use self::weighing::feature_conflict;
 use crate::blobs::Blobs;
 use crate::bundles::{Bundle, Fetcher};
@@ -53,7 +53,7 @@ struct JobContext {
     fetcher: Fetcher,
     /// This validator's tasks for the current round, and other validators' tasks that it has
     /// regenerated for cross-marking.
-    made: Arc<Mutex<Vec<Arc<Made>>>>,
+    made: Arc<Mutex<Vec<Arc<RoundTasks>>>>,
     /// Write-locked while the scorer handles a single answer in isolation, so that a crash can be
     /// attributed to that answer. Other scoring calls take the read lock.
     alone: Arc<RwLock<()>>,
@@ -95,9 +95,9 @@ pub async fn run(
         state,
     };
     // These tasks are aborted when this function ends, so that they do not keep the worker alive.
-    let mut beside = tokio::task::JoinSet::new();
-    beside.spawn(context.clone().check_features());
-    beside.spawn(crate::scores::follow(context.view.clone(), context.network.clone()));
+    let mut background = tokio::task::JoinSet::new();
+    background.spawn(context.clone().check_features());
+    background.spawn(crate::scores::follow(context.view.clone(), context.network.clone()));
     while let Some(job) = jobs.recv().await {
         context.state = context.view.state();
         context.workers.packages().inspect(|packages| packages.steer_worker());
@@ -142,10 +142,10 @@ impl JobContext {
                 let (scores, factors) = self.score(made, &responses, ends).await;
                 if let Some(worker) = weigher {
                     let weighed = self.weigh(worker, job, &responses, &scores, deadline).await;
-                    hand_over(&self.driver, &self.view, since, Input::Extension(weighed));
+                    send_result(&self.driver, &self.view, since, Input::Extension(weighed));
                 }
                 if !factors.is_empty() {
-                    hand_over(
+                    send_result(
                         &self.driver,
                         &self.view,
                         since,
@@ -166,7 +166,7 @@ impl JobContext {
             }
             Job::Feedback(feedback) => return self.feedback(&feedback).await,
         };
-        hand_over(&self.driver, &self.view, since, done);
+        send_result(&self.driver, &self.view, since, done);
     }
 
     fn task(&self) -> &TaskSpec {
@@ -241,7 +241,7 @@ impl JobContext {
 /// Waits until the worker is ready, and returns the number of calls that a job should keep in
 /// flight: the worker's concurrency plus one. The worker's queue is FIFO, so concurrent jobs
 /// alternate.
-async fn calls_at_once(worker: &WorkerHandle, deadline: Instant) -> Result<usize, WorkerError> {
+async fn call_concurrency(worker: &WorkerHandle, deadline: Instant) -> Result<usize, WorkerError> {
     let info = worker.ready(deadline.saturating_duration_since(Instant::now())).await?;
     Ok(info.max_concurrency as usize + 1)
 }
@@ -249,7 +249,7 @@ async fn calls_at_once(worker: &WorkerHandle, deadline: Instant) -> Result<usize
 /// Sends a job's result to the participant, unless the node was suspended after the job started;
 /// `since` is the suspension count at that start. A resumed participant reuses job ids, and would
 /// mistake the result for that of another job.
-fn hand_over(driver: &Driver, view: &View, since: u32, done: Input) {
+fn send_result(driver: &Driver, view: &View, since: u32, done: Input) {
     if view.read(|view| view.suspensions) == since {
         driver.input(done);
     }
@@ -263,14 +263,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_asked_before_the_disk_was_full_is_no_answer_after_it() {
-        let (driver, mail) = Driver::channel();
+    fn the_result_of_a_job_started_before_a_suspension_is_dropped() {
+        let (driver, mailbox) = Driver::channel();
         let view = View::new(hotkey(1), genesis(true));
         let done = |inputs| Input::TasksMade { job: JobId(1), inputs };
-        hand_over(&driver, &view, 0, done(Vec::new()));
-        assert_eq!(mail.try_iter().count(), 1);
+        send_result(&driver, &view, 0, done(Vec::new()));
+        assert_eq!(mailbox.try_iter().count(), 1);
         view.update(|view| view.suspensions += 1);
-        hand_over(&driver, &view, 0, done(Vec::new()));
-        assert_eq!(mail.try_iter().count(), 0);
+        send_result(&driver, &view, 0, done(Vec::new()));
+        assert_eq!(mailbox.try_iter().count(), 0);
     }
 }

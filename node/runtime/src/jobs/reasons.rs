@@ -23,9 +23,9 @@ impl JobContext {
     /// Completes the reasons in `tally`, and puts them into the round report.
     pub(super) fn report_reasons(&self, tally: &mut Tally, responses: &[Response]) {
         let unfinished: Vec<usize> = tally.unfinished().collect();
-        let givers = match self.task().equal_answers_expected {
+        let answer_counts = match self.task().equal_answers_expected {
             true => BTreeMap::new(),
-            false => givers(responses),
+            false => answer_counts(responses),
         };
         for (miner, Response { hotkey, outputs, .. }) in responses.iter().enumerate() {
             let mut reasons = std::mem::take(&mut tally.reasons[miner]);
@@ -45,8 +45,8 @@ impl JobContext {
             }
             let shared = finished().filter(|(task, (output, score))| {
                 let is_shared =
-                    || givers.get(&(*task, output.digest())).is_some_and(|count| *count > 1);
-                !givers.is_empty() && score.is_some_and(|score| score > 0) && is_shared()
+                    || answer_counts.get(&(*task, output.digest())).is_some_and(|count| *count > 1);
+                !answer_counts.is_empty() && score.is_some_and(|score| score > 0) && is_shared()
             });
             reasons.add_important(SHARED, shared.count());
             reasons.add_important(UNFINISHED, unfinished.len());
@@ -60,7 +60,7 @@ impl JobContext {
 }
 
 /// Counts the miners that gave each distinct answer, keyed by task and answer digest.
-fn givers(responses: &[Response]) -> BTreeMap<(usize, Digest), usize> {
+fn answer_counts(responses: &[Response]) -> BTreeMap<(usize, Digest), usize> {
     let mut counts = BTreeMap::new();
     for (task, output) in responses.iter().flat_map(|response| response.outputs.iter().enumerate())
     {

@@ -18,8 +18,8 @@ use ganglion_worker::{Answer, MadeTask, Scored, WorkerError, WorkerHandle};
 use tokio::time::{Instant, timeout_at};
 
 use super::reasons::NO_ANSWER;
-use super::validating::Made;
-use super::{JobContext, calls_at_once};
+use super::validating::RoundTasks;
+use super::{JobContext, call_concurrency};
 use crate::bundles::Bundle;
 
 /// Overhead in bytes that each answer adds to a `score` call.
@@ -32,7 +32,7 @@ pub(super) type Scores = Vec<(Hotkey, Vec<Option<i64>>)>;
 struct Scoring<'a> {
     context: &'a JobContext,
     worker: &'a WorkerHandle,
-    made: &'a Made,
+    made: &'a RoundTasks,
     responses: &'a [Response],
     bundles: BTreeMap<Hotkey, Bundle>,
     /// In round format 1, all answers, indexed by task and then by miner. Empty otherwise.
@@ -107,7 +107,7 @@ impl JobContext {
         responses: &[Response],
         deadline: Instant,
     ) -> (Scores, Vec<(Hotkey, i64)>) {
-        let Some(made) = self.made_by(made) else { return Default::default() };
+        let Some(made) = self.tasks_of(made) else { return Default::default() };
         let tasks = made.inputs.index.count();
         let Some(mut tally) = self.tally(&made, (0..tasks).collect(), responses, deadline).await
         else {
@@ -145,7 +145,7 @@ impl JobContext {
     /// declares the round void.
     pub(super) async fn tally(
         &self,
-        made: &Made,
+        made: &RoundTasks,
         tasks: Vec<usize>,
         responses: &[Response],
         deadline: Instant,
@@ -165,15 +165,15 @@ impl JobContext {
         let scoring =
             Scoring { context: self, worker, made, responses, bundles, fetched, deadline, tally };
         scoring.report_answers();
-        let Ok(at_once) = calls_at_once(worker, deadline).await else {
+        let Ok(concurrency) = call_concurrency(worker, deadline).await else {
             self.worker_problem();
             return None;
         };
         // A sampling scorer gets one call at a time. Otherwise a miner could choose the sample by
         // making its other answers slow to read.
-        let at_once = if worker.has_feature(SAMPLING) { 1 } else { at_once };
+        let concurrency = if worker.has_feature(SAMPLING) { 1 } else { concurrency };
         // A timeout needs no handling, because the tally records the unfinished tasks.
-        let _ = timeout_at(deadline, scoring.run(tasks, at_once)).await;
+        let _ = timeout_at(deadline, scoring.run(tasks, concurrency)).await;
         let tally = scoring.tally.into_inner().unwrap_or_else(PoisonError::into_inner);
         if let Some(reason) = &tally.void {
             let (cause, what) = match made.is_own {
@@ -262,7 +262,7 @@ impl Scoring<'_> {
         }
     }
 
-    async fn run(&self, mut tasks: Vec<usize>, at_once: usize) {
+    async fn run(&self, mut tasks: Vec<usize>, concurrency: usize) {
         if self.worker.has_feature(SAMPLING) {
             // Shuffle with OS randomness: a miner that knew the order would know which answers are
             // verified.
@@ -276,7 +276,7 @@ impl Scoring<'_> {
                 self.tally().open[task] -= 1;
             }
         };
-        stream::iter(calls).for_each_concurrent(at_once, call).await;
+        stream::iter(calls).for_each_concurrent(concurrency, call).await;
     }
 
     fn answer_bytes(&self, task: usize, miner: usize) -> usize {
@@ -294,13 +294,13 @@ impl Scoring<'_> {
 
     /// Splits the answers to a task into calls that each fit the worker protocol's line limit.
     fn calls(&self, task: usize) -> Vec<(usize, Vec<usize>)> {
-        let room = self.worker.payloads().line().saturating_sub(4_096 + self.task_bytes(task));
+        let capacity = self.worker.payloads().line().saturating_sub(4_096 + self.task_bytes(task));
         let (mut calls, mut used) = (Vec::<(usize, Vec<usize>)>::new(), 0);
         for miner in 0..self.responses.len() {
             let bytes = self.answer_bytes(task, miner);
             used += bytes;
             match calls.last_mut() {
-                Some((_, miners)) if used <= room => miners.push(miner),
+                Some((_, miners)) if used <= capacity => miners.push(miner),
                 _ => {
                     calls.push((task, vec![miner]));
                     used = bytes;
@@ -404,12 +404,12 @@ impl Scoring<'_> {
             tally.scores[miner][task] = score.filter(|_| !self.is_withheld(task, miner));
             let Response { hotkey, uid, outputs, .. } = &self.responses[miner];
             for rejection in findings.rejected.iter().filter(|one| one.uid == uid.get()) {
-                let told = reason.take().unwrap_or_else(|| rejection.reason.clone());
+                let explanation = reason.take().unwrap_or_else(|| rejection.reason.clone());
                 if rejection.disqualify && tally.disqualified.insert(miner) {
-                    let told = format!("disqualified for the round: {told}");
-                    tally.reasons[miner].add_important(&told, outputs.len());
+                    let explanation = format!("disqualified for the round: {explanation}");
+                    tally.reasons[miner].add_important(&explanation, outputs.len());
                 } else {
-                    tally.reasons[miner].add(&told);
+                    tally.reasons[miner].add(&explanation);
                 }
                 self.report(|round| round.miner_rejected(hotkey, rejection.reason.clone()));
             }

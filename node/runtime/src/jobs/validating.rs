@@ -12,7 +12,7 @@ use ganglion_types::{Digest, Hotkey, Payload, Role, limits};
 use ganglion_worker::{WorkerError, WorkerHandle};
 use tokio::time::Instant;
 
-use super::{CALL_BYTES, JobContext, SHARED_BYTES, calls_at_once, feature_conflict};
+use super::{CALL_BYTES, JobContext, SHARED_BYTES, call_concurrency, feature_conflict};
 use crate::bundles::{Audience, Bundle, BundleWriter, FetchError, SpoolError, Wanted};
 
 /// The values from which a worker generates a round's tasks.
@@ -26,7 +26,7 @@ pub(super) struct Draw {
 
 /// A round's tasks, and the answers that were fetched for them.
 #[derive(Debug)]
-pub(super) struct Made {
+pub(super) struct RoundTasks {
     job: JobId,
     /// `false` for another validator's tasks, which the round report does not cover.
     pub(super) is_own: bool,
@@ -35,7 +35,7 @@ pub(super) struct Made {
     answers: Mutex<BTreeMap<Hotkey, Bundle>>,
 }
 
-impl Made {
+impl RoundTasks {
     pub(super) fn new(job: JobId, is_own: bool, inputs: Arc<Bundle>, secrets: Bundle) -> Self {
         Self { job, is_own, inputs, secrets, answers: Mutex::default() }
     }
@@ -76,14 +76,14 @@ impl JobContext {
             let (inputs, secrets) = self.draw(worker, draw, deadline).await?;
             let payloads = self.publishable_tasks(&inputs).await.map_err(SpoolError::from)?;
             self.blobs.bundles.set_samples(Arc::clone(&inputs));
-            self.keep_made(Made::new(job, true, inputs, secrets));
+            self.store_tasks(RoundTasks::new(job, true, inputs, secrets));
             self.report(|round| round.made(draw.count));
             self.workers.service().follow(&self.state);
             self.workers.service().round_began.notify_one();
             Ok(payloads)
         };
         made.await.unwrap_or_else(|error| {
-            self.made_none(&error);
+            self.report_no_tasks(&error);
             Vec::new()
         })
     }
@@ -97,7 +97,7 @@ impl JobContext {
         deadline: Instant,
     ) -> Result<(Arc<Bundle>, Bundle), MakeError> {
         let Draw { seed, round, count } = draw;
-        calls_at_once(worker, deadline).await?;
+        call_concurrency(worker, deadline).await?;
         if let Some(conflict) = feature_conflict(worker, self.state.hyperparameters()) {
             return Err(MakeError::Conflict(conflict));
         }
@@ -131,7 +131,7 @@ impl JobContext {
         }))
     }
 
-    fn made_none(&self, error: &MakeError) {
+    fn report_no_tasks(&self, error: &MakeError) {
         let (cause, message) = match error {
             MakeError::Worker(WorkerError::NotReady { .. }) => return self.worker_problem(),
             MakeError::Worker(WorkerError::Timeout { .. }) => {
@@ -161,17 +161,17 @@ impl JobContext {
         if self.is_marking() { 1 + AUTHORS } else { 1 }
     }
 
-    fn made(&self) -> MutexGuard<'_, Vec<Arc<Made>>> {
+    fn made(&self) -> MutexGuard<'_, Vec<Arc<RoundTasks>>> {
         self.made.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Stores generated tasks until the next round starts.
-    pub(super) fn keep_made(&self, made: Made) {
+    pub(super) fn store_tasks(&self, made: RoundTasks) {
         self.made().push(Arc::new(made));
     }
 
     /// Returns the tasks that `job` generated, if they belong to the current round.
-    pub(super) fn made_by(&self, job: JobId) -> Option<Arc<Made>> {
+    pub(super) fn tasks_of(&self, job: JobId) -> Option<Arc<RoundTasks>> {
         self.made().iter().rfind(|made| made.job == job).cloned()
     }
 
@@ -185,7 +185,7 @@ impl JobContext {
         size: u64,
         deadline: Instant,
     ) -> Vec<Payload> {
-        let Some(made) = self.made_by(made) else { return Vec::new() };
+        let Some(made) = self.tasks_of(made) else { return Vec::new() };
         let miners =
             self.state.participants().filter(|(_, member)| member.role == Role::Miner).count();
         let wanted = Wanted {

@@ -83,7 +83,7 @@ enum PeerError {
     Request(#[from] RequestError),
 }
 
-/// Requests the manifest from the peers of `invitation`, one at a time, waiting up to `patience`
+/// Requests the manifest from the peers of `invitation`, one at a time, waiting up to `time_limit`
 /// for them to connect. `key` is the identity for these connections. `warn` is called for each peer
 /// that fails.
 ///
@@ -93,7 +93,7 @@ enum PeerError {
 pub async fn fetch(
     invitation: &Invitation,
     key: SigningKey,
-    patience: Duration,
+    time_limit: Duration,
     mut warn: impl FnMut(&str),
 ) -> Result<Fetched, FetchError> {
     let bootnodes = invitation.bootnodes();
@@ -114,7 +114,7 @@ pub async fn fetch(
             }
         }
     });
-    let (mut failed, deadline) = (BTreeMap::<&str, PeerError>::new(), Instant::now() + patience);
+    let (mut failed, deadline) = (BTreeMap::<&str, PeerError>::new(), Instant::now() + time_limit);
     let found = loop {
         let peers = network.peers();
         let next = bootnodes.iter().map(String::as_str).find_map(|address| {
@@ -149,8 +149,8 @@ fn split(address: &str) -> (&str, &str) {
 
 fn explain(bootnodes: &[String], failed: &BTreeMap<&str, PeerError>) -> FetchError {
     let reason = |address: &String| match (split(address).0, failed.get(split(address).1)) {
-        (place, Some(error)) => format!("{place} {error}"),
-        (place, None) => format!("{place} is unreachable, or not a node of this subnet"),
+        (transport, Some(error)) => format!("{transport} {error}"),
+        (transport, None) => format!("{transport} is unreachable, or not a node of this subnet"),
     };
     let reasons = bootnodes.iter().map(reason).collect::<Vec<_>>().join("; ");
     match failed.values().any(|error| matches!(error, PeerError::Mismatch)) {

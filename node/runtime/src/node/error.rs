@@ -134,7 +134,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_fault_of_a_disk_has_the_code_whose_cure_helps() {
+    fn each_disk_failure_has_the_code_whose_hint_applies() {
         let io = |code| StoreError::Io {
             path: "/d/watermark".into(),
             source: io::Error::from_raw_os_error(code),

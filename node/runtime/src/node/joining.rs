@@ -25,14 +25,14 @@ use super::listeners::{Listeners, Services};
 use crate::snapshots::{Checkpoint, join};
 
 /// The error message for submissions and external tasks while the node is joining.
-const NOT_YET: &str =
+const STILL_JOINING: &str =
     "this node is still joining from a snapshot; `ganglion status` shows its progress";
 
-struct NotYet;
+struct StillJoining;
 
-impl http::Submit for NotYet {
+impl http::Submit for StillJoining {
     fn submit(&self, _: Vec<u8>) -> BoxFuture<'_, Result<ItemId, SubmitError>> {
-        Box::pin(async { Err(SubmitError::Refused(NOT_YET.into())) })
+        Box::pin(async { Err(SubmitError::Refused(STILL_JOINING.into())) })
     }
 
     fn forked(&self, _: Fork) -> bool {
@@ -40,9 +40,9 @@ impl http::Submit for NotYet {
     }
 }
 
-impl http::AskMiners for NotYet {
+impl http::AskMiners for StillJoining {
     fn ask(&self, _: Vec<u8>, _: u16, _: Duration) -> BoxFuture<'_, Result<TaskAnswers, String>> {
-        Box::pin(async { Err(NOT_YET.into()) })
+        Box::pin(async { Err(STILL_JOINING.into()) })
     }
 }
 
@@ -125,8 +125,8 @@ fn context(
     http::Context {
         view,
         library: SharedReader::new(reader),
-        submit: Arc::new(NotYet),
-        tasks: Arc::new(NotYet),
+        submit: Arc::new(StillJoining),
+        tasks: Arc::new(StillJoining),
         network: Arc::new(network),
         worker: Arc::new(|| WorkerHealth::None),
         metrics,

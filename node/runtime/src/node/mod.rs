@@ -12,7 +12,7 @@
 //! current step), worker, network.
 
 mod background;
-mod drive;
+mod driver_thread;
 mod error;
 mod joining;
 mod listeners;
@@ -49,7 +49,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinHandle;
 
 use self::background::BackgroundTasks;
-use self::drive::DriverThread;
+use self::driver_thread::DriverThread;
 use self::joining::{Joining, StartingPoint};
 use self::listeners::{Listeners, Services};
 use crate::bridge::{self, Server};
@@ -70,7 +70,7 @@ const RECORDS: usize = 256;
 const SEED_CHAINS: u32 = 8;
 /// Time to wait for the driver's exit reason after another task has ended, since the driver may be
 /// the cause.
-const DRIVER_WORD: Duration = Duration::from_secs(1);
+const DRIVER_EXIT_WAIT: Duration = Duration::from_secs(1);
 
 /// The inputs for starting a node.
 #[derive(Debug)]
@@ -99,11 +99,11 @@ fn open_store(dir: &Path, subnet: &SubnetId, me: &Hotkey) -> Result<OpenedStore,
     let open = || Store::open_for(dir, *subnet.as_bytes(), me.as_bytes());
     match open() {
         Err(error) if error.is_rebuildable() => {
-            let aside = quarantine(dir).map_err(|source| NodeError::System {
+            let quarantined = quarantine(dir).map_err(|source| NodeError::System {
                 what: "cannot quarantine the database",
                 source,
             })?;
-            tracing::warn!(target: LOG, %error, aside = %aside.display(), "rebuilding from the certificate log");
+            tracing::warn!(target: LOG, %error, aside = %quarantined.display(), "rebuilding from the certificate log");
             let (store, recovered) = open()?;
             Ok(OpenedStore { store, recovered, rebuilt: Some(error) })
         }
@@ -209,12 +209,12 @@ pub async fn run_with(
     let announcing = tokio::spawn(relaunched::announce(node.context.view.clone()));
     let mut running = node.start(routes)?;
     let upkeep = tokio::spawn(metrics::upkeep(exporter));
-    let outcome = running.until(shutdown).await;
+    let outcome = running.wait(shutdown).await;
     tracing::info!(target: LOG, "stopping");
     upkeep.abort();
     announcing.abort();
     disk.abort();
-    running.end().await;
+    running.shut_down().await;
     outcome
 }
 
@@ -248,7 +248,7 @@ async fn assemble(
     let (subnet, me) = (manifest.subnet_id(), hotkey.hotkey());
     let OpenedStore { mut store, recovered, .. } = open_to_sign(&config.data_dir, &subnet, &me)?;
     let history_epochs = parts::history_epochs(&config, &mut store, &recovered)?;
-    drive::take_ballast(&config.data_dir);
+    driver_thread::take_ballast(&config.data_dir);
 
     let network_config = parts::network_config(&config, &store, &hotkey, subnet)?;
     let (network, mut events) = p2p::start(network_config).await?;
@@ -397,7 +397,7 @@ impl Assembly {
 
 impl Running {
     /// Waits until `shutdown` completes or a task ends unexpectedly.
-    async fn until(&mut self, shutdown: impl Future<Output = ()>) -> Result<(), NodeError> {
+    async fn wait(&mut self, shutdown: impl Future<Output = ()>) -> Result<(), NodeError> {
         let text = |error: tokio::task::JoinError| error.to_string();
         let (bridge, serving, jobs) = (&mut self.bridge, &mut self.serving, &mut self.jobs);
         let other = async {
@@ -409,7 +409,7 @@ impl Running {
         };
         let cause = tokio::select! {
             () = shutdown => return Ok(()),
-            cause = cause(&mut self.driver_ended, other, DRIVER_WORD) => cause,
+            cause = cause(&mut self.driver_ended, other, DRIVER_EXIT_WAIT) => cause,
         };
         let ended = |task: &'static str, reason: String| Err(NodeError::Ended { task, reason });
         match cause {
@@ -426,7 +426,7 @@ impl Running {
 
     /// Stops the node in order: the HTTP server, the driver after its current step, the worker, the
     /// network.
-    async fn end(mut self) {
+    async fn shut_down(mut self) {
         if let Some(stop) = self.stop_serving.take() {
             // The server may have ended by itself.
             let _ = stop.send(());
@@ -461,17 +461,17 @@ enum Cause<T> {
 }
 
 /// Waits for the driver or another task to end. Tasks that depend on the driver end with it and may
-/// be observed first, so the driver counts as the cause if it ends within `patience` of them.
+/// be observed first, so the driver counts as the cause if it ends within `grace` of them.
 async fn cause<T>(
     driver: &mut oneshot::Receiver<T>,
     other: impl Future<Output = (&'static str, String)>,
-    patience: Duration,
+    grace: Duration,
 ) -> Cause<T> {
     let (task, reason) = tokio::select! {
         result = &mut *driver => return Cause::Driver(result.ok()),
         ended = other => ended,
     };
-    match tokio::time::timeout(patience, driver).await {
+    match tokio::time::timeout(grace, driver).await {
         Ok(result) => Cause::Driver(result.ok()),
         Err(_) => Cause::Other(task, reason),
     }
@@ -531,7 +531,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn the_driver_is_the_cause_also_where_a_task_of_it_is_seen_first() {
+    async fn the_driver_is_the_cause_even_if_a_dependent_task_ends_first() {
         let other = || std::future::ready(("worker's task", "Ok(())".to_owned()));
         let (ended, mut driver) = oneshot::channel();
         let late = async {
@@ -541,10 +541,10 @@ mod tests {
         let (found, ()) = tokio::join!(cause(&mut driver, other(), Duration::MAX), late);
         assert_eq!(found, Cause::Driver(Some("halted")));
         // A driver that keeps running is not the cause.
-        let (going_on, mut driver) = oneshot::channel::<&str>();
+        let (still_running, mut driver) = oneshot::channel::<&str>();
         let found = cause(&mut driver, other(), Duration::ZERO).await;
         assert_eq!(found, Cause::Other("worker's task", "Ok(())".into()));
-        drop(going_on);
+        drop(still_running);
         let (panicked, mut driver) = oneshot::channel::<&str>();
         drop(panicked);
         let found = cause(&mut driver, std::future::pending(), Duration::ZERO).await;

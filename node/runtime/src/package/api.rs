@@ -14,7 +14,7 @@ use ganglion_types::submission::SubmissionIndex;
 
 use super::policy::Progress;
 use super::schedule::{Schedule, Upgrade};
-use super::{Known, Packages};
+use super::{LocalState, Packages};
 use crate::submissions::{AppendError, Entry, blocking, lock};
 
 /// Copies the fields of `ganglion.toml` into `status`.
@@ -32,9 +32,9 @@ pub(super) fn describe(status: &mut PackageStatus, project: &Project) {
     status.requirements.clone_from(&project.requirements);
 }
 
-fn status(known: &Known, id: PackageId) -> PackageStatus {
-    let mut status = PackageStatus::new(id, known.consents.allows(&id.digest));
-    let Some(progress) = known.progress.get(&id.digest) else { return status };
+fn status(local: &LocalState, id: PackageId) -> PackageStatus {
+    let mut status = PackageStatus::new(id, local.consents.allows(&id.digest));
+    let Some(progress) = local.progress.get(&id.digest) else { return status };
     status.state = match progress {
         Progress { installed: Some(_), .. } if status.allowed => PackageState::Ready,
         Progress { failure: Some(_), .. } => PackageState::Failed,
@@ -62,13 +62,13 @@ fn refused(error: AppendError) -> UploadError {
 
 impl PackageStore for Packages {
     fn status(&self) -> SubnetPackages {
-        let (schedule, known) = (Schedule::of(&self.0.view.state()), lock(&self.0.known));
+        let (schedule, local) = (Schedule::of(&self.0.view.state()), lock(&self.0.local));
         let pending = |one: &Upgrade| {
-            let package = status(&known, one.package);
+            let package = status(&local, one.package);
             PackageUpgrade::new(package, one.from_epoch, one.revision, one.is_decided)
         };
         let mut packages = SubnetPackages::default();
-        packages.current = schedule.current.map(|id| status(&known, id));
+        packages.current = schedule.current.map(|id| status(&local, id));
         packages.upcoming = schedule.upcoming().map(pending);
         let others = schedule.upgrades.iter().skip(packages.upcoming.iter().len());
         packages.proposed = others.map(pending).collect();
@@ -82,7 +82,7 @@ impl PackageStore for Packages {
     fn begin_upload(&self, index: SubmissionIndex) -> BoxFuture<'_, Result<Holding, UploadError>> {
         let (this, digest) = (self.clone(), index.digest());
         Box::pin(blocking(move || {
-            this.remember(|memory| memory.add_upload(&digest));
+            this.update_persisted(|persisted| persisted.add_upload(&digest));
             let entry =
                 this.0.store.insert(digest, index).map_err(|error| refused(error.into()))?;
             Ok(holding(&entry))

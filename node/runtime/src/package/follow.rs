@@ -26,7 +26,7 @@ use crate::submissions::{blocking, lock};
 use crate::workers::conditions;
 
 /// Maximum interval between reads of the consent file.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+const POLL_EVERY: Duration = Duration::from_secs(1);
 /// Pause before a failed step is tried again. It doubles up to the maximum.
 const RETRY_MIN: Duration = Duration::from_secs(30);
 const RETRY_MAX: Duration = Duration::from_secs(30 * 60);
@@ -36,18 +36,18 @@ const LAG_EPOCHS: u64 = 5;
 /// `UPLOAD_KEPT_MS`.
 const UPLOADS_KEPT: usize = 4;
 const UPLOAD_KEPT_MS: u64 = 24 * 60 * 60 * 1_000;
-const MEMORY_BYTES_MAX: u64 = 4 * 1024;
+const PERSISTED_BYTES_MAX: u64 = 4 * 1024;
 
 /// Package state that persists across restarts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct Memory {
+pub(super) struct Persisted {
     last_run: Option<String>,
     /// Hex digests of uploaded packages, oldest first.
     uploads: Vec<String>,
 }
 
-impl Memory {
+impl Persisted {
     /// Returns the digest of the package whose miner program ran last.
     pub(super) fn last_run(&self) -> Option<Digest> {
         Digest::from_hex(self.last_run.as_ref()?)
@@ -96,7 +96,7 @@ impl Packages {
             self.steer_worker();
             self.announce();
             let this = self.clone();
-            blocking(move || this.tidy()).await;
+            blocking(move || this.remove_unreferenced()).await;
             let woken = async {
                 tokio::select! {
                     // Ignore new epochs while syncing, when many are certified per second.
@@ -104,7 +104,7 @@ impl Packages {
                     () = self.0.wake.notified() => {}
                 }
             };
-            let _ = timeout(LOOK_EVERY, woken).await;
+            let _ = timeout(POLL_EVERY, woken).await;
         }
     }
 
@@ -118,14 +118,14 @@ impl Packages {
     }
 
     fn has_failed(&self, digest: &Digest) -> bool {
-        lock(&self.0.known).progress.get(digest).is_some_and(|known| known.failure.is_some())
+        lock(&self.0.local).progress.get(digest).is_some_and(|progress| progress.failure.is_some())
     }
 
     /// Starts tracking the packages that this node should store, and returns the steps that are
     /// due.
     fn plan(&self) -> BTreeSet<(Step, PackageId)> {
-        let (state, mut known) = (self.0.view.state(), lock(&self.0.known));
-        let situation = self.situation(&state, &known, None);
+        let (state, mut local) = (self.0.view.state(), lock(&self.0.local));
+        let situation = self.situation(&state, &local, None);
         let old = situation.fallback().and_then(|digest| self.entry(&digest));
         let old = old.map(|entry| PackageId::of_index(&entry.index));
         let wanted: BTreeMap<PackageId, bool> = situation
@@ -134,11 +134,11 @@ impl Packages {
             .chain(old)
             .map(|id| (id, situation.prepares(&id.digest)))
             .collect();
-        known.progress.retain(|digest, _| wanted.keys().any(|id| id.digest == *digest));
+        local.progress.retain(|digest, _| wanted.keys().any(|id| id.digest == *digest));
         let mut due = BTreeSet::new();
         for (id, prepares) in wanted {
             let is_held = self.entry(&id.digest).is_some_and(|entry| entry.is_complete());
-            let progress = known.progress.entry(id.digest).or_default();
+            let progress = local.progress.entry(id.digest).or_default();
             let is_unpacked = progress.project.is_some();
             progress.is_preparing = prepares && is_unpacked && progress.installed.is_none();
             if is_unpacked && !prepares {
@@ -160,14 +160,14 @@ impl Packages {
             };
             let Err(failure) = done else { return };
             tracing::warn!(target: LOG, digest = %id.digest, problem = %text::line(&failure), "cannot use a package");
-            self.note(&id.digest, |known| known.failure = Some(failure));
+            self.note(&id.digest, |progress| progress.failure = Some(failure));
             sleep(pause).await;
             pause = (pause * 2).min(RETRY_MAX);
         }
     }
 
     fn project(&self, id: PackageId) -> Option<Arc<Project>> {
-        lock(&self.0.known).progress.get(&id.digest)?.project.clone()
+        lock(&self.0.local).progress.get(&id.digest)?.project.clone()
     }
 
     fn dir_of(&self, id: PackageId) -> PathBuf {
@@ -181,7 +181,9 @@ impl Packages {
         if self.project(id).is_none() {
             let project = Arc::new(blocking(move || install::unpack(&entry, &dir)).await?);
             tracing::info!(target: LOG, digest = %id.digest, bytes = id.size, "holding a package");
-            self.note(&id.digest, |known| (known.project, known.failure) = (Some(project), None));
+            self.note(&id.digest, |progress| {
+                (progress.project, progress.failure) = (Some(project), None)
+            });
         }
         Ok(())
     }
@@ -203,18 +205,20 @@ impl Packages {
         {
             tokio::spawn(check_sandbox(sandbox, limits, subnet));
         }
-        self.note(&id.digest, |known| (known.installed, known.failure) = (Some(installed), None));
+        self.note(&id.digest, |progress| {
+            (progress.installed, progress.failure) = (Some(installed), None)
+        });
         Ok(())
     }
 
     /// Updates the package notices, and preloads the program of an imminent upgrade.
     fn announce(&self) {
-        let (state, known, worker) =
-            (self.0.view.state(), lock(&self.0.known), self.0.worker.get());
-        let situation = self.situation(&state, &known, worker.map(|(_, command)| command));
-        let unreadable = known.consent_problem.as_ref().map(|problem| {
-            let remedy = "Remove the file, then run `ganglion package allow` again.";
-            (Level::Problem, format!("No package is allowed: {problem}. {remedy}"))
+        let (state, local, worker) =
+            (self.0.view.state(), lock(&self.0.local), self.0.worker.get());
+        let situation = self.situation(&state, &local, worker.map(|(_, command)| command));
+        let unreadable = local.consent_problem.as_ref().map(|problem| {
+            let hint = "Remove the file, then run `ganglion package allow` again.";
+            (Level::Problem, format!("No package is allowed: {problem}. {hint}"))
         });
         // Missing consent is only informational for a node without a uid: it loses nothing yet, and
         // `ganglion join` is about to ask for consent.
@@ -229,7 +233,7 @@ impl Packages {
             ("package_failed", situation.package_failed()),
         ];
         let (next, is_current) = (situation.preload(), !self.is_syncing());
-        drop(known);
+        drop(local);
         for (code, notice) in all {
             self.0.view.notices().update(code, notice.filter(|_| is_current));
         }
@@ -240,50 +244,51 @@ impl Packages {
 
     /// Rereads the consent file, and returns whether the consents changed. Blocks on disk I/O.
     fn read_consent(&self) -> bool {
-        let (read, mut known) = (Consents::read(&self.0.data_dir), lock(&self.0.known));
-        known.consent_problem = read.as_ref().err().map(ToString::to_string);
+        let (read, mut local) = (Consents::read(&self.0.data_dir), lock(&self.0.local));
+        local.consent_problem = read.as_ref().err().map(ToString::to_string);
         let consents = read.unwrap_or_default();
-        let changed = known.consents != consents;
-        known.consents = consents;
+        let changed = local.consents != consents;
+        local.consents = consents;
         changed
     }
 
-    fn memory_file(&self) -> PathBuf {
+    fn persisted_file(&self) -> PathBuf {
         self.0.data_dir.join("packages/memory.json")
     }
 
     /// Loads the persisted package state and the consent file. Blocks on disk I/O.
-    pub(super) fn recall(&self) {
-        let text = files::read_text(&self.memory_file(), MEMORY_BYTES_MAX).unwrap_or_default();
-        lock(&self.0.known).memory = serde_json::from_str(&text).unwrap_or_default();
+    pub(super) fn load_persisted(&self) {
+        let text =
+            files::read_text(&self.persisted_file(), PERSISTED_BYTES_MAX).unwrap_or_default();
+        lock(&self.0.local).persisted = serde_json::from_str(&text).unwrap_or_default();
         self.read_consent();
     }
 
     /// Applies `change` to the persisted package state. Blocks on a disk write if the state
     /// changes.
-    pub(super) fn remember(&self, change: impl FnOnce(&mut Memory)) {
+    pub(super) fn update_persisted(&self, change: impl FnOnce(&mut Persisted)) {
         let _writing = lock(&self.0.writing);
-        let memory = {
-            let memory = &mut lock(&self.0.known).memory;
-            let before = memory.clone();
-            change(memory);
-            (*memory != before).then(|| serde_json::json!(memory).to_string())
+        let persisted = {
+            let persisted = &mut lock(&self.0.local).persisted;
+            let before = persisted.clone();
+            change(persisted);
+            (*persisted != before).then(|| serde_json::json!(persisted).to_string())
         };
         let write = |text: String| {
-            files::write_atomic(&self.memory_file(), text.as_bytes(), Access::Shared, true)
+            files::write_atomic(&self.persisted_file(), text.as_bytes(), Access::Shared, true)
         };
-        if let Some(Err(error)) = memory.map(write) {
+        if let Some(Err(error)) = persisted.map(write) {
             tracing::warn!(target: LOG, %error, "cannot record which packages to keep");
         }
     }
 
     /// Deletes the packages that are no longer referenced. Blocks on disk I/O.
-    fn tidy(&self) {
+    fn remove_unreferenced(&self) {
         if self.is_syncing() {
             return;
         }
-        let (state, known) = (self.0.view.state(), lock(&self.0.known));
-        let situation = self.situation(&state, &known, None);
+        let (state, local) = (self.0.view.state(), lock(&self.0.local));
+        let situation = self.situation(&state, &local, None);
         let current = situation.schedule.current;
         let mined = current.filter(|id| {
             let has_miner = |ready: &Installed| ready.worker(Role::Miner).is_some();
@@ -292,17 +297,17 @@ impl Packages {
         });
         let named = situation.schedule.all().map(|id| id.digest).chain(situation.fallback());
         let wanted: BTreeSet<String> =
-            named.chain(known.progress.keys().copied()).map(|digest| digest.to_hex()).collect();
-        drop(known);
-        self.remember(|memory| {
-            memory.last_run = mined.map(|id| id.digest.to_hex()).or(memory.last_run.take());
-            memory.uploads.retain(|one| current.is_none_or(|id| id.digest.to_hex() != *one));
+            named.chain(local.progress.keys().copied()).map(|digest| digest.to_hex()).collect();
+        drop(local);
+        self.update_persisted(|persisted| {
+            persisted.last_run = mined.map(|id| id.digest.to_hex()).or(persisted.last_run.take());
+            persisted.uploads.retain(|one| current.is_none_or(|id| id.digest.to_hex() != *one));
         });
         self.0.store.retain(|entry| {
             let digest = entry.commitment.to_hex();
             let is_recent = now_ms() < entry.stored_at_ms().saturating_add(UPLOAD_KEPT_MS);
             wanted.contains(&digest)
-                || (is_recent && lock(&self.0.known).memory.uploads.contains(&digest))
+                || (is_recent && lock(&self.0.local).persisted.uploads.contains(&digest))
         });
         for found in fs::read_dir(self.installed_dir()).into_iter().flatten().flatten() {
             if !wanted.contains(&*found.file_name().to_string_lossy()) {

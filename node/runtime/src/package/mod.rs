@@ -32,7 +32,7 @@ use ganglion_worker::{Launch, WorkerHandle, WorkerSpec};
 pub use pack::Packed;
 use tokio::sync::Notify;
 
-use self::follow::Memory;
+use self::follow::Persisted;
 use self::policy::{Progress, Situation, Worker};
 use self::schedule::Schedule;
 use crate::sandbox::settings_of;
@@ -76,20 +76,20 @@ struct Shared {
     /// The node's worker, with the command from the settings. The command matters only if the
     /// worker is the operator's own.
     worker: OnceLock<(WorkerHandle, Vec<String>)>,
-    known: Mutex<Known>,
-    /// Serialises updates to `Known::memory` and writes of its file.
+    local: Mutex<LocalState>,
+    /// Serialises updates to `Known::persisted` and writes of its file.
     writing: Mutex<()>,
     /// Wakes the `follow` loop for another pass.
     wake: Notify,
 }
 
 #[derive(Debug, Default)]
-struct Known {
+struct LocalState {
     consents: Consents,
     /// Why the consent file cannot be read. No package is allowed while this is set.
     consent_problem: Option<String>,
     progress: BTreeMap<Digest, Progress>,
-    memory: Memory,
+    persisted: Persisted,
 }
 
 impl Packages {
@@ -113,11 +113,11 @@ impl Packages {
             hosts_leader: competition.host_leader && competition.runner_command.is_empty(),
             sandbox: settings_of(config),
             worker: OnceLock::new(),
-            known: Mutex::default(),
+            local: Mutex::default(),
             writing: Mutex::default(),
             wake: Notify::new(),
         }));
-        packages.recall();
+        packages.load_persisted();
         Some(packages)
     }
 
@@ -135,7 +135,7 @@ impl Packages {
     /// consent.
     pub(crate) fn spawn_worker(&self, spec: WorkerSpec) -> WorkerHandle {
         let (state, command) = (self.0.view.state(), spec.command.clone());
-        let launch = self.situation(&state, &lock(&self.0.known), Some(&command)).launch();
+        let launch = self.situation(&state, &lock(&self.0.local), Some(&command)).launch();
         let worker = WorkerHandle::spawn_as(spec, launch);
         self.0.worker.get_or_init(|| (worker.clone(), command));
         worker
@@ -146,9 +146,9 @@ impl Packages {
     pub(crate) fn steer_worker(&self) {
         let Some((worker, command)) = self.0.worker.get() else { return };
         // Read the state under the lock, so that a slower caller cannot apply an older state.
-        let known = lock(&self.0.known);
+        let local = lock(&self.0.local);
         let state = self.0.view.state();
-        worker.set_launch(self.situation(&state, &known, Some(command)).launch());
+        worker.set_launch(self.situation(&state, &local, Some(command)).launch());
     }
 
     /// Returns the sandbox with the current package's runner, and that package's digest. Returns
@@ -158,8 +158,8 @@ impl Packages {
     /// Returns the reason why the package's code cannot run on this node.
     pub(crate) fn sandbox(&self, state: &State) -> Result<Option<(Sandbox, Digest)>, String> {
         let Some(id) = of(state) else { return Ok(None) };
-        let known = lock(&self.0.known);
-        match self.situation(state, &known, None).runnable(id) {
+        let local = lock(&self.0.local);
+        match self.situation(state, &local, None).runnable(id) {
             Ok(installed) => Ok(installed.sandbox.clone().map(|sandbox| (sandbox, id.digest))),
             Err(Launch::Wait(why) | Launch::Refuse(why)) => Err(why),
             Err(_) => Ok(None),
@@ -171,7 +171,7 @@ impl Packages {
     fn situation<'a>(
         &self,
         state: &State,
-        known: &'a Known,
+        local: &'a LocalState,
         command: Option<&'a Vec<String>>,
     ) -> Situation<'a> {
         let me = state.uid_of(&self.0.network.local_hotkey());
@@ -188,15 +188,15 @@ impl Packages {
             schedule: Schedule::of(state),
             worker,
             hosts_leader: self.0.hosts_leader,
-            consents: &known.consents,
-            progress: &known.progress,
-            last_run: known.memory.last_run(),
+            consents: &local.consents,
+            progress: &local.progress,
+            last_run: local.persisted.last_run(),
         }
     }
 
     /// Updates a package's progress, unless it is no longer tracked, and wakes the `follow` loop.
     fn note(&self, digest: &Digest, change: impl FnOnce(&mut Progress)) {
-        lock(&self.0.known).progress.get_mut(digest).map(change);
+        lock(&self.0.local).progress.get_mut(digest).map(change);
         self.0.wake.notify_one();
     }
 

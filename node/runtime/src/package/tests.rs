@@ -22,7 +22,7 @@ use tokio::task::JoinSet;
 use super::*;
 
 /// Timeout for test conditions, with ample margin for a busy machine.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 struct Subnet {
     state: State,
@@ -38,11 +38,11 @@ struct Node {
 }
 
 #[derive(Clone, Copy, PartialEq)]
-enum Conduct {
+enum PeerKind {
     /// Has the archive in its home directory.
     Founder,
     /// Like `Founder`, but corrupts one byte of each response.
-    Lying,
+    Corrupting,
     Newcomer,
 }
 
@@ -59,9 +59,9 @@ impl Subnet {
     }
 
     /// A node with `package_worker`. Numbers 1 and 2 are validators.
-    async fn node(&mut self, number: u8, conduct: Conduct) -> Node {
+    async fn node(&mut self, number: u8, conduct: PeerKind) -> Node {
         let dir = tempfile::tempdir().unwrap();
-        if conduct != Conduct::Newcomer {
+        if conduct != PeerKind::Newcomer {
             fs::create_dir(dir.path().join("packages")).unwrap();
             fs::write(saved_archive(dir.path(), &self.digest()), &self.archive).unwrap();
         }
@@ -88,7 +88,7 @@ impl Subnet {
                 };
                 let mut answer = this.answer(asked.package.unwrap()).await;
                 if let Some(last) = answer.content.last_mut() {
-                    *last ^= u8::from(conduct == Conduct::Lying);
+                    *last ^= u8::from(conduct == PeerKind::Corrupting);
                 }
                 network.respond(token, proto::Response { response: Some(answer.into()) });
             }
@@ -97,14 +97,14 @@ impl Subnet {
     }
 }
 
-async fn until(mut holds: impl FnMut() -> bool) {
-    let mut looks = tokio::time::interval(Duration::from_millis(10));
+async fn until(mut condition: impl FnMut() -> bool) {
+    let mut ticks = tokio::time::interval(Duration::from_millis(10));
     let wait = async {
-        while !holds() {
-            looks.tick().await;
+        while !condition() {
+            ticks.tick().await;
         }
     };
-    tokio::time::timeout(PATIENCE, wait).await.expect("the condition never held");
+    tokio::time::timeout(TIMEOUT, wait).await.expect("the condition never held");
 }
 
 impl Node {
@@ -167,27 +167,27 @@ async fn a_peer_that_sends_other_bytes_is_skipped() {
     let large = "#".repeat(600_000);
     let mut subnet =
         Subnet::with(archive_of(&[("ganglion.toml", "description = 'd'"), ("a", &large)]));
-    let liar = subnet.node(1, Conduct::Lying).await;
-    liar.reaches(PackageState::Fetched).await;
-    let newcomer = subnet.node(3, Conduct::Newcomer).await;
+    let corrupting = subnet.node(1, PeerKind::Corrupting).await;
+    corrupting.reaches(PackageState::Fetched).await;
+    let newcomer = subnet.node(3, PeerKind::Newcomer).await;
     until(|| newcomer.status().problem.is_some_and(|text| text.contains("sent other bytes"))).await;
     assert!(newcomer.packages.0.store.all().is_empty());
-    let _honest = subnet.node(2, Conduct::Founder).await;
+    let _honest = subnet.node(2, PeerKind::Founder).await;
     let status = newcomer.reaches(PackageState::Fetched).await;
     assert_eq!((status.description.as_deref(), status.problem), (Some("d"), None));
 }
 
 #[tokio::test]
 async fn a_package_that_cannot_be_unpacked_leaves_nothing_and_runs_nothing() {
-    let sound = archive_of(&[("a", "x"), ("ganglion.toml", "validator = 'true'")]);
+    let valid = archive_of(&[("a", "x"), ("ganglion.toml", "validator = 'true'")]);
     for (archive, cause) in [
-        (with_header(sound.clone(), 0, b"../escaped"), "contains a path with `..`"),
-        (with_header(sound, 124, b"77777777777"), "takes at least 8589935103 bytes"),
+        (with_header(valid.clone(), 0, b"../escaped"), "contains a path with `..`"),
+        (with_header(valid, 124, b"77777777777"), "takes at least 8589935103 bytes"),
         (archive_of(&[("a", "x")]), "it has no ganglion.toml"),
         (archive_of(&[("ganglion.toml", "requirements = '/r'")]), "ganglion.toml is invalid"),
     ] {
         let mut subnet = Subnet::with(archive);
-        let node = subnet.node(1, Conduct::Founder).await;
+        let node = subnet.node(1, PeerKind::Founder).await;
         allow(node.dir.path(), Consent::All).unwrap();
         let problem = node.reaches(PackageState::Failed).await.problem.unwrap();
         assert!(problem.contains(cause), "{problem}");
@@ -202,7 +202,7 @@ async fn a_package_that_cannot_be_unpacked_leaves_nothing_and_runs_nothing() {
 async fn code_runs_only_while_it_has_consent() {
     let files = [("ganglion.toml", "validator = 'sh v.sh'"), ("v.sh", ": > ran; exec cat > input")];
     let mut subnet = Subnet::with(archive_of(&files));
-    let node = subnet.node(1, Conduct::Founder).await;
+    let node = subnet.node(1, PeerKind::Founder).await;
     let ran = node.packages.installed_dir().join(subnet.digest().to_hex()).join("files/ran");
     node.reaches(PackageState::Fetched).await;
     until(|| node.has_notice("upgrade_needs_consent")).await;

@@ -37,14 +37,14 @@ const SKIPPED_MAX: usize = 256;
 
 /// Why a source did not deliver.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Miss {
+pub(super) enum TransferError {
     Absent,
     /// The received bytes do not match the digest.
     Mismatch,
     Disk(String),
 }
 
-impl From<AppendError> for Miss {
+impl From<AppendError> for TransferError {
     fn from(error: AppendError) -> Self {
         match error {
             AppendError::Mismatch(_) => Self::Mismatch,
@@ -60,8 +60,9 @@ pub(super) fn accept(
     store: &Store,
     id: PackageId,
     index: Option<SubmissionIndex>,
-) -> Result<Arc<Entry>, Miss> {
-    let index = index.filter(|index| PackageId::of_index(index) == id).ok_or(Miss::Mismatch)?;
+) -> Result<Arc<Entry>, TransferError> {
+    let index =
+        index.filter(|index| PackageId::of_index(index) == id).ok_or(TransferError::Mismatch)?;
     Ok(store.insert(id.digest, index).map_err(AppendError::from)?)
 }
 
@@ -97,7 +98,8 @@ impl Packages {
     pub(super) async fn fetch(&self, id: PackageId) -> Arc<Entry> {
         let entry = || self.entry(&id.digest).filter(|entry| entry.index.size() == id.size);
         let held = || entry().map_or(0, |entry| entry.held());
-        let report = |problem| self.note(&id.digest, |known| known.transfer_problem = problem);
+        let report =
+            |problem| self.note(&id.digest, |progress| progress.transfer_problem = problem);
         let (mut pause, mut progressed, mut skipped) = (PAUSE_MIN, Instant::now(), BTreeSet::new());
         loop {
             let (this, before) = (self.clone(), held());
@@ -107,12 +109,12 @@ impl Packages {
                     break;
                 }
                 match self.fetch_from(peer, id).await {
-                    Err(Miss::Mismatch) => {
+                    Err(TransferError::Mismatch) => {
                         tracing::warn!(target: LOG, %peer, digest = %id.digest, "skipping a peer that sent other bytes than the subnet's package");
                         skipped.insert(peer);
                     }
-                    Err(miss @ Miss::Disk(_)) => disk = Some(miss),
-                    Ok(()) | Err(Miss::Absent) => {}
+                    Err(error @ TransferError::Disk(_)) => disk = Some(error),
+                    Ok(()) | Err(TransferError::Absent) => {}
                 }
             }
             if let Some(entry) = entry().filter(|entry| entry.is_complete()) {
@@ -125,7 +127,7 @@ impl Packages {
                 continue;
             }
             match disk {
-                Some(Miss::Disk(problem)) => report(Some(problem)),
+                Some(TransferError::Disk(problem)) => report(Some(problem)),
                 _ if !skipped.is_empty() => report(Some(format!(
                     "{} of its peers sent other bytes and are skipped, and no other has sent it",
                     skipped.len()
@@ -147,12 +149,12 @@ impl Packages {
 
     /// Verifies the archive that an earlier run stored. If that is incomplete, imports the one in
     /// the home directory. Blocks on disk I/O.
-    fn import(&self, id: PackageId) -> Result<(), Miss> {
+    fn import(&self, id: PackageId) -> Result<(), TransferError> {
         if self.entry(&id.digest).inspect(|entry| entry.verify()).is_some_and(|e| e.is_complete()) {
             return Ok(());
         }
         let path = saved_archive(&self.0.home, &id.digest);
-        let archive = files::read_bytes(&path, id.size).map_err(|_| Miss::Absent)?;
+        let archive = files::read_bytes(&path, id.size).map_err(|_| TransferError::Absent)?;
         let entry = accept(&self.0.store, id, index_of(&archive))?;
         Ok(parts(&archive).try_for_each(|(number, part)| entry.append(number, part))?)
     }
@@ -170,7 +172,7 @@ impl Packages {
         members.chain(others.into_iter().take(OTHERS_ASKED)).collect()
     }
 
-    async fn fetch_from(&self, peer: Hotkey, id: PackageId) -> Result<(), Miss> {
+    async fn fetch_from(&self, peer: Hotkey, id: PackageId) -> Result<(), TransferError> {
         let entry = match self.entry(&id.digest).filter(|entry| entry.index.size() == id.size) {
             Some(entry) => entry,
             None => {
@@ -194,17 +196,22 @@ impl Packages {
         Ok(())
     }
 
-    async fn ask(&self, peer: Hotkey, id: PackageId, part: Option<u32>) -> Result<Vec<u8>, Miss> {
+    async fn ask(
+        &self,
+        peer: Hotkey,
+        id: PackageId,
+        part: Option<u32>,
+    ) -> Result<Vec<u8>, TransferError> {
         let mut asked = proto::PackageRequest::default();
         (asked.digest, asked.part) = (id.digest.as_bytes().to_vec(), part);
         let request = proto::Request { request: Some(asked.into()) };
         let response = self.0.network.ask(peer, request, REQUEST_TIME).await;
-        match response.map_err(|_: RequestError| Miss::Absent)?.response {
+        match response.map_err(|_: RequestError| TransferError::Absent)?.response {
             Some(proto::response::Response::Extension(proto::ExtensionResponse {
                 package: Some(response),
                 ..
             })) if !response.content.is_empty() => Ok(response.content),
-            _ => Err(Miss::Absent),
+            _ => Err(TransferError::Absent),
         }
     }
 }

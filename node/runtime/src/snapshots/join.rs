@@ -44,24 +44,24 @@ impl Joiner<'_> {
         events: &mut mpsc::Receiver<p2p::Event>,
         records: &mpsc::Sender<Item>,
     ) -> Result<Option<(Fetched, BTreeSet<Hotkey>)>, JoinError> {
-        let world = Network {
+        let peers = Network {
             network: self.network,
             view: &self.view,
             connected: Mutex::default(),
             since: Instant::now(),
         };
         let joiner = join::Joiner {
-            world: &world,
+            world: &peers,
             files: self.files.clone(),
             manifest: self.manifest,
             checkpoint: self.checkpoint,
         };
         let fetched = tokio::select! {
-            () = world.pump(events, records) => return Ok(None),
+            () = peers.pump(events, records) => return Ok(None),
             fetched = joiner.join() => fetched?,
         };
         self.view.update(|view| view.joining = None);
-        Ok(Some((fetched, world.connected())))
+        Ok(Some((fetched, peers.connected())))
     }
 }
 

@@ -41,7 +41,7 @@ pub(crate) enum AppendError {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Stage {
     /// Found at startup and not verified yet.
-    Found,
+    Unverified,
     Verified,
     Removed,
 }
@@ -92,7 +92,7 @@ impl Entry {
             index,
             held: AtomicU64::new(0),
             stored_at_ms: AtomicU64::new(0),
-            stage: Mutex::new(Stage::Found),
+            stage: Mutex::new(Stage::Unverified),
             unpacked: Mutex::new(None),
         }
     }
@@ -150,7 +150,7 @@ impl Entry {
     /// file.
     pub(crate) fn verify(&self) {
         let mut stage = lock(&self.stage);
-        if *stage == Stage::Found {
+        if *stage == Stage::Unverified {
             let intact =
                 (0..self.index.parts()).map_while(|number| self.read_verified(number).ok());
             self.held.store(intact.map(|part| part.len() as u64).sum(), Ordering::Release);

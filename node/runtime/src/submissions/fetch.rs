@@ -30,35 +30,35 @@ const WINDOW: usize = 4;
 const REQUEST_TIME: Duration = Duration::from_secs(10);
 /// Maximum number of concurrent runs for submissions whose trial is not imminent. A run releases
 /// its permit after [`RUN_TIME`] and continues without one.
-const TURNS: usize = 4;
+const RUNS_MAX: usize = 4;
 /// Maximum number of concurrent non-urgent runs with peers whose last run took more than twice
 /// `RUN_TIME`. If this node's own link is slow, a few requests can succeed where many would all
 /// time out. If the peer is slow, it delays only other slow runs.
-const SLOW_TURNS: usize = 2;
+const SLOW_RUNS_MAX: usize = 2;
 /// Pause after a run without progress. It doubles up to the maximum.
 const PAUSE_MIN: Duration = Duration::from_millis(25);
 const URGENT_PAUSE_MAX: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(5);
 /// Time after a disk failure during which missing bytes are attributed to the disk rather than the
 /// miner.
-const DISK_BLAMED: Duration = Duration::from_secs(60);
+const DISK_FAULT_WINDOW: Duration = Duration::from_secs(60);
 
 /// The concurrency limits shared by all non-urgent fetches.
 #[derive(Debug)]
-pub(super) struct Turns {
+pub(super) struct FetchPermits {
     all: Semaphore,
     slow: Semaphore,
 }
 
-impl Turns {
+impl FetchPermits {
     pub(super) const fn new() -> Self {
-        Self { all: Semaphore::const_new(TURNS), slow: Semaphore::const_new(SLOW_TURNS) }
+        Self { all: Semaphore::const_new(RUNS_MAX), slow: Semaphore::const_new(SLOW_RUNS_MAX) }
     }
 }
 
 /// Why a run ended early.
 #[derive(Debug, thiserror::Error)]
-enum Miss {
+enum RunError {
     #[error("it does not have the bytes that the ledger records")]
     NotHeld,
     #[error("it sent bytes that do not match the ledger's record")]
@@ -149,7 +149,7 @@ impl Submissions {
             let before = self.0.store.held(row);
             let ended = match is_urgent {
                 true => self.run(row, choice).await,
-                false => self.run_in_turn(row, choice, &mut slow_peers).await,
+                false => self.run_with_permit(row, choice, &mut slow_peers).await,
             };
             sources.note(choice.peer, ended.as_ref().ok().copied());
             if self.0.store.held(row) > before {
@@ -160,15 +160,15 @@ impl Submissions {
             }
             let (Err(miss), None) = (ended, sources.best) else { continue };
             match miss {
-                Miss::Disk(problem) => {
+                RunError::Disk(problem) => {
                     disk_failed = Some(Instant::now());
                     self.set_machine_problem(row, Some(&problem));
                 }
                 // This node reached its own request limit, which is not the miner's fault.
-                Miss::Request(RequestError::Busy) => {}
+                RunError::Request(RequestError::Busy) => {}
                 // The miner's node may not have received the certificate yet.
-                Miss::NotHeld if pause < URGENT_PAUSE_MAX => {}
-                _ if disk_failed.is_some_and(|at| at.elapsed() < DISK_BLAMED) => {}
+                RunError::NotHeld if pause < URGENT_PAUSE_MAX => {}
+                _ if disk_failed.is_some_and(|at| at.elapsed() < DISK_FAULT_WINDOW) => {}
                 _ if choice.peer == miner => {
                     let problem = format!("cannot fetch it from the miner's node: {miss}");
                     self.set_machine_problem(row, None);
@@ -186,19 +186,19 @@ impl Submissions {
         committee.filter(|hotkey| *hotkey != self.0.me).collect()
     }
 
-    async fn run_in_turn(
+    async fn run_with_permit(
         &self,
         row: &Submission,
         choice: Choice,
         slow_peers: &mut BTreeSet<Hotkey>,
-    ) -> Result<Duration, Miss> {
+    ) -> Result<Duration, RunError> {
         let is_slow = slow_peers.remove(&choice.peer);
-        let _slow = if is_slow { self.0.turns.slow.acquire().await.ok() } else { None };
-        let turn = self.0.turns.all.acquire().await;
+        let _slow = if is_slow { self.0.fetch_permits.slow.acquire().await.ok() } else { None };
+        let turn = self.0.fetch_permits.all.acquire().await;
         let (began, mut run) = (Instant::now(), std::pin::pin!(self.run(row, choice)));
-        let in_turn = timeout(RUN_TIME, &mut run).await;
+        let within_permit = timeout(RUN_TIME, &mut run).await;
         drop(turn);
-        let ended = match in_turn {
+        let ended = match within_permit {
             Ok(ended) => ended,
             Err(_) => run.await,
         };
@@ -209,7 +209,7 @@ impl Submissions {
     }
 
     /// Performs one run, and returns its average time per part.
-    async fn run(&self, row: &Submission, choice: Choice) -> Result<Duration, Miss> {
+    async fn run(&self, row: &Submission, choice: Choice) -> Result<Duration, RunError> {
         let entry = match self.0.store.of(row) {
             Some(entry) => entry,
             None => self.fetch_index(row, choice).await?,
@@ -226,11 +226,11 @@ impl Submissions {
                 .boxed();
         let mut count = 0;
         while let Some((number, content)) = parts.next().await {
-            let Content::Part(bytes) = content? else { return Err(Miss::Mismatch) };
+            let Content::Part(bytes) = content? else { return Err(RunError::Mismatch) };
             let (entry, length) = (Arc::clone(&entry), bytes.len() as u64);
             blocking(move || entry.append(number, &bytes)).await.map_err(|error| match error {
-                AppendError::Mismatch(_) => Miss::Mismatch,
-                error => Miss::Disk(error.to_string()),
+                AppendError::Mismatch(_) => RunError::Mismatch,
+                error => RunError::Disk(error.to_string()),
             })?;
             metrics::counter!("ganglion_submission_bytes_total", "direction" => "received")
                 .increment(length);
@@ -239,16 +239,16 @@ impl Submissions {
         Ok(began.elapsed() / u32::max(count, 1))
     }
 
-    async fn fetch_index(&self, row: &Submission, choice: Choice) -> Result<Arc<Entry>, Miss> {
+    async fn fetch_index(&self, row: &Submission, choice: Choice) -> Result<Arc<Entry>, RunError> {
         let Content::Index(bytes) = self.ask_for(row, choice, Wanted::Index(true)).await? else {
-            return Err(Miss::Mismatch);
+            return Err(RunError::Mismatch);
         };
         let (this, row) = (self.clone(), row.clone());
         blocking(move || {
             let index = SubmissionIndex::from_bytes(&bytes).ok();
             let index = index.filter(|index| index.matches(&row.author, &row.commitment, row.size));
-            let stored = this.0.store.insert(row.commitment, index.ok_or(Miss::Mismatch)?);
-            stored.map_err(|error| Miss::Disk(AppendError::from(error).to_string()))
+            let stored = this.0.store.insert(row.commitment, index.ok_or(RunError::Mismatch)?);
+            stored.map_err(|error| RunError::Disk(AppendError::from(error).to_string()))
         })
         .await
     }
@@ -258,8 +258,8 @@ impl Submissions {
         row: &Submission,
         choice: Choice,
         wanted: Wanted,
-    ) -> Result<Content, Miss> {
-        self.ask(choice.peer, row, wanted, choice.limit).await?.content.ok_or(Miss::NotHeld)
+    ) -> Result<Content, RunError> {
+        self.ask(choice.peer, row, wanted, choice.limit).await?.content.ok_or(RunError::NotHeld)
     }
 }
 

@@ -76,7 +76,7 @@ struct Shared {
     machine_problems: Mutex<BTreeMap<String, String>>,
     /// Wakes the `plan` loop for another pass.
     wake: Notify,
-    turns: fetch::Turns,
+    fetch_permits: fetch::FetchPermits,
     /// Ensures that after a restart, submissions whose trial is not imminent are verified one at a
     /// time.
     verifying: Semaphore,
@@ -99,7 +99,7 @@ impl Submissions {
             demands: Mutex::default(),
             machine_problems: Mutex::default(),
             wake: Notify::new(),
-            turns: fetch::Turns::new(),
+            fetch_permits: fetch::FetchPermits::new(),
             verifying: Semaphore::new(1),
             asking: Semaphore::new(peers::REPORT_REQUESTS),
         }))
@@ -155,8 +155,8 @@ impl Submissions {
         let is_missing = problem.as_ref().is_some_and(|problem| problem.contains(NOT_ARRIVED));
         let rows = state.submissions().values().filter(|row| row.commitment == commitment);
         let row = rows.min_by_key(|row| {
-            let is_unlike = self.0.store.of(row).is_some() == is_missing;
-            (!row.status.is_evaluated(), is_unlike, self.0.reports.has_round(row, epoch))
+            let is_mismatch = self.0.store.of(row).is_some() == is_missing;
+            (!row.status.is_evaluated(), is_mismatch, self.0.reports.has_round(row, epoch))
         });
         if let Some(row) = row {
             self.0.reports.add_round(row, Round { epoch, score, leader_score, problem });

@@ -23,7 +23,7 @@ const UPLOADS_KEPT: usize = 2;
 const UPLOAD_KEPT_MS: u64 = 24 * 60 * 60 * 1_000;
 /// How long a submission is kept after a download last asked for it.
 const DEMAND_KEPT: Duration = Duration::from_secs(10 * 60);
-const NO_ROOM: &str = "the node has no room for it";
+const NO_SPACE: &str = "the node has no room for it";
 
 /// The work that this node has to do for one submission.
 #[derive(Clone, Debug)]
@@ -91,7 +91,8 @@ impl Submissions {
 
     async fn work(self, Job { row, steps }: Job) {
         if let Some(entry) = self.0.store.of(&row) {
-            let _turn = if steps.is_urgent { None } else { self.0.verifying.acquire().await.ok() };
+            let _permit =
+                if steps.is_urgent { None } else { self.0.verifying.acquire().await.ok() };
             blocking(move || entry.verify()).await;
         }
         if let Some(miner) = steps.fetch_from.filter(|_| self.0.store.held(&row) < row.size) {
@@ -184,22 +185,22 @@ impl Submissions {
         let quota = self.0.quota.unwrap_or_else(|| AUTO_QUOTA.max(least));
         // If the free space is unknown, assume that it is unlimited. Every write checks it again.
         let free = fs4::available_space(self.0.store.dir()).unwrap_or(u64::MAX);
-        let room = quota.min(free.saturating_add(used).saturating_sub(RESERVE_BYTES));
-        let full = match room == quota {
-            true => format!("{NO_ROOM}: its submission_quota of {} is used up", show_bytes(quota)),
-            false => format!("{NO_ROOM}: its disk is nearly full"),
+        let capacity = quota.min(free.saturating_add(used).saturating_sub(RESERVE_BYTES));
+        let full = match capacity == quota {
+            true => format!("{NO_SPACE}: its submission_quota of {} is used up", show_bytes(quota)),
+            false => format!("{NO_SPACE}: its disk is nearly full"),
         };
         let (mut reserved, mut needed, mut kept) = (0, 0, BTreeSet::new());
         for job in jobs {
             let (entry, size) = (self.0.store.of(&job.row), job.row.size);
             let is_own = job.steps.fetch_from.is_none_or(|miner| miner == self.0.me);
             reserved += if is_own { 0 } else { 2 * size };
-            let is_admitted = is_own || reserved <= room;
+            let is_admitted = is_own || reserved <= capacity;
             let archive = entry.as_ref().map_or(0, |entry| entry.bytes_on_disk());
             let archive = if is_admitted { size } else { archive };
             let bytes = if job.steps.unpack { 2 * archive } else { archive };
             // A submission that is no longer admitted keeps its stored bytes while they fit.
-            let stays = is_admitted || needed + bytes <= room;
+            let stays = is_admitted || needed + bytes <= capacity;
             needed += if stays && !is_own { bytes } else { 0 };
             kept.extend(entry.filter(|_| stays).map(|entry| entry.commitment));
             if !is_admitted {
@@ -207,7 +208,7 @@ impl Submissions {
             }
             if !(is_admitted || (stays && archive == size)) {
                 self.set_machine_problem(&job.row, Some(&full));
-            } else if self.machine_problem(&job.row).is_some_and(|old| old.starts_with(NO_ROOM)) {
+            } else if self.machine_problem(&job.row).is_some_and(|old| old.starts_with(NO_SPACE)) {
                 self.set_machine_problem(&job.row, None);
             }
         }

@@ -22,7 +22,7 @@ use super::*;
 
 const PART: usize = PART_BYTES as usize;
 /// Timeout for test conditions, with ample margin for a busy machine.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Validators 1 and 2, and miners 3 to 6.
 struct Subnet {
@@ -33,11 +33,11 @@ struct Subnet {
 
 /// How a node answers its peers.
 #[derive(Clone, Copy, PartialEq)]
-enum Conduct {
+enum PeerKind {
     Honest,
     Silent,
     /// Changes one byte of every part.
-    Lying,
+    Corrupting,
 }
 
 struct Node {
@@ -67,7 +67,7 @@ impl Subnet {
         number: u8,
         dir: &TempDir,
         options: Options,
-        conduct: Conduct,
+        conduct: PeerKind,
     ) -> Node {
         let config = p2p::Config::new(key(number), *self.state.subnet());
         let config = p2p::Config { bootnodes: self.addresses.clone(), ..config };
@@ -95,10 +95,10 @@ impl Subnet {
                 };
                 let mut answer = this.answer(asked).await;
                 if let Some(Content::Part(bytes)) = &mut answer.content {
-                    bytes[0] ^= u8::from(conduct == Conduct::Lying);
+                    bytes[0] ^= u8::from(conduct == PeerKind::Corrupting);
                     served.fetch_add(1, Ordering::Relaxed);
                 }
-                if conduct != Conduct::Silent {
+                if conduct != PeerKind::Silent {
                     let response = Some(answer.into());
                     network.respond(token, proto::Response { response });
                 }
@@ -108,7 +108,7 @@ impl Subnet {
     }
 
     async fn honest(&mut self, number: u8, dir: &TempDir) -> Node {
-        self.node(number, dir, Options::default(), Conduct::Honest).await
+        self.node(number, dir, Options::default(), PeerKind::Honest).await
     }
 
     fn close(&mut self, items: Vec<Item>) {
@@ -162,10 +162,10 @@ impl Node {
     }
 }
 
-async fn until(what: &str, holds: impl Fn() -> bool) {
+async fn until(what: &str, condition: impl Fn() -> bool) {
     let (end, mut ticks) =
-        (Instant::now() + PATIENCE, tokio::time::interval(Duration::from_millis(10)));
-    while !holds() {
+        (Instant::now() + TIMEOUT, tokio::time::interval(Duration::from_millis(10)));
+    while !condition() {
         assert!(Instant::now() < end, "waited in vain for {what}");
         ticks.tick().await;
     }
@@ -222,12 +222,12 @@ async fn bytes_are_served_once_certified_and_pass_between_validators() {
 #[tokio::test]
 async fn miners_that_withhold_lie_or_send_no_archive_fail_alone() {
     let (mut subnet, [a, b, c, d, e]) = (Subnet::new(), dirs());
-    let silent = subnet.node(3, &a, Options::default(), Conduct::Silent).await;
-    let lying = subnet.node(4, &b, Options::default(), Conduct::Lying).await;
+    let silent = subnet.node(3, &a, Options::default(), PeerKind::Silent).await;
+    let corrupting = subnet.node(4, &b, Options::default(), PeerKind::Corrupting).await;
     let (careless, honest) = (subnet.honest(5, &c).await, subnet.honest(6, &d).await);
     let validator = subnet.honest(1, &e).await;
     let withheld = subnet.submit(3, &silent, &archive(1)).await;
-    let forged = subnet.submit(4, &lying, &archive(2)).await;
+    let forged = subnet.submit(4, &corrupting, &archive(2)).await;
     let junk = subnet.submit(5, &careless, &[0xff; 2_048]).await;
     let good = subnet.submit(6, &honest, &archive(3)).await;
     validator.until_held(&good).await;
@@ -301,7 +301,7 @@ async fn the_quota_goes_to_the_head_of_the_queue_even_if_its_bytes_come_last() {
     let (early, late) = (subnet.honest(3, &a).await, subnet.honest(4, &b).await);
     let bytes = archive(1);
     let options = Options { quota: Some(3 * bytes.len() as u64), host_leader: false };
-    let validator = subnet.node(1, &c, options, Conduct::Honest).await;
+    let validator = subnet.node(1, &c, options, PeerKind::Honest).await;
     let first = subnet.record(3, commitment(&hotkey(3), &index_of(&bytes).digest()), bytes.len());
     let second = subnet.submit(4, &late, &archive(2)).await;
     validator.until_problem(&second, "submission_quota").await;
@@ -332,7 +332,7 @@ async fn other_nodes_fetch_only_to_host_or_on_demand() {
     let (mut subnet, [a, b, c]) = (Subnet::new(), dirs());
     let (miner, observer) = (subnet.honest(3, &a).await, subnet.honest(20, &b).await);
     let options = Options { quota: None, host_leader: true };
-    let host = subnet.node(21, &c, options, Conduct::Honest).await;
+    let host = subnet.node(21, &c, options, PeerKind::Honest).await;
     let row = subnet.submit(3, &miner, &archive(1)).await;
     host.until_held(&row).await;
     assert!(!stored(&b, &row.commitment).exists());

@@ -48,8 +48,11 @@ fn a_penalty_ends_when_the_validator_may_no_longer_probe() {
 fn a_miner_learns_that_probes_failed_and_nothing_of_the_call() {
     let service = Service::default();
     service.record(MINER, 1, Err((ProbeFailure::Busy, "request 4711 was not served".into())));
-    let told = service.summary(&MINER).unwrap();
-    assert!(told.contains("0.250; calls were refused") && !told.contains("4711"), "{told}");
+    let summary = service.summary(&MINER).unwrap();
+    assert!(
+        summary.contains("0.250; calls were refused") && !summary.contains("4711"),
+        "{summary}"
+    );
     (0..40).for_each(|_| service.record(MINER, 1, Ok(())));
     assert_eq!(service.summary(&MINER), None);
 }
@@ -81,8 +84,8 @@ fn users_calls_lower_a_factor_and_the_miner_is_told_why() {
     }
     service.round_scored(|_| true);
     assert_eq!([MINER, cheat].map(|miner| service.factor(&miner).0), [1.0, FACTOR_MIN]);
-    let told = service.summary(&cheat).unwrap();
-    assert!(told.contains("did not serve 100 % of users' calls with long prompts"), "{told}");
+    let summary = service.summary(&cheat).unwrap();
+    assert!(summary.contains("did not serve 100 % of users' calls with long prompts"), "{summary}");
     let query = service.query(&miners);
     assert_eq!((query.retry, query.urgent), (vec![1], false));
 }

@@ -123,8 +123,10 @@ impl Situation<'_> {
     /// Returns whether a package is still being fetched without problems, so that its contents are
     /// not known yet.
     fn is_arriving(&self, id: PackageId) -> bool {
-        self.progress(id).is_none_or(|known| {
-            known.project.is_none() && known.failure.is_none() && known.transfer_problem.is_none()
+        self.progress(id).is_none_or(|progress| {
+            progress.project.is_none()
+                && progress.failure.is_none()
+                && progress.transfer_problem.is_none()
         })
     }
 
@@ -184,7 +186,7 @@ impl Situation<'_> {
              `ganglion package download {:.12}`.",
             upgrade.revision,
             upgrade.from_epoch,
-            roughly(epochs.saturating_mul(schedule.epoch_ms)),
+            approximate_duration(epochs.saturating_mul(schedule.epoch_ms)),
             upgrade.package.digest.to_hex(),
         );
         Some((level, text))
@@ -257,7 +259,7 @@ impl Situation<'_> {
 }
 
 /// Formats a duration in milliseconds as a whole number of hours, minutes or seconds.
-fn roughly(ms: u64) -> String {
+fn approximate_duration(ms: u64) -> String {
     let unit = [3_600_000, 60_000].into_iter().find(|unit| ms >= 2 * unit).unwrap_or(1_000);
     show_ms((ms / unit).max(1) * unit)
 }

@@ -40,7 +40,7 @@ const LOG: &str = "ganglion::node::drive";
 const PROBE_EVERY: Duration = Duration::from_secs(2);
 /// Maximum number of attempts to open the store while readers still hold it open. Each takes
 /// 200 ms.
-const READERS_TRIES: u32 = 50;
+const OPEN_ATTEMPTS: u32 = 50;
 /// Minimum interval between warnings that the disk is still not writable.
 const LOG_EVERY: Duration = Duration::from_secs(60);
 
@@ -59,7 +59,7 @@ pub(super) struct DriverThread {
 /// The outcome of waiting for the disk to become writable.
 enum Waited {
     /// The disk is writable again.
-    Room,
+    Writable,
     /// The node is asked to stop.
     Stop,
 }
@@ -130,12 +130,12 @@ impl DriverThread {
     /// rewrite a page. Reopening needs a little disk space, which deleting the ballast file frees.
     /// If that is not possible, as on a read-only medium, the existing reader is kept.
     fn open_to_read(&self, view: &View) -> Option<Store> {
-        let has_room = Repair::drop_ballast(&self.dir).unwrap_or(false);
-        if !has_room && self.reader.reader().is_some() {
+        let freed_space = Repair::drop_ballast(&self.dir).unwrap_or(false);
+        if !freed_space && self.reader.reader().is_some() {
             return None;
         }
         self.reader.close();
-        for _ in 0..READERS_TRIES {
+        for _ in 0..OPEN_ATTEMPTS {
             view.turn();
             match open_store(&self.dir, &self.manifest.subnet_id(), &self.me) {
                 Ok(OpenedStore { store, .. }) => {
@@ -156,7 +156,7 @@ impl DriverThread {
     /// Waits until a file can be written, for at least `PROBE_EVERY`. Messages that arrive
     /// meanwhile are refused or dropped.
     fn wait(&self, rest: &Rest) -> Waited {
-        let (mut tried, mut told) = (Instant::now(), Instant::now());
+        let (mut tried, mut logged) = (Instant::now(), Instant::now());
         loop {
             rest.view.turn();
             match self.mailbox.recv_timeout(Duration::from_millis(200)) {
@@ -171,9 +171,9 @@ impl DriverThread {
             }
             tried = Instant::now();
             match Repair::probe(&self.dir) {
-                Ok(()) => return Waited::Room,
-                Err(error) if told.elapsed() >= LOG_EVERY => {
-                    told = Instant::now();
+                Ok(()) => return Waited::Writable,
+                Err(error) if logged.elapsed() >= LOG_EVERY => {
+                    logged = Instant::now();
                     tracing::warn!(target: LOG, %error, "the disk is still not writable: signing remains suspended");
                 }
                 Err(_) => {}
@@ -187,7 +187,7 @@ impl DriverThread {
         let opened = open_renewed(&self.dir, &self.manifest.subnet_id(), &self.me);
         let OpenedStore { mut store, recovered, .. } = match opened {
             Ok(opened) => opened,
-            Err(error) if may_pass(&error) => return Ok(Reopened::retry(rest, error)),
+            Err(error) if is_transient(&error) => return Ok(Reopened::retry(rest, error)),
             Err(error) => return Err(error),
         };
         let state = match restart::recover(&mut store, &recovered, &self.manifest) {
@@ -205,7 +205,7 @@ impl DriverThread {
             self.identity.clone(),
         );
         let Restored { participant, forks } = match restored {
-            Err(error) if may_pass(&error) => return Ok(Reopened::retry(rest, error)),
+            Err(error) if is_transient(&error) => return Ok(Reopened::retry(rest, error)),
             other => other?,
         };
         let reader = store.reader().clone();
@@ -246,7 +246,7 @@ pub(super) fn take_ballast(dir: &Path) {
 
 /// Returns whether `error` is transient: a reader in this process still locks the store, or the
 /// disk rejects writes again.
-fn may_pass(error: &NodeError) -> bool {
+fn is_transient(error: &NodeError) -> bool {
     match error {
         NodeError::Open(OpenError::Locked { pid, .. }) => *pid == Some(std::process::id()),
         NodeError::Open(OpenError::Io { source, .. }) => {
@@ -304,7 +304,7 @@ mod tests {
     /// An attempt to resume closes the existing reader, and can then fail because it needs more
     /// disk space than reading does.
     #[test]
-    fn a_store_that_could_not_be_opened_again_is_read_all_the_same() {
+    fn a_store_stays_readable_after_a_failed_attempt_to_resume() {
         let dir = tempfile::tempdir().unwrap();
         let (state, hotkey) = (genesis(true), KeyPair::from_seed(&[1; 32]));
         let (manifest, me) = (Arc::clone(state.manifest()), hotkey.hotkey());
@@ -330,7 +330,7 @@ mod tests {
     }
 
     #[test]
-    fn a_history_given_away_while_the_store_was_closed_ends_the_node() {
+    fn slashing_protection_exported_while_the_store_was_closed_stops_the_node() {
         let dir = tempfile::tempdir().unwrap();
         let (subnet, me) = (SubnetId::new([5; 32]), Hotkey::new([1; 32]));
         Store::init(dir.path(), *subnet.as_bytes()).unwrap();
@@ -340,6 +340,6 @@ mod tests {
             .retire()
             .unwrap();
         let error = open_renewed(dir.path(), &subnet, &me).unwrap_err();
-        assert!(matches!(error, NodeError::Retired) && !may_pass(&error), "{error}");
+        assert!(matches!(error, NodeError::Retired) && !is_transient(&error), "{error}");
     }
 }
