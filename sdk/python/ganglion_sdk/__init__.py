@@ -34,7 +34,7 @@ if TYPE_CHECKING:
     from .store import AnswerStore, StoredAnswer
     from .testnet import Testnet
 
-__version__ = "0.1.0"
+__version__ = "0.2.0"
 
 __all__ = [
     "Answer",
