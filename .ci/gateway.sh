@@ -44,17 +44,17 @@ need_models() {
     limited 1200 "$CHAT_PYTHON/bin/python" examples/chat/models.py --dir "$MODELS" "$@"
 }
 
-# gateway_tests SECONDS ARGUMENT...: runs pytest in scripts/gateway, and keeps its testnets' logs
+# gateway_tests SECONDS ARGUMENT...: runs pytest in node/gateway/tests, and keeps the logs
 # if it fails.
 gateway_tests() {
     local seconds=$1 dir="$OUT/$current"
     shift
     need_binary
     venv "$GATEWAY_PYTHON"
-    run "$GATEWAY_PYTHON/bin/pip" install --quiet -r scripts/gateway/requirements.txt
+    run "$GATEWAY_PYTHON/bin/pip" install --quiet -r node/gateway/tests/requirements.txt
     # OpenAI's schema is not in the repository, so a local run only warns if it is missing.
     limited "$seconds" env GANGLION="$binary" ${CI:+GANGLION_TEST_SCHEMA=required} \
-        "$GATEWAY_PYTHON/bin/pytest" -q --basetemp "$dir" scripts/gateway/tests "$@" ||
+        "$GATEWAY_PYTHON/bin/pytest" -q --basetemp "$dir" node/gateway/tests "$@" ||
         fail "the tests failed; their testnets are in $dir"
     rm -rf "$dir"
 }
@@ -64,10 +64,10 @@ step_gateway() {
     local PATH=$PATH client="$OUT/node-client"
     need_node
     mkdir -p "$client"
-    cp scripts/gateway/node/*.{json,mjs} "$client"
+    cp node/gateway/tests/node/*.{json,mjs} "$client"
     run npm install --prefix "$client" --no-package-lock --ignore-scripts --no-audit --no-fund
     # Only linted here; `gateway_slow` runs it.
-    cp scripts/gateway/clients/*.mjs "$client"
+    cp node/gateway/tests/clients/*.mjs "$client"
     run env --chdir "$client" node_modules/.bin/eslint --max-warnings 0 .
     GANGLION_NODE_CLIENT=$client gateway_tests 1200
 }
@@ -77,11 +77,11 @@ step_gateway_slow() {
     local PATH=$PATH clients="$OUT/node-clients"
     need_node
     mkdir -p "$clients"
-    cp scripts/gateway/clients/*.{json,mjs} "$clients"
+    cp node/gateway/tests/clients/*.{json,mjs} "$clients"
     run npm install --prefix "$clients" --no-package-lock --ignore-scripts --no-audit --no-fund
     venv "$GATEWAY_PYTHON"
-    run "$GATEWAY_PYTHON/bin/pip" install --quiet -r scripts/gateway/requirements.txt \
-        -r scripts/gateway/clients/requirements.txt
+    run "$GATEWAY_PYTHON/bin/pip" install --quiet -r node/gateway/tests/requirements.txt \
+        -r node/gateway/tests/clients/requirements.txt
     GANGLION_CLIENTS=$clients gateway_tests 1800 -m slow
 }
 

@@ -1,4 +1,4 @@
-// Run by ../tests/test_client_libraries.py, which sets the environment.
+// Run by ../test_client_libraries.py, which sets the environment.
 import assert from "node:assert/strict";
 import { env } from "node:process";
 import { test } from "node:test";

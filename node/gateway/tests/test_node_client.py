@@ -1,4 +1,4 @@
-"""OpenAI's Node client works on every route: runs ../node/client.test.mjs."""
+"""OpenAI's Node client works on every route: runs node/client.test.mjs."""
 
 import os
 import subprocess

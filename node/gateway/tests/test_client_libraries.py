@@ -1,7 +1,7 @@
 """Client libraries and agents work as docs/guides/clients.md says.
 
-A test is skipped without its client. The Python packages are in ../clients/requirements.txt, and
-GANGLION_CLIENTS names a copy of ../clients after `npm install`.
+A test is skipped without its client. The Python packages are in clients/requirements.txt, and
+GANGLION_CLIENTS names a copy of clients after `npm install`.
 """
 
 import asyncio

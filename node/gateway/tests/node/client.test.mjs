@@ -1,5 +1,5 @@
 // Uses every route of the gateway through OpenAI's Node client.
-// ../tests/test_node_client.py starts the testnets and sets the environment.
+// ../test_node_client.py starts the testnets and sets the environment.
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { env } from "node:process";

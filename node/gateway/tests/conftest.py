@@ -5,8 +5,8 @@ Environment:
   GANGLION_OPENAI_SCHEMA   OpenAI's OpenAPI document as JSON, optionally gzipped
                            (default: ../shared/vectors/openai-openapi.json.gz from the repository)
   GANGLION_TEST_SCHEMA     "required" fails without the document; otherwise that is a warning
-  GANGLION_NODE_CLIENT     a copy of ../node after `npm install`; without it, that test is skipped
-  GANGLION_CLIENTS         the same for ../clients
+  GANGLION_NODE_CLIENT     a copy of node/ after `npm install`; without it, that test is skipped
+  GANGLION_CLIENTS         the same for clients/
   GANGLION_MODELS          for `-m llm`: the directory that examples/chat/models.py has filled
 """
 
