@@ -14,6 +14,7 @@ if that build is up to date.
 Environment:
   GANGLION_BINARY   pack this executable and do not run cargo
   GANGLION_FEATURES cargo features (default: chains); empty for a build without chain support
+  GANGLION_NOTICES  absolute path of a file of licence notices to put into the node's wheel
   CARGO_TARGET_DIR  cargo's target directory
   PYTHON            Python 3.10 or later, with pip (default: python3)
 END
