@@ -18,6 +18,7 @@ readonly OUT="$CARGO_TARGET_DIR/ci"
 readonly CLIPPY=(--config 'build.rustc-workspace-wrapper="clippy-driver"')
 
 timings=()
+skipped=()
 current=""
 began=0
 background=""
@@ -36,6 +37,16 @@ fail() {
     exit 1
 }
 
+# skip WHAT HOW_TO_GET_IT: notes a check that cannot run here. `finish` lists each one once.
+skip() {
+    local note="$1: $2" known
+    echo "skipped $note"
+    for known in "${skipped[@]}"; do
+        [[ $known != "$note" ]] || return 0
+    done
+    skipped+=("$note")
+}
+
 timing() {
     printf '%4d:%02d  %s' $(($1 / 60)) $(($1 % 60)) "$2"
 }
@@ -49,7 +60,7 @@ step() {
     current=""
 }
 
-# Runs at exit: cleans up and prints the time of each step.
+# Runs at exit: cleans up and prints the time of each step and the skipped checks.
 finish() {
     local code=$?
     [[ -z $background ]] || kill -- "-$background" 2>/dev/null || true
@@ -57,6 +68,10 @@ finish() {
     [[ -z $current ]] || timings+=("$(timing $((SECONDS - began)) "$current (failed)")")
     printf '%s\n' '' 'minutes  step' "${timings[@]}" "$(timing "$SECONDS" total)"
     printf '%7s  in the target directory\n' "$(du -sh "$CARGO_TARGET_DIR" 2>/dev/null | cut -f1)"
+    if ((${#skipped[@]} > 0)); then
+        printf '\nskipped:\n'
+        printf '  %s\n' "${skipped[@]}"
+    fi
     ((code == 0)) || printf 'FAILED%s\n' "${current:+ in step \"$current\"}"
     exit "$code"
 }
@@ -70,6 +85,24 @@ apt_install() {
 # need PROGRAM PACKAGE: installs a Debian package if the program is missing.
 need() {
     command -v "$1" >/dev/null || [[ -x /usr/sbin/$1 ]] || apt_install "$2"
+}
+
+# from_conda PROGRAM PACKAGE: installs a package from conda-forge, once, and adds it to PATH.
+from_conda() {
+    local dir="$OUT/conda-$1"
+    if [[ ! -e $dir/installed ]]; then
+        command -v micromamba >/dev/null ||
+            fail "cannot install $2: install micromamba, or put $1 on PATH"
+        rm -rf "$dir"
+        run micromamba create --yes --quiet --prefix "$dir" --channel conda-forge "$2"
+        touch "$dir/installed"
+    fi
+    PATH="$dir/bin:$PATH"
+}
+
+# can_have PROGRAM: whether the program is on PATH, or from_conda can install it.
+can_have() {
+    command -v "$1" >/dev/null || command -v micromamba >/dev/null
 }
 
 # Creates a virtual environment, unless it exists.

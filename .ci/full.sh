@@ -161,6 +161,23 @@ step_install() {
     limited 900 env --chdir "$scratch" bin/ganglion testnet up --epochs 3 || testnet_failed "$scratch/testnet"
 }
 
+# The release's checksums match, and its wheel and its tarball each run outside the checkout.
+step_package() {
+    need_binary
+    new_scratch
+    venv "$scratch/wheel"
+    local release="$scratch/release" from
+    run env GANGLION_BINARY="$binary" scripts/package.sh "$release"
+    run env --chdir "$release" sha256sum --check --strict SHA256SUMS
+    limited 600 "$scratch/wheel/bin/pip" install --quiet "$release"/*.whl
+    mkdir "$scratch/tarball"
+    run tar --extract --file "$release"/ganglion-*.tar.gz --strip-components 1 --directory "$scratch/tarball"
+    for from in wheel tarball; do
+        limited 900 env --chdir "$scratch/$from" GANGLION_HOME="$scratch/ganglion" PATH="$(path_without_rust)" \
+            bin/ganglion testnet up --epochs 3 || testnet_failed "$scratch/$from/testnet"
+    done
+}
+
 # With cross-marking, a copier is paid at most a quarter, and honest validators lose nothing.
 step_marking() {
     need_binary

@@ -7,19 +7,6 @@ readonly MODELS="$OUT/models"
 readonly LLAMA_CPP='llama.cpp=9222=cpu*'
 readonly OLLAMA_PACKAGE='ollama=0.24.0=cpu*'
 
-# from_conda PROGRAM PACKAGE: installs a package from conda-forge, once, and adds it to PATH.
-from_conda() {
-    local dir="$OUT/conda-$1"
-    if [[ ! -e $dir/installed ]]; then
-        command -v micromamba >/dev/null ||
-            fail "cannot install $2: install micromamba, or put $1 on PATH"
-        rm -rf "$dir"
-        run micromamba create --yes --quiet --prefix "$dir" --channel conda-forge "$2"
-        touch "$dir/installed"
-    fi
-    PATH="$dir/bin:$PATH"
-}
-
 has_node() {
     local major
     major=$(node --print 'parseInt(process.versions.node)' 2>/dev/null) &&
@@ -44,6 +31,16 @@ need_models() {
     limited 1200 "$CHAT_PYTHON/bin/python" examples/chat/models.py --dir "$MODELS" "$@"
 }
 
+# OpenAI's schema is not in the repository. If it is at hand, the tests must use it.
+need_openai_schema() {
+    if [[ -n ${GANGLION_OPENAI_SCHEMA:-} || -e ../shared/vectors/openai-openapi.json.gz ]]; then
+        export GANGLION_TEST_SCHEMA=required
+    else
+        skip "validation of the gateway's replies against OpenAI's schema" \
+            "set GANGLION_OPENAI_SCHEMA to the document of https://github.com/openai/openai-openapi, as JSON"
+    fi
+}
+
 # gateway_tests SECONDS ARGUMENT...: runs pytest in node/gateway/tests, and keeps the logs
 # if it fails.
 gateway_tests() {
@@ -52,8 +49,8 @@ gateway_tests() {
     need_binary
     venv "$GATEWAY_PYTHON"
     run "$GATEWAY_PYTHON/bin/pip" install --quiet -r node/gateway/tests/requirements.txt
-    # OpenAI's schema is not in the repository, so a local run only warns if it is missing.
-    limited "$seconds" env GANGLION="$binary" ${CI:+GANGLION_TEST_SCHEMA=required} \
+    need_openai_schema
+    limited "$seconds" env GANGLION="$binary" \
         "$GATEWAY_PYTHON/bin/pytest" -q --basetemp "$dir" node/gateway/tests "$@" ||
         fail "the tests failed; their testnets are in $dir"
     rm -rf "$dir"

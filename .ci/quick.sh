@@ -12,6 +12,27 @@ step_format() {
     run cargo fmt --all --check -- --color never
 }
 
+# Licences, banned crates and sources of all dependencies: deny.toml.
+step_deny() {
+    local PATH=$PATH
+    if ! can_have cargo-deny; then
+        skip "licences, bans and sources of dependencies" "install cargo-deny (cargo install cargo-deny) or micromamba"
+        return
+    fi
+    command -v cargo-deny >/dev/null || from_conda cargo-deny cargo-deny=0.19
+    run cargo-deny --locked check --hide-inclusion-graph licenses bans sources
+}
+
+step_workflow() {
+    local PATH=$PATH
+    if ! can_have actionlint; then
+        skip "the check of the GitHub workflow" "install actionlint (https://github.com/rhysd/actionlint) or micromamba"
+        return
+    fi
+    command -v actionlint >/dev/null || from_conda actionlint actionlint=1.7
+    run actionlint .github/workflows/*.yml
+}
+
 step_ruff() {
     venv "$TOOLS"
     run sdk/python/check.sh "$TOOLS" lint
@@ -77,6 +98,8 @@ need_test_tools() {
     export GANGLION_TEST_PYTHON=required
     if command -v promtool >/dev/null; then
         export GANGLION_TEST_PROMTOOL=required
+    else
+        skip "promtool's check of the metrics" "install promtool (Debian's package prometheus)"
     fi
 }
 
