@@ -251,7 +251,7 @@ const fn ledger(bug: Bug) -> Entry {
 const fn joining(bug: Bug) -> Entry {
     match bug {
         Bug::CutsUnverified => (
-            "persist/src/snapshots/join/way.rs",
+            "persist/src/snapshots/join/checkpoint_chain.rs",
             "solana-labs/solana#8305: whoever downloads a snapshot has to trust who gives it",
         ),
         Bug::ChunkUnverified => (
