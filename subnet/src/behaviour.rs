@@ -22,13 +22,13 @@ use std::sync::Arc;
 use ganglion_consensus::ledger::{State, Table};
 use ganglion_types::weights::max_upscale;
 use ganglion_types::{
-    AgreementMessage, Body, Canonical as _, CutId, Digest, Epoch, Item, OutputBatch, Payload,
-    Proposal, TaskBatch, Uid, Vote, agreement, sign,
+    AgreementMessage, Body, Canonical as _, CutId, Digest, Epoch, Item, Proposal, Uid, Vote,
+    agreement, sign,
 };
 
+use crate::context::Context;
 use crate::effect::Effect;
 use crate::input::Channel;
-use crate::participant::Participant;
 
 /// Whether a participant follows the protocol, or how it deviates.
 ///
@@ -178,19 +178,6 @@ impl FromStr for Behaviour {
     }
 }
 
-/// The last batch of answers that a lazy miner received from another miner. Empty for other
-/// behaviours.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Overheard(Vec<Payload>);
-
-impl Overheard {
-    /// Returns one copied answer per task, cycling through them if there are too few. Returns
-    /// `None` if no answers have been received yet.
-    fn answers(&self, tasks: usize) -> Option<Vec<Payload>> {
-        (!self.0.is_empty()).then(|| self.0.iter().cycle().take(tasks).cloned().collect())
-    }
-}
-
 /// Returns the stake-weighted mean of weight vectors. Each vector is first normalised to sum to its
 /// validator's stake, and the result is scaled so that its largest value is 65535.
 fn mean_row<'r>(rows: impl Iterator<Item = (u64, &'r [(u16, u16)])>) -> Vec<(u16, u16)> {
@@ -210,121 +197,103 @@ fn mean_row<'r>(rows: impl Iterator<Item = (u64, &'r [(u16, u16)])>) -> Vec<(u16
     row
 }
 
-impl Participant {
-    /// Returns the copier's weight vector: the mean of the other validators' weights for miners, as
-    /// of the last cut.
-    pub(crate) fn copied_row(&self) -> Vec<(u16, u16)> {
-        let others = self.state.participants().filter(|(_, member)| Some(member.hotkey) != self.me);
-        let mut row =
-            mean_row(others.map(|(uid, member)| (member.stake.get(), self.state.weights(uid))));
-        let miners = self.miners();
-        row.retain(|(uid, _)| miners.iter().any(|(miner, _)| miner == uid));
-        row
-    }
+/// Returns the copier's weight vector: the mean of the other validators' weights for miners, as
+/// of the last cut.
+pub(crate) fn copied_row(ctx: &Context) -> Vec<(u16, u16)> {
+    let others = ctx.state().participants().filter(|(_, member)| Some(member.hotkey) != ctx.me());
+    let mut row =
+        mean_row(others.map(|(uid, member)| (member.stake.get(), ctx.state().weights(uid))));
+    let miners = ctx.miners();
+    row.retain(|(uid, _)| miners.iter().any(|(miner, _)| miner == uid));
+    row
+}
 
-    /// Whether this miner copies answers instead of running its worker. It sends no answers until
-    /// it has received some to copy.
-    pub(crate) const fn is_lazy(&self) -> bool {
-        matches!(self.config.behaviour, Behaviour::Lazy)
-    }
+/// Whether this miner copies answers instead of running its worker. It sends no answers until
+/// it has received some to copy.
+pub(crate) const fn is_lazy(ctx: &Context) -> bool {
+    matches!(ctx.behaviour(), Behaviour::Lazy)
+}
 
-    /// Whether this validator never reveals its weight commits.
-    pub(crate) const fn withholds(&self) -> bool {
-        matches!(self.config.behaviour, Behaviour::Withholder)
-    }
+/// Whether this validator never reveals its weight commits.
+pub(crate) const fn withholds(ctx: &Context) -> bool {
+    matches!(ctx.behaviour(), Behaviour::Withholder)
+}
 
-    /// Applies `Behaviour::Damaged` when its epoch is reached: swaps two account rows in this
-    /// process's in-memory state.
-    pub(crate) fn take_damage(&mut self) {
-        let Behaviour::Damaged { at } = self.config.behaviour else { return };
-        if self.closing() != at || self.began >= at {
-            return;
+/// Applies `Behaviour::Damaged` when its epoch is reached: swaps two account rows in this
+/// process's in-memory state.
+pub(crate) fn take_damage(ctx: &mut Context) {
+    let Behaviour::Damaged { at } = ctx.behaviour() else { return };
+    if ctx.closing() != at || ctx.first_epoch() >= at {
+        return;
+    }
+    let mut rows = ctx.state().rows();
+    let accounts = Table::Accounts.number();
+    let mut found = rows.iter_mut().filter(|((table, _), _)| *table == accounts);
+    let Some((_, first)) = found.next() else { return };
+    let Some((_, second)) = found.find(|(_, row)| *row != first) else { return };
+    std::mem::swap(first, second);
+    let (manifest, head) = (Arc::clone(ctx.state().manifest()), ctx.state().head());
+    if let Ok(state) = State::from_rows(manifest, head, &rows) {
+        ctx.corrupt_state(state);
+    }
+}
+
+/// Returns the kinds of message to sign twice in `epoch`, or `None` if this node does not
+/// equivocate in it.
+fn signs_twice(ctx: &Context, epoch: Epoch) -> Option<Twice> {
+    match ctx.behaviour() {
+        Behaviour::Equivocator { from, twice } if epoch >= from => Some(twice),
+        _ => None,
+    }
+}
+
+/// If this node equivocates, returns a vote or proposal that conflicts with the one it just sent.
+/// Its own engine never sees the second message.
+pub(crate) fn conflicting_message(
+    ctx: &Context,
+    said: &AgreementMessage,
+) -> Option<AgreementMessage> {
+    let (twice, key) = signs_twice(ctx, said.epoch()).zip(ctx.key())?;
+    let subnet = &ctx.subnet();
+    let second = match said {
+        AgreementMessage::Vote(vote) if twice.votes && Some(vote.signer) == ctx.me() => {
+            let cut = contrary(vote.cut, ctx.state().head());
+            let (kind, epoch, round) = (vote.vote_type, vote.epoch, vote.round);
+            AgreementMessage::Vote(Vote::sign(subnet, kind, epoch, round, cut, key))
         }
-        let mut rows = self.state.rows();
-        let accounts = Table::Accounts.number();
-        let mut found = rows.iter_mut().filter(|((table, _), _)| *table == accounts);
-        let Some((_, first)) = found.next() else { return };
-        let Some((_, second)) = found.find(|(_, row)| *row != first) else { return };
-        std::mem::swap(first, second);
-        let (manifest, head) = (Arc::clone(self.state.manifest()), self.state.head());
-        if let Ok(state) = State::from_rows(manifest, head, &rows) {
-            self.state = state;
+        AgreementMessage::Proposal(one) if twice.proposals && Some(one.signer) == ctx.me() => {
+            let mut second = Proposal::clone(one);
+            second.cut.time = second.cut.time.saturating_add(1);
+            let (epoch, round, cut) = (second.epoch, second.round, second.cut.id());
+            let hash = agreement::proposal_hash(subnet, epoch, round, second.pol_round, &cut);
+            second.signature = sign::sign(key, &hash);
+            AgreementMessage::Proposal(Box::new(second))
         }
-    }
+        _ => return None,
+    };
+    Some(second)
+}
 
-    /// Returns the copied answers that a lazy miner gives to `batch`.
-    pub(crate) fn overheard_answers(&self, batch: &TaskBatch) -> Option<Vec<Payload>> {
-        self.overheard.answers(self.round.count(&batch.inputs))
+/// If this node equivocates, publishes a different weight vector or commit with the same
+/// sequence number as the one it just sent.
+pub(crate) fn contradict_weights(ctx: &mut Context, said: &Item) {
+    if !signs_twice(ctx, ctx.closing()).is_some_and(|twice| twice.weights) {
+        return;
     }
-
-    /// If this is a lazy miner, stores another miner's answers for the next round.
-    pub(crate) fn overhear(&mut self, batch: &OutputBatch) {
-        let first = batch.batches.first().filter(|_| Some(batch.signer) != self.me);
-        // Only validators can fetch bundles, so bundled answers cannot be copied.
-        let first = first.filter(|answers| Payload::bundle_of(&answers.outputs).is_none());
-        if let Some(answers) = first.filter(|_| self.is_lazy()) {
-            self.overheard = Overheard(answers.outputs.clone());
+    let second = match said.body().clone() {
+        Body::WeightCommit(mut commit) => {
+            commit.commitment = Digest::new(commit.commitment.as_bytes().map(|byte| !byte));
+            Body::WeightCommit(commit)
         }
-    }
-
-    /// Returns the kinds of message to sign twice in `epoch`, or `None` if this node does not
-    /// equivocate in it.
-    fn signs_twice(&self, epoch: Epoch) -> Option<Twice> {
-        match self.config.behaviour {
-            Behaviour::Equivocator { from, twice } if epoch >= from => Some(twice),
-            _ => None,
+        Body::Weights(mut weights) => {
+            let Some(entries) = other_row(&weights.entries) else { return };
+            weights.entries = entries;
+            Body::Weights(weights)
         }
-    }
-
-    /// If this node equivocates, publishes a vote or proposal that conflicts with the one it just
-    /// sent. Its own engine never sees the second message.
-    pub(crate) fn contradict(&mut self, said: &AgreementMessage) {
-        let (Some(twice), Some(key)) = (self.signs_twice(said.epoch()), &self.config.key) else {
-            return;
-        };
-        let subnet = &self.subnet;
-        let second = match said {
-            AgreementMessage::Vote(vote) if twice.votes && Some(vote.signer) == self.me => {
-                let cut = contrary(vote.cut, self.state.head());
-                let (kind, epoch, round) = (vote.vote_type, vote.epoch, vote.round);
-                AgreementMessage::Vote(Vote::sign(subnet, kind, epoch, round, cut, key))
-            }
-            AgreementMessage::Proposal(one) if twice.proposals && Some(one.signer) == self.me => {
-                let mut second = Proposal::clone(one);
-                second.cut.time = second.cut.time.saturating_add(1);
-                let (epoch, round, cut) = (second.epoch, second.round, second.cut.id());
-                let hash = agreement::proposal_hash(subnet, epoch, round, second.pol_round, &cut);
-                second.signature = sign::sign(key, &hash);
-                AgreementMessage::Proposal(Box::new(second))
-            }
-            _ => return,
-        };
-        // If the message comes back, it must not be mistaken for a second process using this key.
-        self.close.messages_seen.note_echo(crate::close::message_digest(&second));
-        self.send(Effect::Publish(Channel::Agreement, second.to_bytes()));
-    }
-
-    /// If this node equivocates, publishes a different weight vector or commit with the same
-    /// sequence number as the one it just sent.
-    pub(crate) fn contradict_weights(&mut self, said: &Item) {
-        if !self.signs_twice(self.closing()).is_some_and(|twice| twice.weights) {
-            return;
-        }
-        let second = match said.body().clone() {
-            Body::WeightCommit(mut commit) => {
-                commit.commitment = Digest::new(commit.commitment.as_bytes().map(|byte| !byte));
-                Body::WeightCommit(commit)
-            }
-            Body::Weights(mut weights) => {
-                let Some(entries) = other_row(&weights.entries) else { return };
-                weights.entries = entries;
-                Body::Weights(weights)
-            }
-            _ => return,
-        };
-        if let Some(second) = self.signed(second) {
-            self.send(Effect::Publish(Channel::Weights, second.to_bytes()));
-        }
+        _ => return,
+    };
+    if let Some(second) = ctx.signed(second) {
+        ctx.send(Effect::Publish(Channel::Weights, second.to_bytes()));
     }
 }
 
@@ -394,14 +363,6 @@ mod tests {
         assert_eq!(mean_row(rows.into_iter()), [(4, 50_972), (5, 65_535)]);
         assert_eq!(mean_row([(5, &[][..])].into_iter()), []);
         assert_eq!(mean_row([(0, &[(1, 9)][..])].into_iter()), []);
-    }
-
-    #[test]
-    fn overheard_answers_fill_any_number_of_tasks() {
-        let one = |byte: u8| Payload::Inline(vec![byte]);
-        let overheard = Overheard(vec![one(1), one(2)]);
-        assert_eq!(overheard.answers(3), Some(vec![one(1), one(2), one(1)]));
-        assert_eq!(Overheard::default().answers(3), None);
     }
 
     #[test]

@@ -19,6 +19,7 @@
 pub mod behaviour;
 mod catch_up;
 pub mod close;
+mod context;
 pub mod effect;
 mod exchange;
 pub mod input;

@@ -135,7 +135,7 @@ const fn restart(bug: Bug) -> Entry {
             ("subnet/src/round/weights.rs", "this repository, 4ff3214: so it was before")
         }
         Bug::FirstHeightNotResumed => {
-            ("subnet/src/participant.rs", "this repository, 92d3e49: so it was before")
+            ("subnet/src/participant/epoch.rs", "this repository, 92d3e49: so it was before")
         }
         Bug::OwnVotesForeign => (
             "consensus/src/agreement/checks.rs",
@@ -189,7 +189,7 @@ const fn cut(bug: Bug) -> Entry {
             "CodeChain-io/codechain#898: a vote of the height before acts on this one",
         ),
         Bug::ThirdListRefused => {
-            ("subnet/src/close/mod.rs", "this repository, e8cbd44: so it was before")
+            ("subnet/src/close/lists.rs", "this repository, e8cbd44: so it was before")
         }
         Bug::OmissionUnseen => ("consensus/src/agreement/inclusion/check.rs", OWN),
         Bug::MandatoryCapped => ("consensus/src/agreement/inclusion/mod.rs", OWN),
@@ -205,9 +205,9 @@ const fn cut(bug: Bug) -> Entry {
             "types/src/evidence.rs",
             "category-labs/monad-bft#1607: evidence of what is no equivocation",
         ),
-        Bug::EquivocatorSpared => ("subnet/src/close/mod.rs", OWN),
+        Bug::EquivocatorSpared => ("subnet/src/participant/agreement.rs", OWN),
         _ => (
-            "subnet/src/close/messages.rs",
+            "subnet/src/participant/agreement.rs",
             "sigp/lighthouse#2902, #10078: peers are blamed for what may be honest lag",
         ),
     }
@@ -286,11 +286,11 @@ const fn following(bug: Bug) -> Entry {
             "category-labs/monad-bft#1670, circlefin/malachite#922: what is lost is not said again",
         ),
         Bug::CommitteeKept => (
-            "subnet/src/participant.rs",
+            "subnet/src/context/mod.rs",
             "tendermint/tendermint#1620: epochs that a newer committee closed cannot be verified",
         ),
         _ => (
-            "subnet/src/close/mod.rs",
+            "subnet/src/close/engine.rs",
             "Consensys/quorum#305: agreement that no silent member may be missing from",
         ),
     }

@@ -21,9 +21,11 @@ use ganglion_types::{
     Canonical as _, Certificate, Cut, Digest, Epoch, Fork, Hotkey, limits, proto,
 };
 
-use crate::effect::{Disagreement, Effect, Halt, Report, Timer, Verdict};
-use crate::input::{AnswerToken, AskId, Input};
-use crate::participant::{Participant, committee_of};
+use crate::context::{Context, committee_of};
+use crate::effect::{Disagreement, Effect, Halt, Report, Timer};
+use crate::exchange::arrival::decode_epoch;
+use crate::exchange::intake::Rejection;
+use crate::input::AskId;
 
 /// Number of recent epochs whose stages are served to peers.
 const RECENT: usize = 4;
@@ -74,8 +76,6 @@ pub struct Divergence {
     forks: BTreeMap<Epoch, Fork>,
     frozen: bool,
     inquiry: Option<Inquiry>,
-    /// If the node stops during a step, the number of that step's effects that are still performed.
-    sealed: Option<usize>,
 }
 
 /// A search for the first row that differs.
@@ -99,7 +99,7 @@ impl Divergence {
         let recent = last.map(|decided| Recent { decided, meaning: None, apart: None });
         let frozen = frozen || !forks.is_empty();
         let forks = forks.into_iter().map(|fork| (fork.first.0.epoch, fork)).collect();
-        Self { recent: recent.into_iter().collect(), forks, frozen, inquiry: None, sealed: None }
+        Self { recent: recent.into_iter().collect(), forks, frozen, inquiry: None }
     }
 
     pub(crate) fn decided(
@@ -181,136 +181,100 @@ pub(crate) fn differing_root(cut: &Cut, own: &Roots) -> Option<(&'static str, Di
     .find(|(_, certified, own)| certified != own)
 }
 
-impl Participant {
+impl Divergence {
+    pub(crate) const fn is_frozen(&self) -> bool {
+        self.frozen
+    }
+
     /// Returns whether this participant is frozen by a fork, or is diagnosing a divergence before
     /// it halts.
     pub(crate) const fn is_stopping(&self) -> bool {
-        self.divergence.frozen || self.divergence.inquiry.is_some()
-    }
-
-    /// Handles an input while the participant is frozen or diagnosing a divergence.
-    pub(crate) fn step_stopping(&mut self, input: Input) {
-        match input {
-            Input::Gossip { token, .. } => self.send(Effect::Verdict(token, Verdict::Ignore)),
-            Input::Request { from, token, request } if self.divergence.frozen => {
-                self.answer_frozen(from, token, request);
-            }
-            Input::Response { id, from, response } => self.on_inquiry_answer(id, from, response),
-            Input::Timer(Timer::Inquiry) => self.end_inquiry(None),
-            Input::Submit { ticket, .. } => {
-                let reason = "this node has stopped: see its log".into();
-                self.send(Effect::Submitted(ticket, Err(reason)));
-            }
-            Input::Connected(peer) => {
-                self.connected.insert(peer);
-            }
-            Input::Disconnected(peer) => {
-                self.connected.remove(&peer);
-            }
-            Input::Started if self.divergence.frozen => self.report_frozen(),
-            _ => {}
-        }
-    }
-
-    /// Takes the effects of this step, discarding those queued after the participant stopped.
-    pub(crate) fn take_effects(&mut self) -> Vec<Effect> {
-        let mut effects = std::mem::take(&mut self.out);
-        if let Some(count) = self.divergence.sealed.take() {
-            effects.truncate(count);
-        }
-        effects
-    }
-
-    fn seal(&mut self) {
-        self.divergence.sealed = Some(self.out.len());
-    }
-
-    /// Answers a request while frozen: existing data is still served, but no new data is accepted.
-    fn answer_frozen(&mut self, from: Hotkey, token: AnswerToken, request: proto::Request) {
-        use proto::request::Request;
-        use proto::response::Response;
-        let answer = match &request.request {
-            Some(
-                Request::Status(_)
-                | Request::Items(_)
-                | Request::ListBodies(_)
-                | Request::Epochs(_)
-                | Request::Stages(_)
-                | Request::StageRows(_)
-                | Request::Forks(_),
-            ) => return self.on_request(from, token, request),
-            Some(Request::Push(_)) => {
-                Response::Pushed(proto::Pushed { status: Some(self.status()) })
-            }
-            _ => Response::Refused(proto::Refused { code: 21, reason: "frozen: two cuts".into() }),
-        };
-        self.send(Effect::Answer(token, proto::Response { response: Some(answer) }));
+        self.frozen || self.inquiry.is_some()
     }
 
     /// Handles a certified cut whose roots differ from the local execution: asks peers to help find
     /// the differing row, then halts.
-    pub(crate) fn diverged(&mut self, cut: &Cut, executed: &Executed) {
+    pub(crate) fn diverged(&mut self, ctx: &mut Context, cut: &Cut, executed: &Executed) {
         let Some((what, certified, own)) = differing_root(cut, &executed.roots) else { return };
         let detail = format!("certified {certified}, own {own}");
-        if let Some((last, ours)) = self.spoiled_state() {
+        if let Some((last, ours)) = self.spoiled_state(ctx) {
             let detail =
                 format!("{detail}, and the local state of epoch {} was modified", last.epoch);
             let halt = Halt::Diverged { epoch: cut.epoch, what, detail, difference: None };
-            return self.inquire(halt, last.epoch, roots_in(&last), ours);
+            return self.inquire(ctx, halt, last.epoch, roots_in(&last), ours);
         }
         let halt = Halt::Diverged { epoch: cut.epoch, what, detail, difference: None };
         let ours = Apart::of(executed.state(), &executed.result);
-        self.inquire(halt, cut.epoch, roots_in(cut), ours);
+        self.inquire(ctx, halt, cut.epoch, roots_in(cut), ours);
     }
 
     /// Returns the last cut and the stages of the local state, if that state no longer matches the
     /// cut's state root. Such a corruption is the cause of any later difference.
-    fn spoiled_state(&self) -> Option<(Cut, Arc<Apart>)> {
-        let last = self.divergence.recent.back()?;
+    fn spoiled_state(&self, ctx: &Context) -> Option<(Cut, Arc<Apart>)> {
+        let last = self.recent.back()?;
         let cut = last.decided.cut.clone();
-        if cut.epoch != self.state.epoch() || self.state.root() == cut.state_root {
+        if cut.epoch != ctx.state().epoch() || ctx.state().root() == cut.state_root {
             return None;
         }
         // The result is unknown if a previous process decided the epoch. A default is enough: the
         // result's stage comes after the state's stages, one of which differs.
         let result = last.meaning.as_ref().map(|(_, result)| Arc::clone(result));
-        Some((cut, Apart::of(&self.state, &result.unwrap_or_default())))
+        Some((cut, Apart::of(ctx.state(), &result.unwrap_or_default())))
     }
 
     /// Halts because a certified cut cannot be executed. If the local state is corrupted, first
     /// locates the differing row.
-    pub(crate) fn cannot_execute(&mut self, cut: &Cut, what: &'static str, detail: String) {
+    pub(crate) fn cannot_execute(
+        &mut self,
+        ctx: &mut Context,
+        cut: &Cut,
+        what: &'static str,
+        detail: String,
+    ) {
         let halt = Halt::Diverged { epoch: cut.epoch, what, detail, difference: None };
-        match self.spoiled_state() {
-            Some((last, ours)) => self.inquire(halt, last.epoch, roots_in(&last), ours),
+        match self.spoiled_state(ctx) {
+            Some((last, ours)) => self.inquire(ctx, halt, last.epoch, roots_in(&last), ours),
             // The state is the certified one, so there is no row to look for.
-            None => self.halt(halt),
+            None => ctx.halt(halt),
         }
     }
 
-    fn inquire(&mut self, halt: Halt, epoch: Epoch, certified: Roots, ours: Arc<Apart>) {
-        self.report(Report::Disagreed(Disagreement::Certified));
-        let peers: Vec<Hotkey> = self.connected.iter().take(ASKED).copied().collect();
+    fn inquire(
+        &mut self,
+        ctx: &mut Context,
+        halt: Halt,
+        epoch: Epoch,
+        certified: Roots,
+        ours: Arc<Apart>,
+    ) {
+        ctx.report(Report::Disagreed(Disagreement::Certified));
+        let peers: Vec<Hotkey> = ctx.connected().iter().take(ASKED).copied().collect();
         if peers.is_empty() {
-            return self.halt(halt);
+            return ctx.halt(halt);
         }
         // Stop sending messages for this height.
-        self.send(Effect::CancelAllTimers);
-        let at = self.now.mono.saturating_add(self.schedule.epoch.min(INQUIRY_MS_MAX));
-        self.set_timer(Timer::Inquiry, at);
+        ctx.send(Effect::CancelAllTimers);
+        let at = ctx.now().mono.saturating_add(ctx.schedule().epoch.min(INQUIRY_MS_MAX));
+        ctx.set_timer(Timer::Inquiry, at);
         let request = proto::StagesRequest { epoch: epoch.get() };
-        let ask = |peer| self.ask(peer, proto::request::Request::Stages(request));
+        let ask = |peer| ctx.ask(peer, proto::request::Request::Stages(request));
         let asked = peers.into_iter().map(ask).collect();
-        self.report(Report::Odd(format!("asking peers for the differing row: {halt}")));
-        self.seal();
+        ctx.report(Report::Odd(format!("asking peers for the differing row: {halt}")));
+        ctx.discard_later_effects();
         let others = Vec::new();
-        self.divergence.inquiry =
+        self.inquiry =
             Some(Inquiry { halt, epoch, certified, ours, asked, fetching: None, others });
     }
 
-    fn on_inquiry_answer(&mut self, id: AskId, from: Hotkey, answer: Option<proto::Response>) {
+    pub(crate) fn on_inquiry_answer(
+        &mut self,
+        ctx: &mut Context,
+        id: AskId,
+        from: Hotkey,
+        answer: Option<proto::Response>,
+    ) {
         use proto::response::Response;
-        let Some(inquiry) = &mut self.divergence.inquiry else { return };
+        let Some(inquiry) = &mut self.inquiry else { return };
         let answer = answer.and_then(|answer| answer.response);
         if inquiry.asked.remove(&id) {
             if let Some(Response::Stages(told)) = answer
@@ -323,134 +287,152 @@ impl Participant {
                 Some(Response::StageRows(rows)) => Some(rows),
                 _ => None,
             };
-            return self.on_inquiry_rows(from, rows);
+            return self.on_inquiry_rows(ctx, from, rows);
         }
-        self.fetch_stage();
+        self.fetch_stage(ctx);
     }
 
     /// Starts fetching rows from the next candidate peer, or halts if no candidate remains.
-    fn fetch_stage(&mut self) {
-        let Some(inquiry) = &mut self.divergence.inquiry else { return };
+    fn fetch_stage(&mut self, ctx: &mut Context) {
+        let Some(inquiry) = &mut self.inquiry else { return };
         if inquiry.fetching.is_some() {
             return;
         }
         match inquiry.others.pop() {
-            Some((peer, stage)) => self.ask_rows(peer, stage, Vec::new()),
-            None if inquiry.asked.is_empty() => self.end_inquiry(None),
+            Some((peer, stage)) => self.ask_rows(ctx, peer, stage, Vec::new()),
+            None if inquiry.asked.is_empty() => self.end_inquiry(ctx, None),
             None => {}
         }
     }
 
-    fn ask_rows(&mut self, peer: Hotkey, stage: StageDigest, rows: Vec<StageRow>) {
-        let Some(inquiry) = &self.divergence.inquiry else { return };
+    fn ask_rows(
+        &mut self,
+        ctx: &mut Context,
+        peer: Hotkey,
+        stage: StageDigest,
+        rows: Vec<StageRow>,
+    ) {
+        let Some(inquiry) = &self.inquiry else { return };
         let request = proto::StageRowsRequest {
             epoch: inquiry.epoch.get(),
             stage: stage.number,
             from: u64::try_from(rows.len()).unwrap_or(u64::MAX),
         };
-        let id = self.ask(peer, proto::request::Request::StageRows(request));
-        if let Some(inquiry) = &mut self.divergence.inquiry {
+        let id = ctx.ask(peer, proto::request::Request::StageRows(request));
+        if let Some(inquiry) = &mut self.inquiry {
             inquiry.fetching = Some((peer, id, stage, rows));
         }
     }
 
-    fn on_inquiry_rows(&mut self, from: Hotkey, told: Option<proto::StageRows>) {
-        let Some(inquiry) = &mut self.divergence.inquiry else { return };
+    fn on_inquiry_rows(&mut self, ctx: &mut Context, from: Hotkey, told: Option<proto::StageRows>) {
+        let Some(inquiry) = &mut self.inquiry else { return };
         let Some((_, _, digest, mut rows)) = inquiry.fetching.take() else { return };
         let told = told.map(|told| told.rows).unwrap_or_default();
         let (before, limit) = (rows.len(), usize::try_from(digest.rows).unwrap_or(usize::MAX));
         rows.extend(told.into_iter().map(|row| (row.key, row.value)).take(limit));
         if rows.len() < limit && rows.len() > before {
-            return self.ask_rows(from, digest, rows);
+            return self.ask_rows(ctx, from, digest, rows);
         }
         let theirs = Stage { number: digest.number, rows };
         let difference = if theirs.digest() == digest { inquiry.difference(&theirs) } else { None };
         match difference {
-            Some(difference) => self.end_inquiry(Some(difference)),
-            None => self.fetch_stage(),
+            Some(difference) => self.end_inquiry(ctx, Some(difference)),
+            None => self.fetch_stage(ctx),
         }
     }
 
-    fn end_inquiry(&mut self, found: Option<StageDifference>) {
-        let Some(inquiry) = self.divergence.inquiry.take() else { return };
+    pub(crate) fn end_inquiry(&mut self, ctx: &mut Context, found: Option<StageDifference>) {
+        let Some(inquiry) = self.inquiry.take() else { return };
         let halt = match inquiry.halt {
             Halt::Diverged { epoch, what, detail, .. } => {
                 Halt::Diverged { epoch, what, detail, difference: found.map(Box::new) }
             }
             other => other,
         };
-        self.halt(halt);
+        ctx.halt(halt);
+    }
+
+    /// Checks whether a peer's cut for an epoch that this node already has proves a fork.
+    pub(crate) fn on_certificate(
+        &mut self,
+        ctx: &mut Context,
+        from: Hotkey,
+        epochs: proto::Epochs,
+    ) {
+        let Some(bundle) = epochs.epochs.into_iter().next() else { return };
+        match decode_epoch(ctx, bundle) {
+            Some(bundle) => self.check_fork(ctx, &bundle.cut, &bundle.certificate),
+            None => ctx.send(Effect::Penalize(from, Rejection::Malformed)),
+        }
     }
 
     /// Freezes the node if `cut` is a second certified cut for a recent epoch. The node stores both
     /// cuts and never chooses between them.
-    pub(crate) fn check_fork(&mut self, cut: &Cut, certificate: &Certificate) {
-        let held = self.divergence.recent.iter().find(|one| one.decided.cut.epoch == cut.epoch);
+    pub(crate) fn check_fork(&mut self, ctx: &mut Context, cut: &Cut, certificate: &Certificate) {
+        let held = self.recent.iter().find(|one| one.decided.cut.epoch == cut.epoch);
         let Some(held) = held.map(|one| one.decided.clone()) else { return };
         let id = cut.id();
-        if id == held.cut.id() || certificate.cut != id || cut.subnet != self.subnet {
+        if id == held.cut.id() || certificate.cut != id || cut.subnet != ctx.subnet() {
             return;
         }
-        if verify_certificate(certificate, &self.subnet, cut.epoch, &held.committee).is_ok() {
+        if verify_certificate(certificate, &ctx.subnet(), cut.epoch, &held.committee).is_ok() {
             let other = (cut.clone(), certificate.clone());
-            self.freeze(Fork::new((held.cut, held.certificate), other));
+            self.freeze(ctx, Fork::new((held.cut, held.certificate), other));
         }
     }
 
-    pub(crate) fn on_forks(&mut self, forks: proto::Forks) {
+    pub(crate) fn on_forks(&mut self, ctx: &mut Context, forks: proto::Forks) {
         for fork in forks.forks.into_iter().take(limits::RESPONSE_FORKS) {
             let Ok(fork) = Fork::from_proto(fork) else { return };
             let (epoch, sides) = (fork.first.0.epoch, [&fork.first, &fork.second]);
-            let Some(committee) = self.committee_at(epoch) else { continue };
+            let Some(committee) = self.committee_at(ctx, epoch) else { continue };
             let proven = sides.into_iter().all(|(cut, certificate)| {
-                cut.subnet == self.subnet
-                    && verify_certificate(certificate, &self.subnet, epoch, &committee).is_ok()
+                cut.subnet == ctx.subnet()
+                    && verify_certificate(certificate, &ctx.subnet(), epoch, &committee).is_ok()
             });
             if proven {
-                return self.freeze(fork);
+                return self.freeze(ctx, fork);
             }
         }
     }
 
     /// Freezes the node on a fork that the host has verified, whose epoch may be arbitrarily old.
-    pub(crate) fn on_forked(&mut self, fork: Fork) {
+    pub(crate) fn on_forked(&mut self, ctx: &mut Context, fork: Fork) {
         let [(one, _), (other, _)] = [&fork.first, &fork.second];
-        let ours = [one, other].into_iter().all(|cut| cut.subnet == self.subnet);
+        let ours = [one, other].into_iter().all(|cut| cut.subnet == ctx.subnet());
         if ours && one.epoch == other.epoch && one.id() != other.id() {
-            self.freeze(fork);
+            self.freeze(ctx, fork);
         }
     }
 
     /// Returns the committee of the open epoch or of one of the last few; `None` for other epochs.
-    fn committee_at(&self, epoch: Epoch) -> Option<Committee> {
-        if epoch == self.closing() {
-            return Some(self.committee.clone());
+    fn committee_at(&self, ctx: &Context, epoch: Epoch) -> Option<Committee> {
+        if epoch == ctx.closing() {
+            return Some(ctx.committee().clone());
         }
-        let mut recent = self.divergence.recent.iter();
+        let mut recent = self.recent.iter();
         recent.find(|one| one.decided.cut.epoch == epoch).map(|one| one.decided.committee.clone())
     }
 
-    fn freeze(&mut self, fork: Fork) {
+    fn freeze(&mut self, ctx: &mut Context, fork: Fork) {
         let epoch = fork.first.0.epoch;
-        if self.divergence.forks.contains_key(&epoch) {
+        if self.forks.contains_key(&epoch) {
             return;
         }
-        self.send(Effect::CancelAllTimers);
-        self.send(Effect::KeepFork(Box::new(fork.clone())));
-        self.divergence.forks.insert(epoch, fork);
-        self.divergence.frozen = true;
-        self.report_frozen();
+        ctx.send(Effect::CancelAllTimers);
+        ctx.send(Effect::KeepFork(Box::new(fork.clone())));
+        self.forks.insert(epoch, fork);
+        self.frozen = true;
+        self.report_frozen(ctx);
         // The status announces the fork, so that peers verify it and freeze too.
-        let peers: Vec<Hotkey> = self.connected.iter().copied().collect();
-        for peer in peers {
-            self.ask_status(peer);
-        }
-        self.seal();
+        let status = ctx.status(self.forked());
+        ctx.ask_all_statuses(&status);
+        ctx.discard_later_effects();
     }
 
-    fn report_frozen(&mut self) {
-        let forks = self.divergence.forks.values().cloned().collect();
-        self.report(Report::Frozen(forks));
+    pub(crate) fn report_frozen(&self, ctx: &mut Context) {
+        let forks = self.forks.values().cloned().collect();
+        ctx.report(Report::Frozen(forks));
     }
 }
 

@@ -95,7 +95,7 @@ impl MessageBuffer {
 
     /// Returns all messages except inclusion lists, in round order, to feed to a newly started
     /// engine.
-    pub(super) fn by_round(&self) -> Vec<(Digest, Arc<AgreementMessage>)> {
+    pub(crate) fn by_round(&self) -> Vec<(Digest, Arc<AgreementMessage>)> {
         let all = self.held.iter().filter(|(_, message)| message.round().is_some());
         let mut all: Vec<_> = all.map(|(id, message)| (*id, Arc::clone(message))).collect();
         all.sort_by_key(|(_, message)| message.round());
@@ -117,7 +117,7 @@ impl MessageBuffer {
 
     /// Marks a message as seen without buffering it, so that later copies are dropped as
     /// duplicates.
-    pub(crate) fn note_echo(&mut self, digest: Digest) {
+    pub(super) fn note_echo(&mut self, digest: Digest) {
         self.echoes.insert(digest);
     }
 
@@ -178,7 +178,7 @@ impl MessageBuffer {
     }
 
     /// Removes and returns the evidence of conflicting votes or proposals, by offender.
-    pub(crate) fn take_offences(&mut self) -> BTreeMap<Hotkey, Evidence> {
+    pub(super) fn take_offences(&mut self) -> BTreeMap<Hotkey, Evidence> {
         std::mem::take(&mut self.offences)
     }
 

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use ganglion_types::{AgreementMessage, Hotkey, Round, VoteType};
 
+use super::Close;
+use crate::context::Context;
 use crate::effect::Phase;
-use crate::participant::Participant;
 
 /// The progress of closing the open epoch, according to the messages that a participant has
 /// received.
@@ -21,20 +22,19 @@ pub struct ClosingProgress {
     pub catching_up: bool,
 }
 
-impl Participant {
+impl Close {
     /// Summarises the verified messages of the open epoch.
-    #[must_use]
-    pub fn closing_progress(&self) -> ClosingProgress {
+    pub(crate) fn progress(&self, ctx: &Context) -> ClosingProgress {
         let mut steps: BTreeMap<Hotkey, u64> =
-            self.close.first.keys().map(|signer| (*signer, 0)).collect();
-        for message in self.close.messages_seen.messages() {
+            self.first.keys().map(|signer| (*signer, 0)).collect();
+        for message in self.messages_seen.messages() {
             if let AgreementMessage::Vote(vote) = message {
                 let furthest = steps.entry(vote.signer).or_default();
                 *furthest = step(vote.round, vote.vote_type).max(*furthest);
             }
         }
-        let catching_up = self.phase == Phase::CatchingUp;
-        ClosingProgress { steps, peers: self.connected.len(), catching_up }
+        let catching_up = ctx.phase() == Phase::CatchingUp;
+        ClosingProgress { steps, peers: ctx.connected().len(), catching_up }
     }
 }
 

@@ -9,53 +9,57 @@ use std::collections::BTreeSet;
 use ganglion_types::{Canonical as _, Digest, ItemId, Proposal, Round};
 
 use super::{Close, JUDGING, proposes};
+use crate::context::Context;
 use crate::exchange::fetch::Want;
-use crate::participant::Participant;
+use crate::exchange::reconciliation::Differences;
 
-impl Participant {
-    pub(super) fn round_begins(&mut self, round: Round) {
-        let forgotten = self.close.messages_seen.round_begins(round, &self.committee);
-        self.close.gossiped.retain(|digest| !forgotten.contains(digest));
-        self.differences.round_passed(&forgotten);
+impl Close {
+    pub(crate) fn round_begins(
+        &mut self,
+        ctx: &Context,
+        reconciliation: &mut Differences,
+        round: Round,
+    ) {
+        let forgotten = self.messages_seen.round_begins(round, ctx.committee());
+        self.gossiped.retain(|digest| !forgotten.contains(digest));
+        reconciliation.round_passed(&forgotten);
         self.forget_old_proposals(round);
-        self.forget_named();
+        self.forget_named(ctx);
     }
 
     /// The current round of the engine.
     pub(super) fn round(&self) -> Round {
-        self.close.engine.as_ref().map_or(Round::default(), |engine| engine.round())
+        self.engine.as_ref().map_or(Round::default(), |engine| engine.round())
     }
 
     /// Queues a proposal for validation. If the queue is full, drops the proposal whose round is
     /// furthest from the current one.
-    pub(super) fn judge_later(&mut self, proposal: Proposal) {
+    pub(crate) fn judge_later(&mut self, proposal: Proposal) {
         let current = self.round().get();
-        self.close.judging.push(proposal);
-        if self.close.judging.len() > JUDGING
-            && let Some((_, furthest)) = (self.close.judging.iter().enumerate())
+        self.judging.push(proposal);
+        if self.judging.len() > JUDGING
+            && let Some((_, furthest)) = (self.judging.iter().enumerate())
                 .map(|(at, one)| (one.round.get().abs_diff(current), at))
                 .max()
         {
-            self.close.judging.remove(furthest);
+            self.judging.remove(furthest);
         }
     }
 
     /// Drops pending proposals from earlier rounds, unless a member may be locked on their cut.
     fn forget_old_proposals(&mut self, round: Round) {
-        let locked = self.close.messages_seen.polka();
-        self.close
-            .judging
+        let locked = self.messages_seen.polka();
+        self.judging
             .retain(|one| one.round >= round || locked.is_some_and(|(_, cut)| one.cut.id() == cut));
     }
 
     /// Drops the lists, bodies, fetched items and pending fetches that are no longer needed. Keeps
     /// each member's first two lists, the data that a live proposal or the log refers to, and the
     /// items that the cut must include.
-    fn forget_named(&mut self) {
+    fn forget_named(&mut self, ctx: &Context) {
         let mut needed = self.cited();
-        needed.extend(self.listed_by_a_third().iter());
-        let Close { lists, first, second, bodies, whole, named, named_bytes, logged, .. } =
-            &mut self.close;
+        needed.extend(self.listed_by_a_third(ctx).iter());
+        let Self { lists, first, second, bodies, whole, named, named_bytes, logged, .. } = self;
         let first: BTreeSet<ItemId> = first.values().copied().collect();
         let in_log = |id: &ItemId| logged.contains(&Digest::new(*id.as_bytes()));
         lists.retain(|id, _| {
@@ -77,10 +81,10 @@ impl Participant {
     /// Returns the list and item ids of the pending proposals, and of the proposal that a member
     /// may be locked on.
     fn cited(&self) -> BTreeSet<ItemId> {
-        let locked = self.close.messages_seen.polka().map(|(_, cut)| cut);
+        let locked = self.messages_seen.polka().map(|(_, cut)| cut);
         let locked =
-            self.close.messages_seen.messages().filter_map(|message| proposes(message, &locked?));
-        let judged = self.close.judging.iter();
+            self.messages_seen.messages().filter_map(|message| proposes(message, &locked?));
+        let judged = self.judging.iter();
         judged
             .chain(locked)
             .flat_map(|one| one.cut.lists.iter().chain(&one.cut.items))

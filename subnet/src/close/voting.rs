@@ -20,10 +20,10 @@
 //!
 //! Listening is the only protection against a copied or rolled-back disk.
 
-use ganglion_types::{Epoch, Role};
+use ganglion_types::Epoch;
 
-use crate::effect::{Effect, Halt, Phase, Report, Timer};
-use crate::participant::Participant;
+use crate::context::Context;
+use crate::effect::{Effect, Halt, Report, Timer};
 
 /// The data that the store recovered from the previous process.
 #[derive(Clone, Debug, Default)]
@@ -107,94 +107,74 @@ impl Voting {
     }
 }
 
-impl Participant {
-    /// Returns whether this node may sign now. Miners and observers have no votes to contradict, so
-    /// they normally skip the wait at startup.
-    #[must_use]
-    pub fn may_sign(&self) -> bool {
-        self.me.is_some() && self.voting == Voting::Active
+/// Decides whether this process may sign, and when the log of a height is started.
+#[derive(Debug)]
+pub(crate) struct SlashingProtection {
+    voting: Voting,
+    /// Until this time on the monotonic clock, fetching an epoch that this node did not witness
+    /// means that its key may have signed elsewhere.
+    unsure_until: u64,
+}
+
+impl SlashingProtection {
+    pub(crate) fn new(recovered: Recovered, closing: Epoch) -> Self {
+        Self { voting: Voting::new(recovered, closing), unsure_until: 0 }
+    }
+
+    /// Returns whether this node has a key and may sign with it now.
+    pub(crate) fn may_sign(&self, ctx: &Context) -> bool {
+        ctx.me().is_some() && self.voting == Voting::Active
     }
 
     /// Whether this node writes an agreement log. Miners and observers sign nothing that it would
     /// have to contain, so they save its disk syncs.
-    pub(crate) fn keeps_log(&self) -> bool {
-        let is_member = self.me.is_some_and(|me| self.committee.stake_of(&me).is_some());
-        self.may_sign() && (is_member || self.is_validator())
+    pub(crate) fn keeps_log(&self, ctx: &Context) -> bool {
+        let is_member = ctx.me().is_some_and(|me| ctx.committee().stake_of(&me).is_some());
+        self.may_sign(ctx) && (is_member || ctx.is_validator())
     }
 
-    pub(crate) fn begin_voting(&mut self) {
-        let first = self.closing() == Epoch::GENESIS.next();
-        let age = self.now.wall.saturating_sub(self.config.manifest.genesis_time);
+    pub(crate) fn begin_voting(&mut self, ctx: &mut Context) {
+        let first = ctx.closing() == Epoch::GENESIS.next();
+        let age = ctx.now().wall.saturating_sub(ctx.manifest().genesis_time);
         // In a subnet older than one epoch, a data directory without history may not be the first
         // to use its key. That doubt has no time limit, since peers may be unreachable for any
         // time.
-        let late = first && age >= self.schedule.epoch;
-        self.unsure_until = if late { u64::MAX } else { self.in_one_length() };
+        let late = first && age >= ctx.schedule().epoch;
+        self.unsure_until = if late { u64::MAX } else { in_one_length(ctx) };
         let Voting::Idle(start) = self.voting.clone() else { return };
         match start {
-            Start::Unknown => self.set_voting(Voting::MuteOneEpoch { whole: None }),
-            Start::Torn(epoch) => self.set_voting(Voting::Mute(epoch)),
-            Start::Unlogged if self.is_validator() && (late || !first) => self.listen(true),
-            Start::Whole if self.is_validator() && !first => {
-                self.set_timer(Timer::Listen, self.now.mono.saturating_add(self.probing()));
-                self.set_voting(Voting::Probing);
+            Start::Unknown => self.set_voting(ctx, Voting::MuteOneEpoch { whole: None }),
+            Start::Torn(epoch) => self.set_voting(ctx, Voting::Mute(epoch)),
+            Start::Unlogged if ctx.is_validator() && (late || !first) => self.listen(ctx, true),
+            Start::Whole if ctx.is_validator() && !first => {
+                ctx.set_timer(Timer::Listen, ctx.now().mono.saturating_add(probing(ctx)));
+                self.set_voting(ctx, Voting::Probing);
             }
-            Start::Unlogged | Start::Whole => self.begin_signing(),
+            Start::Unlogged | Start::Whole => self.begin_signing(ctx),
         }
-    }
-
-    /// Returns the probing time: long enough for peers to connect and answer, but short relative to
-    /// an epoch.
-    const fn probing(&self) -> u64 {
-        self.schedule.epoch / 5
     }
 
     /// Starts the open height's log and enables signing, so that everything signed from now on is
     /// logged.
-    fn begin_signing(&mut self) {
-        self.send(Effect::ResetLog(self.closing()));
-        self.set_voting(Voting::Active);
+    pub(crate) fn begin_signing(&mut self, ctx: &mut Context) {
+        ctx.send(Effect::ResetLog(ctx.closing()));
+        self.set_voting(ctx, Voting::Active);
     }
 
-    fn set_voting(&mut self, voting: Voting) {
+    fn set_voting(&mut self, ctx: &mut Context, voting: Voting) {
         self.voting = voting;
-        let active = self.may_sign();
+        let active = self.may_sign(ctx);
         let reason = self.voting.reason();
-        self.report(Report::Voting { active, reason });
+        ctx.report(Report::Voting { active, reason });
     }
 
-    fn is_validator(&self) -> bool {
-        self.own_entry().is_some_and(|(_, member)| member.role == Role::Validator)
-    }
-
-    const fn in_one_length(&self) -> u64 {
-        self.now.mono.saturating_add(self.schedule.epoch)
-    }
-
-    pub(crate) fn on_listen_over(&mut self) {
-        let wait = match self.voting {
-            Voting::Probing => self.probing(),
-            Voting::Listening { .. } => self.schedule.epoch,
-            _ => return,
-        };
-        // A node without peers, or one that is still syncing, cannot see messages signed with its
-        // key at the open height, so it must keep waiting.
-        self.sync.count_present();
-        let behind = !self.saw_last && self.sync.is_behind(self.state.epoch());
-        if self.is_cut_off() || (self.is_unsure() && behind) {
-            return self.set_timer(Timer::Listen, self.now.mono.saturating_add(wait));
+    /// Returns how long the current wait lasts, or `None` if this node is not waiting to sign.
+    pub(crate) fn listening_time(&self, ctx: &Context) -> Option<u64> {
+        match self.voting {
+            Voting::Probing => Some(probing(ctx)),
+            Voting::Listening { .. } => Some(ctx.schedule().epoch),
+            _ => None,
         }
-        self.begin_signing();
-        self.resume_agreement();
-        if self.phase == Phase::Window {
-            self.start_round();
-        }
-    }
-
-    /// Returns whether this node has no peers and is not a quorum by itself.
-    fn is_cut_off(&self) -> bool {
-        let own = self.me.and_then(|me| self.committee.stake_of(&me)).unwrap_or(0);
-        self.connected.is_empty() && !self.committee.is_quorum(own)
     }
 
     /// Updates the signing state after an epoch was decided; `closing` is the next epoch.
@@ -203,28 +183,28 @@ impl Participant {
     /// records end, so it listens again. An active node does so only shortly after startup. Only a
     /// certified epoch has this effect: if a peer's claim were enough, any Byzantine peer could
     /// silence a validator.
-    pub(crate) fn epoch_passed(&mut self, closing: Epoch) {
-        let led = !self.saw_last;
-        let unsure = led && self.now.mono < self.unsure_until;
+    pub(crate) fn epoch_passed(&mut self, ctx: &mut Context, closing: Epoch) {
+        let led = !ctx.saw_last();
+        let unsure = led && ctx.now().mono < self.unsure_until;
         if unsure {
-            self.unsure_until = self.unsure_until.max(self.in_one_length());
+            self.unsure_until = self.unsure_until.max(in_one_length(ctx));
         } else if !led {
-            self.unsure_until = self.unsure_until.min(self.in_one_length());
+            self.unsure_until = self.unsure_until.min(in_one_length(ctx));
         }
         match self.voting {
-            Voting::Mute(height) if closing > height => self.listen(led),
+            Voting::Mute(height) if closing > height => self.listen(ctx, led),
             Voting::MuteOneEpoch { whole: None } => {
                 self.voting = Voting::MuteOneEpoch { whole: Some(closing) };
             }
-            Voting::MuteOneEpoch { whole: Some(whole) } if closing > whole => self.listen(led),
+            Voting::MuteOneEpoch { whole: Some(whole) } if closing > whole => self.listen(ctx, led),
             // The node is no longer a validator. It must be able to sign, as it may register again.
-            Voting::Probing | Voting::Listening { .. } if !self.is_validator() => {
-                self.set_voting(Voting::Active);
+            Voting::Probing | Voting::Listening { .. } if !ctx.is_validator() => {
+                self.set_voting(ctx, Voting::Active);
             }
             // The key can be observed only at the open height, so listen for a full epoch length
             // after the last fetched epoch.
-            Voting::Probing | Voting::Listening { .. } if led => self.listen(true),
-            Voting::Active if unsure && self.is_validator() => self.listen(true),
+            Voting::Probing | Voting::Listening { .. } if led => self.listen(ctx, true),
+            Voting::Active if unsure && ctx.is_validator() => self.listen(ctx, true),
             _ => {}
         }
     }
@@ -235,10 +215,10 @@ impl Participant {
         self.voting == Voting::Listening { unsure: true }
     }
 
-    fn listen(&mut self, unsure: bool) {
-        self.set_timer(Timer::Listen, self.in_one_length());
+    fn listen(&mut self, ctx: &mut Context, unsure: bool) {
+        ctx.set_timer(Timer::Listen, in_one_length(ctx));
         if self.voting != (Voting::Listening { unsure }) {
-            self.set_voting(Voting::Listening { unsure });
+            self.set_voting(ctx, Voting::Listening { unsure });
         }
     }
 
@@ -247,18 +227,39 @@ impl Participant {
     ///
     /// Messages of the previous process may still be in transit. They may be the only remaining
     /// trace of it, if its data directory was lost or the key was on another machine.
-    pub(crate) fn own_key_seen(&mut self, epoch: Epoch) {
+    pub(crate) fn own_key_seen(
+        &mut self,
+        ctx: &mut Context,
+        epoch: Epoch,
+        has_recovered_log: bool,
+    ) {
         if self.is_unsure() {
-            return self.set_voting(Voting::Mute(epoch));
+            return self.set_voting(ctx, Voting::Mute(epoch));
         }
         let may_be_ours = match self.voting {
             Voting::Active => false,
-            Voting::Probing | Voting::Listening { .. } => self.close.has_recovered_log(),
+            Voting::Probing | Voting::Listening { .. } => has_recovered_log,
             Voting::Mute(height) => epoch <= height,
             Voting::MuteOneEpoch { .. } | Voting::Idle(_) => true,
         };
         if !may_be_ours {
-            self.halt(Halt::Twin { epoch });
+            ctx.halt(Halt::Twin { epoch });
         }
     }
+}
+
+/// Returns the probing time: long enough for peers to connect and answer, but short relative to
+/// an epoch.
+const fn probing(ctx: &Context) -> u64 {
+    ctx.schedule().epoch / 5
+}
+
+const fn in_one_length(ctx: &Context) -> u64 {
+    ctx.now().mono.saturating_add(ctx.schedule().epoch)
+}
+
+/// Returns whether this node has no peers and is not a quorum by itself.
+pub(crate) fn is_cut_off(ctx: &Context) -> bool {
+    let own = ctx.me().and_then(|me| ctx.committee().stake_of(&me)).unwrap_or(0);
+    ctx.connected().is_empty() && !ctx.committee().is_quorum(own)
 }

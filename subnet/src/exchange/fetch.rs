@@ -3,12 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_types::injected::{self, Bug};
-use ganglion_types::{Canonical, Digest, Hotkey, ItemId, ListBody, limits, proto};
+use ganglion_types::{Digest, Hotkey, ItemId, limits, proto};
 
-use super::intake::Rejection;
-use crate::catch_up::sync::Asked;
-use crate::effect::{Effect, Timer};
-use crate::participant::Participant;
+use crate::context::{Asked, Context};
+use crate::effect::Timer;
 
 /// The identifier of a missing object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -171,71 +169,36 @@ fn chunks(list: Vec<Vec<u8>>, size: usize) -> impl Iterator<Item = Vec<Vec<u8>>>
     })
 }
 
-impl Participant {
+impl Fetch {
     /// Requests newly missing objects, and schedules retries with other peers until they arrive.
-    pub(crate) fn start_fetching(&mut self) {
-        self.request_missing(false);
+    pub(crate) fn start_fetching(&mut self, ctx: &mut Context) {
+        self.request_missing(ctx, false);
     }
 
-    pub(crate) fn on_fetch(&mut self) {
+    pub(crate) fn on_fetch(&mut self, ctx: &mut Context) {
         if injected::is(Bug::FetchedOnce) {
             return;
         }
-        self.fetch.fired();
-        self.request_missing(true);
+        self.fired();
+        self.request_missing(ctx, true);
     }
 
-    fn request_missing(&mut self, again: bool) {
-        let requests = self.fetch.requests(&self.connected, again);
+    fn request_missing(&mut self, ctx: &mut Context, again: bool) {
+        let requests = self.requests(ctx.connected(), again);
         for (peer, request) in requests {
             let Some(request) = request.request else { continue };
             let asked = match request {
                 proto::request::Request::Items(_) => Asked::Items,
                 _ => Asked::Bodies,
             };
-            self.ask_for(peer, asked, request);
+            ctx.ask_for(peer, asked, request);
         }
         // Objects that are still missing then are requested from the next peer, or from the first
         // one to connect.
-        if self.fetch.arm() {
-            let next = self.now.mono.saturating_add(self.schedule.resend.max(200));
-            self.set_timer(Timer::Fetch, next);
+        if self.arm() {
+            let next = ctx.now().mono.saturating_add(ctx.schedule().resend.max(200));
+            ctx.set_timer(Timer::Fetch, next);
         }
-    }
-
-    pub(crate) fn on_items(&mut self, from: Hotkey, items: proto::Items) {
-        for item in items.items.into_iter().take(limits::REQUEST_IDS) {
-            let Some(item) = self.decode_item(item) else {
-                self.send(Effect::Penalize(from, Rejection::Malformed));
-                return;
-            };
-            if !self.fetch.is_wanted(&Want::Item(item.id())) {
-                continue;
-            }
-            if *item.subnet() != self.subnet || !self.verify(&item) {
-                self.send(Effect::Penalize(from, Rejection::BadSignature));
-                return;
-            }
-            self.fetch.found(&Want::Item(item.id()));
-            self.take_wanted(item);
-        }
-        self.pursue_agreement();
-    }
-
-    pub(crate) fn on_bodies(&mut self, from: Hotkey, bodies: proto::ListBodies) {
-        for body in bodies.bodies.into_iter().take(limits::REQUEST_BODIES) {
-            let Ok(body) = ListBody::from_proto(body) else {
-                self.send(Effect::Penalize(from, Rejection::Malformed));
-                return;
-            };
-            let want = Want::Body(body.digest());
-            if self.fetch.is_wanted(&want) {
-                self.fetch.found(&want);
-                self.take_body(body);
-            }
-        }
-        self.want_listed_items();
-        self.pursue_agreement();
     }
 }
 

@@ -1,9 +1,8 @@
-//! Item exchange between nodes: arrival checks, the pool, fetching missing data, answering peers,
-//! and reconciling pools when gossip has lost messages.
+//! Item exchange between nodes: arrival checks, the pool, fetching missing data, and reconciling
+//! pools when gossip has lost messages.
 
 pub(crate) mod arrival;
 pub mod fetch;
 pub mod intake;
 pub mod pool;
 pub mod reconciliation;
-mod requests;

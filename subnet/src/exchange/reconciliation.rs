@@ -23,12 +23,12 @@ use ganglion_types::{
     AgreementMessage, Canonical as _, Digest, Hotkey, Item, ItemId, limits, proto,
 };
 
-use super::intake;
-use super::intake::Rejection;
-use crate::catch_up::sync::Asked;
-use crate::effect::{Effect, Phase, Report, Timer};
-use crate::input::Channel;
-use crate::participant::Participant;
+use super::intake::{PeerRates, Rejection};
+use super::pool::Pool;
+use crate::close::Close;
+use crate::context::{Asked, Context};
+use crate::effect::{Effect, Phase, Timer};
+use crate::round::tasks::Round;
 
 /// Maximum number of peers contacted in one exchange.
 const PEERS: usize = 3;
@@ -76,7 +76,7 @@ impl Section {
 }
 
 /// The id of an item, or the digest of an agreement message.
-type Id = [u8; 32];
+pub(crate) type Id = [u8; 32];
 
 /// The anti-entropy state between exchanges. The per-object tables and cached checksums are reset
 /// in each epoch.
@@ -103,6 +103,8 @@ pub struct Differences {
     sums: [Option<(Vec<Id>, Digest)>; limits::SECTIONS],
     /// Whether all answers since the last exchange showed no difference; `None` before the first one.
     agreed: Option<bool>,
+    /// Per-peer rate limits on the objects served.
+    given: PeerRates,
 }
 
 impl Differences {
@@ -118,8 +120,9 @@ impl Differences {
     pub(crate) fn epoch_passed(&mut self) {
         let (gossiped, traded) = (self.gossiped / 2, self.traded / 2);
         let asked = std::mem::take(&mut self.asked);
+        let given = std::mem::take(&mut self.given);
         let (turn, next, agreed) = (self.turn, self.next, self.agreed);
-        *self = Self { turn, asked, next, gossiped, traded, agreed, ..Self::default() };
+        *self = Self { turn, asked, next, gossiped, traded, agreed, given, ..Self::default() };
     }
 
     /// Drops the entries for messages that were discarded when an agreement round ended. If the set
@@ -196,6 +199,11 @@ impl Differences {
         }
     }
 
+    /// Forgets the rate limit of a disconnected peer.
+    pub(crate) fn forget(&mut self, peer: &Hotkey) {
+        self.given.forget(peer);
+    }
+
     fn refuse(&mut self, id: Id) {
         if self.refused.len() < NOTES {
             self.refused.insert(id);
@@ -211,9 +219,9 @@ fn xor_distance(one: &Hotkey, other: &Hotkey) -> [u8; 32] {
 
 /// The items and messages that one side sends in a reconciliation, within the size limits.
 #[derive(Debug, Default)]
-struct Parcel {
-    items: Vec<proto::Item>,
-    messages: Vec<proto::AgreementMessage>,
+pub(crate) struct Parcel {
+    pub(crate) items: Vec<proto::Item>,
+    pub(crate) messages: Vec<proto::AgreementMessage>,
     bytes: usize,
 }
 
@@ -243,88 +251,27 @@ impl Parcel {
     }
 }
 
-/// Whether received data was requested. New objects that arrive unrequested are gossiped onwards.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Came {
-    Unasked,
-    Wanted,
+/// The ids that a peer reported for one section.
+#[derive(Clone, Copy, Debug)]
+struct RemoteSection<'a> {
+    peer: Hotkey,
+    section: Section,
+    /// The id after which the peer's possibly truncated list starts.
+    after: &'a Digest,
+    ids: &'a BTreeSet<Id>,
 }
 
-impl Participant {
-    /// Schedules the next periodic exchange.
-    pub(crate) fn schedule_exchange(&mut self) {
-        let wait = self.exchange_pace();
-        self.exchange_at(self.now.mono.saturating_add(wait));
-    }
+/// A read-only view of the objects that this node compares with its peers.
+#[derive(Debug)]
+pub(crate) struct LocalObjects<'a> {
+    pool: &'a Pool,
+    round: &'a Round,
+    close: &'a Close,
+}
 
-    fn exchange_at(&mut self, at: u64) {
-        self.differences.next = at;
-        self.set_timer(Timer::Exchange, at);
-    }
-
-    /// Returns the interval between exchanges: a tenth of the epoch, or a fortieth once the
-    /// deadline has passed or while gossip is not working. The minimum is 50 ms.
-    fn exchange_pace(&self) -> u64 {
-        let closing = self.now.mono >= self.deadline;
-        let part = if closing || self.differences.is_deaf() { 40 } else { 10 };
-        self.schedule.epoch.checked_div(part).unwrap_or(0).max(50)
-    }
-
-    /// Returns the time allowed for gossip to reach all nodes: a fiftieth of the epoch, at least 20
-    /// ms.
-    fn gossip_time(&self) -> u64 {
-        (self.schedule.epoch / 50).max(20)
-    }
-
-    /// Brings the next exchange forward after this node has published something, to check that it
-    /// reached its peers.
-    pub(crate) fn said_something(&mut self) {
-        self.differences.agreed = Some(false);
-        let at = self.now.mono.saturating_add((self.schedule.epoch / 100).max(20));
-        if at < self.differences.next {
-            self.exchange_at(at);
-        }
-    }
-
-    pub(crate) fn on_exchange_timer(&mut self) {
-        let idle = matches!(self.phase, Phase::Waiting | Phase::CatchingUp);
-        if !idle && !injected::is(Bug::SaidOnce) {
-            self.exchange();
-        }
-        self.schedule_exchange();
-    }
-
-    /// Sends this node's checksums to the next few peers. A peer that has not answered is skipped
-    /// for a tenth of the epoch, so that a partition does not cause a stream of futile requests.
-    fn exchange(&mut self) {
-        let now = self.now.mono;
-        let patience = self.schedule.epoch.checked_div(10).unwrap_or(0);
-        let own = self.me.unwrap_or_default();
-        let mut peers = self.differences.next_peers(&own, &self.connected, now, patience);
-        // While nothing differs, one peer is enough to notice when that changes.
-        if self.differences.agreed.take() == Some(true) && now < self.deadline {
-            peers.truncate(1);
-        }
-        if peers.is_empty() {
-            return;
-        }
-        self.differences.asked.retain(|peer, _| self.connected.contains(peer));
-        let sums = Section::ALL.map(|section| self.sum(section).as_bytes().to_vec()).to_vec();
-        for peer in peers {
-            self.differences.asked.insert(peer, (now, false));
-            self.differences.turn = self.differences.turn.wrapping_add(1);
-            // Vary the starting id, so that a section too large for one response is eventually
-            // covered.
-            let number = self.differences.turn.to_be_bytes();
-            let after = tagged_hash("ganglion/differences-after", &[peer.as_bytes(), &number]);
-            let request = proto::DifferencesRequest {
-                mine: Some(self.status()),
-                sums: sums.clone(),
-                after: after.as_bytes().to_vec(),
-            };
-            let request = proto::request::Request::Differences(request);
-            self.ask_for(peer, Asked::Differences(after), request);
-        }
+impl<'a> LocalObjects<'a> {
+    pub(crate) const fn new(pool: &'a Pool, round: &'a Round, close: &'a Close) -> Self {
+        Self { pool, round, close }
     }
 
     /// Returns the sorted ids of the objects in a section.
@@ -337,102 +284,186 @@ impl Participant {
         match section {
             Section::Pool => Box::new(self.pool.ids().map(ItemId::as_bytes)),
             Section::Round => Box::new(self.round.ids().map(ItemId::as_bytes)),
-            Section::Agreement => Box::new(self.close.messages_seen.ids().map(Digest::as_bytes)),
+            Section::Agreement => Box::new(self.close.messages().ids().map(Digest::as_bytes)),
         }
-    }
-
-    /// Returns a section's checksum, recomputing it only if the section's ids have changed.
-    fn sum(&mut self, section: Section) -> Digest {
-        if let Some(Some((ids, sum))) = self.differences.sums.get(section.place())
-            && self.ids(section).eq(ids)
-        {
-            return *sum;
-        }
-        let made = sum(section, &self.held(section));
-        let ids = self.ids(section).copied().collect();
-        if let Some(known) = self.differences.sums.get_mut(section.place()) {
-            *known = Some((ids, made));
-        }
-        made
-    }
-
-    pub(crate) fn on_differences_request(
-        &mut self,
-        from: Hotkey,
-        request: &proto::DifferencesRequest,
-    ) -> proto::response::Response {
-        let (own, _) = self.head();
-        let same = request.mine.as_ref().is_some_and(|mine| mine.epoch == own.get());
-        if let Some(mine) = &request.mine {
-            self.on_status(from, mine);
-        }
-        let after = Digest::from_slice(&request.after).unwrap_or(Digest::ZERO);
-        let mut sections = Vec::new();
-        for (section, theirs) in Section::ALL.into_iter().zip(&request.sums) {
-            if same && self.sum(section).as_bytes().as_slice() != theirs.as_slice() {
-                let held = self.held(section);
-                let ids = circle(&held, after.as_bytes()).take(limits::SECTION_IDS);
-                let ids = ids.map(|id| id.to_vec()).collect();
-                sections.push(proto::Held { section: section.number(), ids });
-            }
-        }
-        let status = Some(self.status());
-        proto::response::Response::Differences(proto::Differences { status, sections })
-    }
-
-    pub(crate) fn on_reconciliation_request(
-        &mut self,
-        from: Hotkey,
-        request: proto::TradeRequest,
-    ) -> proto::response::Response {
-        let mut parcel = Parcel::default();
-        if request.epoch == self.closing().get() {
-            let wanted = request.wanted.iter().take(limits::REQUEST_IDS);
-            for id in wanted.filter_map(|id| Digest::from_slice(id)) {
-                // Rate-limit the data served, so that a peer cannot make this node send without
-                // bound. The limit is separate from the one on incoming messages. Using that one up
-                // would drop the peer's gossip, which is never delivered twice.
-                if !self.given.take(from, self.now.mono) {
-                    break;
-                }
-                self.pack(&mut parcel, *id.as_bytes());
-            }
-            self.take_parcel(from, request.items, request.messages, Came::Unasked);
-        }
-        let status = Some(self.status());
-        let Parcel { items, messages, .. } = parcel;
-        proto::response::Response::Trade(proto::Trade { status, items, messages })
     }
 
     /// Adds the object with this id to `parcel`, if this node has it and it fits.
     fn pack(&self, parcel: &mut Parcel, id: Id) {
         let item = ItemId::new(id);
-        if let Some(message) = self.close.messages_seen.get(&Digest::new(id)) {
+        if let Some(message) = self.close.messages().get(&Digest::new(id)) {
             parcel.message(message);
         } else if let Some(item) = self.pool.get(&item).or_else(|| self.round.kept(&item)) {
             parcel.item(item);
         }
     }
 
-    pub(crate) fn on_differences(
+    /// Returns whether this node has already accepted an object that the section's ids do not
+    /// include.
+    fn has(&self, section: Section, id: &Id) -> bool {
+        match section {
+            Section::Pool => self.close.item(self.pool, &ItemId::new(*id)).is_some(),
+            // This section's ids already include every accepted item.
+            Section::Round => false,
+            Section::Agreement => self.close.messages().has_seen(&Digest::new(*id)),
+        }
+    }
+}
+
+impl Differences {
+    /// Schedules the next periodic exchange.
+    pub(crate) fn schedule_exchange(&mut self, ctx: &mut Context) {
+        let wait = self.exchange_pace(ctx);
+        self.exchange_at(ctx, ctx.now().mono.saturating_add(wait));
+    }
+
+    fn exchange_at(&mut self, ctx: &mut Context, at: u64) {
+        self.next = at;
+        ctx.set_timer(Timer::Exchange, at);
+    }
+
+    /// Returns the interval between exchanges: a tenth of the epoch, or a fortieth once the
+    /// deadline has passed or while gossip is not working. The minimum is 50 ms.
+    fn exchange_pace(&self, ctx: &Context) -> u64 {
+        let closing = ctx.now().mono >= ctx.deadline();
+        let part = if closing || self.is_deaf() { 40 } else { 10 };
+        ctx.schedule().epoch.checked_div(part).unwrap_or(0).max(50)
+    }
+
+    /// Brings the next exchange forward after this node has published something, to check that it
+    /// reached its peers.
+    pub(crate) fn said_something(&mut self, ctx: &mut Context) {
+        self.agreed = Some(false);
+        let at = ctx.now().mono.saturating_add((ctx.schedule().epoch / 100).max(20));
+        if at < self.next {
+            self.exchange_at(ctx, at);
+        }
+    }
+
+    pub(crate) fn on_exchange_timer(
         &mut self,
+        ctx: &mut Context,
+        local: &LocalObjects<'_>,
+        status: &proto::Status,
+    ) {
+        let idle = matches!(ctx.phase(), Phase::Waiting | Phase::CatchingUp);
+        if !idle && !injected::is(Bug::SaidOnce) {
+            self.exchange(ctx, local, status);
+        }
+        self.schedule_exchange(ctx);
+    }
+
+    /// Sends this node's checksums to the next few peers. A peer that has not answered is skipped
+    /// for a tenth of the epoch, so that a partition does not cause a stream of futile requests.
+    fn exchange(&mut self, ctx: &mut Context, local: &LocalObjects<'_>, status: &proto::Status) {
+        let now = ctx.now().mono;
+        let patience = ctx.schedule().epoch.checked_div(10).unwrap_or(0);
+        let own = ctx.me().unwrap_or_default();
+        let mut peers = self.next_peers(&own, ctx.connected(), now, patience);
+        // While nothing differs, one peer is enough to notice when that changes.
+        if self.agreed.take() == Some(true) && now < ctx.deadline() {
+            peers.truncate(1);
+        }
+        if peers.is_empty() {
+            return;
+        }
+        self.asked.retain(|peer, _| ctx.connected().contains(peer));
+        let sums =
+            Section::ALL.map(|section| self.sum(local, section).as_bytes().to_vec()).to_vec();
+        for peer in peers {
+            self.asked.insert(peer, (now, false));
+            self.turn = self.turn.wrapping_add(1);
+            // Vary the starting id, so that a section too large for one response is eventually
+            // covered.
+            let number = self.turn.to_be_bytes();
+            let after = tagged_hash("ganglion/differences-after", &[peer.as_bytes(), &number]);
+            let request = proto::DifferencesRequest {
+                mine: Some(status.clone()),
+                sums: sums.clone(),
+                after: after.as_bytes().to_vec(),
+            };
+            let request = proto::request::Request::Differences(request);
+            ctx.ask_for(peer, Asked::Differences(after), request);
+        }
+    }
+
+    /// Returns a section's checksum, recomputing it only if the section's ids have changed.
+    fn sum(&mut self, local: &LocalObjects<'_>, section: Section) -> Digest {
+        if let Some(Some((ids, sum))) = self.sums.get(section.place())
+            && local.ids(section).eq(ids)
+        {
+            return *sum;
+        }
+        let made = sum(section, &local.held(section));
+        let ids = local.ids(section).copied().collect();
+        if let Some(known) = self.sums.get_mut(section.place()) {
+            *known = Some((ids, made));
+        }
+        made
+    }
+
+    /// Returns this node's ids for each section whose checksum differs from the one in `request`.
+    pub(crate) fn differing_sections(
+        &mut self,
+        local: &LocalObjects<'_>,
+        request: &proto::DifferencesRequest,
+    ) -> Vec<proto::Held> {
+        let after = Digest::from_slice(&request.after).unwrap_or(Digest::ZERO);
+        let mut sections = Vec::new();
+        for (section, theirs) in Section::ALL.into_iter().zip(&request.sums) {
+            if self.sum(local, section).as_bytes().as_slice() != theirs.as_slice() {
+                let held = local.held(section);
+                let ids = circle(&held, after.as_bytes()).take(limits::SECTION_IDS);
+                let ids = ids.map(|id| id.to_vec()).collect();
+                sections.push(proto::Held { section: section.number(), ids });
+            }
+        }
+        sections
+    }
+
+    /// Collects the objects that a peer requested, within its rate limit.
+    pub(crate) fn serve(
+        &mut self,
+        ctx: &Context,
+        local: &LocalObjects<'_>,
+        from: Hotkey,
+        wanted: &[Vec<u8>],
+    ) -> Parcel {
+        let mut parcel = Parcel::default();
+        let wanted = wanted.iter().take(limits::REQUEST_IDS);
+        for id in wanted.filter_map(|id| Digest::from_slice(id)) {
+            // Rate-limit the data served, so that a peer cannot make this node send without
+            // bound. The limit is separate from the one on incoming messages. Using that one up
+            // would drop the peer's gossip, which is never delivered twice.
+            if !self.given.take(from, ctx.now().mono) {
+                break;
+            }
+            local.pack(&mut parcel, *id.as_bytes());
+        }
+        parcel
+    }
+
+    /// Compares a peer's ids with this node's, then requests and offers the objects that differ.
+    pub(crate) fn reconcile(
+        &mut self,
+        ctx: &mut Context,
+        local: &LocalObjects<'_>,
         from: Hotkey,
         after: Digest,
-        answer: proto::Differences,
+        peer_epoch: u64,
+        sections: Vec<proto::Held>,
     ) {
-        let Some(status) = &answer.status else { return };
-        self.on_status(from, status);
-        let is_same_epoch = status.epoch == self.head().0.get();
-        *self.differences.agreed.get_or_insert(true) &= is_same_epoch && answer.sections.is_empty();
+        let is_same_epoch = peer_epoch == ctx.head().0.get();
+        *self.agreed.get_or_insert(true) &= is_same_epoch && sections.is_empty();
         if !is_same_epoch {
             return;
         }
         let mut told: BTreeMap<Section, BTreeSet<Id>> = BTreeMap::new();
-        for held in answer.sections.into_iter().take(limits::SECTIONS) {
+        for held in sections.into_iter().take(limits::SECTIONS) {
             let ids: Option<BTreeSet<Id>> =
                 held.ids.iter().map(|id| id.as_slice().try_into().ok()).collect();
             let (Some(section), Some(ids)) = (Section::from_number(held.section), ids) else {
-                self.send(Effect::Penalize(from, Rejection::Malformed));
+                ctx.send(Effect::Penalize(from, Rejection::Malformed));
                 return;
             };
             told.insert(section, ids);
@@ -442,33 +473,34 @@ impl Participant {
         // Agreement messages go first, because they are needed to close the epoch.
         for section in [Section::Agreement, Section::Pool, Section::Round] {
             let Some(theirs) = told.get(&section) else { continue };
-            self.compare(from, section, &after, theirs, &mut wanted, &mut parcel);
+            let remote = RemoteSection { peer: from, section, after: &after, ids: theirs };
+            self.compare(ctx, local, remote, &mut wanted, &mut parcel);
         }
         wanted.truncate(limits::REQUEST_IDS);
         if wanted.is_empty() && parcel.is_empty() {
             return;
         }
-        let epoch = self.closing().get();
+        let epoch = ctx.closing().get();
         let Parcel { items, messages, .. } = parcel;
         let request = proto::TradeRequest { epoch, items, messages, wanted };
-        self.ask_for(from, Asked::Trade, proto::request::Request::Trade(request));
+        ctx.ask_for(from, Asked::Trade, proto::request::Request::Trade(request));
     }
 
     /// Compares one section with a peer's ids. Adds the ids to request to `wanted`, and the objects
     /// to offer to `parcel`.
     fn compare(
         &mut self,
-        peer: Hotkey,
-        section: Section,
-        after: &Digest,
-        theirs: &BTreeSet<Id>,
+        ctx: &Context,
+        local: &LocalObjects<'_>,
+        remote: RemoteSection<'_>,
         wanted: &mut Vec<Vec<u8>>,
         parcel: &mut Parcel,
     ) {
-        let (now, wait) = (self.now.mono, self.gossip_time());
-        let ours = self.held(section);
+        let RemoteSection { peer, section, after, ids: theirs } = remote;
+        let (now, wait) = (ctx.now().mono, gossip_time(ctx));
+        let ours = local.held(section);
         for id in theirs.difference(&ours) {
-            if !self.has(section, id) && self.differences.is_due(*id, now, wait) {
+            if !local.has(section, id) && self.is_due(*id, now, wait) {
                 wanted.push(id.to_vec());
             }
         }
@@ -476,101 +508,28 @@ impl Participant {
         let told = |id: &Id| last.is_none_or(|last| rank(id, after) <= rank(&last, after));
         let mut lacked: Vec<Id> = ours.difference(theirs).copied().filter(|id| told(id)).collect();
         // Send commits before the answers that reveal them.
-        lacked.sort_by_key(|id| self.round.kept(&ItemId::new(*id)).map(Item::kind));
+        lacked.sort_by_key(|id| local.round.kept(&ItemId::new(*id)).map(Item::kind));
         for id in lacked {
-            if self.differences.may_offer(peer, id, now, wait) {
-                self.pack(parcel, id);
+            if self.may_offer(peer, id, now, wait) {
+                local.pack(parcel, id);
             }
         }
-    }
-
-    /// Returns whether this node has already accepted an object that the section's ids do not
-    /// include.
-    fn has(&self, section: Section, id: &Id) -> bool {
-        match section {
-            Section::Pool => self.item(&ItemId::new(*id)).is_some(),
-            // This section's ids already include every accepted item.
-            Section::Round => false,
-            Section::Agreement => self.close.messages_seen.has_seen(&Digest::new(*id)),
-        }
-    }
-
-    pub(crate) fn on_reconciliation(&mut self, from: Hotkey, trade: proto::Trade) {
-        if let Some(status) = &trade.status {
-            self.on_status(from, status);
-        }
-        self.take_parcel(from, trade.items, trade.messages, Came::Wanted);
-    }
-
-    /// Runs the arrival checks on all received items and messages, as if they had come by gossip.
-    fn take_parcel(
-        &mut self,
-        from: Hotkey,
-        items: Vec<proto::Item>,
-        messages: Vec<proto::AgreementMessage>,
-        came: Came,
-    ) {
-        for item in items.into_iter().take(limits::REQUEST_IDS) {
-            let Some(item) = self.decode_item(item) else {
-                return self.send(Effect::Penalize(from, Rejection::Malformed));
-            };
-            let (id, kind) = (*item.id().as_bytes(), item.kind());
-            let result = self.take_traded_item(from, item, came);
-            self.report(Report::Item { kind: Some(kind), rejected: result.err() });
-            if !self.note_traded(from, id, result) {
-                return;
-            }
-        }
-        for message in messages.into_iter().take(limits::PUSH_MESSAGES) {
-            let Ok(message) = AgreementMessage::from_proto(message) else {
-                return self.send(Effect::Penalize(from, Rejection::Malformed));
-            };
-            let (id, result) = self.take_traded_message(from, message, came);
-            if !self.note_traded(from, id, result) {
-                return;
-            }
-        }
-    }
-
-    fn take_traded_item(&mut self, from: Hotkey, item: Item, came: Came) -> Result<(), Rejection> {
-        let bytes = item.to_bytes();
-        let channel = intake::channel_of(item.kind()).ok_or(Rejection::WrongKind)?;
-        intake::check_form(&item, bytes.len(), &self.subnet, channel)?;
-        // Round items are large, and gossiping one sends it to every peer. Unless it comes from its
-        // author, gossip has most likely carried it to them already.
-        let is_news = item.kind().is_cut_kind() || item.body().signer() == from.as_bytes();
-        self.check_item(Some(from), item)?;
-        if came == Came::Unasked && is_news {
-            self.send(Effect::Forward(channel, bytes));
-        }
-        Ok(())
-    }
-
-    fn take_traded_message(
-        &mut self,
-        from: Hotkey,
-        message: AgreementMessage,
-        came: Came,
-    ) -> (Id, Result<(), Rejection>) {
-        let bytes = message.to_bytes();
-        let digest = crate::close::encoded_digest(&bytes);
-        let kind = Some(crate::close::kind_of(&message));
-        let result = self.on_agreement_message(from, message, |_| digest).map(drop);
-        self.report(Report::Item { kind, rejected: result.err() });
-        if result.is_ok() && came == Came::Unasked {
-            self.send(Effect::Forward(Channel::Agreement, bytes));
-        }
-        (*digest.as_bytes(), result)
     }
 
     /// Records the outcome for one reconciled object. Returns false if the sender is at fault, in
     /// which case the rest of its data is skipped.
-    fn note_traded(&mut self, from: Hotkey, id: Id, result: Result<(), Rejection>) -> bool {
+    pub(crate) fn note_traded(
+        &mut self,
+        ctx: &mut Context,
+        from: Hotkey,
+        id: Id,
+        result: Result<(), Rejection>,
+    ) -> bool {
         match result {
             Ok(()) => {
-                self.differences.traded = self.differences.traded.saturating_add(1);
-                if self.differences.is_deaf() {
-                    self.said_something();
+                self.traded = self.traded.saturating_add(1);
+                if self.is_deaf() {
+                    self.said_something(ctx);
                 }
                 true
             }
@@ -578,15 +537,20 @@ impl Participant {
                 // An item's id does not cover its signature, and rate limits are per sender, so in
                 // these two cases another peer may still deliver an acceptable copy.
                 if !matches!(rejection, Rejection::BadSignature | Rejection::PeerRate) {
-                    self.differences.refuse(id);
+                    self.refuse(id);
                 }
                 if rejection.blames_sender() {
-                    self.send(Effect::Penalize(from, rejection));
+                    ctx.send(Effect::Penalize(from, rejection));
                 }
                 !rejection.blames_sender()
             }
         }
     }
+}
+
+/// Returns the time allowed for gossip to reach all nodes: a fiftieth of the epoch, at least 20 ms.
+fn gossip_time(ctx: &Context) -> u64 {
+    (ctx.schedule().epoch / 50).max(20)
 }
 
 /// Returns a section's checksum. Two checksums are equal if and only if the sets of ids are.

@@ -14,12 +14,13 @@ use ganglion_consensus::ledger::{CommitKey, admissible};
 use ganglion_types::injected::{self, Bug};
 use ganglion_types::weights::{self, CommitScope};
 use ganglion_types::{
-    Body, Canonical as _, Digest, Epoch, Item, Sheet, WeightCommit, WeightReveal, limits,
+    Body, Canonical as _, Digest, Epoch, Sheet, WeightCommit, WeightReveal, limits,
 };
 
-use crate::effect::{Effect, Report};
+use super::RoundEnv;
+use crate::behaviour::{contradict_weights, withholds};
+use crate::effect::Effect;
 use crate::input::Channel;
-use crate::participant::Participant;
 
 /// The key of the local value that stores the committed weight vectors.
 pub const LOCAL_SEALED: &str = "sealed";
@@ -81,18 +82,17 @@ impl SealedRows {
         }
         bytes.is_empty().then_some(sealed)
     }
-}
 
-impl Participant {
     /// Persists the reveal of a weight vector or an encoded sheet, and publishes the commit to it.
-    pub(crate) fn commit_to(
+    pub(super) fn commit_to(
         &mut self,
+        env: &mut RoundEnv<'_>,
         entries: Vec<(u16, u16)>,
         task_preimage: Digest,
         sheet: Option<Vec<u8>>,
     ) {
-        let (Some(key), Some(signer)) = (self.config.key.clone(), self.me) else { return };
-        let (epoch, seq) = (self.closing(), self.next_seq());
+        let (Some(key), Some(signer)) = (env.ctx.key().cloned(), env.ctx.me()) else { return };
+        let (epoch, seq) = (env.ctx.closing(), env.ctx.next_seq());
         let scope = CommitScope { epoch, mechid: 0 };
         let reveal = WeightReveal {
             signer,
@@ -100,45 +100,48 @@ impl Participant {
             epoch,
             // The reveal's sequence number directly follows the commit's and is fixed now, so that
             // both items are identical whenever they are recreated.
-            seq: self.next_seq(),
+            seq: env.ctx.next_seq(),
             committer: signer,
             entries,
             score_root: sheet
                 .as_deref()
-                .map_or_else(|| weights::score_root(self.round.scored.clone()), Sheet::root),
-            salt: weights::salt(&key, &self.subnet, scope, seq),
+                .map_or_else(|| weights::score_root(env.round.scored.clone()), Sheet::root),
+            salt: weights::salt(&key, &env.ctx.subnet(), scope, seq),
             task_preimage,
             sheet: sheet.unwrap_or_default(),
         };
         if injected::is(Bug::ShownEarly) {
-            self.publish(Channel::Weights, Body::WeightReveal(reveal.clone()));
+            env.publish(Channel::Weights, Body::WeightReveal(reveal.clone()));
         }
         // Sheets are large, so those that a cut has revealed are not written again.
         let is_open = |epoch: &Epoch| {
             let key = |uid| CommitKey { uid, mechid: scope.mechid, epoch: *epoch };
-            self.state.uid_of(&signer).is_some_and(|uid| self.state.commit(&key(uid)).is_some())
+            env.ctx
+                .state()
+                .uid_of(&signer)
+                .is_some_and(|uid| env.ctx.state().commit(&key(uid)).is_some())
         };
-        self.sealed.rows.retain(|epoch, row| row.sheet.is_empty() || is_open(epoch));
-        self.sealed.seal(reveal);
+        self.rows.retain(|epoch, row| row.sheet.is_empty() || is_open(epoch));
+        self.seal(reveal);
         // Persist before sending the commit: a lost weight vector could never be revealed.
-        let value = self.sealed.to_bytes();
-        self.send(Effect::SaveLocal { key: LOCAL_SEALED, value });
-        self.commit_again();
+        let value = self.to_bytes();
+        env.ctx.send(Effect::SaveLocal { key: LOCAL_SEALED, value });
+        self.commit_again(env);
     }
 
     /// Publishes the commit for the stored reveal of the epoch being closed, and returns whether
     /// there is one. After a restart this repeats the earlier commit: the cut may include only that
     /// one, and then no other weight vector could be revealed.
-    pub(crate) fn commit_again(&mut self) -> bool {
-        let (Some(signer), epoch) = (self.me, self.closing()) else { return false };
-        let row = self.sealed.rows.get(&epoch).filter(|row| row.committer == signer);
+    pub(super) fn commit_again(&self, env: &mut RoundEnv<'_>) -> bool {
+        let (Some(signer), epoch) = (env.ctx.me(), env.ctx.closing()) else { return false };
+        let row = self.rows.get(&epoch).filter(|row| row.committer == signer);
         let Some(row) = row else { return false };
         let (mechid, seq) = (row.mechid, row.seq.saturating_sub(1));
-        let commitment = row.commitment(&self.subnet);
+        let commitment = row.commitment(&env.ctx.subnet());
         let commit = WeightCommit { signer, mechid, epoch, seq, commitment };
-        if let Some(item) = self.publish(Channel::Weights, Body::WeightCommit(commit)) {
-            self.contradict_weights(&item);
-            self.pool_own(item, "own weight commit");
+        if let Some(item) = env.publish(Channel::Weights, Body::WeightCommit(commit)) {
+            contradict_weights(env.ctx, &item);
+            env.pool_own(item, "own weight commit");
         }
         true
     }
@@ -146,24 +149,16 @@ impl Participant {
     /// Reveals every commit that a certified cut includes and that is still unrevealed. Only
     /// certified state is consulted, so nothing is revealed early. This is safe even while the node
     /// may not vote, because a reveal is the same item each time.
-    pub(crate) fn reveal_weights(&mut self) {
-        let Some(signer) = self.me.filter(|_| !self.withholds()) else { return };
-        let sealed: Vec<WeightReveal> = self.sealed.rows.values().cloned().collect();
+    pub(super) fn reveal_weights(&self, env: &mut RoundEnv<'_>) {
+        let Some(signer) = env.ctx.me().filter(|_| !withholds(env.ctx)) else { return };
+        let sealed: Vec<WeightReveal> = self.rows.values().cloned().collect();
         for row in sealed {
             let reveal = Body::WeightReveal(WeightReveal { signer, ..row });
-            let Some(item) = self.signed(reveal) else { return };
-            if admissible(&self.state, &item).is_ok() {
-                self.send(Effect::Publish(Channel::Weights, item.to_bytes()));
-                self.pool.insert(item);
+            let Some(item) = env.ctx.signed(reveal) else { return };
+            if admissible(env.ctx.state(), &item).is_ok() {
+                env.ctx.send(Effect::Publish(Channel::Weights, item.to_bytes()));
+                env.pool.insert(item);
             }
-        }
-    }
-
-    /// Adds one of this node's items to the pool, or reports why it is inadmissible.
-    pub(crate) fn pool_own(&mut self, item: Item, what: &str) {
-        match admissible(&self.state, &item) {
-            Ok(()) => self.pool.insert(item),
-            Err(reason) => self.report(Report::Odd(format!("{what}: {reason}"))),
         }
     }
 }

@@ -10,44 +10,26 @@ use ganglion_types::weights::score_leaf;
 use ganglion_types::{Digest, Hotkey, ItemId, Uid, average};
 
 use super::event::{RoundEvent, VoidReason};
+use super::{RoundEnv, Validator};
+use crate::context::Context;
 use crate::effect::{Effect, MinerScore, Report};
 use crate::input::{Job, JobId, Response};
-use crate::participant::Participant;
 
-impl Participant {
-    pub(super) fn is_competition(&self) -> bool {
-        self.state.hyperparameters().extensions.competition.is_some()
-    }
-
-    fn contestants(&self) -> impl Iterator<Item = (Uid, Hotkey)> {
-        let uids = self.state.contestants().into_iter();
-        uids.filter_map(|uid| Some((uid, self.state.participant(uid)?.hotkey)))
-    }
-
-    /// Starts the job that runs and scores the submissions on the tasks that job `made` generated.
-    pub(super) fn evaluate(&mut self, made: JobId) {
-        if self.round.scoring.is_some() {
-            return;
-        }
-        let response = |(uid, hotkey)| Response { hotkey, uid, outputs: Vec::new(), latency_ms: 0 };
-        let responses = self.contestants().map(response).collect();
-        let job = self.new_job();
-        self.round.scoring = Some(job);
-        let due = self.window.saturating_add(self.schedule.weights);
-        let deadline_ms = due.saturating_sub(self.now.mono);
-        self.send(Effect::Work(Job::Score { job, made, responses, deadline_ms }));
-    }
-
+impl Validator {
     /// Computes and stores the round's weights. The round is void unless every contestant has
     /// scores.
-    pub(super) fn on_evaluated(&mut self, scores: &[(Hotkey, Vec<Option<i64>>)]) {
+    pub(super) fn on_evaluated(
+        &mut self,
+        env: &mut RoundEnv<'_>,
+        scores: &[(Hotkey, Vec<Option<i64>>)],
+    ) {
         let row = |(uid, hotkey): (Uid, Hotkey)| {
             let (_, row) = scores.iter().find(|(of, row)| *of == hotkey && !row.is_empty())?;
             Some((uid, hotkey, row.as_slice()))
         };
-        let Some(rows) = self.contestants().map(row).collect::<Option<Vec<_>>>() else {
-            self.report_round(RoundEvent::Void(VoidReason::NoScores));
-            return self.report(Report::Scored { miners: Vec::new(), void: true });
+        let Some(rows) = contestants(env.ctx).map(row).collect::<Option<Vec<_>>>() else {
+            env.ctx.report_round(RoundEvent::Void(VoidReason::NoScores));
+            return env.ctx.report(Report::Scored { miners: Vec::new(), void: true });
         };
         let (mut miners, mut means) = (Vec::new(), Vec::new());
         for (uid, hotkey, row) in rows {
@@ -57,26 +39,45 @@ impl Participant {
             let score = score.unwrap_or(0);
             let average = average::fold(0, score.unsigned_abs(), MILLION);
             let content =
-                self.state.submissions().get(&uid).map_or(Digest::ZERO, |one| one.commitment);
+                env.ctx.state().submissions().get(&uid).map_or(Digest::ZERO, |one| one.commitment);
             let leaf = |(task, score)| score_leaf(&ItemId::default(), task, uid, &content, score);
-            self.round.scored.extend((0..tasks).zip(each).map(leaf));
+            env.round.scored.extend((0..tasks).zip(each).map(leaf));
             miners.push(MinerScore { hotkey, tasks, score, average });
             means.push((uid.get(), average));
         }
-        let power = self.config.manifest.task.score_power;
-        self.round.evaluated = Some(average::weights(means.into_iter(), power, u16::MAX));
-        self.report(Report::Scored { miners, void: false });
+        let power = env.ctx.manifest().task.score_power;
+        self.current.evaluated = Some(average::weights(means.into_iter(), power, u16::MAX));
+        env.ctx.report(Report::Scored { miners, void: false });
     }
 
     /// The weights of this round; empty if it is void.
-    pub(super) fn evaluated_row(&self) -> Vec<(u16, u16)> {
-        match &self.round.evaluated {
+    pub(super) fn evaluated_row(&self, ctx: &Context) -> Vec<(u16, u16)> {
+        match &self.current.evaluated {
             Some(row) if row.is_empty() => {
-                placeholder(&self.state).map(|uid| (uid, u16::MAX)).into_iter().collect()
+                placeholder(ctx.state()).map(|uid| (uid, u16::MAX)).into_iter().collect()
             }
             row => row.clone().unwrap_or_default(),
         }
     }
+}
+
+/// Starts the job that runs and scores the submissions on the tasks that job `made` generated.
+pub(super) fn evaluate(env: &mut RoundEnv<'_>, made: JobId) {
+    if env.round.scoring.is_some() {
+        return;
+    }
+    let response = |(uid, hotkey)| Response { hotkey, uid, outputs: Vec::new(), latency_ms: 0 };
+    let responses = contestants(env.ctx).map(response).collect();
+    let job = env.ctx.new_job();
+    env.round.scoring = Some(job);
+    let due = env.ctx.window_time(env.ctx.schedule().weights);
+    let deadline_ms = due.saturating_sub(env.ctx.now().mono);
+    env.ctx.send(Effect::Work(Job::Score { job, made, responses, deadline_ms }));
+}
+
+fn contestants(ctx: &Context) -> impl Iterator<Item = (Uid, Hotkey)> {
+    let uids = ctx.state().contestants().into_iter();
+    uids.filter_map(|uid| Some((uid, ctx.state().participant(uid)?.hotkey)))
 }
 
 /// The uid to weigh when every submission scored 0, since a vector cannot be empty. The manifest's

@@ -6,30 +6,28 @@
 use ganglion_consensus::ledger::HEARTBEAT_EPOCHS;
 use ganglion_types::{Body, Epoch, ExtensionOp, Item, Operation, RegistryOp};
 
+use super::RoundEnv;
 use crate::input::Channel;
-use crate::participant::Participant;
 
-impl Participant {
-    /// Signs a heartbeat if one is due and none is waiting. A node that may not vote sends none.
-    pub(crate) fn send_heartbeat(&mut self) {
-        let Some((uid, member)) = self.own_entry() else { return };
-        let signer = *member.hotkey.as_bytes();
-        let is_due = self.state.heartbeat_due(uid).is_some_and(|due| due <= self.closing());
-        let is_own = |item: &Item| matches!(item.body(), Body::RegistryOp(op) if op.signer == signer && op.operation.is_heartbeat());
-        if !is_due || !self.may_sign() || self.pool.iter().any(is_own) {
-            return;
-        }
-        // Stay one epoch below the maximum validity, so that a peer that has not yet decided the
-        // last epoch also accepts the heartbeat.
-        let ahead = HEARTBEAT_EPOCHS.saturating_sub(1);
-        let op = RegistryOp {
-            signer,
-            nonce: 0,
-            valid_until: Epoch::new(self.closing().get().saturating_add(ahead)),
-            operation: Operation::Extension(ExtensionOp::Heartbeat),
-        };
-        if let Some(item) = self.publish(Channel::Ops, Body::RegistryOp(op)) {
-            self.pool_own(item, "heartbeat");
-        }
+/// Signs a heartbeat if one is due and none is waiting. A node that may not vote sends none.
+pub(super) fn send_heartbeat(env: &mut RoundEnv<'_>) {
+    let Some((uid, member)) = env.ctx.own_entry() else { return };
+    let signer = *member.hotkey.as_bytes();
+    let is_due = env.ctx.state().heartbeat_due(uid).is_some_and(|due| due <= env.ctx.closing());
+    let is_own = |item: &Item| matches!(item.body(), Body::RegistryOp(op) if op.signer == signer && op.operation.is_heartbeat());
+    if !is_due || !env.may_sign() || env.pool.iter().any(is_own) {
+        return;
+    }
+    // Stay one epoch below the maximum validity, so that a peer that has not yet decided the
+    // last epoch also accepts the heartbeat.
+    let ahead = HEARTBEAT_EPOCHS.saturating_sub(1);
+    let op = RegistryOp {
+        signer,
+        nonce: 0,
+        valid_until: Epoch::new(env.ctx.closing().get().saturating_add(ahead)),
+        operation: Operation::Extension(ExtensionOp::Heartbeat),
+    };
+    if let Some(item) = env.publish(Channel::Ops, Body::RegistryOp(op)) {
+        env.pool_own(item, "heartbeat");
     }
 }

@@ -2,91 +2,130 @@
 
 use ganglion_types::{Body, ItemId, OutputBatch, OutputCommit, Payload, Role, TaskBatch};
 
+use super::RoundEnv;
 use super::event::RoundEvent;
 use super::tasks::ROUND;
+use crate::behaviour::is_lazy;
+use crate::context::Context;
 use crate::effect::{Effect, Timer};
 use crate::input::{Caller, Channel, Job, JobId};
-use crate::participant::Participant;
 
-impl Participant {
-    pub(crate) fn on_task_batch(&mut self, id: ItemId, batch: &TaskBatch) {
-        let miner = self.own_entry().is_some_and(|(_, member)| member.role == Role::Miner);
-        let due = self.window.saturating_add(self.schedule.commit);
-        if !miner || !self.state.hyperparameters().extensions.has_live_rounds() {
+/// The miner role. Its answers are recorded in the shared [`Round`](super::tasks::Round).
+#[derive(Debug, Default)]
+pub(crate) struct Miner {
+    /// The last batch of answers that a lazy miner received from another miner. Empty for other
+    /// behaviours.
+    overheard: Vec<Payload>,
+}
+
+impl Miner {
+    pub(crate) fn on_task_batch(&self, env: &mut RoundEnv<'_>, id: ItemId, batch: &TaskBatch) {
+        let miner = env.ctx.own_entry().is_some_and(|(_, member)| member.role == Role::Miner);
+        let due = env.ctx.window_time(env.ctx.schedule().commit);
+        if !miner || !env.ctx.state().hyperparameters().extensions.has_live_rounds() {
             return;
         }
-        if self.now.mono >= due {
-            return self.report_round(RoundEvent::TasksLate { validator: batch.signer });
+        if env.ctx.now().mono >= due {
+            return env.ctx.report_round(RoundEvent::TasksLate { validator: batch.signer });
         }
-        let Some(uid) = self.state.uid_of(&batch.signer) else { return };
-        let Some(member) = self.state.participant(uid) else { return };
+        let Some(uid) = env.ctx.state().uid_of(&batch.signer) else { return };
+        let Some(member) = env.ctx.state().participant(uid) else { return };
         let caller =
             Caller { hotkey: batch.signer, uid, stake: member.stake.get(), permit: member.permit };
-        let job = self.new_job();
-        if !self.round.ask(id, job, batch) {
+        let job = env.ctx.new_job();
+        if !env.round.ask(id, job, batch) {
             return;
         }
-        if self.is_lazy() {
-            self.on_forwarded(job, self.overheard_answers(batch).unwrap_or_default());
+        if is_lazy(env.ctx) {
+            let tasks = env.round.count(&batch.inputs);
+            on_forwarded(env, job, self.lazy_answers(tasks));
         } else {
-            let deadline_ms = due.saturating_sub(self.now.mono);
+            let deadline_ms = due.saturating_sub(env.ctx.now().mono);
             let inputs = batch.inputs.clone();
-            self.send(Effect::Work(Job::Forward { job, caller, inputs, deadline_ms }));
+            env.ctx.send(Effect::Work(Job::Forward { job, caller, inputs, deadline_ms }));
         }
     }
 
-    pub(crate) fn on_forwarded(&mut self, job: JobId, outputs: Vec<Payload>) {
-        self.round.answered(job, outputs);
-        let validators = self.state.participants();
-        let validators = validators
-            .filter(|(_, member)| member.permit && member.role == Role::Validator)
-            .count();
-        let due = self.now.mono >= self.window.saturating_add(self.schedule.commit);
-        if self.round.is_complete(if due { 0 } else { validators }) {
-            self.commit_answers();
+    /// Returns one copied answer per task, cycling through them if there are too few. Returns none
+    /// if no answers have been received yet.
+    fn lazy_answers(&self, tasks: usize) -> Vec<Payload> {
+        self.overheard.iter().cycle().take(tasks).cloned().collect()
+    }
+
+    /// If this is a lazy miner, stores another miner's answers for the next round.
+    pub(crate) fn overhear(&mut self, ctx: &Context, batch: &OutputBatch) {
+        let first = batch.batches.first().filter(|_| Some(batch.signer) != ctx.me());
+        // Only validators can fetch bundles, so bundled answers cannot be copied.
+        let first = first.filter(|answers| Payload::bundle_of(&answers.outputs).is_none());
+        if let Some(answers) = first.filter(|_| is_lazy(ctx)) {
+            self.overheard = answers.outputs.clone();
         }
     }
+}
 
-    /// Commits the answers, after waiting up to half of the margin for unfinished jobs. A job that
-    /// is cut off at the deadline returns its finished answers a moment later; without the wait,
-    /// one late answer would cost the entire batch.
-    pub(crate) fn on_commit_timer(&mut self) {
-        let last = self.schedule.commit.midpoint(self.schedule.commit_deadline);
-        let last = self.window.saturating_add(last);
-        if self.round.unanswered() > 0 && self.now.mono < last {
-            self.set_timer(Timer::Commit, last);
-        } else {
-            self.commit_answers();
-        }
+pub(crate) fn on_forwarded(env: &mut RoundEnv<'_>, job: JobId, outputs: Vec<Payload>) {
+    env.round.answered(job, outputs);
+    let validators = env.ctx.state().participants();
+    let validators =
+        validators.filter(|(_, member)| member.permit && member.role == Role::Validator).count();
+    let due = env.ctx.now().mono >= env.ctx.window_time(env.ctx.schedule().commit);
+    if env.round.is_complete(if due { 0 } else { validators }) {
+        commit_answers(env);
     }
+}
 
-    fn commit_answers(&mut self) {
-        let Some(signer) = self.me.filter(|_| self.round.committed().is_none()) else { return };
-        self.report_round(RoundEvent::Committed { dropped: self.round.unanswered() });
-        let Some(root) = self.round.commit(&signer) else { return };
-        let body = Body::OutputCommit(OutputCommit {
-            signer,
-            mechid: 0,
-            epoch: self.closing(),
-            seq: self.next_seq(),
-            round: ROUND,
-            root,
-        });
-        self.publish(Channel::Outputs, body);
+/// Commits the answers, after waiting up to half of the margin for unfinished jobs. A job that
+/// is cut off at the deadline returns its finished answers a moment later; without the wait,
+/// one late answer would cost the entire batch.
+pub(crate) fn on_commit_timer(env: &mut RoundEnv<'_>) {
+    let last = env.ctx.schedule().commit.midpoint(env.ctx.schedule().commit_deadline);
+    let last = env.ctx.window_time(last);
+    if env.round.unanswered() > 0 && env.ctx.now().mono < last {
+        env.ctx.set_timer(Timer::Commit, last);
+    } else {
+        commit_answers(env);
     }
+}
 
-    pub(crate) fn send_answers(&mut self) {
-        let Some(signer) = self.me else { return };
-        let Some(batches) = self.round.committed().map(<[_]>::to_vec) else { return };
-        let body = Body::OutputBatch(OutputBatch {
-            signer,
-            mechid: 0,
-            epoch: self.closing(),
-            seq: self.next_seq(),
-            round: ROUND,
-            batches,
-        });
-        self.publish(Channel::Outputs, body);
-        self.report_round(RoundEvent::AnswersSent);
+fn commit_answers(env: &mut RoundEnv<'_>) {
+    let Some(signer) = env.ctx.me().filter(|_| env.round.committed().is_none()) else { return };
+    env.ctx.report_round(RoundEvent::Committed { dropped: env.round.unanswered() });
+    let Some(root) = env.round.commit(&signer) else { return };
+    let body = Body::OutputCommit(OutputCommit {
+        signer,
+        mechid: 0,
+        epoch: env.ctx.closing(),
+        seq: env.ctx.next_seq(),
+        round: ROUND,
+        root,
+    });
+    env.publish(Channel::Outputs, body);
+}
+
+pub(crate) fn send_answers(env: &mut RoundEnv<'_>) {
+    let Some(signer) = env.ctx.me() else { return };
+    let Some(batches) = env.round.committed().map(<[_]>::to_vec) else { return };
+    let body = Body::OutputBatch(OutputBatch {
+        signer,
+        mechid: 0,
+        epoch: env.ctx.closing(),
+        seq: env.ctx.next_seq(),
+        round: ROUND,
+        batches,
+    });
+    env.publish(Channel::Outputs, body);
+    env.ctx.report_round(RoundEvent::AnswersSent);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn copied_answers_fill_any_number_of_tasks() {
+        let one = |byte: u8| Payload::Inline(vec![byte]);
+        let miner = Miner { overheard: vec![one(1), one(2)] };
+        assert_eq!(miner.lazy_answers(3), [one(1), one(2), one(1)]);
+        assert!(Miner::default().lazy_answers(3).is_empty());
     }
 }

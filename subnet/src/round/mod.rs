@@ -1,15 +1,16 @@
 //! The task round of an epoch: validators set tasks, miners answer, validators score and set weights.
 //!
-//! This file starts the round and builds the feedback for both roles. The steps are in `validator`,
-//! `miner`, `marking`, `evaluation`, `weights`, `withdrawal` and `seed_chain`; [`tasks`], [`scores`] and
-//! [`supplied`] keep their state.
+//! This file defines the [`Validator`] role. It also starts the round and builds the feedback, for
+//! validators and miners alike. A miner's steps are in `miner`, and a validator's in the other
+//! modules. [`tasks`] records the items of the round for both.
 
 pub mod commit_reveal;
+mod env;
 mod evaluation;
 pub mod event;
 mod heartbeat;
 pub(crate) mod marking;
-mod miner;
+pub(crate) mod miner;
 pub mod scores;
 pub(crate) mod seed_chain;
 pub mod supplied;
@@ -18,95 +19,173 @@ mod validator;
 mod weights;
 mod withdrawal;
 
-use ganglion_consensus::ledger::EpochResult;
-use ganglion_types::{Epoch, Role};
+use ganglion_consensus::ledger::{EpochResult, State};
+use ganglion_types::{Epoch, Item, Role};
 
+use self::commit_reveal::SealedRows;
 use self::event::{RoundEvent, VoidReason};
-use crate::effect::{Report, Timer};
+use self::heartbeat::send_heartbeat;
+use self::marking::MarkingRound;
+use self::scores::Scores;
+use self::seed_chain::SeedChains;
+use self::supplied::Supplied;
+use crate::close::voting::Recovered;
+use crate::context::Context;
+use crate::effect::Timer;
 use crate::input::{EpochPerformance, Feedback};
-use crate::participant::Participant;
 
-impl Participant {
+pub(crate) use self::env::RoundEnv;
+
+/// The validator role: sets tasks, scores the answers and publishes weights.
+#[derive(Debug)]
+pub(crate) struct Validator {
+    scores: Scores,
+    /// An externally computed weight vector. If present, it replaces `scores` as the source of
+    /// weights, even after it has expired.
+    supplied: Option<Supplied>,
+    sealed: SealedRows,
+    seed_chains: SeedChains,
+    /// The ledger rule that kept this node's last weight vector from being published, if any.
+    unfit: Option<&'static str>,
+    marking: MarkingRound,
+    current: RoundWeights,
+}
+
+/// The facts of the current round that determine which weights a validator publishes.
+#[derive(Debug, Default)]
+struct RoundWeights {
+    /// In a competition: the weights that this round gives, unless it is void.
+    evaluated: Option<Vec<(u16, u16)>>,
+    /// Whether the scorer has the method `weigh`.
+    is_weighed: bool,
+    /// Whether the worker is not allowed to run, so that no weights are set.
+    abstains: bool,
+    /// Whether the time to publish weights has passed.
+    is_published: bool,
+}
+
+impl Validator {
+    /// Restores the scores and the unrevealed weight vectors that a previous process stored.
+    pub(crate) fn new(state: &State, recovered: &Recovered) -> Self {
+        let mut scores =
+            recovered.scores.as_deref().and_then(Scores::from_bytes).unwrap_or_default();
+        scores.resume(state);
+        let sealed = recovered.sealed.as_deref().and_then(SealedRows::from_bytes);
+        Self {
+            scores,
+            supplied: None,
+            sealed: sealed.unwrap_or_default(),
+            seed_chains: SeedChains::default(),
+            unfit: None,
+            marking: MarkingRound::default(),
+            current: RoundWeights::default(),
+        }
+    }
+
+    /// The cross-marking of the current round.
+    pub(crate) const fn marking(&mut self) -> &mut MarkingRound {
+        &mut self.marking
+    }
+
+    /// Discards the state of the last round, and reveals the weights whose commit is in a cut.
+    pub(crate) fn on_window_opened(&mut self, env: &mut RoundEnv<'_>) {
+        self.marking = MarkingRound::default();
+        self.current = RoundWeights::default();
+        self.sealed.reveal_weights(env);
+    }
+
+    pub(crate) fn on_weights_timer(&mut self, env: &mut RoundEnv<'_>) {
+        self.publish_weights(env);
+        self.seed_chains.maintain_seed_chain(env, true);
+    }
+
+    /// Applies the hotkey changes of the cut that leads to `after`, and saves what changed.
+    pub(crate) fn on_cut(&mut self, ctx: &mut Context, after: &State, items: &[Item]) {
+        if self.scores.follow(ctx.state(), after, items) {
+            self.save_scores(ctx);
+        }
+        self.follow_supplied(ctx, after, items);
+    }
+
     /// Sets the window's timers for this node's role. A validator also asks its worker to generate
     /// tasks.
-    pub(crate) fn start_round(&mut self) {
-        self.report_round(RoundEvent::Opened { epoch: self.closing(), at: self.window });
-        let Some((uid, member)) = self.own_entry() else { return };
-        let is_unseated = !member.stake.is_zero() && self.state.is_unseated(uid);
+    pub(crate) fn start_round(&mut self, env: &mut RoundEnv<'_>) {
+        env.ctx.report_round(RoundEvent::Opened {
+            epoch: env.ctx.closing(),
+            at: env.ctx.window_start(),
+        });
+        let Some((uid, member)) = env.ctx.own_entry() else { return };
+        let is_unseated = !member.stake.is_zero() && env.ctx.state().is_unseated(uid);
         let (role, permit) = (member.role, member.permit);
-        let at = |part: u64| self.window.saturating_add(part);
-        let (commit, batches) = (at(self.schedule.commit), at(self.schedule.batches));
-        let (score, weights) = (at(self.schedule.score), at(self.schedule.weights));
+        let at = |part: u64| env.ctx.window_time(part);
+        let (commit, batches) = (at(env.ctx.schedule().commit), at(env.ctx.schedule().batches));
+        let (score, weights) = (at(env.ctx.schedule().score), at(env.ctx.schedule().weights));
         // A validator without a permit has no round, so its seed element may be revealed at once.
-        self.maintain_seed_chain(!permit);
-        self.send_heartbeat();
-        let rules = self.state.hyperparameters().extensions;
+        self.seed_chains.maintain_seed_chain(env, !permit);
+        send_heartbeat(env);
+        let rules = env.ctx.state().hyperparameters().extensions;
         match role {
             Role::Miner if !rules.has_live_rounds() => {}
             Role::Validator if rules.external_weights => {
-                if permit && self.may_sign() {
-                    self.set_timer(Timer::Weights, weights);
+                if permit && env.may_sign() {
+                    env.ctx.set_timer(Timer::Weights, weights);
                 }
             }
             Role::Miner => {
-                self.set_timer(Timer::Commit, commit);
-                self.set_timer(Timer::Batches, batches);
+                env.ctx.set_timer(Timer::Commit, commit);
+                env.ctx.set_timer(Timer::Batches, batches);
             }
-            Role::Validator if permit && self.may_sign() => {
-                self.set_timer(Timer::Score, score);
-                self.set_timer(Timer::Weights, weights);
-                if self.is_competition() && self.state.contestants().is_empty() {
-                    self.report_round(RoundEvent::Void(VoidReason::NoMiners));
-                } else if self.now.mono < commit {
-                    self.make_tasks();
+            Role::Validator if permit && env.may_sign() => {
+                env.ctx.set_timer(Timer::Score, score);
+                env.ctx.set_timer(Timer::Weights, weights);
+                if env.ctx.is_competition() && env.ctx.state().contestants().is_empty() {
+                    env.ctx.report_round(RoundEvent::Void(VoidReason::NoMiners));
+                } else if env.ctx.now().mono < commit {
+                    self.make_tasks(env);
                 } else {
-                    self.report_round(RoundEvent::NoTasks(
+                    env.ctx.report_round(RoundEvent::NoTasks(
                         "the node started too late in this epoch",
                     ));
                 }
             }
             Role::Validator if permit => {
-                self.report_round(RoundEvent::NoTasks("the node was not yet allowed to sign"));
+                env.ctx.report_round(RoundEvent::NoTasks("the node was not yet allowed to sign"));
             }
             Role::Validator if is_unseated => {
-                self.report_round(RoundEvent::NoTasks(
+                env.ctx.report_round(RoundEvent::NoTasks(
                     "the node has no seat until a cut contains its heartbeat",
                 ));
             }
             Role::Validator => {
-                self.report_round(RoundEvent::NoTasks(
+                env.ctx.report_round(RoundEvent::NoTasks(
                     "the node has no validator permit; add stake",
                 ));
             }
         }
     }
+}
 
-    fn report_round(&mut self, event: RoundEvent) {
-        self.report(Report::Work(event));
-    }
-
-    /// Builds the worker's feedback on an epoch's result. Returns `None` if this node has no uid.
-    pub(crate) fn feedback(&self, result: &EpochResult) -> Option<Feedback> {
-        let (uid, _) = self.own_entry()?;
-        let mut incentives: Vec<u16> = result.rows.iter().map(|row| row.incentive).collect();
-        incentives.sort_unstable_by(|a, b| b.cmp(a));
-        let field = result
-            .rows
-            .iter()
-            .map(|row| {
-                let better = incentives.partition_point(|other| *other > row.incentive);
-                let rank = u16::try_from(better).unwrap_or(u16::MAX).saturating_add(1);
-                EpochPerformance {
-                    uid: row.uid,
-                    hotkey: row.hotkey,
-                    incentive: row.incentive,
-                    dividends: row.dividends,
-                    consensus: row.consensus,
-                    rank,
-                }
-            })
-            .collect();
-        let epoch: Epoch = result.header.epoch;
-        Some(Feedback { epoch: epoch.get(), uid, field })
-    }
+/// Builds the worker's feedback on an epoch's result. Returns `None` if this node has no uid.
+pub(crate) fn feedback(ctx: &Context, result: &EpochResult) -> Option<Feedback> {
+    let (uid, _) = ctx.own_entry()?;
+    let mut incentives: Vec<u16> = result.rows.iter().map(|row| row.incentive).collect();
+    incentives.sort_unstable_by(|a, b| b.cmp(a));
+    let field = result
+        .rows
+        .iter()
+        .map(|row| {
+            let better = incentives.partition_point(|other| *other > row.incentive);
+            let rank = u16::try_from(better).unwrap_or(u16::MAX).saturating_add(1);
+            EpochPerformance {
+                uid: row.uid,
+                hotkey: row.hotkey,
+                incentive: row.incentive,
+                dividends: row.dividends,
+                consensus: row.consensus,
+                rank,
+            }
+        })
+        .collect();
+    let epoch: Epoch = result.header.epoch;
+    Some(Feedback { epoch: epoch.get(), uid, field })
 }

@@ -7,9 +7,10 @@ use ganglion_consensus::ledger::Participant as Member;
 use ganglion_types::seed::{self, CHAIN_LENGTH, Chain, GAP_MAX, PERIOD};
 use ganglion_types::{Body, Digest, Item, Operation, RegistryOp, Role};
 
+use super::RoundEnv;
+use crate::context::Context;
 use crate::effect::Report;
 use crate::input::Channel;
-use crate::participant::Participant;
 
 /// A numbered chain is replaced once this many elements are left. Until then, release 0.1.0 can
 /// still run with this key.
@@ -61,29 +62,29 @@ impl Position {
     }
 }
 
-impl Participant {
+impl SeedChains {
     /// The element of our task-seed chain for the closing epoch.
-    pub(super) fn seed_element(&mut self) -> Option<Digest> {
-        let position = self.seed_position()?;
+    pub(super) fn seed_element(&mut self, ctx: &Context) -> Option<Digest> {
+        let position = self.seed_position(ctx)?;
         position.chain.element(position.distance)
     }
 
     /// Signs a `serve` operation if the task-seed chain must be renewed or an element revealed.
     /// `may_reveal` is false while this epoch's seed must stay secret.
-    pub(crate) fn maintain_seed_chain(&mut self, may_reveal: bool) {
-        let Some(member) = self.own_entry().map(|(_, member)| *member) else { return };
-        if member.role != Role::Validator || !self.may_sign() || self.config.seed_chains.is_empty()
+    pub(super) fn maintain_seed_chain(&mut self, env: &mut RoundEnv<'_>, may_reveal: bool) {
+        let Some(member) = env.ctx.own_entry().map(|(_, member)| *member) else { return };
+        if member.role != Role::Validator || !env.may_sign() || env.ctx.numbered_chains().is_empty()
         {
             return;
         }
-        let epoch = self.closing().get();
-        let position = self.seed_position();
+        let epoch = env.ctx.closing().get();
+        let position = self.seed_position(env.ctx);
         if let Some(left) = position.as_ref().map(Position::elements_left)
             && !may_reveal
             && left <= WARN_WITHIN
             && left.is_multiple_of(WARN_EVERY)
         {
-            self.report(Report::Odd(format!(
+            env.ctx.report(Report::Odd(format!(
                 "the task-seed chain ends in {left} epochs and no cut has included its renewal: \
                  check that other validators receive this node's operations"
             )));
@@ -92,10 +93,10 @@ impl Participant {
         let tail = match position.filter(|position| !position.is_due(&member, epoch)) {
             Some(position) if is_stale && may_reveal => position.chain.element(position.distance),
             Some(_) => return,
-            None => self.newest_chain().and_then(|chain| chain.element(epoch % PERIOD)),
+            None => self.newest_chain(env.ctx).and_then(|chain| chain.element(epoch % PERIOD)),
         };
         // Do not compete for the nonce with a pending operation, such as an operator's command.
-        if tail.is_none() || self.pool.iter().any(|item| has_next_nonce(item, &member)) {
+        if tail.is_none() || env.pool.iter().any(|item| has_next_nonce(item, &member)) {
             return;
         }
         let op = RegistryOp {
@@ -103,27 +104,27 @@ impl Participant {
             nonce: member.nonce,
             // Valid for this epoch only: in a later cut, the tail would misalign the chain's
             // elements with the epochs.
-            valid_until: self.closing(),
+            valid_until: env.ctx.closing(),
             operation: Operation::Serve { role: Role::Validator, seed_tail: tail },
         };
-        if let Some(item) = self.publish(Channel::Ops, Body::RegistryOp(op)) {
-            self.pool_own(item, "renewal of the task-seed chain");
+        if let Some(item) = env.publish(Channel::Ops, Body::RegistryOp(op)) {
+            env.pool_own(item, "renewal of the task-seed chain");
         }
     }
 
     /// Returns the position of the closing epoch's element, or `None` if the ledger would accept no
     /// element of this hotkey's chains.
-    fn seed_position(&mut self) -> Option<Position> {
-        let member = *self.own_entry()?.1;
-        let steps = self.closing().get().checked_sub(member.seed_epoch.get())?;
-        if steps > GAP_MAX || self.config.seed_chains.is_empty() {
+    fn seed_position(&mut self, ctx: &Context) -> Option<Position> {
+        let member = *ctx.own_entry()?.1;
+        let steps = ctx.closing().get().checked_sub(member.seed_epoch.get())?;
+        if steps > GAP_MAX || ctx.numbered_chains().is_empty() {
             return None;
         }
-        let revealed = match self.seed_chains.registered.take() {
+        let revealed = match self.registered.take() {
             Some((element, position)) if element == member.seed => position,
-            last => self.locate(&member, last.and_then(|(_, position)| position)),
+            last => self.locate(ctx, &member, last.and_then(|(_, position)| position)),
         };
-        self.seed_chains.registered = Some((member.seed, revealed.clone()));
+        self.registered = Some((member.seed, revealed.clone()));
         let revealed = revealed?;
         let distance = revealed.distance.checked_add(steps).filter(|at| *at <= CHAIN_LENGTH)?;
         Some(Position { distance, ..revealed })
@@ -131,15 +132,15 @@ impl Participant {
 
     /// Searches for the last revealed element: first in the cached chains, then in those that must
     /// be computed.
-    fn locate(&self, member: &Member, last: Option<Position>) -> Option<Position> {
-        let key = self.config.key.as_ref()?;
+    fn locate(&self, ctx: &Context, member: &Member, last: Option<Position>) -> Option<Position> {
+        let key = ctx.key()?;
         let last = last.map(|last| (last.period, last.chain));
-        let newest = self.seed_chains.newest.clone().map(|(period, chain)| (Some(period), chain));
+        let newest = self.newest.clone().map(|(period, chain)| (Some(period), chain));
         let period = member.seed_epoch.get() / PERIOD;
         let periods = [Some(period), period.checked_sub(1)].into_iter().flatten();
         let periods =
-            periods.map(|period| (Some(period), seed::period_start(key, &self.subnet, period)));
-        let mut numbered = self.config.seed_chains.iter().map(|start| (None, *start));
+            periods.map(|period| (Some(period), seed::period_start(key, &ctx.subnet(), period)));
+        let mut numbered = ctx.numbered_chains().iter().map(|start| (None, *start));
         let starts = numbered.next().into_iter().chain(periods).chain(numbered);
         let walked = starts.map(|(period, start)| (period, Chain::new(&start)));
         let mut chains = last.into_iter().chain(newest).chain(walked);
@@ -147,13 +148,13 @@ impl Participant {
     }
 
     /// The chain of the closing epoch's period.
-    fn newest_chain(&mut self) -> Option<&Chain> {
-        let period = self.closing().get() / PERIOD;
-        if self.seed_chains.newest.as_ref().is_none_or(|(cached, _)| *cached != period) {
-            let start = seed::period_start(self.config.key.as_ref()?, &self.subnet, period);
-            self.seed_chains.newest = Some((period, Chain::new(&start)));
+    fn newest_chain(&mut self, ctx: &Context) -> Option<&Chain> {
+        let period = ctx.closing().get() / PERIOD;
+        if self.newest.as_ref().is_none_or(|(cached, _)| *cached != period) {
+            let start = seed::period_start(ctx.key()?, &ctx.subnet(), period);
+            self.newest = Some((period, Chain::new(&start)));
         }
-        self.seed_chains.newest.as_ref().map(|(_, chain)| chain)
+        self.newest.as_ref().map(|(_, chain)| chain)
     }
 }
 

@@ -12,9 +12,10 @@ use ganglion_types::weights::score_leaf;
 use ganglion_types::{Digest, Epoch, Hotkey, Item, ItemId, Uid, average};
 
 use super::scores::fitted;
+use super::{RoundEnv, Validator};
+use crate::context::Context;
 use crate::effect::{Effect, Report};
 use crate::input::{InputExtension, JobId};
-use crate::participant::Participant;
 
 /// The key of the local value that stores the supplied vector. The value is empty if there is no
 /// vector.
@@ -89,88 +90,87 @@ impl Supplied {
     }
 }
 
-impl Participant {
-    /// Restores the vector that was stored under [`LOCAL_SUPPLIED`]. Call this before the first
-    /// step.
-    pub fn restore_supplied(&mut self, bytes: &[u8]) {
+impl Validator {
+    /// Restores the vector that was stored under [`LOCAL_SUPPLIED`].
+    pub(crate) fn restore_supplied(&mut self, bytes: &[u8]) {
         self.supplied = Supplied::from_bytes(bytes);
     }
 
-    pub(crate) fn on_extension(&mut self, input: InputExtension) {
+    pub(crate) fn on_extension(&mut self, env: &mut RoundEnv<'_>, input: InputExtension) {
         match input {
             InputExtension::Supply(vector) => {
-                if self.state.hyperparameters().extensions.external_weights {
-                    self.supply(vector);
+                if env.ctx.state().hyperparameters().extensions.external_weights {
+                    self.supply(env.ctx, vector);
                 }
             }
             InputExtension::Weighed { job, values } => {
-                if !self.begin_weighing(job) {
+                if !self.begin_weighing(env, job) {
                     return;
                 }
-                let cutoff = self.state.hyperparameters().activity_cutoff;
-                let valid_until = Epoch::new(self.closing().get().saturating_add(cutoff));
+                let cutoff = env.ctx.state().hyperparameters().activity_cutoff;
+                let valid_until = Epoch::new(env.ctx.closing().get().saturating_add(cutoff));
                 if let Some(values) = values {
-                    return self.supply(Supplied::new(values, valid_until));
+                    return self.supply(env.ctx, Supplied::new(values, valid_until));
                 }
                 self.supplied.get_or_insert_default().valid_until = valid_until;
-                self.save_supplied();
+                self.save_supplied(env.ctx);
             }
-            InputExtension::Abstain => self.round.abstains = true,
+            InputExtension::Abstain => self.current.abstains = true,
             InputExtension::WeighFailed { job } => {
                 // An empty vector keeps the moving average from being published.
-                if self.begin_weighing(job) && self.supplied.is_none() {
-                    self.supply(Supplied::default());
+                if self.begin_weighing(env, job) && self.supplied.is_none() {
+                    self.supply(env.ctx, Supplied::default());
                 }
             }
         }
     }
 
     /// Records that this round's scorer implements `weigh`. Returns whether its vector is used.
-    fn begin_weighing(&mut self, job: JobId) -> bool {
+    fn begin_weighing(&mut self, env: &RoundEnv<'_>, job: JobId) -> bool {
         let is_used =
-            self.round.scoring == Some(job) && !self.is_competition() && !self.is_marking();
-        self.round.is_weighed |= is_used;
+            env.round.scoring == Some(job) && !env.ctx.is_competition() && !env.ctx.is_marking();
+        self.current.is_weighed |= is_used;
         is_used
     }
 
-    fn supply(&mut self, vector: Supplied) {
-        let is_late = self.round.is_published || self.sealed.contains(self.closing());
-        let since = if is_late { self.closing().next() } else { self.closing() };
+    fn supply(&mut self, ctx: &mut Context, vector: Supplied) {
+        let is_late = self.current.is_published || self.sealed.contains(ctx.closing());
+        let since = if is_late { ctx.closing().next() } else { ctx.closing() };
         self.supplied = Some(Supplied { since, ..vector });
-        self.save_supplied();
+        self.save_supplied(ctx);
     }
 
     /// Reverts to the moving average, after a round whose scorer does not implement `weigh`.
-    pub(super) fn drop_supplied(&mut self) {
+    pub(super) fn drop_supplied(&mut self, ctx: &mut Context) {
         if self.supplied.take().is_some() {
-            self.save_supplied();
+            self.save_supplied(ctx);
         }
     }
 
     /// Applies the hotkey changes of the cut that leads to `after` to the supplied vector.
-    pub(crate) fn follow_supplied(&mut self, after: &State, items: &[Item]) {
+    pub(super) fn follow_supplied(&mut self, ctx: &mut Context, after: &State, items: &[Item]) {
         let Some(vector) = self.supplied.as_mut() else { return };
-        if HotkeyChanges::between(&self.state, after, items).apply(&mut vector.values) {
-            self.save_supplied();
+        if HotkeyChanges::between(ctx.state(), after, items).apply(&mut vector.values) {
+            self.save_supplied(ctx);
         }
     }
 
-    fn save_supplied(&mut self) {
+    fn save_supplied(&self, ctx: &mut Context) {
         let value = self.supplied.as_ref().map(Supplied::to_bytes).unwrap_or_default();
-        self.send(Effect::SaveLocal { key: LOCAL_SUPPLIED, value });
+        ctx.send(Effect::SaveLocal { key: LOCAL_SUPPLIED, value });
     }
 
     /// The weights to publish in this epoch; empty if there are none. They have a score root only until
     /// a cut has included them, so that the leader rule counts each vector once.
-    pub(super) fn supplied_row(&mut self, uid: Uid) -> Vec<(u16, u16)> {
-        let (closing, rules) = (self.closing(), self.state.hyperparameters());
+    pub(super) fn supplied_row(&mut self, env: &mut RoundEnv<'_>, uid: Uid) -> Vec<(u16, u16)> {
+        let (closing, rules) = (env.ctx.closing(), env.ctx.state().hyperparameters());
         let Some(vector) = self.supplied.as_ref().filter(|one| !one.values.is_empty()) else {
             return Vec::new();
         };
         if closing == vector.valid_until.next() {
             let note = "the supplied weights have expired, so this validator publishes none: check \
                         that the program or worker that computes them is running";
-            self.report(Report::Odd(note.into()));
+            env.ctx.report(Report::Odd(note.into()));
             return Vec::new();
         }
         // A restart repeats the epoch's publication. A vector that arrived after the first one must
@@ -178,7 +178,7 @@ impl Participant {
         if closing.next() == vector.since {
             return Vec::new();
         }
-        let is_new = self.state.last_statement(uid) < vector.since
+        let is_new = env.ctx.state().last_statement(uid) < vector.since
             || injected::has(RuleBug::VectorCountedAgain);
         // Without commit-reveal, the ledger counts every published vector as a new evaluation.
         let counts_always =
@@ -188,21 +188,25 @@ impl Participant {
         if is_expired || (counts_always && !is_new) {
             return Vec::new();
         }
-        let row = vector.row(&self.state, uid);
-        let row = self.unless_unfit(row);
+        let row = vector.row(env.ctx.state(), uid);
+        let row = self.unless_unfit(env.ctx, row);
         let leaf = |(uid, value): &(u16, u16)| {
             score_leaf(&ItemId::default(), 0, Uid::new(*uid), &Digest::ZERO, (*value).into())
         };
-        self.round.scored = row.iter().filter(|_| is_new).map(leaf).collect();
+        env.round.scored = row.iter().filter(|_| is_new).map(leaf).collect();
         row
     }
 
     /// Returns the weights, or an empty vector if they are inadmissible. The reason is reported
     /// only when it changes.
-    fn unless_unfit(&mut self, row: Result<Vec<(u16, u16)>, Inadmissible>) -> Vec<(u16, u16)> {
+    fn unless_unfit(
+        &mut self,
+        ctx: &mut Context,
+        row: Result<Vec<(u16, u16)>, Inadmissible>,
+    ) -> Vec<(u16, u16)> {
         let name = row.as_ref().err().map(Inadmissible::name);
         if let Some(reason) = row.as_ref().err().filter(|_| self.unfit != name) {
-            self.report(Report::Odd(format!("the supplied weights are not published: {reason}")));
+            ctx.report(Report::Odd(format!("the supplied weights are not published: {reason}")));
         }
         self.unfit = name;
         row.unwrap_or_default()

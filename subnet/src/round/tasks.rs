@@ -51,14 +51,6 @@ pub struct Round {
     pub scoring: Option<JobId>,
     /// Validator: every single score of the round, as the leaves of a score root.
     pub scored: Vec<[u8; SCORE_LEAF_BYTES]>,
-    /// Validator, in a competition: the weights that this round gives, unless it is void.
-    pub(crate) evaluated: Option<Vec<(u16, u16)>>,
-    /// Validator: whether the scorer has the method `weigh`.
-    pub(crate) is_weighed: bool,
-    /// Validator: whether the worker is not allowed to run, so that no weights are set.
-    pub(crate) abstains: bool,
-    /// Validator: whether the time to publish weights has passed.
-    pub(crate) is_published: bool,
     /// Miner: batches to answer.
     asked: BTreeMap<ItemId, Asked>,
     /// Miner: the answers that it has committed to.
@@ -109,10 +101,6 @@ impl Round {
             fetches: BTreeMap::new(),
             scoring: None,
             scored: Vec::new(),
-            evaluated: None,
-            is_weighed: false,
-            abstains: false,
-            is_published: false,
             asked: BTreeMap::new(),
             committed: None,
         }

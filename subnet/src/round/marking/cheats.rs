@@ -9,8 +9,8 @@ use ganglion_types::{Digest, Hotkey, Uid};
 
 use super::scored::ScoredBatch;
 use crate::behaviour::Behaviour;
+use crate::context::Context;
 use crate::input::Response;
-use crate::participant::Participant;
 
 type Scores = Vec<(Hotkey, Vec<Option<i64>>)>;
 
@@ -36,84 +36,78 @@ impl ScoredBatch {
     }
 }
 
-impl Participant {
-    /// If this node is a majority voter, returns scores of 1 for the most common answer to each
-    /// task and 0 for any other.
-    pub(super) fn majority_scores(
-        &self,
-        responses: &[Response],
-        scores: &[(Hotkey, Vec<Option<i64>>)],
-    ) -> Option<Scores> {
-        if self.config.behaviour != Behaviour::MajorityVoter {
-            return None;
-        }
-        let mut majority: BTreeMap<usize, (i64, Digest)> = BTreeMap::new();
-        for ((task, answer), count) in super::super::tasks::sharers(responses) {
-            let best = majority.entry(task).or_insert((count, answer));
-            *best = (*best).max((count, answer));
-        }
-        let voted = responses.iter().filter_map(|response| {
-            let (_, real) = scores.iter().find(|(miner, _)| *miner == response.hotkey)?;
-            let each =
-                response.outputs.iter().zip(real).enumerate().map(|(task, (output, real))| {
-                    let wins = majority.get(&task).is_some_and(|best| best.1 == output.digest());
-                    real.map(|_| if wins { 1_000_000 } else { 0 })
-                });
-            Some((response.hotkey, each.collect()))
+/// If this node is a majority voter, returns scores of 1 for the most common answer to each
+/// task and 0 for any other.
+pub(super) fn majority_scores(
+    ctx: &Context,
+    responses: &[Response],
+    scores: &[(Hotkey, Vec<Option<i64>>)],
+) -> Option<Scores> {
+    if ctx.behaviour() != Behaviour::MajorityVoter {
+        return None;
+    }
+    let mut majority: BTreeMap<usize, (i64, Digest)> = BTreeMap::new();
+    for ((task, answer), count) in super::super::tasks::sharers(responses) {
+        let best = majority.entry(task).or_insert((count, answer));
+        *best = (*best).max((count, answer));
+    }
+    let voted = responses.iter().filter_map(|response| {
+        let (_, real) = scores.iter().find(|(miner, _)| *miner == response.hotkey)?;
+        let each = response.outputs.iter().zip(real).enumerate().map(|(task, (output, real))| {
+            let wins = majority.get(&task).is_some_and(|best| best.1 == output.digest());
+            real.map(|_| if wins { 1_000_000 } else { 0 })
         });
-        Some(voted.collect())
-    }
+        Some((response.hotkey, each.collect()))
+    });
+    Some(voted.collect())
+}
 
-    /// Falsifies the validator's scores and marks according to its configured behaviour.
-    pub(super) fn falsify(
-        &self,
-        own: Option<&mut ScoredBatch>,
-        marks: &mut Vec<(Uid, ScoredBatch)>,
-    ) {
-        if self.config.behaviour == Behaviour::Honest {
-            return;
-        }
-        let published = self.published_scores();
-        let guess = |_, miner, _| published.get(&miner).copied().unwrap_or(0);
-        let marked = marks.iter_mut().map(|(_, batch)| batch);
-        match self.config.behaviour {
-            Behaviour::Copier => own.into_iter().chain(marked).for_each(|one| one.replace(guess)),
-            Behaviour::MarkGuesser => marked.for_each(|batch| batch.replace(guess)),
-            Behaviour::HalfScorer => own.into_iter().for_each(|batch| {
-                let half = batch.tasks.len() / 2;
-                batch.replace(
-                    |task, miner, real| if task < half { real } else { guess(task, miner, real) },
-                );
-            }),
-            Behaviour::Ring => {
-                own.into_iter().chain(marked).for_each(|batch| batch.invent(&published))
-            }
-            // In alternate epochs, the framer omits its marks of the victim to lower the victim's
-            // coverage, and inverts them to lower its agreement.
-            Behaviour::Framer { victim } if self.closing().get().is_multiple_of(2) => {
-                marks.retain(|(author, _)| *author != victim);
-            }
-            Behaviour::Framer { victim } => {
-                for (_, batch) in marks.iter_mut().filter(|(author, _)| *author == victim) {
-                    batch.replace(|_, _, real| TOP_SCORE.saturating_sub(real));
-                }
-            }
-            _ => {}
-        }
+/// Falsifies the validator's scores and marks according to its configured behaviour.
+pub(super) fn falsify(
+    ctx: &Context,
+    own: Option<&mut ScoredBatch>,
+    marks: &mut Vec<(Uid, ScoredBatch)>,
+) {
+    if ctx.behaviour() == Behaviour::Honest {
+        return;
     }
+    let published = published_scores(ctx);
+    let guess = |_, miner, _| published.get(&miner).copied().unwrap_or(0);
+    let marked = marks.iter_mut().map(|(_, batch)| batch);
+    match ctx.behaviour() {
+        Behaviour::Copier => own.into_iter().chain(marked).for_each(|one| one.replace(guess)),
+        Behaviour::MarkGuesser => marked.for_each(|batch| batch.replace(guess)),
+        Behaviour::HalfScorer => own.into_iter().for_each(|batch| {
+            let half = batch.tasks.len() / 2;
+            batch.replace(
+                |task, miner, real| if task < half { real } else { guess(task, miner, real) },
+            );
+        }),
+        Behaviour::Ring => own.into_iter().chain(marked).for_each(|batch| batch.invent(&published)),
+        // In alternate epochs, the framer omits its marks of the victim to lower the victim's
+        // coverage, and inverts them to lower its agreement.
+        Behaviour::Framer { victim } if ctx.closing().get().is_multiple_of(2) => {
+            marks.retain(|(author, _)| *author != victim);
+        }
+        Behaviour::Framer { victim } => {
+            for (_, batch) in marks.iter_mut().filter(|(author, _)| *author == victim) {
+                batch.replace(|_, _, real| TOP_SCORE.saturating_sub(real));
+            }
+        }
+        _ => {}
+    }
+}
 
-    /// For each miner, the median of the validators' averages in the ledger.
-    fn published_scores(&self) -> BTreeMap<Uid, u8> {
-        let records =
-            self.state.participants().filter_map(|(uid, _)| self.state.marking_record(uid));
-        let mut all: BTreeMap<Uid, Vec<u32>> = BTreeMap::new();
-        for (miner, average) in records.flat_map(|record| &record.averages) {
-            all.entry(*miner).or_default().push(*average);
-        }
-        let median = |(miner, mut averages): (Uid, Vec<u32>)| {
-            averages.sort_unstable();
-            Some((miner, quantize((averages.get(averages.len() / 2)? / 1_000).into())))
-        };
-        all.into_iter().filter_map(median).collect()
+/// For each miner, the median of the validators' averages in the ledger.
+fn published_scores(ctx: &Context) -> BTreeMap<Uid, u8> {
+    let records = ctx.state().participants().filter_map(|(uid, _)| ctx.state().marking_record(uid));
+    let mut all: BTreeMap<Uid, Vec<u32>> = BTreeMap::new();
+    for (miner, average) in records.flat_map(|record| &record.averages) {
+        all.entry(*miner).or_default().push(*average);
     }
+    let median = |(miner, mut averages): (Uid, Vec<u32>)| {
+        averages.sort_unstable();
+        Some((miner, quantize((averages.get(averages.len() / 2)? / 1_000).into())))
+    };
+    all.into_iter().filter_map(median).collect()
 }

@@ -1,0 +1,138 @@
+//! Signs this node's inclusion list, and collects those of the other members.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use ganglion_consensus::agreement::{Step, Watermark, inclusion};
+use ganglion_consensus::ledger::select;
+use ganglion_types::injected::{self, Bug};
+use ganglion_types::{AgreementMessage, Body, InclusionList, Item, ItemId, ListBody};
+
+use super::kept::list_record;
+use super::voting::SlashingProtection;
+use super::{Close, LISTS_EACH};
+use crate::context::Context;
+use crate::effect::{Effect, Report};
+use crate::exchange::fetch::Want;
+use crate::exchange::pool::Pool;
+use crate::exchange::reconciliation::Differences;
+
+impl Close {
+    pub(crate) const fn has_own_list(&self) -> bool {
+        self.own_list
+    }
+
+    /// Signs, logs and broadcasts this node's list, if it is a member that may sign and has none.
+    pub(crate) fn sign_list(
+        &mut self,
+        ctx: &mut Context,
+        pool: &Pool,
+        signing: &SlashingProtection,
+        reconciliation: &mut Differences,
+    ) {
+        let Some(me) = ctx.me().filter(|me| ctx.committee().stake_of(me).is_some()) else { return };
+        if !signing.may_sign(ctx) || self.own_list {
+            return;
+        }
+        let held: Vec<Item> = pool.iter().cloned().collect();
+        let Some(body) = ListBody::new(select(ctx.state(), &held)) else { return };
+        let list = InclusionList {
+            signer: me,
+            epoch: ctx.closing(),
+            time: ctx.now().wall,
+            body: body.digest(),
+            count: u32::try_from(body.ids().len()).unwrap_or(u32::MAX),
+        };
+        let Some(key) = ctx.key() else { return };
+        let item = Item::sign(ctx.subnet(), Body::InclusionList(list), key);
+        for id in body.ids() {
+            self.keep_item(ctx, pool, signing, id);
+        }
+        ctx.send(Effect::Log(list_record(&item, &body)));
+        let watermark = list_watermark(ctx);
+        ctx.send(Effect::Sync(watermark));
+        self.own_list(ctx, reconciliation, item, body);
+    }
+
+    /// Stores and broadcasts this node's inclusion list, whether newly signed or recovered from the
+    /// log.
+    pub(super) fn own_list(
+        &mut self,
+        ctx: &mut Context,
+        reconciliation: &mut Differences,
+        item: Item,
+        body: ListBody,
+    ) {
+        self.own_list = true;
+        self.take_list(ctx, &item);
+        self.hold_body(body);
+        self.broadcast(ctx, reconciliation, AgreementMessage::List(item));
+    }
+
+    /// Stores a member's authenticated inclusion list. A third list from the same member is stored
+    /// only if a pending proposal cites it; without this exception, a node that has two other lists
+    /// could never validate that proposal.
+    pub(crate) fn take_list(&mut self, ctx: &mut Context, item: &Item) {
+        let id = item.id();
+        let cited = self.judging.iter().any(|one| one.cut.lists.contains(&id));
+        self.hold_list(ctx, item, cited);
+    }
+
+    pub(super) fn hold_list(&mut self, ctx: &mut Context, item: &Item, cited: bool) {
+        let Body::InclusionList(list) = item.body() else { return };
+        let id = item.id();
+        // A list that this node signed before a restart may arrive from a peer before the log is
+        // replayed.
+        if self.lists.contains_key(&id) {
+            return;
+        }
+        let same = self.lists.values().filter(|(held, _)| held.signer == list.signer);
+        match same.count() {
+            0 => {
+                self.first.insert(list.signer, id);
+            }
+            held if held < LISTS_EACH => {
+                self.second.insert(id);
+                let note =
+                    format!("{} signed two inclusion lists for epoch {}", list.signer, list.epoch);
+                ctx.report(Report::Odd(note));
+            }
+            _ if cited && !injected::is(Bug::ThirdListRefused) => {}
+            _ => return,
+        }
+        self.hold(list, item);
+        self.fetch.found(&Want::Item(id));
+    }
+
+    /// Records the time at which lists from more than 1/3 of stake have arrived. Returns true only
+    /// on the call that records it.
+    pub(crate) fn note_third(&mut self, ctx: &Context) -> bool {
+        let seen = self.stake_seen(ctx.committee());
+        let is_reached = self.third_at.is_none() && ctx.committee().exceeds_third(seen);
+        if is_reached {
+            self.third_at = Some(ctx.now().mono);
+        }
+        is_reached
+    }
+
+    /// Returns the ids that appear in the lists of more than 1/3 of stake.
+    pub(super) fn listed_by_a_third(&mut self, ctx: &Context) -> Arc<BTreeSet<ItemId>> {
+        let cached = self.demanded.take();
+        let named = cached
+            .unwrap_or_else(|| Arc::new(inclusion::mandatory(ctx.committee(), &self.complete())));
+        self.demanded = Some(Arc::clone(&named));
+        named
+    }
+}
+
+/// Returns the watermark for signing an inclusion list, which records that this node has begun
+/// to sign at the current height.
+fn list_watermark(ctx: &Context) -> Watermark {
+    Watermark {
+        epoch: ctx.closing(),
+        round: ganglion_types::Round::new(0),
+        step: Step::Propose,
+        locked: None,
+        valid: None,
+    }
+}

@@ -1,0 +1,330 @@
+//! Drives agreement on the open epoch: receives its messages and performs the engine's outputs.
+//!
+//! Any call that reaches `run_engine` can decide the epoch and replace `self.close`, so callers
+//! that continue afterwards compare the epoch first.
+
+use std::sync::Arc;
+
+use ganglion_consensus::agreement::{Ignored, Output, Received, Timer as EngineTimer};
+use ganglion_types::injected::{self, Bug};
+use ganglion_types::{AgreementMessage, Canonical as _, Digest, Hotkey, limits, proto};
+
+use super::Participant;
+use crate::close::{
+    EngineResult, encoded_digest, engine_record, kind_of, message_digest, rejection_of,
+};
+use crate::effect::{Effect, Halt, Phase, Report, Spoken, Timer, Verdict};
+use crate::exchange::arrival::EarlyMessage;
+use crate::exchange::intake::Rejection;
+use crate::input::{Channel, GossipToken};
+
+impl Participant {
+    pub(super) fn on_agreement_gossip(&mut self, from: Hotkey, token: GossipToken, bytes: Vec<u8>) {
+        let decoded = AgreementMessage::from_bytes(&bytes, limits::AGREEMENT_BYTES);
+        let kind = decoded.as_ref().ok().map(kind_of);
+        let result = match decoded {
+            Ok(message) => self.on_agreement_message(from, message, |_| encoded_digest(&bytes)),
+            Err(error) => Err(Rejection::from(&error)),
+        };
+        self.ctx.report(Report::Item { kind, rejected: result.err() });
+        let verdict = match result {
+            Ok(digest) => {
+                self.reconciliation.came_by_gossip(*digest.as_bytes(), self.ctx.now().mono);
+                Verdict::Accept
+            }
+            Err(Rejection::Early)
+                if self.inbox.keep_early(EarlyMessage {
+                    from,
+                    token,
+                    channel: Channel::Agreement,
+                    bytes,
+                }) =>
+            {
+                return;
+            }
+            Err(Rejection::Stale) if injected::is(Bug::LateBlamed) => Verdict::Reject,
+            Err(rejection) => rejection.verdict(),
+        };
+        self.ctx.send(Effect::Verdict(token, verdict));
+    }
+
+    pub(super) fn on_push(&mut self, from: Hotkey, pushed: proto::PushRequest) {
+        for message in pushed.messages.into_iter().take(limits::PUSH_MESSAGES) {
+            let Ok(message) = AgreementMessage::from_proto(message) else {
+                self.ctx.send(Effect::Penalize(from, Rejection::Malformed));
+                return;
+            };
+            let kind = Some(kind_of(&message));
+            let result = self.on_agreement_message(from, message, message_digest);
+            self.ctx.report(Report::Item { kind, rejected: result.err() });
+            if let Err(rejection) = result
+                && rejection.blames_sender()
+            {
+                self.ctx.send(Effect::Penalize(from, rejection));
+                return;
+            }
+        }
+    }
+
+    /// Runs the arrival checks on an agreement message, processes it and returns its digest. `hash`
+    /// is called only if the cheaper checks pass and no identical message is buffered.
+    pub(super) fn on_agreement_message(
+        &mut self,
+        from: Hotkey,
+        message: AgreementMessage,
+        hash: impl FnOnce(&AgreementMessage) -> Digest,
+    ) -> Result<Digest, Rejection> {
+        let step = Spoken::of(&message);
+        let result = self.take_agreement_message(from, message, hash);
+        self.ctx.report(Report::Heard { step, rejected: result.err() });
+        result
+    }
+
+    fn take_agreement_message(
+        &mut self,
+        from: Hotkey,
+        message: AgreementMessage,
+        hash: impl FnOnce(&AgreementMessage) -> Digest,
+    ) -> Result<Digest, Rejection> {
+        let digest = self.close.check_message(&self.ctx, &message, hash)?;
+        if !self.inbox.peer_rate(&self.ctx, from) {
+            return Err(Rejection::PeerRate);
+        }
+        let message = Arc::new(message);
+        match message.as_ref() {
+            AgreementMessage::List(item) => {
+                if !self.ctx.verify(item) {
+                    return Err(Rejection::BadSignature);
+                }
+                self.close.buffer(digest, &message);
+                self.close.check_twin(&mut self.ctx, &mut self.signing, item, &digest);
+                self.close.take_list(&mut self.ctx, item);
+                self.pursue_agreement();
+            }
+            _ => self.feed_engine(digest, &message)?,
+        }
+        Ok(digest)
+    }
+
+    pub(super) fn on_deadline(&mut self) {
+        if self.close.is_past_deadline() {
+            return;
+        }
+        self.close.pass_deadline();
+        self.ctx.send(Effect::CancelTimer(Timer::Deadline));
+        self.ctx.report_phase(Phase::Lists);
+        self.close.sign_list(&mut self.ctx, &self.pool, &self.signing, &mut self.reconciliation);
+        let again = self.ctx.now().mono.saturating_add(self.ctx.schedule().resend);
+        self.ctx.set_timer(Timer::Resend, again);
+        self.pursue_agreement();
+    }
+
+    pub(super) fn on_grace(&mut self) {
+        self.close.end_grace();
+        self.pursue_agreement();
+    }
+
+    /// Advances agreement as far as the available lists, bodies and items allow.
+    pub(super) fn pursue_agreement(&mut self) {
+        if self.close.is_idle() {
+            return;
+        }
+        if self.close.note_third(&self.ctx) && !self.close.is_past_deadline() {
+            // More than 1/3 of stake has reached its deadline, so this node closes its window too.
+            self.on_deadline();
+            return;
+        }
+        self.close.fetch_listed(&mut self.ctx, &self.pool);
+        if self.close.poll_start(&mut self.ctx) {
+            self.start_engine(&[]);
+        }
+        self.try_build();
+        self.try_judge();
+    }
+
+    fn start_engine(&mut self, log: &[Vec<u8>]) {
+        let outputs = self.close.create_engine(&mut self.ctx, &self.signing, log);
+        self.run_engine(outputs);
+        let epoch = self.close.epoch();
+        for (digest, message) in self.close.messages().by_round() {
+            if self.close.epoch() != epoch {
+                return;
+            }
+            if !self.close.prepare_replay(&digest, &message) {
+                continue;
+            }
+            // The message was verified on arrival, so it does not matter if the engine ignores it.
+            let _ = self.give_engine(message.as_ref().clone());
+        }
+    }
+
+    /// Resumes agreement once this node may sign, possibly in the middle of a height. Replays the
+    /// previous process's log, resends its messages and continues from there.
+    pub(super) fn resume_agreement(&mut self) {
+        if !self.signing.may_sign(&self.ctx) {
+            return;
+        }
+        let Some(records) = self.close.replay_log(&mut self.ctx, &mut self.reconciliation) else {
+            return self.unreadable_log();
+        };
+        let had_said = self.close.has_own_list() || !records.is_empty();
+        if !had_said && self.close.is_past_deadline() {
+            self.close.sign_list(
+                &mut self.ctx,
+                &self.pool,
+                &self.signing,
+                &mut self.reconciliation,
+            );
+        }
+        // Restart a mute engine as a voting one. If there is a log, the engine must be started
+        // here: started from the available lists alone, it would not know what it has already
+        // signed.
+        let follows = self.close.stop_engine();
+        let epoch = self.close.epoch();
+        if follows || !records.is_empty() {
+            self.start_engine(&records);
+        }
+        // Replaying the log may have decided the epoch, and the next epoch has its own deadline.
+        if self.close.epoch() != epoch {
+            return;
+        }
+        if had_said {
+            // The previous process had already reached this epoch's deadline.
+            self.on_deadline();
+        }
+        self.pursue_agreement();
+    }
+
+    fn unreadable_log(&mut self) {
+        let reason = "an entry of the agreement log cannot be read".into();
+        self.ctx.halt(Halt::Agreement { epoch: self.close.epoch(), reason });
+    }
+
+    /// Passes a new message to the engine. If the engine has not started yet, verifies the message
+    /// and buffers it for later.
+    fn feed_engine(
+        &mut self,
+        digest: Digest,
+        message: &Arc<AgreementMessage>,
+    ) -> Result<(), Rejection> {
+        if !self.close.has_engine() {
+            if !self.close.verify_message(&mut self.ctx, message) {
+                return Err(Rejection::BadSignature);
+            }
+            self.close.buffer(digest, message);
+            self.pursue_agreement();
+            return Ok(());
+        }
+        let epoch = self.close.epoch();
+        self.give_engine(message.as_ref().clone())?;
+        // The message may have decided the epoch, and must not enter the next epoch's buffer.
+        if self.close.epoch() == epoch {
+            self.close.buffer(digest, message);
+        }
+        Ok(())
+    }
+
+    fn give_engine(&mut self, message: AgreementMessage) -> Result<(), Rejection> {
+        let Some(received) = self.close.receive(message) else { return Ok(()) };
+        match received {
+            Ok(Received::Accepted(outputs)) => {
+                self.run_engine(Ok(outputs));
+                Ok(())
+            }
+            Ok(Received::Ignored(reason)) => {
+                if reason == Ignored::OwnKey {
+                    self.signing.own_key_seen(
+                        &mut self.ctx,
+                        self.close.epoch(),
+                        self.close.has_recovered_log(),
+                    );
+                }
+                Err(rejection_of(&reason))
+            }
+            Err(error) => {
+                self.run_engine(Err(error));
+                Ok(())
+            }
+        }
+    }
+
+    pub(super) fn on_engine_timer(&mut self, timer: EngineTimer) {
+        if let Some(outputs) = self.close.timeout(&mut self.ctx, timer) {
+            self.run_engine(outputs);
+        }
+    }
+
+    /// Proposes a cut if it is this node's turn and the cut can be built.
+    fn try_build(&mut self) {
+        if let Some((round, cut)) = self.close.build_cut(&mut self.ctx, &self.pool)
+            && let Some(outputs) =
+                self.close.propose(&mut self.ctx, &self.pool, &self.signing, round, cut)
+        {
+            self.run_engine(outputs);
+        }
+    }
+
+    /// Validates every pending proposal whose lists, bodies and items have all arrived.
+    fn try_judge(&mut self) {
+        let pending = self.close.take_pending();
+        let epoch = self.close.epoch();
+        for proposal in pending {
+            if self.close.epoch() != epoch {
+                return;
+            }
+            if let Some(outputs) =
+                self.close.judge_pending(&mut self.ctx, &self.pool, &self.signing, proposal)
+            {
+                self.run_engine(outputs);
+            }
+        }
+    }
+
+    fn run_engine(&mut self, outputs: EngineResult) {
+        let outputs = match outputs {
+            Ok(outputs) => outputs,
+            Err(error) => {
+                let reason = error.to_string();
+                return self.ctx.halt(Halt::Agreement { epoch: self.close.epoch(), reason });
+            }
+        };
+        let epoch = self.close.epoch();
+        for output in outputs {
+            match output {
+                Output::Log(record) => self.ctx.send(Effect::Log(engine_record(record))),
+                Output::Sync(watermark) => self.ctx.send(Effect::Sync(watermark)),
+                Output::Send(message) => {
+                    self.close.broadcast(&mut self.ctx, &mut self.reconciliation, message)
+                }
+                Output::Resend(message) => self.close.send_again(message),
+                Output::Schedule(timer, after) => {
+                    let after = u64::try_from(after.as_millis()).unwrap_or(u64::MAX);
+                    self.ctx
+                        .set_timer(Timer::Engine(timer), self.ctx.now().mono.saturating_add(after));
+                }
+                Output::Cancel(timer) => self.ctx.send(Effect::CancelTimer(Timer::Engine(timer))),
+                Output::CancelAll => self.ctx.send(Effect::CancelEngineTimers),
+                Output::RoundStarted { round, proposer, .. } => {
+                    self.close.round_begins(&self.ctx, &mut self.reconciliation, round);
+                    self.ctx.report(Report::Round { epoch, round: round.get(), proposer });
+                }
+                Output::Build { round } => self.close.request_cut(round),
+                Output::Judge(proposal) => self.close.judge_later(*proposal),
+                Output::Decided(decision) => return self.decided(*decision),
+                Output::Misbehaviour(_) if injected::is(Bug::EquivocatorSpared) => {}
+                Output::Misbehaviour(pairs) => {
+                    for pair in &pairs {
+                        self.evidence.prove_equivocation(
+                            &mut self.ctx,
+                            &mut self.pool,
+                            &self.close,
+                            pair,
+                        );
+                    }
+                }
+            }
+        }
+        self.try_build();
+        self.try_judge();
+    }
+}

@@ -1,0 +1,182 @@
+//! Starts the participant, opens windows, and moves every role to the next epoch.
+
+use std::sync::Arc;
+
+use ganglion_consensus::agreement::Decision;
+use ganglion_consensus::ledger::Executed;
+use ganglion_types::injected::{self, Bug};
+use ganglion_types::{Certificate, Cut, Epoch, EpochBundle, Item};
+
+use super::Participant;
+use crate::behaviour::take_damage;
+use crate::catch_up::divergence::{Decided, differing_root};
+use crate::catch_up::sync::schedule_status;
+use crate::close::Close;
+use crate::close::voting::{Recovered, is_cut_off};
+use crate::effect::{Certified, Commit, Effect, Phase, Report, Timer};
+use crate::input::Job;
+use crate::round::tasks::Round;
+use crate::round::{Validator, feedback};
+
+impl Participant {
+    pub(super) fn on_started(&mut self) {
+        let genesis = self.ctx.manifest().genesis_time;
+        let (now, length) = (self.ctx.now(), self.ctx.schedule().epoch);
+        let since = now.wall.saturating_sub(genesis);
+        self.close.restore_kept(&mut self.ctx, &mut self.pool);
+        self.signing.begin_voting(&mut self.ctx);
+        let at_genesis = self.ctx.state().epoch() == Epoch::GENESIS;
+        if at_genesis && now.wall < genesis {
+            let opens = now.mono.saturating_add(genesis.saturating_sub(now.wall));
+            self.ctx.set_window(self.ctx.window_start(), opens.saturating_add(length));
+            self.ctx.set_timer(Timer::Genesis, opens);
+            self.ctx.report_phase(Phase::Waiting);
+        } else if at_genesis && since < length {
+            let opened = now.mono.saturating_sub(since);
+            self.open_window(opened, opened.saturating_add(length));
+        } else {
+            self.open_window(now.mono, self.ctx.schedule().next_deadline(None, now.mono));
+        }
+        // Also resume at the first height. It has no listening period, but the previous process may
+        // have left a log whose votes are binding.
+        let first = self.ctx.state().epoch() == Epoch::GENESIS;
+        if !(first && injected::is(Bug::FirstHeightNotResumed)) {
+            self.resume_agreement();
+        }
+        schedule_status(&mut self.ctx);
+        self.reconciliation.schedule_exchange(&mut self.ctx);
+    }
+
+    pub(super) fn on_listen_over(&mut self) {
+        let Some(wait) = self.signing.listening_time(&self.ctx) else { return };
+        // A node without peers, or one that is still syncing, cannot see messages signed with its
+        // key at the open height, so it must keep waiting.
+        self.sync.count_present();
+        let behind = !self.ctx.saw_last() && self.sync.is_behind(self.ctx.state().epoch());
+        if is_cut_off(&self.ctx) || (self.signing.is_unsure() && behind) {
+            return self.ctx.set_timer(Timer::Listen, self.ctx.now().mono.saturating_add(wait));
+        }
+        self.signing.begin_signing(&mut self.ctx);
+        self.resume_agreement();
+        if self.ctx.phase() == Phase::Window {
+            self.as_validator(Validator::start_round);
+        }
+    }
+
+    /// Opens the task window of the epoch being closed.
+    pub(super) fn open_window(&mut self, opened: u64, deadline: u64) {
+        take_damage(&mut self.ctx);
+        self.ctx.set_window(opened, deadline);
+        self.round = Round::with_batch_size(self.ctx.manifest().task.batch_size);
+        self.ctx.report_phase(Phase::Window);
+        self.ctx.set_timer(Timer::Deadline, deadline);
+        self.as_validator(Validator::on_window_opened);
+        self.as_validator(Validator::start_round);
+        self.replay_early();
+    }
+
+    /// Drops the agreement state of the epoch that was just applied, and starts that of the next.
+    fn begin_height(&mut self) {
+        let closing = self.ctx.closing();
+        self.ctx.send(Effect::CancelEngineTimers);
+        for timer in [Timer::Grace, Timer::Resend, Timer::Fetch] {
+            self.ctx.send(Effect::CancelTimer(timer));
+        }
+        // Whatever its role, a node that was mute must start the new height's log to get a valid
+        // watermark again.
+        let was_signing = self.signing.may_sign(&self.ctx);
+        self.signing.epoch_passed(&mut self.ctx, closing);
+        let needs_log =
+            !was_signing || !self.signing.may_sign(&self.ctx) || self.signing.keeps_log(&self.ctx);
+        if needs_log && !self.signing.is_unsure() {
+            self.ctx.send(Effect::ResetLog(closing));
+        }
+        self.close = Close::new(closing, &mut Recovered::default());
+        self.reconciliation.epoch_passed();
+    }
+
+    /// Handles the engine's decision by executing and storing the epoch.
+    pub(super) fn decided(&mut self, decision: Decision) {
+        let Decision { cut, certificate } = decision;
+        // A node that never validated the cut (it voted nil, or is an observer) may lack items. It
+        // then fetches the certified epoch from a peer, as if it had been offline.
+        let executed = self.close.execute_ids(&mut self.ctx, &self.pool, &cut.items, cut.time);
+        let Some((items, executed)) = self.close.items(&self.pool, &cut.items).zip(executed) else {
+            let status = self.status();
+            return self.ctx.ask_all_statuses(&status);
+        };
+        if differing_root(&cut, &executed.roots).is_some() {
+            return self.divergence.diverged(&mut self.ctx, &cut, &executed);
+        }
+        // Drop the cache's reference, so that the state below is moved instead of cloned.
+        self.close.clear_executions();
+        self.commit_epoch(cut, certificate, items, Arc::unwrap_or_clone(executed), false);
+    }
+
+    /// Stores a decided epoch and opens the next one. `executed` is our own execution of the cut.
+    pub(super) fn commit_epoch(
+        &mut self,
+        cut: Cut,
+        certificate: Certificate,
+        items: Vec<Item>,
+        executed: Executed,
+        fetched: bool,
+    ) {
+        let id = cut.id();
+        let (result, receipts) = (executed.result.clone(), executed.receipts.clone());
+        let weights = executed.weights.clone();
+        let state = executed.into_state(id);
+        // Save the scores before the epoch: after a restart, the state alone would not show a
+        // hotkey swap in an external registry.
+        self.validator.on_cut(&mut self.ctx, &state, &items);
+        let rows = state.changed_rows(self.ctx.state());
+        let latency_ms =
+            (!fetched).then(|| self.ctx.now().mono.saturating_sub(self.ctx.deadline()));
+        let stake_seen =
+            (self.close.stake_seen(self.ctx.committee()), self.ctx.committee().total_stake());
+        let settled = cut.items.clone();
+        let lists_held = self.close.third_received_at();
+        let (time, witnessed) = (cut.time, !fetched || lists_held.is_some());
+        let feedback = feedback(&self.ctx, &result);
+        let (shared, meaning) = (Arc::new(state.clone()), Arc::new(result.clone()));
+        let report = Report::Certified(Box::new(Certified {
+            cut: cut.clone(),
+            id,
+            certificate: certificate.clone(),
+            latency_ms,
+            stake_seen,
+            state: Arc::clone(&shared),
+            result: Arc::clone(&meaning),
+            receipts: receipts.clone(),
+        }));
+        let decided = Decided {
+            cut: cut.clone(),
+            certificate: certificate.clone(),
+            committee: self.ctx.committee().clone(),
+        };
+        self.divergence.decided(decided, Arc::clone(&shared), meaning);
+        let bundle = EpochBundle { cut, certificate, items };
+        self.ctx.send(Effect::Commit(Box::new(Commit {
+            bundle,
+            id,
+            rows,
+            result,
+            receipts,
+            weights,
+            state: shared,
+        })));
+        self.ctx.report(report);
+        self.ctx.advance(state, time, witnessed);
+        self.begin_height();
+        self.pool.settle(&settled, self.ctx.state());
+        self.evidence.retry_evidence(&mut self.ctx, &mut self.pool, &self.close);
+        // A node that is keeping up opens the next window even if a peer claims a later epoch.
+        if self.ctx.saw_last() || !self.sync.is_behind(self.ctx.state().epoch()) {
+            if let Some(feedback) = feedback {
+                self.ctx.send(Effect::Work(Job::Feedback(Box::new(feedback))));
+            }
+            let deadline = self.ctx.schedule().next_deadline(lists_held, self.ctx.now().mono);
+            self.open_window(self.ctx.now().mono, deadline);
+        }
+    }
+}

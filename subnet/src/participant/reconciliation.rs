@@ -1,0 +1,148 @@
+//! Handles the messages of a reconciliation, whose objects take the same path as gossip.
+
+use ganglion_types::{AgreementMessage, Canonical as _, Digest, Hotkey, Item, limits, proto};
+
+use super::Participant;
+use crate::close::{encoded_digest, kind_of};
+use crate::effect::{Effect, Report};
+use crate::exchange::arrival::decode_item;
+use crate::exchange::intake::{self, Rejection};
+use crate::exchange::reconciliation::{Id, LocalObjects, Parcel};
+use crate::input::Channel;
+
+/// Whether received data was requested. New objects that arrive unrequested are gossiped onwards.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Came {
+    Unasked,
+    Wanted,
+}
+
+impl Participant {
+    pub(super) fn on_differences_request(
+        &mut self,
+        from: Hotkey,
+        request: &proto::DifferencesRequest,
+    ) -> proto::response::Response {
+        let (own, _) = self.ctx.head();
+        let same = request.mine.as_ref().is_some_and(|mine| mine.epoch == own.get());
+        if let Some(mine) = &request.mine {
+            self.sync.on_status(&mut self.ctx, &self.divergence, from, mine);
+        }
+        let sections = if same {
+            self.reconciliation.differing_sections(
+                &LocalObjects::new(&self.pool, &self.round, &self.close),
+                request,
+            )
+        } else {
+            Vec::new()
+        };
+        let status = Some(self.status());
+        proto::response::Response::Differences(proto::Differences { status, sections })
+    }
+
+    pub(super) fn on_reconciliation_request(
+        &mut self,
+        from: Hotkey,
+        request: proto::TradeRequest,
+    ) -> proto::response::Response {
+        let mut parcel = Parcel::default();
+        if request.epoch == self.ctx.closing().get() {
+            parcel = self.reconciliation.serve(
+                &self.ctx,
+                &LocalObjects::new(&self.pool, &self.round, &self.close),
+                from,
+                &request.wanted,
+            );
+            self.take_parcel(from, request.items, request.messages, Came::Unasked);
+        }
+        let status = Some(self.status());
+        let Parcel { items, messages, .. } = parcel;
+        proto::response::Response::Trade(proto::Trade { status, items, messages })
+    }
+
+    pub(super) fn on_differences(
+        &mut self,
+        from: Hotkey,
+        after: Digest,
+        answer: proto::Differences,
+    ) {
+        let Some(status) = &answer.status else { return };
+        self.sync.on_status(&mut self.ctx, &self.divergence, from, status);
+        self.reconciliation.reconcile(
+            &mut self.ctx,
+            &LocalObjects::new(&self.pool, &self.round, &self.close),
+            from,
+            after,
+            status.epoch,
+            answer.sections,
+        );
+    }
+
+    pub(super) fn on_reconciliation(&mut self, from: Hotkey, trade: proto::Trade) {
+        if let Some(status) = &trade.status {
+            self.sync.on_status(&mut self.ctx, &self.divergence, from, status);
+        }
+        self.take_parcel(from, trade.items, trade.messages, Came::Wanted);
+    }
+
+    /// Runs the arrival checks on all received items and messages, as if they had come by gossip.
+    fn take_parcel(
+        &mut self,
+        from: Hotkey,
+        items: Vec<proto::Item>,
+        messages: Vec<proto::AgreementMessage>,
+        came: Came,
+    ) {
+        for item in items.into_iter().take(limits::REQUEST_IDS) {
+            let Some(item) = decode_item(&self.ctx, item) else {
+                return self.ctx.send(Effect::Penalize(from, Rejection::Malformed));
+            };
+            let (id, kind) = (*item.id().as_bytes(), item.kind());
+            let result = self.take_traded_item(from, item, came);
+            self.ctx.report(Report::Item { kind: Some(kind), rejected: result.err() });
+            if !self.reconciliation.note_traded(&mut self.ctx, from, id, result) {
+                return;
+            }
+        }
+        for message in messages.into_iter().take(limits::PUSH_MESSAGES) {
+            let Ok(message) = AgreementMessage::from_proto(message) else {
+                return self.ctx.send(Effect::Penalize(from, Rejection::Malformed));
+            };
+            let (id, result) = self.take_traded_message(from, message, came);
+            if !self.reconciliation.note_traded(&mut self.ctx, from, id, result) {
+                return;
+            }
+        }
+    }
+
+    fn take_traded_item(&mut self, from: Hotkey, item: Item, came: Came) -> Result<(), Rejection> {
+        let bytes = item.to_bytes();
+        let channel = intake::channel_of(item.kind()).ok_or(Rejection::WrongKind)?;
+        intake::check_form(&item, bytes.len(), &self.ctx.subnet(), channel)?;
+        // Round items are large, and gossiping one sends it to every peer. Unless it comes from its
+        // author, gossip has most likely carried it to them already.
+        let is_news = item.kind().is_cut_kind() || item.body().signer() == from.as_bytes();
+        self.check_item(Some(from), item)?;
+        if came == Came::Unasked && is_news {
+            self.ctx.send(Effect::Forward(channel, bytes));
+        }
+        Ok(())
+    }
+
+    fn take_traded_message(
+        &mut self,
+        from: Hotkey,
+        message: AgreementMessage,
+        came: Came,
+    ) -> (Id, Result<(), Rejection>) {
+        let bytes = message.to_bytes();
+        let digest = encoded_digest(&bytes);
+        let kind = Some(kind_of(&message));
+        let result = self.on_agreement_message(from, message, |_| digest).map(drop);
+        self.ctx.report(Report::Item { kind, rejected: result.err() });
+        if result.is_ok() && came == Came::Unasked {
+            self.ctx.send(Effect::Forward(Channel::Agreement, bytes));
+        }
+        (*digest.as_bytes(), result)
+    }
+}

@@ -1,0 +1,153 @@
+//! Answers peers' requests from memory or forwards them to the store, and routes their responses.
+
+use ganglion_types::{Hotkey, proto};
+
+use super::Participant;
+use crate::context::Asked;
+use crate::effect::Effect;
+use crate::input::{AnswerToken, AskId};
+
+/// The refusal code for a request that failed locally. Peers never send it (`docs/spec/network.md`,
+/// section 5).
+const OWN_FAULT: u32 = 0;
+
+impl Participant {
+    pub(super) fn on_request(&mut self, from: Hotkey, token: AnswerToken, request: proto::Request) {
+        use proto::request::Request;
+        use proto::response::Response;
+        let answer = match request.request {
+            Some(Request::Status(status)) => {
+                if let Some(mine) = status.mine {
+                    self.sync.on_status(&mut self.ctx, &self.divergence, from, &mine);
+                }
+                Response::Status(self.status())
+            }
+            Some(Request::Items(asked)) => match self.close.held_items(&self.pool, &asked) {
+                Some(items) => Response::Items(items),
+                None => {
+                    let request = Some(Request::Items(asked));
+                    return self
+                        .ctx
+                        .send(Effect::AnswerFromStore(token, proto::Request { request }));
+                }
+            },
+            Some(Request::ListBodies(asked)) => {
+                Response::ListBodies(self.close.held_bodies(&asked))
+            }
+            Some(Request::Epochs(asked)) => {
+                let request = Some(Request::Epochs(asked));
+                return self.ctx.send(Effect::AnswerFromStore(token, proto::Request { request }));
+            }
+            Some(stored @ (Request::Snapshots(_) | Request::Chunk(_) | Request::Cuts(_))) => {
+                let request = Some(stored);
+                return self.ctx.send(Effect::AnswerFromStore(token, proto::Request { request }));
+            }
+            Some(Request::Push(pushed)) => {
+                self.on_push(from, pushed);
+                // The status lets a peer that pushes messages for a decided epoch learn of the
+                // decision.
+                Response::Pushed(proto::Pushed { status: Some(self.status()) })
+            }
+            Some(Request::Stages(asked)) => {
+                self.divergence.stages_for_peer(&asked).map_or_else(not_kept, Response::Stages)
+            }
+            Some(Request::StageRows(asked)) => {
+                self.divergence.rows_for_peer(&asked).map_or_else(not_kept, Response::StageRows)
+            }
+            Some(Request::Forks(_)) => Response::Forks(self.divergence.forks_for_peer()),
+            Some(Request::Differences(asked)) => self.on_differences_request(from, &asked),
+            Some(Request::Trade(trade)) => self.on_reconciliation_request(from, trade),
+            _ => Response::Refused(proto::Refused { code: 1, reason: "not answered here".into() }),
+        };
+        let response = proto::Response { response: Some(answer) };
+        self.ctx.send(Effect::Answer(token, response));
+    }
+
+    /// Answers a request while frozen: existing data is still served, but no new data is accepted.
+    pub(super) fn answer_frozen(
+        &mut self,
+        from: Hotkey,
+        token: AnswerToken,
+        request: proto::Request,
+    ) {
+        use proto::request::Request;
+        use proto::response::Response;
+        let answer = match &request.request {
+            Some(
+                Request::Status(_)
+                | Request::Items(_)
+                | Request::ListBodies(_)
+                | Request::Epochs(_)
+                | Request::Stages(_)
+                | Request::StageRows(_)
+                | Request::Forks(_),
+            ) => return self.on_request(from, token, request),
+            Some(Request::Push(_)) => {
+                Response::Pushed(proto::Pushed { status: Some(self.status()) })
+            }
+            _ => Response::Refused(proto::Refused { code: 21, reason: "frozen: two cuts".into() }),
+        };
+        self.ctx.send(Effect::Answer(token, proto::Response { response: Some(answer) }));
+    }
+
+    pub(super) fn on_response(
+        &mut self,
+        id: AskId,
+        from: Hotkey,
+        response: Option<proto::Response>,
+    ) {
+        use proto::response::Response;
+        let Some(asked) = self.ctx.finish_request(id) else { return };
+        let answer = response.and_then(|response| response.response);
+        match (asked, answer) {
+            (Asked::Status, Some(Response::Status(status)))
+            | (Asked::Push, Some(Response::Pushed(proto::Pushed { status: Some(status) }))) => {
+                self.sync.on_status(&mut self.ctx, &self.divergence, from, &status);
+            }
+            (Asked::Items, Some(Response::Items(items))) => {
+                let is_valid = self.close.on_items(&mut self.ctx, &mut self.pool, from, items);
+                if is_valid {
+                    self.pursue_agreement();
+                }
+            }
+            (Asked::Bodies, Some(Response::ListBodies(bodies))) => {
+                let is_valid = self.close.on_bodies(&mut self.ctx, &self.pool, from, bodies);
+                if is_valid {
+                    self.pursue_agreement();
+                }
+            }
+            (Asked::Differences(after), Some(Response::Differences(told))) => {
+                self.reconciliation.answered(&from);
+                self.on_differences(from, after, told);
+            }
+            (Asked::Trade, Some(Response::Trade(trade))) => self.on_reconciliation(from, trade),
+            (Asked::Epochs(first), Some(Response::Epochs(epochs))) => {
+                self.on_epochs(from, first, epochs);
+            }
+            (Asked::Certificate, Some(Response::Epochs(epochs))) => {
+                self.divergence.on_certificate(&mut self.ctx, from, epochs);
+            }
+            (Asked::Forks, Some(Response::Forks(forks))) => {
+                self.divergence.on_forks(&mut self.ctx, forks)
+            }
+            // The request failed locally: there was no capacity for the response, or this node
+            // exceeded its request rate for that peer.
+            (Asked::Epochs(_), Some(Response::Refused(refused))) if refused.code == OWN_FAULT => {
+                self.sync.defer(&mut self.ctx, from);
+            }
+            (Asked::Epochs(_), _) => self.fetch_elsewhere(from),
+            // The request was refused or failed, or the response has the wrong type. The next timer
+            // asks another peer.
+            _ => {}
+        }
+        if matches!(asked, Asked::Certificate | Asked::Forks) && !self.divergence.is_stopping() {
+            // The peer could not be asked for epochs while this request was outstanding.
+            self.continue_sync();
+        }
+    }
+}
+
+fn not_kept() -> proto::response::Response {
+    let reason = "that epoch is not kept in memory here".into();
+    proto::response::Response::Refused(proto::Refused { code: 20, reason })
+}
