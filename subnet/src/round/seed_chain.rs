@@ -42,8 +42,17 @@ struct Position {
     distance: u64,
 }
 
+/// One of the hotkey's chains, to be searched for an element.
+#[derive(Debug)]
+struct Candidate {
+    /// The chain's period; `None` for a numbered chain.
+    period: Option<u64>,
+    chain: Chain,
+}
+
 impl Position {
-    fn find(element: &Digest, (period, chain): (Option<u64>, Chain)) -> Option<Self> {
+    fn find(element: &Digest, candidate: Candidate) -> Option<Self> {
+        let Candidate { period, chain } = candidate;
         Some(Self { distance: chain.distance(element)?, chain, period })
     }
 
@@ -134,15 +143,16 @@ impl SeedChains {
     /// be computed.
     fn locate(&self, ctx: &Context, member: &Member, last: Option<Position>) -> Option<Position> {
         let key = ctx.key()?;
-        let last = last.map(|last| (last.period, last.chain));
-        let newest = self.newest.clone().map(|(period, chain)| (Some(period), chain));
+        let last = last.map(|last| Candidate { period: last.period, chain: last.chain });
+        let newest =
+            self.newest.clone().map(|(period, chain)| Candidate { period: Some(period), chain });
         let period = member.seed_epoch.get() / PERIOD;
         let periods = [Some(period), period.checked_sub(1)].into_iter().flatten();
         let periods =
             periods.map(|period| (Some(period), seed::period_start(key, &ctx.subnet(), period)));
         let mut numbered = ctx.numbered_chains().iter().map(|start| (None, *start));
         let starts = numbered.next().into_iter().chain(periods).chain(numbered);
-        let walked = starts.map(|(period, start)| (period, Chain::new(&start)));
+        let walked = starts.map(|(period, start)| Candidate { period, chain: Chain::new(&start) });
         let mut chains = last.into_iter().chain(newest).chain(walked);
         chains.find_map(|chain| Position::find(&member.seed, chain))
     }

@@ -18,7 +18,7 @@ use ganglion_types::{
 };
 
 use self::cheats::{falsify, majority_scores};
-use self::scored::ScoredBatch;
+use self::scored::{ScoredAnswers, ScoredBatch};
 use self::target::{Stage, Target};
 use super::RoundEnv;
 use super::event::RoundEvent;
@@ -273,5 +273,5 @@ fn scored(
     let scores = voted.as_deref().unwrap_or(scores);
     let is_shared = !env.ctx.manifest().task.equal_answers_expected;
     let root = |miner: &Hotkey| env.round.opened_root(miner);
-    ScoredBatch::new(seed, tasks, (responses, scores), is_shared, root)
+    ScoredBatch::new(seed, tasks, ScoredAnswers { responses, scores }, is_shared, root)
 }

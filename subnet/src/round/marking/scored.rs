@@ -8,8 +8,13 @@ use ganglion_types::{Digest, Hotkey, Uid};
 use super::super::tasks::sharers;
 use crate::input::Response;
 
-/// The miners' answers, and each miner's scores by task.
-type Judged<'a> = (&'a [Response], &'a [(Hotkey, Vec<Option<i64>>)]);
+/// The miners' answers and the worker's scores for them.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ScoredAnswers<'a> {
+    pub(super) responses: &'a [Response],
+    /// Each miner's scores, by task.
+    pub(super) scores: &'a [(Hotkey, Vec<Option<i64>>)],
+}
 
 /// Scores of some tasks of one batch.
 #[derive(Debug)]
@@ -27,10 +32,11 @@ impl ScoredBatch {
     pub(super) fn new(
         seed: Digest,
         tasks: Vec<usize>,
-        (responses, scores): Judged<'_>,
+        answers: ScoredAnswers<'_>,
         is_shared: bool,
         root: impl Fn(&Hotkey) -> Option<Digest>,
     ) -> Self {
+        let ScoredAnswers { responses, scores } = answers;
         let scores: BTreeMap<_, _> = scores.iter().map(|(miner, each)| (miner, each)).collect();
         let sharers = is_shared.then(|| sharers(responses));
         let column = |response: &Response| {
@@ -94,9 +100,10 @@ mod tests {
         let responses = [response(1, [b"a", b"b", b"c"]), response(2, [b"a", b"", b"d"])];
         let scores =
             responses.each_ref().map(|one| (one.hotkey, vec![Some(1_000_000), Some(0), None]));
+        let answers = ScoredAnswers { responses: &responses, scores: &scores };
         let batch = |is_shared| {
             let root = |_: &Hotkey| Some(Digest::ZERO);
-            ScoredBatch::new(Digest::ZERO, vec![0, 1, 2], (&responses, &scores), is_shared, root)
+            ScoredBatch::new(Digest::ZERO, vec![0, 1, 2], answers, is_shared, root)
         };
         let miners = [1, 2, 3].map(Uid::new);
         let lines = batch(true).lines(&miners).unwrap();
