@@ -51,18 +51,18 @@ pub struct Decided {
 struct Recent {
     decided: Decided,
     /// The state after the epoch, and its result; `None` if a previous process decided the epoch.
-    meaning: Option<(Arc<State>, Arc<EpochResult>)>,
+    outcome: Option<(Arc<State>, Arc<EpochResult>)>,
     /// The epoch's stages and their digests, computed on first request.
-    apart: Option<Arc<Apart>>,
+    staged: Option<Arc<StagedEpoch>>,
 }
 
 #[derive(Debug)]
-struct Apart {
+struct StagedEpoch {
     stages: Vec<Stage>,
     digests: Vec<StageDigest>,
 }
 
-impl Apart {
+impl StagedEpoch {
     fn of(state: &State, result: &EpochResult) -> Arc<Self> {
         let stages = stages(state, result);
         Arc::new(Self { digests: digests(&stages), stages })
@@ -84,7 +84,7 @@ struct Inquiry {
     halt: Halt,
     epoch: Epoch,
     certified: Roots,
-    ours: Arc<Apart>,
+    ours: Arc<StagedEpoch>,
     asked: BTreeSet<AskId>,
     /// The stage being fetched: the peer, the request, the expected digest and the rows so far.
     fetching: Option<(Hotkey, AskId, StageDigest, Vec<StageRow>)>,
@@ -96,7 +96,7 @@ struct Inquiry {
 impl Divergence {
     /// Creates the state from the last decided epoch and the forks recovered at startup.
     pub(crate) fn new(last: Option<Decided>, forks: Vec<Fork>, frozen: bool) -> Self {
-        let recent = last.map(|decided| Recent { decided, meaning: None, apart: None });
+        let recent = last.map(|decided| Recent { decided, outcome: None, staged: None });
         let frozen = frozen || !forks.is_empty();
         let forks = forks.into_iter().map(|fork| (fork.first.0.epoch, fork)).collect();
         Self { recent: recent.into_iter().collect(), forks, frozen, inquiry: None }
@@ -111,16 +111,16 @@ impl Divergence {
         if self.recent.len() >= RECENT {
             self.recent.pop_front();
         }
-        self.recent.push_back(Recent { decided, meaning: Some((state, result)), apart: None });
+        self.recent.push_back(Recent { decided, outcome: Some((state, result)), staged: None });
     }
 
-    fn apart(&mut self, epoch: Epoch) -> Option<Arc<Apart>> {
+    fn staged(&mut self, epoch: Epoch) -> Option<Arc<StagedEpoch>> {
         let recent = self.recent.iter_mut().find(|one| one.decided.cut.epoch == epoch)?;
-        if recent.apart.is_none() {
-            let (state, result) = recent.meaning.as_ref()?;
-            recent.apart = Some(Apart::of(state, result));
+        if recent.staged.is_none() {
+            let (state, result) = recent.outcome.as_ref()?;
+            recent.staged = Some(StagedEpoch::of(state, result));
         }
-        recent.apart.clone()
+        recent.staged.clone()
     }
 
     /// Returns the latest epoch known to have two certified cuts, or 0 if there is none.
@@ -133,8 +133,8 @@ impl Divergence {
         &mut self,
         asked: &proto::StagesRequest,
     ) -> Option<proto::Stages> {
-        let apart = self.apart(Epoch::new(asked.epoch))?;
-        let stages = apart.digests.iter().take(limits::STAGES).map(|stage| proto::StageDigest {
+        let staged = self.staged(Epoch::new(asked.epoch))?;
+        let stages = staged.digests.iter().take(limits::STAGES).map(|stage| proto::StageDigest {
             number: stage.number,
             digest: stage.digest.as_bytes().to_vec(),
             rows: stage.rows,
@@ -147,8 +147,8 @@ impl Divergence {
         &mut self,
         asked: &proto::StageRowsRequest,
     ) -> Option<proto::StageRows> {
-        let apart = self.apart(Epoch::new(asked.epoch))?;
-        let stage = apart.stages.iter().find(|stage| stage.number == asked.stage)?;
+        let staged = self.staged(Epoch::new(asked.epoch))?;
+        let stage = staged.stages.iter().find(|stage| stage.number == asked.stage)?;
         let from = usize::try_from(asked.from).unwrap_or(usize::MAX);
         let mut bytes: usize = 0;
         let rows = stage.rows.iter().skip(from).take(limits::RESPONSE_ROWS).take_while(|row| {
@@ -197,20 +197,20 @@ impl Divergence {
     pub(crate) fn diverged(&mut self, ctx: &mut Context, cut: &Cut, executed: &Executed) {
         let Some((what, certified, own)) = differing_root(cut, &executed.roots) else { return };
         let detail = format!("certified {certified}, own {own}");
-        if let Some((last, ours)) = self.spoiled_state(ctx) {
+        if let Some((last, ours)) = self.corrupted_state(ctx) {
             let detail =
                 format!("{detail}, and the local state of epoch {} was modified", last.epoch);
             let halt = Halt::Diverged { epoch: cut.epoch, what, detail, difference: None };
             return self.inquire(ctx, halt, last.epoch, roots_in(&last), ours);
         }
         let halt = Halt::Diverged { epoch: cut.epoch, what, detail, difference: None };
-        let ours = Apart::of(executed.state(), &executed.result);
+        let ours = StagedEpoch::of(executed.state(), &executed.result);
         self.inquire(ctx, halt, cut.epoch, roots_in(cut), ours);
     }
 
     /// Returns the last cut and the stages of the local state, if that state no longer matches the
     /// cut's state root. Such a corruption is the cause of any later difference.
-    fn spoiled_state(&self, ctx: &Context) -> Option<(Cut, Arc<Apart>)> {
+    fn corrupted_state(&self, ctx: &Context) -> Option<(Cut, Arc<StagedEpoch>)> {
         let last = self.recent.back()?;
         let cut = last.decided.cut.clone();
         if cut.epoch != ctx.state().epoch() || ctx.state().root() == cut.state_root {
@@ -218,8 +218,8 @@ impl Divergence {
         }
         // The result is unknown if a previous process decided the epoch. A default is enough: the
         // result's stage comes after the state's stages, one of which differs.
-        let result = last.meaning.as_ref().map(|(_, result)| Arc::clone(result));
-        Some((cut, Apart::of(ctx.state(), &result.unwrap_or_default())))
+        let result = last.outcome.as_ref().map(|(_, result)| Arc::clone(result));
+        Some((cut, StagedEpoch::of(ctx.state(), &result.unwrap_or_default())))
     }
 
     /// Halts because a certified cut cannot be executed. If the local state is corrupted, first
@@ -232,7 +232,7 @@ impl Divergence {
         detail: String,
     ) {
         let halt = Halt::Diverged { epoch: cut.epoch, what, detail, difference: None };
-        match self.spoiled_state(ctx) {
+        match self.corrupted_state(ctx) {
             Some((last, ours)) => self.inquire(ctx, halt, last.epoch, roots_in(&last), ours),
             // The state is the certified one, so there is no row to look for.
             None => ctx.halt(halt),
@@ -245,7 +245,7 @@ impl Divergence {
         halt: Halt,
         epoch: Epoch,
         certified: Roots,
-        ours: Arc<Apart>,
+        ours: Arc<StagedEpoch>,
     ) {
         ctx.report(Report::Disagreed(Disagreement::Certified));
         let peers: Vec<Hotkey> = ctx.connected().iter().take(ASKED).copied().collect();
@@ -277,8 +277,8 @@ impl Divergence {
         let Some(inquiry) = &mut self.inquiry else { return };
         let answer = answer.and_then(|answer| answer.response);
         if inquiry.asked.remove(&id) {
-            if let Some(Response::Stages(told)) = answer
-                && let Some(stage) = inquiry.first_stage(&told)
+            if let Some(Response::Stages(remote)) = answer
+                && let Some(stage) = inquiry.first_stage(&remote)
             {
                 inquiry.others.push((from, stage));
             }
@@ -324,12 +324,17 @@ impl Divergence {
         }
     }
 
-    fn on_inquiry_rows(&mut self, ctx: &mut Context, from: Hotkey, told: Option<proto::StageRows>) {
+    fn on_inquiry_rows(
+        &mut self,
+        ctx: &mut Context,
+        from: Hotkey,
+        remote: Option<proto::StageRows>,
+    ) {
         let Some(inquiry) = &mut self.inquiry else { return };
         let Some((_, _, digest, mut rows)) = inquiry.fetching.take() else { return };
-        let told = told.map(|told| told.rows).unwrap_or_default();
+        let remote = remote.map(|remote| remote.rows).unwrap_or_default();
         let (before, limit) = (rows.len(), usize::try_from(digest.rows).unwrap_or(usize::MAX));
-        rows.extend(told.into_iter().map(|row| (row.key, row.value)).take(limit));
+        rows.extend(remote.into_iter().map(|row| (row.key, row.value)).take(limit));
         if rows.len() < limit && rows.len() > before {
             return self.ask_rows(ctx, from, digest, rows);
         }
@@ -439,8 +444,8 @@ impl Divergence {
 impl Inquiry {
     /// Returns the lowest-numbered stage whose digest differs from the local one. Returns `None` if
     /// the peer's digests do not hash to the certified roots, or if that stage has too many rows.
-    fn first_stage(&self, told: &proto::Stages) -> Option<StageDigest> {
-        let theirs = told.stages.iter().take(limits::STAGES).map(|stage| {
+    fn first_stage(&self, remote: &proto::Stages) -> Option<StageDigest> {
+        let theirs = remote.stages.iter().take(limits::STAGES).map(|stage| {
             let digest = Digest::from_slice(&stage.digest)?;
             Some(StageDigest { number: stage.number, digest, rows: stage.rows })
         });

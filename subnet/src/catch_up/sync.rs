@@ -16,21 +16,21 @@ use crate::exchange::arrival::{decode_epoch, defined_epoch};
 /// The sync state: the epochs that each peer claims, and the peers that are being asked for them.
 #[derive(Clone, Debug, Default)]
 pub struct Sync {
-    shown: BTreeMap<Hotkey, Shown>,
+    claims: BTreeMap<Hotkey, PeerClaim>,
     /// The last position assigned in the queue of peers to ask for epochs.
-    places: u64,
-    /// The value of `places` when a peer last delivered an epoch.
-    brought: u64,
+    last_position: u64,
+    /// The value of `last_position` when a peer last delivered an epoch.
+    delivered_position: u64,
     /// Peers that have failed a request for epochs since their last delivery. Entries survive a
     /// disconnect; otherwise a peer could clear its record by reconnecting.
-    in_vain: BTreeSet<Hotkey>,
+    failed_peers: BTreeSet<Hotkey>,
     /// The peer that epochs are being fetched from.
     fetching: Option<Hotkey>,
     /// Peers with an overdue request for epochs. Their late responses are still accepted.
     slow: BTreeSet<Hotkey>,
     /// The time at which an additional peer is asked, unless epochs arrive first.
-    patience: u64,
-    /// Whether a request for epochs failed locally, and is to be retried at the time in `patience`.
+    overdue_at: u64,
+    /// Whether a request for epochs failed locally, and is to be retried at `overdue_at`.
     is_deferred: bool,
     turn: usize,
     progress: Option<Progress>,
@@ -41,7 +41,7 @@ pub struct Sync {
 
 /// The range of epochs that a peer claims to have, and the peer's position in the sync queue.
 #[derive(Clone, Copy, Debug)]
-struct Shown {
+struct PeerClaim {
     /// The peer's last epoch.
     last: Epoch,
     /// The oldest epoch that the peer can serve.
@@ -67,11 +67,11 @@ struct Progress {
     /// participant's clock does not advance while it processes a response.
     before: u64,
     /// Whether this sync has been reported.
-    told: bool,
+    is_reported: bool,
 }
 
 /// Maximum number of peers whose claims are tracked, and also of peers recorded as failed.
-const SHOWN: usize = 1_024;
+const TRACKED_PEERS: usize = 1_024;
 /// Epochs asked for at once: one segment of the certificate log, and the most that a peer sends.
 const EPOCHS: u32 = 64;
 /// Epochs requested from an additional peer while another request is overdue. The number is small
@@ -82,9 +82,9 @@ const SLOW: usize = 3;
 
 impl Sync {
     /// Returns the connected peers that claim to be ahead of `own` and can serve the next epoch.
-    fn able(&self, own: Epoch) -> impl Iterator<Item = (&Hotkey, &Shown)> {
-        let shown = self.shown.iter();
-        shown.filter(move |(_, shown)| shown.last > own && shown.oldest <= own.next())
+    fn able(&self, own: Epoch) -> impl Iterator<Item = (&Hotkey, &PeerClaim)> {
+        let claims = self.claims.iter();
+        claims.filter(move |(_, claim)| claim.last > own && claim.oldest <= own.next())
     }
 
     /// Returns the highest-priority peer without an overdue request, and the epoch that it claims.
@@ -92,77 +92,77 @@ impl Sync {
     /// claim any epoch and use a fresh key each time.
     fn best(&self, own: Epoch) -> Option<(Hotkey, Epoch)> {
         let able = self.able(own).filter(|(peer, _)| !self.slow.contains(peer));
-        let best = able.min_by_key(|(_, shown)| shown.turn);
-        best.map(|(peer, shown)| (*peer, shown.last))
+        let best = able.min_by_key(|(_, claim)| claim.turn);
+        best.map(|(peer, claim)| (*peer, claim.last))
     }
 
     /// Returns the highest-priority peer that can serve the next epoch and has no large request
     /// outstanding.
     fn next(&self, ctx: &Context, own: Epoch) -> Option<Hotkey> {
-        let owing: BTreeSet<&Hotkey> = ctx.owing().collect();
-        let free = self.able(own).filter(|(peer, _)| !owing.contains(peer));
-        free.min_by_key(|(_, shown)| shown.turn).map(|(peer, _)| *peer)
+        let busy_peers: BTreeSet<&Hotkey> = ctx.busy_peers().collect();
+        let free = self.able(own).filter(|(peer, _)| !busy_peers.contains(peer));
+        free.min_by_key(|(_, claim)| claim.turn).map(|(peer, _)| *peer)
     }
 
     /// If no epoch has been delivered yet, makes the claims of all peers known so far count for
     /// `is_behind`.
     pub(crate) const fn count_present(&mut self) {
-        if self.brought == 0 {
-            self.brought = self.places;
+        if self.delivered_position == 0 {
+            self.delivered_position = self.last_position;
         }
     }
 
     /// Records the range of epochs that a peer claims to have.
-    fn show(&mut self, peer: Hotkey, last: Epoch, oldest: Epoch) {
-        if let Some(shown) = self.shown.get_mut(&peer) {
-            (shown.last, shown.oldest) = (last, oldest);
-        } else if self.shown.len() < SHOWN {
+    fn record_claim(&mut self, peer: Hotkey, last: Epoch, oldest: Epoch) {
+        if let Some(claim) = self.claims.get_mut(&peer) {
+            (claim.last, claim.oldest) = (last, oldest);
+        } else if self.claims.len() < TRACKED_PEERS {
             let turn = self.last_turn();
-            self.shown.insert(peer, Shown { last, oldest, turn });
+            self.claims.insert(peer, PeerClaim { last, oldest, turn });
         }
     }
 
     const fn last_turn(&mut self) -> (Turn, u64) {
-        self.places = self.places.saturating_add(1);
-        (Turn::Waiting, self.places)
+        self.last_position = self.last_position.saturating_add(1);
+        (Turn::Waiting, self.last_position)
     }
 
     /// Records that a peer delivered no epochs or is overdue, and moves it to the back of the
     /// queue.
-    fn asked_in_vain(&mut self, peer: Hotkey) {
+    fn record_failure(&mut self, peer: Hotkey) {
         let turn = self.last_turn();
-        if let Some(shown) = self.shown.get_mut(&peer) {
-            shown.turn = turn;
+        if let Some(claim) = self.claims.get_mut(&peer) {
+            claim.turn = turn;
         }
-        if self.in_vain.len() >= SHOWN {
-            let shown = &self.shown;
-            self.in_vain.retain(|peer| shown.contains_key(peer));
+        if self.failed_peers.len() >= TRACKED_PEERS {
+            let claims = &self.claims;
+            self.failed_peers.retain(|peer| claims.contains_key(peer));
         }
-        if self.in_vain.len() < SHOWN {
-            self.in_vain.insert(peer);
+        if self.failed_peers.len() < TRACKED_PEERS {
+            self.failed_peers.insert(peer);
         }
     }
 
     /// Records that a peer delivered an epoch that this node lacked.
-    pub(crate) fn brought_epoch(&mut self, peer: &Hotkey) {
-        if let Some(shown) = self.shown.get_mut(peer) {
-            shown.turn.0 = Turn::Proven;
+    pub(crate) fn record_delivery(&mut self, peer: &Hotkey) {
+        if let Some(claim) = self.claims.get_mut(peer) {
+            claim.turn.0 = Turn::Proven;
         }
-        self.in_vain.remove(peer);
-        self.brought = self.places;
-        self.patience = 0;
+        self.failed_peers.remove(peer);
+        self.delivered_position = self.last_position;
+        self.overdue_at = 0;
     }
 
     /// Returns the gap if peers are ahead of `own` but none of them can serve the next epoch.
     fn stranded(&self, own: Epoch) -> Option<Stranded> {
-        let further = self.shown.values().filter(|shown| shown.last > own);
-        let oldest = further.map(|shown| shown.oldest).min()?;
+        let further = self.claims.values().filter(|claim| claim.last > own);
+        let oldest = further.map(|claim| claim.oldest).min()?;
         (oldest > own.next()).then_some(Stranded { next: own.next(), oldest })
     }
 
     /// Forgets the claims of a disconnected peer, which can no longer be asked.
     pub(crate) fn forget(&mut self, peer: &Hotkey) {
-        self.shown.remove(peer);
+        self.claims.remove(peer);
         self.slow.remove(peer);
     }
 
@@ -171,8 +171,8 @@ impl Sync {
     /// delivery: otherwise a stream of new peers could keep this node from ever participating.
     #[must_use]
     pub fn is_behind(&self, epoch: Epoch) -> bool {
-        let counts = |(peer, shown): (&Hotkey, &Shown)| {
-            shown.turn.1 <= self.brought && !self.in_vain.contains(peer)
+        let counts = |(peer, claim): (&Hotkey, &PeerClaim)| {
+            claim.turn.1 <= self.delivered_position && !self.failed_peers.contains(peer)
         };
         self.fetching.is_some() && self.able(epoch).any(counts)
     }
@@ -210,7 +210,7 @@ impl Sync {
         let epoch = Epoch::new(status.epoch);
         // A disconnected peer cannot be asked, and would block the peers behind it in the queue.
         if ctx.connected().contains(&from) {
-            self.show(from, epoch, Epoch::new(status.oldest));
+            self.record_claim(from, epoch, Epoch::new(status.oldest));
         }
         let (own, head) = ctx.head();
         if divergence.is_stopping() {
@@ -256,38 +256,38 @@ impl Sync {
         }
         self.fetching = Some(peer);
         let since = ctx.now().mono;
-        self.progress.get_or_insert(Progress { since, verified: 0, before: 0, told: false });
+        self.progress.get_or_insert(Progress { since, verified: 0, before: 0, is_reported: false });
         self.report_sync_progress(ctx);
         let first = own.next();
         let request = proto::EpochsRequest { from: first.get(), max };
         let request = proto::request::Request::Epochs(request);
         // The request goes first, so that the next epochs arrive while the last ones are stored.
         ctx.prioritize(|ctx| ctx.ask_for(peer, Asked::Epochs(first), request));
-        self.schedule_follow(ctx);
+        self.schedule_sync_timer(ctx);
     }
 
     /// Schedules a request to an additional peer after a tenth of an epoch, because a request
     /// timeout can be longer than a short epoch. Responses without new epochs do not postpone it.
-    fn schedule_follow(&mut self, ctx: &mut Context) {
-        if self.patience > ctx.now().mono {
+    fn schedule_sync_timer(&mut self, ctx: &mut Context) {
+        if self.overdue_at > ctx.now().mono {
             return;
         }
         let tenth = ctx.schedule().epoch.checked_div(10).unwrap_or(0);
-        self.patience = ctx.now().mono.saturating_add(tenth.clamp(500, 5_000));
-        ctx.set_timer(Timer::Follow, self.patience);
+        self.overdue_at = ctx.now().mono.saturating_add(tenth.clamp(500, 5_000));
+        ctx.set_timer(Timer::Follow, self.overdue_at);
     }
 
     /// Schedules a retry after a request for epochs failed locally.
     pub(crate) fn defer(&mut self, ctx: &mut Context, from: Hotkey) {
         self.answered_epochs(from);
         self.is_deferred = true;
-        self.schedule_follow(ctx);
+        self.schedule_sync_timer(ctx);
     }
 
     /// Handles an overdue request for epochs by also asking another peer, if one can serve them.
     /// Returns true if the caller must instead retry a request that failed locally.
     pub(crate) fn on_overdue(&mut self, ctx: &mut Context, divergence: &Divergence) -> bool {
-        self.patience = 0;
+        self.overdue_at = 0;
         let is_deferred = std::mem::take(&mut self.is_deferred);
         let Some(slow) = self.fetching else {
             return is_deferred && !divergence.is_stopping();
@@ -304,9 +304,9 @@ impl Sync {
             self.slow.remove(&slow);
             self.fetching = Some(slow);
         } else if self.slow.contains(&slow) {
-            self.asked_in_vain(slow);
+            self.record_failure(slow);
         }
-        self.schedule_follow(ctx);
+        self.schedule_sync_timer(ctx);
         false
     }
 
@@ -317,12 +317,12 @@ impl Sync {
         let own = ctx.state().epoch();
         let further = self.fetching.and_then(|_| self.best(own));
         let Some(progress) = &mut self.progress else { return };
-        progress.told |= progress.verified > 0 || !is_on_time;
+        progress.is_reported |= progress.verified > 0 || !is_on_time;
         let progress = *progress;
         if further.is_none() {
             self.progress = None;
         }
-        if !progress.told {
+        if !progress.is_reported {
             return;
         }
         let best = further.map_or(own, |(_, best)| best.max(own));
@@ -348,8 +348,8 @@ impl Sync {
     pub(crate) fn drop_peer(&mut self, failed: Hotkey) {
         // The peer is asked again only after it sends a new status, and rejoins the queue at the
         // back.
-        self.shown.remove(&failed);
-        self.asked_in_vain(failed);
+        self.claims.remove(&failed);
+        self.record_failure(failed);
         self.answered_epochs(failed);
     }
 
@@ -406,11 +406,11 @@ pub(crate) fn is_authentic(
         true => verify_signers(certificate, ctx.committee()).is_ok(),
         false => verify_certificate(certificate, &ctx.subnet(), cut.epoch, ctx.committee()).is_ok(),
     };
-    let sound = cut.subnet == ctx.subnet()
+    let is_valid = cut.subnet == ctx.subnet()
         && cut.prev == ctx.state().head()
         && (certificate.cut == id || injected::is(Bug::CutUnbound))
         && certificate.epoch == cut.epoch
         && (injected::is(Bug::CertificateUnverified) || is_certified());
     let is_signed = |item: &Item| *item.subnet() == ctx.subnet() && (is_checked || item.verify());
-    sound && items.iter().all(is_signed)
+    is_valid && items.iter().all(is_signed)
 }

@@ -19,14 +19,14 @@ impl Close {
     }
 
     /// Stores the header of an inclusion list.
-    pub(super) fn hold(&mut self, list: &InclusionList, item: &Item) {
+    pub(super) fn store_header(&mut self, list: &InclusionList, item: &Item) {
         let id = item.id();
         self.lists.insert(id, (list.clone(), item.clone()));
         self.join(id);
     }
 
     /// Stores a list body if a stored header refers to it.
-    pub(super) fn hold_body(&mut self, body: ListBody) {
+    pub(super) fn store_body(&mut self, body: ListBody) {
         let digest = body.digest();
         let lists = self.lists.iter().filter(|(_, (list, _))| list.body == digest);
         let lists: Vec<ItemId> = lists.map(|(id, _)| *id).collect();
@@ -42,8 +42,8 @@ impl Close {
     fn join(&mut self, id: ItemId) {
         let Some((list, item)) = self.lists.get(&id) else { return };
         let Some(body) = self.bodies.get(&list.body) else { return };
-        if let Ok(whole) = List::new(item, Arc::clone(body)) {
-            self.whole.insert(id, whole);
+        if let Ok(joined) = List::new(item, Arc::clone(body)) {
+            self.joined.insert(id, joined);
             self.demanded = None;
         }
     }
@@ -51,15 +51,15 @@ impl Close {
     /// Returns each member's first inclusion list, if both its header and its body have arrived.
     pub(super) fn complete(&self) -> Vec<List> {
         if injected::is(Bug::MemberCitedTwice) {
-            return self.whole.values().cloned().collect();
+            return self.joined.values().cloned().collect();
         }
-        self.first.values().filter_map(|id| self.whole(id)).cloned().collect()
+        self.first.values().filter_map(|id| self.joined(id)).cloned().collect()
     }
 
     /// Returns an inclusion list with its body, or `None` if either part is missing or they do not
     /// match.
-    pub(super) fn whole(&self, id: &ItemId) -> Option<&List> {
-        self.whole.get(id)
+    pub(super) fn joined(&self, id: &ItemId) -> Option<&List> {
+        self.joined.get(id)
     }
 }
 
@@ -88,12 +88,12 @@ mod tests {
             let body = ListBody::new(vec![ItemId::new([member / 2; 32])]).unwrap();
             let (list, item) = list(member, &body);
             close.first.insert(list.signer, item.id());
-            close.hold(&list, &item);
+            close.store_header(&list, &item);
             // Every second list shares its body with the previous one, so the body is already
             // stored.
             if close.body(&list.body).is_none() {
                 assert_eq!(close.complete().len(), usize::from(member) - 1);
-                close.hold_body(body);
+                close.store_body(body);
             }
             assert_eq!(close.complete().len(), usize::from(member));
         }

@@ -49,8 +49,8 @@ impl Close {
         }
         let mut cited: Vec<ItemId> = lists.iter().map(List::id).collect();
         cited.sort_unstable();
-        let named = self.listed_by_a_third(ctx);
-        let demanded = self.demanded(ctx, pool, &named).ok()?;
+        let listed = self.listed_by_a_third(ctx);
+        let demanded = self.demanded(ctx, pool, &listed).ok()?;
         let demanded: Vec<Item> = demanded.into_iter().cloned().collect();
         self.build = None;
         let held: Vec<Item> = pool.iter().cloned().collect();
@@ -166,10 +166,10 @@ impl Close {
     fn judge(&mut self, ctx: &mut Context, pool: &Pool, proposal: &Proposal) -> Option<bool> {
         let cut = &proposal.cut;
         // The engine asks for validation only if the subnet, epoch and previous cut are correct.
-        if !self.hold_everything(ctx, pool, proposal) {
+        if !self.ensure_available(ctx, pool, proposal) {
             return None;
         }
-        let lists = cut.lists.iter().filter_map(|id| self.whole(id));
+        let lists = cut.lists.iter().filter_map(|id| self.joined(id));
         let lists: Vec<List> = lists.cloned().collect();
         let excused = self.excused(ctx, pool, &lists)?;
         let items: Vec<&Item> = cut.items.iter().filter_map(|id| self.item(pool, id)).collect();
@@ -221,7 +221,7 @@ impl Close {
         Some(differs.is_none())
     }
 
-    /// Returns the admissible items among `named`, the ids listed by more than 1/3 of stake.
+    /// Returns the admissible items among `listed`, the ids listed by more than 1/3 of stake.
     ///
     /// # Errors
     /// The ids of the items that are missing locally, whose admissibility is therefore unknown.
@@ -229,10 +229,10 @@ impl Close {
         &'a self,
         ctx: &Context,
         pool: &'a Pool,
-        named: &BTreeSet<ItemId>,
+        listed: &BTreeSet<ItemId>,
     ) -> Result<Vec<&'a Item>, Vec<ItemId>> {
         let (mut demanded, mut missing) = (Vec::new(), Vec::new());
-        for id in named {
+        for id in listed {
             match self.item(pool, id) {
                 None => missing.push(*id),
                 Some(item) if admissible(ctx.state(), item).is_ok() => demanded.push(item),
@@ -251,12 +251,12 @@ impl Close {
         pool: &Pool,
         lists: &[List],
     ) -> Option<BTreeSet<ItemId>> {
-        let mut named = inclusion::mandatory(ctx.committee(), lists);
-        let missing = match self.demanded(ctx, pool, &named) {
+        let mut listed = inclusion::mandatory(ctx.committee(), lists);
+        let missing = match self.demanded(ctx, pool, &listed) {
             Ok(demanded) => {
                 let required = required(demanded);
-                named.retain(|id| !required.contains(id));
-                return Some(named);
+                listed.retain(|id| !required.contains(id));
+                return Some(listed);
             }
             Err(missing) => missing,
         };
@@ -272,7 +272,7 @@ impl Close {
 
     /// Returns whether all lists, bodies and items of a proposal are available, and requests any
     /// missing ones from the proposer.
-    fn hold_everything(&mut self, ctx: &mut Context, pool: &Pool, proposal: &Proposal) -> bool {
+    fn ensure_available(&mut self, ctx: &mut Context, pool: &Pool, proposal: &Proposal) -> bool {
         let mut missing = Vec::new();
         for id in &proposal.cut.lists {
             match self.lists.get(id) {

@@ -46,13 +46,13 @@ impl EvidenceQueue {
                 Evidence::of_proposals(&heads.0, &heads.1)
             }
         };
-        self.hold_evidence(ctx, pool, close, evidence);
+        self.submit_evidence(ctx, pool, close, evidence);
     }
 
     /// Submits evidence for the equivocations in the message buffer, when the epoch is fetched from
     /// a peer. The engine reports offences only when it decides, and an equivocator can arrange
     /// that no node that received both of its votes decides the epoch itself.
-    pub(crate) fn prove_offences_heard(
+    pub(crate) fn prove_buffered_offences(
         &mut self,
         ctx: &mut Context,
         pool: &mut Pool,
@@ -60,7 +60,7 @@ impl EvidenceQueue {
     ) {
         for (offender, evidence) in close.take_offences() {
             if Some(offender) != ctx.me() && !injected::is(Bug::EquivocatorSpared) {
-                self.hold_evidence(ctx, pool, close, Some(evidence));
+                self.submit_evidence(ctx, pool, close, Some(evidence));
             }
         }
     }
@@ -80,7 +80,7 @@ impl EvidenceQueue {
             return;
         }
         let evidence = pool.iter().find_map(|held| Evidence::of_items(held, item));
-        self.hold_evidence(ctx, pool, close, evidence);
+        self.submit_evidence(ctx, pool, close, evidence);
     }
 
     /// Retries the waiting evidence against the state after a new cut.
@@ -98,7 +98,7 @@ impl EvidenceQueue {
 
     /// Pools and gossips evidence if it is admissible and fits in the pool; otherwise queues it for
     /// a later retry.
-    fn hold_evidence(
+    fn submit_evidence(
         &mut self,
         ctx: &mut Context,
         pool: &mut Pool,

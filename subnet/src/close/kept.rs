@@ -88,7 +88,7 @@ impl Close {
                     self.logged.insert(Digest::new(*item.id().as_bytes()));
                     if item.kind() == Kind::InclusionList {
                         // The list was logged because a cut that this node voted for cites it.
-                        self.hold_list(ctx, &item, true);
+                        self.store_list(ctx, &item, true);
                     } else {
                         self.take_wanted(ctx, pool, item);
                     }
@@ -97,7 +97,7 @@ impl Close {
                     let body = ListBody::from_bytes(bytes, limits::ITEM_BYTES);
                     let Ok(body) = body else { continue };
                     self.logged.insert(body.digest());
-                    self.hold_body(body);
+                    self.store_body(body);
                 }
                 _ => {}
             }

@@ -65,7 +65,7 @@ impl Close {
     ) {
         self.own_list = true;
         self.take_list(ctx, &item);
-        self.hold_body(body);
+        self.store_body(body);
         self.broadcast(ctx, reconciliation, AgreementMessage::List(item));
     }
 
@@ -75,10 +75,10 @@ impl Close {
     pub(crate) fn take_list(&mut self, ctx: &mut Context, item: &Item) {
         let id = item.id();
         let cited = self.judging.iter().any(|one| one.cut.lists.contains(&id));
-        self.hold_list(ctx, item, cited);
+        self.store_list(ctx, item, cited);
     }
 
-    pub(super) fn hold_list(&mut self, ctx: &mut Context, item: &Item, cited: bool) {
+    pub(super) fn store_list(&mut self, ctx: &mut Context, item: &Item, cited: bool) {
         let Body::InclusionList(list) = item.body() else { return };
         let id = item.id();
         // A list that this node signed before a restart may arrive from a peer before the log is
@@ -100,7 +100,7 @@ impl Close {
             _ if cited && !injected::is(Bug::ThirdListRefused) => {}
             _ => return,
         }
-        self.hold(list, item);
+        self.store_header(list, item);
         self.fetch.found(&Want::Item(id));
     }
 
@@ -118,10 +118,10 @@ impl Close {
     /// Returns the ids that appear in the lists of more than 1/3 of stake.
     pub(super) fn listed_by_a_third(&mut self, ctx: &Context) -> Arc<BTreeSet<ItemId>> {
         let cached = self.demanded.take();
-        let named = cached
+        let listed = cached
             .unwrap_or_else(|| Arc::new(inclusion::mandatory(ctx.committee(), &self.complete())));
-        self.demanded = Some(Arc::clone(&named));
-        named
+        self.demanded = Some(Arc::clone(&listed));
+        listed
     }
 }
 

@@ -51,7 +51,7 @@ impl Slot {
     }
 
     /// Returns the slot's capacity. Two messages from one signer are enough to prove equivocation.
-    const fn room(&self) -> usize {
+    const fn capacity(&self) -> usize {
         match self {
             Self::List(_) | Self::Vote(..) => 2,
             Self::Proposal(_) => 4,
@@ -136,7 +136,7 @@ impl MessageBuffer {
             return Err(Rejection::Future);
         }
         let slot = Slot::of(message);
-        if self.slots.get(&slot).is_some_and(|held| held.len() >= slot.room()) {
+        if self.slots.get(&slot).is_some_and(|held| held.len() >= slot.capacity()) {
             let single = single || matches!(slot, Slot::List(_));
             return Err(if single { Rejection::SignerRate } else { Rejection::Duplicate });
         }
@@ -414,12 +414,12 @@ mod tests {
                 assert_eq!(messages_seen.take(&message), Ok(()), "round {round}");
             }
             assert!(messages_seen.held.len() <= 6 * 8, "{}", messages_seen.held.len());
-            let places: Vec<usize> = messages_seen
+            let slot_sizes: Vec<usize> = messages_seen
                 .held
                 .values()
                 .map(|held| messages_seen.slots[&Slot::of(held)].len())
                 .collect();
-            assert!(places.iter().all(|held| *held == 1), "{places:?}");
+            assert!(slot_sizes.iter().all(|held| *held == 1), "{slot_sizes:?}");
             assert_eq!(messages_seen.slots.len(), messages_seen.held.len());
         }
         let late = |round| vote(VoteType::Precommit, round, None, 1);

@@ -13,7 +13,7 @@ use ganglion_types::{
 };
 
 use super::voting::SlashingProtection;
-use super::{Close, SAID};
+use super::{Close, RESENT_MESSAGES};
 use crate::behaviour::conflicting_message;
 use crate::context::Context;
 use crate::effect::{Effect, Report, Spoken, Timer};
@@ -121,20 +121,20 @@ impl Close {
                 ctx.send(Effect::Publish(Channel::Agreement, second.to_bytes()));
             }
             self.send_again(message);
-            reconciliation.said_something(ctx);
+            reconciliation.expedite_exchange(ctx);
         }
     }
 
     /// Keeps a message for the next push.
     pub(crate) fn send_again(&mut self, message: AgreementMessage) {
-        if self.said.contains(&message) {
+        if self.to_resend.contains(&message) {
             return;
         }
-        if self.said.len() >= SAID {
+        if self.to_resend.len() >= RESENT_MESSAGES {
             // Evict the oldest vote or proposal, and keep the inclusion list at index 0.
-            self.said.remove(1);
+            self.to_resend.remove(1);
         }
-        self.said.push(message);
+        self.to_resend.push(message);
     }
 
     /// Pushes this node's messages for the undecided height to every peer, or asks for their status
@@ -145,7 +145,7 @@ impl Close {
             ctx.set_timer(Timer::Resend, again);
         }
         let messages: Vec<proto::AgreementMessage> =
-            self.said.iter().map(ganglion_types::Canonical::to_proto).collect();
+            self.to_resend.iter().map(ganglion_types::Canonical::to_proto).collect();
         let peers: Vec<Hotkey> = ctx.connected().iter().copied().collect();
         for peer in peers {
             if messages.is_empty() {

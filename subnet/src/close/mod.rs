@@ -44,11 +44,11 @@ pub(crate) use self::messages::{encoded_digest, kind_of, message_digest, rejecti
 /// Maximum number of proposals awaiting validation: one per round that can be current.
 const JUDGING: usize = 16;
 /// Capacity for items fetched by id, as a multiple of the largest cut.
-const CUTS_NAMED: usize = 2;
+const FETCHED_CUTS: usize = 2;
 /// Maximum number of cached executions of candidate cuts at one height.
 const EXECUTIONS: usize = 8;
 /// Maximum number of this node's own messages that are resent while the height is undecided.
-const SAID: usize = 16;
+const RESENT_MESSAGES: usize = 16;
 /// Inclusion lists stored per member: the one that counts, and a second that shows equivocation.
 const LISTS_EACH: usize = 2;
 
@@ -63,12 +63,12 @@ pub struct Close {
     second: BTreeSet<ItemId>,
     bodies: BTreeMap<Digest, Arc<ListBody>>,
     /// Lists whose header and body have both arrived.
-    whole: BTreeMap<ItemId, List>,
+    joined: BTreeMap<ItemId, List>,
     /// Cache of the ids that complete lists of more than 1/3 of stake contain. Cleared whenever
     /// another list becomes complete.
     demanded: Option<Arc<BTreeSet<ItemId>>>,
-    named: BTreeMap<ItemId, Item>,
-    named_bytes: usize,
+    fetched: BTreeMap<ItemId, Item>,
+    fetched_bytes: usize,
     own_list: bool,
     deadline_passed: bool,
     third_at: Option<u64>,
@@ -78,7 +78,7 @@ pub struct Close {
     /// starts late or restarts, and served to peers that lack them.
     messages_seen: MessageBuffer,
     gossiped: BTreeSet<Digest>,
-    said: Vec<AgreementMessage>,
+    to_resend: Vec<AgreementMessage>,
     build: Option<Round>,
     judging: Vec<Proposal>,
     /// Cached executions of cuts, keyed by a hash of the cut's time and item ids.
@@ -110,10 +110,10 @@ impl Close {
             first: BTreeMap::new(),
             second: BTreeSet::new(),
             bodies: BTreeMap::new(),
-            whole: BTreeMap::new(),
+            joined: BTreeMap::new(),
             demanded: None,
-            named: BTreeMap::new(),
-            named_bytes: 0,
+            fetched: BTreeMap::new(),
+            fetched_bytes: 0,
             own_list: false,
             deadline_passed: false,
             third_at: None,
@@ -121,7 +121,7 @@ impl Close {
             engine: None,
             messages_seen: MessageBuffer::default(),
             gossiped: BTreeSet::new(),
-            said: Vec::new(),
+            to_resend: Vec::new(),
             build: None,
             judging: Vec::new(),
             executed: BTreeMap::new(),
@@ -168,9 +168,9 @@ impl Close {
     /// Returns whether a fetched item fits in the storage outside the pool, which is sized for one
     /// cut plus the items that the next cut must include.
     fn has_capacity_for(&self, item: &Item) -> bool {
-        let bytes = self.named_bytes.saturating_add(item.encoded_len());
-        self.named.len() < limits::CUT_ITEMS.saturating_mul(CUTS_NAMED)
-            && bytes <= limits::CUT_BYTES.saturating_mul(CUTS_NAMED)
+        let bytes = self.fetched_bytes.saturating_add(item.encoded_len());
+        self.fetched.len() < limits::CUT_ITEMS.saturating_mul(FETCHED_CUTS)
+            && bytes <= limits::CUT_BYTES.saturating_mul(FETCHED_CUTS)
     }
 
     pub(crate) const fn epoch(&self) -> Epoch {
@@ -186,7 +186,7 @@ impl Close {
     /// among the list headers.
     pub(crate) fn item<'a>(&'a self, pool: &'a Pool, id: &ItemId) -> Option<&'a Item> {
         let listed = || self.lists.get(id).map(|(_, item)| item);
-        pool.get(id).or_else(|| self.named.get(id)).or_else(listed)
+        pool.get(id).or_else(|| self.fetched.get(id)).or_else(listed)
     }
 
     /// Returns whether there is neither a list nor a pending proposal to act on.

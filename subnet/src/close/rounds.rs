@@ -24,7 +24,7 @@ impl Close {
         self.gossiped.retain(|digest| !forgotten.contains(digest));
         reconciliation.round_passed(&forgotten);
         self.forget_old_proposals(round);
-        self.forget_named(ctx);
+        self.forget_unneeded(ctx);
     }
 
     /// The current round of the engine.
@@ -56,10 +56,11 @@ impl Close {
     /// Drops the lists, bodies, fetched items and pending fetches that are no longer needed. Keeps
     /// each member's first two lists, the data that a live proposal or the log refers to, and the
     /// items that the cut must include.
-    fn forget_named(&mut self, ctx: &Context) {
+    fn forget_unneeded(&mut self, ctx: &Context) {
         let mut needed = self.cited();
         needed.extend(self.listed_by_a_third(ctx).iter());
-        let Self { lists, first, second, bodies, whole, named, named_bytes, logged, .. } = self;
+        let Self { lists, first, second, bodies, joined, fetched, fetched_bytes, logged, .. } =
+            self;
         let first: BTreeSet<ItemId> = first.values().copied().collect();
         let in_log = |id: &ItemId| logged.contains(&Digest::new(*id.as_bytes()));
         lists.retain(|id, _| {
@@ -68,10 +69,10 @@ impl Close {
         let listed: BTreeSet<Digest> = lists.values().map(|(list, _)| list.body).collect();
         bodies.retain(|digest, _| listed.contains(digest));
         // Each member's first list is kept, so the cached set of required ids stays valid.
-        whole.retain(|id, _| lists.contains_key(id));
-        named.retain(|id, _| needed.contains(id) || in_log(id));
-        *named_bytes =
-            named.values().fold(0, |bytes, item| bytes.saturating_add(item.encoded_len()));
+        joined.retain(|id, _| lists.contains_key(id));
+        fetched.retain(|id, _| needed.contains(id) || in_log(id));
+        *fetched_bytes =
+            fetched.values().fold(0, |bytes, item| bytes.saturating_add(item.encoded_len()));
         self.fetch.retain(|want| match want {
             Want::Item(id) => needed.contains(id),
             Want::Body(digest) => listed.contains(digest),

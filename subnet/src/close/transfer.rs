@@ -43,9 +43,9 @@ impl Close {
     /// Schedules fetches for the missing items that the cut must include.
     fn want_listed_items(&mut self, ctx: &Context, pool: &Pool) {
         // Items listed by 1/3 of stake or less may not exist, and the cut need not include them.
-        let named = self.listed_by_a_third(ctx);
+        let listed = self.listed_by_a_third(ctx);
         let missing: Vec<&ItemId> =
-            named.iter().filter(|id| self.item(pool, id).is_none()).collect();
+            listed.iter().filter(|id| self.item(pool, id).is_none()).collect();
         if missing.is_empty() {
             return;
         }
@@ -98,8 +98,8 @@ impl Close {
                 }
                 // Keep an inadmissible item too: it shows that a cut containing it is invalid.
                 let bytes = item.encoded_len();
-                if self.named.insert(item.id(), item).is_none() {
-                    self.named_bytes = self.named_bytes.saturating_add(bytes);
+                if self.fetched.insert(item.id(), item).is_none() {
+                    self.fetched_bytes = self.fetched_bytes.saturating_add(bytes);
                 }
             }
             _ => {}
@@ -123,7 +123,7 @@ impl Close {
             let want = Want::Body(body.digest());
             if self.fetch.is_wanted(&want) {
                 self.fetch.found(&want);
-                self.hold_body(body);
+                self.store_body(body);
             }
         }
         self.want_listed_items(ctx, pool);
@@ -132,7 +132,7 @@ impl Close {
 
     /// Returns the requested items that are in memory, up to the size limit of a response. Returns
     /// `None` if there are none, in which case the store may have them.
-    pub(crate) fn held_items(
+    pub(crate) fn items_for_peer(
         &self,
         pool: &Pool,
         asked: &proto::ItemsRequest,
@@ -140,16 +140,16 @@ impl Close {
         let mut bytes = 0_usize;
         let ids = asked.ids.iter().take(limits::REQUEST_IDS);
         let held = ids.filter_map(|id| self.item(pool, &ItemId::from_slice(id)?));
-        let told = held.take_while(|item| {
-            let room = bytes < limits::RESPONSE_ITEMS_BYTES;
+        let within_limit = held.take_while(|item| {
+            let fits = bytes < limits::RESPONSE_ITEMS_BYTES;
             bytes = bytes.saturating_add(item.encoded_len());
-            room
+            fits
         });
-        let items: Vec<proto::Item> = told.map(Canonical::to_proto).collect();
+        let items: Vec<proto::Item> = within_limit.map(Canonical::to_proto).collect();
         (!items.is_empty()).then_some(proto::Items { items })
     }
 
-    pub(crate) fn held_bodies(&self, asked: &proto::ListBodiesRequest) -> proto::ListBodies {
+    pub(crate) fn bodies_for_peer(&self, asked: &proto::ListBodiesRequest) -> proto::ListBodies {
         let digests = asked.digests.iter().take(limits::REQUEST_BODIES);
         let bodies = digests.filter_map(|digest| {
             let digest = Digest::from_slice(digest)?;

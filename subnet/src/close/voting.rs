@@ -140,7 +140,7 @@ impl SlashingProtection {
         // to use its key. That doubt has no time limit, since peers may be unreachable for any
         // time.
         let late = first && age >= ctx.schedule().epoch;
-        self.unsure_until = if late { u64::MAX } else { in_one_length(ctx) };
+        self.unsure_until = if late { u64::MAX } else { one_epoch_later(ctx) };
         let Voting::Idle(start) = self.voting.clone() else { return };
         match start {
             Start::Unknown => self.set_voting(ctx, Voting::MuteOneEpoch { whole: None }),
@@ -184,26 +184,28 @@ impl SlashingProtection {
     /// certified epoch has this effect: if a peer's claim were enough, any Byzantine peer could
     /// silence a validator.
     pub(crate) fn epoch_passed(&mut self, ctx: &mut Context, closing: Epoch) {
-        let led = !ctx.saw_last();
-        let unsure = led && ctx.now().mono < self.unsure_until;
+        let unwitnessed = !ctx.saw_last();
+        let unsure = unwitnessed && ctx.now().mono < self.unsure_until;
         if unsure {
-            self.unsure_until = self.unsure_until.max(in_one_length(ctx));
-        } else if !led {
-            self.unsure_until = self.unsure_until.min(in_one_length(ctx));
+            self.unsure_until = self.unsure_until.max(one_epoch_later(ctx));
+        } else if ctx.saw_last() {
+            self.unsure_until = self.unsure_until.min(one_epoch_later(ctx));
         }
         match self.voting {
-            Voting::Mute(height) if closing > height => self.listen(ctx, led),
+            Voting::Mute(height) if closing > height => self.listen(ctx, unwitnessed),
             Voting::MuteOneEpoch { whole: None } => {
                 self.voting = Voting::MuteOneEpoch { whole: Some(closing) };
             }
-            Voting::MuteOneEpoch { whole: Some(whole) } if closing > whole => self.listen(ctx, led),
+            Voting::MuteOneEpoch { whole: Some(whole) } if closing > whole => {
+                self.listen(ctx, unwitnessed)
+            }
             // The node is no longer a validator. It must be able to sign, as it may register again.
             Voting::Probing | Voting::Listening { .. } if !ctx.is_validator() => {
                 self.set_voting(ctx, Voting::Active);
             }
             // The key can be observed only at the open height, so listen for a full epoch length
             // after the last fetched epoch.
-            Voting::Probing | Voting::Listening { .. } if led => self.listen(ctx, true),
+            Voting::Probing | Voting::Listening { .. } if unwitnessed => self.listen(ctx, true),
             Voting::Active if unsure && ctx.is_validator() => self.listen(ctx, true),
             _ => {}
         }
@@ -216,7 +218,7 @@ impl SlashingProtection {
     }
 
     fn listen(&mut self, ctx: &mut Context, unsure: bool) {
-        ctx.set_timer(Timer::Listen, in_one_length(ctx));
+        ctx.set_timer(Timer::Listen, one_epoch_later(ctx));
         if self.voting != (Voting::Listening { unsure }) {
             self.set_voting(ctx, Voting::Listening { unsure });
         }
@@ -254,7 +256,7 @@ const fn probing(ctx: &Context) -> u64 {
     ctx.schedule().epoch / 5
 }
 
-const fn in_one_length(ctx: &Context) -> u64 {
+const fn one_epoch_later(ctx: &Context) -> u64 {
     ctx.now().mono.saturating_add(ctx.schedule().epoch)
 }
 

@@ -5,7 +5,7 @@ mod peers;
 
 use ed25519_dalek::SigningKey;
 use ganglion_consensus::certificate::{Committee, Member};
-use ganglion_consensus::ledger::{Participant as Seat, State};
+use ganglion_consensus::ledger::{Participant as LedgerEntry, State};
 use ganglion_types::injected::{self, Bug};
 use ganglion_types::{
     Body, CutId, Digest, Epoch, Hotkey, Item, Manifest, Role, SubnetId, Uid, sign,
@@ -256,7 +256,7 @@ impl Context {
     }
 
     /// Returns this node's uid and ledger entry, if it is registered.
-    pub(crate) fn own_entry(&self) -> Option<(Uid, &Seat)> {
+    pub(crate) fn own_entry(&self) -> Option<(Uid, &LedgerEntry)> {
         let uid = self.state().uid_of(self.me().as_ref()?)?;
         Some((uid, self.state().participant(uid)?))
     }

@@ -80,7 +80,7 @@ impl Context {
 
     /// Returns the peers with an outstanding request for a large response. There is buffer capacity
     /// for only one such response per peer.
-    pub(crate) fn owing(&self) -> impl Iterator<Item = &Hotkey> {
+    pub(crate) fn busy_peers(&self) -> impl Iterator<Item = &Hotkey> {
         let large = self.peers.outstanding.values().filter(|(_, asked)| asked.is_large());
         large.map(|(peer, _)| peer)
     }
@@ -119,7 +119,7 @@ impl Context {
         asked: Asked,
         request: proto::request::Request,
     ) {
-        if !self.owing().any(|owing| *owing == peer) {
+        if !self.busy_peers().any(|busy| *busy == peer) {
             self.ask_for(peer, asked, request);
         }
     }

@@ -83,15 +83,15 @@ impl Inbox {
         {
             return Err(Rejection::PeerRate);
         }
-        let anybodys = matches!(item.body(), Body::RegistryOp(_) | Body::Evidence(_));
-        if anybodys {
-            check_meaning(ctx, pool, item)?;
+        let is_permissionless = matches!(item.body(), Body::RegistryOp(_) | Body::Evidence(_));
+        if is_permissionless {
+            check_admissible(ctx, pool, item)?;
         }
         if !ctx.verify(item) {
             return Err(Rejection::BadSignature);
         }
-        if item.kind().is_cut_kind() && !anybodys {
-            check_meaning(ctx, pool, item)?;
+        if item.kind().is_cut_kind() && !is_permissionless {
+            check_admissible(ctx, pool, item)?;
         }
         Ok(())
     }
@@ -114,7 +114,7 @@ pub(crate) fn defined_epoch(ctx: &Context, epoch: EpochBundle) -> Option<EpochBu
     epoch.items.iter().all(|item| intake::is_defined(item, manifest)).then_some(epoch)
 }
 
-fn check_meaning(ctx: &Context, pool: &mut Pool, item: &Item) -> Result<(), Rejection> {
+fn check_admissible(ctx: &Context, pool: &mut Pool, item: &Item) -> Result<(), Rejection> {
     if let Body::Evidence(evidence) = item.body()
         && evidence.slashes()
         && !pool.may_cost(evidence, ctx.state())

@@ -62,7 +62,7 @@ impl Section {
     }
 
     /// Returns the index of this section's checksum in a request.
-    const fn place(self) -> usize {
+    const fn index(self) -> usize {
         match self {
             Self::Pool => 0,
             Self::Round => 1,
@@ -89,12 +89,12 @@ pub struct Differences {
     next: u64,
     /// Decaying counts of the objects received by gossip and by reconciliation.
     gossiped: u64,
-    traded: u64,
+    reconciled: u64,
     /// The arrival time of each object received by gossip. For a short time after that, gossip is
     /// probably still delivering it to other nodes.
-    came: BTreeMap<Id, u64>,
+    arrived_at: BTreeMap<Id, u64>,
     /// The time at which a peer first reported each object that this node lacks.
-    named: BTreeMap<Id, u64>,
+    reported_at: BTreeMap<Id, u64>,
     /// The number of times that each object was offered to each peer.
     offered: BTreeMap<(Hotkey, Id), u8>,
     /// Objects that arrived by reconciliation and were rejected. They are not requested again.
@@ -104,33 +104,42 @@ pub struct Differences {
     /// Whether all answers since the last exchange showed no difference; `None` before the first one.
     agreed: Option<bool>,
     /// Per-peer rate limits on the objects served.
-    given: PeerRates,
+    serve_rates: PeerRates,
 }
 
 impl Differences {
     /// Records that an object arrived by gossip and was accepted.
-    pub(crate) fn came_by_gossip(&mut self, id: Id, now: u64) {
+    pub(crate) fn record_gossip(&mut self, id: Id, now: u64) {
         self.gossiped = self.gossiped.saturating_add(1);
-        if self.came.len() < NOTES {
-            self.came.insert(id, now);
+        if self.arrived_at.len() < NOTES {
+            self.arrived_at.insert(id, now);
         }
     }
 
     /// Clears the per-object tables and halves the arrival counters for a new epoch.
     pub(crate) fn epoch_passed(&mut self) {
-        let (gossiped, traded) = (self.gossiped / 2, self.traded / 2);
+        let (gossiped, reconciled) = (self.gossiped / 2, self.reconciled / 2);
         let asked = std::mem::take(&mut self.asked);
-        let given = std::mem::take(&mut self.given);
+        let serve_rates = std::mem::take(&mut self.serve_rates);
         let (turn, next, agreed) = (self.turn, self.next, self.agreed);
-        *self = Self { turn, asked, next, gossiped, traded, agreed, given, ..Self::default() };
+        *self = Self {
+            turn,
+            asked,
+            next,
+            gossiped,
+            reconciled,
+            agreed,
+            serve_rates,
+            ..Self::default()
+        };
     }
 
     /// Drops the entries for messages that were discarded when an agreement round ended. If the set
     /// of rejected objects is full, clears it, so that they may be requested again.
     pub(crate) fn round_passed(&mut self, forgotten: &BTreeSet<Digest>) {
         let stays = |id: &Id| !forgotten.contains(&Digest::new(*id));
-        self.came.retain(|id, _| stays(id));
-        self.named.retain(|id, _| stays(id));
+        self.arrived_at.retain(|id, _| stays(id));
+        self.reported_at.retain(|id, _| stays(id));
         self.offered.retain(|(_, id), _| stays(id));
         if self.refused.len() >= NOTES {
             self.refused.clear();
@@ -139,8 +148,8 @@ impl Differences {
 
     /// Returns whether more objects arrive by reconciliation than by gossip, which means that
     /// gossip barely reaches this node.
-    const fn is_deaf(&self) -> bool {
-        self.traded > self.gossiped
+    const fn is_gossip_failing(&self) -> bool {
+        self.reconciled > self.gossiped
     }
 
     /// Returns whether to request an object that a peer has. Gossip first gets `wait` milliseconds
@@ -149,16 +158,19 @@ impl Differences {
         if self.refused.contains(&id) {
             return false;
         }
-        if self.is_deaf() || self.named.len() >= NOTES {
+        if self.is_gossip_failing() || self.reported_at.len() >= NOTES {
             return true;
         }
-        let first = *self.named.entry(id).or_insert(now);
+        let first = *self.reported_at.entry(id).or_insert(now);
         now >= first.saturating_add(wait)
     }
 
     /// Returns whether to offer a peer an object that it lacks, and counts the offer if so.
     fn may_offer(&mut self, peer: Hotkey, id: Id, now: u64, wait: u64) -> bool {
-        let fresh = self.came.get(&id).is_some_and(|came| now < came.saturating_add(wait));
+        let fresh = self
+            .arrived_at
+            .get(&id)
+            .is_some_and(|arrived_at| now < arrived_at.saturating_add(wait));
         if fresh || self.offered.len() >= NOTES {
             return false;
         }
@@ -171,20 +183,20 @@ impl Differences {
     }
 
     /// Selects the peers for the next exchange, least recently asked first. Skips peers with an
-    /// unanswered request younger than `patience`. Ties go to the key nearest to `own`; otherwise
-    /// all nodes would ask the same peers at once.
+    /// unanswered request younger than `retry_after`. Ties go to the key nearest to `own`;
+    /// otherwise all nodes would ask the same peers at once.
     fn next_peers(
         &self,
         own: &Hotkey,
         connected: &BTreeSet<Hotkey>,
         now: u64,
-        patience: u64,
+        retry_after: u64,
     ) -> Vec<Hotkey> {
         let mut ready: Vec<(u64, Hotkey)> = Vec::new();
         for peer in connected {
             match self.asked.get(peer) {
                 None => ready.push((0, *peer)),
-                Some((at, false)) if now < at.saturating_add(patience) => {}
+                Some((at, false)) if now < at.saturating_add(retry_after) => {}
                 Some((at, _)) => ready.push((*at, *peer)),
             }
         }
@@ -201,7 +213,7 @@ impl Differences {
 
     /// Forgets the rate limit of a disconnected peer.
     pub(crate) fn forget(&mut self, peer: &Hotkey) {
-        self.given.forget(peer);
+        self.serve_rates.forget(peer);
     }
 
     fn refuse(&mut self, id: Id) {
@@ -219,13 +231,13 @@ fn xor_distance(one: &Hotkey, other: &Hotkey) -> [u8; 32] {
 
 /// The items and messages that one side sends in a reconciliation, within the size limits.
 #[derive(Debug, Default)]
-pub(crate) struct Parcel {
+pub(crate) struct ObjectBatch {
     pub(crate) items: Vec<proto::Item>,
     pub(crate) messages: Vec<proto::AgreementMessage>,
     bytes: usize,
 }
 
-impl Parcel {
+impl ObjectBatch {
     fn fits(&self, bytes: usize) -> bool {
         self.bytes.saturating_add(bytes) <= limits::RECONCILIATION_BYTES
     }
@@ -288,13 +300,13 @@ impl<'a> LocalObjects<'a> {
         }
     }
 
-    /// Adds the object with this id to `parcel`, if this node has it and it fits.
-    fn pack(&self, parcel: &mut Parcel, id: Id) {
+    /// Adds the object with this id to `batch`, if this node has it and it fits.
+    fn pack(&self, batch: &mut ObjectBatch, id: Id) {
         let item = ItemId::new(id);
         if let Some(message) = self.close.messages().get(&Digest::new(id)) {
-            parcel.message(message);
+            batch.message(message);
         } else if let Some(item) = self.pool.get(&item).or_else(|| self.round.kept(&item)) {
-            parcel.item(item);
+            batch.item(item);
         }
     }
 
@@ -326,13 +338,13 @@ impl Differences {
     /// deadline has passed or while gossip is not working. The minimum is 50 ms.
     fn exchange_pace(&self, ctx: &Context) -> u64 {
         let closing = ctx.now().mono >= ctx.deadline();
-        let part = if closing || self.is_deaf() { 40 } else { 10 };
+        let part = if closing || self.is_gossip_failing() { 40 } else { 10 };
         ctx.schedule().epoch.checked_div(part).unwrap_or(0).max(50)
     }
 
     /// Brings the next exchange forward after this node has published something, to check that it
     /// reached its peers.
-    pub(crate) fn said_something(&mut self, ctx: &mut Context) {
+    pub(crate) fn expedite_exchange(&mut self, ctx: &mut Context) {
         self.agreed = Some(false);
         let at = ctx.now().mono.saturating_add((ctx.schedule().epoch / 100).max(20));
         if at < self.next {
@@ -357,9 +369,9 @@ impl Differences {
     /// for a tenth of the epoch, so that a partition does not cause a stream of futile requests.
     fn exchange(&mut self, ctx: &mut Context, local: &LocalObjects<'_>, status: &proto::Status) {
         let now = ctx.now().mono;
-        let patience = ctx.schedule().epoch.checked_div(10).unwrap_or(0);
+        let retry_after = ctx.schedule().epoch.checked_div(10).unwrap_or(0);
         let own = ctx.me().unwrap_or_default();
-        let mut peers = self.next_peers(&own, ctx.connected(), now, patience);
+        let mut peers = self.next_peers(&own, ctx.connected(), now, retry_after);
         // While nothing differs, one peer is enough to notice when that changes.
         if self.agreed.take() == Some(true) && now < ctx.deadline() {
             peers.truncate(1);
@@ -389,14 +401,14 @@ impl Differences {
 
     /// Returns a section's checksum, recomputing it only if the section's ids have changed.
     fn sum(&mut self, local: &LocalObjects<'_>, section: Section) -> Digest {
-        if let Some(Some((ids, sum))) = self.sums.get(section.place())
+        if let Some(Some((ids, sum))) = self.sums.get(section.index())
             && local.ids(section).eq(ids)
         {
             return *sum;
         }
         let made = sum(section, &local.held(section));
         let ids = local.ids(section).copied().collect();
-        if let Some(known) = self.sums.get_mut(section.place()) {
+        if let Some(known) = self.sums.get_mut(section.index()) {
             *known = Some((ids, made));
         }
         made
@@ -428,19 +440,19 @@ impl Differences {
         local: &LocalObjects<'_>,
         from: Hotkey,
         wanted: &[Vec<u8>],
-    ) -> Parcel {
-        let mut parcel = Parcel::default();
+    ) -> ObjectBatch {
+        let mut batch = ObjectBatch::default();
         let wanted = wanted.iter().take(limits::REQUEST_IDS);
         for id in wanted.filter_map(|id| Digest::from_slice(id)) {
             // Rate-limit the data served, so that a peer cannot make this node send without
             // bound. The limit is separate from the one on incoming messages. Using that one up
             // would drop the peer's gossip, which is never delivered twice.
-            if !self.given.take(from, ctx.now().mono) {
+            if !self.serve_rates.take(from, ctx.now().mono) {
                 break;
             }
-            local.pack(&mut parcel, *id.as_bytes());
+            local.pack(&mut batch, *id.as_bytes());
         }
-        parcel
+        batch
     }
 
     /// Compares a peer's ids with this node's, then requests and offers the objects that differ.
@@ -458,7 +470,7 @@ impl Differences {
         if !is_same_epoch {
             return;
         }
-        let mut told: BTreeMap<Section, BTreeSet<Id>> = BTreeMap::new();
+        let mut reported: BTreeMap<Section, BTreeSet<Id>> = BTreeMap::new();
         for held in sections.into_iter().take(limits::SECTIONS) {
             let ids: Option<BTreeSet<Id>> =
                 held.ids.iter().map(|id| id.as_slice().try_into().ok()).collect();
@@ -466,35 +478,35 @@ impl Differences {
                 ctx.send(Effect::Penalize(from, Rejection::Malformed));
                 return;
             };
-            told.insert(section, ids);
+            reported.insert(section, ids);
         }
         let mut wanted = Vec::new();
-        let mut parcel = Parcel::default();
+        let mut batch = ObjectBatch::default();
         // Agreement messages go first, because they are needed to close the epoch.
         for section in [Section::Agreement, Section::Pool, Section::Round] {
-            let Some(theirs) = told.get(&section) else { continue };
+            let Some(theirs) = reported.get(&section) else { continue };
             let remote = RemoteSection { peer: from, section, after: &after, ids: theirs };
-            self.compare(ctx, local, remote, &mut wanted, &mut parcel);
+            self.compare(ctx, local, remote, &mut wanted, &mut batch);
         }
         wanted.truncate(limits::REQUEST_IDS);
-        if wanted.is_empty() && parcel.is_empty() {
+        if wanted.is_empty() && batch.is_empty() {
             return;
         }
         let epoch = ctx.closing().get();
-        let Parcel { items, messages, .. } = parcel;
+        let ObjectBatch { items, messages, .. } = batch;
         let request = proto::TradeRequest { epoch, items, messages, wanted };
         ctx.ask_for(from, Asked::Trade, proto::request::Request::Trade(request));
     }
 
     /// Compares one section with a peer's ids. Adds the ids to request to `wanted`, and the objects
-    /// to offer to `parcel`.
+    /// to offer to `batch`.
     fn compare(
         &mut self,
         ctx: &Context,
         local: &LocalObjects<'_>,
         remote: RemoteSection<'_>,
         wanted: &mut Vec<Vec<u8>>,
-        parcel: &mut Parcel,
+        batch: &mut ObjectBatch,
     ) {
         let RemoteSection { peer, section, after, ids: theirs } = remote;
         let (now, wait) = (ctx.now().mono, gossip_time(ctx));
@@ -505,20 +517,21 @@ impl Differences {
             }
         }
         let last = last_told(theirs, after.as_bytes());
-        let told = |id: &Id| last.is_none_or(|last| rank(id, after) <= rank(&last, after));
-        let mut lacked: Vec<Id> = ours.difference(theirs).copied().filter(|id| told(id)).collect();
+        let reported = |id: &Id| last.is_none_or(|last| rank(id, after) <= rank(&last, after));
+        let mut lacked: Vec<Id> =
+            ours.difference(theirs).copied().filter(|id| reported(id)).collect();
         // Send commits before the answers that reveal them.
         lacked.sort_by_key(|id| local.round.kept(&ItemId::new(*id)).map(Item::kind));
         for id in lacked {
             if self.may_offer(peer, id, now, wait) {
-                local.pack(parcel, id);
+                local.pack(batch, id);
             }
         }
     }
 
     /// Records the outcome for one reconciled object. Returns false if the sender is at fault, in
     /// which case the rest of its data is skipped.
-    pub(crate) fn note_traded(
+    pub(crate) fn record_reconciled(
         &mut self,
         ctx: &mut Context,
         from: Hotkey,
@@ -527,9 +540,9 @@ impl Differences {
     ) -> bool {
         match result {
             Ok(()) => {
-                self.traded = self.traded.saturating_add(1);
-                if self.is_deaf() {
-                    self.said_something(ctx);
+                self.reconciled = self.reconciled.saturating_add(1);
+                if self.is_gossip_failing() {
+                    self.expedite_exchange(ctx);
                 }
                 true
             }
@@ -613,7 +626,7 @@ mod tests {
         assert!(!notes.is_due(id, 1_000, 200));
         assert!(!notes.is_due(id, 1_199, 200));
         assert!(notes.is_due(id, 1_200, 200));
-        notes.came_by_gossip(id, 2_000);
+        notes.record_gossip(id, 2_000);
         assert!(!notes.may_offer(peer, id, 2_100, 200));
         assert!(notes.may_offer(peer, id, 2_200, 200));
         assert!(notes.may_offer(peer, id, 2_300, 200));
@@ -651,12 +664,12 @@ mod tests {
 
     #[test]
     fn a_node_without_gossip_fetches_at_once_but_never_what_it_refused() {
-        let mut notes = Differences { traded: 1, ..Differences::default() };
+        let mut notes = Differences { reconciled: 1, ..Differences::default() };
         assert!(notes.is_due([1; 32], 0, 200));
         notes.refuse([1; 32]);
         assert!(!notes.is_due([1; 32], 0, 200));
         notes.epoch_passed();
-        assert!(!notes.is_deaf());
+        assert!(!notes.is_gossip_failing());
     }
 
     #[test]
@@ -669,12 +682,17 @@ mod tests {
         };
         let peer = Hotkey::new([7; 32]);
         for n in 0..NOTES + 10 {
-            notes.came_by_gossip(id(n), 0);
+            notes.record_gossip(id(n), 0);
             notes.is_due(id(n), 0, 1);
             notes.may_offer(peer, id(n), 1, 1);
             notes.refuse(id(n));
         }
-        let sizes = [notes.came.len(), notes.named.len(), notes.offered.len(), notes.refused.len()];
+        let sizes = [
+            notes.arrived_at.len(),
+            notes.reported_at.len(),
+            notes.offered.len(),
+            notes.refused.len(),
+        ];
         assert!(sizes.iter().all(|size| *size <= NOTES), "{sizes:?}");
     }
 }

@@ -29,7 +29,7 @@ impl Participant {
         self.ctx.report(Report::Item { kind, rejected: result.err() });
         let verdict = match result {
             Ok(digest) => {
-                self.reconciliation.came_by_gossip(*digest.as_bytes(), self.ctx.now().mono);
+                self.reconciliation.record_gossip(*digest.as_bytes(), self.ctx.now().mono);
                 Verdict::Accept
             }
             Err(Rejection::Early)
@@ -167,8 +167,8 @@ impl Participant {
         let Some(records) = self.close.replay_log(&mut self.ctx, &mut self.reconciliation) else {
             return self.unreadable_log();
         };
-        let had_said = self.close.has_own_list() || !records.is_empty();
-        if !had_said && self.close.is_past_deadline() {
+        let had_signed = self.close.has_own_list() || !records.is_empty();
+        if !had_signed && self.close.is_past_deadline() {
             self.close.sign_list(
                 &mut self.ctx,
                 &self.pool,
@@ -179,16 +179,16 @@ impl Participant {
         // Restart a mute engine as a voting one. If there is a log, the engine must be started
         // here: started from the available lists alone, it would not know what it has already
         // signed.
-        let follows = self.close.stop_engine();
+        let was_running = self.close.stop_engine();
         let epoch = self.close.epoch();
-        if follows || !records.is_empty() {
+        if was_running || !records.is_empty() {
             self.start_engine(&records);
         }
         // Replaying the log may have decided the epoch, and the next epoch has its own deadline.
         if self.close.epoch() != epoch {
             return;
         }
-        if had_said {
+        if had_signed {
             // The previous process had already reached this epoch's deadline.
             self.on_deadline();
         }

@@ -135,10 +135,10 @@ impl Participant {
         let stake_seen =
             (self.close.stake_seen(self.ctx.committee()), self.ctx.committee().total_stake());
         let settled = cut.items.clone();
-        let lists_held = self.close.third_received_at();
-        let (time, witnessed) = (cut.time, !fetched || lists_held.is_some());
+        let third_received_at = self.close.third_received_at();
+        let (time, witnessed) = (cut.time, !fetched || third_received_at.is_some());
         let feedback = feedback(&self.ctx, &result);
-        let (shared, meaning) = (Arc::new(state.clone()), Arc::new(result.clone()));
+        let (shared, shared_result) = (Arc::new(state.clone()), Arc::new(result.clone()));
         let report = Report::Certified(Box::new(Certified {
             cut: cut.clone(),
             id,
@@ -146,7 +146,7 @@ impl Participant {
             latency_ms,
             stake_seen,
             state: Arc::clone(&shared),
-            result: Arc::clone(&meaning),
+            result: Arc::clone(&shared_result),
             receipts: receipts.clone(),
         }));
         let decided = Decided {
@@ -154,7 +154,7 @@ impl Participant {
             certificate: certificate.clone(),
             committee: self.ctx.committee().clone(),
         };
-        self.divergence.decided(decided, Arc::clone(&shared), meaning);
+        self.divergence.decided(decided, Arc::clone(&shared), shared_result);
         let bundle = EpochBundle { cut, certificate, items };
         self.ctx.send(Effect::Commit(Box::new(Commit {
             bundle,
@@ -175,7 +175,8 @@ impl Participant {
             if let Some(feedback) = feedback {
                 self.ctx.send(Effect::Work(Job::Feedback(Box::new(feedback))));
             }
-            let deadline = self.ctx.schedule().next_deadline(lists_held, self.ctx.now().mono);
+            let deadline =
+                self.ctx.schedule().next_deadline(third_received_at, self.ctx.now().mono);
             self.open_window(self.ctx.now().mono, deadline);
         }
     }

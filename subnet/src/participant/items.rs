@@ -23,7 +23,7 @@ impl Participant {
         }
         match self.receive_item(from, channel, &bytes) {
             Ok(id) => {
-                self.reconciliation.came_by_gossip(*id.as_bytes(), self.ctx.now().mono);
+                self.reconciliation.record_gossip(*id.as_bytes(), self.ctx.now().mono);
                 self.ctx.send(Effect::Verdict(token, Verdict::Accept));
             }
             Err(Rejection::Early)
@@ -103,7 +103,7 @@ impl Participant {
             });
         if result.is_ok() {
             self.ctx.send(Effect::Publish(Channel::Ops, bytes.to_vec()));
-            self.reconciliation.said_something(&mut self.ctx);
+            self.reconciliation.expedite_exchange(&mut self.ctx);
         }
         self.ctx.send(Effect::Submitted(ticket, result));
     }

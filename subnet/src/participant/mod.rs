@@ -240,7 +240,7 @@ impl Participant {
                 let status = self.status();
                 self.sync.on_status_timer(&mut self.ctx, &status);
             }
-            Timer::Follow => self.on_follow_timer(),
+            Timer::Follow => self.on_sync_timer(),
             Timer::Inquiry => {}
             Timer::Exchange => {
                 let status = self.status();

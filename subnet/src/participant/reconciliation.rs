@@ -7,14 +7,14 @@ use crate::close::{encoded_digest, kind_of};
 use crate::effect::{Effect, Report};
 use crate::exchange::arrival::decode_item;
 use crate::exchange::intake::{self, Rejection};
-use crate::exchange::reconciliation::{Id, LocalObjects, Parcel};
+use crate::exchange::reconciliation::{Id, LocalObjects, ObjectBatch};
 use crate::input::Channel;
 
 /// Whether received data was requested. New objects that arrive unrequested are gossiped onwards.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Came {
-    Unasked,
-    Wanted,
+enum Delivery {
+    Unrequested,
+    Requested,
 }
 
 impl Participant {
@@ -45,18 +45,18 @@ impl Participant {
         from: Hotkey,
         request: proto::TradeRequest,
     ) -> proto::response::Response {
-        let mut parcel = Parcel::default();
+        let mut batch = ObjectBatch::default();
         if request.epoch == self.ctx.closing().get() {
-            parcel = self.reconciliation.serve(
+            batch = self.reconciliation.serve(
                 &self.ctx,
                 &LocalObjects::new(&self.pool, &self.round, &self.close),
                 from,
                 &request.wanted,
             );
-            self.take_parcel(from, request.items, request.messages, Came::Unasked);
+            self.receive_objects(from, request.items, request.messages, Delivery::Unrequested);
         }
         let status = Some(self.status());
-        let Parcel { items, messages, .. } = parcel;
+        let ObjectBatch { items, messages, .. } = batch;
         proto::response::Response::Trade(proto::Trade { status, items, messages })
     }
 
@@ -82,25 +82,25 @@ impl Participant {
         if let Some(status) = &trade.status {
             self.sync.on_status(&mut self.ctx, &self.divergence, from, status);
         }
-        self.take_parcel(from, trade.items, trade.messages, Came::Wanted);
+        self.receive_objects(from, trade.items, trade.messages, Delivery::Requested);
     }
 
     /// Runs the arrival checks on all received items and messages, as if they had come by gossip.
-    fn take_parcel(
+    fn receive_objects(
         &mut self,
         from: Hotkey,
         items: Vec<proto::Item>,
         messages: Vec<proto::AgreementMessage>,
-        came: Came,
+        delivery: Delivery,
     ) {
         for item in items.into_iter().take(limits::REQUEST_IDS) {
             let Some(item) = decode_item(&self.ctx, item) else {
                 return self.ctx.send(Effect::Penalize(from, Rejection::Malformed));
             };
             let (id, kind) = (*item.id().as_bytes(), item.kind());
-            let result = self.take_traded_item(from, item, came);
+            let result = self.take_reconciled_item(from, item, delivery);
             self.ctx.report(Report::Item { kind: Some(kind), rejected: result.err() });
-            if !self.reconciliation.note_traded(&mut self.ctx, from, id, result) {
+            if !self.reconciliation.record_reconciled(&mut self.ctx, from, id, result) {
                 return;
             }
         }
@@ -108,39 +108,44 @@ impl Participant {
             let Ok(message) = AgreementMessage::from_proto(message) else {
                 return self.ctx.send(Effect::Penalize(from, Rejection::Malformed));
             };
-            let (id, result) = self.take_traded_message(from, message, came);
-            if !self.reconciliation.note_traded(&mut self.ctx, from, id, result) {
+            let (id, result) = self.take_reconciled_message(from, message, delivery);
+            if !self.reconciliation.record_reconciled(&mut self.ctx, from, id, result) {
                 return;
             }
         }
     }
 
-    fn take_traded_item(&mut self, from: Hotkey, item: Item, came: Came) -> Result<(), Rejection> {
+    fn take_reconciled_item(
+        &mut self,
+        from: Hotkey,
+        item: Item,
+        delivery: Delivery,
+    ) -> Result<(), Rejection> {
         let bytes = item.to_bytes();
         let channel = intake::channel_of(item.kind()).ok_or(Rejection::WrongKind)?;
         intake::check_form(&item, bytes.len(), &self.ctx.subnet(), channel)?;
         // Round items are large, and gossiping one sends it to every peer. Unless it comes from its
         // author, gossip has most likely carried it to them already.
-        let is_news = item.kind().is_cut_kind() || item.body().signer() == from.as_bytes();
+        let should_forward = item.kind().is_cut_kind() || item.body().signer() == from.as_bytes();
         self.check_item(Some(from), item)?;
-        if came == Came::Unasked && is_news {
+        if delivery == Delivery::Unrequested && should_forward {
             self.ctx.send(Effect::Forward(channel, bytes));
         }
         Ok(())
     }
 
-    fn take_traded_message(
+    fn take_reconciled_message(
         &mut self,
         from: Hotkey,
         message: AgreementMessage,
-        came: Came,
+        delivery: Delivery,
     ) -> (Id, Result<(), Rejection>) {
         let bytes = message.to_bytes();
         let digest = encoded_digest(&bytes);
         let kind = Some(kind_of(&message));
         let result = self.on_agreement_message(from, message, |_| digest).map(drop);
         self.ctx.report(Report::Item { kind, rejected: result.err() });
-        if result.is_ok() && came == Came::Unasked {
+        if result.is_ok() && delivery == Delivery::Unrequested {
             self.ctx.send(Effect::Forward(Channel::Agreement, bytes));
         }
         (*digest.as_bytes(), result)

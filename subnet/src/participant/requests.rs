@@ -22,7 +22,7 @@ impl Participant {
                 }
                 Response::Status(self.status())
             }
-            Some(Request::Items(asked)) => match self.close.held_items(&self.pool, &asked) {
+            Some(Request::Items(asked)) => match self.close.items_for_peer(&self.pool, &asked) {
                 Some(items) => Response::Items(items),
                 None => {
                     let request = Some(Request::Items(asked));
@@ -32,7 +32,7 @@ impl Participant {
                 }
             },
             Some(Request::ListBodies(asked)) => {
-                Response::ListBodies(self.close.held_bodies(&asked))
+                Response::ListBodies(self.close.bodies_for_peer(&asked))
             }
             Some(Request::Epochs(asked)) => {
                 let request = Some(Request::Epochs(asked));
@@ -116,9 +116,9 @@ impl Participant {
                     self.pursue_agreement();
                 }
             }
-            (Asked::Differences(after), Some(Response::Differences(told))) => {
+            (Asked::Differences(after), Some(Response::Differences(differences))) => {
                 self.reconciliation.answered(&from);
-                self.on_differences(from, after, told);
+                self.on_differences(from, after, differences);
             }
             (Asked::Trade, Some(Response::Trade(trade))) => self.on_reconciliation(from, trade),
             (Asked::Epochs(first), Some(Response::Epochs(epochs))) => {

@@ -11,7 +11,7 @@ use crate::effect::{Effect, Phase};
 use crate::exchange::intake::Rejection;
 
 impl Participant {
-    pub(super) fn on_follow_timer(&mut self) {
+    pub(super) fn on_sync_timer(&mut self) {
         if self.sync.on_overdue(&mut self.ctx, &self.divergence) {
             self.continue_sync();
         }
@@ -66,8 +66,8 @@ impl Participant {
         self.sync.count_verified(verified);
         // A response with only old epochs is a failure, unless other peers delivered the requested
         // ones in the meantime.
-        let in_vain = many == 0 || taken < many || self.ctx.state().epoch() < asked;
-        if self.sync.answered_epochs(from) && in_vain {
+        let has_failed = many == 0 || taken < many || self.ctx.state().epoch() < asked;
+        if self.sync.answered_epochs(from) && has_failed {
             return self.fetch_elsewhere(from);
         }
         self.continue_sync();
@@ -114,8 +114,8 @@ impl Participant {
             return false;
         }
         self.ctx.set_phase(Phase::CatchingUp);
-        self.sync.brought_epoch(&from);
-        self.evidence.prove_offences_heard(&mut self.ctx, &mut self.pool, &mut self.close);
+        self.sync.record_delivery(&from);
+        self.evidence.prove_buffered_offences(&mut self.ctx, &mut self.pool, &mut self.close);
         self.commit_epoch(cut, certificate, items, executed, true);
         true
     }

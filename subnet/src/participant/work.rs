@@ -36,7 +36,7 @@ impl Participant {
                 env.round.committed_by(&commit, env.ctx.now().mono, deadline);
             }
             Body::OutputBatch(batch) => {
-                miner.overhear(env.ctx, &batch);
+                miner.copy_answers(env.ctx, &batch);
                 validator.on_output_batch(env, &batch);
             }
             _ => {}

@@ -35,7 +35,7 @@ impl RoundEnv<'_> {
         {
             self.round.note(me, &item);
         }
-        self.reconciliation.said_something(self.ctx);
+        self.reconciliation.expedite_exchange(self.ctx);
         Some(item)
     }
 

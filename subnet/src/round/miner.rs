@@ -15,7 +15,7 @@ use crate::input::{Caller, Channel, Job, JobId};
 pub(crate) struct Miner {
     /// The last batch of answers that a lazy miner received from another miner. Empty for other
     /// behaviours.
-    overheard: Vec<Payload>,
+    copied_answers: Vec<Payload>,
 }
 
 impl Miner {
@@ -49,16 +49,16 @@ impl Miner {
     /// Returns one copied answer per task, cycling through them if there are too few. Returns none
     /// if no answers have been received yet.
     fn lazy_answers(&self, tasks: usize) -> Vec<Payload> {
-        self.overheard.iter().cycle().take(tasks).cloned().collect()
+        self.copied_answers.iter().cycle().take(tasks).cloned().collect()
     }
 
     /// If this is a lazy miner, stores another miner's answers for the next round.
-    pub(crate) fn overhear(&mut self, ctx: &Context, batch: &OutputBatch) {
+    pub(crate) fn copy_answers(&mut self, ctx: &Context, batch: &OutputBatch) {
         let first = batch.batches.first().filter(|_| Some(batch.signer) != ctx.me());
         // Only validators can fetch bundles, so bundled answers cannot be copied.
         let first = first.filter(|answers| Payload::bundle_of(&answers.outputs).is_none());
         if let Some(answers) = first.filter(|_| is_lazy(ctx)) {
-            self.overheard = answers.outputs.clone();
+            self.copied_answers = answers.outputs.clone();
         }
     }
 }
@@ -124,7 +124,7 @@ mod tests {
     #[test]
     fn copied_answers_fill_any_number_of_tasks() {
         let one = |byte: u8| Payload::Inline(vec![byte]);
-        let miner = Miner { overheard: vec![one(1), one(2)] };
+        let miner = Miner { copied_answers: vec![one(1), one(2)] };
         assert_eq!(miner.lazy_answers(3), [one(1), one(2), one(1)]);
         assert!(Miner::default().lazy_answers(3).is_empty());
     }

@@ -104,7 +104,7 @@ impl Validator {
         if self.scores.follow(ctx.state(), after, items) {
             self.save_scores(ctx);
         }
-        self.follow_supplied(ctx, after, items);
+        self.remap_supplied(ctx, after, items);
     }
 
     /// Sets the window's timers for this node's role. A validator also asks its worker to generate

@@ -148,7 +148,7 @@ impl Validator {
     }
 
     /// Applies the hotkey changes of the cut that leads to `after` to the supplied vector.
-    pub(super) fn follow_supplied(&mut self, ctx: &mut Context, after: &State, items: &[Item]) {
+    pub(super) fn remap_supplied(&mut self, ctx: &mut Context, after: &State, items: &[Item]) {
         let Some(vector) = self.supplied.as_mut() else { return };
         if HotkeyChanges::between(ctx.state(), after, items).apply(&mut vector.values) {
             self.save_supplied(ctx);

@@ -128,11 +128,12 @@ impl Validator {
         let means = mean_scores(&asked, &responses, scores, equal);
         // A miner that announced a bundle counts as having answered, so withholding the bundle
         // cannot void the round.
-        let heard = |miner: &Hotkey| match env.round.absence(miner) {
+        let has_answered = |miner: &Hotkey| match env.round.absence(miner) {
             Some(Absence::NotFetched) => !injected::has(RuleBug::WithheldBundleVoids),
             absence => absence.is_none(),
         };
-        let answered: Vec<Hotkey> = asked.iter().map(|(_, miner)| *miner).filter(heard).collect();
+        let answered: Vec<Hotkey> =
+            asked.iter().map(|(_, miner)| *miner).filter(has_answered).collect();
         let reason = match &means {
             Some(_) => VoidReason::FewAnswers,
             None if asked.is_empty() => VoidReason::NoMiners,
