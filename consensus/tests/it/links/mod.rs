@@ -31,11 +31,11 @@ struct Linked {
 }
 
 impl Linked {
-    fn new(is_beside_chain: bool) -> Self {
+    fn new(has_external_registry: bool) -> Self {
         let subnet = Subnet::with(&[10 * Rao::PER_UNIT; 3], 2, |manifest| {
             manifest.hyperparameters.extensions.links = true;
             manifest.hyperparameters.unbonding_epochs = UNBONDING;
-            manifest.registry = is_beside_chain.then_some(RegistrySource {
+            manifest.registry = has_external_registry.then_some(RegistrySource {
                 genesis: GENESIS,
                 netuid: 11,
                 every: 1,
@@ -126,7 +126,7 @@ impl Linked {
 
 /// The rows of a link and of one that has ended, for the frozen encodings.
 pub(crate) fn frozen() -> Vec<Line> {
-    let mut net = beside_chain::adopted();
+    let mut net = external_registry::adopted();
     net.wait();
     net.apply(&[net.link(0, 20), net.revoke(1)]);
     let rows =

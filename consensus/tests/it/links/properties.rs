@@ -36,7 +36,7 @@ fn links_stay_one_to_one_and_bounded_whatever_the_order() {
     let mut changes = 0;
     for mut seed in 0..16 {
         let mut net =
-            if seed % 2 == 0 { Linked::new(false) } else { super::beside_chain::adopted() };
+            if seed % 2 == 0 { Linked::new(false) } else { super::external_registry::adopted() };
         for _ in 0..30 {
             let items = random_items(&net, &mut seed);
             let reversed: Vec<Item> = items.iter().rev().cloned().collect();

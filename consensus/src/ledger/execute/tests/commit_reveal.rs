@@ -171,7 +171,7 @@ fn membership_changes_after_a_commit_do_not_invalidate_its_reveal() {
     let before = close(&genesis(&subnet), &[subnet.commit(0, 1, 1, &all)]);
     let reveal = subnet.reveal(0, 1, 1, &all);
     let mut more = before.clone();
-    more.seat(Uid::new(5), newcomer(&before, 10));
+    more.insert_participant(Uid::new(5), newcomer(&before, 10));
     assert_eq!(run(&more, std::slice::from_ref(&reveal)).state().weights(Uid::new(0)), all);
     let mut fewer = before.clone();
     vacate(&mut fewer, 4);
@@ -460,7 +460,7 @@ fn a_uid_that_changes_hands_anywhere_in_the_cycle_inherits_nothing() {
                     }
                     if epoch == came {
                         let one = newcomer(&state, 50);
-                        state.seat(Uid::new(3), one);
+                        state.insert_participant(Uid::new(3), one);
                         inherits_nothing(&state, 3);
                     }
                 }
@@ -484,7 +484,7 @@ fn a_validator_that_goes_takes_its_rows_and_commits_along() {
             vacate(&mut state, 1);
             if replaced {
                 let one = newcomer(&state, 50);
-                state.seat(Uid::new(1), Participant { role: Role::Validator, ..one });
+                state.insert_participant(Uid::new(1), Participant { role: Role::Validator, ..one });
             }
             assert_eq!(state.commits_of(Uid::new(1)).count(), 0);
             assert!(state.weights(Uid::new(1)).is_empty() && state.bonds(Uid::new(1)).is_empty());
@@ -513,7 +513,7 @@ fn yuma_sees_the_oldest_open_commit() {
     let mut state = close(&state, &[]);
     vacate(&mut state, 4);
     let one = newcomer(&state, 50);
-    state.seat(Uid::new(4), one);
+    state.insert_participant(Uid::new(4), one);
     let state = close(&state, &[subnet.commit(0, 3, 3, &row)]);
     let (first, third) = (subnet.reveal(0, 1, 1, &row), subnet.reveal(0, 3, 3, &row));
     // A newer open commit does not hide the older one.
