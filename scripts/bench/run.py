@@ -8,7 +8,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
-from bench import disk, histories, testnets
+from bench import disk, histories, migration, testnets
 from bench.nodes import BenchError, Setup, Size
 
 TARGET = Path(__file__).resolve().parents[2] / "target"
@@ -17,6 +17,7 @@ BENCHMARKS = {
     "age": histories.age,
     "growth": histories.growth,
     "disk": disk.disk,
+    "migration": migration.migration,
     "explorer": histories.explorer,
     "idle": testnets.idle,
     "processes": testnets.processes,
@@ -46,13 +47,13 @@ def main() -> int:
         type=size,
         default=Size(64, 192, 10_000),
         metavar="VALIDATORSxMINERSxEPOCHS",
-        help="the history of `disk` (default: %(default)s)",
+        help="the history of `disk` and `migration` (default: %(default)s)",
     )
     parser.add_argument(
         "--scratch",
         type=Path,
         default=TARGET,
-        help="where `disk` puts its temporary histories; not a tmpfs",
+        help="where `disk` and `migration` put their histories; not a tmpfs",
     )
     parser.add_argument(
         "--histories",
