@@ -112,12 +112,17 @@ venv() {
     run python3 -m venv "$1"
 }
 
-# Sets `binary` to the one release build that all steps share.
+# Sets `binary` to the one build that all steps share. A release build would make the quick tier a
+# third longer.
 need_binary() {
     [[ -z $binary ]] || return 0
     if [[ -n ${GANGLION_BINARY:-} ]]; then
         binary=$(realpath "$GANGLION_BINARY")
         [[ -x $binary ]] || fail "GANGLION_BINARY is not an executable: $GANGLION_BINARY"
+    elif [[ ${tier:-} == quick ]]; then
+        # Built as the tests build it: alone, it would rebuild dependencies with other features.
+        run cargo build --workspace --all-targets "${CLIPPY[@]}"
+        binary=$CARGO_TARGET_DIR/debug/ganglion
     else
         run cargo build --release --locked --bin ganglion
         binary=$CARGO_TARGET_DIR/release/ganglion

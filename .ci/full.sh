@@ -10,10 +10,24 @@ readonly CHAIN_TESTS=(anchors:: anvil:: chopsticks:: substrate)
 readonly SIM=(--release --bin ganglion-sim --features ganglion-sim/planted-bugs)
 readonly SIM_TEST=(--release --package ganglion-sim --package ganglion-soak --features ganglion-sim/planted-bugs)
 
-build_full_ahead() {
-    nice -n 19 cargo build "${SIM[@]}"
-    nice -n 19 cargo test "${SIM_TEST[@]}" --test it --test slow --no-run
-    nice -n 19 cargo build --release --bin ganglion --bin ganglion-soak
+step_release() {
+    need_binary
+    run "$binary" --version
+}
+
+# Starts the other optimised builds in the background: the slow tests spend half their time waiting.
+# The step that needs a build repeats its command, and so reports any error.
+step_ahead() {
+    # In its own process group, so that `finish` can end it.
+    set -m
+    {
+        nice -n 19 cargo build "${SIM[@]}"
+        nice -n 19 cargo test "${SIM_TEST[@]}" --test it --test slow --no-run
+        nice -n 19 cargo build --release --bin ganglion --bin ganglion-soak
+    } >"$OUT/ahead.log" 2>&1 </dev/null &
+    # shellcheck disable=SC2034  # read by `finish`
+    background=$!
+    set +m
 }
 
 # Clippy, rustdoc and the tests again, with the code behind features.

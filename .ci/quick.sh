@@ -74,20 +74,6 @@ step_docs() {
     document
 }
 
-# Starts the optimised builds in the background: the tests spend half their time waiting. The step
-# that needs a build repeats its command, and so reports any error.
-step_ahead() {
-    # In its own process group, so that `finish` can end it.
-    set -m
-    {
-        [[ -n ${GANGLION_BINARY:-} ]] || nice -n 19 cargo build --release --locked --bin ganglion
-        [[ $tier == quick ]] || build_full_ahead
-    } >"$OUT/ahead.log" 2>&1 </dev/null &
-    # shellcheck disable=SC2034  # read by `finish`
-    background=$!
-    set +m
-}
-
 # Makes tests that depend on an outside tool fail instead of being skipped.
 need_test_tools() {
     if ! python3 -c 'import cryptography' 2>/dev/null; then
@@ -103,9 +89,10 @@ need_test_tools() {
     fi
 }
 
-step_release() {
-    need_binary
-    run "$binary" --version
+# The example of docs/guides/embed.md certifies epochs and exits.
+step_embed() {
+    run cargo build --workspace --all-targets "${CLIPPY[@]}"
+    limited 300 "$CARGO_TARGET_DIR/debug/examples/embed"
 }
 
 step_sandbox() {
