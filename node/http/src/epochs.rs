@@ -8,6 +8,7 @@ use ganglion_storage::Reader;
 use ganglion_types::{
     Body, Canonical, Certificate, Cut, CutId, Epoch, EpochBundle, Hotkey, Uid, Weights,
 };
+use prost::Message;
 
 use super::error::ApiError;
 
@@ -103,6 +104,19 @@ fn genesis(cut: Cut) -> Decided {
 /// The cut of a stored epoch.
 pub(super) fn cut(reader: &Reader, epoch: Epoch) -> Result<Option<Cut>, ApiError> {
     reader.cut(epoch.get())?.as_deref().map(decode).transpose()
+}
+
+/// The one field of a stored cut that a time axis needs.
+#[derive(Message)]
+struct CutTime {
+    #[prost(uint64, tag = "6")]
+    time: u64,
+}
+
+/// The time of an epoch's cut. This skips its item ids, which are most of its bytes.
+pub(super) fn cut_time(reader: &Reader, epoch: Epoch) -> Result<Option<u64>, ApiError> {
+    let time = |bytes: Vec<u8>| CutTime::decode(&*bytes).map(|cut| cut.time);
+    reader.cut(epoch.get())?.map(time).transpose().map_err(|error| ApiError::internal(&error))
 }
 
 fn corrupt(epoch: Epoch) -> ApiError {
@@ -289,5 +303,11 @@ mod tests {
             }
         }
         assert_eq!(first_stored(301, 300, |_| Ok(false)).unwrap(), 301);
+    }
+
+    #[test]
+    fn the_partial_cut_reads_the_time() {
+        let cut = ganglion_types::proto::Cut { epoch: 1, time: 2, ..Default::default() };
+        assert_eq!(CutTime::decode(&*cut.encode_to_vec()).unwrap().time, 2);
     }
 }

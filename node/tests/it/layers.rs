@@ -312,6 +312,7 @@ const LAYERS: &[Layer] = &[
             "axum",
             "futures",
             "hex",
+            "memchr",
             "metrics-exporter-prometheus",
             "prost",
             "rustix",

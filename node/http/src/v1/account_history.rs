@@ -18,7 +18,7 @@ use utoipa::IntoParams;
 
 use super::accounts::coldkey_of;
 use super::outcomes::outcome_of;
-use crate::epochs::{cut, decode, first_result, header, not_kept, result, result_row};
+use crate::epochs::{cut_time, decode, first_result, header, not_kept, result, result_row};
 use crate::submissions::operation_of;
 use crate::{ApiError, Shared};
 
@@ -66,10 +66,10 @@ fn measure(reader: &Reader, state: &Ledger, coldkey: Coldkey) -> Result<Earnings
             };
             paid = paid.saturating_add(amount);
         }
-        let Some(before) = cut(reader, Epoch::new(from - 1))? else { continue };
+        let Some(before) = cut_time(reader, Epoch::new(from - 1))? else { continue };
         let mut source = EarningsSource::default();
         (source.uid, source.from, source.paid_rao) = (uid.map(|uid| uid.get()), from, Amount(paid));
-        source.span_ms = state.chain().time.saturating_sub(before.time);
+        source.span_ms = state.chain().time.saturating_sub(before);
         let per_day = u128::from(paid) * u128::from(DAY_MS) / u128::from(source.span_ms.max(1));
         source.per_day_rao = Amount(u64::try_from(per_day).unwrap_or(u64::MAX));
         earnings.sources.push(source);
@@ -138,7 +138,7 @@ fn read_page(
         page.payments.extend(payment(reader, &now.state, epoch, coldkey)?);
         let bytes = reader.bundle(epoch.get())?.unwrap_or_default();
         // Most bundles do not name the key, and decoding them would cost far more than this search.
-        if bytes.windows(32).any(|window| window.first_chunk() == Some(coldkey.as_bytes())) {
+        if memchr::memmem::find(&bytes, coldkey.as_bytes()).is_some() {
             let bundle: EpochBundle = decode(&bytes)?;
             let own = bundle.items.iter().filter_map(|item| operation(now, &bundle, item, coldkey));
             page.operations.extend(own);
@@ -168,7 +168,7 @@ fn payment(
     }
     let mut payment = AccountPayment::default();
     (payment.epoch, payment.amount_rao) = (epoch.get(), Amount(amount));
-    payment.time = cut(reader, epoch)?.ok_or_else(|| not_kept(epoch))?.time;
+    payment.time = cut_time(reader, epoch)?.ok_or_else(|| not_kept(epoch))?;
     payment.uids = own.map(|row| row.uid.get()).collect();
     Ok(Some(payment))
 }

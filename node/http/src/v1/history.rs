@@ -15,7 +15,7 @@ use prost::Message;
 use serde::Deserialize;
 use utoipa::IntoParams;
 
-use crate::epochs::{cut, first_result, result_row};
+use crate::epochs::{cut_time, first_result, result_row};
 use crate::{ApiError, App, Shared, committees};
 
 const POINTS_MAX: u64 = 500;
@@ -125,7 +125,7 @@ impl Series<'_> {
                 && (number.is_multiple_of(rank_step) || epochs.last() == Some(&number));
             points.push(HistoryPoint {
                 epoch: number,
-                time: cut(self.reader, epoch)?.map_or(0, |cut| cut.time),
+                time: cut_time(self.reader, epoch)?.unwrap_or(0),
                 incentive: row.incentive,
                 dividends: row.dividends,
                 consensus: row.consensus,
