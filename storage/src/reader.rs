@@ -74,7 +74,7 @@ impl Reader {
         self.number(&META, &MetaKey::Applied)
     }
 
-    /// The schema of the tables. This is [`SCHEMA`](crate::SCHEMA), unless [look](crate::look)
+    /// The schema of the tables. This is [`SCHEMA`](crate::SCHEMA), unless [look](crate::look())
     /// opened the unmigrated tables of an older release.
     #[must_use]
     pub const fn schema(&self) -> u32 {
