@@ -479,7 +479,7 @@ mod tests {
     }
 
     #[test]
-    fn what_evidence_names_is_what_it_proves() {
+    fn evidence_fields_must_match_the_proof() {
         let wire = Evidence::of_items(&row(1), &row(2)).unwrap().to_proto();
         for bad in [
             proto::Evidence { offender: vec![3; 32], ..wire.clone() },

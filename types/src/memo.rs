@@ -169,7 +169,7 @@ mod tests {
     use crate::sign;
 
     #[test]
-    fn remembered_elements_are_those_that_are_walked_to() {
+    fn memoised_seed_elements_equal_computed_ones() {
         let start = Digest::new([5; 32]);
         let walked: Vec<_> = [0, 1, 300].map(|at| seed::element(&start, at)).into();
         begin();
@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn a_remembered_verdict_is_of_its_signer_hash_and_signature_alone() {
+    fn a_memoised_verification_is_keyed_by_signer_hash_and_signature() {
         begin();
         let key = SigningKey::from_bytes(&[7; 32]);
         let (signer, hash) = (sign::hotkey_of(&key), [3; 32]);

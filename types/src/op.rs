@@ -647,7 +647,7 @@ mod tests {
     }
 
     #[test]
-    fn no_change_out_of_order_or_number_decodes() {
+    fn a_revision_decodes_only_with_1_to_32_strictly_ascending_changes() {
         let effective = Epoch::new(8);
         let refused = |parameters: &[u32]| {
             let changes =

@@ -172,7 +172,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn elements_lead_to_earlier_ones_and_to_nothing_else() {
+    fn an_element_verifies_only_against_an_earlier_one_at_the_right_distance() {
         let start = Digest::new([3; 32]);
         let tail = element(&start, 0).unwrap();
         let third = element(&start, 3).unwrap();

@@ -277,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_fit_is_refused() {
+    fn an_oversized_row_or_snapshot_is_refused() {
         let large = vec![0; limits::SNAPSHOT_CHUNK_BYTES];
         let (subnet, cut) = (SubnetId::new([1; 32]), CutId::new([2; 32]));
         let one = Snapshot::of(subnet, Epoch::new(1), cut, [(3, &[][..], &large[..])]);

@@ -462,7 +462,7 @@ mod tests {
     }
 
     #[test]
-    fn a_salt_is_of_one_key_subnet_epoch_mechanism_and_number() {
+    fn a_salt_binds_key_subnet_epoch_mechanism_and_sequence_number() {
         let key = |byte| SigningKey::from_bytes(&[byte; 32]);
         let later = CommitScope { epoch: Epoch::new(10), ..SCOPE };
         let other = CommitScope { mechid: 1, ..SCOPE };

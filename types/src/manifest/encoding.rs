@@ -278,7 +278,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_id_is_of_every_field() {
+    fn the_subnet_id_covers_every_field() {
         let manifest = manifest();
         assert_eq!(manifest.violations(), []);
         let same = Manifest::from_bytes(&manifest.to_bytes(), 1 << 20).unwrap();

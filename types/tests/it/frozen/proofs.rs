@@ -70,7 +70,7 @@ pub(super) fn lines() -> Vec<Line> {
 }
 
 #[test]
-fn a_proof_a_fork_or_a_snapshot_with_a_changed_byte_is_another_one_or_none() {
+fn any_changed_byte_of_a_proof_or_snapshot_chunk_is_detected() {
     let proof = epoch_proof().to_bytes();
     for at in 0..proof.len() {
         let mut changed = proof.clone();

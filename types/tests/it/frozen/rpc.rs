@@ -142,7 +142,7 @@ fn responses() -> Vec<(&'static str, Response)> {
 
 pub(super) fn line<T: Message + Default + PartialEq + Debug>(name: String, message: &T) -> Line {
     let bytes = message.encode_to_vec();
-    assert_eq!(T::decode(&*bytes).as_ref(), Ok(message), "{name} does not come back");
+    assert_eq!(T::decode(&*bytes).as_ref(), Ok(message), "{name} does not round-trip");
     let digest = hash(&bytes);
     Line::new(name, bytes, digest.as_bytes())
 }
