@@ -62,11 +62,11 @@ fn decide(members: u16) -> usize {
     }
     let mut decided = 0;
     while let Some((node, output)) = queue.pop_front() {
-        let mut said = vec![];
+        let mut produced = vec![];
         match output {
-            Output::Build { round } => said.push((node, engines[node].propose(round, cut()))),
+            Output::Build { round } => produced.push((node, engines[node].propose(round, cut()))),
             Output::Judge(proposal) => {
-                said.push((node, engines[node].judged(proposal.cut.id(), true)));
+                produced.push((node, engines[node].judged(proposal.cut.id(), true)));
             }
             Output::Send(message) => {
                 let bytes = message.to_bytes();
@@ -74,14 +74,14 @@ fn decide(members: u16) -> usize {
                     let limit = limits::AGREEMENT_BYTES;
                     let message = AgreementMessage::from_bytes(&bytes, limit).unwrap();
                     if let Received::Accepted(outputs) = engines[to].receive(message).unwrap() {
-                        said.push((to, Ok(outputs)));
+                        produced.push((to, Ok(outputs)));
                     }
                 }
             }
             Output::Decided(_) => decided += 1,
             _ => {}
         }
-        for (node, outputs) in said {
+        for (node, outputs) in produced {
             queue.extend(outputs.unwrap().into_iter().map(|output| (node, output)));
         }
     }

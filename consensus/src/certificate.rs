@@ -409,7 +409,7 @@ mod tests {
     }
 
     #[test]
-    fn the_published_thresholds_are_the_least_that_do() {
+    fn the_stake_thresholds_to_certify_and_to_halt_are_minimal() {
         for total in (1..200).chain([COMMITTEE_STAKE_MAX - 3, COMMITTEE_STAKE_MAX - 1]) {
             let committee = committee(&[total]);
             let certify = committee.stake_to_certify();
@@ -462,10 +462,10 @@ mod tests {
 
         let epoch = Certificate { epoch: EPOCH.next(), ..good.clone() };
         assert!(matches!(verify(&epoch, &committee), Err(CertificateError::Epoch { .. })));
-        let stranger = member(9, 0).hotkey;
+        let non_member = member(9, 0).hotkey;
         assert_eq!(
             verify(&certificate(&[1, 2, 9]), &committee),
-            Err(CertificateError::UnknownSigner { signer: stranger })
+            Err(CertificateError::UnknownSigner { signer: non_member })
         );
         let mut repeated = good.clone();
         repeated.signatures[1] = repeated.signatures[0];

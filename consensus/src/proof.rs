@@ -451,7 +451,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_bytes_break_the_reader_of_rows(bytes: Vec<u8>) {
+        fn row_owner_never_panics_on_arbitrary_bytes(bytes: Vec<u8>) {
             let _ = row_owner(&bytes);
         }
     }

@@ -92,7 +92,7 @@ mod tests {
 
     /// Pins the exact order, because changing it would change the protocol.
     #[test]
-    fn the_order_of_a_known_committee_is_known() {
+    fn the_proposer_order_matches_the_test_vector() {
         let committee = committee(&[28, 26, 24, 22]);
         let orders: Vec<Vec<u8>> = (1..=4)
             .map(|epoch| {
@@ -108,7 +108,7 @@ mod tests {
     const KNOWN: [[u8; 4]; 4] = [[2, 3, 0, 1], [3, 1, 2, 0], [0, 1, 2, 3], [0, 1, 2, 3]];
 
     #[test]
-    fn the_first_place_follows_stake() {
+    fn the_first_proposer_is_drawn_in_proportion_to_stake() {
         let committee = committee(&[10, 20, 30, 40]);
         let mut first = [0_u32; 4];
         for epoch in 0..10_000 {

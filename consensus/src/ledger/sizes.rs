@@ -347,8 +347,8 @@ mod tests {
             subnet.double_vote(0, late),
             subnet.double_proposal(0, late, u32::MAX),
         ] {
-            let (bytes, room) = (item.encoded_len(), size_in_cut(&item));
-            assert!(bytes <= room && bytes > room / 2, "{bytes} of {room}");
+            let (bytes, counted) = (item.encoded_len(), size_in_cut(&item));
+            assert!(bytes <= counted && bytes > counted / 2, "{bytes} of {counted}");
         }
     }
 }

@@ -62,13 +62,13 @@ mod tests {
     }
 
     #[test]
-    fn each_split_is_cut_off_on_its_own() {
+    fn each_emission_part_is_rounded_down_separately() {
         let paid = pay(&[THIRD], &[THIRD], &[0], &[0], 3);
         assert_eq!((paid.server, paid.validator, paid.combined), (vec![1], vec![1], vec![3]));
     }
 
     #[test]
-    fn stake_earns_undivided_where_nobody_else_did() {
+    fn without_incentives_or_dividends_emission_follows_stake_without_renormalising() {
         let none = [0; 2];
         let paid = pay(&none, &none, &[THIRD, THIRD], &[ONE, 0], 9);
         assert_eq!((paid.validator, paid.validator_share), (vec![2, 2], vec![THIRD, THIRD]));

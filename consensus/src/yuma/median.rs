@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn stake_equal_to_what_may_be_outvoted_does_not_decide() {
+    fn a_lower_score_needs_more_than_one_minus_kappa_of_the_stake() {
         let votes = [(HALF, 10), (HALF, 20)];
         assert_eq!(median(&votes, HALF), 20);
         assert_eq!(median(&votes, HALF + 1), 10);

@@ -16,7 +16,7 @@ use crate::ledger::{Random, check, decide};
 enum ItemSpec {
     Row { number: u16, seq: u64, choice: u16 },
     Commit { number: u16, seq: u64, choice: u16 },
-    Reveal { number: u16, back: u64, seq: u64, said: u64, choice: u16, preimage: bool },
+    Reveal { number: u16, back: u64, seq: u64, reveal_seq: u64, choice: u16, preimage: bool },
     Vote { number: u16, back: u64 },
     Proposal { number: u16, back: u64, round: u32 },
     Twice { number: u16, back: u64, seq: u64, hidden: bool },
@@ -34,8 +34,8 @@ fn item_specs() -> impl Strategy<Value = ItemSpec> {
         3 => common.clone().prop_map(spoken),
         6 => common.prop_map(hidden),
         8 => (number.clone(), 1..5_u64, seq.clone(), 0..3_u64, choice, preimage).prop_map(
-            |(number, back, seq, said, choice, preimage)| {
-                ItemSpec::Reveal { number, back, seq, said, choice, preimage }
+            |(number, back, seq, reveal_seq, choice, preimage)| {
+                ItemSpec::Reveal { number, back, seq, reveal_seq, choice, preimage }
             }
         ),
         1 => (number.clone(), 0..5_u64).prop_map(|(number, back)| ItemSpec::Vote { number, back }),
@@ -58,10 +58,10 @@ fn sign(subnet: &Subnet, state: &State, spec: &ItemSpec) -> Item {
     match *spec {
         ItemSpec::Row { number, seq, choice } => subnet.weights(number, epoch, seq, &row(choice)),
         ItemSpec::Commit { number, seq, choice } => subnet.commit(number, epoch, seq, &row(choice)),
-        ItemSpec::Reveal { number, back, seq, said, choice, preimage } => {
+        ItemSpec::Reveal { number, back, seq, reveal_seq, choice, preimage } => {
             let epoch = epoch.saturating_sub(back);
             let mut body =
-                WeightReveal { seq: said, ..subnet.shown(number, epoch, seq, &row(choice)) };
+                WeightReveal { seq: reveal_seq, ..subnet.shown(number, epoch, seq, &row(choice)) };
             if !preimage {
                 body.task_preimage = element(number, 400);
             }
@@ -227,8 +227,15 @@ fn random_specs(random: &mut Random) -> Vec<ItemSpec> {
         for back in 1..4 {
             for _ in 0..4 {
                 let (seq, choice) = (random.below(2), random.number(3));
-                let said = random.below(3);
-                all.push(ItemSpec::Reveal { number, back, seq, said, choice, preimage: true });
+                let reveal_seq = random.below(3);
+                all.push(ItemSpec::Reveal {
+                    number,
+                    back,
+                    seq,
+                    reveal_seq,
+                    choice,
+                    preimage: true,
+                });
             }
         }
         if random.below(20) == 0 {

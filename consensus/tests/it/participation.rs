@@ -217,13 +217,13 @@ fn check_task_params(before: &State, after: &State) {
 /// Asserts that executing an operation on its own has the outcome that `preflight` predicts.
 fn check_preflight(state: &State, item: &Item) {
     let Body::RegistryOp(op) = item.body() else { return };
-    let told = preflight(state, op);
+    let predicted = preflight(state, op);
     let executed = execute(state, state.chain().time, std::slice::from_ref(item)).unwrap();
-    match (executed.receipts[0].outcome, told) {
+    match (executed.receipts[0].outcome, predicted) {
         (Outcome::Applied, Preflight::Succeeds) => {}
         (Outcome::Failed(one), Preflight::Fails { failure, .. }) => assert_eq!(one, failure),
         (Outcome::Gap { next: one }, Preflight::Waits { next }) => assert_eq!(one, next),
-        (outcome, told) => panic!("{outcome:?}, but told {told:?}"),
+        (outcome, predicted) => panic!("{outcome:?}, but predicted {predicted:?}"),
     }
 }
 

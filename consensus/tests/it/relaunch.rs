@@ -247,7 +247,7 @@ fn verification_names_what_was_tampered_with() {
 }
 
 #[test]
-fn a_manifest_with_impossible_books_has_no_genesis() {
+fn a_manifest_with_an_inconsistent_ledger_has_no_genesis() {
     let mut run = Run::new(|_| {});
     run.close(&[run.subnet.delegate(5, 0, 0, UNIT)]);
     let honest = run.state.successor(&BTreeSet::new(), START).unwrap();

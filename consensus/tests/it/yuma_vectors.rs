@@ -101,7 +101,11 @@ fn totals(mut check: impl FnMut(&str, usize, &State, &Expected)) -> (usize, usiz
     let (mut files, mut cases, mut epochs) = (0, 0, 0);
     for entry in fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();
-        assert!(path.to_string_lossy().ends_with(".jsonl.gz"), "{} is no vector", path.display());
+        assert!(
+            path.to_string_lossy().ends_with(".jsonl.gz"),
+            "{} is not a test vector",
+            path.display()
+        );
         let (more_cases, more_epochs) = replay(&path, &mut check);
         files += 1;
         cases += more_cases;

@@ -31,7 +31,7 @@ fn with_row(change: impl FnOnce(&mut Manifest), row: &[(u16, u16)]) -> &'static 
 }
 
 #[test]
-fn a_right_row_is_admissible() {
+fn a_valid_weight_vector_is_admissible() {
     let subnet = subnet();
     let state = genesis(&subnet);
     for row in [&[(3, MAX)][..], &[(1, 1), (3, 0), (5, MAX)], &[(4, MAX), (5, MAX)]] {
@@ -85,7 +85,7 @@ fn only_permitted_validators_with_enough_stake_set_weights() {
 }
 
 #[test]
-fn a_row_belongs_to_one_epoch_and_shows_its_preimage() {
+fn weights_need_the_right_epoch_mechanism_and_task_preimage() {
     let subnet = subnet();
     let state = genesis(&subnet);
     let refuse = |body| refusal(&state, &subnet.item(Body::Weights(body), &hot(0)));
@@ -100,7 +100,7 @@ fn a_row_belongs_to_one_epoch_and_shows_its_preimage() {
 }
 
 #[test]
-fn other_subnets_and_other_kinds_never_stand_in_a_cut() {
+fn items_of_other_subnets_and_task_batches_are_inadmissible() {
     let subnet = subnet();
     let state = genesis(&subnet);
     let other = Subnet::new(&[30, 20, 11], 3);

@@ -374,13 +374,16 @@ fn any_observations_conserve_the_supply_and_follow_the_chain() {
             let executed = run(&state, &items);
             items.reverse();
             items.extend(items.first().cloned());
-            assert_eq!(run(&state, &items).roots, executed.roots, "seed {seed}: order counted");
+            assert_eq!(run(&state, &items).roots, executed.roots, "seed {seed}: order matters");
             let next = executed.into_state(CutId::new([9; 32]));
             let read = State::from_rows(subnet.manifest.clone(), next.head(), &next.rows());
             assert_eq!(read.as_ref(), Ok(&next), "seed {seed}");
-            assert!(!next.committee().is_empty(), "seed {seed}: nobody goes on");
+            assert!(!next.committee().is_empty(), "seed {seed}: the committee is empty");
             if height(&next) != height(&state) {
-                assert!(height(&next) > height(&state), "seed {seed}: an older one was taken");
+                assert!(
+                    height(&next) > height(&state),
+                    "seed {seed}: an older snapshot was adopted"
+                );
                 taken += 1;
                 // The participants match one of the provided snapshots exactly.
                 let shown = items.iter().find_map(|item| match item.body() {
@@ -395,9 +398,9 @@ fn any_observations_conserve_the_supply_and_follow_the_chain() {
                     _ => None,
                 });
                 for (uid, one) in next.participants() {
-                    let said = shown.unwrap().members().iter().find(|member| member.uid == uid);
-                    let said = said.map(|said| (said.hotkey, said.coldkey, said.stake));
-                    assert_eq!(said, Some((one.hotkey, one.coldkey, one.stake)), "seed {seed}");
+                    let listed = shown.unwrap().members().iter().find(|member| member.uid == uid);
+                    let listed = listed.map(|listed| (listed.hotkey, listed.coldkey, listed.stake));
+                    assert_eq!(listed, Some((one.hotkey, one.coldkey, one.stake)), "seed {seed}");
                 }
             }
             for (uid, one) in next.participants().filter(|(_, one)| one.permit) {

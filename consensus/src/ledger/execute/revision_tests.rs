@@ -120,11 +120,11 @@ fn revisions_that_break_a_rule_are_refused_or_fail_by_its_name() {
     assert_eq!(refusal(&state, &subnet.revise(0, 0, 0, &[(KAPPA, 65_536)])), "change");
     assert_eq!(refusal(&state, &subnet.revise(0, 0, 100_001, &[(KAPPA, 9)])), "admissible");
     assert_eq!(refusal(&state, &subnet.revise(0, 0, 100_002, &[(KAPPA, 9)])), "effective");
-    let stranger = Subnet::with(&[40], 2, |m| m.owner = Some(coldkey(1)));
-    let elsewhere = genesis(&stranger);
-    assert_eq!(refusal(&elsewhere, &stranger.revise(2, 0, 0, &[(KAPPA, 9)])), "no_voice");
-    assert_eq!(refusal(&elsewhere, &stranger.revise(1, 0, 0, &[(KAPPA, 9)])), "admissible");
-    assert_eq!(refusal(&elsewhere, &stranger.approve(1, 0, 1)), "no_voice");
+    let other_subnet = Subnet::with(&[40], 2, |m| m.owner = Some(coldkey(1)));
+    let elsewhere = genesis(&other_subnet);
+    assert_eq!(refusal(&elsewhere, &other_subnet.revise(2, 0, 0, &[(KAPPA, 9)])), "no_voice");
+    assert_eq!(refusal(&elsewhere, &other_subnet.revise(1, 0, 0, &[(KAPPA, 9)])), "admissible");
+    assert_eq!(refusal(&elsewhere, &other_subnet.approve(1, 0, 1)), "no_voice");
     assert_eq!(failure(&state, &subnet.approve(0, 0, 7)), Failure::NoRevision { number: 7 });
     // An epoch under two seconds, fewer uids than are occupied, and an emission above the limit.
     for change in [(EPOCH_LENGTH, 1_999), (MAX_UIDS, 3), (EMISSION, u64::MAX)] {
@@ -172,7 +172,7 @@ fn a_proposal_without_approval_lapses_after_a_thousand_epochs() {
 }
 
 #[test]
-fn sixteen_wait_and_the_least_supported_yields_to_more_support() {
+fn a_full_revision_queue_evicts_the_least_supported_proposal() {
     let stakes: Vec<u64> = (1..=18).map(|stake| stake * 10).collect();
     let subnet = Subnet::with(&stakes, 0, |m| m.owner = Some(coldkey(40)));
     let proposals: Vec<Item> =

@@ -266,7 +266,7 @@ fn a_transfer_to_oneself_and_a_new_account_conserve() {
 }
 
 #[test]
-fn an_amount_that_is_passed_on_and_on_leaves_no_accounts_behind() {
+fn a_chain_of_transfers_leaves_no_empty_accounts() {
     let subnet = Subnet::new(&[30], 1);
     let mut state = close(&genesis(&subnet), &[subnet.transfer(1, 0, 50, 1_000_000)]);
     let accounts = state.accounts().len();
@@ -353,7 +353,7 @@ fn permits_go_to_the_largest_stakes() {
 }
 
 #[test]
-fn registrations_go_by_work_up_to_the_limit() {
+fn registrations_are_applied_in_order_of_work_up_to_the_epoch_limit() {
     let subnet = Subnet::with(&[30], 1, |m| m.hyperparameters.max_registrations_per_epoch = 3);
     let state = genesis(&subnet);
     let mut items: Vec<Item> =
@@ -467,7 +467,7 @@ fn one_bad_item_is_named_and_nothing_is_executed() {
 }
 
 #[test]
-fn the_roots_are_those_of_the_parts_and_not_of_the_cut() {
+fn the_roots_match_state_and_result_and_do_not_depend_on_the_cut_id() {
     let subnet = Subnet::new(&[30], 1);
     let state = genesis(&subnet);
     let executed = run(&state, &[]);

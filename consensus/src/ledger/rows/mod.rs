@@ -484,7 +484,7 @@ mod tests {
         let after = executed.into_state(CutId::new([2; 32]));
         let mut rows = before.rows();
         let changes = after.changed_rows(&before);
-        assert!(changes.iter().any(|(_, _, value)| value.is_none()), "a row of weights goes");
+        assert!(changes.iter().any(|(_, _, value)| value.is_none()), "a weights row is deleted");
         for (table, key, value) in changes {
             match value {
                 Some(value) => rows.insert((table, key), value),

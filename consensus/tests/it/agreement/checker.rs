@@ -15,7 +15,7 @@ type Slot = (Hotkey, u8, u64, u32);
 
 #[derive(Default)]
 pub(super) struct Checker {
-    said: BTreeMap<Slot, Option<CutId>>,
+    first_signed: BTreeMap<Slot, Option<CutId>>,
     decided: BTreeMap<u64, CutId>,
     /// Conflicting messages that an honest key signed for one slot.
     pub(super) contradictions: Vec<String>,
@@ -49,7 +49,7 @@ impl Checker {
         if slot.0 != *sender {
             return;
         }
-        let first = *self.said.entry(slot).or_insert(cut);
+        let first = *self.first_signed.entry(slot).or_insert(cut);
         if first != cut {
             self.contradictions.push(format!("{slot:?}: {first:?} and {cut:?}"));
         }

@@ -186,12 +186,12 @@ fn the_cheap_checks_come_before_any_signature() {
         let (kind, epoch) = (VoteType::Prevote, Epoch::new(epoch));
         AgreementMessage::Vote(Vote::sign(&SUBNET, kind, epoch, ZERO, None, &key(other)))
     };
-    let stranger = hotkey(9);
+    let non_member = hotkey(9);
     let cases = [
         (at(0), Ignored::PastEpoch(Epoch::new(0))),
         (at(2), Ignored::NextEpoch(Epoch::new(2))),
         (at(3), Ignored::FarEpoch(Epoch::new(3))),
-        (prevote(9, 0, None), Ignored::NotMember(stranger)),
+        (prevote(9, 0, None), Ignored::NotMember(non_member)),
         (prevote(other, 11, None), Ignored::FarRound(Round::new(11))),
         (proposed(proposal(order()[1], 0, None, cut(1))), Ignored::NotProposer(hotkey(order()[1]))),
         (proposed(proposal(proposer, 0, Some(0), cut(1))), Ignored::PolRound),
@@ -236,7 +236,7 @@ fn a_flood_of_proposals_for_one_round_is_cut_off() {
 }
 
 #[test]
-fn a_cut_that_does_not_follow_is_invalid_without_asking() {
+fn a_cut_with_the_wrong_parent_gets_a_nil_prevote_without_validation() {
     let (node, mut engine, _) = follower();
     let stray = Cut { prev: CutId::new([9; 32]), ..cut(1) };
     let outputs = accepted(&mut engine, proposed(proposal(order()[0], 0, None, stray)));
@@ -299,7 +299,7 @@ fn use_of_the_own_key_elsewhere_is_reported() {
 }
 
 #[test]
-fn the_mute_and_the_stakeless_follow_in_silence() {
+fn muted_nodes_and_non_members_decide_without_signing() {
     let node = order()[3];
     for (key, mute) in [(Some(key(node)), true), (Some(key(9)), false), (None, false)] {
         let mut engine = engine_of(key);
@@ -317,10 +317,10 @@ fn the_mute_and_the_stakeless_follow_in_silence() {
         for other in others(node) {
             outputs.extend(accepted(&mut engine, precommit(other, 0, Some(cut.id()))));
         }
-        let said = outputs.iter().find(|output| {
+        let emitted = outputs.iter().find(|output| {
             matches!(output, Output::Log(_) | Output::Sync(_) | Output::Send(_) | Output::Resend(_))
         });
-        assert_eq!(said, None);
+        assert_eq!(emitted, None);
         assert!(matches!(outputs.last(), Some(Output::Decided(_))), "{outputs:?}");
     }
 }
@@ -515,7 +515,7 @@ fn a_proposer_builds_after_the_crash_only_if_it_had_not() {
 }
 
 #[test]
-fn a_log_that_leads_elsewhere_stops_the_engine() {
+fn a_divergent_log_replay_stops_the_engine() {
     let (node, _, log) = prevoted_log();
     // Another run with the same key prevoted nil when its timer expired.
     let (_, mut engine, _) = follower();
@@ -569,7 +569,7 @@ fn the_engine_can_move_between_threads() {
 }
 
 #[test]
-fn a_round_that_is_lost_is_left_at_once_and_one_that_may_be_won_is_not() {
+fn the_precommit_timeout_is_skipped_only_if_the_round_cannot_decide() {
     let rounds = |last: Option<CutId>| {
         let (node, mut engine, _) = follower();
         let others = others(node);

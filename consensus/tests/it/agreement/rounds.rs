@@ -56,7 +56,7 @@ fn a_day_of_lost_rounds_leaves_a_log_that_can_be_read_again() {
         }
         note(&last);
         if engine.round() == round {
-            let (timer, wait) = wait_for_precommits(&last).expect("the round stays on for ever");
+            let (timer, wait) = wait_for_precommits(&last).expect("the round never ends");
             assert_eq!(timer.round, round);
             passed += wait;
             note(&engine.timeout(timer).unwrap());

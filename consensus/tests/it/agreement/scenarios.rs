@@ -34,7 +34,7 @@ fn one_participant_is_a_quorum_of_itself() {
 fn seven_weighted_participants_decide_over_a_lossy_network() {
     let plan = Plan { loss_per_mille: 150, delay_ms: (5, 400), ..Plan::new(&SEVEN, 2) };
     let report = safe_and_live(plan);
-    assert!(report.rounds.iter().any(|round| *round > 0), "the losses must bite");
+    assert!(report.rounds.iter().any(|round| *round > 0), "message loss had no effect");
 }
 
 #[test]
@@ -91,7 +91,7 @@ fn observers_follow_votes_and_certificates() {
     let report = safe_and_live(plan.observer(Role::Observer).observer(Role::Deaf));
     assert_eq!(report.cuts[4], report.cuts[0]);
     assert_eq!(report.cuts[5], report.cuts[0]);
-    assert!(report.fetched >= 20, "the deaf one has nothing but certificates");
+    assert!(report.fetched >= 20, "the deaf observer receives only certificates");
 }
 
 fn crashing(stakes: &[u64], seed: u64, epochs: u64) -> Plan {
@@ -156,7 +156,7 @@ fn the_fault_bound_is_tight() {
 }
 
 #[test]
-fn a_late_change_of_mind_lets_the_cut_pass() {
+fn a_cut_first_judged_invalid_is_decided_once_the_verdict_changes() {
     let doubting = |doubt_ms, until_ms| Plan {
         epochs: 10,
         doubters: vec![2, 3],

@@ -24,7 +24,7 @@ fn delegated_stake_counts_and_earns_for_its_owner_less_the_take() {
 }
 
 #[test]
-fn a_take_of_nothing_shares_to_the_rao() {
+fn a_zero_take_splits_the_dividend_exactly_by_stake() {
     let subnet = Subnet::new(&[30 * UNIT], 1);
     let items = [subnet.set_take(0, 0, 0), subnet.delegate(1, 0, 0, 2 * UNIT)];
     let state = done(&genesis(&subnet), &items);
@@ -75,7 +75,7 @@ fn crowd(number: u16) -> Coldkey {
 }
 
 #[test]
-fn of_a_thousand_and_twenty_four_delegators_the_least_yields_to_a_larger_one() {
+fn at_the_delegator_limit_a_larger_delegation_evicts_the_smallest() {
     let subnet = Subnet::new(&[30 * UNIT], 1);
     let mut state = genesis(&subnet);
     for number in 0..1_024 {

@@ -148,7 +148,7 @@ fn a_rotated_hotkey_passes_everything_on() {
 }
 
 #[test]
-fn a_name_that_comes_back_by_rotation_brings_no_old_operations_along() {
+fn rotating_to_a_former_hotkey_does_not_allow_replaying_its_operations() {
     let subnet = Subnet::new(&[30, 20], 1);
     let both = [subnet.burn(1, 0, 20, 2 * UNIT), subnet.burn(1, 1, 21, 2 * UNIT)];
     let state = done(&genesis(&subnet), &both);
@@ -177,8 +177,8 @@ fn rotations_that_break_a_rule_fail_by_its_name() {
     let former = Failure::FormerHotkey { hotkey: hotkey(0), until };
     assert_eq!(failure(&state, &subnet.rotate(1, 0, 1, 0)), former);
     assert_eq!(failure(&state, &subnet.burn(1, 0, 0, UNIT)), former);
-    let told = predict(&state, &subnet.burn(1, 0, 0, UNIT));
-    assert_eq!(told, Preflight::Fails { failure: former, from: until });
+    let predicted = predict(&state, &subnet.burn(1, 0, 0, UNIT));
+    assert_eq!(predicted, Preflight::Fails { failure: former, from: until });
     let mut weak = [0; 32];
     weak[0] = 1;
     let consent = subnet.consent(1, 30).1;
@@ -194,8 +194,8 @@ fn a_uid_changes_its_hotkey_once_while_a_former_one_is_remembered() {
     let state = done(&genesis(&subnet), &[subnet.rotate(1, 0, 1, 30)]);
     let early = Failure::TooSoon { again: Epoch::new(6) };
     assert_eq!(failure(&state, &subnet.rotate(1, 1, 30, 31)), early);
-    let told = predict(&state, &subnet.rotate(1, 1, 30, 31));
-    assert_eq!(told, Preflight::Fails { failure: early, from: Some(Epoch::new(6)) });
+    let predicted = predict(&state, &subnet.rotate(1, 1, 30, 31));
+    assert_eq!(predicted, Preflight::Fails { failure: early, from: Some(Epoch::new(6)) });
     assert_eq!(failure(&wait(state.clone(), 3), &subnet.rotate(1, 1, 30, 31)), early);
     let state = done(&wait(state, 4), &[subnet.rotate(1, 1, 30, 31)]);
     assert_eq!(state.former().keys().collect::<Vec<_>>(), [&hotkey(30)]);

@@ -64,7 +64,7 @@ fn registrations_by_burn_that_break_a_rule_fail_by_its_name() {
 }
 
 #[test]
-fn registrations_by_burn_are_refused_where_work_is() {
+fn burn_registrations_get_the_same_admission_checks_as_proof_of_work() {
     let closed = Subnet::with(&[30], 1, |m| m.hyperparameters.registration_allowed = false);
     let state = genesis(&closed);
     assert_eq!(refusal(&state, &closed.burn(1, 0, 20, UNIT)), "registration_closed");
@@ -117,7 +117,7 @@ fn a_full_subnet_prunes_the_oldest_of_the_lowest_paid() {
 }
 
 #[test]
-fn newcomers_are_spared_while_enough_others_are_there() {
+fn immune_uids_are_pruned_only_if_too_few_others_remain() {
     let with = |immunity, others| {
         let subnet = Subnet::with(&[30], 3, |m| {
             m.hyperparameters.max_allowed_uids = 4;

@@ -101,7 +101,7 @@ fn commits_need_commit_reveal_and_plain_weights_need_it_off() {
 }
 
 #[test]
-fn a_commit_is_of_a_permitted_validator_for_the_epoch_being_closed() {
+fn a_commit_needs_a_permitted_validator_and_the_closing_epoch() {
     let subnet = commit_reveal_subnet_with(&[30, 20, 10], 1, |m| {
         m.hyperparameters.stake_threshold = Rao::new(20);
     });
@@ -200,7 +200,7 @@ fn a_task_preimage_may_be_older_or_newer_than_the_last_revealed_one() {
 }
 
 #[test]
-fn a_chain_begun_between_commit_and_reveal_leaves_open_commits_on_the_one_before() {
+fn open_commits_keep_their_seed_chain_when_a_new_one_is_registered() {
     let subnet = commit_reveal_subnet(2);
     let row = [(2, MAX)];
     let state = close(&genesis(&subnet), &[subnet.commit(0, 1, 1, &row)]);
@@ -345,29 +345,29 @@ fn at_most_four_commits_of_a_validator_are_open() {
 }
 
 #[test]
-fn rows_and_commits_keep_their_distance() {
-    let rate = |hides: bool| {
+fn weights_and_commits_are_rate_limited() {
+    let rate = |commit_reveal: bool| {
         Subnet::with(&[30, 20], 3, |m| {
             m.hyperparameters.weights_rate_limit = 3;
-            m.hyperparameters.commit_reveal_weights_enabled = hides;
+            m.hyperparameters.commit_reveal_weights_enabled = commit_reveal;
         })
     };
     let row = [(2, MAX)];
-    for hides in [false, true] {
-        let subnet = rate(hides);
-        let say = |epoch| match hides {
+    for commit_reveal in [false, true] {
+        let subnet = rate(commit_reveal);
+        let item_for = |epoch| match commit_reveal {
             false => subnet.weights(0, epoch, epoch, &row),
             true => subnet.commit(0, epoch, epoch, &row),
         };
-        let mut state = close(&genesis(&subnet), &[say(1)]);
+        let mut state = close(&genesis(&subnet), &[item_for(1)]);
         for epoch in 2..=3 {
             let wait = Inadmissible::RateLimit { uid: Uid::new(0), last: Epoch::new(1), wait: 3 };
-            assert_eq!(admissible(&state, &say(epoch)), Err(wait));
+            assert_eq!(admissible(&state, &item_for(epoch)), Err(wait));
             let shown: &[Item] =
-                if hides && epoch == 2 { &[subnet.reveal(0, 1, 1, &row)] } else { &[] };
+                if commit_reveal && epoch == 2 { &[subnet.reveal(0, 1, 1, &row)] } else { &[] };
             state = close(&state, shown);
         }
-        assert_eq!(refusal(&state, &say(4)), "admissible");
+        assert_eq!(refusal(&state, &item_for(4)), "admissible");
     }
 }
 
@@ -471,7 +471,7 @@ fn a_uid_that_changes_hands_anywhere_in_the_cycle_inherits_nothing() {
 }
 
 #[test]
-fn a_validator_that_goes_takes_its_rows_and_commits_along() {
+fn removing_a_validator_deletes_its_weights_and_commits() {
     let row = [(2, 7), (3, MAX), (4, 9)];
     for at in 1..=6 {
         for replaced in [false, true] {
@@ -540,7 +540,7 @@ fn open_commits_can_be_revealed_after_commit_reveal_is_disabled() {
 fn the_owners_uid_is_that_of_its_oldest_validator() {
     let subnet = commit_reveal_subnet_with(&[30, 20, 10], 1, |m| m.owner = Some(coldkey(3)));
     let mut state = genesis(&subnet);
-    assert_eq!(state.owner_uid(), None, "a miner is none");
+    assert_eq!(state.owner_uid(), None, "a miner is never the owner's uid");
     for uid in [0, 1, 2] {
         state.slots[uid].as_mut().unwrap().coldkey = coldkey(3);
     }
@@ -569,7 +569,7 @@ fn the_owners_validator_has_a_permit_beyond_max_validators() {
 }
 
 #[test]
-fn no_committee_is_larger_than_256_for_the_owners_sake() {
+fn the_owners_permit_never_grows_the_committee_beyond_256() {
     let subnet = Subnet::with(&[1_000; 256], 1, |m| {
         m.hyperparameters.max_validators = 256;
         m.hyperparameters.max_allowed_uids = 257;
@@ -585,7 +585,7 @@ fn no_committee_is_larger_than_256_for_the_owners_sake() {
 }
 
 #[test]
-fn a_reveal_never_takes_the_seed_back() {
+fn a_reveal_never_rewinds_the_stored_seed() {
     let subnet = commit_reveal_subnet(1);
     let row = [(2, MAX)];
     let mut state = close(&genesis(&subnet), &[subnet.commit(0, 1, 1, &row)]);
@@ -598,7 +598,7 @@ fn a_reveal_never_takes_the_seed_back() {
 }
 
 #[test]
-fn an_expired_commit_takes_a_row_of_its_own_epoch_along() {
+fn an_expired_commit_deletes_weights_of_the_same_epoch() {
     let subnet = commit_reveal_subnet(1);
     let mut state = close(&genesis(&subnet), &[subnet.commit(0, 1, 1, &[(2, MAX)])]);
     state = close(&state, &[]);

@@ -107,7 +107,7 @@ fn a_slashed_hotkey_never_comes_back() {
 }
 
 #[test]
-fn evidence_is_of_an_epoch_within_the_unbonding_time() {
+fn evidence_is_admissible_only_within_the_unbonding_period() {
     let subnet = subnet_with(|m| m.hyperparameters.unbonding_epochs = 2);
     let mut state = genesis(&subnet);
     while state.next_epoch() < Epoch::new(5) {
@@ -191,7 +191,7 @@ fn offenders_leave_if_the_other_members_have_as_much_stake() {
         close(&genesis(&subnet), &votes).committee().len()
     };
     assert_eq!(members([1, 2]), 1, "30 of 60 units stay");
-    assert_eq!(members([0, 2]), 3, "20 would, and own the subnet");
+    assert_eq!(members([0, 2]), 3, "the remaining 20 units would control the subnet");
 }
 
 #[test]
@@ -222,20 +222,21 @@ fn a_slashed_member_leaves_once_the_others_have_as_much_stake() {
 
 #[test]
 fn items_of_a_validator_slashed_in_the_same_cut_have_no_effect() {
-    for hides in [false, true] {
-        let subnet = subnet_with(|m| m.hyperparameters.commit_reveal_weights_enabled = hides);
+    for commit_reveal in [false, true] {
+        let subnet =
+            subnet_with(|m| m.hyperparameters.commit_reveal_weights_enabled = commit_reveal);
         let row = [(3, MAX)];
         let state = genesis(&subnet);
-        let (state, said) = if hides {
+        let (state, submitted) = if commit_reveal {
             let state = close(&state, &[subnet.commit(2, 1, 1, &row)]);
             (state, vec![subnet.reveal(2, 1, 1, &row), subnet.commit(2, 2, 2, &row)])
         } else {
             (state, vec![subnet.weights(2, 1, 1, &row)])
         };
-        let items = [&said[..], &[subnet.double_vote(2, 1)]].concat();
+        let items = [&submitted[..], &[subnet.double_vote(2, 1)]].concat();
         let executed = run(&state, &items);
         let gone = Outcome::Failed(Failure::NotRegistered { hotkey: hotkey(2) });
-        assert!(said.iter().all(|one| outcome(&executed, one) == gone));
+        assert!(submitted.iter().all(|one| outcome(&executed, one) == gone));
         let after = executed.state();
         assert!(after.weights(Uid::new(2)).is_empty() && after.commits().count() == 0);
         let manifest = after.manifest().clone();
@@ -296,7 +297,7 @@ fn two_commits_with_one_number_cost_the_epoch_until_it_is_past() {
 }
 
 #[test]
-fn evidence_about_weights_reaches_a_rotated_hotkey_and_no_later_tenant() {
+fn weight_evidence_follows_a_rotation_and_is_refused_once_the_uid_is_vacated() {
     let subnet = subnet();
     let rows = [&[(3, MAX)][..], &[(4, MAX)]].map(|row| subnet.weights(1, 1, 7, row));
     let evidence = subnet.double_items(&rows[0], &rows[1]);
@@ -311,7 +312,7 @@ fn evidence_about_weights_reaches_a_rotated_hotkey_and_no_later_tenant() {
 }
 
 #[test]
-fn two_pieces_about_one_epoch_of_weights_cost_it_once() {
+fn two_proofs_of_weight_equivocation_in_one_epoch_are_penalised_once() {
     let subnet = subnet();
     let rows = [&[(3, MAX)][..], &[(4, MAX)]].map(|row| subnet.weights(1, 1, 7, row));
     let state = rotated(&close(&genesis(&subnet), &rows[..1]), 1, 40);
