@@ -108,8 +108,8 @@ impl Twice {
 
 impl fmt::Display for Twice {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let said = [self.votes, self.proposals, self.weights];
-        let words = Self::WORDS.into_iter().zip(said).filter(|(_, said)| *said);
+        let enabled = [self.votes, self.proposals, self.weights];
+        let words = Self::WORDS.into_iter().zip(enabled).filter(|(_, enabled)| *enabled);
         for (at, (word, _)) in words.enumerate() {
             write!(f, "{}{word}", if at > 0 { "+" } else { "" })?;
         }
@@ -251,11 +251,11 @@ fn signs_twice(ctx: &Context, epoch: Epoch) -> Option<Twice> {
 /// Its own engine never sees the second message.
 pub(crate) fn conflicting_message(
     ctx: &Context,
-    said: &AgreementMessage,
+    original: &AgreementMessage,
 ) -> Option<AgreementMessage> {
-    let (twice, key) = signs_twice(ctx, said.epoch()).zip(ctx.key())?;
+    let (twice, key) = signs_twice(ctx, original.epoch()).zip(ctx.key())?;
     let subnet = &ctx.subnet();
-    let second = match said {
+    let second = match original {
         AgreementMessage::Vote(vote) if twice.votes && Some(vote.signer) == ctx.me() => {
             let cut = contrary(vote.cut, ctx.state().head());
             let (kind, epoch, round) = (vote.vote_type, vote.epoch, vote.round);
@@ -276,11 +276,11 @@ pub(crate) fn conflicting_message(
 
 /// If this node equivocates, publishes a different weight vector or commit with the same
 /// sequence number as the one it just sent.
-pub(crate) fn contradict_weights(ctx: &mut Context, said: &Item) {
+pub(crate) fn contradict_weights(ctx: &mut Context, original: &Item) {
     if !signs_twice(ctx, ctx.closing()).is_some_and(|twice| twice.weights) {
         return;
     }
-    let second = match said.body().clone() {
+    let second = match original.body().clone() {
         Body::WeightCommit(mut commit) => {
             commit.commitment = Digest::new(commit.commitment.as_bytes().map(|byte| !byte));
             Body::WeightCommit(commit)

@@ -90,7 +90,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_late_decision_still_leaves_the_least_window() {
+    fn a_late_decision_still_leaves_the_minimum_window() {
         let schedule = Schedule::new(10_000, &Phases::default());
         assert_eq!(schedule.next_deadline(Some(1_000), 1_300), 11_000);
         assert_eq!(schedule.next_deadline(Some(1_000), 9_000), 15_500);

@@ -375,7 +375,7 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_round_counts_whatever_comes_first() {
+    fn the_newest_polka_wins_in_any_arrival_order() {
         let (old, new) = (prevotes(3, OLD, &[1, 2, 4]), prevotes(5, NEW, &[1, 3, 4]));
         assert_eq!(newest(&[old.clone(), new.clone()]), Some(NEW));
         assert_eq!(newest(&[new, old.clone()]), Some(NEW));
@@ -393,7 +393,7 @@ mod tests {
     }
 
     #[test]
-    fn precommits_nil_and_strangers_do_not_count() {
+    fn precommits_nil_votes_and_non_members_do_not_count_towards_a_polka() {
         let two = prevotes(2, OLD, &[1, 2]);
         for other in [
             vote(VoteType::Precommit, 2, Some(OLD), 4),
@@ -406,7 +406,7 @@ mod tests {
     }
 
     #[test]
-    fn a_height_of_any_number_of_rounds_takes_what_is_new_and_forgets_what_is_old() {
+    fn the_buffer_keeps_a_sliding_window_of_rounds() {
         let mut messages_seen = MessageBuffer::default();
         for round in 0..2_000 {
             messages_seen.round_begins(Round::new(round), &committee());
@@ -478,7 +478,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_fills_the_place_of_others() {
+    fn each_message_slot_has_its_own_limit() {
         let mut messages_seen = MessageBuffer::default();
         let cuts = [1, 2, 3].map(|byte| CutId::new([byte; 32]));
         let votes = cuts.map(|cut| vote(VoteType::Prevote, 0, Some(cut), 1));

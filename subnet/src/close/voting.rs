@@ -84,12 +84,12 @@ impl Voting {
     /// The state at start, for a node whose next epoch to close is `closing`.
     #[must_use]
     pub fn new(recovered: Recovered, closing: Epoch) -> Self {
-        let whole = recovered.log.is_some();
+        let has_log = recovered.log.is_some();
         // A process that stops while storing a decision leaves the log of the previous height.
         let is_last = |signed: Epoch| signed != Epoch::GENESIS && signed.next() == closing;
         Self::Idle(match recovered.signed {
             None => Start::Unknown,
-            Some(signed) if whole && (signed >= closing || is_last(signed)) => Start::Whole,
+            Some(signed) if has_log && (signed >= closing || is_last(signed)) => Start::Whole,
             Some(signed) if signed >= closing => Start::Torn(signed),
             Some(_) => Start::Unlogged,
         })

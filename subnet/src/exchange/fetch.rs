@@ -211,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn peers_take_turns_and_then_anybody_is_asked() {
+    fn known_sources_are_asked_in_turn_before_other_peers() {
         let mut fetch = Fetch::default();
         let want = Want::Item(ItemId::new([9; 32]));
         fetch.want(want, peer(1));
@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn what_nobody_could_be_asked_for_is_asked_of_the_first_who_comes() {
+    fn a_fetch_without_peers_is_sent_once_a_peer_connects() {
         let mut fetch = Fetch::default();
         assert!(!fetch.arm(), "nothing is missing");
         fetch.want(Want::Body(Digest::new([9; 32])), peer(1));
@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn things_that_there_are_not_make_room_once_they_were_asked_for_in_vain() {
+    fn a_full_table_evicts_entries_after_repeated_failed_fetches() {
         let mut fetch = Fetch::default();
         let id = |n: usize| {
             let mut bytes = [0; 32];

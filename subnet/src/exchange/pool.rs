@@ -282,8 +282,8 @@ impl Holdings {
         let at_stake = state.at_stake();
         let mut standings = state.priorities(&at_stake);
         for hotkey in state.links().keys() {
-            let standing = standings.get(&state.acting_key(hotkey)).copied();
-            standings.extend(standing.map(|standing| (*hotkey, standing)));
+            let priority = standings.get(&state.acting_key(hotkey)).copied();
+            standings.extend(priority.map(|priority| (*hotkey, priority)));
         }
         let members = state.committee().into_iter().map(|one| one.hotkey).collect();
         Self { accounts: state.holdings(), at_stake, standings, members }
@@ -294,7 +294,7 @@ impl Holdings {
         let by_key =
             |held: Option<&Rao>| (held.copied().unwrap_or_default(), Reverse(Digest::new(signer)));
         let hotkey = Hotkey::new(signer);
-        let standing = match Part::of(item) {
+        let priority = match Part::of(item) {
             Part::Operations => by_key(self.accounts.get(&Coldkey::new(signer))),
             Part::Tenancies => {
                 let known = |(_, _, key)| self.standings.get(&Hotkey::new(key)).copied();
@@ -307,7 +307,7 @@ impl Holdings {
             Body::RegistryOp(op) => op.operation.is_heartbeat() && self.members.contains(&hotkey),
             _ => false,
         };
-        (is_urgent, standing)
+        (is_urgent, priority)
     }
 }
 

@@ -37,7 +37,7 @@ const PEERS: usize = 3;
 const OFFERS: u8 = 2;
 /// Maximum number of entries in each per-object table: more than all sections of a large subnet
 /// contain together.
-const NOTES: usize = 16_384;
+const TRACKED_MAX: usize = 16_384;
 
 /// A set of objects that two nodes compare. The variants are in the order of a request's checksums.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -111,7 +111,7 @@ impl Differences {
     /// Records that an object arrived by gossip and was accepted.
     pub(crate) fn record_gossip(&mut self, id: Id, now: u64) {
         self.gossiped = self.gossiped.saturating_add(1);
-        if self.arrived_at.len() < NOTES {
+        if self.arrived_at.len() < TRACKED_MAX {
             self.arrived_at.insert(id, now);
         }
     }
@@ -141,7 +141,7 @@ impl Differences {
         self.arrived_at.retain(|id, _| stays(id));
         self.reported_at.retain(|id, _| stays(id));
         self.offered.retain(|(_, id), _| stays(id));
-        if self.refused.len() >= NOTES {
+        if self.refused.len() >= TRACKED_MAX {
             self.refused.clear();
         }
     }
@@ -158,7 +158,7 @@ impl Differences {
         if self.refused.contains(&id) {
             return false;
         }
-        if self.is_gossip_failing() || self.reported_at.len() >= NOTES {
+        if self.is_gossip_failing() || self.reported_at.len() >= TRACKED_MAX {
             return true;
         }
         let first = *self.reported_at.entry(id).or_insert(now);
@@ -171,7 +171,7 @@ impl Differences {
             .arrived_at
             .get(&id)
             .is_some_and(|arrived_at| now < arrived_at.saturating_add(wait));
-        if fresh || self.offered.len() >= NOTES {
+        if fresh || self.offered.len() >= TRACKED_MAX {
             return false;
         }
         let offers = self.offered.entry((peer, id)).or_insert(0);
@@ -217,7 +217,7 @@ impl Differences {
     }
 
     fn refuse(&mut self, id: Id) {
-        if self.refused.len() < NOTES {
+        if self.refused.len() < TRACKED_MAX {
             self.refused.insert(id);
         }
     }
@@ -516,7 +516,7 @@ impl Differences {
                 wanted.push(id.to_vec());
             }
         }
-        let last = last_told(theirs, after.as_bytes());
+        let last = last_covered(theirs, after.as_bytes());
         let reported = |id: &Id| last.is_none_or(|last| rank(id, after) <= rank(&last, after));
         let mut lacked: Vec<Id> =
             ours.difference(theirs).copied().filter(|id| reported(id)).collect();
@@ -587,7 +587,7 @@ fn rank(id: &Id, after: &Digest) -> (bool, Id) {
 }
 
 /// Returns the last id that a possibly truncated response covers, or `None` if it is complete.
-fn last_told(ids: &BTreeSet<Id>, after: &Id) -> Option<Id> {
+fn last_covered(ids: &BTreeSet<Id>, after: &Id) -> Option<Id> {
     if ids.len() < limits::SECTION_IDS {
         return None;
     }
@@ -603,7 +603,7 @@ mod tests {
     }
 
     #[test]
-    fn sums_are_equal_only_for_equal_ids_of_one_section() {
+    fn checksums_match_only_for_the_same_ids_and_section() {
         let one = sum(Section::Pool, &ids(&[1, 2]));
         assert_eq!(one, sum(Section::Pool, &ids(&[2, 1])));
         assert_ne!(one, sum(Section::Pool, &ids(&[1, 2, 3])));
@@ -611,7 +611,7 @@ mod tests {
     }
 
     #[test]
-    fn a_circle_goes_round_once_from_behind_its_start() {
+    fn circular_iteration_begins_after_the_start_and_visits_each_id_once() {
         let ids = ids(&[1, 3, 5]);
         let from = |start: u8| -> Vec<u8> { circle(&ids, &[start; 32]).map(|id| id[0]).collect() };
         assert_eq!(from(0), [1, 3, 5]);
@@ -620,30 +620,30 @@ mod tests {
     }
 
     #[test]
-    fn what_gossip_may_still_bring_is_neither_fetched_nor_offered() {
-        let mut notes = Differences::default();
+    fn objects_are_neither_fetched_nor_offered_during_the_gossip_grace_period() {
+        let mut tracker = Differences::default();
         let (peer, id) = (Hotkey::new([7; 32]), [1; 32]);
-        assert!(!notes.is_due(id, 1_000, 200));
-        assert!(!notes.is_due(id, 1_199, 200));
-        assert!(notes.is_due(id, 1_200, 200));
-        notes.record_gossip(id, 2_000);
-        assert!(!notes.may_offer(peer, id, 2_100, 200));
-        assert!(notes.may_offer(peer, id, 2_200, 200));
-        assert!(notes.may_offer(peer, id, 2_300, 200));
-        assert!(!notes.may_offer(peer, id, 2_400, 200), "a third offer");
+        assert!(!tracker.is_due(id, 1_000, 200));
+        assert!(!tracker.is_due(id, 1_199, 200));
+        assert!(tracker.is_due(id, 1_200, 200));
+        tracker.record_gossip(id, 2_000);
+        assert!(!tracker.may_offer(peer, id, 2_100, 200));
+        assert!(tracker.may_offer(peer, id, 2_200, 200));
+        assert!(tracker.may_offer(peer, id, 2_300, 200));
+        assert!(!tracker.may_offer(peer, id, 2_400, 200), "a third offer");
     }
 
     #[test]
-    fn whoever_owes_an_answer_is_asked_again_after_a_while_and_the_others_in_turn() {
-        let mut notes = Differences::default();
+    fn peers_are_asked_in_turn_and_unresponsive_ones_only_after_a_timeout() {
+        let mut tracker = Differences::default();
         let peers: BTreeSet<Hotkey> = (1..=5).map(|byte| Hotkey::new([byte; 32])).collect();
         let mut ask = |now: u64, answers: &[u8]| -> Vec<u8> {
-            let asked = notes.next_peers(&Hotkey::default(), &peers, now, 1_000);
+            let asked = tracker.next_peers(&Hotkey::default(), &peers, now, 1_000);
             for peer in &asked {
-                notes.asked.insert(*peer, (now, false));
+                tracker.asked.insert(*peer, (now, false));
             }
             for byte in answers {
-                notes.answered(&Hotkey::new([*byte; 32]));
+                tracker.answered(&Hotkey::new([*byte; 32]));
             }
             asked.iter().map(|peer| peer.as_bytes()[0]).collect()
         };
@@ -664,35 +664,35 @@ mod tests {
 
     #[test]
     fn a_node_without_gossip_fetches_at_once_but_never_what_it_refused() {
-        let mut notes = Differences { reconciled: 1, ..Differences::default() };
-        assert!(notes.is_due([1; 32], 0, 200));
-        notes.refuse([1; 32]);
-        assert!(!notes.is_due([1; 32], 0, 200));
-        notes.epoch_passed();
-        assert!(!notes.is_gossip_failing());
+        let mut tracker = Differences { reconciled: 1, ..Differences::default() };
+        assert!(tracker.is_due([1; 32], 0, 200));
+        tracker.refuse([1; 32]);
+        assert!(!tracker.is_due([1; 32], 0, 200));
+        tracker.epoch_passed();
+        assert!(!tracker.is_gossip_failing());
     }
 
     #[test]
-    fn notes_are_bounded() {
-        let mut notes = Differences::default();
+    fn the_per_object_tables_are_bounded() {
+        let mut tracker = Differences::default();
         let id = |n: usize| {
             let mut id = [0; 32];
             id[..8].copy_from_slice(&n.to_be_bytes());
             id
         };
         let peer = Hotkey::new([7; 32]);
-        for n in 0..NOTES + 10 {
-            notes.record_gossip(id(n), 0);
-            notes.is_due(id(n), 0, 1);
-            notes.may_offer(peer, id(n), 1, 1);
-            notes.refuse(id(n));
+        for n in 0..TRACKED_MAX + 10 {
+            tracker.record_gossip(id(n), 0);
+            tracker.is_due(id(n), 0, 1);
+            tracker.may_offer(peer, id(n), 1, 1);
+            tracker.refuse(id(n));
         }
         let sizes = [
-            notes.arrived_at.len(),
-            notes.reported_at.len(),
-            notes.offered.len(),
-            notes.refused.len(),
+            tracker.arrived_at.len(),
+            tracker.reported_at.len(),
+            tracker.offered.len(),
+            tracker.refused.len(),
         ];
-        assert!(sizes.iter().all(|size| *size <= NOTES), "{sizes:?}");
+        assert!(sizes.iter().all(|size| *size <= TRACKED_MAX), "{sizes:?}");
     }
 }

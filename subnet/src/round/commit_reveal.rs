@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn sealed_rows_survive_a_restart_and_damage_is_noticed() {
+    fn committed_weights_round_trip_and_a_wrong_length_is_refused() {
         let mut sealed = SealedRows::default();
         [4, 5].into_iter().for_each(|epoch| sealed.seal(row(epoch)));
         assert_eq!(SealedRows::from_bytes(&sealed.to_bytes()), Some(sealed.clone()));

@@ -151,8 +151,8 @@ fn raise(row: &mut [(u16, u16)], mut lack: u64) {
         let below = u64::try_from(below).unwrap_or(u64::MAX);
         let Some(part) = lack.checked_div(below) else { return };
         for (_, value) in row.iter_mut() {
-            let room = u64::from(u16::MAX.saturating_sub(*value));
-            let more = part.max(1).min(room).min(lack);
+            let headroom = u64::from(u16::MAX.saturating_sub(*value));
+            let more = part.max(1).min(headroom).min(lack);
             *value = value.saturating_add(u16::try_from(more).unwrap_or(u16::MAX));
             lack = lack.saturating_sub(more);
         }
@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn a_row_at_its_limit_is_not_refused_for_a_rounding() {
+    fn rounding_does_not_push_a_weight_over_the_limit() {
         // Scaled, the sum is 131072, and 65535^2 is one more than 32767 * 131072.
         let rules = rules(4, 1, 32_767);
         let row = published(&[ONE, ONE / 100 * 12, ONE / 100 * 8], 1, &rules);
@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn a_short_row_names_others_with_zeros_and_an_empty_one_stays_empty() {
+    fn a_short_weight_vector_is_padded_with_zeros_unless_it_is_empty() {
         let rules = rules(9, 5, u16::MAX);
         let row = published(&[0, ONE, 0, ONE], 1, &rules);
         assert_eq!(row, [(1, 0), (2, 65_535), (3, 0), (4, 65_535), (5, 0)]);
@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_published_is_admitted_wherever_there_are_miners_enough_for_the_limit() {
+    fn published_weights_are_admissible_given_enough_miners_for_the_weight_limit() {
         let mut state = 1u64;
         let mut random = |below: u64| {
             state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040);
@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn a_round_counts_if_half_of_what_was_earned_answered_it() {
+    fn a_round_counts_if_the_responders_have_half_of_the_average_scores() {
         let mut scores = Scores::default();
         let one = |byte| [hotkey(byte)].into_iter();
         assert!(scores.counts(one(1)), "nobody has earned anything");
@@ -284,7 +284,7 @@ mod tests {
     }
 
     #[test]
-    fn those_who_left_for_good_void_eight_rounds_and_no_more() {
+    fn departed_miners_void_at_most_eight_consecutive_rounds() {
         let mut scores = Scores::default();
         scores.fold(hotkey(1), 900_000, 1_000_000);
         scores.fold(hotkey(2), 100_000, 1_000_000);

@@ -439,7 +439,7 @@ mod tests {
     }
 
     #[test]
-    fn silence_counts_zero_unless_nothing_was_scored() {
+    fn a_missing_response_scores_zero_unless_nothing_was_scored() {
         let one = [response(1, &[b"a"])];
         let scores = [(hotkey(1), vec![Some(1_000_000)])];
         assert_eq!(
@@ -530,7 +530,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_copies_commit_and_answers_of_another_has_none() {
+    fn a_copy_of_another_miners_commit_and_answers_does_not_count() {
         let mut round = Round::new();
         let batch = ItemId::new([7; 32]);
         round.made = Some(Made { job: JobId(1), batch, count: 1, at: 100 });

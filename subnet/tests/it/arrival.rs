@@ -107,7 +107,7 @@ fn item_cases(subnet: SubnetId) -> Vec<Case> {
         case("stale", c, by(1, 1), Rejection::Stale, false),
         case("far future", c, by(1, 9), Rejection::Future, false),
         case("miner", c, by(5, 2), Rejection::NotPermitted, false),
-        case("stranger", c, by(99, 2), Rejection::NotPermitted, false),
+        case("unregistered", c, by(99, 2), Rejection::NotPermitted, false),
         case("badly signed", c, flipped, Rejection::BadSignature, true),
         case("in another's name", c, signed(subnet, good, 2), Rejection::BadSignature, true),
         case("uid out of range", c, row(&[(77, 65_535)]), Rejection::Inadmissible, true),
@@ -163,7 +163,7 @@ fn chain_cases(subnet: SubnetId) -> Vec<Case> {
 
 /// Items that anyone may sign, which the admissibility check rejects before any signature is
 /// verified.
-fn strangers_cases(subnet: SubnetId) -> Vec<Case> {
+fn unregistered_cases(subnet: SubnetId) -> Vec<Case> {
     let operation = |operation| {
         let (nonce, valid_until) = (0, Epoch::new(5));
         let op = RegistryOp { signer: *coldkey(99).as_bytes(), nonce, valid_until, operation };
@@ -188,9 +188,9 @@ fn strangers_cases(subnet: SubnetId) -> Vec<Case> {
     let evidence = Item::evidence(subnet, evidence).to_bytes();
     let (c, reason) = (Channel::Ops, Rejection::Inadmissible);
     vec![
-        case("a stranger's transfer", c, transfer, reason, false),
-        case("a stranger's registration", c, burn, reason, false),
-        case("a stranger's offence", c, evidence, reason, false),
+        case("unknown sender", c, transfer, reason, false),
+        case("unknown registrant", c, burn, reason, false),
+        case("unknown offender", c, evidence, reason, false),
     ]
 }
 
@@ -239,7 +239,7 @@ fn agreement_cases(subnet: SubnetId) -> Vec<Case> {
 fn every_kind_of_bad_input_is_refused_at_its_cheapest_check() {
     let mut cluster = cluster();
     let subnet = *cluster.state(PEER).subnet();
-    let items = [form_cases, item_cases, chain_cases, strangers_cases, agreement_cases];
+    let items = [form_cases, item_cases, chain_cases, unregistered_cases, agreement_cases];
     let cases = items.map(|cases| cases(subnet));
     for Case { name, channel, bytes, expected, costs_signature } in cases.into_iter().flatten() {
         let peer = cluster.nodes[1].hotkey;
@@ -255,9 +255,9 @@ fn every_kind_of_bad_input_is_refused_at_its_cheapest_check() {
     }
 }
 
-fn trade(epoch: u64, items: Vec<proto::Item>, wanted: Vec<Vec<u8>>) -> proto::Request {
-    let trade = proto::TradeRequest { epoch, items, messages: Vec::new(), wanted };
-    proto::Request { request: Some(proto::request::Request::Trade(trade)) }
+fn reconcile(epoch: u64, items: Vec<proto::Item>, wanted: Vec<Vec<u8>>) -> proto::Request {
+    let request = proto::TradeRequest { epoch, items, messages: Vec::new(), wanted };
+    proto::Request { request: Some(proto::request::Request::Trade(request)) }
 }
 
 fn proto_item(bytes: &[u8]) -> proto::Item {
@@ -265,10 +265,10 @@ fn proto_item(bytes: &[u8]) -> proto::Item {
 }
 
 #[test]
-fn what_comes_by_trade_is_judged_like_gossip_and_gossiped_on() {
+fn reconciled_items_are_validated_like_gossip_and_forwarded() {
     let mut cluster = cluster();
     let subnet = *cluster.state(PEER).subnet();
-    let items = [form_cases, item_cases, chain_cases, strangers_cases];
+    let items = [form_cases, item_cases, chain_cases, unregistered_cases];
     let cases = items.map(|cases| cases(subnet));
     let mut tried = 0;
     for Case { name, bytes, expected, costs_signature, .. } in cases.into_iter().flatten() {
@@ -276,7 +276,7 @@ fn what_comes_by_trade_is_judged_like_gossip_and_gossiped_on() {
         let Ok(item) = Item::from_bytes(&bytes, limits::ITEM_BYTES) else { continue };
         let checked = cluster.participant(PEER).signatures_checked();
         let before = cluster.host(PEER).items_seen;
-        cluster.inject_request(PEER, 1, trade(2, vec![item.to_proto()], Vec::new()));
+        cluster.inject_request(PEER, 1, reconcile(2, vec![item.to_proto()], Vec::new()));
         assert!(cluster.run_until(50, |cluster| cluster.host(PEER).items_seen > before), "{name}");
         assert_eq!(cluster.host(PEER).last_item, Some(Err(expected)), "{name}");
         let cost = cluster.participant(PEER).signatures_checked() - checked;
@@ -286,35 +286,35 @@ fn what_comes_by_trade_is_judged_like_gossip_and_gossiped_on() {
     assert!(tried > 10, "{tried}");
     let good = signed(subnet, weights(1, 2, 900, &[(4, 65_535), (5, 3)]), 1);
     let before = cluster.host(2).items_seen;
-    cluster.inject_request(PEER, 1, trade(2, vec![proto_item(&good)], Vec::new()));
+    cluster.inject_request(PEER, 1, reconcile(2, vec![proto_item(&good)], Vec::new()));
     assert!(cluster.run_until(200, |cluster| cluster.host(2).items_seen > before));
     assert_eq!(cluster.host(PEER).last_item, Some(Ok(())));
-    assert_eq!(cluster.host(2).last_item, Some(Ok(())), "it was not gossiped on");
+    assert_eq!(cluster.host(2).last_item, Some(Ok(())), "the item was not forwarded");
 }
 
 #[test]
-fn junk_in_a_trade_is_its_senders_fault_and_ends_it() {
+fn a_forged_reconciled_item_penalises_the_sender_and_drops_the_rest() {
     let mut cluster = cluster();
     let subnet = *cluster.state(PEER).subnet();
     let mut forged = proto_item(&signed(subnet, weights(1, 2, 900, &[(4, 65_535)]), 1));
     forged.signature[3] ^= 1;
     let good = proto_item(&signed(subnet, weights(2, 2, 900, &[(4, 65_535)]), 2));
     let before = cluster.host(PEER).items_seen;
-    cluster.inject_request(PEER, 1, trade(2, vec![forged, good], Vec::new()));
+    cluster.inject_request(PEER, 1, reconcile(2, vec![forged, good], Vec::new()));
     cluster.run_until(100, |cluster| !cluster.host(PEER).odd.is_empty());
-    assert_eq!(cluster.host(PEER).items_seen, before + 1, "what followed was looked at");
+    assert_eq!(cluster.host(PEER).items_seen, before + 1, "a later item was processed");
     let blamed = format!("{} is to blame for bad_signature", cluster.nodes[1].hotkey);
     assert_eq!(cluster.host(PEER).odd, [blamed]);
 }
 
 #[test]
-fn a_trade_about_another_epoch_changes_nothing() {
+fn a_reconciliation_request_for_another_epoch_is_ignored() {
     let mut cluster = cluster();
     let subnet = *cluster.state(PEER).subnet();
     let good = proto_item(&signed(subnet, weights(1, 2, 900, &[(4, 65_535)]), 1));
     let before = cluster.host(PEER).items_seen;
     for epoch in [1, 3, u64::MAX] {
-        cluster.inject_request(PEER, 1, trade(epoch, vec![good.clone()], Vec::new()));
+        cluster.inject_request(PEER, 1, reconcile(epoch, vec![good.clone()], Vec::new()));
     }
     cluster.run_until(50, |_| false);
     assert_eq!(cluster.host(PEER).items_seen, before);

@@ -135,8 +135,8 @@ fn an_equivocator_is_seen_punished_and_stops_nobody() {
     let cluster = cluster(&[(3, equivocator("votes"))]);
     let seen = |at: usize, epoch: u64| {
         let note = format!("in epoch {epoch}");
-        let said = |odd: &&String| odd.contains(" equivocated as ") && odd.ends_with(&note);
-        cluster.host(at).odd.iter().find(said).is_some()
+        let is_report = |odd: &&String| odd.contains(" equivocated as ") && odd.ends_with(&note);
+        cluster.host(at).odd.iter().find(is_report).is_some()
     };
     for at in 0..3 {
         assert!((1..5).all(|epoch| !seen(at, epoch)), "node {at}: {:?}", cluster.host(at).odd);
@@ -183,5 +183,8 @@ fn a_damaged_node_stops_alone_and_names_the_row() {
     let [(at, reason)] = &cluster.stopped[..] else { panic!("{:?}", cluster.stopped) };
     assert_eq!(*at, 3, "{reason}");
     assert!(reason.contains("the first row that differs: accounts, 5"), "{reason}");
-    assert!(!cluster.host(3).bundles.contains_key(&4), "it holds what it cannot reproduce");
+    assert!(
+        !cluster.host(3).bundles.contains_key(&4),
+        "it stored an epoch that it cannot reproduce"
+    );
 }

@@ -29,7 +29,7 @@ fn kinds(cluster: &Cluster, epoch: u64, kind: Kind) -> usize {
 }
 
 #[test]
-fn rows_are_committed_in_one_epoch_and_opened_in_the_next() {
+fn weights_are_committed_in_one_epoch_and_revealed_in_the_next() {
     let mut cluster = cluster(41);
     assert!(cluster.run_to_epoch(&VALIDATORS, 6, 8 * EPOCH_MS));
     assert_eq!(
@@ -53,7 +53,7 @@ fn rows_are_committed_in_one_epoch_and_opened_in_the_next() {
 }
 
 #[test]
-fn a_row_names_as_many_as_are_asked_for_however_few_miners_there_are() {
+fn weights_meet_min_allowed_weights_even_with_fewer_miners() {
     let mut manifest = manifest(&STAKES, 6);
     manifest.hyperparameters.commit_reveal_weights_enabled = true;
     manifest.hyperparameters.min_allowed_weights = 8;
@@ -67,7 +67,7 @@ fn a_row_names_as_many_as_are_asked_for_however_few_miners_there_are() {
 }
 
 #[test]
-fn nobody_commits_to_a_row_that_can_never_be_shown() {
+fn validators_do_not_commit_to_inadmissible_weights() {
     let mut manifest = hidden();
     // With only two miners, no weight vector can limit each of them to a third.
     manifest.hyperparameters.max_weights_limit = 21_845;
@@ -75,20 +75,20 @@ fn nobody_commits_to_a_row_that_can_never_be_shown() {
     assert!(cluster.run_to_epoch(&VALIDATORS, 4, 7 * EPOCH_MS));
     for at in VALIDATORS {
         let host = cluster.host(at);
-        assert!(host.weights_said.is_empty(), "{:?}", host.weights_said);
+        assert!(host.sent_weights.is_empty(), "{:?}", host.sent_weights);
         assert_eq!(host.odd.len(), 1, "{:?}", host.odd);
         assert!(host.odd[0].contains("2 miners have a score"), "{:?}", host.odd);
     }
 }
 
 #[test]
-fn a_validator_that_restarts_opens_what_it_committed_to() {
+fn a_restarted_validator_reveals_its_committed_weights() {
     let mut cluster = cluster(42);
     assert!(cluster.run_to_epoch(&VALIDATORS, 3, 6 * EPOCH_MS));
     // Validator 3 publishes its commit for epoch 4, stops before the cut is decided, and restarts
     // in epoch 5.
     assert!(cluster.run_until(EPOCH_MS, |cluster| {
-        cluster.host(3).weights_said.contains(&(Kind::WeightCommit, 4))
+        cluster.host(3).sent_weights.contains(&(Kind::WeightCommit, 4))
     }));
     cluster.run_until(1_500, |_| false);
     cluster.kill(3);
@@ -100,7 +100,7 @@ fn a_validator_that_restarts_opens_what_it_committed_to() {
             matches!(item.body(), Body::WeightReveal(reveal) if reveal.epoch == Epoch::new(4)
             && reveal.signer == cluster.nodes[3].hotkey)
         });
-    assert!(reveal, "the commit of epoch 4 was never opened");
+    assert!(reveal, "the commit of epoch 4 was never revealed");
     cluster.assert_one_cut_per_epoch();
 }
 
@@ -111,7 +111,7 @@ fn a_validator_that_restarts_before_the_cut_commits_to_the_same_row_again() {
     let mut cluster = cluster(45);
     assert!(cluster.run_to_epoch(&VALIDATORS, 3, 6 * EPOCH_MS));
     let committed =
-        |cluster: &Cluster| cluster.host(3).weights_said.contains(&(Kind::WeightCommit, 4));
+        |cluster: &Cluster| cluster.host(3).sent_weights.contains(&(Kind::WeightCommit, 4));
     assert!(cluster.run_until(EPOCH_MS, committed));
     let sealed = cluster.host(3).local[LOCAL_SEALED].clone();
     VALIDATORS.into_iter().for_each(|at| cluster.kill(at));
@@ -121,11 +121,11 @@ fn a_validator_that_restarts_before_the_cut_commits_to_the_same_row_again() {
 }
 
 #[test]
-fn a_commit_that_is_never_opened_costs_the_row_and_one_dividend() {
+fn an_unrevealed_commit_costs_the_weights_and_one_dividend() {
     let mut cluster = cluster(43);
     assert!(cluster.run_to_epoch(&VALIDATORS, 4, 7 * EPOCH_MS));
     assert!(cluster.run_until(EPOCH_MS, |cluster| {
-        cluster.host(3).weights_said.contains(&(Kind::WeightCommit, 5))
+        cluster.host(3).sent_weights.contains(&(Kind::WeightCommit, 5))
     }));
     cluster.run_until(1_500, |_| false);
     cluster.kill(3);
@@ -140,7 +140,7 @@ fn a_commit_that_is_never_opened_costs_the_row_and_one_dividend() {
 }
 
 /// Delivers a message signed by validator 3 to the other validators.
-fn say_for_3(cluster: &mut Cluster, channel: Channel, bytes: &[u8]) {
+fn gossip_as_3(cluster: &mut Cluster, channel: Channel, bytes: &[u8]) {
     let from = cluster.nodes[1].hotkey;
     for to in [0, 1, 2] {
         cluster.inject(to, from, channel, bytes.to_vec());
@@ -154,13 +154,13 @@ fn two_votes_for_one_slot_are_proven_and_punished_in_the_next_cut() {
     let subnet = *cluster.state(0).subnet();
     let stake = cluster.state(0).participant(Uid::new(3)).unwrap().stake.get();
     assert!(cluster.run_until(2 * EPOCH_MS, |cluster| {
-        VALIDATORS.iter().all(|at| cluster.host(*at).said.contains(&4))
+        VALIDATORS.iter().all(|at| cluster.host(*at).sent_epochs.contains(&4))
     }));
     for byte in [7, 8] {
         let cut = Some(CutId::new([byte; 32]));
         let vote =
             Vote::sign(&subnet, VoteType::Prevote, Epoch::new(4), Round::new(0), cut, &key(4));
-        say_for_3(&mut cluster, Channel::Agreement, &AgreementMessage::Vote(vote).to_bytes());
+        gossip_as_3(&mut cluster, Channel::Agreement, &AgreementMessage::Vote(vote).to_bytes());
     }
     // The others continue. The offender is out of the committee and has lost a twentieth of its
     // stake.
@@ -191,14 +191,14 @@ fn two_commits_under_one_number_lose_the_epoch_and_nothing_else() {
             commitment: Digest::new([byte; 32]),
         });
         let item = Item::sign(subnet, commit, &key(4));
-        say_for_3(&mut cluster, Channel::Weights, &item.to_bytes());
+        gossip_as_3(&mut cluster, Channel::Weights, &item.to_bytes());
     }
     assert!(cluster.run_to_epoch(&VALIDATORS, 7, 6 * EPOCH_MS));
     let paid = |epoch: u64| cluster.host(0).results[&epoch].rows[3].paid.get();
     assert!([4, 5].into_iter().any(|epoch| paid(epoch) == 0), "it cost no dividend");
-    assert!(paid(7) > 0, "it validates on");
-    let seat = *cluster.state(0).participant(Uid::new(3)).unwrap();
-    assert_eq!(seat.stake, stake, "it is not slashed");
+    assert!(paid(7) > 0, "it keeps validating");
+    let entry = *cluster.state(0).participant(Uid::new(3)).unwrap();
+    assert_eq!(entry.stake, stake, "it is not slashed");
     assert_eq!(cluster.state(0).committee().len(), 4);
     cluster.assert_one_cut_per_epoch();
 }
@@ -206,11 +206,11 @@ fn two_commits_under_one_number_lose_the_epoch_and_nothing_else() {
 /// Returns the operation with which validator `at` registers its next task-seed chain.
 fn serve(cluster: &Cluster, at: usize) -> Vec<u8> {
     let (state, hotkey) = (cluster.state(at), cluster.nodes[at].hotkey);
-    let seat = state.participant(state.uid_of(&hotkey).unwrap()).unwrap();
+    let entry = state.participant(state.uid_of(&hotkey).unwrap()).unwrap();
     let seed_tail = seed::element(&next_chain_start(at), 0);
     let op = RegistryOp {
         signer: *hotkey.as_bytes(),
-        nonce: seat.nonce,
+        nonce: entry.nonce,
         valid_until: Epoch::new(state.epoch().get() + 5),
         operation: Operation::Serve { role: Role::Validator, seed_tail },
     };
@@ -224,9 +224,9 @@ fn a_validator_that_begins_another_seed_chain_while_it_runs_loses_no_dividend() 
     let bytes = serve(&cluster, 3);
     cluster.submit(3, bytes);
     assert!(cluster.run_to_epoch(&VALIDATORS, 5, 2 * EPOCH_MS));
-    let seat = |cluster: &Cluster| *cluster.state(0).participant(Uid::new(3)).unwrap();
+    let entry = |cluster: &Cluster| *cluster.state(0).participant(Uid::new(3)).unwrap();
     let tail = seed::element(&next_chain_start(3), 0).unwrap();
-    assert_eq!((seat(&cluster).seed, seat(&cluster).seed_epoch), (tail, Epoch::new(5)));
+    assert_eq!((entry(&cluster).seed, entry(&cluster).seed_epoch), (tail, Epoch::new(5)));
     // The validator keeps committing, and reveals its commits of epochs 4 and 5 with the old chain.
     // It also finds its position in the new chain after a restart.
     assert!(cluster.run_to_epoch(&VALIDATORS, 7, 3 * EPOCH_MS));
@@ -246,6 +246,6 @@ fn a_validator_that_begins_another_seed_chain_while_it_runs_loses_no_dividend() 
     let opened: BTreeSet<u64> =
         host.bundles.values().flat_map(|one| one.items.iter().filter_map(own)).collect();
     assert!((1..=10).all(|epoch| opened.contains(&epoch)), "{opened:?}");
-    assert!(seat(&cluster).seed_epoch >= Epoch::new(10), "the new chain is shown");
+    assert!(entry(&cluster).seed_epoch >= Epoch::new(10), "the new chain is revealed");
     cluster.assert_one_cut_per_epoch();
 }

@@ -43,42 +43,45 @@ fn with_other_balance(state: State) -> State {
 }
 
 #[test]
-fn a_planted_difference_stops_its_node_alone_and_names_stage_and_row() {
+fn an_injected_divergence_stops_only_its_node_and_reports_stage_and_row() {
     // The report names the changed row. If the node cannot identify it, the report names the first
     // row affected: different bonds change the dividends, and thus the pay of the first account.
-    type Plant = fn(State) -> State;
-    let cases: [(u64, Plant, bool, &str); 3] = [
+    type Corrupt = fn(State) -> State;
+    let cases: [(u64, Corrupt, bool, &str); 3] = [
         (31, with_other_bonds, false, "was modified; the first row that differs: bonds, uid 0: "),
         (32, with_other_balance, false, "was modified; the first row that differs: accounts, 5"),
         (37, with_other_bonds, true, "the first row that differs: accounts, 5"),
     ];
-    for (seed, plant, forgetful, row) in cases {
+    for (seed, corrupt, forgetful, row) in cases {
         let mut cluster = cluster(seed);
         cluster.kill(3);
-        cluster.plant = Some(plant);
+        cluster.corrupt = Some(corrupt);
         cluster.forgetful = forgetful;
         cluster.start(3);
         let others = [0, 1, 2, 4, 5];
         assert!(cluster.run_to_epoch(&others, 6, 6 * EPOCH_MS), "the others go on");
         let [(at, reason)] = &cluster.stopped[..] else { panic!("{:?}", cluster.stopped) };
         assert_eq!(*at, 3, "{reason}");
-        for said in ["the certified ", row, " here, ", " there"] {
-            assert!(reason.contains(said), "{said} in {reason}");
+        for fragment in ["the certified ", row, " here, ", " there"] {
+            assert!(reason.contains(fragment), "{fragment} in {reason}");
         }
         assert_eq!(cluster.host(3).disagreed.last(), Some(&Disagreement::Certified));
         let certified = |at: usize| cluster.host(at).disagreed.contains(&Disagreement::Certified);
         assert!(!others.into_iter().any(certified), "only it has another result");
         let last = cluster.host(3).bundles.keys().next_back().copied().unwrap();
-        assert!(last < 6, "it holds nothing that it cannot reproduce");
-        assert!(cluster.host(3).said.iter().all(|epoch| *epoch <= last + 1), "it says no more");
+        assert!(last < 6, "it stores only epochs that it can reproduce");
+        assert!(
+            cluster.host(3).sent_epochs.iter().all(|epoch| *epoch <= last + 1),
+            "it stops signing"
+        );
     }
 }
 
 #[test]
-fn a_node_whose_peers_cannot_tell_still_stops() {
+fn a_diverged_node_stops_even_if_no_peer_identifies_the_row() {
     let mut cluster = cluster(33);
     cluster.kill(3);
-    cluster.plant = Some(with_other_balance);
+    cluster.corrupt = Some(with_other_balance);
     cluster.deaf_to_stages = true;
     cluster.start(3);
     assert!(cluster.run_to_epoch(&[0, 1, 2, 4, 5], 5, 5 * EPOCH_MS));
@@ -107,7 +110,7 @@ fn other_cut(bundle: &EpochBundle, signers: &[u8]) -> EpochBundle {
 }
 
 #[test]
-fn two_certified_cuts_freeze_every_node_that_hears_of_them_and_are_kept() {
+fn a_fork_is_stored_and_freezes_every_node_that_learns_of_it() {
     let mut cluster = cluster(34);
     let bundle = cluster.host(0).bundles[&2].clone();
     let other = other_cut(&bundle, &[1, 2, 3]);
@@ -131,9 +134,9 @@ fn two_certified_cuts_freeze_every_node_that_hears_of_them_and_are_kept() {
     );
     assert!(ALL.iter().all(|at| ids(&cluster, *at) == expected));
     assert_eq!(cluster.stopped, [], "frozen nodes still answer");
-    let before = ALL.map(|at| (cluster.cuts(at), cluster.host(at).said.clone()));
+    let before = ALL.map(|at| (cluster.cuts(at), cluster.host(at).sent_epochs.clone()));
     cluster.run_until(4 * EPOCH_MS, |_| false);
-    let after = ALL.map(|at| (cluster.cuts(at), cluster.host(at).said.clone()));
+    let after = ALL.map(|at| (cluster.cuts(at), cluster.host(at).sent_epochs.clone()));
     assert_eq!(before, after, "nothing is signed or decided any more");
     // The node stays frozen after a restart.
     cluster.kill(1);
@@ -154,7 +157,7 @@ fn a_second_cut_without_a_quorum_freezes_nobody() {
 }
 
 #[test]
-fn a_second_cut_is_known_for_one_after_a_restart() {
+fn a_fork_is_detected_after_a_restart() {
     let mut cluster = cluster(36);
     cluster.kill(0);
     cluster.start(0);

@@ -42,7 +42,7 @@ fn every_node_certifies_the_same_rewards_epoch_after_epoch() {
         let expected = if at < STAKES.len() { 6..=13 } else { 0..=0 };
         assert!(signed.iter().all(|count| expected.contains(count)), "node {at}: {signed:?}");
         assert!(at >= STAKES.len() || signed[0] >= 12, "node {at}: {signed:?}");
-        assert!(steps.iter().all(|step| host.heard_steps.contains_key(step)), "node {at}");
+        assert!(steps.iter().all(|step| host.received_steps.contains_key(step)), "node {at}");
         assert_eq!(host.timeouts.get(&TimerKind::Propose), None, "node {at}");
         assert!(host.disagreed.is_empty(), "node {at}: {:?}", host.disagreed);
     }
@@ -58,7 +58,7 @@ fn every_node_certifies_the_same_rewards_epoch_after_epoch() {
 }
 
 #[test]
-fn a_validator_that_was_away_holds_every_epoch_and_signs_again() {
+fn a_validator_that_was_offline_syncs_every_epoch_and_signs_again() {
     let mut cluster = cluster(2);
     assert!(cluster.run_to_epoch(&[0, 1, 2, 3], 2, 4 * EPOCH_MS));
     cluster.kill(3);
@@ -130,11 +130,11 @@ fn a_height_that_took_more_than_a_hundred_rounds_is_decided_once_proposals_arriv
 /// Each honest member has two lists from the fourth member that no other node has, and cites one of
 /// them.
 #[test]
-fn a_member_that_signs_six_lists_keeps_nobody_from_judging_what_others_cite() {
+fn a_member_that_signs_six_inclusion_lists_does_not_stall_agreement() {
     let mut cluster = cluster(9);
     assert!(cluster.run_to_epoch(&[0, 1, 2, 3], 2, 4 * EPOCH_MS));
     cluster.kill(3);
-    let listed = |cluster: &Cluster| (0..3).all(|at| cluster.host(at).said.contains(&3));
+    let listed = |cluster: &Cluster| (0..3).all(|at| cluster.host(at).sent_epochs.contains(&3));
     assert!(cluster.run_until(2 * EPOCH_MS, listed));
     let (subnet, from) = (*cluster.state(0).subnet(), cluster.nodes[3].hotkey);
     let theirs = cluster.host(0).last_list.clone().unwrap();
@@ -152,7 +152,7 @@ fn a_member_that_signs_six_lists_keeps_nobody_from_judging_what_others_cite() {
 }
 
 #[test]
-fn lost_gossip_is_made_good_by_asking() {
+fn epochs_are_certified_despite_lost_gossip() {
     let mut cluster = cluster(5);
     cluster.loss = 200;
     let all: Vec<usize> = (0..10).collect();

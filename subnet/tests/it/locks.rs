@@ -50,10 +50,10 @@ fn cut(cluster: &Cluster, at: usize, lists: &[(u64, ItemId)]) -> Cut {
 }
 
 /// A scripted Byzantine member, identified by its node index.
-struct Liar(usize);
+struct Byzantine(usize);
 
-impl Liar {
-    fn say(&self, cluster: &mut Cluster, to: &[usize], message: &AgreementMessage) {
+impl Byzantine {
+    fn send(&self, cluster: &mut Cluster, to: &[usize], message: &AgreementMessage) {
         let from = cluster.nodes[self.0].hotkey;
         for to in to {
             cluster.inject(*to, from, Channel::Agreement, message.to_bytes());
@@ -71,7 +71,7 @@ impl Liar {
         let subnet = *cluster.state(to[0]).subnet();
         let item = Item::sign(subnet, Body::InclusionList(list), &self.key());
         let id = item.id();
-        self.say(cluster, to, &AgreementMessage::List(item));
+        self.send(cluster, to, &AgreementMessage::List(item));
         (time, id)
     }
 
@@ -81,14 +81,14 @@ impl Liar {
         let signature = sign::sign(&self.key(), &hash);
         let cut = cut.clone();
         let proposal = Proposal { epoch: EPOCH, round, pol_round: None, cut, signer, signature };
-        self.say(cluster, to, &AgreementMessage::Proposal(Box::new(proposal)));
+        self.send(cluster, to, &AgreementMessage::Proposal(Box::new(proposal)));
     }
 
     fn prevote(&self, cluster: &mut Cluster, to: &[usize], round: u32, cut: Option<CutId>) {
         let subnet = *cluster.state(to[0]).subnet();
         let round = Round::new(round);
         let vote = Vote::sign(&subnet, VoteType::Prevote, EPOCH, round, cut, &self.key());
-        self.say(cluster, to, &AgreementMessage::Vote(vote));
+        self.send(cluster, to, &AgreementMessage::Vote(vote));
     }
 }
 
@@ -100,11 +100,12 @@ fn two_of_seven_cannot_keep_an_epoch_open() {
     let mut cluster = Cluster::new(61, manifest, &[], 0);
     assert!(cluster.run_to_epoch(&[0, 1, 2, 3, 4, 5, 6], 2, 5 * EPOCH_MS));
     let order = order(&cluster);
-    let (first, second, locked) = (Liar(order[0]), Liar(order[1]), order[6]);
+    let (first, second, locked) = (Byzantine(order[0]), Byzantine(order[1]), order[6]);
     let honest = &order[2..];
     cluster.kill(first.0);
     cluster.kill(second.0);
-    let listed = |cluster: &Cluster| honest.iter().all(|at| cluster.host(*at).said.contains(&3));
+    let listed =
+        |cluster: &Cluster| honest.iter().all(|at| cluster.host(*at).sent_epochs.contains(&3));
     assert!(cluster.run_until(2 * EPOCH_MS, listed));
     let mut lists: Vec<(u64, ItemId)> = Vec::new();
     for at in honest {
@@ -126,9 +127,9 @@ fn two_of_seven_cannot_keep_an_epoch_open() {
     let rest = &honest[..4];
     first.propose(&mut cluster, &[rest[0], rest[1], locked], 0, &x);
     first.propose(&mut cluster, &rest[2..], 0, &other);
-    for liar in [&first, &second] {
-        liar.prevote(&mut cluster, &[locked], 0, Some(x.id()));
-        liar.prevote(&mut cluster, rest, 0, None);
+    for byzantine in [&first, &second] {
+        byzantine.prevote(&mut cluster, &[locked], 0, Some(x.id()));
+        byzantine.prevote(&mut cluster, rest, 0, None);
     }
     second.propose(&mut cluster, honest, 1, &z);
     second.prevote(&mut cluster, honest, 1, None);
@@ -147,15 +148,19 @@ fn two_of_seven_cannot_keep_an_epoch_open() {
 fn two_votes_are_proven_by_a_witness_that_does_not_decide_their_epoch() {
     let mut cluster = Cluster::new(62, manifest(&[10; 7], 0), &[], 0);
     assert!(cluster.run_to_epoch(&[0, 1, 2, 3, 4, 5, 6], 2, 5 * EPOCH_MS));
-    let (others, witness, liar) = ([0, 1, 2, 3, 4], 5, Liar(6));
-    cluster.kill(liar.0);
+    let (others, witness, byzantine) = ([0, 1, 2, 3, 4], 5, Byzantine(6));
+    cluster.kill(byzantine.0);
     others.iter().for_each(|other| cluster.partition(witness, *other, true));
     assert!(cluster.run_to_epoch(&others, 3, 3 * EPOCH_MS));
-    liar.prevote(&mut cluster, &[witness], 0, None);
-    liar.prevote(&mut cluster, &[witness], 0, Some(CutId::new([1; 32])));
+    byzantine.prevote(&mut cluster, &[witness], 0, None);
+    byzantine.prevote(&mut cluster, &[witness], 0, Some(CutId::new([1; 32])));
     cluster.run_until(10, |_| false);
     others.iter().for_each(|other| cluster.partition(witness, *other, false));
 
     assert!(cluster.run_to_epoch(&others, 6, 6 * EPOCH_MS));
-    assert_eq!(cluster.state(0).uid_of(&cluster.nodes[liar.0].hotkey), None, "it kept its seat");
+    assert_eq!(
+        cluster.state(0).uid_of(&cluster.nodes[byzantine.0].hotkey),
+        None,
+        "it kept its seat"
+    );
 }

@@ -7,7 +7,7 @@ use ganglion_types::{
 };
 
 use crate::cluster::{Cluster, EPOCH_MS, key, manifest};
-use crate::revision::say;
+use crate::revision::submit_op;
 
 const STAKES: [u64; 5] = [22, 21, 20, 19, 18];
 const SKILLS: [u64; 3] = [50, 70, 90];
@@ -115,9 +115,13 @@ fn a_revision_switches_marking_on_and_off_without_an_unpaid_epoch() {
     for (revision, proposed, marks) in [(1, 1, 5), (2, 8, 0)] {
         paid(&mut cluster, proposed);
         let changes = vec![Change { parameter: MARKS, value: marks }];
-        say(&mut cluster, 0, Operation::Revise { effective: Epoch::new(proposed + 5), changes });
+        submit_op(
+            &mut cluster,
+            0,
+            Operation::Revise { effective: Epoch::new(proposed + 5), changes },
+        );
         paid(&mut cluster, proposed + 1);
-        (0..4).for_each(|at| say(&mut cluster, at, Operation::Approve { revision }));
+        (0..4).for_each(|at| submit_op(&mut cluster, at, Operation::Approve { revision }));
     }
     for epoch in 3..=17 {
         assert!(paid(&mut cluster, epoch).iter().all(|paid| *paid > 0), "epoch {epoch}");

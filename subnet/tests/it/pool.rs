@@ -62,7 +62,7 @@ fn weights(signer: u16, seq: u64) -> Item {
 }
 
 #[test]
-fn operations_of_many_accounts_leave_room_for_the_weights_of_every_validator() {
+fn a_flood_of_operations_leaves_capacity_for_every_validators_weights() {
     let mut pool = Pool::default();
     for account in 0..200 {
         (0..32).for_each(|nonce| pool.insert(transfer(number(account), nonce)));
@@ -79,7 +79,7 @@ fn operations_of_many_accounts_leave_room_for_the_weights_of_every_validator() {
 }
 
 #[test]
-fn where_operations_have_no_more_room_the_poorest_account_makes_some() {
+fn a_full_pool_evicts_an_operation_of_the_poorest_account() {
     let (poor, rich) = (account(1_000), account(1_001));
     let equal: Vec<[u8; 32]> = (0..24).map(account).collect();
     let accounts = (0..24).map(|one| (one, 10)).chain([(1_000, 9), (1_001, 11)]);
@@ -118,7 +118,7 @@ fn takes(pool: &mut Pool, state: &State, item: &Item) -> bool {
 }
 
 #[test]
-fn hotkeys_with_a_rich_owner_keep_out_neither_accounts_nor_those_with_stake() {
+fn unstaked_hotkeys_crowd_out_neither_accounts_nor_staked_hotkeys() {
     let state = State::genesis(Arc::new(manifest(&[100], 0))).unwrap();
     let mut pool = Pool::default();
     let leave = |hotkey, nonce| of_hotkey(hotkey, nonce, 9, Operation::Deregister);
@@ -135,7 +135,7 @@ fn hotkeys_with_a_rich_owner_keep_out_neither_accounts_nor_those_with_stake() {
 }
 
 #[test]
-fn hotkeys_with_a_trifle_at_stake_do_not_keep_out_who_has_none() {
+fn hotkeys_with_dust_stake_do_not_crowd_out_an_unstaked_hotkey() {
     let mut manifest = manifest(&[1; 65], 1);
     manifest.hyperparameters.max_validators = 65;
     for cheap in manifest.participants.iter_mut().skip(1).take(64) {
@@ -168,7 +168,7 @@ fn a_hotkey_has_one_registration_however_long_it_is_valid() {
 }
 
 #[test]
-fn evidence_against_stake_takes_the_place_of_what_costs_nobody_anything() {
+fn evidence_against_a_staked_hotkey_evicts_evidence_against_unstaked_ones() {
     let state = State::genesis(Arc::new(manifest(&[100], 0))).unwrap();
     let subnet = *state.subnet();
     let against = |key: &SigningKey, round| {
@@ -197,7 +197,7 @@ fn early_list(subnet: SubnetId, member: &SigningKey) -> AgreementMessage {
 }
 
 #[test]
-fn operations_make_room_until_the_own_list_names_them_whoever_lists_early() {
+fn eviction_stops_at_the_nodes_own_inclusion_list_not_at_a_peers_early_one() {
     let accounts = (0..24).map(|one| (one, 10)).chain([(1_000, 11), (1_001, 12)]);
     let mut cluster = Cluster::new(7, manifest_with(accounts), &[], 0);
     cluster.deaf.insert(0);
@@ -222,7 +222,7 @@ fn operations_make_room_until_the_own_list_names_them_whoever_lists_early() {
         }
     }
     submit(&mut cluster, 1_000, 0, 5).unwrap();
-    assert!(cluster.run_until(EPOCH_MS, |cluster| !cluster.host(0).lists_said.is_empty()));
+    assert!(cluster.run_until(EPOCH_MS, |cluster| !cluster.host(0).sent_lists.is_empty()));
     let refused = submit(&mut cluster, 1_001, 0, 5).unwrap_err();
     assert_eq!(refused, "the operation is refused: full");
 }

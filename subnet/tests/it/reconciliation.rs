@@ -48,7 +48,7 @@ fn longest_gap(cluster: &Cluster, at: usize) -> u64 {
 
 /// The quorum needs this validator's stake: without it, no epoch would be certified.
 #[test]
-fn a_validator_without_gossip_misses_no_epoch_and_its_word_counts() {
+fn a_validator_without_gossip_misses_no_epoch_and_its_weights_and_votes_count() {
     let mut cluster = Cluster::new(31, manifest(&[40, 20, 20, 20], 4), &SKILLS, 0);
     cluster.deaf.insert(0);
     let done = cluster.run_to_epoch(&ALL, 50, 70 * EPOCH_MS);
@@ -103,12 +103,12 @@ fn without_any_gossip_every_epoch_is_certified() {
 }
 
 #[test]
-fn with_gossip_comparing_notes_costs_a_few_kilobytes_an_epoch() {
+fn with_gossip_reconciliation_costs_under_32_kib_per_node_and_epoch() {
     let mut cluster = Cluster::new(33, manifest(&[28, 26, 24, 22], 4), &SKILLS, 0);
     assert!(cluster.run_to_epoch(&ALL, 20, 25 * EPOCH_MS));
     let cost = cluster.exchanged;
     let each = cost.per_node(8, 20);
-    println!("gossip whole: {cost:?}, {each} bytes a node and epoch");
+    println!("with gossip: {cost:?}, {each} bytes a node and epoch");
     assert!(each < 32 * 1024, "{each} bytes a node and epoch");
     // Trades are a small part of the traffic, although a node asks up to three peers at a time.
     assert!(cost.trades * 4 < cost.sums + cost.ids, "{cost:?}");
@@ -117,12 +117,14 @@ fn with_gossip_comparing_notes_costs_a_few_kilobytes_an_epoch() {
 /// Peers send the node its own messages from before the restart. It must not mistake them for a
 /// second process using its key.
 #[test]
-fn a_restart_in_the_middle_of_agreement_without_gossip_is_no_twin() {
+fn a_restart_during_agreement_without_gossip_is_not_mistaken_for_a_duplicate_signer() {
     let mut cluster = Cluster::new(34, manifest(&[40, 20, 20, 20], 4), &SKILLS, 0);
     cluster.loss = 1_000;
     assert!(cluster.run_to_epoch(&VALIDATORS, 2, 6 * EPOCH_MS));
     for epoch in [3, 4, 5, 6] {
-        assert!(cluster.run_until(4 * EPOCH_MS, |cluster| cluster.host(0).said.contains(&epoch)));
+        assert!(
+            cluster.run_until(4 * EPOCH_MS, |cluster| cluster.host(0).sent_epochs.contains(&epoch))
+        );
         cluster.run_until(150 * epoch, |_| false);
         cluster.kill(0);
         cluster.run_until(200, |_| false);
@@ -134,7 +136,7 @@ fn a_restart_in_the_middle_of_agreement_without_gossip_is_no_twin() {
 
 /// Returns the ids that a node requests from a peer that reports these pool items, once gossip has
 /// had time to deliver them.
-fn wants(node: &mut Participant, now: &mut Now, told: &proto::Differences) -> Vec<Vec<u8>> {
+fn wants(node: &mut Participant, now: &mut Now, differences: &proto::Differences) -> Vec<Vec<u8>> {
     let mut wanted = Vec::new();
     for _ in 0..2 {
         now.mono += 2_000;
@@ -143,7 +145,7 @@ fn wants(node: &mut Participant, now: &mut Now, told: &proto::Differences) -> Ve
             if !matches!(request.request, Some(proto::request::Request::Differences(_))) {
                 continue;
             }
-            let response = Some(proto::response::Response::Differences(told.clone()));
+            let response = Some(proto::response::Response::Differences(differences.clone()));
             let response = Some(proto::Response { response });
             for effect in node.step(*now, Input::Response { id, from, response }) {
                 if let Effect::Ask(_, _, request) = effect
@@ -158,7 +160,7 @@ fn wants(node: &mut Participant, now: &mut Now, told: &proto::Differences) -> Ve
 }
 
 #[test]
-fn a_copy_with_a_false_signature_does_not_keep_out_the_true_item() {
+fn a_forged_copy_does_not_prevent_fetching_the_genuine_item() {
     let mut chain = Chain::new(4, 5, 2);
     let next = chain.bundles.pop().unwrap();
     let mut now = Now { mono: 10, wall: chain.manifest.genesis_time + 10_000_000 };
@@ -190,12 +192,12 @@ fn a_copy_with_a_false_signature_does_not_keep_out_the_true_item() {
     assert!(effects.iter().any(|effect| matches!(effect, Effect::Penalize(..))));
     let ids = vec![next.items[0].id().as_bytes().to_vec(), other.as_bytes().to_vec()];
     let sections = vec![proto::Held { section: 1, ids: ids.clone() }];
-    let told = proto::Differences { status, sections };
-    assert_eq!(wants(&mut node, &mut now, &told), ids);
+    let differences = proto::Differences { status, sections };
+    assert_eq!(wants(&mut node, &mut now, &differences), ids);
 }
 
 #[test]
-fn a_traded_round_item_is_gossiped_only_if_its_author_sent_it() {
+fn a_reconciled_round_item_is_gossiped_only_if_its_author_sent_it() {
     let chain = Chain::new(4, 5, 1);
     let (miner, other) = (chain.manifest.participants[4].hotkey, Hotkey::new([2; 32]));
     let (epoch, root) = (ganglion_types::Epoch::new(1), ganglion_types::Digest::ZERO);

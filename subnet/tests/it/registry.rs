@@ -46,7 +46,7 @@ fn snapshot(height: u64, stakes: [u64; 4], newcomer: Option<u8>) -> ExternalRegi
     ExternalRegistry::new(GENESIS, (height, block), 11, members).unwrap()
 }
 
-fn say(cluster: &mut Cluster, at: usize, operation: Operation) {
+fn submit_op(cluster: &mut Cluster, at: usize, operation: Operation) {
     let state = cluster.state(at);
     let op = RegistryOp {
         signer: *cluster.nodes[at].hotkey.as_bytes(),
@@ -61,14 +61,14 @@ fn say(cluster: &mut Cluster, at: usize, operation: Operation) {
 /// Makes member `at` report that it observed `registry` and, if `show` is set, provide its
 /// contents.
 fn observe(cluster: &mut Cluster, at: usize, registry: &ExternalRegistry, show: bool) {
-    say(cluster, at, Operation::ObserveRegistry { point: registry.point() });
+    submit_op(cluster, at, Operation::ObserveRegistry { point: registry.point() });
     if show {
-        say(cluster, at, Operation::ProvideRegistry { registry: registry.clone() });
+        submit_op(cluster, at, Operation::ProvideRegistry { registry: registry.clone() });
     }
 }
 
 #[test]
-fn every_node_takes_what_a_third_read_alike_in_the_same_cut() {
+fn every_node_adopts_the_snapshot_observed_by_over_a_third_in_the_same_cut() {
     for seed in [81, 82] {
         let mut cluster = cluster(seed);
         assert!(cluster.run_to_epoch(&VALIDATORS, 1, 3 * EPOCH_MS));
@@ -88,7 +88,7 @@ fn every_node_takes_what_a_third_read_alike_in_the_same_cut() {
         };
         let expected: Vec<u64> = [40, 30, 20, 10].map(|units| units * Rao::PER_UNIT).into();
         let found: Vec<u64> = stake(&cluster, 2);
-        assert_eq!(found, expected, "the liar follows what was agreed");
+        assert_eq!(found, expected, "the Byzantine node adopts the agreed snapshot");
         // The node that was offline and the observer reach the same state.
         cluster.start(3);
         let everybody: Vec<usize> = (0..7).collect();
@@ -137,7 +137,7 @@ fn led_to(cluster: &Cluster, at: usize, last: u64) -> Participant {
 }
 
 #[test]
-fn who_the_chain_registers_closes_epochs_once_it_has_signed_for_itself() {
+fn an_externally_registered_hotkey_joins_the_committee_after_its_serve_operation() {
     let mut cluster = cluster(83);
     assert!(cluster.run_to_epoch(&VALIDATORS, 1, 3 * EPOCH_MS));
     let newcomer = cluster.join(key(8), 95);
@@ -148,37 +148,37 @@ fn who_the_chain_registers_closes_epochs_once_it_has_signed_for_itself() {
     }
     let all = [0, 1, 2, 3, newcomer];
     assert!(cluster.run_to_epoch(&all, 2, 4 * EPOCH_MS));
-    let seat = |cluster: &Cluster| *cluster.state(0).participant(Uid::new(9)).unwrap();
-    assert_eq!((seat(&cluster).role, seat(&cluster).permit), (Role::Miner, false));
+    let entry = |cluster: &Cluster| *cluster.state(0).participant(Uid::new(9)).unwrap();
+    assert_eq!((entry(&cluster).role, entry(&cluster).permit), (Role::Miner, false));
     assert_eq!(cluster.state(0).committee().len(), 4);
 
     let seed_tail = seed::element(&chain_start(newcomer), 0);
     let op = RegistryOp {
         signer: *cluster.nodes[newcomer].hotkey.as_bytes(),
-        nonce: seat(&cluster).nonce,
+        nonce: entry(&cluster).nonce,
         valid_until: Epoch::new(9),
         operation: Operation::Serve { role: Role::Validator, seed_tail },
     };
     let item = Item::sign(*cluster.state(0).subnet(), Body::RegistryOp(op), &key(8));
     cluster.submit(newcomer, item.to_bytes());
     assert!(cluster.run_to_epoch(&all, 8, 8 * EPOCH_MS));
-    assert!(seat(&cluster).is_member());
+    assert!(entry(&cluster).is_member());
     assert_eq!(cluster.state(0).committee().len(), 5);
     assert!(cluster.host(newcomer).signing);
-    let lists = &cluster.host(newcomer).lists_said;
+    let lists = &cluster.host(newcomer).sent_lists;
     assert!(!lists.is_empty(), "it takes part in agreement");
     assert!(!cluster.host(0).results[&8].row(Uid::new(9)).unwrap().paid.is_zero());
     let hotkey = cluster.nodes[newcomer].hotkey;
     // With an empty disk, the node starts at an epoch in which it was not yet a validator. It must
     // still not sign as a validator, at whichever epoch a response ends.
     for last in 1..=8 {
-        let anew = led_to(&cluster, newcomer, last);
-        assert_eq!(anew.state().epoch().get(), last);
-        let seat = anew.state().participants().find(|(_, seat)| seat.hotkey == hotkey);
-        let validator = seat.is_some_and(|(_, seat)| seat.role == Role::Validator);
-        assert_eq!((last > 2, anew.may_sign()), (validator, !validator), "after epoch {last}");
+        let resynced = led_to(&cluster, newcomer, last);
+        assert_eq!(resynced.state().epoch().get(), last);
+        let entry = resynced.state().participants().find(|(_, entry)| entry.hotkey == hotkey);
+        let validator = entry.is_some_and(|(_, entry)| entry.role == Role::Validator);
+        assert_eq!((last > 2, resynced.may_sign()), (validator, !validator), "after epoch {last}");
     }
-    cluster.begin_anew(newcomer);
+    cluster.restart_empty(newcomer);
     assert!(cluster.run_to_epoch(&[newcomer], 8, EPOCH_MS));
     let caught_up = cluster.now;
     assert!(!cluster.host(newcomer).signing);

@@ -17,7 +17,7 @@ const MIN_ALLOWED_WEIGHTS: u32 = 14;
 const CHANGE: u64 = 6;
 
 /// Submits a revision operation signed by coldkey `101 + at`.
-pub(crate) fn say(cluster: &mut Cluster, at: u8, operation: Operation) {
+pub(crate) fn submit_op(cluster: &mut Cluster, at: u8, operation: Operation) {
     let item = signed(cluster, at, operation);
     cluster.submit(usize::from(at), item.to_bytes());
 }
@@ -52,11 +52,11 @@ fn revisable(miners: usize) -> Manifest {
 fn agree(mut cluster: Cluster, change: Change) -> Cluster {
     assert!(cluster.run_to_epoch(&VALIDATORS, 1, 3 * EPOCH_MS));
     let changes = vec![change];
-    say(&mut cluster, 0, Operation::Revise { effective: Epoch::new(CHANGE), changes });
+    submit_op(&mut cluster, 0, Operation::Revise { effective: Epoch::new(CHANGE), changes });
     assert!(cluster.run_to_epoch(&VALIDATORS, 2, 2 * EPOCH_MS));
     assert_eq!(cluster.state(0).revisions().len(), 1, "{:?}", cluster.host(0).submitted);
     for at in [0, 1, 2] {
-        say(&mut cluster, at, Operation::Approve { revision: 1 });
+        submit_op(&mut cluster, at, Operation::Approve { revision: 1 });
     }
     assert!(cluster.run_to_epoch(&VALIDATORS, CHANGE - 2, 3 * EPOCH_MS));
     cluster
@@ -80,7 +80,7 @@ fn every_node_follows_another_epoch_length_from_its_first_epoch_on() {
             for epoch in 3..=last {
                 let expected = if epoch < CHANGE { EPOCH_MS } else { length };
                 let late = gap(&cluster, at, epoch).abs_diff(expected);
-                assert!(late < 750, "node {at}, epoch {epoch}: {late} ms beside {expected}");
+                assert!(late < 750, "node {at}, epoch {epoch}: {late} ms away from {expected}");
             }
             assert_eq!(cluster.host(at).odd, Vec::<String>::new(), "node {at}");
             assert!(cluster.host(at).rounds.values().all(|round| *round == 0), "node {at}");
@@ -90,7 +90,7 @@ fn every_node_follows_another_epoch_length_from_its_first_epoch_on() {
 }
 
 #[test]
-fn rows_that_are_hidden_before_a_change_of_their_rules_are_shown_after_it() {
+fn weights_committed_before_a_rule_change_are_revealed_after_it() {
     let mut manifest = revisable(2);
     manifest.hyperparameters.commit_reveal_weights_enabled = true;
     let cluster = Cluster::new(74, manifest, &[50, 90], 0);
@@ -104,7 +104,7 @@ fn rows_that_are_hidden_before_a_change_of_their_rules_are_shown_after_it() {
 }
 
 #[test]
-fn who_was_away_or_joins_later_keeps_the_new_length_too() {
+fn offline_and_new_nodes_adopt_the_revised_epoch_length() {
     let length = EPOCH_MS / 2;
     let mut cluster = agreed(73, length);
     // Node 3 is offline while the change takes effect.
@@ -120,16 +120,16 @@ fn who_was_away_or_joins_later_keeps_the_new_length_too() {
     assert!(cluster.host(3).signing);
     let state = cluster.state(newcomer);
     assert_eq!(state.timing().epoch_ms, length);
-    let seat = state.participant(Uid::new(6)).unwrap();
-    assert_eq!((seat.role, seat.hotkey), (Role::Miner, cluster.nodes[newcomer].hotkey));
+    let entry = state.participant(Uid::new(6)).unwrap();
+    assert_eq!((entry.role, entry.hotkey), (Role::Miner, cluster.nodes[newcomer].hotkey));
     for at in all {
         for epoch in last - 3..=last {
             let late = gap(&cluster, at, epoch).abs_diff(length);
-            assert!(late < 750, "node {at}, epoch {epoch}: {late} ms beside {length}");
+            assert!(late < 750, "node {at}, epoch {epoch}: {late} ms away from {length}");
         }
     }
     let paid = cluster.host(0).results[&last].row(Uid::new(6)).unwrap().paid;
-    assert!(!paid.is_zero(), "who joined after the change earns");
+    assert!(!paid.is_zero(), "a miner that joined after the change earns");
     cluster.assert_one_cut_per_epoch();
 }
 
@@ -154,7 +154,7 @@ fn the_largest_task_params_reach_every_node_in_their_epoch() {
     // Node 3 is away meanwhile, and node 4 gets the operation by request instead of by gossip.
     cluster.kill(3);
     cluster.deaf.insert(4);
-    say(&mut cluster, 0, revise_params());
+    submit_op(&mut cluster, 0, revise_params());
     assert!(cluster.run_to_epoch(&[0], CHANGE - 2, 8 * EPOCH_MS));
     assert_eq!(cluster.state(0).task_params(), Some(&TaskParams::default()));
     assert!(cluster.run_to_epoch(&[0], CHANGE - 1, 3 * EPOCH_MS));

@@ -45,18 +45,21 @@ fn without_its_log_a_validator_is_mute_at_that_height_and_signs_again_later() {
     let mut cluster = cluster(21);
     assert!(cluster.run_to_epoch(&VALIDATORS, 2, 4 * EPOCH_MS));
     // Validator 3 has signed a list for epoch 3, and perhaps votes.
-    assert!(cluster.run_until(2 * EPOCH_MS, |cluster| cluster.host(3).said.contains(&3)));
+    assert!(cluster.run_until(2 * EPOCH_MS, |cluster| cluster.host(3).sent_epochs.contains(&3)));
     cluster.kill(3);
     cluster.disk(3).log_lost = true;
     cluster.start(3);
     assert!(cluster.run_to_epoch(&VALIDATORS, 3, 3 * EPOCH_MS));
-    assert!(!cluster.host(3).said.contains(&3), "it spoke at a height whose record is lost");
+    assert!(
+        !cluster.host(3).sent_epochs.contains(&3),
+        "it signed at a height whose record is lost"
+    );
     assert!(!cluster.host(3).signing);
     cluster.run_until(4 * EPOCH_MS, |cluster| cluster.host(3).signing);
     assert!(cluster.host(3).signing, "it never signed again");
     let next = cluster.state(3).epoch().get() + 2;
     assert!(cluster.run_to_epoch(&VALIDATORS, next, 4 * EPOCH_MS));
-    assert!(cluster.host(3).said.contains(&next));
+    assert!(cluster.host(3).sent_epochs.contains(&next));
     cluster.assert_one_cut_per_epoch();
 }
 
@@ -68,14 +71,14 @@ fn a_validator_that_restarts_in_the_first_epoch_keeps_to_what_it_signed() {
     // Less than 2/3 of stake is online, so epoch 1 stays open and its signed messages still matter.
     cluster.kill(1);
     cluster.kill(2);
-    assert!(cluster.run_until(2 * EPOCH_MS, |cluster| cluster.host(3).said.contains(&1)));
-    let said = cluster.host(3).lists_said.clone();
-    assert_eq!(said.len(), 1);
+    assert!(cluster.run_until(2 * EPOCH_MS, |cluster| cluster.host(3).sent_epochs.contains(&1)));
+    let first_lists = cluster.host(3).sent_lists.clone();
+    assert_eq!(first_lists.len(), 1);
     cluster.kill(3);
     cluster.run_until(EPOCH_MS / 5, |_| false);
     cluster.start(3);
-    assert!(cluster.run_until(2 * EPOCH_MS, |cluster| cluster.host(3).said.contains(&1)));
-    assert_eq!(cluster.host(3).lists_said, said, "it signed a second list of one epoch");
+    assert!(cluster.run_until(2 * EPOCH_MS, |cluster| cluster.host(3).sent_epochs.contains(&1)));
+    assert_eq!(cluster.host(3).sent_lists, first_lists, "it signed a second list of one epoch");
     cluster.start(1);
     cluster.start(2);
     assert!(cluster.run_to_epoch(&VALIDATORS, 2, 6 * EPOCH_MS));
@@ -90,7 +93,7 @@ fn a_subnet_that_restarts_as_a_whole_after_its_lists_closes_the_epoch() {
     let all = [0, 1, 2, 3, 4, 5];
     assert!(cluster.run_to_epoch(&VALIDATORS, 3, 6 * EPOCH_MS));
     let listed =
-        |cluster: &Cluster| VALIDATORS.iter().all(|at| cluster.host(*at).said.contains(&4));
+        |cluster: &Cluster| VALIDATORS.iter().all(|at| cluster.host(*at).sent_epochs.contains(&4));
     assert!(cluster.run_until(2 * EPOCH_MS, listed));
     all.into_iter().for_each(|at| cluster.kill(at));
     all.into_iter().for_each(|at| cluster.start(at));
@@ -148,16 +151,16 @@ fn a_restarted_validator_listens_one_epoch_length_before_it_signs() {
     assert!(cluster.run_until(3 * EPOCH_MS, |cluster| cluster.host(3).signing));
     let silent = cluster.now - began;
     assert!((EPOCH_MS..2 * EPOCH_MS).contains(&silent), "silent for {silent} ms");
-    assert!(cluster.host(3).bundles.contains_key(&4), "it followed meanwhile");
+    assert!(cluster.host(3).bundles.contains_key(&4), "it synced meanwhile");
 }
 
 /// The validator does not know what it signed in the open epoch, and the others need its stake to
 /// close that epoch.
 #[test]
-fn a_validator_that_lost_its_disk_is_silent_until_the_epoch_is_over_that_was_open() {
+fn a_validator_that_lost_its_disk_signs_nothing_until_the_open_epoch_closes() {
     let mut cluster = lost_its_disk_in_an_open_epoch(28);
     cluster.run_until(3 * EPOCH_MS, |_| false);
-    assert!(cluster.host(3).said.is_empty(), "{:?}", cluster.host(3).said);
+    assert!(cluster.host(3).sent_epochs.is_empty(), "{:?}", cluster.host(3).sent_epochs);
     cluster.start(1);
     cluster.start(2);
     assert!(cluster.run_to_epoch(&VALIDATORS, 5, 3 * EPOCH_MS));
@@ -176,7 +179,7 @@ fn stopped_in_an_open_epoch(seed: u64) -> Cluster {
     assert!(cluster.run_to_epoch(&VALIDATORS, 4, 8 * EPOCH_MS));
     cluster.kill(1);
     cluster.kill(2);
-    assert!(cluster.run_until(3 * EPOCH_MS, |cluster| cluster.host(3).said.contains(&5)));
+    assert!(cluster.run_until(3 * EPOCH_MS, |cluster| cluster.host(3).sent_epochs.contains(&5)));
     cluster.run_until(EPOCH_MS / 10, |_| false);
     cluster.kill(3);
     cluster
@@ -201,7 +204,7 @@ fn a_lost_disk_is_not_forgotten_by_restarting() {
         }
         cluster.run_until(3 * EPOCH_MS, |_| false);
         assert_eq!(cluster.stopped, [], "restarted after {listened} ms");
-        assert!(cluster.host(3).lists_said.is_empty(), "restarted after {listened} ms");
+        assert!(cluster.host(3).sent_lists.is_empty(), "restarted after {listened} ms");
         cluster.start(1);
         cluster.start(2);
         assert!(cluster.run_to_epoch(&VALIDATORS, 5, 3 * EPOCH_MS));
@@ -222,10 +225,10 @@ fn a_new_directory_in_an_old_subnet_does_not_begin_with_the_first_epoch() {
         cluster.start(at);
     }
     cluster.run_until(EPOCH_MS - 500, |_| false);
-    assert!(cluster.host(3).said.is_empty() && !cluster.host(3).signing);
+    assert!(cluster.host(3).sent_epochs.is_empty() && !cluster.host(3).signing);
     cluster.start(0);
     assert!(cluster.run_to_epoch(&[3], 2, EPOCH_MS));
-    assert!(cluster.host(3).said.is_empty() && !cluster.host(3).signing);
+    assert!(cluster.host(3).sent_epochs.is_empty() && !cluster.host(3).signing);
     [1, 2, 5].into_iter().for_each(|at| cluster.start(at));
     assert!(cluster.run_to_epoch(&all, 4, 6 * EPOCH_MS));
     cluster.assert_one_cut_per_epoch();
@@ -233,7 +236,7 @@ fn a_new_directory_in_an_old_subnet_does_not_begin_with_the_first_epoch() {
 
 /// One member gets each certificate first, delivers it, and claims to be far ahead.
 #[test]
-fn whoever_gives_a_listening_validator_each_epoch_does_not_keep_it_silent() {
+fn a_peer_that_feeds_epochs_one_by_one_cannot_prolong_the_listening_period() {
     let chain = Chain::new(4, 1, 8);
     let mut node = chain.validator(0);
     let peer = Hotkey::new([7; 32]);
@@ -273,7 +276,7 @@ fn whoever_gives_a_listening_validator_each_epoch_does_not_keep_it_silent() {
 
 /// The node is no longer a validator by the time it has synced.
 #[test]
-fn who_is_no_validator_any_more_has_nothing_to_listen_for() {
+fn a_former_validator_skips_the_listening_period() {
     let mut cluster = cluster(32);
     assert!(cluster.run_to_epoch(&VALIDATORS, 1, 3 * EPOCH_MS));
     cluster.kill(3);
@@ -295,13 +298,13 @@ fn who_is_no_validator_any_more_has_nothing_to_listen_for() {
 /// A standby node has every epoch, but no record of what another machine signed with the key that
 /// it is given.
 #[test]
-fn a_key_that_is_given_to_a_directory_without_its_history_is_silent_in_the_open_epoch() {
+fn a_key_without_slashing_protection_data_signs_nothing_in_the_open_epoch() {
     let mut cluster = stopped_in_an_open_epoch(30);
     cluster.forget_signing(3);
     cluster.start(3);
     for restarted in [false, true] {
         cluster.run_until(3 * EPOCH_MS, |_| false);
-        assert!(cluster.host(3).lists_said.is_empty(), "restarted: {restarted}");
+        assert!(cluster.host(3).sent_lists.is_empty(), "restarted: {restarted}");
         cluster.kill(3);
         cluster.start(3);
     }
@@ -315,41 +318,41 @@ fn a_key_that_is_given_to_a_directory_without_its_history_is_silent_in_the_open_
 fn a_vote_of_its_own_key_that_it_never_made_stops_a_validator() {
     let mut cluster = cluster(23);
     assert!(cluster.run_to_epoch(&VALIDATORS, 1, 3 * EPOCH_MS));
-    assert!(cluster.run_until(2 * EPOCH_MS, |cluster| cluster.host(0).said.contains(&2)));
+    assert!(cluster.run_until(2 * EPOCH_MS, |cluster| cluster.host(0).sent_epochs.contains(&2)));
     let subnet = *cluster.state(0).subnet();
     let cut = Some(CutId::new([7; 32]));
     let vote = Vote::sign(&subnet, VoteType::Prevote, Epoch::new(3), Round::new(0), cut, &key(1));
     assert!(cluster.run_to_epoch(&VALIDATORS, 2, 2 * EPOCH_MS));
     // Agreement on epoch 3 has begun here, so that the engine sees it.
-    assert!(cluster.run_until(2 * EPOCH_MS, |cluster| cluster.host(0).said.contains(&3)));
+    assert!(cluster.run_until(2 * EPOCH_MS, |cluster| cluster.host(0).sent_epochs.contains(&3)));
     let peer = cluster.nodes[1].hotkey;
     cluster.inject(0, peer, Channel::Agreement, AgreementMessage::Vote(vote).to_bytes());
     cluster.run_until(EPOCH_MS, |cluster| !cluster.stopped.is_empty());
-    let (at, reason) = cluster.stopped.first().expect("it goes on as if nothing were");
+    let (at, reason) = cluster.stopped.first().expect("the validator did not stop");
     assert_eq!(*at, 0);
     assert!(reason.contains("another process signs with this node's hotkey"), "{reason}");
 }
 
 #[test]
-fn a_peer_that_lies_about_its_epoch_keeps_nobody_from_working() {
+fn a_peer_that_claims_a_false_epoch_stalls_no_validator() {
     let mut cluster = cluster(24);
     assert!(cluster.run_to_epoch(&VALIDATORS, 2, 4 * EPOCH_MS));
-    cluster.liar = Some(4);
+    cluster.byzantine = Some(4);
     let behind = [0, 1, 2].map(|at| cluster.host(at).behind);
     cluster.kill(3);
     cluster.start(3);
     assert!(cluster.run_to_epoch(&VALIDATORS, 8, 8 * EPOCH_MS), "{:?}", cluster.cuts(0));
     cluster.assert_one_cut_per_epoch();
     // The restarted node is excluded, because it may really have to sync.
-    assert_eq!([0, 1, 2].map(|at| cluster.host(at).behind), behind, "the liar is believed");
+    assert_eq!([0, 1, 2].map(|at| cluster.host(at).behind), behind, "a false epoch was trusted");
     for at in VALIDATORS {
         assert!(cluster.host(at).signing, "node {at} does not sign");
-        let weights = cluster.state(at).participants().filter(|(_, seat)| seat.permit);
-        for (uid, seat) in weights {
+        let weights = cluster.state(at).participants().filter(|(_, entry)| entry.permit);
+        for (uid, entry) in weights {
             assert!(
-                seat.last_update.get() >= 7,
+                entry.last_update.get() >= 7,
                 "uid {uid} set no weights since {}",
-                seat.last_update
+                entry.last_update
             );
         }
     }

@@ -152,7 +152,7 @@ fn a_validator_that_sets_no_weights_renews_its_seed_chain_in_time() {
     const QUIET: u64 = seed::GAP_MAX - 2;
     let mut cluster = Cluster::new(93, manifest(&[100], 0), &[], 0);
     cluster.kill(0);
-    cluster.plant = Some(|state| {
+    cluster.corrupt = Some(|state| {
         let (mut rows, key) = (state.rows(), (Table::Chain.number(), Vec::new()));
         let chain = ganglion_types::proto::ChainRow::decode(&*rows[&key]).unwrap();
         rows.insert(key, ganglion_types::proto::ChainRow { epoch: QUIET, ..chain }.encode_to_vec());

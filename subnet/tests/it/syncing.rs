@@ -11,7 +11,7 @@ use ganglion_types::{Canonical as _, Digest, EpochBundle, Hotkey, Signature, pro
 use crate::chain::Chain;
 
 #[test]
-fn catching_up_says_how_far_how_fast_and_how_long() {
+fn syncing_reports_progress_rate_and_remaining_time() {
     let chain = Chain::new(4, 5, 200);
     let mut node = chain.newcomer();
     let mut now = 0;
@@ -70,7 +70,7 @@ fn a_peer_that_has_pruned_the_next_epoch_is_not_asked_for_it() {
 }
 
 #[test]
-fn a_peer_that_has_left_does_not_stand_in_the_way_of_those_who_can_help() {
+fn a_disconnected_peer_is_not_chosen_for_syncing() {
     let chain = Chain::new(1, 1, 1);
     let mut node = chain.newcomer();
     let now = Now { mono: 10, wall: chain.manifest.genesis_time + 10_000_000 };
@@ -130,7 +130,7 @@ fn surrounded(chain: &Chain, peers: u8, now: Now) -> (Participant, Vec<Effect>) 
 }
 
 #[test]
-fn beside_a_peer_that_lets_us_wait_another_is_asked_and_what_comes_late_is_taken() {
+fn a_slow_request_is_hedged_to_another_peer_and_its_late_response_is_used() {
     let chain = Chain::new(4, 5, 3);
     let mut now = Now { mono: 10, wall: chain.manifest.genesis_time + 10_000_000 };
     let (mut node, effects) = surrounded(&chain, 2, now);
@@ -169,7 +169,7 @@ fn beside_a_peer_that_lets_us_wait_another_is_asked_and_what_comes_late_is_taken
 }
 
 #[test]
-fn no_more_than_four_peers_owe_epochs_and_the_last_stays_the_one() {
+fn at_most_four_epoch_requests_are_in_flight() {
     let chain = Chain::new(1, 1, 1);
     let mut now = Now { mono: 10, wall: chain.manifest.genesis_time + 10_000_000 };
     let (mut node, effects) = surrounded(&chain, 7, now);
@@ -190,7 +190,12 @@ fn no_more_than_four_peers_owe_epochs_and_the_last_stays_the_one() {
 }
 
 /// Delivers an unsolicited status from a peer, and returns the node's effects.
-fn tells(node: &mut Participant, now: Now, from: Hotkey, status: proto::Status) -> Vec<Effect> {
+fn send_status(
+    node: &mut Participant,
+    now: Now,
+    from: Hotkey,
+    status: proto::Status,
+) -> Vec<Effect> {
     let request = proto::StatusRequest { mine: Some(status) };
     let request = proto::Request { request: Some(proto::request::Request::Status(request)) };
     node.step(now, Input::Request { from, token: AnswerToken(1), request })
@@ -202,28 +207,28 @@ const fn claim(epoch: u64) -> proto::Status {
 
 /// Returns a new node whose peer 1 has the entire chain, while all its other peers falsely claim to
 /// be far ahead.
-fn among_liars(chain: &Chain, liars: u8, now: Now) -> (Participant, Vec<Effect>) {
+fn with_byzantine_peers(chain: &Chain, faulty: u8, now: Now) -> (Participant, Vec<Effect>) {
     let mut node = chain.newcomer();
     let mut effects = node.step(now, Input::Started);
-    for byte in (1..=liars + 1).rev() {
+    for byte in (1..=faulty + 1).rev() {
         let peer = Hotkey::new([byte; 32]);
         let _ = node.step(now, Input::Connected(peer));
         let epoch = if byte == 1 { chain.bundles.len() as u64 } else { 1_000_000 };
-        effects.extend(tells(&mut node, now, peer, claim(epoch)));
+        effects.extend(send_status(&mut node, now, peer, claim(epoch)));
     }
     (node, effects)
 }
 
 /// The Byzantine peers answer at once, with the first epoch or with none, and repeat their claim.
 #[test]
-fn whoever_answers_with_old_epochs_or_none_keeps_nobody_from_following() {
+fn stale_or_empty_responses_do_not_stall_syncing() {
     let chain = Chain::new(4, 5, 3);
-    for (liars, old) in [(1, 1), (1, 0), (2, 1), (2, 0), (5, 0)] {
+    for (faulty, old) in [(1, 1), (1, 0), (2, 1), (2, 0), (5, 0)] {
         let mut now = Now { mono: 10, wall: chain.manifest.genesis_time + 10_000_000 };
-        let (mut node, mut effects) = among_liars(&chain, liars, now);
+        let (mut node, mut effects) = with_byzantine_peers(&chain, faulty, now);
         let mut open = Vec::new();
         let mut windows = 0;
-        for _ in 0..2 * (liars + 2) {
+        for _ in 0..2 * (faulty + 2) {
             open.extend(asks_for_epochs(&effects));
             let (id, from, request, _) = open.remove(0);
             now.mono += 100;
@@ -234,12 +239,12 @@ fn whoever_answers_with_old_epochs_or_none_keeps_nobody_from_following() {
             let response = if honest { chain.answer(&request) } else { lie };
             effects = node.step(now, Input::Response { id, from, response });
             if !honest {
-                effects.extend(tells(&mut node, now, from, claim(1_000_000)));
+                effects.extend(send_status(&mut node, now, from, claim(1_000_000)));
             }
             windows += effects.iter().filter(|effect| opens_window(effect)).count();
         }
-        assert_eq!(node.state().head(), chain.end.head(), "{liars} liars, {old} epochs");
-        assert!(windows > 0, "{liars} liars, {old} epochs: it takes no part");
+        assert_eq!(node.state().head(), chain.end.head(), "{faulty} Byzantine, {old} epochs");
+        assert!(windows > 0, "{faulty} Byzantine, {old} epochs: it takes no part");
     }
 }
 
@@ -249,10 +254,10 @@ const fn opens_window(effect: &Effect) -> bool {
 
 /// Each request to a Byzantine peer times out after ten seconds, and the peer repeats its claim.
 #[test]
-fn four_silent_liars_keep_nobody_from_following() {
+fn four_unresponsive_byzantine_peers_do_not_stall_syncing() {
     let chain = Chain::new(4, 5, 3);
     let mut now = Now { mono: 10, wall: chain.manifest.genesis_time + 10_000_000 };
-    let (mut node, mut effects) = among_liars(&chain, 4, now);
+    let (mut node, mut effects) = with_byzantine_peers(&chain, 4, now);
     let mut open = Vec::new();
     for _ in 0..15 {
         for (id, from, request, _) in asks_for_epochs(&effects) {
@@ -265,7 +270,7 @@ fn four_silent_liars_keep_nobody_from_following() {
         effects = Vec::new();
         for (_, id, from, response) in Vec::from_iter::<Vec<_>>(due) {
             effects.extend(node.step(now, Input::Response { id, from, response }));
-            effects.extend(tells(&mut node, now, from, claim(1_000_000)));
+            effects.extend(send_status(&mut node, now, from, claim(1_000_000)));
         }
         now.mono += 1_000;
         effects.extend(node.step(now, Input::Timer(Timer::Follow)));
@@ -276,23 +281,23 @@ fn four_silent_liars_keep_nobody_from_following() {
 /// Every 2.5 s a new peer claims the highest possible epoch, and each request to it times out after
 /// ten seconds.
 #[test]
-fn ever_new_silent_liars_keep_nobody_from_following() {
+fn a_stream_of_unresponsive_byzantine_peers_does_not_stall_syncing() {
     let chain = Chain::new(4, 5, 100);
     let mut now = Now { mono: 0, wall: chain.manifest.genesis_time + 10_000_000 };
-    let (mut node, mut effects) = among_liars(&chain, 4, now);
+    let (mut node, mut effects) = with_byzantine_peers(&chain, 4, now);
     let honest = Hotkey::new([1; 32]);
     let mut open = Vec::new();
     for tick in 1..=40_u8 {
         now.mono += 500;
         if tick.is_multiple_of(5) {
-            let liar = Hotkey::new([100 + tick; 32]);
-            effects.extend(node.step(now, Input::Connected(liar)));
-            effects.extend(tells(&mut node, now, liar, claim(u64::MAX)));
+            let byzantine = Hotkey::new([100 + tick; 32]);
+            effects.extend(node.step(now, Input::Connected(byzantine)));
+            effects.extend(send_status(&mut node, now, byzantine, claim(u64::MAX)));
         }
         if tick.is_multiple_of(2) {
             effects.extend(node.step(now, Input::Timer(Timer::Follow)));
         }
-        effects.extend(tells(&mut node, now, honest, claim(100)));
+        effects.extend(send_status(&mut node, now, honest, claim(100)));
         for (id, from, request, _) in asks_for_epochs(&effects) {
             let response = chain.answer(&request).filter(|_| from == honest);
             open.push((now.mono + if from == honest { 100 } else { 10_000 }, id, from, response));
@@ -307,7 +312,7 @@ fn ever_new_silent_liars_keep_nobody_from_following() {
 }
 
 #[test]
-fn room_that_this_node_lacks_is_held_against_no_peer() {
+fn a_local_capacity_refusal_does_not_count_against_the_peer() {
     let chain = Chain::new(1, 1, 1);
     let now = Now { mono: 10, wall: chain.manifest.genesis_time + 10_000_000 };
     // Returns whether the same peer is asked again after a refusal with this code.
@@ -317,14 +322,14 @@ fn room_that_this_node_lacks_is_held_against_no_peer() {
         let mut effects = Vec::new();
         for peer in [1, 2].map(|number| Hotkey::new([number; 32])) {
             effects.extend(node.step(now, Input::Connected(peer)));
-            effects.extend(tells(&mut node, now, peer, claim(100)));
+            effects.extend(send_status(&mut node, now, peer, claim(100)));
         }
         let (id, from, ..) = asks_for_epochs(&effects).remove(0);
         let refused = proto::Refused { code, reason: String::new() };
         let response = proto::response::Response::Refused(refused);
         let response = Some(proto::Response { response: Some(response) });
         let mut effects = node.step(now, Input::Response { id, from, response });
-        effects.extend(tells(&mut node, now, from, claim(100)));
+        effects.extend(send_status(&mut node, now, from, claim(100)));
         asks_for_epochs(&effects).first().is_some_and(|ask| ask.1 == from)
     };
     assert!(asks_again(0));
@@ -332,7 +337,7 @@ fn room_that_this_node_lacks_is_held_against_no_peer() {
 }
 
 #[test]
-fn a_claim_is_looked_into_once_at_a_time() {
+fn a_peers_fork_claim_is_checked_with_one_request_at_a_time() {
     let chain = Chain::new(1, 1, 1);
     let now = Now { mono: 10, wall: chain.manifest.genesis_time + 10_000_000 };
     let mut node = chain.newcomer();
@@ -348,16 +353,16 @@ fn a_claim_is_looked_into_once_at_a_time() {
         });
         asks.collect()
     };
-    let first = ids(tells(&mut node, now, peer, status.clone()));
+    let first = ids(send_status(&mut node, now, peer, status.clone()));
     // Only one request is sent at a time, because there may be no capacity for two large responses.
     assert_eq!(first.len(), 1);
     for _ in 0..100 {
-        assert_eq!(ids(tells(&mut node, now, peer, status.clone())), []);
+        assert_eq!(ids(send_status(&mut node, now, peer, status.clone())), []);
     }
     for id in first {
         let _ = node.step(now, Input::Response { id, from: peer, response: None });
     }
-    assert_eq!(ids(tells(&mut node, now, peer, status)).len(), 1);
+    assert_eq!(ids(send_status(&mut node, now, peer, status)).len(), 1);
 }
 
 #[derive(Debug)]

@@ -32,7 +32,9 @@ impl Exchanged {
         use proto::response::Response;
         let bytes = prost::Message::encoded_len(response) + 4;
         match response.response.as_ref().unwrap() {
-            Response::Differences(told) if told.sections.is_empty() => self.sums += bytes,
+            Response::Differences(differences) if differences.sections.is_empty() => {
+                self.sums += bytes;
+            }
             Response::Differences(_) => self.ids += bytes,
             Response::Trade(_) => self.trades += bytes,
             _ => {}

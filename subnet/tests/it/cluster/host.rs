@@ -47,9 +47,9 @@ pub(crate) struct TestHost {
     pub(crate) last_item: Option<Result<(), Rejection>>,
     pub(crate) items_seen: usize,
     /// The epochs for which this process has published agreement messages.
-    pub(crate) said: BTreeSet<u64>,
+    pub(crate) sent_epochs: BTreeSet<u64>,
     /// The inclusion lists that this node has published, across all its processes.
-    pub(crate) lists_said: BTreeSet<ItemId>,
+    pub(crate) sent_lists: BTreeSet<ItemId>,
     /// The last inclusion list that this node published.
     pub(crate) last_list: Option<InclusionList>,
     pub(crate) last_list_id: Option<ItemId>,
@@ -60,14 +60,14 @@ pub(crate) struct TestHost {
     pub(crate) log_lost: bool,
     pub(crate) verdicts: BTreeMap<&'static str, usize>,
     /// Weight vectors, commits and reveals that this process has published, by kind and epoch.
-    pub(crate) weights_said: BTreeSet<(Kind, u64)>,
+    pub(crate) sent_weights: BTreeSet<(Kind, u64)>,
     /// Proofs of two certified cuts, on disk.
     pub(crate) forks: Vec<Fork>,
     /// Whether this process reported that it is frozen.
     pub(crate) frozen: bool,
     /// The numbers of agreement messages that the node signed and accepted, by message type.
     pub(crate) signed_steps: BTreeMap<&'static str, usize>,
-    pub(crate) heard_steps: BTreeMap<&'static str, usize>,
+    pub(crate) received_steps: BTreeMap<&'static str, usize>,
     /// The number of expired agreement timeouts, by kind.
     pub(crate) timeouts: BTreeMap<TimerKind, usize>,
     /// How often the node reported that it is behind, or that no peer can serve its next epoch.
@@ -101,7 +101,7 @@ impl TestHost {
             }
             body => body.epoch().unwrap(),
         };
-        self.weights_said.insert((item.kind(), epoch.get()));
+        self.sent_weights.insert((item.kind(), epoch.get()));
     }
 }
 
@@ -169,9 +169,9 @@ impl Host for TestHost {
         if channel == Channel::Agreement {
             assert_eq!(self.unsynced, 0, "published with records that are not durable");
             let message = AgreementMessage::from_bytes(&bytes, limits::AGREEMENT_BYTES).unwrap();
-            self.said.insert(message.epoch().get());
+            self.sent_epochs.insert(message.epoch().get());
             if let AgreementMessage::List(item) = message {
-                self.lists_said.insert(item.id());
+                self.sent_lists.insert(item.id());
                 self.last_list_id = Some(item.id());
                 if let Body::InclusionList(list) = item.body() {
                     self.last_list = Some(list.clone());
@@ -251,7 +251,7 @@ impl Host for TestHost {
             Report::Voting { active, .. } => self.signing = active,
             Report::Said(step) => *self.signed_steps.entry(step.name()).or_default() += 1,
             Report::Heard { step, rejected: None } => {
-                *self.heard_steps.entry(step.name()).or_default() += 1;
+                *self.received_steps.entry(step.name()).or_default() += 1;
             }
             Report::TimedOut(timer) => *self.timeouts.entry(timer).or_default() += 1,
             Report::Disagreed(by) => self.disagreed.push(by),

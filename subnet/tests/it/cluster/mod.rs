@@ -110,11 +110,11 @@ pub(crate) struct Cluster {
     pub(crate) exchanged: Exchanged,
     pub(crate) stopped: Vec<(usize, String)>,
     /// A node whose statuses claim an epoch far ahead, which it never delivers.
-    pub(crate) liar: Option<usize>,
+    pub(crate) byzantine: Option<usize>,
     /// The dishonest behaviours by node. Each applies from the node's next start.
     pub(crate) behaviours: BTreeMap<usize, Behaviour>,
     /// Corrupts the state of the next process to start, as a faulty disk or a bug would.
-    pub(crate) plant: Option<fn(State) -> State>,
+    pub(crate) corrupt: Option<fn(State) -> State>,
     /// The state that every disk starts from, if it is not the genesis.
     origin: Option<State>,
     /// Whether the process with the corrupted state has also lost its last cut.
@@ -239,9 +239,9 @@ impl Cluster {
             deaf: BTreeSet::new(),
             exchanged: Exchanged::default(),
             stopped: Vec::new(),
-            liar: None,
+            byzantine: None,
             behaviours: behaviours.iter().copied().collect(),
-            plant: None,
+            corrupt: None,
             origin: None,
             forgetful: false,
             deaf_to_stages: false,
@@ -330,8 +330,8 @@ impl Cluster {
             scores: host.local.get(LOCAL_SCORES).cloned(),
             sealed: host.local.get(LOCAL_SEALED).cloned(),
         };
-        if let Some(plant) = self.plant.take() {
-            state = plant(state);
+        if let Some(corrupt) = self.corrupt.take() {
+            state = corrupt(state);
             last = last.filter(|_| !self.forgetful);
         }
         let node = &mut self.nodes[at];
@@ -371,12 +371,12 @@ impl Cluster {
         let hotkey = self.nodes[at].hotkey;
         let mut host = take_host(runner);
         // Log records that were not synced are lost.
-        let whole = host.log.len() - host.unsynced;
-        host.log.truncate(whole);
+        let synced_len = host.log.len() - host.unsynced;
+        host.log.truncate(synced_len);
         host.unsynced = 0;
         host.out.clear();
-        host.said.clear();
-        host.weights_said.clear();
+        host.sent_epochs.clear();
+        host.sent_weights.clear();
         host.signing = false;
         self.nodes[at].kept = Some(host);
         self.nodes[at].made.clear();
@@ -389,7 +389,7 @@ impl Cluster {
     }
 
     /// Kills a node's process and restarts it with an empty disk.
-    pub(crate) fn begin_anew(&mut self, at: usize) {
+    pub(crate) fn restart_empty(&mut self, at: usize) {
         self.kill(at);
         self.lose_disk(at);
         self.start(at);
@@ -528,7 +528,7 @@ impl Cluster {
             }
             Event::Ask { from, to, id, request } => {
                 let epochs = matches!(request.request, Some(proto::request::Request::Epochs(_)));
-                if self.liar == Some(to) && epochs {
+                if self.byzantine == Some(to) && epochs {
                     let answer = Event::Answer { from: to, to: from, id, response: None };
                     return self.push(9_000, answer);
                 }
@@ -610,11 +610,13 @@ impl Cluster {
                 let claimed = match &mut response.response {
                     Some(proto::response::Response::Status(status)) => Some(status),
                     Some(proto::response::Response::Pushed(pushed)) => pushed.status.as_mut(),
-                    Some(proto::response::Response::Differences(told)) => told.status.as_mut(),
+                    Some(proto::response::Response::Differences(differences)) => {
+                        differences.status.as_mut()
+                    }
                     Some(proto::response::Response::Trade(trade)) => trade.status.as_mut(),
                     _ => None,
                 };
-                if let Some(status) = claimed.filter(|_| self.liar == Some(at)) {
+                if let Some(status) = claimed.filter(|_| self.byzantine == Some(at)) {
                     status.epoch += 1_000;
                 }
                 let Some((to, id, kind)) = self.nodes[at].asked.remove(&token) else { return };
