@@ -286,18 +286,18 @@ mod tests {
     fn a_tail_torn_at_any_byte_is_truncated_and_appending_continues() {
         let disk = log_of(2);
         let path = path_of(&dir(), 3);
-        let whole = disk.content(&path).unwrap();
+        let intact = disk.content(&path).unwrap();
         let longer = log_of(3).content(&path).unwrap();
-        for kept in whole.len()..longer.len() {
+        for kept in intact.len()..longer.len() {
             let torn = FaultyDisk::new();
             torn.plant(&path, &longer[..kept]);
             let Opened::Whole(mut log, entries) =
                 AgreementLog::open(&torn, &dir(), &SUBNET, 3, 2).unwrap()
             else {
-                panic!("not whole with {kept} bytes");
+                panic!("incomplete with {kept} bytes");
             };
             assert_eq!(entries.len(), 2);
-            assert_eq!(torn.content(&path).unwrap(), whole);
+            assert_eq!(torn.content(&path).unwrap(), intact);
             assert_eq!(log.append(9, b"new").unwrap(), 3);
             log.sync().unwrap();
             drop(log);
@@ -316,7 +316,7 @@ mod tests {
         moved.plant(&path_of(&dir(), 4), &disk.content(&path_of(&dir(), 3)).unwrap());
         let other = AgreementLog::open(&moved, &dir(), &SUBNET, 4, 0).unwrap();
         assert!(matches!(other, Opened::NotWhole));
-        assert!(open(&FaultyDisk::new(), 0).is_none(), "a missing file is not whole");
+        assert!(open(&FaultyDisk::new(), 0).is_none(), "a missing file is incomplete");
     }
 
     #[test]
@@ -324,7 +324,7 @@ mod tests {
         let disk = log_of(0);
         let Opened::Whole(mut log, _) = AgreementLog::open(&disk, &dir(), &SUBNET, 3, 0).unwrap()
         else {
-            panic!("not whole")
+            panic!("incomplete log")
         };
         let refused = log.append(1, &vec![0; RECORD_BYTES_MAX + 1]).unwrap_err();
         assert!(matches!(refused, StoreError::TooLarge { .. }));
@@ -341,7 +341,7 @@ mod tests {
     }
 
     #[test]
-    fn earlier_logs_go_and_the_present_one_stays() {
+    fn removing_earlier_logs_keeps_the_current_one() {
         let disk = FaultyDisk::new();
         for epoch in 1..4 {
             AgreementLog::reset(&disk, &dir(), &SUBNET, epoch).unwrap();

@@ -283,7 +283,7 @@ mod tests {
     }
 
     #[test]
-    fn looking_changes_nothing() {
+    fn a_read_only_disk_modifies_nothing() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("file");
         fs::write(&path, b"abcdef").unwrap();

@@ -570,7 +570,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_killed_process_wrote_can_be_read_and_still_be_lost() {
+    fn unsynced_writes_survive_a_kill_but_not_a_power_loss() {
         let (disk, file, path) = disk_with(b"kept");
         file.write_at(4, b" read").unwrap();
         disk.create(Path::new("/d/new")).unwrap();
@@ -584,7 +584,7 @@ mod tests {
     }
 
     #[test]
-    fn a_torn_crash_keeps_so_many_bytes_of_the_last_write() {
+    fn a_torn_crash_keeps_the_given_prefix_of_the_last_write() {
         let (disk, file, path) = disk_with(b"");
         file.write_at(0, b"ab").unwrap();
         file.write_at(2, b"cdef").unwrap();

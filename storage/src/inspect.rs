@@ -293,7 +293,7 @@ mod tests {
     }
 
     #[test]
-    fn a_running_node_is_seen_with_its_holder_and_a_stopped_one_stays_as_it_was() {
+    fn inspection_reports_the_lock_holder_and_modifies_no_file() {
         let dir = tempfile::tempdir().unwrap();
         let store = populate(dir.path());
         let seen = inspect(dir.path(), SUBNET, None).unwrap();
@@ -346,7 +346,7 @@ mod tests {
     }
 
     #[test]
-    fn damage_is_part_of_the_answer() {
+    fn inspection_reports_damage_instead_of_failing() {
         let dir = tempfile::tempdir().unwrap();
         drop(populate(dir.path()));
         let log = dir.path().join("certificates-00000000.log");

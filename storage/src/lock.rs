@@ -211,7 +211,11 @@ mod tests {
             let meta = fs::metadata(dir.path().join(name)).unwrap();
             assert_eq!((meta.uid(), meta.gid()), (SERVICE, SERVICE), "{name}");
         }
-        assert_eq!(fs::metadata(settings).unwrap().uid(), 0, "what a person wrote stays");
+        assert_eq!(
+            fs::metadata(settings).unwrap().uid(),
+            0,
+            "files written by the operator keep their owner"
+        );
     }
 
     #[test]

@@ -316,10 +316,10 @@ mod tests {
 
     #[test]
     fn power_lost_at_any_operation_of_the_migration_loses_nothing() {
-        let whole = old();
-        let before = whole.operations();
-        is_migrated(&whole);
-        let operations = whole.operations() - before;
+        let baseline = old();
+        let before = baseline.operations();
+        is_migrated(&baseline);
+        let operations = baseline.operations() - before;
         assert!(operations > 60, "{operations}");
         for cut in 0..operations {
             for crash in [Crash::LoseAll, Crash::KeepAll] {

@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn a_torn_or_changed_piece_goes_and_the_file_is_bounded() {
+    fn a_corrupt_piece_is_dropped_and_the_file_is_bounded() {
         let faulty = FaultyDisk::new();
         let disk: Arc<dyn Disk> = Arc::new(faulty.clone());
         let (mut partial, _) = resume(&disk, &path(), &of(1)).unwrap();

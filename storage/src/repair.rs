@@ -226,9 +226,9 @@ impl Repair {
             // Segment 0 is moved into place first. Until then, every segment in the data directory
             // is old.
             let is_old = Self::log_files(&repaired)?.first().is_some_and(|path| is_first(path));
-            let aside = if is_old { self.quarantine_log()? } else { None };
+            let quarantined = if is_old { self.quarantine_log()? } else { None };
             self.install_log(&repaired)?;
-            Ok(aside)
+            Ok(quarantined)
         };
         if Self::has_repair(&self.dir) { end().map_err(OpenError::io(&self.dir)) } else { Ok(None) }
     }
@@ -248,15 +248,15 @@ impl Repair {
         if files.is_empty() {
             return Ok(None);
         }
-        let aside = free_name(&self.dir, "certificates")?;
-        fs::create_dir(&aside)?;
+        let quarantined = free_name(&self.dir, "certificates")?;
+        fs::create_dir(&quarantined)?;
         // Move the last segment first, so that an interruption leaves a valid prefix of the log.
         for path in files.iter().rev() {
-            fs::rename(path, aside.join(path.file_name().unwrap_or_default()))?;
+            fs::rename(path, quarantined.join(path.file_name().unwrap_or_default()))?;
         }
-        RealDisk.sync_dir(&aside)?;
+        RealDisk.sync_dir(&quarantined)?;
         RealDisk.sync_dir(&self.dir)?;
-        Ok(Some(aside))
+        Ok(Some(quarantined))
     }
 
     fn install_log(&self, staging: &Path) -> io::Result<()> {
@@ -399,9 +399,9 @@ fn remove_dir(dir: &Path) -> io::Result<()> {
 fn free_name(dir: &Path, name: &str) -> io::Result<PathBuf> {
     let mut number = 1_u32;
     loop {
-        let aside = dir.join(format!("{name}.corrupt-{number}"));
-        if !aside.try_exists()? {
-            return Ok(aside);
+        let quarantined = dir.join(format!("{name}.corrupt-{number}"));
+        if !quarantined.try_exists()? {
+            return Ok(quarantined);
         }
         number = number.saturating_add(1);
     }
@@ -413,12 +413,12 @@ fn move_to_quarantine(dir: &Path, name: &str) -> io::Result<Option<PathBuf>> {
         return Ok(None);
     }
     let parent = crate::disk::parent(&path).to_owned();
-    let aside = free_name(dir, name)?;
-    fs::rename(&path, &aside)?;
+    let quarantined = free_name(dir, name)?;
+    fs::rename(&path, &quarantined)?;
     fs::File::open(parent)?.sync_all()?;
     fs::File::open(dir)?.sync_all()?;
-    tracing::warn!(target: LOG, to = %aside.display(), "quarantined a damaged part");
-    Ok(Some(aside))
+    tracing::warn!(target: LOG, to = %quarantined.display(), "quarantined a damaged part");
+    Ok(Some(quarantined))
 }
 
 /// Quarantines a damaged state database as `state.corrupt-<n>`, using the first free number, and
@@ -484,7 +484,7 @@ mod tests {
     }
 
     #[test]
-    fn a_log_torn_inside_keeps_the_epochs_before_and_a_copy_of_all() {
+    fn repair_keeps_the_epochs_before_the_damage_and_quarantines_the_log() {
         for (file, least) in [("certificates-00000000.log", 1), ("certificates-00000001.log", 64)] {
             let dir = tempfile::tempdir().unwrap();
             populate(dir.path(), 130);
@@ -519,8 +519,8 @@ mod tests {
         let made = tempfile::tempdir().unwrap();
         populate(made.path(), 130);
         damage(made.path(), "certificates-00000002.log");
-        let whole = repair_copy(made.path(), |_| ());
-        assert!(whole.is_some_and(|(first, last)| first == 1 && last >= 128), "{whole:?}");
+        let baseline = repair_copy(made.path(), |_| ());
+        assert!(baseline.is_some_and(|(first, last)| first == 1 && last >= 128), "{baseline:?}");
         let stage = |dir: &Path| {
             let repaired = dir.join(REPAIRED);
             fs::create_dir(&repaired).unwrap();
@@ -531,13 +531,13 @@ mod tests {
         for moved in 0..=3 {
             let again = repair_copy(made.path(), |dir| {
                 stage(dir);
-                let aside = dir.join("certificates.corrupt-1");
-                fs::create_dir(&aside).unwrap();
+                let quarantined = dir.join("certificates.corrupt-1");
+                fs::create_dir(&quarantined).unwrap();
                 for path in Repair::log_files(dir).unwrap().iter().rev().take(moved) {
-                    fs::rename(path, aside.join(path.file_name().unwrap())).unwrap();
+                    fs::rename(path, quarantined.join(path.file_name().unwrap())).unwrap();
                 }
             });
-            assert_eq!(again, whole, "{moved} old files were aside");
+            assert_eq!(again, baseline, "{moved} old files were quarantined");
             let again = repair_copy(made.path(), |dir| {
                 let repaired = stage(dir);
                 Repair::open(dir, SUBNET).unwrap().quarantine_log().unwrap();
@@ -545,7 +545,7 @@ mod tests {
                     fs::rename(path, dir.join(path.file_name().unwrap())).unwrap();
                 }
             });
-            assert_eq!(again, whole, "{moved} new files were in place");
+            assert_eq!(again, baseline, "{moved} new files were in place");
         }
     }
 
@@ -562,7 +562,7 @@ mod tests {
         drop(repair);
         let (mut store, found) = Store::open(dir.path(), SUBNET).unwrap();
         assert_eq!((found.certified, found.applied), (Some(200), Some(200)));
-        assert!(matches!(found.standing, SigningStatus::Whole { .. }), "it is not even silent");
+        assert!(matches!(found.standing, SigningStatus::Whole { .. }), "the node may still sign");
         assert_eq!(store.reader().bundle(65).unwrap(), Some(b"bundle 65".to_vec()));
         store.begin_epoch(201).unwrap();
         drop(store);

@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn each_key_has_a_history_of_its_own_and_finds_it_again() {
+    fn each_key_keeps_its_own_slashing_protection_data() {
         let disk = signed();
         assert_eq!(start(&disk, 1).1, Some(1));
         let (mut store, epoch, entries) = start(&disk, 2);
@@ -266,13 +266,13 @@ mod tests {
         assert!(disk.flip(&Path::new(DIR).join("signer"), 20, 1));
         let (_, epoch, entries) = start(&disk, 1);
         assert_eq!((epoch, entries), (Some(1), 1));
-        assert_eq!(start(&disk, 2).1, None, "it may have signed what is lost");
+        assert_eq!(start(&disk, 2).1, None, "lost records may have been signed");
         assert_eq!(start(&disk, 3).1, None, "and so may this one");
         assert_eq!(start(&disk, 1).1, Some(1));
     }
 
     #[test]
-    fn a_change_broken_off_anywhere_mixes_no_histories() {
+    fn an_interrupted_key_change_never_mixes_slashing_protection_data() {
         for crash in [Crash::LoseAll, Crash::KeepAll, Crash::Killed, Crash::Seeded(5)] {
             for next in [1, 2] {
                 let mut operation = 0;
@@ -297,7 +297,7 @@ mod tests {
     }
 
     #[test]
-    fn a_directory_of_another_subnet_or_of_no_node_stays_as_it_is() {
+    fn activation_does_not_modify_a_foreign_or_uninitialised_directory() {
         let disk = signed();
         let before = disk.operations();
         let other = Paths { subnet: [8; 32], ..paths(&disk) };

@@ -322,7 +322,7 @@ mod tests {
         store.begin_epoch(1).unwrap_err();
         store.record(0, b"vote").unwrap_err();
         drop(store);
-        assert_eq!(given(dir.path()).position(), (1, 3, 2), "what it gives away stays the same");
+        assert_eq!(given(dir.path()).position(), (1, 3, 2), "the exported watermark is unchanged");
         history(dir.path()).reinstate().unwrap();
         assert_eq!(signing_status(dir.path()), SigningStatus::MuteThrough { epoch: 1 });
     }
@@ -350,7 +350,7 @@ mod tests {
                 store.commit_epoch(commit).unwrap();
             }
             drop(store);
-            assert_eq!(open().to_give_away(), first, "it says the same again");
+            assert_eq!(open().to_give_away(), first, "a repeated export is identical");
             open().reinstate().unwrap();
             assert_eq!(signing_status(dir.path()), SigningStatus::MuteThrough { epoch: 1 });
         }
@@ -383,7 +383,7 @@ mod tests {
     }
 
     #[test]
-    fn an_older_history_is_refused_and_a_lost_watermark_compares_with_nothing() {
+    fn an_import_is_refused_if_it_is_older_or_the_watermark_is_lost() {
         let dir = signed();
         let open = || history(dir.path());
         let current = open().watermark().unwrap();
@@ -415,14 +415,14 @@ mod tests {
         let first = given(dir.path());
         assert_eq!(first.position(), (2, u32::MAX, u8::MAX));
         history(dir.path()).retire().unwrap();
-        assert_eq!(given(dir.path()), first, "a second export says no less");
+        assert_eq!(given(dir.path()), first, "a second export covers the first");
         history(dir.path()).reinstate().unwrap();
         assert_eq!(signing_status(dir.path()), SigningStatus::MuteThrough { epoch: 2 });
     }
 
     /// The local log lacks what the other machine signed, whatever round that machine reached.
     #[test]
-    fn a_history_of_the_same_epoch_silences_it_also_from_an_earlier_round() {
+    fn an_import_from_an_earlier_round_still_mutes_the_current_epoch() {
         let dir = signed();
         let current = history(dir.path()).watermark().unwrap();
         let earlier = Watermark { round: 0, step: 1, item_seq_reserved: 0, ..current };

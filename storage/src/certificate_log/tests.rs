@@ -117,7 +117,7 @@ fn a_flip_of_any_bit_of_a_log_known_to_be_durable_is_damage() {
 }
 
 #[test]
-fn without_other_knowledge_a_flip_before_the_last_record_is_still_damage() {
+fn a_bit_flip_before_the_last_record_is_damage_even_without_a_known_durable_epoch() {
     let disk = log_of(1..=3);
     let size = disk.content(&path()).unwrap().len();
     let last = size - RECORD_HEADER_BYTES - bundle(3).len();
@@ -146,14 +146,14 @@ fn without_other_knowledge_a_flip_before_the_last_record_is_still_damage() {
 
 #[test]
 fn a_tail_torn_at_any_byte_is_truncated_and_the_log_continues() {
-    let whole = log_of(1..=2).content(&path()).unwrap();
+    let intact = log_of(1..=2).content(&path()).unwrap();
     let longer = log_of(1..=3).content(&path()).unwrap();
-    for kept in whole.len()..longer.len() {
+    for kept in intact.len()..longer.len() {
         let torn = FaultyDisk::new();
         torn.plant(&path(), &longer[..kept]);
         let mut log = open(&torn, Some(2)).unwrap();
         assert_eq!(log.last(), Some(2));
-        assert_eq!(torn.content(&path()).unwrap().len(), whole.len());
+        assert_eq!(torn.content(&path()).unwrap().len(), intact.len());
         log.append(3, &Logged::Whole(b"again".to_vec())).unwrap();
         log.sync().unwrap();
         torn.crash(Crash::LoseAll);
@@ -247,7 +247,7 @@ fn assert_compacted_through(log: &CertificateLog, gone: u64, last: u64) {
 }
 
 #[test]
-fn items_go_by_whole_segments_up_to_the_epoch_given_and_never_from_the_last() {
+fn compaction_covers_full_segments_up_to_the_given_epoch_except_the_last() {
     let (disk, log) = segments();
     assert_eq!(compact(&log, 3).unwrap(), []);
     assert_eq!(compact(&log, 11).unwrap(), [(1, 4), (5, 8)]);
@@ -265,7 +265,7 @@ fn items_go_by_whole_segments_up_to_the_epoch_given_and_never_from_the_last() {
 }
 
 #[test]
-fn a_reader_that_was_there_before_sees_what_is_left() {
+fn an_existing_reader_sees_the_compacted_log() {
     let (_, log) = segments();
     let reader = log.reader();
     compact(&log, 4).unwrap();
@@ -274,7 +274,7 @@ fn a_reader_that_was_there_before_sees_what_is_left() {
 }
 
 #[test]
-fn a_segment_of_which_one_record_cannot_be_cut_stays() {
+fn a_segment_is_unchanged_if_one_record_cannot_be_compacted() {
     let (disk, log) = segments();
     let left = log.compactor(None).compact(8, |epoch, _| (epoch != 3).then(|| cut(epoch)));
     assert_eq!(left.unwrap(), None);
@@ -328,7 +328,7 @@ fn any_flip_in_a_compacted_log_or_a_segment_that_is_gone_or_foreign_is_damage() 
 /// Cuts the power at every operation of a compaction between appends. Every epoch must survive, and
 /// epochs that were not due for compaction must keep their items.
 #[test]
-fn wherever_the_power_goes_while_items_are_removed_no_epoch_is_lost() {
+fn a_power_loss_at_any_point_of_compaction_loses_no_epoch() {
     let live = |disk: &FaultyDisk| -> (u64, Result<(), StoreError>) {
         let mut log = open_segments(disk, 4, Some(9)).unwrap();
         let mut last = 9;

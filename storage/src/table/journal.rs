@@ -144,7 +144,7 @@ mod tests {
         let first = before.operations();
         tables.commit(large_step(2)).unwrap();
         let operations = before.operations() - first;
-        let (mut olds, mut news) = (0, 0);
+        let (mut old_count, mut new_count) = (0, 0);
         for operation in 0..operations {
             for crash in [Crash::LoseAll, Crash::KeepAll, Crash::Seeded(operation)] {
                 let disk = base.copy();
@@ -160,13 +160,13 @@ mod tests {
                 let value = found[0].1[0];
                 assert!(found.iter().all(|(_, row)| *row == vec![value; 20]), "mixed");
                 if value == 1 {
-                    olds += 1
+                    old_count += 1
                 } else {
-                    news += 1
+                    new_count += 1
                 }
                 assert_eq!(rows(&tables), 2_501, "journal left behind");
             }
         }
-        assert!(olds > 0 && news > 0, "{olds} old, {news} new");
+        assert!(old_count > 0 && new_count > 0, "{old_count} old, {new_count} new");
     }
 }

@@ -108,7 +108,7 @@ fn restart(disk: &FaultyDisk, acked: &mut Acked, what: &str) {
         Ok(opened) => opened,
         Err(OpenError::NotInitialised { .. }) if !acked.init => {
             Store::init_on(Arc::new(disk.clone()), Path::new(DIR), SUBNET)
-                .unwrap_or_else(|error| panic!("{what}: cannot begin anew: {error}"));
+                .unwrap_or_else(|error| panic!("{what}: cannot reinitialise: {error}"));
             open(disk).unwrap()
         }
         Err(error) => panic!("{what}: {error}"),
@@ -154,11 +154,15 @@ fn restart(disk: &FaultyDisk, acked: &mut Acked, what: &str) {
 
 #[test]
 fn no_power_loss_loses_acknowledged_data_or_prevents_a_restart() {
-    let whole = FaultyDisk::new();
-    let acked = run(&whole);
+    let baseline = FaultyDisk::new();
+    let acked = run(&baseline);
     assert_eq!(acked.committed, EPOCHS);
-    assert_eq!(open(&whole).unwrap().0.reader().complete_from(), Some(3), "no items were removed");
-    let operations = whole.operations();
+    assert_eq!(
+        open(&baseline).unwrap().0.reader().complete_from(),
+        Some(3),
+        "no items were removed"
+    );
+    let operations = baseline.operations();
     assert!(operations > 100, "{operations} operations are too few to mean anything");
     let mut crashes = vec![Crash::LoseAll, Crash::TornAt(30)];
     if crate::SLOW {
@@ -184,9 +188,9 @@ fn no_power_loss_loses_acknowledged_data_or_prevents_a_restart() {
 /// A second crash during recovery must be as harmless as the first.
 #[test]
 fn a_crash_during_the_restart_loses_nothing_either() {
-    let whole = FaultyDisk::new();
-    run(&whole);
-    for operation in (0..whole.operations()).step_by(5) {
+    let baseline = FaultyDisk::new();
+    run(&baseline);
+    for operation in (0..baseline.operations()).step_by(5) {
         for second in 0..12 {
             let disk = FaultyDisk::new();
             disk.cut_power_at(operation);
@@ -212,9 +216,9 @@ fn a_crash_during_the_restart_loses_nothing_either() {
 /// builds on it, so from then on it must survive a power loss.
 #[test]
 fn data_recovered_after_a_kill_survives_a_power_loss() {
-    let whole = FaultyDisk::new();
-    run(&whole);
-    for operation in 0..=whole.operations() {
+    let baseline = FaultyDisk::new();
+    run(&baseline);
+    for operation in 0..=baseline.operations() {
         let disk = FaultyDisk::new();
         disk.cut_power_at(operation);
         let mut acked = run(&disk);
@@ -246,9 +250,9 @@ fn data_recovered_after_a_kill_survives_a_power_loss() {
 /// Shows that the crash check can fail: on a drive that ignores syncs, it detects lost writes.
 #[test]
 fn a_drive_that_lies_about_syncing_is_caught_by_the_same_check() {
-    let whole = FaultyDisk::new();
-    run(&whole);
-    let trials = (0..whole.operations()).step_by(3);
+    let baseline = FaultyDisk::new();
+    run(&baseline);
+    let trials = (0..baseline.operations()).step_by(3);
     let caught = trials.clone().filter(|operation| {
         let disk = FaultyDisk::new();
         Store::init_on(Arc::new(disk.clone()), Path::new(DIR), SUBNET).unwrap();
@@ -293,7 +297,7 @@ fn a_rebuild_resumes_from_the_last_batch_after_any_power_loss() {
         disk.crash(Crash::LoseAll);
         drop(store);
         let (mut store, found) = open(&disk).unwrap();
-        assert_eq!(found.unapplied(), kept + 1..=LAST, "the power went after epoch {until}");
+        assert_eq!(found.unapplied(), kept + 1..=LAST, "power loss after epoch {until}");
         for epoch in found.unapplied() {
             store.commit_epoch(model::commit(epoch)).unwrap();
         }

@@ -76,7 +76,7 @@ fn fail_every(mut arm: impl FnMut(&FaultyDisk, u64)) -> u64 {
         let expected = matches!(failure, StoreError::Io { .. } | StoreError::Database { .. });
         assert!(expected, "{failure}");
         assert_poisoned(&mut store);
-        assert!(model::compare(store.reader()).is_ok(), "reading goes on");
+        assert!(model::compare(store.reader()).is_ok(), "reads still work");
         drop(store);
         for crash in [Crash::LoseAll, Crash::KeepAll, Crash::Seeded(nth)] {
             let disk = disk.copy();

@@ -111,9 +111,9 @@ fn a_changed_byte_is_reported_with_the_name_of_its_file() {
 }
 
 #[test]
-fn the_frozen_files_open_as_what_they_were() {
-    let (store, standing) = open(&populated_disk());
-    let SigningStatus::Whole { entries } = standing else { panic!("mute") };
+fn the_frozen_files_open_with_their_original_contents() {
+    let (store, status) = open(&populated_disk());
+    let SigningStatus::Whole { entries } = status else { panic!("mute") };
     assert_eq!(entries.len(), 2);
     let reader = store.reader();
     assert_eq!(reader.blob(&[6; 32]).unwrap(), Some(vec![9; 7_000]));

@@ -137,7 +137,7 @@ fn damage_to_an_old_segment_is_reported_on_reading_and_by_a_full_opening() {
 }
 
 #[test]
-fn pruned_results_are_empty_and_no_damage() {
+fn pruned_results_read_as_empty_rather_than_damaged() {
     let disk = aged(300, 0);
     let (mut store, _) = open(&disk, None).unwrap();
     while store.prune_history(280).unwrap() > 0 {}

@@ -96,11 +96,11 @@ fn an_intact_log_returns_its_records_and_the_node_resumes_that_height() {
 
 #[test]
 fn a_log_that_lost_a_named_record_makes_the_node_mute_at_that_height_only() {
-    let whole = voting_in_the_third();
-    let content = whole.content(&path(THIRD)).unwrap();
+    let intact = voting_in_the_third();
+    let content = intact.content(&path(THIRD)).unwrap();
     let size = content.len();
     for damage in 0..=size {
-        let disk = whole.copy();
+        let disk = intact.copy();
         if damage == size {
             disk.plant(&path(THIRD), &content[..size - 1]);
         } else {
@@ -121,7 +121,7 @@ fn a_log_that_lost_a_named_record_makes_the_node_mute_at_that_height_only() {
 
 /// If the last vote and the newer slot are both damaged, the older slot has no trace of that vote.
 #[test]
-fn a_vote_damaged_with_the_slot_that_names_it_is_not_forgotten() {
+fn damage_to_both_a_vote_and_its_watermark_slot_mutes_the_node() {
     let disk = voting_in_the_third();
     let (mut store, _) = open(&disk);
     let before = disk.content(&path("watermark")).unwrap();
@@ -262,7 +262,7 @@ fn reserved_item_numbers_survive_restarts_damage_of_a_slot_and_the_epochs_end() 
         let before = disk.operations();
         store.reserve_item_seq(64 * block).unwrap();
         store.reserve_item_seq(3).unwrap();
-        assert_eq!(disk.operations(), before, "what is reserved costs nothing");
+        assert_eq!(disk.operations(), before, "reserved numbers need no write");
         for slot in [0, 4096] {
             let copy = disk.copy();
             assert!(copy.flip(&path("watermark"), slot + 40, 1));
@@ -277,7 +277,7 @@ fn reserved_item_numbers_survive_restarts_damage_of_a_slot_and_the_epochs_end() 
 }
 
 #[test]
-fn values_of_the_nodes_own_are_durable_when_put() {
+fn local_values_are_durable_once_put_returns() {
     let disk = voting_in_the_third();
     let (mut store, _) = open(&disk);
     assert_eq!(store.reader().local("scores").unwrap(), None);
@@ -310,7 +310,7 @@ fn peers_are_bounded_and_the_one_expiring_first_is_evicted() {
     let (mut store, _) = open(&disk);
     let peers = store.reader().peers().unwrap();
     assert_eq!(peers.len(), PEERS_MAX);
-    assert!(peers.iter().all(|peer| peer.hotkey != hotkey(0)), "the first to expire went");
+    assert!(peers.iter().all(|peer| peer.hotkey != hotkey(0)), "the first to expire was evicted");
     let renewed = peers.iter().find(|peer| peer.hotkey == hotkey(1)).unwrap();
     assert_eq!((renewed.expires, renewed.record.as_slice()), (6_000, &b"renewed"[..]));
     assert!(!store.put_peer(hotkey(PEERS_MAX + 1), 900, b"record").unwrap(), "still full");
@@ -378,7 +378,7 @@ fn a_node_may_begin_with_the_state_of_a_later_epoch() {
     assert_eq!((recovered.applied, recovered.certified), (Some(41), Some(41)));
     let reader = store.reader();
     assert_eq!(reader.certified(), Some((40, 41)));
-    assert_eq!(reader.cut(39).unwrap(), None, "what was never here is not lost");
+    assert_eq!(reader.cut(39).unwrap(), None, "epochs before the snapshot are not damage");
     assert_eq!(reader.cut(40).unwrap(), Some(model::cut(40)));
     assert_eq!(reader.bundle(40).unwrap(), None, "its items were never here");
     assert_eq!(reader.logged(40).unwrap(), Some(Logged::Cut(model::bundle(40))));
@@ -389,7 +389,7 @@ fn a_node_may_begin_with_the_state_of_a_later_epoch() {
 /// A node writes genesis at its first start, which must not prevent it from joining from a
 /// snapshot.
 #[test]
-fn genesis_gives_way_to_the_state_of_a_later_epoch() {
+fn a_snapshot_replaces_the_genesis_state() {
     let disk = FaultyDisk::new();
     Store::init_on(Arc::new(disk.clone()), Path::new(DIR), SUBNET).unwrap();
     let (mut store, _) = open(&disk);

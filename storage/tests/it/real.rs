@@ -60,7 +60,7 @@ fn copy(from: &Path, to: &Path) {
 }
 
 #[test]
-fn a_node_lives_restarts_and_lives_on() {
+fn a_reopened_store_keeps_its_epochs_and_accepts_more() {
     let dir = node(20);
     let (mut store, recovered) = Store::open(dir.path(), SUBNET).unwrap();
     assert_eq!((recovered.applied, recovered.certified), (Some(20), Some(20)));
@@ -234,7 +234,7 @@ fn open_damaged(dir: &Path, epochs: u64, what: &str) -> Outcome {
 }
 
 #[test]
-fn a_damaged_state_never_panics_never_lies_and_is_rebuilt_from_the_log() {
+fn a_damaged_state_causes_no_panic_or_wrong_read_and_is_rebuilt_from_the_log() {
     const EPOCHS: u64 = 40;
     let node = node(EPOCHS);
     let database = Path::new("state/db");
@@ -299,9 +299,9 @@ fn a_damaged_state_never_panics_never_lies_and_is_rebuilt_from_the_log() {
 fn quarantine_keeps_every_damaged_state() {
     let dir = node(1);
     for number in 1..=3 {
-        let aside = quarantine(dir.path()).unwrap();
-        assert_eq!(aside, dir.path().join(format!("state.corrupt-{number}")));
-        assert!(aside.join("db").exists());
+        let quarantined = quarantine(dir.path()).unwrap();
+        assert_eq!(quarantined, dir.path().join(format!("state.corrupt-{number}")));
+        assert!(quarantined.join("db").exists());
         let (mut store, recovered) = Store::open(dir.path(), SUBNET).unwrap();
         catch_up(&mut store, &recovered);
     }
