@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn a_peer_that_does_not_know_a_committee_is_not_to_blame_and_one_that_names_another_is() {
+    fn a_peer_is_blamed_for_a_wrong_committee_but_not_for_a_missing_one() {
         let trusted = cut(None, 1);
         let next = cut(Some(&trusted), 1);
         let mut chain = CheckpointChain {

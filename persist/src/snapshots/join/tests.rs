@@ -230,7 +230,7 @@ fn a_peer_that_sends_valid_cuts_slowly_does_not_stall_joining() {
     let (loaded, _) = network.join(Checkpoint::Genesis).unwrap();
     assert_eq!(loaded.cut.epoch.get(), SNAPSHOT_EPOCH);
     assert!(network.elapsed() < Duration::from_secs(60), "{:?}", network.elapsed());
-    assert!(network.state().blamed.is_empty(), "slow is no lie");
+    assert!(network.state().blamed.is_empty(), "a slow peer is not dishonest");
 }
 
 /// A peer that offers a forged snapshot of the last epoch and serves its chunks slowly.
