@@ -212,7 +212,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn small_payloads_stay_in_line_and_large_ones_are_given_in_parts() {
+    fn small_payloads_are_inline_and_large_ones_are_served_in_parts() {
         let blobs = Blobs::default();
         assert_eq!(blobs.wrap(vec![1; 10], 10).unwrap(), Payload::Inline(vec![1; 10]));
         let large = vec![7; limits::BLOB_PART_BYTES + 5];

@@ -26,7 +26,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_newest_whole_epochs_stay() {
+    fn trimming_keeps_all_receipts_of_the_newest_epochs() {
         let mut receipts = BTreeMap::new();
         for item in 0..20_000_u64 {
             let mut id = [0; 32];

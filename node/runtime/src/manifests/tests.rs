@@ -57,7 +57,7 @@ async fn a_manifest_of_several_parts_arrives_although_another_peer_lies() {
 }
 
 #[tokio::test]
-async fn other_bytes_no_bytes_and_too_many_are_each_a_mismatch() {
+async fn wrong_empty_and_oversized_manifests_are_each_a_mismatch() {
     let subnet = SubnetId::new([1; 32]);
     let oversized = |part| {
         assert_eq!(part, 0);

@@ -324,7 +324,7 @@ mod tests {
             history_epochs: None,
         };
         let view = View::new(me, state);
-        assert!(thread.open_to_read(&view).is_none(), "no room, and the old reader is as good");
+        assert!(thread.open_to_read(&view).is_none(), "the disk is full, so the old reader stays");
         reader.close();
         assert!(thread.open_to_read(&view).is_some() && reader.reader().is_some());
     }

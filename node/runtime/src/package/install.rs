@@ -101,10 +101,10 @@ fn activation(venv: &Path) -> Vec<(String, String)> {
 /// I/O.
 pub(super) fn unpack(entry: &Entry, dir: &Path) -> Result<Project, String> {
     let (files, size) = (dir.join(FILES), entry.index.size());
-    let has_room = remove_dir(&files)
+    let prepared = remove_dir(&files)
         .and_then(|()| fs::create_dir_all(dir))
         .and_then(|()| require_space(dir, size));
-    has_room.map_err(|error| format!("cannot unpack it into {}: {error}", dir.display()))?;
+    prepared.map_err(|error| format!("cannot unpack it into {}: {error}", dir.display()))?;
     archive::unpack(entry.reader(), &files, size).map_err(|error| error.about("its archive"))?;
     Project::read(&files).map_err(|error| match error {
         PackageError::NoProject(_) => format!("it has no {FILE_NAME}"),

@@ -166,7 +166,7 @@ async fn until(what: &str, condition: impl Fn() -> bool) {
     let (end, mut ticks) =
         (Instant::now() + TIMEOUT, tokio::time::interval(Duration::from_millis(10)));
     while !condition() {
-        assert!(Instant::now() < end, "waited in vain for {what}");
+        assert!(Instant::now() < end, "timed out waiting for {what}");
         ticks.tick().await;
     }
 }
