@@ -1,6 +1,10 @@
 //! Read access to a store from any thread.
 
-use std::sync::{Arc, Mutex};
+use std::{
+    collections::BTreeSet,
+    ops::RangeInclusive,
+    sync::{Arc, Mutex},
+};
 
 use crate::{
     aged::{AGED_BLOBS, AGED_ITEMS, AGED_LISTS},
@@ -170,17 +174,39 @@ impl Reader {
 
     /// The result row of one uid in one epoch; `None` if there is no such row or it was pruned.
     pub fn result(&self, epoch: u64, uid: u16) -> Result<Option<Vec<u8>>, StoreError> {
+        Ok(self.results_of(epoch..=epoch, &BTreeSet::from([uid]))?.pop().map(|(_, (_, row))| row))
+    }
+
+    /// The stored result rows of some uids, each with its epoch, ordered by epoch and uid. This opens
+    /// each file once, whereas [`Self::result`] opens one for each row. The caller must bound the
+    /// number of epochs times uids.
+    pub fn results_of(
+        &self,
+        epochs: RangeInclusive<u64>,
+        uids: &BTreeSet<u16>,
+    ) -> Result<Vec<(u64, ResultRow)>, StoreError> {
+        let mut rows = Vec::new();
         if self.schema == 1 {
-            return self.tables.get(&RESULTS, &(epoch, uid));
+            for (epoch, uid) in epochs.flat_map(|epoch| uids.iter().map(move |uid| (epoch, *uid))) {
+                let row = self.tables.get(&RESULTS, &(epoch, uid))?;
+                rows.extend(row.map(|row| (epoch, (uid, row))));
+            }
+            return Ok(rows);
         }
-        if epoch == 0 || !self.is_applied(epoch)? {
-            return Ok(None);
+        let first = self.results_from()?.max(*epochs.start()).max(1);
+        let last = self.applied()?.unwrap_or(0).min(*epochs.end());
+        let mut record = None;
+        for epoch in first..=last {
+            record = match self.results.next_record(record, epoch) {
+                // Retention may have deleted the file since the first check.
+                Ok(None) | Err(_) if epoch < self.results_from()? => None,
+                found => self.required(&RESULTS, epoch, found?)?,
+            };
+            if let Some(record) = &record {
+                rows.extend(record.rows_of(uids)?.into_iter().map(|row| (epoch, row)));
+            }
         }
-        let record = self.results.record(epoch);
-        if epoch < self.results_from()? {
-            return Ok(None);
-        }
-        self.required(&RESULTS, epoch, record?)?.map_or(Ok(None), |record| record.row(uid))
+        Ok(rows)
     }
 
     /// All result rows of an epoch, ordered by uid. The list is empty if they were pruned, and

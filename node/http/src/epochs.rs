@@ -1,12 +1,13 @@
 //! Loads and decodes decided epochs from the store.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 
 use ganglion_consensus::ledger::{EpochResult, ResultHeader, ResultRow, State};
 use ganglion_persist::StoredResult;
 use ganglion_storage::Reader;
 use ganglion_types::{
-    Body, Canonical, Certificate, Cut, CutId, Epoch, EpochBundle, Hotkey, Uid, Weights,
+    Body, Canonical, Certificate, Coldkey, Cut, CutId, Epoch, EpochBundle, Hotkey, Uid, Weights,
 };
 use prost::Message;
 
@@ -130,7 +131,42 @@ pub(super) fn result_row(
     uid: Uid,
 ) -> Result<Option<ResultRow>, ApiError> {
     let bytes = reader.result(epoch.get(), uid.get())?;
-    bytes.map(|bytes| ResultRow::from_bytes(&bytes).ok_or_else(|| corrupt(epoch))).transpose()
+    bytes.map(|bytes| checked_row(epoch, &bytes)).transpose()
+}
+
+/// The stored rows of several uids, by uid and epoch.
+pub(super) fn result_rows(
+    reader: &Reader,
+    epochs: RangeInclusive<u64>,
+    uids: &BTreeSet<u16>,
+) -> Result<BTreeMap<(u16, u64), ResultRow>, ApiError> {
+    if uids.is_empty() {
+        return Ok(BTreeMap::new());
+    }
+    let rows = reader.results_of(epochs, uids)?.into_iter();
+    rows.map(|(epoch, (uid, bytes))| Ok(((uid, epoch), checked_row(Epoch::new(epoch), &bytes)?)))
+        .collect()
+}
+
+/// The rows of a coldkey's uids in a stored result; `None` if the result is not stored.
+pub(super) fn rows_of_coldkey(
+    reader: &Reader,
+    epoch: Epoch,
+    coldkey: Coldkey,
+) -> Result<Option<EpochResult>, ApiError> {
+    let mut stored = StoredResult::read(reader, epoch)?;
+    // Searching a row costs far less than decoding it. A match may also be the row's hotkey.
+    let key = memchr::memmem::Finder::new(coldkey.as_bytes());
+    stored.rows.retain(|(_, bytes)| key.find(bytes).is_some());
+    let mut result = checked_result(epoch, stored)?;
+    if let Some(result) = &mut result {
+        result.rows.retain(|row| row.coldkey == coldkey);
+    }
+    Ok(result)
+}
+
+fn checked_row(epoch: Epoch, bytes: &[u8]) -> Result<ResultRow, ApiError> {
+    ResultRow::from_bytes(bytes).ok_or_else(|| corrupt(epoch))
 }
 
 /// The oldest epoch whose result is stored; one after `last` if there is none.
@@ -163,12 +199,14 @@ pub(super) fn first_stored(
 
 /// The result of a decided epoch, if it is stored.
 pub(super) fn result(reader: &Reader, epoch: Epoch) -> Result<Option<EpochResult>, ApiError> {
-    let StoredResult { header, rows, .. } = StoredResult::read(reader, epoch)?;
+    checked_result(epoch, StoredResult::read(reader, epoch)?)
+}
+
+fn checked_result(epoch: Epoch, stored: StoredResult) -> Result<Option<EpochResult>, ApiError> {
+    let StoredResult { header, rows, .. } = stored;
     let broken = || corrupt(epoch);
-    let rows: Vec<ResultRow> = rows
-        .iter()
-        .map(|(_, bytes)| ResultRow::from_bytes(bytes).ok_or_else(broken))
-        .collect::<Result<_, _>>()?;
+    let rows: Vec<ResultRow> =
+        rows.iter().map(|(_, bytes)| checked_row(epoch, bytes)).collect::<Result<_, _>>()?;
     let header = match header {
         Some(bytes) => ResultHeader::from_bytes(&bytes).ok_or_else(broken)?,
         None if rows.is_empty() => return Ok(None),

@@ -5,7 +5,8 @@ use ganglion::api::account_history::{AccountHistory, Earnings};
 use ganglion::api::competition::{EpochListEntry, EpochReport};
 use ganglion::api::history::EpochCut;
 use ganglion::api::types::{Amount, Metagraph};
-use ganglion_types::{Body, Epoch, ExtensionOp, Item, Operation, Rao, RegistryOp};
+use ganglion_types::op::consent_hash;
+use ganglion_types::{Body, Epoch, ExtensionOp, Item, Operation, Rao, RegistryOp, Role, sign};
 
 use crate::http::{get, lived, refusal};
 use crate::run::{Ended, Ganglion};
@@ -159,6 +160,38 @@ fn an_account_has_its_payments_and_operations_as_far_as_they_are_kept() {
     assert_eq!((source.paid_rao.0, source.per_day_rao.0), (paid, paid * 4_320));
     let shown = run(&world, &["wallet", &coldkey(3).to_string()]).out;
     assert!(shown.contains("PER DAY") && shown.contains("epochs 3 to 4"), "{shown}");
+}
+
+#[test]
+fn each_uid_of_an_account_earns_from_its_own_registration() {
+    let world = World::changed(&[50], 2, |manifest| manifest.owner = Some(coldkey(1)));
+    let hash = consent_hash(&world.manifest.subnet_id(), &coldkey(1), &hotkey(9));
+    let register = Operation::BurnRegister {
+        hotkey: hotkey(9),
+        role: Role::Miner,
+        seed_tail: None,
+        max_price: Rao::new(100 * UNIT),
+        consent: sign::sign(&hot(9), hash.as_bytes()),
+    };
+    world.weigh(0, &[(1, 65_535), (2, 20_000)]);
+    world.close();
+    world.submit(world.operation(1, 0, register));
+    world.close();
+    for _ in 3..=5 {
+        world.weigh(0, &[(1, 65_535), (2, 20_000), (3, 40_000)]);
+        world.close();
+    }
+    let account = format!("/v1/accounts/{}", coldkey(1));
+    let Earnings { sources, .. } = read(&world, &format!("{account}/earnings"));
+    let starts: Vec<_> = sources.iter().map(|source| (source.uid, source.from)).collect();
+    assert_eq!(starts, [(Some(1), 1), (Some(3), 3), (None, 1)]);
+    let AccountHistory { payments, .. } = read(&world, &format!("{account}/history"));
+    assert_eq!(payments[0].uids, [1, 3]);
+    let earned: u64 = sources.iter().map(|source| source.paid_rao.0).sum();
+    assert_eq!(earned, payments.iter().map(|one| one.amount_rao.0).sum::<u64>());
+    // Rows contain hotkeys too, and these earn nothing as accounts.
+    let other: AccountHistory = read(&world, &format!("/v1/accounts/{}/history", hotkey(1)));
+    assert!(other.payments.is_empty(), "{other:?}");
 }
 
 #[test]

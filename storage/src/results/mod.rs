@@ -13,7 +13,7 @@ mod record;
 mod writer;
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     io,
     path::{Path, PathBuf},
     sync::{
@@ -129,11 +129,23 @@ impl ResultFiles {
 
     /// The record of an epoch; `None` if there is none with an intact head.
     pub(crate) fn record(&self, epoch: u64) -> Result<Option<Stored>, StoreError> {
+        self.next_record(None, epoch)
+    }
+
+    /// Like [`Self::record`], but reuses the open file of `previous` if the epoch is in that file.
+    pub(crate) fn next_record(
+        &self,
+        previous: Option<Stored>,
+        epoch: u64,
+    ) -> Result<Option<Stored>, StoreError> {
         let Some((first, slot)) = self.file_of(epoch) else { return Ok(None) };
-        let path = self.path(first);
+        let (path, open) = match previous {
+            Some(previous) if previous.first == first => (previous.path, Some(previous.file)),
+            _ => (self.path(first), None),
+        };
         let find = || {
-            // The file is opened for each read, because there may be more files than descriptors.
-            let file = match self.0.disk.open_to_read(&path) {
+            // Files are not kept open between calls: there may be more files than descriptors.
+            let file = match open.map_or_else(|| self.0.disk.open_to_read(&path), Ok) {
                 Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
                 opened => opened?,
             };
@@ -145,7 +157,7 @@ impl ResultFiles {
             Ok(head.filter(|head| head.epoch == epoch).map(|head| (file, head)))
         };
         let found = find().map_err(StoreError::io(&path))?;
-        Ok(found.map(|(file, head)| Stored { file, path, head }))
+        Ok(found.map(|(file, head)| Stored { file, first, path, head }))
     }
 }
 
@@ -153,6 +165,8 @@ impl ResultFiles {
 #[derive(Debug)]
 pub(crate) struct Stored {
     file: Arc<dyn DiskFile>,
+    /// The first epoch of the file.
+    first: u64,
     path: PathBuf,
     head: Head,
 }
@@ -174,10 +188,17 @@ impl Stored {
         Ok(Some(self.block(&self.head.committee)?).filter(|members| !members.is_empty()))
     }
 
-    pub(crate) fn row(&self, uid: u16) -> Result<Option<Vec<u8>>, StoreError> {
-        let Some(block) = self.head.block_of(uid) else { return Ok(None) };
-        let block = self.block(block)?;
-        Ok(decode_rows(&block).find(|(found, _)| *found == uid).map(|(_, row)| row.to_vec()))
+    /// The rows of the given uids, ordered by uid. Reads only the blocks that can contain one.
+    pub(crate) fn rows_of(&self, uids: &BTreeSet<u16>) -> Result<Vec<ResultRow>, StoreError> {
+        let mut blocks: Vec<_> = uids.iter().filter_map(|uid| self.head.block_of(*uid)).collect();
+        blocks.dedup();
+        let mut rows = Vec::with_capacity(uids.len());
+        for block in blocks {
+            let bytes = self.block(block)?;
+            let wanted = decode_rows(&bytes).filter(|(uid, _)| uids.contains(uid));
+            rows.extend(wanted.map(|(uid, row)| (uid, row.to_vec())));
+        }
+        Ok(rows)
     }
 
     pub(crate) fn rows(&self) -> Result<Vec<ResultRow>, StoreError> {

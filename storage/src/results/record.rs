@@ -113,7 +113,7 @@ fn head_check(subnet: &[u8; 32], offset: u64, fields: &[u8], head: &[u8]) -> [u8
 }
 
 /// Location and checksum of one block of a record's body.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Block {
     first_uid: u16,
     offset: u64,

@@ -1,6 +1,8 @@
 //! Tests of the results files, and of the data that is read from the certificate log instead of the
 //! tables.
 
+use std::collections::BTreeSet;
+
 use ganglion_storage::{
     EpochCommit, Part, StateChange, Store, StoreError,
     backend::Backend as _,
@@ -63,6 +65,22 @@ fn every_row_is_found_by_its_uid_and_no_other() {
     for uid in 0..UIDS * 3 + 5 {
         let expected = rows.iter().find(|(of, _)| *of == uid).map(|(_, row)| row.clone());
         assert_eq!(store.reader().result(1, uid).unwrap(), expected, "{uid}");
+    }
+}
+
+#[test]
+fn a_range_across_files_has_the_selected_rows_of_its_retained_epochs() {
+    let (_, mut store) = aged(20, 0);
+    while store.prune_history(5).unwrap() > 0 {}
+    for step in [1, 2, 7, 100] {
+        let uids: BTreeSet<u16> = (0..UIDS * 3 + 5).step_by(step).collect();
+        for (asked, stored) in [(0..=u64::MAX, 5..=20), (8..=9, 8..=9)] {
+            let rows = |epoch| commit(epoch).results.into_iter().map(move |row| (epoch, row));
+            let expected: Vec<_> =
+                stored.flat_map(rows).filter(|(_, (uid, _))| uids.contains(uid)).collect();
+            assert!(!expected.is_empty());
+            assert_eq!(store.reader().results_of(asked, &uids).unwrap(), expected, "{step}");
+        }
     }
 }
 

@@ -12,19 +12,23 @@ use ganglion_api::types::Amount;
 use ganglion_consensus::ledger::{ResultRow, State as Ledger};
 use ganglion_services::view::Snapshot;
 use ganglion_storage::Reader;
-use ganglion_types::{Coldkey, Epoch, EpochBundle, Item, Operation, Uid};
+use ganglion_types::{Coldkey, Epoch, EpochBundle, Item, Operation};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
 use super::accounts::coldkey_of;
 use super::outcomes::outcome_of;
-use crate::epochs::{cut_time, decode, first_result, header, not_kept, result, result_row};
+use crate::epochs::{
+    cut_time, decode, first_result, header, not_kept, result_rows, rows_of_coldkey,
+};
 use crate::submissions::operation_of;
 use crate::{ApiError, Shared};
 
 const DAY_MS: u64 = 86_400_000;
-/// Epochs that one request reads.
+/// Epochs in one page of history.
 const EPOCHS_MAX: u64 = 1_000;
+/// Epochs over which earnings are measured. Every open explorer page reads them again in each epoch.
+const EARNINGS_EPOCHS_MAX: u64 = 256;
 /// Result rows that one request reads.
 const ROWS_MAX: u64 = 16_384;
 /// A page ends with the epoch whose items reach this many bytes, or this many operations.
@@ -35,7 +39,7 @@ const PAGE_OPERATIONS: usize = 500;
 #[utoipa::path(
     get, path = "/accounts/{coldkey}/earnings", operation_id = "account_earnings", tag = "subnet",
     params(("coldkey" = String, Path, description = "SS58 address or 64 hexadecimal digits.")),
-    responses((status = 200, description = "Measured over at most 1,000 epochs.", body = Earnings))
+    responses((status = 200, description = "Measured over at most 256 epochs.", body = Earnings))
 )]
 pub(crate) async fn earnings(
     State(app): Shared,
@@ -50,8 +54,10 @@ fn measure(reader: &Reader, state: &Ledger, coldkey: Coldkey) -> Result<Earnings
     let mut sources: Vec<_> = own.map(|(uid, one)| (Some(uid), one.registered_at)).collect();
     sources.extend((state.manifest().owner == Some(coldkey)).then_some((None, Epoch::GENESIS)));
     let last = state.epoch().get();
-    let count = (ROWS_MAX / sources.len().max(1) as u64).clamp(1, EPOCHS_MAX);
+    let count = (ROWS_MAX / sources.len().max(1) as u64).clamp(1, EARNINGS_EPOCHS_MAX);
     let first = first_result(reader, state.epoch())?.max(last.saturating_sub(count - 1));
+    let uids = sources.iter().filter_map(|(uid, _)| uid.map(|uid| uid.get())).collect();
+    let rows = result_rows(reader, first..=last, &uids)?;
     let mut earnings = Earnings::default();
     earnings.epoch = last;
     for (uid, registered) in sources {
@@ -61,7 +67,11 @@ fn measure(reader: &Reader, state: &Ledger, coldkey: Coldkey) -> Result<Earnings
         }
         let mut paid = 0_u64;
         for epoch in (from..=last).map(Epoch::new) {
-            let Some(amount) = paid_for(reader, epoch, uid)? else {
+            let amount = match uid {
+                Some(uid) => rows.get(&(uid.get(), epoch.get())).map(kept),
+                None => header(reader, epoch)?.map(|header| header.owner_part.get()),
+            };
+            let Some(amount) = amount else {
                 return Err(ApiError::busy("old results are being removed; try again"));
             };
             paid = paid.saturating_add(amount);
@@ -75,14 +85,6 @@ fn measure(reader: &Reader, state: &Ledger, coldkey: Coldkey) -> Result<Earnings
         earnings.sources.push(source);
     }
     Ok(earnings)
-}
-
-/// What an epoch paid to the holder of a uid, or else to the owner; `None` if it is not stored.
-fn paid_for(reader: &Reader, epoch: Epoch, uid: Option<Uid>) -> Result<Option<u64>, ApiError> {
-    Ok(match uid {
-        Some(uid) => result_row(reader, epoch, uid)?.as_ref().map(kept),
-        None => header(reader, epoch)?.map(|header| header.owner_part.get()),
-    })
 }
 
 /// The payment less the delegators' part.
@@ -158,10 +160,10 @@ fn payment(
     epoch: Epoch,
     coldkey: Coldkey,
 ) -> Result<Option<AccountPayment>, ApiError> {
-    let result = result(reader, epoch)?.ok_or_else(|| not_kept(epoch))?;
+    let result = rows_of_coldkey(reader, epoch, coldkey)?.ok_or_else(|| not_kept(epoch))?;
     let is_owner = state.manifest().owner == Some(coldkey);
     let owner_part = if is_owner { result.header.owner_part.get() } else { 0 };
-    let own = result.rows.iter().filter(|row| row.coldkey == coldkey && kept(row) > 0);
+    let own = result.rows.iter().filter(|row| kept(row) > 0);
     let amount = own.clone().map(kept).fold(owner_part, u64::saturating_add);
     if amount == 0 {
         return Ok(None);

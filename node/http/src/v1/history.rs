@@ -2,6 +2,8 @@
 //!
 //! Both read a bounded number of stored rows, however long the range is.
 
+use std::ops::RangeInclusive;
+
 use axum::Json;
 use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
@@ -15,7 +17,7 @@ use prost::Message;
 use serde::Deserialize;
 use utoipa::IntoParams;
 
-use crate::epochs::{cut_time, first_result, result_row};
+use crate::epochs::{cut_time, first_result, result_row, result_rows};
 use crate::{ApiError, App, Shared, committees};
 
 const POINTS_MAX: u64 = 500;
@@ -205,28 +207,31 @@ pub(crate) async fn recent(
     app.read(move |app| {
         let (reader, last) = (app.reader()?, state.epoch().get());
         let first = first_result(&reader, state.epoch())?.max(last.saturating_sub(count - 1));
-        let epochs: Vec<u64> = (first..=last).collect();
-        let rows = uids.iter().map(|uid| recent_row(&reader, &state, Uid::new(*uid), &epochs));
-        Ok(Json(RecentHistory { rows: rows.collect::<Result<_, _>>()?, epochs }))
+        let rows = recent_rows(&reader, &state, &uids, &(first..=last))?;
+        Ok(Json(RecentHistory { rows, epochs: (first..=last).collect() }))
     })
     .await
 }
 
-fn recent_row(
+fn recent_rows(
     reader: &Reader,
     state: &Ledger,
-    uid: Uid,
-    epochs: &[u64],
-) -> Result<RecentRow, ApiError> {
-    let registered = state.participant(uid).map_or(u64::MAX, |holder| holder.registered_at.get());
-    let mut series = RecentRow { uid: uid.get(), incentive: Vec::new(), dividends: Vec::new() };
-    for &epoch in epochs {
-        let row =
-            if epoch > registered { result_row(reader, Epoch::new(epoch), uid)? } else { None };
-        series.incentive.push(row.map(|row| row.incentive));
-        series.dividends.push(row.map(|row| row.dividends));
-    }
-    Ok(series)
+    uids: &[u16],
+    epochs: &RangeInclusive<u64>,
+) -> Result<Vec<RecentRow>, ApiError> {
+    let registered = |uid| state.participant(Uid::new(uid)).map(|one| one.registered_at.get());
+    let occupied = uids.iter().copied().filter(|uid| registered(*uid).is_some()).collect();
+    let rows = result_rows(reader, epochs.clone(), &occupied)?;
+    let series = |&uid| {
+        // Earlier rows are those of the uid's previous holder.
+        let registered = registered(uid).unwrap_or(u64::MAX);
+        let own =
+            epochs.clone().map(|epoch| rows.get(&(uid, epoch)).filter(|_| epoch > registered));
+        let (incentive, dividends) =
+            own.map(|row| row.map(|row| (row.incentive, row.dividends)).unzip()).unzip();
+        RecentRow { uid, incentive, dividends }
+    };
+    Ok(uids.iter().map(series).collect())
 }
 
 #[cfg(test)]
