@@ -140,7 +140,7 @@ fn immune_uids_are_pruned_only_if_too_few_others_remain() {
     // No uid is immune, so a non-immune one is pruned despite the minimum.
     assert_eq!(with(0, 10), Some(1));
     // All are immune.
-    assert_eq!(with(11, 0), None.or(with(11, 10)));
+    assert_eq!((with(11, 0), with(11, 10)), (Some(1), Some(1)));
 }
 
 #[test]
