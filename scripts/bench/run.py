@@ -8,7 +8,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
-from bench import disk, histories, migration, testnets
+from bench import disk, histories, migration, profiles, testnets
 from bench.nodes import BenchError, Setup, Size
 
 TARGET = Path(__file__).resolve().parents[2] / "target"
@@ -20,6 +20,7 @@ BENCHMARKS = {
     "migration": migration.migration,
     "explorer": histories.explorer,
     "idle": testnets.idle,
+    "profile": profiles.profile,
     "processes": testnets.processes,
     "streams": testnets.streams,
 }

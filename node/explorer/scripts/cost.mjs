@@ -26,23 +26,41 @@ function threadTimes() {
   return times;
 }
 
-async function open(browser, route) {
-  const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
+async function cpuMs(action) {
   const before = threadTimes();
-  await openComplete(context, `${base}#${route}`);
+  await action();
   const used = [...threadTimes()].map(([thread, time]) => time - (before.get(thread) ?? 0));
-  await context.close();
   return (used.reduce((sum, time) => sum + time, 0) / 1e6).toFixed(0);
 }
 
+const open = (context, url) => cpuMs(() => openComplete(context, url));
+
+/** Switches an open participant's charts to their longest range, which reads from many files. */
+async function showAllEpochs(context, url) {
+  const page = await openComplete(context, url);
+  const all = page.getByRole("group", { name: "Range" }).getByRole("button", { name: "All" });
+  return cpuMs(() => Promise.all([page.waitForResponse(/\/history\?/), all.click()]));
+}
+
+async function visit(browser, measure, route) {
+  const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
+  const cost = await measure(context, `${base}#${route}`);
+  await context.close();
+  return cost;
+}
+
+const participants = VIEWS.filter(({ name }) => name === "miner" || name === "validator");
+const cases = [
+  ...VIEWS.map((view) => ({ ...view, measure: open })),
+  ...participants.map((view) => ({ ...view, name: `${view.name}, switch to All`, measure: showAllEpochs })),
+];
 const subjects = await pickSubjects(get);
 const browser = await launchChromium();
 try {
   console.log("View | First visit, CPU ms | Second visit\n--- | --- | ---");
-  for (const { name, route } of VIEWS) {
-    console.log(
-      `${name} | ${await open(browser, route(subjects))} | ${await open(browser, route(subjects))}`,
-    );
+  for (const { name, route, measure } of cases) {
+    const once = () => visit(browser, measure, route(subjects));
+    console.log(`${name} | ${await once()} | ${await once()}`);
   }
 } finally {
   await browser.close();
