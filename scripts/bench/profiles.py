@@ -19,7 +19,7 @@ SYNC = "ganglion_store_sync_seconds"
 COMPONENTS = {
     "Kernel": r"\[kernel",
     "Signatures, hashes and encryption": r"25519|sha2|blake|chacha|poly1305|ring_core|snow::",
-    "Allocation and copying": r"libc\.so|^<?alloc::|__rust_|__rdl_",
+    "Allocation and the C library": r"libc\.so|^<?alloc::|__rust_|__rdl_",
     "tokio and futures": r"^<?(tokio|futures|mio|parking_lot)",
     "libp2p": r"^<?(libp2p|yamux|multi|asynchronous_codec|quick_protobuf)",
     "Ganglion": r"^<?ganglion",
