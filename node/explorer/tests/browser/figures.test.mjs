@@ -193,7 +193,7 @@ describe("figures equal the API's", () => {
     const { parameters } = await node.get("v1/parameters");
     const shown = await page.getByRole("main").getByRole("row").allInnerTexts();
     assert.ok(parameters.length > 30);
-    const unused = /^(marking|payout|records|links|committee|rewards)\./;
+    const unused = /^(marking|payout|records|links|committee|rewards|serving)\./;
     assert.ok(!shown.some((words) => unused.test(words)));
     for (const { name, text } of parameters.filter(({ name }) => !unused.test(name))) {
       const row = shown.find((words) => words.split(/\s+/)[0] === name);

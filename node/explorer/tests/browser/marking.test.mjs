@@ -114,7 +114,7 @@ describe("cross-marking", () => {
     const page = await openPage(t, node, "/parameters");
     const shown = await readTable(page, "Cross-marking");
     const value = (field) => shown.find(({ name }) => name.startsWith(`marking.${field}`)).value;
-    assert.equal(shown.length, 7);
+    assert.equal(shown.length, 8);
     assert.deepEqual(["tolerance", "slack", "enforce"].map(value), ["0.01 = 1%", "0.5 = 50%", "true"]);
   });
 
