@@ -12,7 +12,7 @@ use crate::{
 
 impl Store {
     /// Durably writes the state after an epoch without the preceding epochs. A node calls this when
-    /// it joins from a snapshot or rebuilds its tables from one.
+    /// it joins from a snapshot, jumps to one or rebuilds its tables from one.
     ///
     /// `commit.state` contains every ledger row and replaces the genesis state. `commit.bundle`
     /// becomes the first record of the certificate log, without items. If the log already has this
@@ -33,7 +33,7 @@ impl Store {
             // pruned.
             let kept_from =
                 store.reader.results.first_epoch().map_or(epoch, |first| first.min(epoch));
-            if store.log.first().is_some_and(|first| first < kept_from) {
+            if store.applied.is_none() && store.log.first().is_some_and(|first| first < kept_from) {
                 tracing::info!(epoch = kept_from, "the stored results begin with this epoch");
                 step.put(&META, &MetaKey::ResultsFrom, kept_from.to_be_bytes().to_vec());
             }
@@ -95,11 +95,12 @@ impl Store {
     }
 
     /// Checks that the store can still start from a snapshot. That includes a store that has only
-    /// genesis, which a node writes at its first start.
+    /// genesis, which a node writes at its first start, and one that is jumping to `epoch`.
     fn check_can_begin(&self, epoch: u64) -> Result<(), StoreError> {
         match self.applied {
             None => Ok(()),
             Some(0) if self.log.last().is_none() => Ok(()),
+            Some(_) if crate::jump::unfinished_jump(&self.reader)? == Some(epoch) => Ok(()),
             Some(applied) => {
                 Err(StoreError::OutOfOrder { epoch, expected: applied.saturating_add(1) })
             }

@@ -26,7 +26,7 @@
 //! # Invariants
 //! - The unit of atomicity is the *step*: all table changes of one write call, whatever their size.
 //! - Data for which [`Store::commit_epoch`] or [`Store::persist`] returned `Ok` survives a power loss.
-//! - The log and the results are never behind the tables, and at most one epoch or group ahead.
+//! - The log and the results are never behind the tables, and at most one epoch, group or jump ahead.
 //! - After a failed write or sync nothing more is written ([`StoreError::Poisoned`]).
 //! - Corrupt data on disk causes an error, never a panic or a value that was not written.
 
@@ -52,6 +52,9 @@ mod frame;
 mod group;
 mod history;
 pub mod inspect;
+#[doc(hidden)]
+pub mod internal;
+mod jump;
 mod local_file;
 mod lock;
 mod logged_items;

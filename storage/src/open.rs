@@ -305,6 +305,9 @@ pub(crate) fn open_and_recover(
 fn verify_applied(reader: &Reader) -> Result<(), StoreError> {
     reader.tables.verify_state()?;
     let Some(applied) = reader.applied()? else { return Ok(()) };
+    if crate::jump::unfinished_jump(reader)?.is_some() {
+        return Ok(());
+    }
     if let Some(from) = reader.complete_from().filter(|from| applied.saturating_add(1) < *from) {
         let damage = Damage::Behind { applied, from };
         return Err(StoreError::Damaged { part: Part::State, damage });

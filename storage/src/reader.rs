@@ -87,6 +87,9 @@ impl Reader {
 
     /// The maximum number of epochs by which a crash can leave the tables behind the log.
     pub fn unapplied_max(&self) -> Result<u64, StoreError> {
+        if let Some(epoch) = crate::jump::unfinished_jump(self)? {
+            return Ok(epoch);
+        }
         let is_grouping = self.tables.contains(&META, &MetaKey::Grouping)?;
         Ok(if is_grouping { GROUP_EPOCHS_MAX as u64 } else { 1 })
     }
@@ -237,7 +240,8 @@ impl Reader {
     /// The first epoch whose results record is still needed, either for its rows or for the
     /// committee of an epoch that the log has not compacted yet.
     pub(crate) fn needed_results_from(&self) -> Result<u64, StoreError> {
-        Ok(self.results_from()?.min(self.complete_from().unwrap_or(0).saturating_sub(1)))
+        let uncompacted = self.certificates.uncompacted_from().unwrap_or(0);
+        Ok(self.results_from()?.min(uncompacted.saturating_sub(1)))
     }
 
     /// Whether the results files contain an intact record of an epoch, applied or not.
@@ -390,7 +394,7 @@ impl Reader {
     }
 
     /// Turns missing data of an applied epoch into a damage error, unless the epoch precedes the
-    /// start of the log.
+    /// start of the log or a jump skipped it.
     fn required<K, T>(
         &self,
         table: &Table<K>,
@@ -398,7 +402,7 @@ impl Reader {
         found: Option<T>,
     ) -> Result<Option<T>, StoreError> {
         let first = self.certified().map_or(0, |(first, _)| first);
-        if found.is_some() || (first > 1 && epoch < first) {
+        if found.is_some() || (first > 1 && epoch < first) || self.certificates.is_skipped(epoch) {
             return Ok(found);
         }
         Err(missing_row(table.name, epoch))

@@ -11,7 +11,9 @@
 //!                                                └ hash of the record before; of the file's header for the first
 //! ```
 //!
-//! Epochs are consecutive. Opening verifies the hash chain of the record headers (only in recent
+//! Epochs are consecutive, except where the node jumped to a snapshot.
+//!
+//! Opening verifies the hash chain of the record headers (only in recent
 //! segments when a node starts) and the payloads near the end. Every record is also verified when
 //! it is read. The caller passes the last epoch known to be durable, so that a lost final record is
 //! reported as damage instead of being treated as a torn tail.
@@ -19,6 +21,7 @@
 //! Items are pruned, while cuts and certificates are kept: see [`Compactor`].
 
 mod compact;
+mod jump;
 mod salvage;
 mod scan;
 mod segment;
@@ -48,8 +51,10 @@ use crate::{
     lock::DirectoryLock,
 };
 
-/// Newest format that this release reads, and the one it writes.
+/// The format that this release writes, until the node first jumps to a snapshot.
 pub const FORMAT: u32 = 2;
+/// The format of the segments from the first jump on, and the newest that this release reads.
+pub(crate) const FORMAT_WITH_JUMPS: u32 = 3;
 /// Maximum size of one record's payload.
 pub const BUNDLE_BYTES_MAX: usize = 8 << 20;
 /// Payloads within this many bytes of the end of the log are verified at open. Earlier ones are
@@ -113,6 +118,8 @@ struct Segment {
     range: Option<(u64, u64)>,
     /// The last epoch in this segment that is stored without items.
     last_cut: Option<u64>,
+    /// Number of jumps up to this segment.
+    jumps: u32,
 }
 
 impl Segment {
@@ -228,9 +235,9 @@ impl CertificateLog {
     /// # Errors
     /// Returns any I/O error.
     pub fn create(disk: &Arc<dyn Disk>, dir: &Path, subnet: &[u8; 32]) -> io::Result<Self> {
-        let header = SegmentHeader { ordinal: 0, link: [0; 32], end: [0; 32] };
+        let header = SegmentHeader { ordinal: 0, link: [0; 32], end: [0; 32], jumps: 0 };
         let active = SegmentFile::create(disk.as_ref(), dir, subnet, header)?;
-        let segments = vec![Segment { ordinal: 0, range: None, last_cut: None }];
+        let segments = vec![Segment { ordinal: 0, range: None, last_cut: None, jumps: 0 }];
         Ok(Self::with(disk, dir, subnet, SEGMENT_EPOCHS, segments, active))
     }
 
@@ -354,11 +361,12 @@ impl CertificateLog {
         }
         let ordinal = self.active.header.ordinal + 1;
         let Shared { disk, dir, subnet, .. } = self.shared.as_ref();
-        let header = SegmentHeader { ordinal, link: self.last_hash, end: [0; 32] };
+        let header =
+            SegmentHeader { ordinal, link: self.last_hash, end: [0; 32], ..self.active.header };
         let active = SegmentFile::create(disk.as_ref(), dir, subnet, header)
             .map_err(StoreError::io(&path_of(dir, ordinal)))?;
         self.shared.change(|segments| {
-            segments.push(Segment { ordinal, range: None, last_cut: None });
+            segments.push(Segment { ordinal, range: None, last_cut: None, jumps: header.jumps });
         });
         self.last_hash = active.header_hash;
         self.end = HEADER_BYTES as u64;
@@ -437,6 +445,19 @@ impl CertificateReader {
     #[must_use]
     pub fn range(&self) -> Option<(u64, u64)> {
         self.0.range()
+    }
+
+    /// The first epoch that compaction has not reached. It precedes [`Self::whole_from`] while the
+    /// epochs before a jump still have their items.
+    pub(crate) fn uncompacted_from(&self) -> Option<u64> {
+        let with_items = |segment: &Segment| {
+            let (first, last) = segment.range?;
+            Some(segment.last_cut.map_or(first, |cut| cut + 1)).filter(|from| *from <= last)
+        };
+        let segments = self.0.segments.read().unwrap_or_else(PoisonError::into_inner);
+        let first = segments.iter().find_map(with_items);
+        drop(segments);
+        first.or_else(|| self.whole_from())
     }
 
     /// Epochs per new segment, never 0. A segment ends at a multiple of this number.

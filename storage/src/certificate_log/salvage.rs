@@ -38,6 +38,7 @@ fn salvage_from(
     numbers.retain(|ordinal| *ordinal >= from);
     // When starting after damage, the expected link to the previous segment is unknown.
     let (mut last, mut link) = (None::<u64>, (from == 0).then_some([0; 32]));
+    let mut jumps = 0;
     if numbers.is_empty() {
         return Ok(Some((Damage::Missing, u64::MAX)));
     }
@@ -60,7 +61,7 @@ fn salvage_from(
             })
             .map_err(StoreError::io(&path))?;
         for (offset, header) in headers {
-            let follows = last.is_none_or(|last| last.saturating_add(1) == header.epoch);
+            let follows = last.is_none_or(|last| file.header.may_follow(header.epoch, last, jumps));
             let record = file.payload(offset, &header).map_err(StoreError::io(&path))?;
             match record.filter(|_| follows) {
                 Some(record) => each(header.epoch, record)?,
@@ -69,7 +70,7 @@ fn salvage_from(
                     return Ok(Some((damage, next)));
                 }
             }
-            last = Some(header.epoch);
+            (last, jumps) = (Some(header.epoch), file.header.jumps);
         }
         if walked.end != walked.size {
             let epoch = last.map_or(1, |last| last.saturating_add(1));
@@ -153,7 +154,16 @@ pub(crate) fn rewrite(
     subnet: &[u8; 32],
 ) -> Result<Option<(u64, u64)>, StoreError> {
     let mut log = CertificateLog::create(disk, to, subnet).map_err(StoreError::io(to))?;
-    salvage_from(disk.as_ref(), from, subnet, first, |epoch, record| log.append(epoch, &record))?;
+    let mut previous = None;
+    salvage_from(disk.as_ref(), from, subnet, first, |epoch, record| {
+        let has_items = matches!(record, Logged::Whole(_));
+        // A jump to the very next epoch leaves no gap, but its record lacks items.
+        let is_jump = |(last, had_items)| epoch != last + 1 || (had_items && !has_items);
+        match previous.replace((epoch, has_items)).is_some_and(is_jump) {
+            true => log.jump(epoch, &record),
+            false => log.append(epoch, &record),
+        }
+    })?;
     log.sync()?;
     disk.sync_dir(to).map_err(StoreError::io(to))?;
     Ok(log.reader().range())

@@ -37,48 +37,69 @@ pub(super) fn last_epoch(segments: &[Segment]) -> Option<u64> {
     segments.iter().rev().find_map(|segment| segment.range).map(|(_, last)| last)
 }
 
-/// Infers the epoch ranges of the first `count` segments by sampling a few, and returns them with
-/// the link that the next segment must have. `None` if the samples are damaged or the segments are
-/// of uneven length; the caller then walks all of them.
-///
-/// Items are pruned oldest first, so a binary search finds the first segment that has them.
+/// A segment that was walked, with the link that the next one must have.
+#[derive(Clone, Copy)]
+struct Sample {
+    segment: Segment,
+    link: [u8; 32],
+}
+
+impl Sample {
+    /// The segments between this one and `later`, if they must all be alike. Items are pruned
+    /// oldest first, and only a jump leaves a segment short.
+    fn infer(&self, later: &Self, segment_epochs: u64) -> Option<Vec<Segment>> {
+        let ((_, ends), (begins, later_ends)) = self.segment.range.zip(later.segment.range)?;
+        let between = self.segment.ordinal + 1..later.segment.ordinal;
+        let epochs = (between.end - between.start).checked_mul(segment_epochs)?;
+        let is_pruned = later.segment.last_cut == Some(later_ends);
+        let is_complete = self.segment.last_cut != Some(ends) && later.segment.last_cut.is_none();
+        let is_uniform = self.segment.jumps == later.segment.jumps
+            && begins.checked_sub(ends) == Some(epochs + 1)
+            && (is_pruned || is_complete);
+        let inferred = between.clone().zip(1..).map(|(ordinal, count)| {
+            let last = ends + count * segment_epochs;
+            let range = Some((last + 1 - segment_epochs, last));
+            Segment { ordinal, range, last_cut: is_pruned.then_some(last), ..self.segment }
+        });
+        (is_uniform || between.is_empty()).then(|| inferred.collect())
+    }
+}
+
+/// Finds the epoch ranges of the first `count` segments by bisecting until the samples imply the
+/// rest. Returns them with the last one's link. `None` if a sample is damaged;
+/// the caller then walks all segments.
 fn skim(
     open: impl Fn(u64) -> Option<SegmentFile>,
     count: u64,
     segment_epochs: u64,
 ) -> Option<(Vec<Segment>, [u8; 32])> {
-    let walk = |ordinal| {
+    let sample = |ordinal| {
         let file = open(ordinal)?;
         let walked = file.walk(0, |_, _| Ok(())).ok().filter(|walked| walked.end == walked.size)?;
-        let segment = Segment { ordinal, range: Some(walked.range?), last_cut: walked.last_cut };
-        Some((segment, file.original_last_hash(&walked)))
+        let segment = Segment {
+            ordinal,
+            range: Some(walked.range?),
+            last_cut: walked.last_cut,
+            jumps: file.header.jumps,
+        };
+        Some(Sample { segment, link: file.original_last_hash(&walked) })
     };
-    let (first, _) = walk(0)?;
-    let (_, first_ends) = first.range?;
-    let (mut pruned, mut complete) = (0, count);
-    while complete - pruned > 1 {
-        let middle = pruned.midpoint(complete);
-        match open(middle)?.record_at(HEADER_BYTES as u64).ok()??.has_items {
-            true => complete = middle,
-            false => pruned = middle,
+    let mut known = sample(0)?;
+    let mut segments = vec![known.segment];
+    let mut pending = if count > 1 { vec![sample(count - 1)?] } else { Vec::new() };
+    while let Some(next) = pending.pop() {
+        match known.infer(&next, segment_epochs) {
+            Some(between) => {
+                segments.extend(between.into_iter().chain([next.segment]));
+                known = next;
+            }
+            None => {
+                let middle = known.segment.ordinal.midpoint(next.segment.ordinal);
+                pending.extend([next, sample(middle)?]);
+            }
         }
     }
-    let expected = |ordinal: u64| {
-        let last = first_ends.saturating_add(ordinal.saturating_mul(segment_epochs));
-        let range = Some((last.saturating_sub(segment_epochs).saturating_add(1), last));
-        Segment { ordinal, range, last_cut: (ordinal < pruned).then_some(last) }
-    };
-    let mut segments: Vec<Segment> = [first].into_iter().chain((1..count).map(expected)).collect();
-    let mut link = [0; 32];
-    for ordinal in [pruned, count - 1] {
-        let (found, end) = walk(ordinal)?;
-        let assumed = segments.get_mut(usize::try_from(ordinal).ok()?)?;
-        if assumed.range != found.range {
-            return None;
-        }
-        (*assumed, link) = (found, end);
-    }
-    Some((segments, link))
+    Some((segments, known.link))
 }
 
 /// Walks the segments' hash chain. If `skimmed` gives the epochs per segment, only the recent
@@ -117,8 +138,9 @@ pub(super) fn scan(
             .walk(VERIFIED_BYTES.saturating_sub(later_bytes), |_, _| Ok(()))
             .map_err(OpenError::io(&path_of(dir, ordinal)))?;
         let last = last_epoch(&segments);
+        let jumps = segments.last().map_or(0, |previous| previous.jumps);
         let follows = match (walked.range, last) {
-            (Some((first, _)), Some(last)) => first == last.saturating_add(1),
+            (Some((first, _)), Some(last)) => file.header.may_follow(first, last, jumps),
             _ => true,
         };
         let is_last = ordinal.saturating_add(1) == count;
@@ -128,7 +150,12 @@ pub(super) fn scan(
             let epoch = lost.map_or(1, |last| last.saturating_add(1));
             return Err(damaged(Damage::Record { epoch, offset }));
         }
-        segments.push(Segment { ordinal, range: walked.range, last_cut: walked.last_cut });
+        segments.push(Segment {
+            ordinal,
+            range: walked.range,
+            last_cut: walked.last_cut,
+            jumps: file.header.jumps,
+        });
         before += size;
         link = file.original_last_hash(&walked);
         found = Some((file, walked));

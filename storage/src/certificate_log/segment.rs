@@ -6,7 +6,7 @@ use std::{
     sync::Arc,
 };
 
-use super::{BUNDLE_BYTES_MAX, FORMAT, Logged};
+use super::{BUNDLE_BYTES_MAX, FORMAT, FORMAT_WITH_JUMPS, Logged};
 use crate::{
     codec::{Context, Fields, hash, len_u32},
     disk::{Disk, DiskFile, write_atomic},
@@ -35,15 +35,28 @@ pub(super) struct SegmentHeader {
     pub(super) link: [u8; 32],
     /// The original hash of this segment's last record if it has been compacted; zero otherwise.
     pub(super) end: [u8; 32],
+    /// Number of jumps up to this segment's first record. Epochs may be missing before a segment
+    /// that raises it.
+    pub(super) jumps: u32,
 }
 
 impl SegmentHeader {
+    const fn format(&self) -> u32 {
+        if self.jumps == 0 { FORMAT } else { FORMAT_WITH_JUMPS }
+    }
+
+    /// Whether this segment may have `epoch` after a record of epoch `last` in a segment with
+    /// `jumps`.
+    pub(super) const fn may_follow(&self, epoch: u64, last: u64, jumps: u32) -> bool {
+        epoch == last.saturating_add(1) || (epoch > last && self.jumps > jumps)
+    }
+
     /// Returns the encoded header and its hash, which is also its last field.
     pub(super) fn encode(&self, subnet: &[u8; 32]) -> (Vec<u8>, [u8; 32]) {
         let mut out = Vec::with_capacity(HEADER_BYTES);
         out.extend_from_slice(MAGIC);
-        out.extend_from_slice(&FORMAT.to_be_bytes());
-        out.extend_from_slice(&[0; 4]);
+        out.extend_from_slice(&self.format().to_be_bytes());
+        out.extend_from_slice(&self.jumps.to_be_bytes());
         out.extend_from_slice(subnet);
         out.extend_from_slice(&self.ordinal.to_be_bytes());
         out.extend_from_slice(&self.link);
@@ -190,11 +203,11 @@ impl SegmentFile {
             return Err(damaged());
         }
         let format = fields.u32().ok_or_else(damaged)?;
-        if format > FORMAT {
+        if format > FORMAT_WITH_JUMPS {
             let part = Part::CertificateLog;
-            return Err(OpenError::Newer { part, found: format, known: FORMAT });
+            return Err(OpenError::Newer { part, found: format, known: FORMAT_WITH_JUMPS });
         }
-        let zero = fields.u32().ok_or_else(damaged)?;
+        let jumps = fields.u32().ok_or_else(damaged)?;
         let of = fields.array::<32>().ok_or_else(damaged)?;
         let (Some(number), Some(link), Some(end)) = (fields.u64(), fields.array(), fields.array())
         else {
@@ -203,10 +216,10 @@ impl SegmentFile {
         if of != *subnet {
             return Err(OpenError::OtherSubnet { dir: dir.to_owned() });
         }
-        if format != FORMAT || zero != 0 || number != ordinal {
+        let header = SegmentHeader { ordinal, link, end, jumps };
+        if format != header.format() || number != ordinal {
             return Err(damaged());
         }
-        let header = SegmentHeader { ordinal, link, end };
         Ok(Self { file, header, header_hash: *digest })
     }
 

@@ -196,13 +196,13 @@ fn another_subnet_and_a_newer_format_are_named_as_such() {
     let refused = CertificateLog::open(&handle(&disk), &dir(), &[8; 32], 64, None).unwrap_err();
     assert!(matches!(refused, OpenError::OtherSubnet { .. }));
     let mut content = disk.content(&path()).unwrap();
-    content[FORMAT_AT] = 3;
+    content[FORMAT_AT] = 4;
     let context = crate::codec::Context::new("ganglion storage certificate log header");
     let digest = hash(&context, &[&content[..HASH_AT]]);
     content[HASH_AT..HEADER_BYTES].copy_from_slice(&digest);
     disk.plant(&path(), &content);
     let refused = open(&disk, None).unwrap_err();
-    assert!(matches!(refused, OpenError::Newer { found: 3, known: 2, .. }));
+    assert!(matches!(refused, OpenError::Newer { found: 4, known: 3, .. }));
 }
 
 #[test]
@@ -404,6 +404,37 @@ fn a_failing_disk_costs_no_epoch_either() {
             assert!(failed || gone == 8, "{nth}, {sync}");
             compact(&log, 8).unwrap();
             assert_compacted_through(&log, 8, 14);
+        }
+    }
+}
+
+/// Some of these jumps make up for the segments that they shorten, so sizes alone would mislead.
+#[test]
+fn a_quick_open_and_a_repair_find_every_gap() {
+    for (left, target) in [(30, 31), (30, 32), (30, 36), (32, 36), (29, 1_000), (1, 8)] {
+        let disk = segments_of(1..=left, 4);
+        let mut log = open_segments(&disk, 4, None).unwrap();
+        assert!(matches!(log.jump(left, &with_items(left)), Err(StoreError::OutOfOrder { .. })));
+        log.jump(target, &Logged::Cut(cut(target))).unwrap();
+        let last = target + 150;
+        (target + 1..=last).for_each(|epoch| log.append(epoch, &with_items(epoch)).unwrap());
+        log.sync().unwrap();
+        let copy = PathBuf::from("/copy");
+        rewrite(&handle(&disk), &dir(), 0, &copy, &SUBNET).unwrap();
+        for (dir, quick) in [(dir(), true), (dir(), false), (copy, false)] {
+            let options = OpenOptions { quick, ..OpenOptions::default() };
+            let log = CertificateLog::open_with(&handle(&disk), &dir, &SUBNET, 4, options);
+            let reader = log.unwrap().reader();
+            assert_eq!(reader.runs(), [1..=left, target..=last]);
+            assert_eq!(
+                (reader.uncompacted_from(), reader.whole_from()),
+                (Some(1), Some(target + 1))
+            );
+            for epoch in (1..=last).filter(|epoch| *epoch != target) {
+                let expected = (epoch <= left || epoch > target).then(|| with_items(epoch));
+                assert_eq!(reader.is_skipped(epoch), expected.is_none());
+                assert_eq!(reader.read(epoch).unwrap(), expected);
+            }
         }
     }
 }

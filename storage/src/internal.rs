@@ -1,0 +1,3 @@
+//! Unsupported: these items serve Ganglion's own crates and may change in any release.
+
+pub use crate::jump::{begin_jump, gaps, inspect_gaps, run_start, runs, unfinished_jump};

@@ -1,0 +1,80 @@
+//! Continues a store at the snapshot of a later epoch, keeping everything that it has.
+//!
+//! ```text
+//!  snapshot file ► log record (the commit point) ► results record ► tables
+//!                  begin_jump                      Store::commit_snapshot
+//! ```
+//!
+//! The signing history is not touched. Skipped epochs read as `None`.
+
+use std::{ops::RangeInclusive, path::Path, sync::Arc};
+
+use crate::{
+    certificate_log::{
+        CertificateLog, FORMAT, FORMAT_WITH_JUMPS, Logged, OpenOptions, SEGMENT_EPOCHS,
+    },
+    disk::{Disk, ReadOnlyDisk},
+    error::{OpenError, StoreError},
+    reader::Reader,
+    store::Store,
+};
+
+/// Durably continues the certificate log with the encoded `CertifiedCut` of a later epoch, whose
+/// snapshot must be stored. [`Store::commit_snapshot`] then replaces the ledger, in this process or
+/// the next.
+///
+/// # Errors
+/// [`StoreError::OutOfOrder`] unless `epoch` is after the log's last, or an I/O error.
+pub fn begin_jump(store: &mut Store, epoch: u64, certified: Vec<u8>) -> Result<(), StoreError> {
+    store.write(|store| store.log.jump(epoch, &Logged::Cut(certified)))
+}
+
+/// The epoch of a snapshot that the log has reached and the tables have not.
+///
+/// # Errors
+/// Returns any database error.
+pub fn unfinished_jump(reader: &Reader) -> Result<Option<u64>, StoreError> {
+    let Some(((_, last), applied)) = reader.certified().zip(reader.applied()?) else {
+        return Ok(None);
+    };
+    Ok((applied < last && reader.complete_from() > Some(last)).then_some(last))
+}
+
+/// The runs of consecutive epochs in the certificate log, oldest first. Each jump starts one.
+#[must_use]
+pub fn runs(reader: &Reader) -> Vec<RangeInclusive<u64>> {
+    reader.certificates.runs()
+}
+
+/// Like [`gaps`], for a data directory that a node may be using. Returns the log's format too.
+///
+/// # Errors
+/// Fails if the certificate log cannot be opened.
+pub fn inspect_gaps(
+    dir: &Path,
+    subnet: &[u8; 32],
+) -> Result<(u32, Vec<RangeInclusive<u64>>), OpenError> {
+    let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
+    let options = OpenOptions { quick: true, ..OpenOptions::default() };
+    let log = CertificateLog::open_with(&disk, dir, subnet, SEGMENT_EPOCHS, options)?;
+    let gaps = between(&log.reader().runs());
+    Ok((if gaps.is_empty() { FORMAT } else { FORMAT_WITH_JUMPS }, gaps))
+}
+
+/// The epochs that jumps have skipped, oldest first. A jump to the very next epoch leaves an empty
+/// range.
+#[must_use]
+pub fn gaps(reader: &Reader) -> Vec<RangeInclusive<u64>> {
+    between(&runs(reader))
+}
+
+fn between(runs: &[RangeInclusive<u64>]) -> Vec<RangeInclusive<u64>> {
+    let pairs = runs.iter().zip(runs.iter().skip(1));
+    pairs.map(|(before, after)| before.end() + 1..=after.start() - 1).collect()
+}
+
+/// The first epoch from which the log has every cut through `epoch`; `None` if it lacks `epoch`.
+#[must_use]
+pub fn run_start(reader: &Reader, epoch: u64) -> Option<u64> {
+    runs(reader).iter().find(|run| run.contains(&epoch)).map(|run| *run.start())
+}
