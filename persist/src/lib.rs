@@ -21,6 +21,8 @@
 pub mod answer;
 pub mod archive;
 pub mod history;
+#[doc(hidden)]
+pub mod internal;
 pub mod restart;
 pub mod retention;
 pub mod snapshots;

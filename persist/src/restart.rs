@@ -13,6 +13,7 @@ use std::sync::Arc;
 use ed25519_dalek::SigningKey;
 use ganglion_consensus::ledger::{State, StateError, Table, execute};
 use ganglion_consensus::proof;
+use ganglion_storage::internal::unfinished_jump;
 use ganglion_storage::{
     FORK_BYTES_MAX, Logged, Reader, Recovered as Found, SigningStatus, StateChange, Store,
     StoreError,
@@ -69,7 +70,7 @@ pub enum RestartError {
 }
 
 /// Loads the stored state, rebuilding it if the tables are empty, and applies any remaining
-/// certified epochs.
+/// certified epochs or the snapshot of an unfinished jump.
 ///
 /// # Errors
 /// See [`RestartError`].
@@ -82,6 +83,12 @@ pub fn recover(
         let rules = violations.iter().map(|one| format!("{} {}", one.field, one.rule));
         RestartError::Manifest(rules.collect::<Vec<_>>().join("; "))
     })?;
+    if let Some(epoch) = unfinished_jump(store.reader())? {
+        let loaded = logged_snapshot(store.reader(), manifest, epoch)?;
+        let loaded = loaded.ok_or(RestartError::NoSnapshot)?;
+        store.commit_snapshot(snapshots::commit_of(&loaded))?;
+        return Ok(loaded.state);
+    }
     let mut state = match found.applied {
         // The log lacks the first epochs' items: this node joined from a snapshot or has pruned
         // them.
@@ -119,27 +126,37 @@ fn rebuild(store: &mut Store, genesis: &State) -> Result<State, RestartError> {
         if epoch.saturating_add(1) < from {
             continue;
         }
-        let Some(certified) = reader.logged(epoch)?.as_ref().and_then(snapshots::cut_of) else {
-            continue;
-        };
-        let Some(parts) = reader.snapshots().parts(epoch)? else { continue };
-        match snapshots::load(&parts, genesis.manifest()) {
-            Ok(loaded) if loaded.cut.id() == certified.id() => {
-                if first == 1 {
-                    let cut = genesis.genesis_cut().map(|cut| cut.to_bytes()).unwrap_or_default();
-                    store.restore_cut(0, cut, Vec::new(), None)?;
-                }
-                for epoch in first..=epoch {
-                    restore_cut(store, &reader, epoch)?;
-                }
-                store.commit_snapshot(snapshots::commit_of(&loaded))?;
-                tracing::info!(epoch, "rebuilt from a snapshot");
-                return Ok(loaded.state);
-            }
-            _ => tracing::warn!(epoch, "a local snapshot is invalid"),
+        let Some(loaded) = logged_snapshot(&reader, genesis.manifest(), epoch)? else { continue };
+        if first == 1 {
+            let cut = genesis.genesis_cut().map(|cut| cut.to_bytes()).unwrap_or_default();
+            store.restore_cut(0, cut, Vec::new(), None)?;
         }
+        for epoch in first..=epoch {
+            restore_cut(store, &reader, epoch)?;
+        }
+        store.commit_snapshot(snapshots::commit_of(&loaded))?;
+        tracing::info!(epoch, "rebuilt from a snapshot");
+        return Ok(loaded.state);
     }
     Err(RestartError::NoSnapshot)
+}
+
+/// The local snapshot of an epoch, if it is valid and the log has its cut.
+fn logged_snapshot(
+    reader: &Reader,
+    manifest: &Arc<Manifest>,
+    epoch: u64,
+) -> Result<Option<snapshots::Loaded>, StoreError> {
+    let Some(certified) = reader.logged(epoch)?.as_ref().and_then(snapshots::cut_of) else {
+        return Ok(None);
+    };
+    let Some(parts) = reader.snapshots().parts(epoch)? else { return Ok(None) };
+    let loaded = snapshots::load(&parts, manifest).ok();
+    let loaded = loaded.filter(|loaded| loaded.cut.id() == certified.id());
+    if loaded.is_none() {
+        tracing::warn!(epoch, "a local snapshot is invalid");
+    }
+    Ok(loaded)
 }
 
 fn restore_cut(store: &mut Store, reader: &Reader, epoch: u64) -> Result<(), RestartError> {

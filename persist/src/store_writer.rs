@@ -36,7 +36,7 @@ const PRUNE_CALLS: usize = 20;
 /// Implements the storage operations of a [`ganglion_subnet::runner::Host`] on an open store.
 #[derive(Debug)]
 pub struct StoreWriter {
-    store: Store,
+    pub(crate) store: Store,
     archive: bool,
     /// Minimum number of epochs whose items are kept.
     retained: u64,

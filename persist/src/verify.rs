@@ -13,6 +13,7 @@ use std::sync::Arc;
 use ganglion_consensus::certificate::{Committee, verify_certificate};
 use ganglion_consensus::ledger::State;
 use ganglion_consensus::ledger::stages::{RESULT, Stage};
+use ganglion_storage::internal::runs;
 use ganglion_storage::{Logged, Part, Reader, StoreError};
 use ganglion_types::{
     Canonical as _, Certificate, Cut, EpochBundle, Item, Manifest, limits, proto,
@@ -152,7 +153,9 @@ fn verify_epochs(
     let Some((first, last)) = reader.certified() else { return Ok(()) };
     let all = last.saturating_sub(first).saturating_add(1);
     let mut before: Option<Cut> = genesis.filter(|_| first == 1).and_then(State::genesis_cut);
-    for epoch in first..=last {
+    for epoch in runs(reader).into_iter().flatten() {
+        // The first cut after a jump has no stored predecessor.
+        before.take_if(|before| before.epoch.next().get() != epoch);
         progress(Walk::Epochs, epoch.saturating_sub(first), all);
         let logged = match as_finding(reader.logged(epoch))? {
             Ok(Some(logged)) => logged,

@@ -1,6 +1,7 @@
 //! Answers peers' requests for snapshots and the certified cuts that lead to them.
 
 use ganglion_storage::Reader;
+use ganglion_storage::internal::run_start;
 use ganglion_types::proto::{self, response::Response};
 use ganglion_types::{Canonical as _, Snapshot, limits};
 use prost::Message as _;
@@ -94,10 +95,9 @@ fn certified(reader: &Reader, epoch: u64, last: &[u8]) -> Option<(proto::Certifi
         certificate.and_then(|bytes| proto::Certificate::decode(bytes.as_slice()).ok());
     let committee = reader.committee_of_epoch(epoch).ok()?;
     // Stop at an unknown committee, since the peer could not verify this cut or later ones. The
-    // log's first epoch is exempt: a peer that asks for it trusts it as a checkpoint, or has the
+    // first epoch of a run is exempt: a peer that asks for it trusts it as a checkpoint, or has the
     // manifest.
-    let first = reader.certified().map_or(1, |(first, _)| first);
-    if committee.is_none() && epoch > first {
+    if committee.is_none() && run_start(reader, epoch).is_some_and(|first| epoch > first) {
         return None;
     }
     let committee = committee.unwrap_or_default();

@@ -15,6 +15,7 @@
 
 mod checkpoint_chain;
 mod chunks;
+pub(crate) mod jump;
 mod progress;
 #[cfg(test)]
 mod tests;
@@ -35,7 +36,7 @@ use ganglion_types::{
     proto::{self, request::Request, response::Response},
 };
 
-use self::checkpoint_chain::CheckpointChain;
+use self::checkpoint_chain::{Certified, CheckpointChain};
 use self::chunks::{Download, snapshot_id};
 pub use self::progress::Joining;
 use self::progress::Progress;
@@ -270,9 +271,20 @@ impl<S: Surroundings> Joiner<'_, S> {
                 Err(error) => peers.drop_peer(self.world, peer, &error),
             }
         }
-        let Some((cut, certificate, committee)) = chain.at(header.epoch).cloned() else {
-            return Ok(None);
-        };
+        let Some(certified) = chain.at(header.epoch).cloned() else { return Ok(None) };
+        Ok(self.download(header, certified, peers, progress).await?)
+    }
+
+    /// Downloads the snapshot of a verified cut from the peers that offer it. `None` if the
+    /// snapshot is invalid or those peers fail.
+    async fn download(
+        &self,
+        header: &Snapshot,
+        certified: Certified,
+        peers: &mut Offers,
+        progress: &mut Progress,
+    ) -> Result<Option<Fetched>, StoreError> {
+        let (cut, certificate, committee) = certified;
         if cut.id() != header.cut || header.subnet != cut.subnet {
             peers.drop_offering_peers(self.world, header, &BadOffer::OtherCut);
             return Ok(None);

@@ -26,11 +26,11 @@ use crate::{epoch_commit, restart, stored_answer};
 /// The subnet's last epoch, and the epoch that has a snapshot.
 const LAST_EPOCH: u64 = 40;
 const SNAPSHOT_EPOCH: u64 = 32;
-const FAST: Duration = Duration::from_millis(20);
+pub(super) const FAST: Duration = Duration::from_millis(20);
 /// A delay just below the request timeout.
 const SLOW: Duration = Duration::from_secs(9);
 /// The delay of a peer that never responds.
-const NEVER: Duration = Duration::MAX;
+pub(super) const NEVER: Duration = Duration::MAX;
 
 /// A peer's behaviour: maps a request and the current time to a delay and a response.
 type Script<'a> = Box<dyn Fn(Request, Duration) -> (Duration, Response) + Send + Sync + 'a>;
@@ -44,8 +44,8 @@ struct MockState {
 }
 
 #[derive(Default)]
-struct MockNetwork<'a> {
-    peers: BTreeMap<Hotkey, Script<'a>>,
+pub(super) struct MockNetwork<'a> {
+    pub(super) peers: BTreeMap<Hotkey, Script<'a>>,
     state: Mutex<MockState>,
 }
 
@@ -54,7 +54,7 @@ impl<'a> MockNetwork<'a> {
         self.state.lock().unwrap()
     }
 
-    fn with(
+    pub(super) fn with(
         mut self,
         peer: u8,
         script: impl Fn(Request, Duration) -> (Duration, Response) + Send + Sync + 'a,
@@ -63,12 +63,16 @@ impl<'a> MockNetwork<'a> {
         self
     }
 
-    /// Runs a join, which must end within an hour of virtual time.
     fn join(&self, checkpoint: Checkpoint) -> Result<Fetched, JoinError> {
         let (manifest, (store, _)) = (manifest(), open(&FaultyDisk::new()));
         let files = store.reader().snapshots().clone();
         let joiner = Joiner { world: self, files, manifest: &manifest, checkpoint };
-        let mut joining = pin!(joiner.join());
+        self.run(joiner.join())
+    }
+
+    /// Runs a task, which must end within an hour of virtual time.
+    pub(super) fn run<T>(&self, task: impl Future<Output = T>) -> T {
+        let mut joining = pin!(task);
         loop {
             let polled = joining.as_mut().poll(&mut Context::from_waker(Waker::noop()));
             if let Poll::Ready(joined) = polled {
@@ -118,11 +122,11 @@ impl Surroundings for MockNetwork<'_> {
     fn show(&self, _: Joining) {}
 }
 
-fn key() -> SigningKey {
+pub(super) fn key() -> SigningKey {
     SigningKey::from_bytes(&[1; 32])
 }
 
-fn manifest() -> Arc<Manifest> {
+pub(super) fn manifest() -> Arc<Manifest> {
     let coldkey = Coldkey::new([9; 32]);
     let validator = GenesisParticipant {
         hotkey: sign::hotkey_of(&key()),
@@ -148,7 +152,7 @@ fn manifest() -> Arc<Manifest> {
     })
 }
 
-fn open(disk: &FaultyDisk) -> (Store, ganglion_storage::Recovered) {
+pub(super) fn open(disk: &FaultyDisk) -> (Store, ganglion_storage::Recovered) {
     let (home, subnet) = (Path::new("/node"), *manifest().subnet_id().as_bytes());
     if disk.list(home).unwrap_or_default().is_empty() {
         Store::init_on(Arc::new(disk.clone()), home, subnet).unwrap();
@@ -160,9 +164,22 @@ fn open(disk: &FaultyDisk) -> (Store, ganglion_storage::Recovered) {
 fn populated_store() -> Store {
     let manifest = manifest();
     let (mut store, found) = open(&FaultyDisk::new());
-    let mut state = restart::recover(&mut store, &found, &manifest).unwrap();
-    for epoch in (1..=LAST_EPOCH).map(Epoch::new) {
-        let time = manifest.genesis_time + epoch.get() * manifest.epoch_ms;
+    let state = restart::recover(&mut store, &found, &manifest).unwrap();
+    extend(&mut store, state, LAST_EPOCH, &key(), 0);
+    store
+}
+
+/// Stores the epochs through `last`, signed by `signer`. Another `offset_ms` gives another history.
+pub(super) fn extend(
+    store: &mut Store,
+    mut state: State,
+    last: u64,
+    signer: &SigningKey,
+    offset_ms: u64,
+) -> State {
+    let manifest = manifest();
+    for epoch in (state.next_epoch().get()..=last).map(Epoch::new) {
+        let time = manifest.genesis_time + epoch.get() * manifest.epoch_ms + offset_ms;
         let executed = execute(&state, time, &[]).unwrap();
         let cut = Cut {
             subnet: manifest.subnet_id(),
@@ -178,12 +195,12 @@ fn populated_store() -> Store {
         };
         let (id, round) = (cut.id(), Round::new(0));
         let hash = vote_hash(&cut.subnet, VoteType::Precommit, epoch, round, Some(&id));
-        let signatures = vec![(sign::hotkey_of(&key()), sign::sign(&key(), &hash))];
+        let signatures = vec![(sign::hotkey_of(signer), sign::sign(signer, &hash))];
         let certificate = Certificate { epoch, round, cut: id, signatures };
         let (result, receipts) = (executed.result.clone(), executed.receipts.clone());
         let weights = executed.weights.clone();
         let next = executed.into_state(id);
-        if epoch.get() == SNAPSHOT_EPOCH {
+        if epoch.get().is_multiple_of(SNAPSHOT_EPOCH) {
             keep(store.reader().snapshots(), &next, &cut, &certificate);
         }
         let (rows, after) = (next.changed_rows(&state), Arc::new(next.clone()));
@@ -192,14 +209,14 @@ fn populated_store() -> Store {
         store.commit_epoch(epoch_commit(&commit)).unwrap();
         state = next;
     }
-    store
+    state
 }
 
-fn answer(store: &Store, request: Request) -> Response {
+pub(super) fn answer(store: &Store, request: Request) -> Response {
     stored_answer(store.reader(), proto::Request { request: Some(request) })
 }
 
-fn cut_at(store: &Store, epoch: u64) -> Cut {
+pub(super) fn cut_at(store: &Store, epoch: u64) -> Cut {
     Cut::from_bytes(&store.reader().cut(epoch).unwrap().unwrap(), limits::AGREEMENT_BYTES).unwrap()
 }
 

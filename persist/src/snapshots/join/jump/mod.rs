@@ -1,0 +1,291 @@
+//! Returns after an absence: finds a snapshot to continue from when peers have pruned the items that
+//! this node lacks (`docs/spec/snapshots.md`, section 5).
+//!
+//! ```text
+//! statuses ► offers ► cuts from the trusted one ► other peers and anchors agree ► chunks ► adopt
+//! ```
+//!
+//! [`Jumper::attempt`] only reads and verifies, so it runs beside the participant. [`adopt`] writes.
+
+mod cross_check;
+mod history;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use futures::future::join_all;
+use ganglion_consensus::certificate::Committee;
+use ganglion_consensus::ledger::State;
+use ganglion_storage::internal::begin_jump;
+use ganglion_storage::{SnapshotFiles, StoreError};
+use ganglion_types::proto::{self, request::Request, response::Response};
+use ganglion_types::{CutId, Epoch, Hotkey};
+
+use self::cross_check::CrossCheck;
+use self::history::History;
+use super::{Fetched, Joiner, Offers, PEER_TIME_LIMIT, Progress, Surroundings, ask};
+use crate::snapshots::{Checkpoint, commit_of};
+use crate::{StoreWriter, committee_of};
+
+/// Time for bootnodes and former committee members to connect before the first attempt.
+const CONNECT_TIME: Duration = Duration::from_secs(10);
+const CONNECT_POLL: Duration = Duration::from_millis(250);
+
+/// Two certified histories that both descend from the trusted cut's committee.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Conflict {
+    /// An epoch in which they differ.
+    pub epoch: Epoch,
+    /// Their cuts of that epoch.
+    pub cuts: [CutId; 2],
+}
+
+/// Why an attempt found no snapshot to continue from.
+#[derive(Debug, thiserror::Error)]
+pub enum JumpError {
+    /// No credible peer is ahead without the items of the next epoch.
+    #[error("no jump is needed")]
+    NotNeeded,
+    /// The settings allow a jump only from a checkpoint.
+    #[error("its settings require a checkpoint to skip epochs")]
+    CheckpointRequired,
+    /// No peer offers or delivers a valid snapshot of a later epoch.
+    #[error("no peer has delivered a later snapshot")]
+    NoSnapshot,
+    /// The cuts that lead to a snapshot are not available.
+    #[error("no peer has the certified cuts after {0}")]
+    NoCuts(Checkpoint),
+    /// Bootnodes or former committee members disagree, but have not proved it.
+    #[error("its bootnodes or former committee members do not confirm the cut of epoch {0}")]
+    Unconfirmed(Epoch),
+    /// Every comparable anchor of an epoch names another cut.
+    #[error("the anchors of epoch {0} contradict the cuts that its peers offer")]
+    AnchorsDiffer(Epoch),
+    /// The anchors cannot be read.
+    #[error("its anchors cannot be checked: {0}")]
+    AnchorsUnreadable(String),
+    /// Further attempts must wait for a new checkpoint.
+    #[error("epoch {} has two certified cuts", .0.epoch)]
+    Conflict(Conflict),
+    /// The file for downloaded chunks cannot be accessed.
+    #[error("{0}")]
+    Store(#[from] StoreError),
+}
+
+/// The anchors that the operator has configured.
+pub trait AnchorSource: Sync {
+    /// The last epoch and cut of each anchor that covers `epoch`, or why they cannot be read.
+    fn covering(
+        &self,
+        epoch: Epoch,
+    ) -> impl Future<Output = Result<Vec<(Epoch, CutId)>, String>> + Send;
+}
+
+/// The anchors of a node that has none.
+#[derive(Debug)]
+pub struct NoAnchors;
+
+impl AnchorSource for NoAnchors {
+    async fn covering(&self, _: Epoch) -> Result<Vec<(Epoch, CutId)>, String> {
+        Ok(Vec::new())
+    }
+}
+
+/// A snapshot that the node may continue from.
+#[derive(Debug)]
+pub struct Jump {
+    /// The verified snapshot.
+    pub fetched: Fetched,
+    /// The cut from which it was verified.
+    pub trusted: Checkpoint,
+    /// The number of bootnodes and former committee members that have its cut.
+    pub confirmations: usize,
+}
+
+/// One attempt to find a snapshot.
+#[derive(Debug)]
+pub struct Jumper<'a, S, A> {
+    /// Access to peers and time.
+    pub world: &'a S,
+    /// The configured anchors.
+    pub anchors: &'a A,
+    /// The snapshot directory, in which downloaded chunks are stored.
+    pub files: SnapshotFiles,
+    /// The node's state.
+    pub state: &'a State,
+    /// The node's hotkey.
+    pub me: Hotkey,
+    /// The hotkeys of the configured bootnodes.
+    pub bootnodes: &'a BTreeSet<Hotkey>,
+    /// The configured checkpoint. It applies if it is later than the node's last cut.
+    pub checkpoint: Option<Checkpoint>,
+    /// Whether the node may jump only from a checkpoint.
+    pub requires_checkpoint: bool,
+    /// The number of attempts that have just failed. Each doubles the time for a download.
+    pub failures: u32,
+}
+
+/// The last epoch of each peer that is ahead of this node.
+type Ahead = BTreeMap<Hotkey, Epoch>;
+
+impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
+    /// Downloads a later snapshot whose cut is verified and not contradicted.
+    ///
+    /// # Errors
+    /// See [`JumpError`]. Except after a conflict, a later attempt may succeed.
+    pub async fn attempt(&self) -> Result<Jump, JumpError> {
+        let former = committee_of(self.state).ok_or(JumpError::NotNeeded)?;
+        let members = former.members().iter().map(|member| member.hotkey);
+        let mut known: BTreeSet<Hotkey> = members.chain(self.bootnodes.iter().copied()).collect();
+        known.remove(&self.me);
+        self.wait_for(&known).await;
+        let statuses = self.statuses().await;
+        let own = self.state.epoch().get();
+        let has_pruned = |status: &proto::Status| status.epoch > own && status.oldest > own + 1;
+        if !statuses.values().any(has_pruned) {
+            return Err(JumpError::NotNeeded);
+        }
+        let ahead = statuses.iter().filter(|(_, status)| status.epoch > own);
+        let ahead: Ahead = ahead.map(|(peer, status)| (*peer, Epoch::new(status.epoch))).collect();
+        // In a halted subnet, a stranger's unproven claim must not alarm every operator.
+        let level = statuses.iter().filter(|(_, status)| status.epoch == own).map(|(peer, _)| peer);
+        let is_credible = !former.exceeds_third(former.stake_of_all(level))
+            || known.iter().any(|peer| ahead.contains_key(peer));
+        match self.find(&former, &known, &ahead).await {
+            Err(JumpError::CheckpointRequired | JumpError::NoSnapshot | JumpError::NoCuts(_))
+                if !is_credible =>
+            {
+                Err(JumpError::NotNeeded)
+            }
+            found => found,
+        }
+    }
+
+    async fn wait_for(&self, peers: &BTreeSet<Hotkey>) {
+        let end = self.world.elapsed() + CONNECT_TIME;
+        while self.world.elapsed() < end && !peers.is_subset(&self.world.connected()) {
+            self.world.sleep(CONNECT_POLL).await;
+        }
+    }
+
+    async fn statuses(&self) -> BTreeMap<Hotkey, proto::Status> {
+        let status = |peer| async move {
+            match ask(self.world, peer, Request::Status(proto::StatusRequest::default())).await {
+                Ok(Response::Status(status)) => Some((peer, status)),
+                _ => None,
+            }
+        };
+        let answers = join_all(self.world.connected().into_iter().map(status)).await;
+        answers.into_iter().flatten().collect()
+    }
+
+    /// The history that consists of the trusted cut.
+    async fn trusted(&self, former: &Committee, peers: &[Hotkey]) -> Result<History, JumpError> {
+        match self.checkpoint {
+            Some(checkpoint @ Checkpoint::Cut(epoch, id)) if epoch > self.state.epoch() => {
+                let subnet = *self.state.subnet();
+                let found = History::from_checkpoint(self.world, peers, subnet, epoch, id).await;
+                found.ok_or(JumpError::NoCuts(checkpoint))
+            }
+            _ if self.requires_checkpoint => Err(JumpError::CheckpointRequired),
+            _ => Ok(History::from_state(self.state, former.clone())),
+        }
+    }
+
+    async fn find(
+        &self,
+        former: &Committee,
+        known: &BTreeSet<Hotkey>,
+        ahead: &Ahead,
+    ) -> Result<Jump, JumpError> {
+        let (world, mut verifying) = (self.world, Duration::ZERO);
+        let mut peers: Vec<Hotkey> = ahead.keys().copied().collect();
+        peers.sort_by_key(|peer| (!self.bootnodes.contains(peer), !known.contains(peer)));
+        let start = self.trusted(former, &peers).await?;
+        let (files, manifest, trusted) = (self.files.clone(), self.state.manifest(), start.head());
+        let joiner = Joiner { world, files, manifest, checkpoint: trusted };
+        let time_limit = PEER_TIME_LIMIT * (1 << self.failures.min(6));
+        let mut offers = all_offers(&joiner, &peers, time_limit).await;
+        let mut headers = offers.headers(self.files.partial()?);
+        headers.retain(|header| header.epoch > self.state.epoch());
+        let mut history = start.clone().keeping(offers.epochs());
+        let (mut progress, mut failure) = (Progress::default(), JumpError::NoSnapshot);
+        for header in headers {
+            let offering = offers.of(&header);
+            if offering.is_empty() {
+                continue;
+            }
+            let began = world.elapsed();
+            history.follow(world, &peers, header.epoch, Some(&mut progress)).await?;
+            verifying += world.elapsed() - began;
+            history.bridge(world, &offering, header.epoch).await;
+            let Some(certified) = history.certified(header.epoch).cloned() else {
+                if matches!(failure, JumpError::NoSnapshot) {
+                    failure = JumpError::NoCuts(history.head());
+                }
+                continue;
+            };
+            let check = CrossCheck {
+                world,
+                start: &start,
+                is_from_checkpoint: trusted.epoch() > self.state.epoch(),
+                former,
+                bootnodes: self.bootnodes,
+                peers: &peers,
+                epoch: header.epoch,
+                time_limit: PEER_TIME_LIMIT + verifying * 2,
+            };
+            let confirmations = match check.with_peers(&history, ahead).await {
+                // They may have only the cut of another offer.
+                Err(error @ JumpError::Unconfirmed(_)) => {
+                    failure = error;
+                    continue;
+                }
+                checked => checked?,
+            };
+            check.with_anchors(&mut history, self.anchors).await?;
+            let fetched = joiner.download(&header, certified, &mut offers, &mut progress).await?;
+            if let Some(fetched) = fetched {
+                self.files.forget_partial()?;
+                return Ok(Jump { fetched, trusted, confirmations });
+            }
+        }
+        Err(failure)
+    }
+}
+
+/// Waits for every peer's offers, so that a fast peer cannot keep out the others'.
+async fn all_offers(
+    joiner: &Joiner<'_, impl Surroundings>,
+    peers: &[Hotkey],
+    chunks_time_limit: Duration,
+) -> Offers {
+    let request = || Request::Snapshots(proto::SnapshotsRequest {});
+    let answers = join_all(peers.iter().map(|peer| ask(joiner.world, *peer, request()))).await;
+    let mut offers = Offers { chunks_time_limit, ..Offers::default() };
+    for (peer, answer) in peers.iter().zip(answers) {
+        joiner.record_offers(&mut offers, *peer, answer);
+    }
+    offers
+}
+
+/// Durably commits a store to a snapshot. The participant must have stopped, and
+/// [`recover`](crate::restart::recover) completes the jump. Returns `false` and changes nothing if
+/// the store has reached that epoch, is frozen by a fork or is retired.
+///
+/// # Errors
+/// Returns any error from the store.
+pub fn adopt(writer: &mut StoreWriter, fetched: &Fetched) -> Result<bool, StoreError> {
+    let ((loaded, parts), store) = (fetched, &mut writer.store);
+    let epoch = loaded.cut.epoch.get();
+    let is_reached = store.reader().certified().is_some_and(|(_, last)| last >= epoch);
+    let is_retired = store.mute_through() == Some(u64::MAX);
+    if is_reached || is_retired || !store.forks()?.is_empty() {
+        return Ok(false);
+    }
+    store.reader().snapshots().write(epoch, parts)?;
+    begin_jump(store, epoch, commit_of(loaded).bundle)?;
+    Ok(true)
+}
