@@ -8,6 +8,8 @@
 pub mod address;
 pub mod home;
 pub mod intended_role;
+#[doc(hidden)]
+pub mod internal;
 pub mod invitation;
 pub mod keys;
 pub mod manifest;

@@ -6,6 +6,7 @@ use std::ops::RangeInclusive;
 use ganglion_consensus::ledger::{EpochResult, ResultHeader, ResultRow, State};
 use ganglion_persist::StoredResult;
 use ganglion_storage::Reader;
+use ganglion_storage::internal::runs;
 use ganglion_types::{
     Body, Canonical, Certificate, Coldkey, Cut, CutId, Epoch, EpochBundle, Hotkey, Uid, Weights,
 };
@@ -38,7 +39,7 @@ impl Decided {
 pub(super) fn not_kept(epoch: Epoch) -> ApiError {
     ApiError::gone(format!(
         "the result of epoch {epoch} is no longer kept by this node, or is older than the \
-         snapshot from which it joined"
+         snapshot from which it joined or continued"
     ))
 }
 
@@ -169,10 +170,33 @@ fn checked_row(epoch: Epoch, bytes: &[u8]) -> Result<ResultRow, ApiError> {
     ResultRow::from_bytes(bytes).ok_or_else(|| corrupt(epoch))
 }
 
+/// The runs of consecutive epochs up to `last` whose results are stored, oldest first. There are
+/// several if the node has jumped to a snapshot.
+pub(super) fn result_runs(
+    reader: &Reader,
+    last: Epoch,
+) -> Result<Vec<RangeInclusive<u64>>, ApiError> {
+    let is_stored = |epoch| Ok(StoredResult::read_header(reader, Epoch::new(epoch))?.is_some());
+    let begun = runs(reader).into_iter().filter(|run| *run.start() <= last.get());
+    let (mut found, mut from) = (Vec::new(), 1);
+    for end in begun.map(|run| last.get().min(*run.end())) {
+        let first = first_stored(from, end + 1, is_stored)?;
+        found.extend((first <= end).then_some(first..=end));
+        from = end + 1;
+    }
+    Ok(found)
+}
+
 /// The oldest epoch whose result is stored; one after `last` if there is none.
 pub(super) fn first_result(reader: &Reader, last: Epoch) -> Result<u64, ApiError> {
-    let is_stored = |epoch| Ok(StoredResult::read_header(reader, Epoch::new(epoch))?.is_some());
-    first_stored(1, last.next().get(), is_stored)
+    Ok(result_runs(reader, last)?.first().map_or(last.next().get(), |run| *run.start()))
+}
+
+/// The oldest epoch from which every result through `last` is stored; one after `last` if that
+/// epoch has none.
+pub(super) fn unbroken_from(reader: &Reader, last: Epoch) -> Result<u64, ApiError> {
+    let run = result_runs(reader, last)?.pop().filter(|run| *run.end() == last.get());
+    Ok(run.map_or(last.next().get(), |run| *run.start()))
 }
 
 /// The first epoch from `from` on that is held, if the last one is. A node that joined by a snapshot, or was repaired from

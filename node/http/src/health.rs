@@ -223,9 +223,8 @@ pub fn stranded_text(stranded: &Stranded) -> String {
     let Stranded { next, oldest } = stranded;
     format!(
         "no connected peer has the items of epoch {next} any more; the oldest available is \
-         epoch {oldest}. Connect to an archive node (`ganglion peers` shows which are), or join \
-         from a snapshot with a new data directory and --checkpoint EPOCH:CUTID; there the key \
-         signs only after you import its slashing-protection data (`ganglion keys history --help`)"
+         epoch {oldest}. The node continues from a snapshot by itself, unless a notice says \
+         otherwise. Connect to an archive node (`ganglion peers` shows which are) to skip nothing"
     )
 }
 

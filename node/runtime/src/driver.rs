@@ -19,6 +19,7 @@ use ganglion_types::{Hotkey, ItemId, proto};
 use tokio::sync::oneshot;
 
 use crate::host::NodeHost;
+use crate::returning::PendingJump;
 use crate::signatures::CheckedEpochs;
 
 pub use ganglion_services::clock::Clock;
@@ -34,6 +35,7 @@ const IDLE: Duration = Duration::from_secs(1);
 pub struct Driver {
     mailbox: SyncSender<DriverMessage>,
     pub(crate) checked: Arc<CheckedEpochs>,
+    pub(crate) pending_jump: PendingJump,
 }
 
 /// A message to the driver thread.
@@ -101,7 +103,7 @@ impl Driver {
     #[must_use]
     pub fn channel() -> (Self, Receiver<DriverMessage>) {
         let (mailbox, receiver) = sync_channel(MAILBOX);
-        (Self { mailbox, checked: Arc::default() }, receiver)
+        (Self { mailbox, checked: Arc::default(), pending_jump: PendingJump::default() }, receiver)
     }
 
     /// Sends an input to the driver. If the mailbox is full, the input is dropped and counted in a

@@ -172,8 +172,8 @@ impl NodeHost {
         &self.view
     }
 
-    pub(crate) const fn keep_history(&mut self, epochs: Option<u64>) {
-        self.writer.keep_history(epochs);
+    pub(crate) const fn writer(&mut self) -> &mut StoreWriter {
+        &mut self.writer
     }
 
     /// Queues an input that the driver handles before the next mailbox message.

@@ -11,11 +11,14 @@ mod calls;
 pub mod driver;
 pub mod host;
 mod hosting;
+#[doc(hidden)]
+pub mod internal;
 pub mod jobs;
 pub mod manifests;
 pub mod node;
 pub mod package;
 mod receipts;
+mod returning;
 pub mod sandbox;
 mod scores;
 mod signatures;

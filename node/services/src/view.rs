@@ -70,7 +70,7 @@ pub struct Snapshot {
     pub scores: BTreeMap<Hotkey, ScoreView>,
     /// Why the disk takes no writes, while it does not.
     pub storage: Option<String>,
-    /// How often that began. After each the participant is taken up anew.
+    /// How often the participant was stopped for that, or for a jump to a snapshot.
     pub suspensions: u32,
     /// Why the node stopped, if it did.
     pub halted: Option<String>,

@@ -51,6 +51,7 @@ mod relaunch;
 mod release;
 mod resuming;
 mod retention;
+mod returning;
 mod run;
 mod saved_files;
 mod score_reasons;

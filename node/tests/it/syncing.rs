@@ -67,7 +67,7 @@ fn what_a_node_no_longer_has_an_archive_or_a_snapshot_replaces() {
     assert!(few < all);
 
     let mut pruned = Node::run(&home, "h0", &short.api, &[]);
-    let follower = Node::run(&home, "h2", &newcomer.api, &[]);
+    let follower = Node::run(&home, "h2", &newcomer.api, &["--require-checkpoint"]);
     follower.until("the reason", |node| {
         node.reasons().contains("no connected peer has the items of epoch 1 any more; the oldest available is epoch 129")
     });

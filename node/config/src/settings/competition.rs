@@ -85,6 +85,10 @@ pub struct CompetitionArgs {
     /// Whether users' calls are sampled to judge miners [default: true]
     #[arg(long, value_name = "BOOL", help_heading = "Settings")]
     pub audit_calls: Option<String>,
+    /// Whether skipping epochs after a long absence needs a checkpoint [default: false]
+    #[arg(long, value_name = "BOOL", help_heading = "Settings")]
+    #[arg(num_args = 0..=1, default_missing_value = "true")]
+    require_checkpoint: Option<String>,
 }
 
 impl CompetitionArgs {
@@ -94,6 +98,7 @@ impl CompetitionArgs {
         match key {
             "package_worker" => one(&self.package_worker),
             "audit_calls" => one(&self.audit_calls),
+            "require_checkpoint" => one(&self.require_checkpoint),
             "gateway_hosts" => self.gateway_hosts.clone(),
             "runner_command" => one(&self.runner_command),
             "runner_paths" => self.runner_paths.clone(),

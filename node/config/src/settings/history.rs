@@ -1,5 +1,6 @@
-//! The setting that limits how much history a node keeps.
+//! The settings that decide how much history a node keeps, and whether it may skip some.
 
+use super::Config;
 use super::resolve::{Resolver, number};
 use super::table::{Setting, setting};
 
@@ -15,6 +16,18 @@ pub(super) const HISTORY_EPOCHS: Setting = setting!(
      directory, and all for one that had epochs before this setting existed. An archive keeps all."
 );
 
+pub(super) const REQUIRE_CHECKPOINT: Setting = setting!(
+    "require_checkpoint",
+    "GANGLION_REQUIRE_CHECKPOINT",
+    false,
+    "word",
+    "true or false",
+    "\"false\"",
+    "Whether the node needs a new `checkpoint` to continue from a snapshot after an absence so long \
+     that its peers have pruned what it missed. Otherwise it verifies a snapshot from its own last \
+     cut. With `archive`, or `history_epochs` set to all, it always needs one."
+);
+
 /// The setting `history_epochs`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum History {
@@ -27,7 +40,18 @@ pub enum History {
     Epochs(u64),
 }
 
+/// Whether a node may skip epochs only from a checkpoint.
+#[must_use]
+pub fn requires_checkpoint(config: &Config) -> bool {
+    config.require_checkpoint || config.archive || config.serving.history == History::All
+}
+
 impl Resolver<'_> {
+    pub(super) fn require_checkpoint(&mut self) -> bool {
+        let boolean = |text: &str| text.parse().map_err(|_| "must be true or false".to_owned());
+        self.one(&REQUIRE_CHECKPOINT, boolean).unwrap_or_default()
+    }
+
     pub(super) fn history(&mut self) -> History {
         let parse = |text: &str| match text {
             "auto" => Ok(History::Auto),

@@ -4,9 +4,10 @@
 //! [`Config::shown`] records each value's source for `ganglion config show`.
 
 mod anchor;
+pub(crate) mod bootnodes;
 mod competition;
 mod explorer;
-mod history;
+pub(crate) mod history;
 mod package;
 mod reach;
 mod redact;
@@ -179,6 +180,7 @@ pub struct Config {
     package_worker: Option<Role>,
     gateway_hosts: Vec<String>,
     audit_calls: bool,
+    require_checkpoint: bool,
     home: PathBuf,
     shown: Vec<Shown>,
 }

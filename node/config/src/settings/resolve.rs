@@ -75,7 +75,7 @@ pub fn resolve_with(
     let mut worker = worker.map(|worker| r.worker_or_url(worker, &mut serving.worker_url));
     let package_worker = r.package_worker(&mut worker, &mut serving.worker_url);
     let (gateway_hosts, audit_calls) = r.gateway();
-    let competition = r.competition();
+    let (competition, require_checkpoint) = (r.competition(), r.require_checkpoint());
     let max_connections = r.one(&MAX_CONNECTIONS, |text| number(text, 4, 4_096));
     let metrics_uids = r.one(&METRICS_UIDS, |text| number(text, 0, 4_096));
     let checkpoint =
@@ -120,6 +120,7 @@ pub fn resolve_with(
         package_worker,
         gateway_hosts,
         audit_calls,
+        require_checkpoint,
         home: home.path().to_owned(),
         shown,
     })

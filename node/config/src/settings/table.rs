@@ -212,8 +212,8 @@ pub(super) const CHECKPOINT: Setting = setting!(
     "a cut that you trust",
     "",
     "Trusted cut for joining from the peers' latest snapshot instead of syncing every epoch. \
-     Used only until the node has certified an epoch. Get it from a trusted source; it should \
-     be younger than half the unbonding period."
+     A node that has epochs uses it only if it is later than those and peers have pruned the next. \
+     Get it from a trusted source; it should be younger than half the unbonding period."
 );
 pub(super) const ARCHIVE: Setting = setting!(
     "archive",
@@ -395,7 +395,7 @@ pub(super) const ANCHOR_DAILY_BUDGET: Setting = setting!(
 );
 
 /// Every setting, in the order of the file.
-pub const SETTINGS: [Setting; 59] = [
+pub const SETTINGS: [Setting; 60] = [
     MANIFEST,
     HOTKEY,
     PASSWORD_FILE,
@@ -436,6 +436,7 @@ pub const SETTINGS: [Setting; 59] = [
     MAX_CONNECTIONS,
     METRICS_UIDS,
     CHECKPOINT,
+    history::REQUIRE_CHECKPOINT,
     ARCHIVE,
     history::HISTORY_EPOCHS,
     SNAPSHOT_EVERY,

@@ -19,7 +19,7 @@ use utoipa::IntoParams;
 use super::accounts::coldkey_of;
 use super::outcomes::outcome_of;
 use crate::epochs::{
-    cut_time, decode, first_result, header, not_kept, result_rows, rows_of_coldkey,
+    cut_time, decode, header, not_kept, result_rows, result_runs, rows_of_coldkey, unbroken_from,
 };
 use crate::submissions::operation_of;
 use crate::{ApiError, Shared};
@@ -55,7 +55,7 @@ fn measure(reader: &Reader, state: &Ledger, coldkey: Coldkey) -> Result<Earnings
     sources.extend((state.manifest().owner == Some(coldkey)).then_some((None, Epoch::GENESIS)));
     let last = state.epoch().get();
     let count = (ROWS_MAX / sources.len().max(1) as u64).clamp(1, EARNINGS_EPOCHS_MAX);
-    let first = first_result(reader, state.epoch())?.max(last.saturating_sub(count - 1));
+    let first = unbroken_from(reader, state.epoch())?.max(last.saturating_sub(count - 1));
     let uids = sources.iter().filter_map(|(uid, _)| uid.map(|uid| uid.get())).collect();
     let rows = result_rows(reader, first..=last, &uids)?;
     let mut earnings = Earnings::default();
@@ -128,13 +128,16 @@ fn read_page(
     let mut page = AccountHistory::default();
     page.to = to.unwrap_or(u64::MAX).min(last.get());
     page.from = page.to + 1;
-    page.results_from = first_result(reader, last)?;
+    let runs = result_runs(reader, last)?;
+    page.results_from = runs.first().map_or(last.next().get(), |run| *run.start());
+    // A page never spans epochs that the node skipped, which would read as unpaid.
+    let run = runs.iter().find(|run| run.contains(&page.to));
     page.operations_from = reader.complete_from().unwrap_or(1).max(page.results_from);
-    if to.is_some() && (1..page.results_from).contains(&page.to) {
+    if to.is_some() && page.to > 0 && run.is_none() {
         return Err(not_kept(Epoch::new(page.to)));
     }
     let count = (ROWS_MAX / u64::from(now.state.uid_count()).max(1)).clamp(1, EPOCHS_MAX);
-    let first = page.results_from.max(page.to.saturating_sub(count - 1));
+    let first = run.map_or(page.from, |run| *run.start()).max(page.to.saturating_sub(count - 1));
     let mut item_bytes = 0;
     for epoch in (first..=page.to).rev().map(Epoch::new) {
         page.payments.extend(payment(reader, &now.state, epoch, coldkey)?);
@@ -150,7 +153,8 @@ fn read_page(
             break;
         }
     }
-    page.next = (page.from > page.results_from).then(|| page.from - 1);
+    let earlier = runs.iter().rfind(|run| *run.start() < page.from);
+    page.next = earlier.map(|run| (page.from - 1).min(*run.end()));
     Ok(page)
 }
 

@@ -13,12 +13,13 @@ use ganglion_api::types::{
 use ganglion_consensus::ledger::{EpochResult, ResultRow as LedgerRow, State as Ledger};
 use ganglion_services::view::Snapshot;
 use ganglion_storage::Reader;
+use ganglion_storage::internal::gaps;
 use ganglion_types::{Body, Epoch, Item, Uid};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
 use super::outcomes::outcome_of;
-use crate::epochs::{CountedRow, Decided, bundle, counted_rows, first_result, load, load_summary};
+use crate::epochs::{CountedRow, Decided, bundle, counted_rows, load, load_summary, result_runs};
 use crate::{ApiError, App, Shared, committees};
 
 const LIMIT_MAX: u64 = 100;
@@ -61,8 +62,9 @@ pub(crate) async fn list(
         let reader = app.reader()?;
         let epochs: Vec<u64> = match page.from {
             Some(from) => {
-                let first = first_result(&reader, now.state.epoch())?.max(from);
-                let epochs = (from == 0).then_some(0).into_iter().chain(first..=last);
+                let runs = result_runs(&reader, now.state.epoch())?.into_iter();
+                let stored = runs.flat_map(|run| from.max(*run.start())..=*run.end());
+                let epochs = (from == 0).then_some(0).into_iter().chain(stored);
                 epochs.take(usize::try_from(limit).unwrap_or(0)).collect()
             }
             None => (last.saturating_sub(limit - 1)..=last).rev().collect(),
@@ -166,6 +168,14 @@ impl CompleteEpoch {
 pub(crate) fn decided(reader: &Reader, state: &Ledger, epoch: Epoch) -> Result<Decided, ApiError> {
     load(reader, state, epoch)?.ok_or_else(|| {
         let last = state.epoch();
+        if let Some(gap) = gaps(reader).iter().find(|gap| gap.contains(&epoch.get())) {
+            return ApiError::gone(format!(
+                "epoch {epoch} is not available on this node; it was away for epochs {} to {}, \
+                 and continued from a snapshot",
+                gap.start(),
+                gap.end()
+            ));
+        }
         let cause = match epoch < last {
             true => "it joined from a later snapshot".into(),
             false => format!("its latest epoch is {last}"),

@@ -12,7 +12,9 @@ use ganglion_types::{Manifest, SubnetId};
 use tokio::task::JoinHandle;
 
 use crate::bridge::Server;
+use crate::driver::Driver;
 use crate::package::Packages;
+use crate::returning::Returning;
 use crate::submissions::Submissions;
 
 /// Log target, which operators name in `log_level`.
@@ -25,6 +27,7 @@ pub(super) struct BackgroundTasks {
     registry_watcher: Option<RegistryWatcher>,
     submissions: Option<Submissions>,
     packages: Option<Packages>,
+    returning: Returning,
 }
 
 impl BackgroundTasks {
@@ -34,6 +37,7 @@ impl BackgroundTasks {
         manifest: &Manifest,
         hotkey: &KeyPair,
         network: &p2p::Handle,
+        driver: &Driver,
         server: &mut Server,
         context: &mut http::Context,
     ) -> Self {
@@ -51,6 +55,7 @@ impl BackgroundTasks {
             registry_watcher,
             submissions: server.workers.submissions().cloned(),
             packages: server.workers.packages().cloned(),
+            returning: Returning::new(config, context, network, driver),
         }
     }
 
@@ -61,6 +66,7 @@ impl BackgroundTasks {
             self.registry_watcher.map(|task| tokio::spawn(task.run())),
             self.packages.map(|task| tokio::spawn(task.follow_ledger())),
             self.submissions.map(|task| tokio::spawn(task.follow_ledger())),
+            Some(tokio::spawn(self.returning.run())),
         ];
         handles.into_iter().flatten().collect()
     }

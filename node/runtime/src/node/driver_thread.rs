@@ -9,6 +9,9 @@
 //!        signs nothing, reads are answered                             store closed, files rewritten
 //! ```
 //! Any other failure stops the node: see `docs/spec/storage.md`, section 7.
+//!
+//! A [jump](crate::returning) to a snapshot takes the same way, without the suspension: reopening
+//! completes it, as it would after a crash.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -16,11 +19,12 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
 use ganglion_p2p as p2p;
+use ganglion_persist::internal::{Jump, adopt};
 use ganglion_persist::restart::{self, RestartError, Who};
 use ganglion_services::metrics;
 use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::view::View;
-use ganglion_storage::{OpenError, Repair, Store};
+use ganglion_storage::{OpenError, Repair, Store, StoreError};
 use ganglion_subnet::runner::Stopped;
 use ganglion_subnet::{Input, Participant};
 use ganglion_types::{Hotkey, Manifest, SubnetId, proto};
@@ -31,6 +35,7 @@ use super::{
 };
 use crate::driver::{self, DriverMessage};
 use crate::host::{NodeHost, Parts, Rest};
+use crate::returning::{self, PendingJump};
 use crate::signatures::CheckedEpochs;
 
 /// Log target, which operators name in `log_level`.
@@ -53,6 +58,7 @@ pub(super) struct DriverThread {
     pub(super) reader: SharedReader,
     pub(super) mailbox: Receiver<DriverMessage>,
     pub(super) checked: Arc<CheckedEpochs>,
+    pub(super) pending_jump: PendingJump,
     pub(super) history_epochs: Option<u64>,
 }
 
@@ -92,18 +98,28 @@ impl DriverThread {
         let (mut participant, mut host) = (participant, host);
         loop {
             participant.use_signature_cache(Arc::clone(&self.checked) as _);
-            host.keep_history(self.history_epochs);
+            host.writer().keep_history(self.history_epochs);
             let clock = host.clock();
-            let (ended, result) = driver::run(participant, host, &self.mailbox, clock);
-            let reason = match &result {
-                Err(Stopped::Store(error)) if error.is_full() => error.to_string(),
+            let (mut ended, mut result) = driver::run(participant, host, &self.mailbox, clock);
+            if result.is_ok() {
+                let Some(jump) = self.pending_jump.take() else { return Ok(()) };
+                result = self.jump(&mut ended, &jump).map_err(Stopped::Store);
+            }
+            let suspension = match &result {
+                Ok(()) => None,
+                Err(Stopped::Store(error)) if error.is_full() => Some(error.to_string()),
                 _ => return stopped(result, ended.view()),
             };
             let mut rest = ended.into_rest();
-            suspend(&rest, &reason);
-            let mut reading = self.open_to_read(&rest.view);
+            let mut must_wait = suspension.is_some();
+            let mut reading = suspension.and_then(|reason| {
+                suspend(&rest, &reason);
+                self.open_to_read(&rest.view)
+            });
             (participant, host) = loop {
-                if let Waited::Stop = self.wait(&rest) {
+                if std::mem::replace(&mut must_wait, true)
+                    && let Waited::Stop = self.wait(&rest)
+                {
                     return Ok(());
                 }
                 drop(reading.take());
@@ -118,12 +134,33 @@ impl DriverThread {
                         // If readers still lock the old store, admit no new ones, or the lock might
                         // never be released.
                         if !matches!(error, NodeError::Open(OpenError::Locked { .. })) {
+                            if rest.view.read(|view| view.storage.is_none()) {
+                                suspend(&rest, &error.to_string());
+                            }
                             reading = self.open_to_read(&rest.view);
                         }
                     }
                 }
             };
         }
+    }
+
+    /// Commits the store to a snapshot, and forgets what the view shows of earlier epochs.
+    fn jump(&self, host: &mut NodeHost, jump: &Jump) -> Result<(), StoreError> {
+        self.reader.close();
+        host.view().update(|view| {
+            // Results of the former participant's jobs must not reach the next.
+            view.suspensions = view.suspensions.saturating_add(1);
+            (view.signing, view.signing_reason) = (false, "starting");
+            (view.deadline, view.round, view.result) = (None, None, None);
+            view.recent.clear();
+        });
+        let Jump { fetched, trusted, confirmations } = jump;
+        if adopt(host.writer(), fetched)? {
+            let (epoch, cut) = (fetched.0.cut.epoch, fetched.0.cut.id());
+            tracing::info!(target: returning::LOG, %epoch, %cut, %trusted, confirmations, "continuing from a snapshot");
+        }
+        Ok(())
     }
 
     /// Reopens the store for reading. After a failed write, sled refuses any read that would
@@ -160,6 +197,8 @@ impl DriverThread {
         loop {
             rest.view.turn();
             match self.mailbox.recv_timeout(Duration::from_millis(200)) {
+                // The snapshot is searched for again once the node has resumed.
+                Ok(DriverMessage::Stop) if self.pending_jump.take().is_some() => {}
                 Ok(DriverMessage::Stop) | Err(RecvTimeoutError::Disconnected) => {
                     return Waited::Stop;
                 }
@@ -210,11 +249,13 @@ impl DriverThread {
         };
         let reader = store.reader().clone();
         show_forks(&rest.view, forks);
+        let was_suspended = rest.view.read(|view| view.storage.is_some());
+        // First the reader, for the tasks that a new epoch wakes.
+        self.reader.open(reader);
         rest.view.update(|view| {
             view.state = Arc::new(state);
-            view.storage = None;
+            (view.storage, view.stranded, view.behind, view.following) = (None, None, None, None);
         });
-        self.reader.open(reader);
         metrics::suspended(false);
         // Wait for a fresh peer list. The current one may omit a peer whose connect event was
         // dropped during the suspension.
@@ -225,7 +266,9 @@ impl DriverThread {
         for peer in connected {
             host.push(Input::Connected(peer.hotkey));
         }
-        tracing::info!(target: LOG, "the disk is writable again and the store is open: resuming");
+        if was_suspended {
+            tracing::info!(target: LOG, "the disk is writable again and the store is open: resuming");
+        }
         Ok(Reopened::Resumed { participant: Box::new(participant), host: Box::new(host) })
     }
 }
@@ -314,6 +357,7 @@ mod tests {
         let (dir, identity) = (dir.path().to_owned(), parts::identity(&hotkey, Behaviour::Honest));
         let (_driver, mailbox) = crate::driver::Driver::channel();
         let thread = DriverThread {
+            pending_jump: PendingJump::default(),
             dir,
             manifest,
             me,

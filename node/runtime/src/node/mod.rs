@@ -284,6 +284,7 @@ async fn assemble(
         reader: reader.clone(),
         mailbox,
         checked: Arc::clone(&driver.checked),
+        pending_jump: driver.pending_jump.clone(),
         history_epochs,
     };
 
@@ -291,8 +292,15 @@ async fn assemble(
     let calls = Calls::new(&config, &server, &network)?;
     let mut context = parts::context(&config, &server, &calls, reader, &driver, &network, exporter);
     context.token = Some(token);
-    let background =
-        BackgroundTasks::new(&config, &manifest, &hotkey, &network, &mut server, &mut context);
+    let background = BackgroundTasks::new(
+        &config,
+        &manifest,
+        &hotkey,
+        &network,
+        &driver,
+        &mut server,
+        &mut context,
+    );
     context.anchors.iter().for_each(|anchors| anchors.keep_entries(history_epochs));
     connected.into_iter().for_each(|peer| driver.input(Input::Connected(peer)));
     tracing::info!(target: LOG, api = %listeners.api_address, hotkey = %me, %subnet, "running");
@@ -313,15 +321,10 @@ async fn assemble(
     }))
 }
 
-/// Returns the checkpoint to join from. A node with stored epochs ignores it and resumes from
-/// those.
+/// Returns the checkpoint to join from. A node with stored epochs resumes from those, and uses it
+/// only for a [jump](crate::returning).
 fn checkpoint_for(config: &Config, recovered: &Recovered) -> Option<Checkpoint> {
-    let checkpoint = config.checkpoint?;
-    if restart::is_fresh(recovered) {
-        return Some(checkpoint);
-    }
-    tracing::info!(target: LOG, %checkpoint, "ignoring the checkpoint: this node can resume from its stored epochs");
-    None
+    config.checkpoint.filter(|_| restart::is_fresh(recovered))
 }
 
 fn show_forks(view: &View, forks: Vec<KnownFork>) {

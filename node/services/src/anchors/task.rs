@@ -11,6 +11,7 @@ use ganglion_chain::outbox::{
 use ganglion_chain::{Anchor, AnchorError, Effort, Medium as _, Survey};
 use ganglion_config::settings::{AnchorBackend, AnchorConfig};
 use ganglion_storage::Reader;
+use ganglion_storage::internal::runs;
 use ganglion_types::{Epoch, Hotkey, SubnetId};
 use tokio::sync::{mpsc, watch};
 
@@ -72,7 +73,7 @@ impl Opening {
 /// The first of the epochs whose cuts are here up to the newest. The tables may lead further back than the log, which a repair
 /// cuts.
 fn first_stored(reader: &Reader) -> u64 {
-    let mut first = reader.certified().map_or(1, |(first, _)| first);
+    let mut first = runs(reader).last().map_or(1, |run| *run.start());
     while first > 1 && matches!(reader.cut(first - 1), Ok(Some(_))) {
         first -= 1;
     }
@@ -119,6 +120,8 @@ pub struct Task {
     survey_at: Instant,
     budget: Option<Budget>,
     settled: Settled,
+    /// The first epoch after the certificate log's last gap, as last seen.
+    run_start: Option<u64>,
 }
 
 impl Task {
@@ -145,6 +148,7 @@ impl Task {
             survey_at: began,
             budget,
             settled: anchors.settled.clone(),
+            run_start: None,
         }
     }
 
@@ -213,6 +217,9 @@ impl Task {
 
     fn step(&mut self, input: Input) -> Result<Next, OutboxError> {
         let now = self.now();
+        if matches!(input, Input::Certified { .. }) {
+            tokio::task::block_in_place(|| self.leave_out_skipped())?;
+        }
         let (notices, next) = tokio::task::block_in_place(|| self.outbox.step(now, input))?;
         if let Next::Sleep(until) = next {
             self.wake = until;
@@ -228,6 +235,18 @@ impl Task {
             (board.budget_left, board.rate_limited) = (left, self.anchor.is_rate_limited());
         });
         Ok(next)
+    }
+
+    /// After a jump to a snapshot, continues there: the node has no cuts to anchor before it.
+    fn leave_out_skipped(&mut self) -> Result<(), OutboxError> {
+        let Some(reader) = self.cuts.0.reader() else { return Ok(()) };
+        let run = runs(&reader).last().map(|run| *run.start());
+        if std::mem::replace(&mut self.run_start, run) == run {
+            return Ok(());
+        }
+        let done = Epoch::new(first_stored(&reader).saturating_sub(1));
+        self.opening.done = self.opening.done.max(done);
+        self.outbox.leave_out(done).map(drop)
     }
 
     async fn perform(&mut self, request: Request) -> Result<Reply, OutboxError> {

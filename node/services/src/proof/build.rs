@@ -6,6 +6,7 @@ use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use ganglion_consensus::proof::{members_of, row_owner};
 use ganglion_persist::snapshots::read_committee;
 use ganglion_persist::{StoredResult, committee_of};
+use ganglion_storage::internal::runs;
 use ganglion_storage::{Reader, StoreError};
 use ganglion_types::proof::LINKS_MAX;
 use ganglion_types::{
@@ -32,7 +33,7 @@ pub enum BuildError {
     },
     /// Before the first epoch here.
     #[error(
-        "the cut of epoch {from} is not stored: this node started from a snapshot of epoch {first}"
+        "the cuts from epoch {from} on are not all stored: this node started from a snapshot of epoch {first}"
     )]
     TooEarly {
         /// The checkpoint.
@@ -140,7 +141,9 @@ pub fn build(
     if epoch > last || from > epoch || epoch == Epoch::GENESIS {
         return Err(BuildError::NotHere { epoch, first: from, last });
     }
-    let first = reader.certified().map_or(1, |(first, _)| first);
+    // A proof needs every cut from the checkpoint on, so it cannot span a gap.
+    let run = runs(reader).into_iter().find(|run| epoch.get() <= *run.end());
+    let first = run.map_or(1, |run| *run.start());
     if first > 1 && from.get() < first {
         return Err(BuildError::TooEarly { from, first: Epoch::new(first) });
     }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use ganglion_consensus::certificate::verify_certificate;
 use ganglion_consensus::proof::committee_of;
 use ganglion_storage::Reader;
+use ganglion_storage::internal::runs;
 use ganglion_types::{Cut, Epoch, EpochProof, Fork, Manifest};
 
 use super::BuildError;
@@ -63,10 +64,12 @@ pub fn fork(
     let last = Epoch::new(reader.applied().map_err(BuildError::from)?.unwrap_or(0));
     let first = Epoch::new(reader.certified().map_or(1, |(first, _)| first));
     let mut committees = Committees { reader, manifest, replay: None };
+    let runs = runs(reader);
     let (mut compared, mut other) = (false, None);
     for link in &proof.links {
         let epoch = link.cut.epoch;
-        if epoch < first || epoch > last || link.cut.subnet != subnet {
+        let is_stored = runs.iter().any(|run| run.contains(&epoch.get()));
+        if !is_stored || epoch > last || link.cut.subnet != subnet {
             continue;
         }
         compared = true;
@@ -80,8 +83,8 @@ pub fn fork(
             continue;
         };
         let before = epoch.get().saturating_sub(1);
-        let before: Cut =
-            stored(Epoch::new(before), reader.cut(before).map_err(BuildError::from)?)?;
+        let Some(bytes) = reader.cut(before).map_err(BuildError::from)? else { continue };
+        let before: Cut = stored(Epoch::new(before), Some(bytes))?;
         let members = committees.before(epoch, before.next_committee_root)?;
         let Ok(committee) = committee_of(&members) else { continue };
         if verify_certificate(certificate, &subnet, epoch, &committee).is_ok() {

@@ -183,7 +183,10 @@ fn prepare(
         return Err(Failure::input(Code::JOIN_CONFLICT, sentence)
             .with_hint("Omit the flag, and run `ganglion stake` on the coldkey's machine."));
     }
-    summary::note_subnet(manifest, invitation.checkpoint.filter(|_| is_new));
+    summary::note_subnet(
+        manifest,
+        invitation.checkpoint.filter(|new| is_new || config.checkpoint != Some(*new)),
+    );
     let hotkey = keys::hotkey(&config, is_new)?;
     nodes::require_unused(others, manifest, &hotkey.hotkey())?;
     let is_listed = manifest.participants.iter().any(|one| one.hotkey == hotkey.hotkey());

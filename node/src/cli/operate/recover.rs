@@ -7,6 +7,8 @@ use std::sync::Arc;
 use clap::Args;
 use ganglion_persist::restart::{self, RestartError};
 use ganglion_persist::verify::{damaged_results, lagging, snapshot};
+use ganglion_runtime::internal::Obstacle;
+use ganglion_storage::internal::unfinished_jump;
 use ganglion_storage::{
     Contents, Holder, Keep, OpenError, Part, Reader, Recovered, Repair, SigningStatus, Store,
     inspect, look,
@@ -157,6 +159,7 @@ fn diagnose(
     parts((config, args.dry_run), manifest, &seen, &mut diagnosis)?;
     signing(&seen, &mut diagnosis);
     forks(&seen, args, &mut diagnosis)?;
+    left_behind(config, &seen, &mut diagnosis);
     Ok(diagnosis)
 }
 
@@ -183,7 +186,9 @@ fn parts(
     match open(&config.data_dir, subnet, dry_run) {
         Ok((reader, found)) => {
             let (applied, certified) = (found.applied, found.certified.unwrap_or(0));
-            if applied.unwrap_or(0).saturating_add(1) < certified {
+            let is_jumping = unfinished_jump(&reader).map_err(NodeError::from)?.is_some()
+                && snapshot(&reader, manifest, certified).map_err(NodeError::from)?.is_ok();
+            if applied.unwrap_or(0).saturating_add(1) < certified && !is_jumping {
                 tables(diagnosis, &lagging(applied, certified));
             }
             let state = applied
@@ -348,6 +353,17 @@ fn signing(seen: &Contents, diagnosis: &mut Diagnosis) {
             "none needed: the node syncs without signing through that epoch, then resumes signing",
         ),
         Some(SigningStatus::Whole { .. }) | None => {}
+    }
+}
+
+/// Intact data is of no use to a node that cannot get the next epoch.
+fn left_behind(config: &Config, seen: &Contents, diagnosis: &mut Diagnosis) {
+    let Ok(certified) = &seen.certificates else { return };
+    let epoch = certified.map_or(0, |(_, last, _)| last);
+    if let Some(obstacle) = Obstacle::read(&config.data_dir, epoch, config.checkpoint) {
+        let what = ganglion_base::text::line(&obstacle.cause).to_string();
+        let (then, stays) = (Obstacle::REMEDY.into(), Some(Code::NEEDS_CHECKPOINT));
+        diagnosis.findings.push(Finding { what, then, stays });
     }
 }
 

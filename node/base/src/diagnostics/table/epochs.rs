@@ -8,6 +8,8 @@ area! { EPOCHS "Epochs, proofs and snapshots"
     EPOCH_PRUNED "epoch-pruned" "This node has pruned the epoch's items."
         "Query an archive node, which stores the items of every epoch: find one with `ganglion peers`, and select \
          it with --api.";
+    NEEDS_CHECKPOINT "needs-checkpoint" "Peers have pruned the epochs that this node missed, and it cannot skip them by itself."
+        "Run `ganglion join` with a fresh invitation from an operator whom you trust.";
     EPOCH_UNREADABLE "epoch-unreadable" "An epoch in the store cannot be read."
         "Compare this epoch with another node's: `ganglion epoch diff EPOCH --with API`; `ganglion recover` \
          repairs damaged data.";

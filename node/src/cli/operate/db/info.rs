@@ -1,9 +1,11 @@
 //! `ganglion db info`: summarizes a data directory without changing it.
 
 use std::fmt::Write as _;
+use std::ops::RangeInclusive;
 
 use clap::Args;
 use comfy_table::Cell;
+use ganglion_storage::internal::inspect_gaps;
 use ganglion_storage::{
     Contents, Holder, OpenError, SCHEMA, SigningStatus, certificate_log, inspect, look,
 };
@@ -36,6 +38,12 @@ struct Applied {
     trouble: Option<String>,
 }
 
+/// The certificate log's format, and the epochs that the node skipped.
+struct Log {
+    format: u32,
+    gaps: Vec<RangeInclusive<u64>>,
+}
+
 pub(super) fn run(global: &Global, args: &InfoArgs) -> Result<(), Failure> {
     let (config, manifest) = args.node.resolve(global)?;
     let subnet = manifest.subnet_id();
@@ -46,10 +54,15 @@ pub(super) fn run(global: &Global, args: &InfoArgs) -> Result<(), Failure> {
         Holder::Process(_) => ask(&config),
         Holder::Nobody => open(&config, *subnet.as_bytes()),
     };
+    // Damage is reported from `seen`.
+    let gaps = inspect_gaps(&config.data_dir, subnet.as_bytes());
+    let (format, mut gaps) = gaps.unwrap_or((certificate_log::FORMAT, Vec::new()));
+    gaps.retain(|gap| !gap.is_empty());
+    let log = Log { format, gaps };
     if global.json {
-        return output::print_json(&value(&config, &subnet.to_hex(), &seen, &applied));
+        return output::print_json(&value(&config, &subnet.to_hex(), &seen, &applied, &log));
     }
-    output::print(&text(&config, &subnet.to_hex(), &seen, &applied))
+    output::print(&text(&config, &subnet.to_hex(), &seen, &applied, &log))
 }
 
 fn open(config: &Config, subnet: [u8; 32]) -> Applied {
@@ -111,7 +124,7 @@ fn standing(seen: &Contents) -> (&'static str, String) {
     }
 }
 
-fn value(config: &Config, subnet: &str, seen: &Contents, applied: &Applied) -> Value {
+fn value(config: &Config, subnet: &str, seen: &Contents, applied: &Applied, log: &Log) -> Value {
     let (certified, log_error) = match &seen.certificates {
         Ok(range) => (*range, None),
         Err(error) => (None, Some(error.to_string())),
@@ -137,12 +150,14 @@ fn value(config: &Config, subnet: &str, seen: &Contents, applied: &Applied) -> V
         "data_dir": config.data_dir.to_string_lossy(),
         "subnet": subnet,
         "running": holder,
-        "formats": {"tables": applied.schema, "certificate_log": certificate_log::FORMAT},
+        "formats": {"tables": applied.schema, "certificate_log": log.format},
         "epochs": {
             "first": certified.map(|(first, ..)| first),
             "certified": certified.map(|(_, last, _)| last),
             "applied": applied.epoch,
             "items_from": certified.map(|(.., whole)| whole),
+            "skipped": log.gaps.iter().map(|gap| json!({"first": gap.start(), "last": gap.end()}))
+                .collect::<Vec<_>>(),
         },
         "sizes": seen.groups.iter().map(|group| json!({
             "part": group.name, "files": group.files, "bytes": group.bytes,
@@ -168,7 +183,7 @@ fn total(seen: &Contents) -> u64 {
     seen.groups.iter().fold(0, |sum, group| sum.saturating_add(group.bytes))
 }
 
-fn text(config: &Config, subnet: &str, seen: &Contents, applied: &Applied) -> String {
+fn text(config: &Config, subnet: &str, seen: &Contents, applied: &Applied, log: &Log) -> String {
     let mut text = String::new();
     let mut line = |name: &str, value: String| {
         let _ = writeln!(text, "{name:12} {value}");
@@ -183,10 +198,7 @@ fn text(config: &Config, subnet: &str, seen: &Contents, applied: &Applied) -> St
             Holder::Process(None) => "running".into(),
         },
     );
-    line(
-        "formats",
-        format!("tables {}, certificate log {}", applied.schema, certificate_log::FORMAT),
-    );
+    line("formats", format!("tables {}, certificate log {}", applied.schema, log.format));
     match &seen.certificates {
         Ok(None) => line("certified", "no epoch yet".into()),
         Ok(Some((first, last, whole))) => {
@@ -198,6 +210,9 @@ fn text(config: &Config, subnet: &str, seen: &Contents, applied: &Applied) -> St
             line("certified", format!("epochs {first} to {last}, {items}"));
         }
         Err(error) => line("certified", format!("DAMAGED: {error}")),
+    }
+    for gap in &log.gaps {
+        line("skipped", format!("epochs {} to {}, after an absence", gap.start(), gap.end()));
     }
     match (applied.epoch, &applied.trouble) {
         (_, Some(trouble)) => line("applied", format!("unknown: {trouble}")),

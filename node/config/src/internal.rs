@@ -1,0 +1,4 @@
+//! Unsupported: these items serve Ganglion's own crates and may change in any release.
+
+pub use crate::settings::bootnodes::bootnode_hotkeys;
+pub use crate::settings::history::requires_checkpoint;

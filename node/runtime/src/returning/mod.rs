@@ -1,0 +1,227 @@
+//! Brings a node back after an absence so long that its peers have pruned what it missed.
+//!
+//! The task searches for a snapshot while the participant keeps running, so that a peer's claim
+//! alone interrupts nothing. It hands a verified one to the driver thread, which stores it and
+//! restarts the participant.
+
+pub(crate) mod obstacle;
+pub(crate) mod sources;
+
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use ganglion_config::internal::{bootnode_hotkeys, requires_checkpoint};
+use ganglion_config::settings::Config;
+use ganglion_http as http;
+use ganglion_p2p as p2p;
+use ganglion_persist::internal::{Jump, JumpError, Jumper};
+use ganglion_persist::snapshots::Checkpoint;
+use ganglion_services::notices::Level;
+use ganglion_services::shared_reader::SharedReader;
+use ganglion_services::view::View;
+use ganglion_storage::internal::gaps;
+use ganglion_types::{Canonical as _, Cut, Hotkey, limits};
+use tokio::time::{Instant, sleep};
+
+use self::obstacle::Obstacle;
+use self::sources::{ConfiguredAnchors, Peers};
+use crate::driver::Driver;
+
+/// Log target, which operators name in `log_level`.
+pub(crate) const LOG: &str = "ganglion::returning";
+
+const POLL: Duration = Duration::from_secs(1);
+/// A sync counts as stalled if it is too slow for this long. Otherwise a peer that claims to have
+/// the items and withholds them could prevent the jump.
+const STALL: Duration = Duration::from_secs(30);
+/// The pause after the first failed attempt. It doubles up to `RETRY_MAX`.
+const RETRY: Duration = Duration::from_secs(2);
+const RETRY_MAX: Duration = Duration::from_secs(120);
+/// Subnet time after the adopted cut for which a notice names it.
+const NOTICE_MS: u64 = 2 * 24 * 3_600_000;
+
+/// A snapshot on its way to the driver thread. A stop message follows it, which that thread then
+/// takes as the request to jump.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct PendingJump(Arc<Mutex<Option<Jump>>>);
+
+impl PendingJump {
+    pub(crate) fn take(&self) -> Option<Jump> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).take()
+    }
+
+    fn send(&self, jump: Jump, driver: &Driver) {
+        let waiting = self.0.lock().unwrap_or_else(PoisonError::into_inner).replace(jump);
+        // A second message for one snapshot would stop the node.
+        if waiting.is_none() {
+            driver.stop();
+        }
+    }
+}
+
+/// The node's epoch at one moment, from which the speed of a sync is measured.
+#[derive(Clone, Copy)]
+struct Mark {
+    time: Instant,
+    epoch: u64,
+}
+
+impl Mark {
+    fn now(view: &View) -> Self {
+        Self { time: Instant::now(), epoch: view.state().epoch().get() }
+    }
+
+    /// Whether the node has since stored epochs at over twice the rate at which they close.
+    fn is_catching_up(self, view: &View) -> bool {
+        let state = view.state();
+        let closed = self.time.elapsed().as_millis() / u128::from(state.timing().epoch_ms.max(1));
+        u128::from(state.epoch().get().saturating_sub(self.epoch)) > 2 * (closed + 1)
+    }
+}
+
+/// The task.
+pub(crate) struct Returning {
+    dir: PathBuf,
+    bootnodes: BTreeSet<Hotkey>,
+    checkpoint: Option<Checkpoint>,
+    requires_checkpoint: bool,
+    peers: Peers,
+    anchors: ConfiguredAnchors,
+    view: View,
+    reader: SharedReader,
+    driver: Driver,
+    obstacle: Option<Obstacle>,
+}
+
+impl Returning {
+    pub(crate) fn new(
+        config: &Config,
+        context: &http::Context,
+        network: &p2p::Handle,
+        driver: &Driver,
+    ) -> Self {
+        let view = context.view.clone();
+        Self {
+            dir: config.data_dir.clone(),
+            bootnodes: bootnode_hotkeys(config),
+            checkpoint: config.checkpoint,
+            requires_checkpoint: requires_checkpoint(config),
+            peers: Peers::new(network.clone(), view.clone()),
+            anchors: ConfiguredAnchors(context.anchors.clone()),
+            view,
+            reader: context.library.clone(),
+            driver: driver.clone(),
+            obstacle: None,
+        }
+    }
+
+    /// Runs until it is aborted, which is safe at any point.
+    pub(crate) async fn run(mut self) {
+        let mut mark = Mark::now(&self.view);
+        self.report(Obstacle::read(&self.dir, mark.epoch, self.checkpoint));
+        let (mut failures, mut retry_at) = (0, Instant::now());
+        let mut adopted = self.last_adopted();
+        loop {
+            let state = self.view.state();
+            let is_recent = |cut: &&Cut| state.chain().time.saturating_sub(cut.time) < NOTICE_MS;
+            let notice =
+                adopted.as_ref().filter(|cut| cut.epoch <= state.epoch()).filter(is_recent);
+            self.view.notices().update("jumped", notice.map(|cut| (Level::Info, jumped_text(cut))));
+            if self.obstacle.as_ref().is_some_and(|known| known.until <= state.epoch().get()) {
+                self.report(None);
+                failures = 0;
+            }
+            sleep(POLL).await;
+            if !self.is_behind() || mark.is_catching_up(&self.view) {
+                mark = Mark::now(&self.view);
+                continue;
+            }
+            let is_stuck =
+                self.view.read(|now| now.stranded.is_some()) || mark.time.elapsed() >= STALL;
+            let is_stopped = self.obstacle.as_ref().is_some_and(|known| known.is_conflict);
+            if !is_stuck || is_stopped || Instant::now() < retry_at {
+                continue;
+            }
+            match self.attempt(failures).await {
+                Ok(jump) => {
+                    (adopted, failures) = (Some(jump.fetched.0.cut.clone()), 0);
+                    let driver = self.driver.clone();
+                    tokio::task::spawn_blocking(move || driver.pending_jump.send(jump, &driver));
+                }
+                Err(error) => {
+                    let obstacle =
+                        Obstacle::new(&error, self.view.state().epoch().get(), self.checkpoint);
+                    self.report((!matches!(error, JumpError::NotNeeded)).then_some(obstacle));
+                    failures += 1;
+                }
+            }
+            retry_at = Instant::now() + RETRY_MAX.min(RETRY * (1 << failures.min(8)));
+        }
+    }
+
+    /// Whether peers claim later epochs, and the node is neither frozen nor suspended.
+    fn is_behind(&self) -> bool {
+        self.view.read(|now| {
+            (now.stranded.is_some() || now.behind.is_some())
+                && now.forks.is_empty()
+                && now.halted.is_none()
+                && now.storage.is_none()
+        })
+    }
+
+    async fn attempt(&self, failures: u32) -> Result<Jump, JumpError> {
+        let (state, began) = (self.view.state(), Mark::now(&self.view));
+        let files = self.reader.reader().ok_or(JumpError::NotNeeded)?.snapshots().clone();
+        let jumper = Jumper {
+            world: &self.peers,
+            anchors: &self.anchors,
+            files,
+            state: &state,
+            me: self.view.read(|now| now.hotkey),
+            bootnodes: &self.bootnodes,
+            checkpoint: self.checkpoint,
+            requires_checkpoint: self.requires_checkpoint,
+            failures,
+        };
+        let found = Box::pin(jumper.attempt()).await;
+        self.view.update(|view| view.joining = None);
+        // A peer that has the items may have connected meanwhile, and syncing leaves no gap.
+        let has_moved = self.view.state().epoch() > state.epoch();
+        let is_served = has_moved && (began.is_catching_up(&self.view) || !self.is_behind());
+        match found {
+            Err(JumpError::Conflict(_)) => found,
+            _ if is_served => Err(JumpError::NotNeeded),
+            _ => found,
+        }
+    }
+
+    /// The cut after the store's last gap.
+    fn last_adopted(&self) -> Option<Cut> {
+        let reader = self.reader.reader()?;
+        let bytes = reader.cut(gaps(&reader).pop()?.end() + 1).ok()??;
+        Cut::from_bytes(&bytes, limits::AGREEMENT_BYTES).ok()
+    }
+
+    fn report(&mut self, obstacle: Option<Obstacle>) {
+        if obstacle == self.obstacle {
+            return;
+        }
+        Obstacle::store(obstacle.as_ref(), &self.dir);
+        for (code, is_conflict) in [("needs_checkpoint", false), ("conflicting_history", true)] {
+            let shown = obstacle.as_ref().filter(|obstacle| obstacle.is_conflict == is_conflict);
+            let text = shown.map(|obstacle| format!("{}. {}", obstacle.cause, Obstacle::REMEDY));
+            self.view.notices().update(code, text.map(|text| (Level::Problem, text)));
+        }
+        self.obstacle = obstacle;
+    }
+}
+
+fn jumped_text(cut: &Cut) -> String {
+    format!(
+        "This node continued from the snapshot of cut {}, because its peers had pruned the epochs \
+         that it missed. It has no results for those. Compare the cut with a node that you trust.",
+        Checkpoint::Cut(cut.epoch, cut.id())
+    )
+}

@@ -1,0 +1,96 @@
+//! `jump.json`: why the node could not continue from a snapshot. `recover` reports it, and a
+//! conflict in it still stops the node after a restart.
+
+use std::path::Path;
+
+use ganglion_base::files::{self, Access};
+use ganglion_persist::internal::{Conflict, JumpError};
+use ganglion_persist::snapshots::Checkpoint;
+use serde::{Deserialize, Serialize};
+
+use super::LOG;
+
+const FILE_NAME: &str = "jump.json";
+const FILE_BYTES_MAX: u64 = 64 << 10;
+
+/// The reason why the last attempt to jump failed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Obstacle {
+    /// The obstacle no longer applies once the node has this epoch.
+    pub until: u64,
+    /// The configured checkpoint at that time. Another one also ends the obstacle.
+    pub checkpoint: Option<String>,
+    /// Whether peers proved two histories, which stops all further attempts.
+    pub is_conflict: bool,
+    /// The cause, for the operator.
+    pub cause: String,
+}
+
+impl Obstacle {
+    /// The remedy for every obstacle.
+    pub const REMEDY: &str = "Stop the node and run `ganglion join` with a fresh invitation from \
+        an operator whom you trust, or set `checkpoint` to the one in it. The node keeps its keys, \
+        settings and history.";
+
+    pub(super) fn new(error: &JumpError, epoch: u64, checkpoint: Option<Checkpoint>) -> Self {
+        let checkpoint = checkpoint.map(|checkpoint| checkpoint.to_string());
+        let next = epoch.saturating_add(1);
+        if let JumpError::Conflict(Conflict { epoch, cuts: [first, second] }) = error {
+            let (first, second) = (first.to_hex(), second.to_hex());
+            let cause = format!(
+                "Epoch {epoch} has two certified cuts, {first} and {second}, so this node does not \
+                 continue from a snapshot: former validators may have signed a second history"
+            );
+            return Self { until: epoch.get().max(next), checkpoint, is_conflict: true, cause };
+        }
+        let cause = format!(
+            "Peers have pruned epoch {next}, and this node cannot continue from a snapshot: {error}"
+        );
+        Self { until: next, checkpoint, is_conflict: false, cause }
+    }
+
+    /// The obstacle recorded in a data directory, if it applies to a node with this last epoch and
+    /// checkpoint.
+    #[must_use]
+    pub fn read(dir: &Path, epoch: u64, checkpoint: Option<Checkpoint>) -> Option<Self> {
+        let bytes = files::read_bytes(&dir.join(FILE_NAME), FILE_BYTES_MAX).ok()?;
+        let stored: Self = serde_json::from_slice(&bytes).ok()?;
+        let usable = checkpoint.filter(|checkpoint| checkpoint.epoch().get() > epoch);
+        let is_answered = usable.is_some_and(|new| Some(new.to_string()) != stored.checkpoint);
+        (epoch < stored.until && !is_answered).then_some(stored)
+    }
+
+    /// Replaces or removes the record. A failure is only logged, because the notice remains.
+    pub(super) fn store(obstacle: Option<&Self>, dir: &Path) {
+        let path = dir.join(FILE_NAME);
+        let Some(obstacle) = obstacle else {
+            // A record that stays behind no longer applies.
+            return drop(std::fs::remove_file(path));
+        };
+        let bytes = serde_json::to_vec_pretty(obstacle).unwrap_or_default();
+        if let Err(error) = files::write_atomic(&path, &bytes, Access::Shared, true) {
+            tracing::warn!(target: LOG, %error, "cannot record why this node is behind");
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ganglion_types::{CutId, Epoch};
+
+    use super::*;
+
+    #[test]
+    fn only_a_new_and_later_checkpoint_or_the_epoch_itself_ends_a_conflict() {
+        let dir = tempfile::tempdir().unwrap();
+        let at = |epoch| Some(Checkpoint::Cut(Epoch::new(epoch), CutId::new([1; 32])));
+        let conflict = Conflict { epoch: Epoch::new(50), cuts: [CutId::new([2; 32]); 2] };
+        let obstacle = Obstacle::new(&JumpError::Conflict(conflict), 10, at(20));
+        Obstacle::store(Some(&obstacle), dir.path());
+        let applies = |epoch, checkpoint| Obstacle::read(dir.path(), epoch, checkpoint).is_some();
+        assert!(
+            applies(10, at(20)) && applies(10, None) && applies(10, at(5)) && applies(49, None)
+        );
+        assert!(!applies(10, at(60)) && !applies(50, at(20)));
+    }
+}

@@ -1,0 +1,90 @@
+//! A node returns after its only peer has pruned the epochs that it missed.
+
+use ganglion_types::Manifest;
+use serde_json::{Value, json};
+
+use crate::forward::{Life, live};
+use crate::places::{Place, data, home, place, slow_subnet};
+use crate::process::Node;
+use crate::run::Ganglion;
+
+const LEFT: u64 = 5;
+const SNAPSHOT: u64 = 64;
+const LAST: u64 = 85;
+
+/// The peer `h0`, which has items only after the snapshot, and the stopped validator `h1`.
+fn subnet(flags: &[&str]) -> (Ganglion, Manifest, Node, Place) {
+    let mut manifest = slow_subnet(2, 2);
+    manifest.hyperparameters.unbonding_epochs = 16;
+    let home = home(&manifest);
+    let life = Life { epochs: LAST, snapshot_every: SNAPSHOT, archive: false };
+    let peer = place(&home, "h0", &[]);
+    live(&data(&home, "h0"), &manifest, 2, life);
+    let absent = place(&home, "h1", &[&["--bootnode", &peer.bootnode], flags].concat());
+    live(&data(&home, "h1"), &manifest, 2, Life { epochs: LEFT, ..life });
+    let peer = Node::run(&home, "h0", &peer.api, &[]);
+    peer.until_epoch(LAST);
+    (home, manifest, peer, absent)
+}
+
+fn notice(node: &Node, code: &str) -> Option<String> {
+    let status = node.get("/v1/status")?;
+    let found = status["notices"].as_array()?.iter().find(|notice| notice["code"] == code)?;
+    found["text"].as_str().map(str::to_owned)
+}
+
+fn epochs(list: &Value) -> Vec<u64> {
+    list.as_array().unwrap().iter().map(|entry| entry["epoch"].as_u64().unwrap()).collect()
+}
+
+#[test]
+fn a_node_jumps_by_itself_and_serves_both_sides_of_the_gap() {
+    let (home, manifest, peer, absent) = subnet(&[]);
+    let node = Node::run(&home, "h1", &absent.api, &[]);
+    node.until_epoch(LAST);
+    assert_eq!([node.cut(LEFT), node.cut(LAST)], [peer.cut(LEFT), peer.cut(LAST)]);
+    let adopted = format!("{SNAPSHOT}:{}", peer.cut(SNAPSHOT).unwrap());
+    let names_cut =
+        |node: &Node| notice(node, "jumped").is_some_and(|text| text.contains(&adopted));
+    node.until("the notice", names_cut);
+    node.until("anchors after the gap", |node| node.anchored() == LAST);
+
+    assert_eq!(node.page("/v1/epochs/30").unwrap().0, 410);
+    assert_eq!(epochs(&node.get("/v1/epochs?from=4&limit=4").unwrap()), [4, 5, 65, 66]);
+    let points = node.get("/v1/participants/2/history?from=4&to=66").unwrap();
+    assert_eq!(epochs(&points["points"]), [4, 5, 65, 66]);
+    assert_eq!(node.get("/v1/history?uids=2").unwrap()["rows"][0]["incentive"][0], Value::Null);
+    let account = format!("/v1/accounts/{}", manifest.participants[2].coldkey);
+    assert_eq!(node.get(&format!("{account}/earnings")).unwrap()["sources"][0]["from"], 65);
+    let page = node.get(&format!("{account}/history")).unwrap();
+    assert_eq!([&page["from"], &page["next"]], [65, LEFT]);
+    assert_eq!(node.get(&format!("{account}/history?to={LEFT}")).unwrap()["from"], 1);
+    assert_eq!(node.page(&format!("{account}/history?to=30")).unwrap().0, 410);
+    home.ok(&["epoch", "prove", "4", "h2", "--api", &absent.api]);
+    let across = home.run(&["epoch", "prove", "70", "h2", "--api", &absent.api]);
+    assert!(across.err.contains("snapshot of epoch 64"), "{across:?}");
+
+    drop(node);
+    home.ok(&["db", "verify", "--node", "h1"]);
+    let info = home.json(&["db", "info", "--node", "h1"]);
+    assert_eq!(info["epochs"]["skipped"], json!([{"first": 6, "last": 63}]));
+    assert!(home.ok(&["recover", "--node", "h1"]).contains("Nothing is wrong"));
+    Node::run(&home, "h1", &absent.api, &[]).until("the notice after a restart", names_cut);
+}
+
+#[test]
+fn a_node_that_keeps_all_history_waits_for_an_invitation() {
+    let (home, _, peer, absent) = subnet(&["--history-epochs", "all"]);
+    let node = Node::run(&home, "h1", &absent.api, &[]);
+    node.until("the notice", |node| notice(node, "needs_checkpoint").is_some());
+    assert_eq!(node.epoch(), Some(LEFT));
+    drop(node);
+    let recover = home.run(&["recover", "--node", "h1"]);
+    assert!(recover.code == 1 && recover.err.contains("fresh invitation"), "{recover:?}");
+
+    let invitation = peer.get("/v1/invitation").unwrap();
+    home.ok(&["join", invitation["line"].as_str().unwrap(), "--node", "h1", "--no-run"]);
+    let node = Node::run(&home, "h1", &absent.api, &[]);
+    node.until_epoch(LAST);
+    assert_eq!((node.cut(LEFT), notice(&node, "needs_checkpoint")), (peer.cut(LEFT), None));
+}
