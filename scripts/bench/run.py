@@ -8,12 +8,13 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
-from bench import disk, histories, migration, profiles, testnets
+from bench import disk, histories, migration, profiles, returning, testnets
 from bench.nodes import BenchError, Setup, Size
 
 TARGET = Path(__file__).resolve().parents[2] / "target"
 BENCHMARKS = {
     "catch-up": histories.catch_up,
+    "returning": returning.returning,
     "age": histories.age,
     "growth": histories.growth,
     "disk": disk.disk,

@@ -95,6 +95,7 @@ impl Simulation {
         self.use_optional_rules();
         self.use_seat_rules();
         self.use_extras();
+        self.use_long_absences();
         self.revise_marking();
     }
 

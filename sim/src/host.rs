@@ -88,7 +88,9 @@ pub(crate) struct Committed {
 /// The storage and outbox of one simulated process.
 #[derive(Debug)]
 pub(crate) struct SimHost {
-    keeper: StoreWriter,
+    pub(crate) keeper: StoreWriter,
+    /// Whether peers have claimed later epochs since the last one was stored.
+    pub(crate) is_behind: bool,
     medium: Medium,
     pub(crate) notes: Vec<Note>,
     snapshot_every: u64,
@@ -121,6 +123,7 @@ impl SimHost {
         Self {
             oldest: snapshots::serve::oldest(keeper.reader()),
             keeper,
+            is_behind: false,
             medium: Medium::new(disk, home(), me),
             notes: Vec::new(),
             snapshot_every,
@@ -168,6 +171,7 @@ impl SimHost {
 
     fn certified(&mut self, certified: &Certified) {
         let Certified { cut, certificate, state, .. } = certified;
+        self.is_behind = false;
         if cut.epoch.get().is_multiple_of(self.snapshot_every) {
             snapshots::keep(self.keeper.reader().snapshots(), state, cut, certificate);
         }
@@ -328,7 +332,11 @@ impl Host for SimHost {
             Report::Frozen(forks) => {
                 self.line(|| format!("frozen, {} forks known", forks.len()));
             }
-            Report::Stranded(why) => self.line(|| format!("stranded: {why:?}")),
+            Report::Stranded(why) => {
+                self.is_behind |= why.is_some();
+                self.line(|| format!("stranded: {why:?}"));
+            }
+            Report::Following(progress) => self.is_behind |= progress.left() > 0,
             Report::Work(RoundEvent::Opened { at, .. }) => {
                 self.notes.push(Note::Round(Step::Opened { at }));
             }
@@ -343,8 +351,7 @@ impl Host for SimHost {
             | Report::TimedOut(_)
             | Report::Disagreed(_)
             | Report::Executed
-            | Report::Work(_)
-            | Report::Following(_) => {}
+            | Report::Work(_) => {}
         }
     }
 }

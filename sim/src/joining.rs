@@ -1,99 +1,25 @@
 //! Joining from a snapshot: the production code, with simulated peers and time.
-//!
-//! The code awaits responses and timers. Both stay pending until the simulation delivers them and
-//! polls the future; nothing else wakes it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fmt;
-use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::task::{Context, Poll, Waker};
-use std::time::Duration;
+use std::sync::Arc;
+use std::task::Poll;
 
-use futures::channel::oneshot;
 use ganglion_persist::snapshots::Checkpoint;
-use ganglion_persist::snapshots::join::{
-    self, Fetched, JoinError, Joiner, Joining as Progress, Surroundings,
-};
+use ganglion_persist::snapshots::join::{self, Fetched, JoinError, Joiner, Surroundings as _};
 use ganglion_storage::faulty::Crash;
 use ganglion_storage::{Recovered, Store};
-use ganglion_subnet::{AskId, Input, Now};
-use ganglion_types::proto::{self, request::Request, response::Response};
+use ganglion_subnet::{Input, Now};
+use ganglion_types::proto::{self, response::Response};
 use ganglion_types::{Epoch, Hotkey, Manifest};
 
 use crate::host::{Note, Out};
+use crate::outside::{Outside, Task};
 use crate::simulation::Simulation;
-
-type Answer = Result<proto::Response, String>;
-
-/// What joining waits for, and what it gave out.
-#[derive(Debug, Default)]
-struct Desk {
-    mono: u64,
-    connected: BTreeSet<Hotkey>,
-    /// Counts questions and waits.
-    last: u64,
-    asked: BTreeMap<AskId, oneshot::Sender<Answer>>,
-    /// By the moment that each waits for.
-    waits: BTreeMap<(u64, u64), oneshot::Sender<()>>,
-    notes: Vec<Note>,
-}
-
-#[derive(Clone, Debug, Default)]
-struct Outside(Arc<Mutex<Desk>>);
-
-impl Outside {
-    fn desk(&self) -> MutexGuard<'_, Desk> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-impl Surroundings for Outside {
-    fn connected(&self) -> BTreeSet<Hotkey> {
-        self.desk().connected.clone()
-    }
-
-    async fn ask(&self, peer: Hotkey, request: Request) -> Answer {
-        let (sender, answer) = oneshot::channel();
-        {
-            let mut desk = self.desk();
-            desk.last += 1;
-            let id = AskId(desk.last);
-            desk.asked.insert(id, sender);
-            let request = proto::Request { request: Some(request) };
-            desk.notes.push(Note::Out(Out::Ask(id, peer, request)));
-        }
-        answer.await.unwrap_or_else(|_| Err("the process ends".into()))
-    }
-
-    fn penalize(&self, peer: Hotkey) {
-        self.desk().notes.push(Note::Blamed(*peer.as_bytes(), "a snapshot"));
-    }
-
-    fn elapsed(&self) -> Duration {
-        Duration::from_millis(self.desk().mono)
-    }
-
-    async fn sleep(&self, time: Duration) {
-        let (sender, moment) = oneshot::channel();
-        {
-            let mut desk = self.desk();
-            desk.last += 1;
-            let due = desk.mono + u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
-            let last = desk.last;
-            desk.waits.insert((due, last), sender);
-        }
-        let _ = moment.await;
-    }
-
-    fn show(&self, progress: Progress) {
-        self.desk().notes.push(Note::Line(format!("joining: {progress:?}")));
-    }
-}
 
 /// A process that is joining from a snapshot.
 pub(crate) struct Joining {
-    future: Pin<Box<dyn Future<Output = Result<Fetched, JoinError>>>>,
+    future: Task<Result<Fetched, JoinError>>,
     outside: Outside,
     /// What the process goes on with when it has joined.
     pub(crate) opened: (Store, Recovered),
@@ -121,47 +47,25 @@ impl Joining {
 
     /// Takes an input, and goes on as far as that leads.
     pub(crate) fn give(&mut self, now: Now, input: Input) -> Poll<Result<Fetched, JoinError>> {
-        let mut desk = self.outside.desk();
-        match input {
-            Input::Connected(peer) => {
-                desk.connected.insert(peer);
-            }
-            Input::Disconnected(peer) => {
-                desk.connected.remove(&peer);
-            }
-            Input::Response { id, response, .. } => {
-                if let Some(asked) = desk.asked.remove(&id) {
-                    let _ = asked.send(response.ok_or_else(|| "it did not come".into()));
-                }
-            }
-            Input::Request { token, .. } => {
-                let response = Some(Response::Refused(join::not_yet()));
-                desk.notes.push(Note::Out(Out::Answer(token, proto::Response { response })));
-            }
-            _ => {}
+        if let Some(Input::Request { token, .. }) = self.outside.receive(input) {
+            let response = Some(Response::Refused(join::not_yet()));
+            self.outside.note(Note::Out(Out::Answer(token, proto::Response { response })));
         }
-        drop(desk);
         self.go_on(now)
     }
 
     /// Goes on with what waits for this moment.
     pub(crate) fn go_on(&mut self, now: Now) -> Poll<Result<Fetched, JoinError>> {
-        let mut desk = self.outside.desk();
-        desk.mono = now.mono;
-        while let Some(wait) = desk.waits.first_entry().filter(|wait| wait.key().0 <= now.mono) {
-            let _ = wait.remove().send(());
-        }
-        drop(desk);
-        self.future.as_mut().poll(&mut Context::from_waker(Waker::noop()))
+        self.outside.poll(now, &mut self.future)
     }
 
     /// When something waits for a moment next.
     pub(crate) fn next_timer(&self) -> Option<u64> {
-        self.outside.desk().waits.keys().next().map(|wait| wait.0)
+        self.outside.next_timer()
     }
 
     pub(crate) fn take_notes(&self) -> Vec<Note> {
-        std::mem::take(&mut self.outside.desk().notes)
+        self.outside.take_notes()
     }
 
     pub(crate) fn connected(&self) -> BTreeSet<Hotkey> {

@@ -33,10 +33,12 @@ mod markers;
 pub mod marking;
 mod net;
 mod node;
+mod outside;
 pub mod plan;
 mod proposing;
 mod random;
 pub mod report;
+pub mod returning;
 pub mod seats;
 mod show;
 pub mod simulation;
@@ -187,6 +189,7 @@ fn account(world: &mut Simulation, epoch: u64) -> Fork {
 /// operations that were on their way made a third of stake dishonest meanwhile: then nothing is claimed.
 fn progress(world: &mut Simulation, mut goal: u64) -> Option<bool> {
     world.calm();
+    world.demand_jumps();
     // The slowest clock runs a twentieth too slow.
     let within = WITHIN * EPOCH_MS * 21 / 20;
     let to_join = world.now + JOIN_WITHIN * EPOCH_MS;

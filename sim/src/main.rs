@@ -59,6 +59,9 @@ struct Arguments {
     /// Skip the seeds that have no cross-marking, and fail if no mark is compared
     #[arg(long, requires = "seeds", conflicts_with_all = ["planted", "mode"])]
     marking: bool,
+    /// Have no archives, and switch nodes off until their peers have pruned. Fail if none jumps
+    #[arg(long, conflicts_with_all = ["planted", "mode"])]
+    long_absences: bool,
     /// Run only every N-th seed a second time to compare the traces
     #[arg(long, value_name = "N", default_value = "1", conflicts_with = "planted")]
     repeat_every: NonZero<u64>,
@@ -131,7 +134,8 @@ impl Arguments {
     }
 
     fn plan(&self, seed: u64) -> Plan {
-        Plan::draw_with_format(seed, self.mode, self.epochs, self.format)
+        let plan = Plan::draw_with_format(seed, self.mode, self.epochs, self.format);
+        if self.long_absences { plan.with_long_absences() } else { plan }
     }
 
     fn jobs(&self) -> usize {

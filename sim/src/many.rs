@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use clap::ValueEnum as _;
 use ganglion_sim::plan::Mode;
 use ganglion_sim::report::{Contests, Summary};
+use ganglion_sim::returning::JUMPS;
 use ganglion_sim::{remember, run_once_counting, run_plan_twice_counting};
 use serde::Serialize;
 
@@ -106,6 +107,10 @@ pub(crate) fn simulate(arguments: &Arguments) -> ExitCode {
         eprintln!("no mark was compared, so these seeds show nothing about cross-marking");
         return ExitCode::FAILURE;
     }
+    if arguments.long_absences && outcome.contests.get(JUMPS) == 0 {
+        eprintln!("no node jumped, so these seeds show nothing about long absences");
+        return ExitCode::FAILURE;
+    }
     let missing = outcome.contests.missing();
     let is_vacuous = is_campaign(arguments, outcome.summary.seeds) && !missing.is_empty();
     if is_vacuous {
@@ -123,6 +128,7 @@ fn is_campaign(arguments: &Arguments, seeds: u64) -> bool {
     let is_filtered = arguments.optional_rules
         || arguments.seat_rules
         || arguments.marking
+        || arguments.long_absences
         || arguments.format.is_some();
     arguments.mode == Mode::Bounded && !is_filtered && seeds >= CAMPAIGN_SEEDS
 }

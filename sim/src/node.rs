@@ -1,6 +1,7 @@
 //! One simulated machine: a persistent disk, clocks, and the current process.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
@@ -20,6 +21,7 @@ use crate::clock::Clock;
 use crate::host::{SimHost, home};
 use crate::joining::Joining;
 use crate::plan::{Keeping, Trick};
+use crate::returning::Returning;
 
 /// The tables, on its disk.
 const TABLES: &str = "state.journal";
@@ -33,6 +35,9 @@ pub(crate) struct Node {
     pub(crate) runner: Option<Runner<SimHost>>,
     /// The process, while it joins by a snapshot.
     pub(crate) joining: Option<Joining>,
+    pub(crate) returning: Returning,
+    /// The epochs that it has tried to skip, through each snapshot's own.
+    pub(crate) skipped: Vec<RangeInclusive<u64>>,
     /// The cut that it trusts for that, if it is a node that joins by a snapshot.
     pub(crate) joins_from: Option<Checkpoint>,
     /// The first epoch that it has executed; nothing before that is here if it has joined by a snapshot.
@@ -90,6 +95,8 @@ impl Node {
             disk: FaultyDisk::new(),
             runner: None,
             joining: None,
+            returning: Returning::new(),
+            skipped: Vec::new(),
             joins_from: None,
             since: 0,
             joined: 0,
@@ -148,6 +155,7 @@ impl Node {
             Some(joining) => joining.next_timer(),
             None => self.runner.as_ref().and_then(Runner::next_timer),
         };
+        let timer = timer.into_iter().chain(self.returning.next_timer()).min();
         self.due = timer.map(|mono| self.clock.truth_of(mono, truth).max(self.paused));
     }
 
@@ -245,6 +253,7 @@ impl Node {
     pub(crate) fn end(&mut self) {
         self.runner = None;
         self.joining = None;
+        self.returning = Returning::new();
         self.due = None;
         self.signing = false;
         self.asked.clear();

@@ -331,6 +331,8 @@ pub struct Plan {
     pub epochs: u64,
     /// How miners serve bundles in round format 2; `None` in format 1.
     pub bundles: Option<Bundles>,
+    /// See [`Plan::with_long_absences`].
+    pub long_absences: bool,
 }
 
 impl Plan {
@@ -389,6 +391,7 @@ impl Plan {
             relays: random.permille(500) && mode == Mode::Bounded,
             epochs: epochs.max(EPOCHS),
             bundles: None,
+            long_absences: false,
         };
         let tricks = plan.tricks();
         if Trick::ON_ITEMS.iter().any(|trick| tricks.contains(trick)) {

@@ -170,6 +170,9 @@ impl Simulation {
             let extensions = &mut manifest.hyperparameters.extensions;
             (extensions.committee, extensions.rewards) = (rules.committee, rules.rewards);
         }
+        if plan.long_absences {
+            manifest.hyperparameters.unbonding_epochs = crate::returning::RETAINED;
+        }
         let marking = plan.marking().inspect(|marking| marking.apply(&mut manifest));
         let manifest = Arc::new(manifest);
         let subnet = manifest.subnet_id();
@@ -224,6 +227,7 @@ impl Simulation {
         if let Err(error) = node.init(&self.subnet) {
             self.checkers.report("start", format!("node {at} was not initialised: {error}"));
         }
+        node.archive &= !self.plan.long_absences;
         node.with_lines = self.trace.has_lines();
         self.by_hotkey.entry(node.hotkey).or_insert(at);
         self.nodes.push(node);
@@ -384,7 +388,8 @@ impl Simulation {
             return self.after_joining(at, result);
         }
         let Some(runner) = node.runner.as_mut() else { return };
-        let result = runner.handle(now, input);
+        let input = node.returning.outside.receive(input);
+        let result = input.map_or(Ok(()), |input| runner.handle(now, input));
         self.after(at, result);
     }
 
@@ -398,7 +403,7 @@ impl Simulation {
         self.tell(at, honest, notes);
         self.checkers.settle();
         match result {
-            Ok(()) => {}
+            Ok(()) => self.pursue_return(at),
             Err(Stopped::Store(error)) => self.store_failed(at, &error),
             Err(Stopped::Halted(halt)) => self.halted(at, &halt.to_string()),
         }
@@ -572,11 +577,14 @@ impl Simulation {
         let has_results = |epoch: &u64| {
             reader.results(*epoch).ok().flatten().is_some_and(|rows| !rows.is_empty())
         };
-        if let Some(epoch) = (whole.max(from + 1)..=last).find(|epoch| !has_results(epoch)) {
+        let is_executed = |epoch: &u64| !node.skipped.iter().any(|gap| gap.contains(epoch));
+        if let Some(epoch) =
+            (whole.max(from + 1)..=last).filter(is_executed).find(|epoch| !has_results(epoch))
+        {
             self.checkers
                 .report("store", format!("node {at} has lost the results of epoch {epoch}"));
         }
-        let held = (1..=last).map(|epoch| {
+        let held = (1..=last).filter(is_executed).map(|epoch| {
             let whole = epoch >= whole && reader.bundle(epoch).is_ok_and(|bundle| bundle.is_some());
             (epoch, reader.cut(epoch).ok().flatten(), whole)
         });

@@ -30,7 +30,7 @@ impl Simulation {
     }
 
     /// Switches a machine off until an epoch is certified.
-    fn send_away(&mut self, at: usize, until: u64) {
+    pub(crate) fn send_away(&mut self, at: usize, until: u64) {
         self.away.insert(at, until);
         self.line(at, || format!("AWAY until epoch {until}"));
         self.kill(at, Crash::Killed);
@@ -52,7 +52,7 @@ impl Simulation {
     }
 
     /// Whether the other honest members still have a quorum and all epochs without this validator.
-    fn can_spare(&self, at: usize) -> bool {
+    pub(crate) fn can_spare(&self, at: usize) -> bool {
         let epoch = self.closing().get();
         let Some((dishonest, total)) = self.checkers.dishonest_stake(epoch) else { return false };
         let stake = self.checkers.member_stake(epoch, self.hotkey(at).as_bytes());

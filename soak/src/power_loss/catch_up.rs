@@ -56,7 +56,7 @@ pub(super) fn run(trial: &mut Trial, options: &Options, points: usize) -> anyhow
 }
 
 /// Removes everything but a node's settings.
-fn clear(dir: &Path) -> io::Result<()> {
+pub(super) fn clear(dir: &Path) -> io::Result<()> {
     for entry in fs::read_dir(dir)? {
         let path = entry?.path();
         if path.is_dir() {

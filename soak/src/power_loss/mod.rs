@@ -6,11 +6,12 @@
 //!  trace up to any call ── unsynced part dropped, kept in part, or torn ──► a directory      (drive.rs)
 //!  the directory ── the node's own start ──► compared with what was acknowledged, served and signed by then
 //! ```
-//! The processes are a validator in its subnet, an observer that catches up, a writer that keeps
-//! rewriting its database, and migrations of the releases' directories.
+//! The processes are a validator in its subnet, an observer that catches up, one that jumps to a
+//! snapshot, a writer that keeps rewriting its database, and migrations of the releases' directories.
 
 mod catch_up;
 mod drive;
+mod jump;
 mod migration;
 mod recording;
 pub(crate) mod rewrite;
@@ -40,7 +41,7 @@ const TOLD: usize = 5;
 /// One in this many points is also verified, and then started a second time.
 const VERIFY_EVERY: usize = 8;
 
-/// Loses power at about `--count` points: half in the validator, and the rest in the other processes.
+/// Loses power at about `--count` points: a third in the validator, and the rest in the other processes.
 pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     let points = options.rounds(300, 3_000);
     reopen::count_panics();
@@ -57,7 +58,8 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     let mut cluster = None;
     if !options.offline {
         catch_up::run(&mut trial, options, points * 3 / 20)?;
-        cluster = Some(validator::run(&mut trial, options, points / 2)?);
+        jump::run(&mut trial, options, points / 6)?;
+        cluster = Some(validator::run(&mut trial, options, points / 3)?);
     }
     trial.report.figure("panics", reopen::panics());
     if !trial.report.held() {

@@ -1,0 +1,159 @@
+//! Long absences in a subnet without archives: nodes return with the production jump, which runs
+//! beside their participant.
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::task::Poll;
+use std::time::Duration;
+
+use ganglion_persist::internal::{Jump, JumpError, Jumper, NoAnchors, adopt};
+use ganglion_persist::snapshots::join::Surroundings as _;
+use ganglion_storage::faulty::Crash;
+
+use crate::node::Node;
+use crate::outside::{Outside, Task};
+use crate::plan::{EPOCH_MS, Fault, Keeping, Plan};
+use crate::simulation::{Event, Simulation};
+
+/// The event that counts the jumps of honest nodes.
+pub const JUMPS: &str = "jumps to a snapshot";
+/// Epochs whose items a node keeps, unless a revision lengthens unbonding.
+pub(crate) const RETAINED: u64 = 3;
+/// Epoch lengths within which every node must have returned once the faults have stopped. Each step
+/// of an attempt may wait for a dishonest peer.
+const RETURN_WITHIN: u64 = 40;
+const RETRY: Duration = Duration::from_secs(2);
+
+impl Plan {
+    /// The same plan without archives, and with absences that outlast the retained items.
+    #[must_use]
+    pub fn with_long_absences(self) -> Self {
+        let snapshot_every = self.keeping.snapshot_every.min(4);
+        let keeping = Keeping { snapshot_every, retained: RETAINED, ..self.keeping };
+        Self { long_absences: true, keeping, epochs: self.epochs.max(30), ..self }
+    }
+}
+
+/// One process's search for a snapshot.
+pub(crate) struct Returning {
+    pub(crate) outside: Outside,
+    attempt: Option<Task<Result<Jump, JumpError>>>,
+}
+
+impl fmt::Debug for Returning {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Returning").field("outside", &self.outside).finish_non_exhaustive()
+    }
+}
+
+impl Returning {
+    pub(crate) fn new() -> Self {
+        Self { outside: Outside::numbering_from(1 << 62), attempt: None }
+    }
+
+    pub(crate) fn next_timer(&self) -> Option<u64> {
+        self.attempt.as_ref().and_then(|_| self.outside.next_timer())
+    }
+}
+
+impl Simulation {
+    /// Now and then switches off a node that the subnet can spare.
+    pub(crate) fn use_long_absences(&mut self) {
+        if !self.plan.long_absences {
+            return;
+        }
+        let at = self.random.index(self.nodes.len());
+        let is_quiet = !(0..self.nodes.len()).any(|at| self.is_away(at));
+        if is_quiet && self.can_spare(at) {
+            let epochs = self.random.between(1, 16);
+            self.send_away(at, self.checkers.last() + epochs);
+        }
+    }
+
+    /// Starts or continues an attempt, after the process has handled an input or a timer.
+    pub(crate) fn pursue_return(&mut self, at: usize) {
+        if !self.plan.long_absences {
+            return;
+        }
+        let first_honest = self.honest().find(|(other, _)| *other != at);
+        let bootnodes: BTreeSet<_> =
+            first_honest.map(|(_, node)| node.hotkey).into_iter().collect();
+        let node = &mut self.nodes[at];
+        let (now, me, honest) = (node.now(self.now), node.hotkey, node.is_honest());
+        let Some(runner) = &node.runner else { return };
+        let Returning { outside, attempt } = &mut node.returning;
+        if attempt.is_none() && runner.host().is_behind {
+            let (world, state) = (outside.clone(), runner.participant().state().clone());
+            let files = runner.host().reader().snapshots().clone();
+            *attempt = Some(Box::pin(async move {
+                world.sleep(RETRY).await;
+                let jumper = Jumper {
+                    world: &world,
+                    anchors: &NoAnchors,
+                    files,
+                    state: &state,
+                    me,
+                    bootnodes: &bootnodes,
+                    checkpoint: None,
+                    requires_checkpoint: false,
+                    failures: 0,
+                };
+                jumper.attempt().await
+            }));
+        }
+        let Some(polled) = attempt.as_mut().map(|task| outside.poll(now, task)) else { return };
+        attempt.take_if(|_| polled.is_ready());
+        let notes = outside.take_notes();
+        node.set_due(self.now);
+        self.tell(at, honest, notes);
+        match polled {
+            Poll::Pending | Poll::Ready(Err(JumpError::NotNeeded)) => {}
+            Poll::Ready(Ok(jump)) => self.jump(at, &jump),
+            Poll::Ready(Err(error @ JumpError::Conflict(_))) if honest && self.checkers.safety => {
+                self.checkers.report("chain", format!("node {at} refuses to jump: {error}"));
+            }
+            Poll::Ready(Err(error)) => self.line(at, || format!("no jump: {error}")),
+        }
+    }
+
+    /// Stores the snapshot and restarts the process, sometimes losing power on the way.
+    fn jump(&mut self, at: usize, jump: &Jump) {
+        let (node, epoch) = (&mut self.nodes[at], jump.fetched.0.cut.epoch.get());
+        let Some((own, runner)) = node.epoch().filter(|own| *own < epoch).zip(node.runner.as_mut())
+        else {
+            return;
+        };
+        if self.troubled && self.random.permille(400) {
+            self.counts.fault(Fault::TornWrite);
+            node.disk.cut_power_at(node.disk.operations() + self.random.below(20));
+        }
+        node.skipped.push(own + 1..=epoch);
+        match adopt(&mut runner.host_mut().keeper, &jump.fetched) {
+            Ok(false) => {}
+            Ok(true) => {
+                node.joined = self.now;
+                self.users.events.count(JUMPS, node.is_honest().into());
+                self.line(at, || format!("JUMP from epoch {own} to {epoch}"));
+                self.kill(at, Crash::Killed);
+                self.push(2, Event::Start(at));
+            }
+            Err(error) => self.store_failed(at, &error),
+        }
+    }
+
+    /// Once the faults have stopped, every honest node must catch up with no help.
+    pub(crate) fn demand_jumps(&mut self) {
+        let is_done = |world: &Self| {
+            let last = world.checkers.last();
+            let is_back = |(_, node): (_, &Node)| node.epoch() >= Some(last) && node.signing;
+            world.is_beyond() || world.honest().all(is_back)
+        };
+        let until = self.now + RETURN_WITHIN * EPOCH_MS;
+        if self.plan.long_absences
+            && !self.run_until(until, is_done)
+            && self.violations().is_empty()
+        {
+            self.checkers.report("liveness", format!("a node did not return: {}", self.stand()));
+        }
+    }
+}
