@@ -22,9 +22,7 @@ _ROW_BYTES = 128
 # Answers that are in memory at once, and that one transaction settles.
 _PAGE = 64
 
-_SCHEMA = """
-PRAGMA journal_mode = WAL;
-PRAGMA synchronous = NORMAL;
+_ANSWERS = """
 CREATE TABLE IF NOT EXISTS answers (
     id INTEGER PRIMARY KEY AUTOINCREMENT,
     epoch INTEGER NOT NULL,
@@ -38,6 +36,13 @@ CREATE TABLE IF NOT EXISTS answers (
     answer BLOB NOT NULL,
     UNIQUE (uid, epoch, task)
 );
+"""
+# `subnet` has the id of the subnet that `answers` belongs to, once a call has named one.
+_SCHEMA = f"""
+PRAGMA journal_mode = WAL;
+PRAGMA synchronous = NORMAL;
+CREATE TABLE IF NOT EXISTS subnet (id TEXT NOT NULL);
+{_ANSWERS}
 """
 
 
@@ -65,6 +70,9 @@ class AnswerStore:
 
     An answer is one row, which is either pending or has its score, so no crash can lose it or count
     it twice. A power failure can undo only what was added since the last `settle`.
+
+    Answers belong to one subnet, because a relaunched subnet counts its epochs from 1 again. The
+    first `add` or `settle` for another subnet sets them aside, and continues with that subnet's.
 
     Args:
         dir: The worker's directory, `Context.dir`. With None, the answers are kept in memory.
@@ -111,6 +119,7 @@ class AnswerStore:
         key, encoded = (ctx.miner_uid, ctx.epoch, _json.encode(task)), _json.encode(answer)
         size = _ROW_BYTES + len(key[2]) + len(encoded)
         with self._lock:
+            self._select_subnet(ctx.subnet, ctx.epoch)
             known = "SELECT 1 FROM answers WHERE uid = ? AND epoch = ? AND task = ?"
             if self._db.execute(known, key).fetchone():
                 return
@@ -145,6 +154,8 @@ class AnswerStore:
         if ctx.epoch is None:
             raise StoreError("settle() needs the Context of a @weigh call")
         by_uid = {miner.uid: miner for miner in miners}
+        with self._lock:
+            self._select_subnet(ctx.subnet, ctx.epoch)
         self._prune(ctx.epoch, by_uid)
         failed = 0
         for page in self._pages("settled IS NULL AND due <= ?", ctx.epoch):
@@ -182,6 +193,39 @@ class AnswerStore:
         with self._lock:
             self._db.close()
 
+    def _select_subnet(self, subnet: str, epoch: int) -> None:
+        """Makes `answers` the table of this subnet, in one transaction. Needs the lock."""
+        query = "SELECT id FROM subnet"
+        if not subnet or self._db.execute(query).fetchone() == (subnet,):
+            return
+        with self._db:
+            self._db.execute("BEGIN IMMEDIATE")
+            former = self._db.execute(query).fetchone()
+            if former is None:
+                self._set_aside_parent(epoch)
+            else:
+                self._db.execute(f"ALTER TABLE answers RENAME TO {_table_of(former[0])}")
+                if self._db.execute(f"PRAGMA table_info({_table_of(subnet)})").fetchall():
+                    self._db.execute(f"ALTER TABLE {_table_of(subnet)} RENAME TO answers")
+                self._db.execute(_ANSWERS)
+                log(f"the subnet has changed: the answers of {former[0]} no longer count")
+            self._db.execute("DELETE FROM subnet")
+            self._db.execute("INSERT INTO subnet VALUES (?)", (subnet,))
+        self._bytes = self._count_bytes()
+
+    def _set_aside_parent(self, epoch: int) -> None:
+        """Handles a file that names no subnet, as SDK 0.2.0 wrote it.
+
+        An answer from a future epoch was stored before a relaunch, and so were all older rows.
+        """
+        query = "SELECT max(id) FROM answers WHERE epoch > ? OR settled > ?"
+        (last,) = self._db.execute(query, (epoch, epoch)).fetchone()
+        if last is not None:
+            rows = f"FROM answers WHERE id <= {last}"
+            self._db.execute(f"CREATE TABLE parent_answers AS SELECT * {rows}")
+            count = self._db.execute(f"DELETE {rows}").rowcount
+            log(f"{count} answers from before a relaunch no longer count")
+
     def _prune(self, epoch: int, miners: dict[int, RegisteredMiner]) -> None:
         with self._lock, self._db:
             # A miner's first round is in the epoch after `registered_at`.
@@ -215,6 +259,11 @@ class AnswerStore:
                 (row, StoredAnswer(epoch, uid, hotkey, _load(task), _load(answer), *rest))
                 for row, epoch, uid, hotkey, task, answer, *rest in rows
             ]
+
+
+def _table_of(subnet: str) -> str:
+    """The quoted name under which a subnet's answers are set aside."""
+    return '"answers_' + subnet.replace('"', '""') + '"'
 
 
 def _load(encoded: bytes) -> Any:

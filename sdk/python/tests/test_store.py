@@ -1,6 +1,7 @@
 """The store of pending answers."""
 
 import signal
+import sqlite3
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
@@ -48,13 +49,13 @@ def open_store(tmp_path):
         store.close()
 
 
-def add(store, miner, epoch, answer, task="t", delay=2):
-    ctx = Context(epoch=epoch, miner_uid=miner.uid, miner_hotkey=miner.hotkey)
+def add(store, miner, epoch, answer, task="t", delay=2, subnet=""):
+    ctx = Context(subnet=subnet, epoch=epoch, miner_uid=miner.uid, miner_hotkey=miner.hotkey)
     store.add(ctx, task, answer, due=epoch + delay)
 
 
-def settle(store, epoch, miners=(A, B), judge=lambda stored: stored.answer):
-    return store.settle(Context(epoch=epoch), miners, judge)
+def settle(store, epoch, miners=(A, B), judge=lambda stored: stored.answer, subnet=""):
+    return store.settle(Context(subnet=subnet, epoch=epoch), miners, judge)
 
 
 def test_an_answer_counts_from_its_due_epoch_for_the_window_across_restarts(open_store):
@@ -157,3 +158,36 @@ def test_a_kill_before_any_statement_loses_no_answer_and_counts_none_twice(tmp_p
         if done.returncode == 0:
             break
     assert settled_at_the_kill == {0, 3, 5}
+
+
+@pytest.mark.parametrize("first_epoch", [1, 50, 51])
+def test_a_successor_starts_without_the_answers_of_its_parent(open_store, first_epoch):
+    store = open_store(max_miner_bytes=300)
+    add(store, A, 48, 1, subnet="parent")
+    add(store, A, 50, 2, subnet="parent")
+    add(store, B, 50, 4, subnet="parent")
+    assert settle(store, 50, subnet="parent") == {"a": 1, "b": 0}
+    # The parent's answers neither use up the miner's bytes nor make this one a repetition.
+    add(open_store(max_miner_bytes=300), A, first_epoch, 8, subnet="successor")
+    assert settle(open_store(), 53, subnet="successor") == {"a": 8, "b": 0}
+    assert [stored.score for stored in open_store()] == [8]
+    assert settle(store, 1, subnet='a "third" one') == {"a": 0, "b": 0}
+    assert settle(store, 52, subnet="parent") == {"a": 3, "b": 4}
+
+
+def test_a_failed_change_of_subnet_changes_nothing(open_store):
+    store = open_store()
+    add(store, A, 48, 1, subnet="parent")
+    last_step = (sqlite3.SQLITE_INSERT, "subnet")
+    store._db.set_authorizer(lambda *step: sqlite3.SQLITE_DENY * (step[:2] == last_step))
+    with pytest.raises(sqlite3.DatabaseError):
+        settle(store, 1, subnet="successor")
+    assert settle(open_store(), 50, subnet="parent") == {"a": 1, "b": 0}
+
+
+def test_a_file_without_a_subnet_keeps_only_the_answers_since_a_relaunch(open_store):
+    store = open_store()
+    for epoch, answer in ((2, 1), (50, 2), (3, 4)):
+        add(store, A, epoch, answer)
+    assert settle(store, 5, subnet="successor") == {"a": 4, "b": 0}
+    assert settle(store, 52, subnet="successor") == {"a": 4, "b": 0}
