@@ -12,6 +12,12 @@ step_format() {
     run cargo fmt --all --check -- --color never
 }
 
+# Every public Rust item is released, listed or internal: CONTRIBUTING.md.
+step_api() {
+    run python3 scripts/release/tests/test_public_items.py
+    run python3 scripts/release/public_items.py
+}
+
 # Licences, banned crates and sources of all dependencies: deny.toml.
 step_deny() {
     local PATH=$PATH
