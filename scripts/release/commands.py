@@ -11,7 +11,7 @@ from typing import Any
 SNAPSHOT_EPOCH = 320
 # By this epoch the items up to the snapshot, old results and old witness entries are pruned.
 PRUNED_AT = 338
-EPOCHS = 364
+EPOCHS = 376
 PASSWORD = "--password-file password"
 PROVE = f"epoch prove {EPOCHS} m --dir home/nodes/v --from-checkpoint {SNAPSHOT_EPOCH}"
 NEW_NODE = "init --manifest subnet.toml --hotkey v --node"
@@ -38,6 +38,7 @@ GROUPS: dict[str, list[tuple[str, str]]] = {
         ("fields", "db info --node v"),
         ("values", "db verify --node v"),
         ("values", "db verify --node m"),
+        ("fields", "db compact --node m"),
         ("fields", "recover --node v --dry-run"),
         ("values", "snapshot list --node v"),
         ("values", f"epoch replay {SNAPSHOT_EPOCH + 1} --dir home/nodes/v"),
@@ -80,6 +81,8 @@ GROUPS: dict[str, list[tuple[str, str]]] = {
         ("values", f"epoch show {EPOCHS} --explain --node v"),
         ("values", f"epoch list --from {EPOCHS - 3} --limit 4 --node v"),
         ("values", f"weights --epoch {EPOCHS} --node v"),
+        ("fields", "seats --node v"),
+        ("fields", "subnet invite --node v"),
         ("fields", "subnet parameters --node v"),
         ("fields", "subnet revisions --node v"),
         ("fields", "status --node v"),

@@ -2,14 +2,18 @@
 
 import json
 import runpy
+import shutil
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
 import pytest
 
+from ganglion_sdk import AnswerStore, Context, RegisteredMiner
+
 ROOT = Path(__file__).resolve().parents[3]
 # Release 64a8e2b had no SDK.
-RELEASES = ["3beb3b8f"]
+RELEASES = ["3beb3b8f", "aa083e49"]
 POSITIONAL = ("POSITIONAL_ONLY", "POSITIONAL_OR_KEYWORD")
 
 Entry = dict[str, Any]
@@ -85,3 +89,13 @@ def test_a_lost_name_or_base_class_is_reported() -> None:
         "value f is missing",
         "E no longer derives from A",
     ]
+
+
+def test_a_released_store_keeps_its_scores_and_pending_answers(tmp_path: Path) -> None:
+    shutil.copy(ROOT / "node/tests/fixtures/release/aa083e49/answers.sqlite3", tmp_path)
+    for epoch, total in ((50, 0.5), (52, 0.75)):
+        with closing(AnswerStore(tmp_path)) as store:
+            assert [stored.epoch for stored in store] == [48, 50]
+            ctx = Context(subnet="ab" * 32, epoch=epoch)
+            totals = store.settle(ctx, [RegisteredMiner(1, "a")], lambda stored: stored.answer)
+            assert totals == {"a": total}

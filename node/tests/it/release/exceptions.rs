@@ -1,6 +1,6 @@
-// Types of release 64a8e2b that had grown by release 3beb3b8f, with what they gained. This list is
+// Types of release 64a8e2b that had grown by release 3beb3b8f, with what they gained. Both lists are
 // closed: later additions go in `additions.rs`.
-permit! { $ with_exceptions => with_additions;
+permit! { $ since_64a8e2b => since_3beb3b8f;
     ganglion::api::ExplainedRow: marking;
     ganglion::api::types::InForce: task_params, task_params_genesis;
     ganglion::api::types::MetagraphRow: marking;
@@ -57,4 +57,21 @@ permit! { $ with_exceptions => with_additions;
     ganglion_types::proto::registry_op::Op: ReviseTaskParams;
     ganglion_types::proto::request::Request: Bundle, Sample;
     ganglion_types::proto::response::Response: Bundle, Sample;
+}
+
+// Likewise from release 3beb3b8f to release aa083e49.
+permit! { $ since_3beb3b8f => with_additions;
+    ganglion_consensus::ledger::Failure: Extension;
+    ganglion_consensus::ledger::Inadmissible: Extension;
+    ganglion_consensus::ledger::ResultHeader: extensions;
+    ganglion_subnet::Input: Extension;
+    ganglion_types::Hyperparameters: extensions;
+    ganglion_types::Manifest: extensions;
+    ganglion_types::Operation: Extension;
+    ganglion_types::proto::Hyperparameters: extensions;
+    ganglion_types::proto::Manifest: extensions;
+    ganglion_types::proto::ResultHeader: extensions;
+    ganglion_types::proto::registry_op::Op: Extension;
+    ganglion_types::proto::request::Request: Extension;
+    ganglion_types::proto::response::Response: Extension;
 }

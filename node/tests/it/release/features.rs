@@ -13,7 +13,7 @@ use crate::process::{Node, pair};
 /// The first epoch that today's node certifies.
 const NEXT: u64 = SECOND.last_epoch + 1;
 
-fn start(files: &Files, more: &[&str]) -> Node {
+pub(super) fn start(files: &Files, more: &[&str]) -> Node {
     let node = Node::run(&files.home, "v", &files.api, &[&["--api", &files.api], more].concat());
     node.until("the API", |node| node.epoch().is_some());
     node

@@ -59,7 +59,9 @@ fn defaults_error_codes_and_worker_checks_are_unchanged(release: Release) {
 fn the_testnet_report_keeps_its_fields() {
     // The verdict is not compared. A run that a busy machine cuts short reports less: repeat it.
     let steps = RELEASES.map(|release| release.steps("testnet").remove(0));
-    assert_eq!(steps[0]["command"], steps[1]["command"], "one run serves all releases");
+    for step in &steps {
+        assert_eq!(step["command"], steps[0]["command"], "one run serves all releases");
+    }
     let mut found = Vec::new();
     for _ in 0..3 {
         let ended = Files::unpack(FIRST).run(steps[0]["command"].as_str().unwrap());

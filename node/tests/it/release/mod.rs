@@ -1,9 +1,10 @@
 //! Everything that a release stored still opens, and everything it offered is still offered.
 //!
 //! The fixtures are in `tests/fixtures/release`. Removals and changes fail. Additions pass, except
-//! fields and variants of public Rust types.
+//! fields and variants of public Rust types. `scripts/release/public_items.py` checks new Rust items.
 
 mod compare;
+mod extensions;
 mod features;
 mod interfaces;
 mod running;
@@ -28,7 +29,8 @@ struct Release {
 
 const FIRST: Release = Release { commit: "64a8e2b", last_epoch: 12 };
 const SECOND: Release = Release { commit: "3beb3b8f", last_epoch: 367 };
-const RELEASES: [Release; 2] = [FIRST, SECOND];
+const THIRD: Release = Release { commit: "aa083e49", last_epoch: 379 };
+const RELEASES: [Release; 3] = [FIRST, SECOND, THIRD];
 
 /// Makes a test for each release out of functions that take a [`Release`].
 macro_rules! test_each_release {
@@ -42,6 +44,11 @@ macro_rules! test_each_release {
             #[test]
             fn release_3beb3b8f() {
                 super::$name(crate::release::SECOND);
+            }
+
+            #[test]
+            fn release_aa083e49() {
+                super::$name(crate::release::THIRD);
             }
         }
     )+};
@@ -61,8 +68,9 @@ impl Release {
     /// The recorded commands of a group, in order.
     fn steps(self, group: &str) -> Vec<Value> {
         let mut steps = self.recorded("commands.json")[group].as_array().unwrap().clone();
-        // The releases wrongly gave the signers' stake of today for past epochs.
+        // The first two releases wrongly gave the signers' stake of today for past epochs.
         let rows = steps.iter_mut().filter_map(|step| step["output"].as_array_mut()).flatten();
+        let rows = rows.filter(|_| [FIRST.commit, SECOND.commit].contains(&self.commit));
         for stake in rows.filter_map(|row| row.get_mut("signed_rao")) {
             *stake = "<number>".into();
         }
@@ -86,9 +94,13 @@ struct Files {
 
 impl Files {
     fn unpack(release: Release) -> Self {
+        Self::of(&release.fixture("files.tar.gz"))
+    }
+
+    fn of(archive: &Path) -> Self {
         let home = Ganglion::new();
         let mut tar = Command::new("tar");
-        tar.arg("-xzf").arg(release.fixture("files.tar.gz")).arg("-C").arg(home.path(""));
+        tar.arg("-xzf").arg(archive).arg("-C").arg(home.path(""));
         assert!(tar.status().expect("tar runs").success());
         Self { home, api: format!("127.0.0.1:{}", free_port()) }
     }

@@ -23,7 +23,7 @@ fn start(files: &Files, (name, worker): (&str, &str), api: &str, more: [&str; 2]
 
 /// Repeats a check that depends on what the subnet has done so far, until it finds no difference.
 #[track_caller]
-fn eventually(check: impl Fn() -> Vec<String>) {
+pub(super) fn eventually(check: impl Fn() -> Vec<String>) {
     let end = Instant::now() + Duration::from_secs(120);
     let mut found = check();
     while !found.is_empty() && Instant::now() < end {

@@ -65,7 +65,7 @@ macro_rules! recorded {
 
 mod release_64a8e2b {
     macro_rules! shape {
-        ($($check:tt)*) => { with_exceptions!($($check)*) };
+        ($($check:tt)*) => { since_64a8e2b!($($check)*) };
     }
     recorded!("64a8e2b": types consensus subnet storage persist p2p chain node shapes);
 }
@@ -73,11 +73,21 @@ mod release_64a8e2b {
 /// Only the checks that the earlier release does not have.
 mod release_3beb3b8f {
     macro_rules! shape {
-        ($($check:tt)*) => { with_additions!($($check)*) };
+        ($($check:tt)*) => { since_3beb3b8f!($($check)*) };
     }
     recorded!("3beb3b8f": types consensus subnet storage persist p2p chain node shapes);
     recorded!("3beb3b8f": base worker openai packs config api gateway explorer services http runtime);
     recorded!("3beb3b8f": testnet);
+}
+
+/// Only the checks that the earlier releases do not have.
+mod release_aa083e49 {
+    macro_rules! shape {
+        ($($check:tt)*) => { with_additions!($($check)*) };
+    }
+    recorded!("aa083e49": types consensus subnet storage persist p2p chain node shapes);
+    recorded!("aa083e49": base worker openai packs config api gateway explorer services http runtime);
+    recorded!("aa083e49": sandbox testnet);
 }
 
 /// Not generated: rustdoc's JSON was made with the default features.

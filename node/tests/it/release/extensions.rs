@@ -1,0 +1,96 @@
+//! What release aa083e49 added to a data directory is still used.
+
+use std::fs;
+
+use serde_json::Value;
+
+use super::compare::differences;
+use super::features::start;
+use super::running::eventually;
+use super::{Files, THIRD, assert_none};
+use crate::process::{Node, free_port, peer_of};
+
+/// Unpacks a small subnet, and replays the commands that were recorded for its stopped nodes.
+fn open(subnet: &str) -> (Files, Value) {
+    let files = Files::of(&THIRD.fixture(&format!("{subnet}.tar.gz")));
+    let facts = THIRD.recorded(&format!("{subnet}.json"));
+    for step in facts["stopped"].as_array().unwrap() {
+        assert_none(&files.differences(step));
+    }
+    (files, facts)
+}
+
+fn assert_recorded_answers(node: &Node, facts: &Value) {
+    for (route, recorded) in facts["routes"].as_object().unwrap() {
+        eventually(|| differences(route, recorded, &node.get(route).unwrap_or_default()));
+    }
+}
+
+/// Waits for weights on `uid` that today's node has both committed to and revealed.
+fn until_weighed(node: &Node, facts: &Value, uid: u64) {
+    let first = facts["epoch"].as_u64().unwrap() + 3;
+    node.until_epoch(first);
+    node.until("new weights", |node| {
+        let epoch = node.get(&format!("/v1/epochs/{}", node.epoch().unwrap_or(first)));
+        let epoch = epoch.unwrap_or_default();
+        let mut weights = epoch["weights"][0]["weights"].as_array().into_iter().flatten();
+        epoch["item_kinds"]["weight_reveal"] == 1 && weights.any(|pair| pair[0] == uid)
+    });
+}
+
+#[test]
+fn results_files_serve_the_epochs_whose_items_are_pruned() {
+    let files = Files::unpack(THIRD);
+    let node = start(&files, &[]);
+    assert_eq!(node.get("/v1/node").unwrap()["items_from"], 321);
+    assert_eq!(node.page("/v1/epochs/1").unwrap().0, 410);
+    assert!(node.cut(1).is_some());
+    // The emission halved after epoch 200.
+    for (epoch, units) in [(200, 100_u64), (201, 50)] {
+        let payouts = node.get(&format!("/v1/epochs/{epoch}/payouts")).unwrap();
+        assert_eq!(payouts["emitted_rao"], units * 1_000_000_000);
+        assert!(payouts["burned_pay_rao"].as_u64() > Some(0), "{payouts}");
+    }
+    // A rebuild would hide tables that no longer open.
+    for entry in fs::read_dir(files.home.path("home/nodes/v")).unwrap() {
+        let name = entry.unwrap().file_name();
+        assert!(!name.to_string_lossy().contains("corrupt"), "{name:?}");
+    }
+}
+
+#[test]
+fn a_competition_keeps_its_packages_consent_submission_and_invitation() {
+    let (files, facts) = open("competition");
+    let listen = format!("/ip4/127.0.0.1/tcp/{}", free_port());
+    // Alone, the validator can score only with what its own directory has.
+    let validator = start(&files, &["--listen", &listen]);
+    assert_recorded_answers(&validator, &facts);
+    let leader = facts["routes"]["/v1/competition"]["leader"]["uid"].as_u64().unwrap();
+    until_weighed(&validator, &facts, leader);
+    let ended = files.run(&format!("submission download {leader} --output got --node v"));
+    assert_eq!(ended.code, 0, "{ended:?}");
+    assert_eq!(fs::read(files.home.path("got")).unwrap(), b"0.75");
+
+    let line = facts["invitation"].as_str().unwrap();
+    let address = line.split(',').nth(1).unwrap();
+    let ended = files.run(&format!("subnet invite --address {address} --node v"));
+    assert!(ended.out.contains(line), "{ended:?}");
+    files.home.ok(&["join", line, "--node", "m", "--no-run"]);
+
+    let api = format!("127.0.0.1:{}", free_port());
+    let bootnode = format!("{listen}/p2p/{}", peer_of(&files.home, "v"));
+    let miner = Node::run(&files.home, "m", &api, &["--api", &api, "--bootnode", &bootnode]);
+    let epoch = validator.epoch().unwrap();
+    miner.until_epoch(epoch);
+    assert_eq!(miner.cut(epoch).unwrap(), validator.cut(epoch).unwrap());
+    assert_eq!(miner.get("/v1/status").unwrap()["uid"], leader);
+}
+
+#[test]
+fn a_successor_keeps_its_ledger_and_publishes_its_supplied_weights() {
+    let (files, facts) = open("successor");
+    // Because of the record of the move, the parent's manifest is ignored.
+    let node = start(&files, &["--manifest", "subnet.toml"]);
+    assert_recorded_answers(&node, &facts);
+    until_weighed(&node, &facts, 1);
+}

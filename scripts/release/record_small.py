@@ -1,0 +1,137 @@
+#!/usr/bin/env python3
+"""Record the features that cannot be combined with the subnet of record.py, in two short subnets.
+
+Usage: record_small.py BINARY OUT_DIR (see node/tests/fixtures/release/README.md).
+
+Each gives NAME.tar.gz, and NAME.json with commands for the stopped nodes and with other facts.
+"""
+
+import shutil
+import sys
+import tempfile
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import extensions
+from commands import PASSWORD, SIGN, fields, values
+from home import Home, free_port, pack, record_steps, save
+
+RUN = "run --node v --exit-with-stdin --quiet"
+RULES = {"revision_delay": 2, "min_difficulty": 1000}
+# No test runs the subnet for so long.
+DISTANT_EPOCH = 900
+CHANGING = {"epoch", "epochs", "cut", "counted", "stake_rao", "burned_pay_rao"}
+
+
+def until(what: str, holds: Callable[[], object]) -> None:
+    deadline = time.monotonic() + 180
+    while not holds():
+        if time.monotonic() > deadline:
+            sys.exit(f"timed out waiting for {what}")
+        time.sleep(0.5)
+
+
+def create(home: Home, options: str, rules: dict[str, Any], settings: str = "") -> None:
+    """Creates a subnet with the validator `v` and the miner `idle`, which runs no node."""
+    home.write("password", "public test password\n")
+    home.run(f"keys new --role coldkey --name c {PASSWORD}")
+    entries = f'[[account]]\ncoldkey = "{home.address("c")}"\nbalance = 1000\n'
+    for name, role in (("v", "validator --stake 100"), ("idle", "miner")):
+        home.run(f"keys new --name {name} --no-password")
+        entries += home.run(f"subnet entry --hotkey {name} --coldkey c --role {role}")
+    home.write("entries.toml", entries)
+    options += f" --task number --genesis-in 3s --participants entries.toml {extensions.OPTIONS}"
+    home.write_manifest(options, RULES | rules)
+    settings += " --listen /ip4/127.0.0.1/tcp/0 --snapshot-every 8"
+    home.run(f"init --node v --hotkey v --manifest subnet.toml {settings}")
+
+
+def write_project(home: Home, name: str) -> str:
+    """Returns the digest of the project's package."""
+    home.write(f"{name}/worker.sh", Path(__file__).with_name("worker.sh").read_text())
+    programs = 'validator = "sh worker.sh"\nrunner = "sh worker.sh"\n'
+    home.write(f"{name}/ganglion.toml", f'description = "{name}"\n{programs}')
+    return str(home.json(f"package pack {name}")["digest"])
+
+
+def competition(home: Home) -> dict[str, Any]:
+    """A miner joins by invitation and takes the lead. An upgrade is pending, without consent."""
+    first, _ = write_project(home, "first"), write_project(home, "second")
+    options = "--competition --package first --batch-size 1 --hold 2 --time-limit 500ms"
+    rules = {"epoch_length": '"3s"', "trials": 1, "fetch_epochs": 1, "work": 1000}
+    create(home, options, rules, "--package-worker validator --sandbox-command env")
+    home.run(f"package allow {first} --node v")
+    home.write("submission", "0.75")
+    with home.start(f"{RUN} --listen {home.listen}"):
+        home.wait_for_epoch(1)
+        invitation = home.get("/v1/invitation")["line"]
+        line = f"join {invitation} --node m --submit submission --name entrant --coldkey c --yes"
+        line += " --quiet --no-password --listen /ip4/127.0.0.1/tcp/0"
+        with home.start(f"{line} --api 127.0.0.1:{free_port()}") as miner:
+            try:
+                extensions.operate(home)
+                home.run(f"subnet revise --package second --effective {DISTANT_EPOCH} {SIGN}")
+                until("a leader", lambda: home.get("/v1/competition")["leader"])
+                home.wait_for_epoch(home.epoch() + 3)
+            finally:
+                miner.terminate()
+        routes = ["/v1/package", "/v1/links", "/v1/gateways", "/v1/records", "/v1/competition"]
+        facts = observe(home, routes)
+    # A node must find its packages in its own data directory.
+    shutil.rmtree(home.path / "home/packages")
+    return facts | {"invitation": invitation}
+
+
+def successor(home: Home) -> dict[str, Any]:
+    """A subnet with external weights is relaunched, and its validator supplies a vector."""
+    create(home, "--external-weights --epoch-length 2s --burn-uid 0", {})
+    with home.start(RUN):
+        home.wait_for_epoch(1)
+        extensions.operate(home)
+    home.run("subnet relaunch --node v --force")
+    home.run("subnet switch successor.toml --node v --force --no-run")
+    with home.start(RUN):
+        home.wait_for_epoch(1)
+        home.run(f"set-weights {home.address('idle')}=3 {home.address('v')}=1 --node v")
+        home.wait_for_epoch(9)
+        return observe(home, ["/v1/weights", "/v1/links", "/v1/gateways", "/v1/records"])
+
+
+def lasting(value: Any) -> Any:
+    """The value, with only the types of the fields that change while the subnet runs."""
+    if isinstance(value, dict):
+        return {k: fields(v) if k in CHANGING else lasting(v) for k, v in value.items()}
+    return [lasting(one) for one in value] if isinstance(value, list) else values(value)
+
+
+def observe(home: Home, routes: list[str]) -> dict[str, Any]:
+    """The last epoch, and the answers that a node must still give some epochs later."""
+    epoch = home.epoch()
+    answers = {route: lasting(home.get(route)) for route in routes}
+    payouts = f"/v1/epochs/{epoch}/payouts"
+    return {"epoch": epoch, "routes": answers | {payouts: values(home.get(payouts))}}
+
+
+def main() -> None:
+    if len(sys.argv) != 3:
+        sys.exit(__doc__)
+    binary, out = (Path(argument).resolve() for argument in sys.argv[1:])
+    for record, commands in (
+        (competition, ["db verify --node m", "package pack first"]),
+        (successor, ["subnet id subnet.toml"]),
+    ):
+        with tempfile.TemporaryDirectory() as directory:
+            home = Home(binary, Path(directory), past=True)
+            facts = record(home)
+            pack(home.path, out / f"{record.__name__}.tar.gz")
+            commands += ["subnet id home/nodes/v/subnet.toml", "db verify --node v"]
+            commands += ["snapshot list --node v"]
+            commands += [f"epoch replay {facts['epoch']} --dir home/nodes/v"]
+            facts["stopped"] = record_steps(home, [("values", line) for line in commands])
+            save(out / f"{record.__name__}.json", facts)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,17 @@
+#!/bin/sh
+# Scorer and runner of the recorded competition. A submission is a number, which is also its score.
+# Written in shell because `cargo test` must not need Python.
+while read -r call; do
+    id=$(printf '%s' "$call" | grep -o '"id":[0-9]*') || continue
+    case $call in
+        *'"method":"hello"'*) result='{"name":"number","tasks":["number"]}' ;;
+        *'"method":"make_task"'*) result='{"tasks":[{"input":0,"secret":0}]}' ;;
+        *'"method":"forward"'*) result="{\"output\":$(cat "$GANGLION_SUBMISSION")}" ;;
+        *'"method":"score"'*)
+            scores=$(printf '%s' "$call" | grep -o '"output":[^,}]*' | sed 's/.*://; s/null/0/' | paste -sd, -)
+            result="{\"scores\":[$scores]}"
+            ;;
+        *) result='{"ok":true}' ;;
+    esac
+    printf '{"jsonrpc":"2.0",%s,"result":%s}\n' "$id" "$result"
+done
