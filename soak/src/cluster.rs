@@ -99,7 +99,8 @@ impl Cluster {
         Ok(cluster)
     }
 
-    fn make(options: &Options, name: &str, size: Size) -> anyhow::Result<Self> {
+    /// A cluster on loopback that has a directory and no nodes yet.
+    pub(crate) fn empty(options: &Options, name: &str, epoch_ms: u64) -> anyhow::Result<Self> {
         let binary = binary(options)?;
         let (dir, temporary) = match &options.dir {
             Some(dir) => (dir.join(name), None),
@@ -113,6 +114,19 @@ impl Cluster {
         }
         files::create_private_dir(&dir)?;
         let layout = Layout::new(&dir)?;
+        Ok(Self { layout, nodes: Vec::new(), epoch_ms, binary, net: Net::Loopback, temporary })
+    }
+
+    /// Adds a node, with its process if it runs, and returns its index.
+    pub(crate) fn add(&mut self, record: NodeRecord, process: Option<Child>) -> usize {
+        let started = process.is_some().then(Instant::now);
+        self.nodes.push(Node { record, process, started });
+        self.nodes.len() - 1
+    }
+
+    fn make(options: &Options, name: &str, size: Size) -> anyhow::Result<Self> {
+        let mut cluster = Self::empty(options, name, size.epoch_ms)?;
+        let layout = &cluster.layout;
         let text = format!(
             "[testnet]\nepoch_length = \"{}ms\"\nvalidators = {}\nminers = {}\n",
             size.epoch_ms, size.validators, size.miners
@@ -120,7 +134,7 @@ impl Cluster {
         let spec = Spec::parse("soak", &text, &Flags::default())?;
         let mut base = setup::base_manifest(&spec)?;
         let mut ports = Ports::default();
-        let made = spec.nodes.iter().map(|node| setup::make_node(&layout, node, &mut ports));
+        let made = spec.nodes.iter().map(|node| setup::make_node(layout, node, &mut ports));
         let made: Vec<Made> = made.collect::<Result<_, _>>()?;
         base.participants = made.iter().filter_map(|one| one.participant.clone()).collect();
         base.genesis_time = units::now_ms() + 5_000;
@@ -129,14 +143,13 @@ impl Cluster {
         let bootnodes: Vec<&NodeRecord> =
             made.iter().map(|one| &one.record).filter(is_boot).collect();
         for one in &made {
-            setup::write_node(&layout, &one.record, &bootnodes, &rendered, &Vec::new())?;
+            setup::write_node(layout, &one.record, &bootnodes, &rendered, &Vec::new())?;
         }
         drop(ports);
-        let nodes = made
-            .into_iter()
-            .map(|one| Node { record: one.record, process: None, started: None })
-            .collect();
-        Ok(Self { layout, nodes, epoch_ms: base.epoch_ms, binary, net: Net::Loopback, temporary })
+        for one in made {
+            cluster.add(one.record, None);
+        }
+        Ok(cluster)
     }
 
     /// Starts every node, and waits until each has the first certified epoch.

@@ -205,7 +205,10 @@ impl History {
 }
 
 /// Asks until there is an answer, for as long as is fair.
-fn insist<T>(cluster: &Cluster, mut ask: impl FnMut() -> anyhow::Result<T>) -> anyhow::Result<T> {
+pub(crate) fn insist<T>(
+    cluster: &Cluster,
+    mut ask: impl FnMut() -> anyhow::Result<T>,
+) -> anyhow::Result<T> {
     let until = Instant::now() + Duration::from_millis(cluster.epoch_ms * PATIENCE);
     loop {
         let answer = ask();

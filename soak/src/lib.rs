@@ -10,6 +10,7 @@ mod clocks;
 mod cluster;
 mod corruption;
 mod disk;
+mod endurance;
 mod figures;
 mod floods;
 mod footprint;
@@ -69,6 +70,9 @@ struct Options {
     /// Run the long set: five minutes or more for each trial [default: the quick set of CI]
     #[arg(long, global = true)]
     long: bool,
+    /// Run `endurance` for 80 epochs instead of 600, too few for pruning or a measure of growth
+    #[arg(long, global = true, conflicts_with = "long")]
+    short: bool,
     /// Number of fault rounds, overriding the set's default
     #[arg(long, global = true, value_name = "N")]
     count: Option<usize>,
@@ -130,7 +134,9 @@ enum Trial {
     Restarts,
     /// No faults: measure a validator's memory and CPU use with few and with many peers
     Footprint,
-    /// Run every fault trial, and latency
+    /// Twenty minutes of absences, newcomers and an upgrade, in which nobody repairs anything
+    Endurance,
+    /// Run every trial except `footprint` and `endurance`
     All,
 }
 
@@ -161,6 +167,7 @@ impl Trial {
             Self::Floods => "floods",
             Self::Restarts => "restarts",
             Self::Footprint => "footprint",
+            Self::Endurance => "endurance",
             Self::All => "all",
         }
     }
@@ -178,6 +185,7 @@ impl Trial {
             Self::Floods => floods::run(options),
             Self::Restarts => restarts::run(options),
             Self::Footprint => footprint::run(options),
+            Self::Endurance => endurance::run(options),
             Self::All => bail!("it is taken apart before"),
         }
     }
@@ -206,6 +214,7 @@ pub fn run() -> ExitCode {
 fn run_child(name: &str, argument: &str) -> Option<anyhow::Result<()>> {
     match name {
         "attack" => Some(serde_json::from_str(argument).map_err(Into::into).and_then(Attack::run)),
+        endurance::worker::COMMAND => Some(endurance::worker::serve(argument)),
         power_loss::rewrite::COMMAND => Some(power_loss::rewrite::write(argument.as_ref())),
         _ => None,
     }

@@ -18,10 +18,19 @@ pub(crate) fn resident_mib(pid: u32) -> u64 {
     memory_kib(pid, "VmRSS:") / 1_024
 }
 
+/// Resident KiB, open files and threads; `None` if the process has ended.
+pub(crate) fn resources(pid: u32) -> Option<[u64; 3]> {
+    let files = std::fs::read_dir(format!("/proc/{pid}/fd")).ok()?.count();
+    Some([status(pid, "VmRSS:")?, u64::try_from(files).ok()?, status(pid, "Threads:")?])
+}
+
 fn memory_kib(pid: u32, key: &str) -> u64 {
-    let text = std::fs::read_to_string(format!("/proc/{pid}/status")).unwrap_or_default();
-    let line = text.lines().find_map(|line| line.strip_prefix(key));
-    line.and_then(|rest| rest.split_whitespace().next()?.parse().ok()).unwrap_or(u64::MAX)
+    status(pid, key).unwrap_or(u64::MAX)
+}
+
+fn status(pid: u32, key: &str) -> Option<u64> {
+    let text = std::fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
+    text.lines().find_map(|line| line.strip_prefix(key))?.split_whitespace().next()?.parse().ok()
 }
 
 pub(crate) fn forget_peak(pid: u32) {

@@ -1,0 +1,190 @@
+//! The requirements of the trial. Each check adds its figures, also after another has failed.
+
+use anyhow::ensure;
+use ganglion::api::types::{EpochDetail, ResultRow, Status};
+use ganglion::testnet::spec::Role;
+use serde_json::Value;
+
+use super::operators::ACTIVITY_CUTOFF;
+use super::plan::REFERENCE;
+use super::{Arrival, Trial, growth};
+use crate::history::insist;
+use crate::report::Report;
+
+/// Work from before an absence is paid for fewer epochs than this: commit, reveal and cutoff.
+const PAY_LAG: u64 = ACTIVITY_CUTOFF + 4;
+/// Every node must earn within so many last epochs.
+const FINAL_EPOCHS: u64 = 20;
+
+pub(super) fn all(trial: &Trial, report: &mut Report) {
+    let nodes = 0..trial.cluster.nodes.len();
+    report.figure("nodes, epochs", format!("{}, {}", nodes.len(), trial.last()));
+    let Some(last) = trial.epochs.get(&trial.last()) else { return };
+    report.figure("state root of the last epoch", &last.summary.state_root);
+    if let Ok(status) = trial.get::<Status>(REFERENCE, "/v1/status") {
+        report.figure("missed deadlines", status.missed);
+    }
+    if let Some((_, epoch)) = &trial.upgrade {
+        report.figure("first epoch of the upgrade", epoch);
+    }
+    for one in &trial.arrivals {
+        arrival(trial, one, report);
+    }
+    jumps(trial, report);
+    seats(trial, report);
+    offences(trial, report);
+    for node in nodes.filter(|node| trial.cluster.pid(*node).is_some()) {
+        if let Err(error) = history(trial, node, report).and_then(|()| end(trial, node, report)) {
+            let (name, log) = (trial.name(node), trial.cluster.tail(node));
+            report.failure(format!("{name}: {error:#}\n{log}"));
+        }
+    }
+    report.figure("epochs compared for growth", format!("{:?}", trial.plan.measured));
+    let [.., last_join] = trial.plan.joins;
+    for (node, samples) in &trial.samples {
+        let mut arrivals = trial.arrivals.iter().filter(|one| one.node == *node);
+        if arrivals.all(|one| one.stopped.is_none() && one.due < last_join) {
+            growth::check(trial.name(*node), samples, &trial.plan, report);
+        }
+    }
+}
+
+/// A node's results from an epoch on.
+fn rows(trial: &Trial, node: usize, from: u64) -> impl Iterator<Item = (u64, &ResultRow)> {
+    let hotkey = &trial.cluster.nodes[node].record.hotkey;
+    trial.epochs.range(from..).filter_map(move |(epoch, detail)| {
+        Some((*epoch, detail.rows.iter().find(|row| row.hotkey == *hotkey)?))
+    })
+}
+
+/// The first epoch from `from` on that pays a node for work. An epoch without weights pays by stake.
+fn first_pay(trial: &Trial, node: usize, from: u64) -> Option<u64> {
+    let is_earned =
+        |row: &ResultRow| row.paid_rao.0 > 0 && (row.incentive > 0 || row.dividends > 0);
+    rows(trial, node, from).find(|(_, row)| is_earned(row)).map(|(epoch, _)| epoch)
+}
+
+/// A node that returned or joined catches up and earns, before it stops again.
+fn arrival(trial: &Trial, one: &Arrival, report: &mut Report) {
+    let (name, Some(started)) = (trial.name(one.node), one.started) else { return };
+    let title = match one.stopped {
+        Some(stopped) => format!("{name}, absent {stopped} to {started}"),
+        None => format!("{name}, joined in {started}"),
+    };
+    let stops = trial.arrivals.iter().filter(|other| other.node == one.node);
+    let next_stop = stops.filter_map(|other| other.stopped).find(|epoch| *epoch >= started);
+    let from = started.max(one.stopped.unwrap_or(0) + PAY_LAG);
+    let paid =
+        first_pay(trial, one.node, from).filter(|epoch| *epoch <= next_stop.unwrap_or(u64::MAX));
+    let [current, earned] = [one.caught_up, paid]
+        .map(|epoch| epoch.map_or_else(|| "never".into(), |epoch| format!("in {epoch}")));
+    let figure = format!("up to date {current}, earned {earned}");
+    report.demand(one.caught_up.and(paid).is_some(), || format!("{title}: {figure}"));
+    report.figure(&title, figure);
+}
+
+fn jumps(trial: &Trial, report: &mut Report) {
+    for role in [Role::Validator, Role::Miner] {
+        let mut count = 0;
+        for node in trial.cluster.all(role) {
+            let mut returns = trial.arrivals.iter().filter(|one| one.node == node);
+            if let Some(text) = returns.find_map(|one| one.stopped.and(one.jump.as_ref())) {
+                report.figure(&format!("notice of {}", trial.name(node)), text);
+                count += 1;
+            }
+        }
+        let role = role.name();
+        report.figure(&format!("{role}s that jumped"), count);
+        report.demand((count > 0) == trial.plan.is_full, || match count {
+            0 => format!("no {role} jumped to a snapshot"),
+            _ => format!("a {role} jumped, although no items were pruned"),
+        });
+    }
+}
+
+/// Exactly the validators with a long absence lose their seats. They regain them, and vote again.
+fn seats(trial: &Trial, report: &mut Report) {
+    for node in trial.cluster.all(Role::Validator) {
+        let record = &trial.cluster.nodes[node].record;
+        let name = &record.name;
+        let mut absences = trial.plan.absences.iter().filter(|one| one.node == node);
+        let is_expected = absences.any(|one| one.epochs > trial.plan.absence_epochs);
+        let unseated = rows(trial, node, 1).filter(|(_, row)| !row.validator_permit);
+        let unseated: Vec<u64> = unseated.map(|(epoch, _)| epoch).collect();
+        let (Some(first), Some(last)) = (unseated.first(), unseated.last()) else {
+            report.demand(!is_expected, || format!("{name} never lost its seat"));
+            continue;
+        };
+        let later = trial.epochs.range(last + 1..);
+        let signed = later.filter(|(_, epoch)| epoch.signed_by.contains(&record.hotkey)).count();
+        let figure = format!("epochs {first} to {last}; in {signed} certificates afterwards");
+        report.figure(&format!("{name} unseated"), figure);
+        report.demand(is_expected, || format!("{name} lost its seat without a long absence"));
+        report.demand(signed > 0, || format!("{name} did not vote again after losing its seat"));
+    }
+}
+
+fn offences(trial: &Trial, report: &mut Report) {
+    let found: Vec<_> = trial.epochs.values().flat_map(|epoch| &epoch.evidence).collect();
+    report.figure("equivocations", found.len());
+    for one in found {
+        report
+            .failure(format!("{} equivocated in epoch {}: {}", one.offender, one.epoch, one.kind));
+    }
+}
+
+/// A node serves every epoch as the reference node did, except those that a snapshot replaced.
+fn history(trial: &Trial, node: usize, report: &mut Report) -> anyhow::Result<()> {
+    let client = trial.cluster.client(node)?;
+    insist(&trial.cluster, || {
+        let status = client.get_value("/v1/status")?;
+        let (epoch, notices) = (&status["epoch"], &status["notices"]);
+        ensure!(epoch.as_u64() >= Some(trial.last()), "it is at epoch {epoch}, with {notices}");
+        Ok(())
+    })?;
+    let may_lack = |epoch: u64| {
+        let own = trial.arrivals.iter().filter(|one| one.node == node);
+        own.filter(|one| one.jump.is_some() || one.stopped.is_none())
+            .any(|one| one.had < epoch && Some(epoch) <= one.caught_up)
+    };
+    let outcome = |detail: &EpochDetail| {
+        let paid: Vec<u64> = detail.rows.iter().map(|row| row.paid_rao.0).collect();
+        (detail.summary.cut.clone(), detail.summary.state_root.clone(), paid)
+    };
+    let mut missing = Vec::new();
+    for (epoch, expected) in &trial.epochs {
+        let served = insist(&trial.cluster, || match client.get(&format!("/v1/epochs/{epoch}")) {
+            Err(error) if matches!(error.status(), Some(404 | 410)) => Ok(None),
+            served => Ok(Some(outcome(&served?))),
+        })?;
+        if let Some(served) = served {
+            let expected = outcome(expected);
+            ensure!(served == expected, "its epoch {epoch} is {served:?}, not {expected:?}");
+        } else {
+            ensure!(may_lack(*epoch), "it lacks epoch {epoch}");
+            missing.push(epoch);
+        }
+    }
+    let mut figure = format!("{} epochs with the same root", trial.epochs.len() - missing.len());
+    if let (Some(first), Some(last)) = (missing.first(), missing.last()) {
+        figure += &format!(", {} missing from {first} to {last}", missing.len());
+    }
+    report.figure(&format!("history of {}", trial.name(node)), figure);
+    Ok(())
+}
+
+/// A node knows no fork, runs the upgrade and earns.
+fn end(trial: &Trial, node: usize, report: &mut Report) -> anyhow::Result<()> {
+    let name = trial.name(node);
+    let forks = trial.get::<Status>(node, "/v1/status")?.forks;
+    report.demand(forks.is_empty(), || format!("{name} reports forks: {forks:?}"));
+    let package = &trial.get::<Value>(node, "/v1/package")?["current"];
+    let is_upgraded =
+        trial.upgrade.as_ref().is_some_and(|(digest, _)| package["digest"] == *digest);
+    report.demand(is_upgraded && package["state"] == "ready", || {
+        format!("{name} does not run the upgrade: {package}")
+    });
+    let paid = first_pay(trial, node, (trial.last() + 1).saturating_sub(FINAL_EPOCHS));
+    ensure!(paid.is_some(), "it earned nothing in the last {FINAL_EPOCHS} epochs");
+    Ok(())
+}

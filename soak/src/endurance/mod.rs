@@ -1,0 +1,206 @@
+//! A subnet runs unattended while nodes stop and return, strangers join and its code is upgraded.
+//!
+//! This module follows the [`plan`] and records what happens. [`checks`] judges the record.
+
+mod checks;
+mod growth;
+mod operators;
+mod plan;
+pub(crate) mod worker;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, bail, ensure};
+use ganglion::api::types::{EpochDetail, Status};
+use serde::Deserialize;
+
+use self::growth::Samples;
+use self::plan::{FOUNDERS, Plan, REFERENCE};
+use crate::chance::Chance;
+use crate::cluster::{Cluster, note, pause};
+use crate::history::insist;
+use crate::report::Report;
+use crate::{Options, process};
+
+const EPOCH_MS: u64 = 2_000;
+const POLL: Duration = Duration::from_millis(200);
+/// Without a new epoch for so long, the subnet counts as halted.
+const HALT: Duration = Duration::from_secs(120);
+/// Epochs from proposing the upgrade to its start: the default `revision_delay`, and a margin.
+const UPGRADE_NOTICE: u64 = 18;
+
+/// A node's return after an absence, or a stranger's first start.
+#[derive(Debug, Default)]
+struct Arrival {
+    node: usize,
+    /// The node's last epoch before it stopped; 0 for a stranger.
+    had: u64,
+    /// The subnet's epoch when the node stopped; `None` for a stranger.
+    stopped: Option<u64>,
+    /// The epoch in which it is to start.
+    due: u64,
+    /// The subnet's epoch when it did start.
+    started: Option<u64>,
+    /// The node's epoch when it was first seen to be up to date.
+    caught_up: Option<u64>,
+    /// The text of its notice `jumped`.
+    jump: Option<String>,
+}
+
+/// The part of `/v1/status` that the trial follows.
+#[derive(Debug, Deserialize)]
+struct Progress {
+    epoch: u64,
+    notices: Vec<ganglion::api::condition::Notice>,
+}
+
+#[derive(Debug)]
+struct Trial {
+    plan: Plan,
+    cluster: Cluster,
+    chance: Chance,
+    /// Every epoch so far, as the reference node served it when it was new.
+    epochs: BTreeMap<u64, EpochDetail>,
+    arrivals: Vec<Arrival>,
+    /// The notices `jumped` that each node has shown. One outlasts a later restart.
+    notices: BTreeSet<(usize, String)>,
+    /// The digest and the first epoch of the upgrade.
+    upgrade: Option<(String, u64)>,
+    samples: BTreeMap<usize, Samples>,
+}
+
+pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
+    let plan = if options.short { plan::SHORT } else { plan::FULL };
+    let mut cluster = Cluster::empty(options, "endurance", EPOCH_MS)?;
+    operators::launch(&mut cluster, &plan)?;
+    let mut trial = Trial {
+        plan,
+        cluster,
+        chance: Chance::new(options.seed),
+        epochs: BTreeMap::new(),
+        arrivals: Vec::new(),
+        notices: BTreeSet::new(),
+        upgrade: None,
+        samples: BTreeMap::new(),
+    };
+    let mut report = Report::new("A subnet that is left running");
+    if let Err(error) = trial.follow_plan() {
+        report.failure(format!("the trial ended after epoch {}: {error:#}", trial.last()));
+    }
+    checks::all(&trial, &mut report);
+    let strangers: Vec<usize> = (FOUNDERS.len()..trial.cluster.nodes.len()).collect();
+    trial.cluster.kill_all(&strangers)?;
+    Ok(report.end(None, &mut trial.cluster))
+}
+
+impl Trial {
+    fn last(&self) -> u64 {
+        self.epochs.last_key_value().map_or(0, |(epoch, _)| *epoch)
+    }
+
+    fn name(&self, node: usize) -> &str {
+        &self.cluster.nodes[node].record.name
+    }
+
+    /// Asks a node until it answers, for a few epochs.
+    fn get<T: serde::de::DeserializeOwned>(&self, node: usize, route: &str) -> anyhow::Result<T> {
+        insist(&self.cluster, || Ok(self.cluster.client(node)?.get(route)?))
+            .with_context(|| format!("{} does not answer {route}", self.name(node)))
+    }
+
+    fn follow_plan(&mut self) -> anyhow::Result<()> {
+        self.cluster.begin()?;
+        for epoch in 1..=self.plan.epochs {
+            let now = self.wait_for(epoch)?;
+            self.epochs.insert(epoch, self.get(REFERENCE, &format!("/v1/epochs/{epoch}"))?);
+            self.observe(epoch, now)?;
+            self.act(epoch, now)?;
+        }
+        Ok(())
+    }
+
+    /// Returns the subnet's epoch once it is at least `epoch`.
+    fn wait_for(&self, epoch: u64) -> anyhow::Result<u64> {
+        let began = Instant::now();
+        loop {
+            let now = self.get::<Status>(REFERENCE, "/v1/status")?.epoch;
+            if now >= epoch {
+                return Ok(now);
+            }
+            ensure!(began.elapsed() < HALT, "the subnet halted\n{}", self.cluster.tail(REFERENCE));
+            pause(POLL);
+        }
+    }
+
+    fn observe(&mut self, epoch: u64, now: u64) -> anyhow::Result<()> {
+        for node in 0..self.cluster.nodes.len() {
+            if let Some(how) = self.cluster.ended(node) {
+                bail!("{} ended by itself: {how}\n{}", self.name(node), self.cluster.tail(node));
+            }
+            let Some(used) = self.cluster.pid(node).and_then(process::resources) else { continue };
+            self.samples.entry(node).or_default().insert(epoch, used);
+            let name = &self.cluster.nodes[node].record.name;
+            let Some(arrival) = self.arrivals.iter_mut().rfind(|one| one.node == node) else {
+                continue;
+            };
+            // A node that is starting does not answer yet.
+            let Ok(seen) = self.cluster.client(node)?.get::<Progress>("/v1/status") else {
+                continue;
+            };
+            if let Some(notice) = seen.notices.into_iter().find(|one| one.code == "jumped")
+                && self.notices.insert((node, notice.text.clone()))
+            {
+                arrival.jump = Some(notice.text);
+            }
+            if arrival.caught_up.is_none() && seen.epoch + 1 >= now {
+                note(&format!("epoch {now}: {name} is up to date"));
+                arrival.caught_up = Some(seen.epoch);
+            }
+        }
+        Ok(())
+    }
+
+    /// Does what the plan has for `epoch`. On a busy machine the subnet may be further, at `now`.
+    fn act(&mut self, epoch: u64, now: u64) -> anyhow::Result<()> {
+        for one in self.arrivals.iter_mut().filter(|one| one.started.is_none() && one.due <= now) {
+            note(&format!("epoch {now}: {} starts", self.cluster.nodes[one.node].record.name));
+            self.cluster.start(one.node)?;
+            one.started = Some(now);
+        }
+        for absence in self.plan.absences.iter().filter(|one| one.from == epoch) {
+            let (node, due) = (absence.node, now + absence.epochs);
+            note(&format!("epoch {now}: {} stops until epoch {due}", self.name(node)));
+            let had = self.get::<Status>(node, "/v1/status")?.epoch;
+            pause(Duration::from_millis(self.chance.below(EPOCH_MS)));
+            if self.chance.below(2) == 0 {
+                self.cluster.kill(node)?;
+            } else {
+                self.cluster.stop(node)?;
+            }
+            self.arrivals.push(Arrival {
+                node,
+                had,
+                stopped: Some(now),
+                due,
+                ..Arrival::default()
+            });
+        }
+        if self.plan.joins.contains(&epoch) {
+            let node = operators::join(&mut self.cluster)?;
+            note(&format!("epoch {now}: {} joins", self.name(node)));
+            self.arrivals.push(Arrival {
+                node,
+                due: now,
+                started: Some(now),
+                ..Arrival::default()
+            });
+        }
+        if epoch == self.plan.upgrade {
+            let effective = now + UPGRADE_NOTICE;
+            note(&format!("epoch {now}: the owner upgrades the package from epoch {effective}"));
+            self.upgrade = Some((operators::upgrade(&self.cluster, effective)?, effective));
+        }
+        Ok(())
+    }
+}
