@@ -113,6 +113,14 @@ step_faults() {
     run "$CARGO_TARGET_DIR/release/ganglion-soak" all --jobs 2
 }
 
+# Twenty minutes of absences, newcomers and an upgrade. The nodes' logs stay in $OUT/endurance.
+step_endurance() {
+    need_binary
+    run cargo build --release --bin ganglion --bin ganglion-soak
+    rm -rf "$OUT/endurance"
+    limited 2400 "$CARGO_TARGET_DIR/release/ganglion-soak" endurance --binary "$binary" --dir "$OUT"
+}
+
 step_drill() {
     need_binary
     run scripts/drill.sh "$binary"
@@ -222,10 +230,10 @@ step_images() {
     ranking images "$dir"
 }
 
-# Runs a group of the scenarios in scripts/workloads.
+# Runs groups of the scenarios in scripts/workloads.
 workloads() {
     need_binary
-    limited 3600 env GANGLION="$binary" python3 scripts/workloads/run.py "$1"
+    limited 3600 env GANGLION="$binary" python3 scripts/workloads/run.py "$@"
 }
 
 step_sizes() { workloads sizes; }
@@ -252,10 +260,17 @@ need_release() {
 
 # Testnets in which nodes of a release and of this build run together.
 step_mixed() {
-    need_release 64a8e2b GANGLION_RELEASE
-    need_release 3beb3b8f GANGLION_RELEASE_3BEB3B8F
-    GANGLION_RELEASE=${GANGLION_RELEASE:-$OUT/ganglion-64a8e2b} \
-        GANGLION_RELEASE_3BEB3B8F=${GANGLION_RELEASE_3BEB3B8F:-$OUT/ganglion-3beb3b8f} workloads mixed
+    local -A variables=([64a8e2b]=GANGLION_RELEASE [3beb3b8f]=GANGLION_RELEASE_3BEB3B8F
+        [aa083e49]=GANGLION_RELEASE_AA083E49)
+    local commit variable chosen=()
+    for commit in ${GANGLION_CI_RELEASES:-${!variables[*]}}; do
+        variable=${variables[$commit]:-}
+        [[ -n $variable ]] || fail "unknown release $commit in GANGLION_CI_RELEASES: choose from ${!variables[*]}"
+        need_release "$commit" "$variable"
+        local -x "$variable=${!variable:-$OUT/ganglion-$commit}"
+        chosen+=("$commit")
+    done
+    workloads "${chosen[@]}"
 }
 
 # The smallest size only: enough to compare both implementations and read a time.

@@ -1,4 +1,7 @@
-"""Digits subnets created by a release, run by nodes of that release and of this build."""
+"""Digits subnets created by a release, run by nodes of that release and of this build.
+
+They use no example or template, because those have `rules = 2`, which no release can run.
+"""
 
 import json
 import re
@@ -12,7 +15,11 @@ from .spec import Spec
 from .testnet import Testnet, running
 
 # The variable that names the binary of each release.
-RELEASES = {"64a8e2b": "GANGLION_RELEASE", "3beb3b8f": "GANGLION_RELEASE_3BEB3B8F"}
+RELEASES = {
+    "64a8e2b": "GANGLION_RELEASE",
+    "3beb3b8f": "GANGLION_RELEASE_3BEB3B8F",
+    "aa083e49": "GANGLION_RELEASE_AA083E49",
+}
 EPOCHS = 5
 # Of 65535. The digits scorer gives identical scores everywhere.
 AGREEMENT_MIN = 64_880
@@ -143,7 +150,18 @@ MARKED = replace(
     task={"batch_size": 8, "max_output_bytes": 4096},
     marking={"tolerance": 0.01, "warm_up": 4, "enforce": True},
 )
+# Heartbeats, a halving, a burn and a leader all occur within the compared epochs.
+EXTENDED = replace(
+    MARKED,
+    extensions={
+        "committee": {"absence_epochs": 8, "entry_limit": True},
+        "rewards": {"halving_epochs": 3, "restaking": True},
+        "payout": {"burn": 0.1, "leader": True, "hold": 1},
+        "serving": {"least_stake": 0.1},
+    },
+)
 SCENARIOS = [
     *(scenario(f"mixed-{release}", release, PLAIN) for release in RELEASES),
     scenario("mixed-marking", "3beb3b8f", MARKED, ", with marking and round format 2"),
+    scenario("mixed-extended", "aa083e49", EXTENDED, ", with marking and optional ledger rules"),
 ]

@@ -2,7 +2,8 @@
 """Runs acceptance scenarios on local testnets and prints one line of figures for each.
 
 The binary is GANGLION, or `ganglion` on PATH. The group `mixed` also needs the binaries of the
-releases: 64a8e2b in GANGLION_RELEASE, and 3beb3b8f in GANGLION_RELEASE_3BEB3B8F.
+releases: 64a8e2b in GANGLION_RELEASE, 3beb3b8f in GANGLION_RELEASE_3BEB3B8F, and aa083e49 in
+GANGLION_RELEASE_AA083E49. The commit of a release selects only its scenarios.
 Exit code: 0 if all passed, 1 if one failed, 2 for wrong usage.
 """
 
@@ -44,7 +45,7 @@ def make_parser() -> argparse.ArgumentParser:
 
 def select(parser: argparse.ArgumentParser, names: list[str]) -> list[Scenario]:
     def aliases(scenario: Scenario) -> set[str]:
-        return {"all", scenario.group, scenario.name}
+        return {"all", scenario.group, scenario.name, scenario.release or scenario.name}
 
     for name in names:
         if not any(name in aliases(one) for one in SCENARIOS):

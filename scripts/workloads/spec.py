@@ -48,6 +48,8 @@ class Spec:
     manual: list[Json] = field(default_factory=list)
     # Seconds until the first round. If the nodes need longer, a scenario waits for the second.
     genesis_in: int = 10
+    # Optional tables of the manifest, such as `committee`, by name.
+    extensions: dict[str, Json] = field(default_factory=dict)
 
     def toml(self) -> str:
         tables = [
@@ -56,6 +58,7 @@ class Spec:
             ("[manifest.task.params]", self.params),
             ("[manifest.hyperparameters]", self.hyperparameters),
             ("[marking]", self.marking),
+            *((f"[{name}]", table) for name, table in self.extensions.items()),
             *(("[[node]]", table) for table in self.nodes),
             *(("[[node]]", {**table, "behaviour": "offline"}) for table in self.manual),
         ]
