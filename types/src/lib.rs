@@ -32,6 +32,8 @@ pub mod evidence;
 pub mod extensions;
 pub mod ids;
 pub mod injected;
+#[doc(hidden)]
+pub mod internal;
 pub mod item;
 pub mod limits;
 pub mod link;

@@ -3,9 +3,10 @@
 use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use ganglion_base::document::Field;
 use ganglion_base::units;
+use ganglion_types::internal::{DECLARATIONS, Declaration, Unit};
 use ganglion_types::{Change, ConsensusMode, Parameter, Rao};
 
-use crate::manifest::{extensions, fields};
+use crate::manifest::extensions;
 
 /// The start of the names of the parameters in `[marking]`.
 pub const MARKING_PREFIX: &str = "marking.";
@@ -15,9 +16,9 @@ pub const COMPETITION_PREFIX: &str = "competition.";
 
 /// The list that stands for the parameters `payout.share_1` to `payout.share_4`.
 const SHARES: &str = "payout.shares";
-const SHARE_PREFIX: &str = "payout.share_";
+pub(crate) const SHARE_PREFIX: &str = "payout.share_";
 /// The value of a parameter that names no uid.
-const NO_UID: u64 = 65_535;
+pub(crate) const NO_UID: u64 = 65_535;
 
 /// Text that is no change of a parameter.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -76,74 +77,29 @@ impl Diagnose for ChangeError {
     }
 }
 
-/// How a parameter's value is written.
-enum Form {
-    Units,
-    Duration,
-    Flag,
-    Mode,
-    Decimal,
-    Size,
-    Uid,
-    Number,
-}
-
-/// What the manifest's file says of a parameter.
-fn field(parameter: &Parameter) -> Option<&'static Field> {
-    if let Some(key) = parameter.name.strip_prefix(MARKING_PREFIX) {
-        let mut all = fields::MARKING.iter().chain([&extensions::fields::EXCUSE_UNANSWERED]);
-        return all.find(|field| field.key == key);
-    }
-    if parameter.name.starts_with(SHARE_PREFIX) {
-        return Some(&extensions::fields::SHARE);
-    }
-    let (table, key) = parameter.name.split_once('.').unwrap_or_default();
-    if let Some((_, all)) = extensions::fields::TABLES.into_iter().find(|(name, _)| *name == table)
-    {
-        return all.iter().find(|field| field.key == key);
-    }
-    let (all, key): (&'static [Field], &str) = match parameter.name.strip_prefix("phases.") {
-        Some(key) => (&fields::PHASES, key),
-        None if fields::TOP.iter().any(|field| field.key == parameter.name) => {
-            (&fields::TOP, parameter.name)
-        }
-        None => (&fields::HYPERPARAMETERS, parameter.name),
-    };
-    all.iter().chain([&fields::LIQUID_ALPHA_CONSENSUS_MODE]).find(|field| field.key == key)
-}
-
-fn form(parameter: &Parameter) -> Form {
-    match unit(parameter) {
-        "duration" => Form::Duration,
-        "true or false" => Form::Flag,
-        "mode" => Form::Mode,
-        "decimal" => Form::Decimal,
-        "size" => Form::Size,
-        "uid" => Form::Uid,
-        unit if unit.starts_with("units") => Form::Units,
-        _ => Form::Number,
-    }
-}
-
 /// The unit that the manifest gives a parameter.
 #[must_use]
 pub fn unit(parameter: &Parameter) -> &'static str {
-    field(parameter).map_or("", |field| field.unit)
+    Declaration::of(parameter.number).map_or("", |one| one.unit.name())
 }
 
 /// A value as the manifest's file writes it, without quotes.
 #[must_use]
 pub fn show(parameter: &Parameter, value: u64) -> String {
-    match form(parameter) {
-        Form::Units => Rao::new(value).to_string(),
-        Form::Duration => units::show_ms(value),
-        Form::Flag => (value != 0).to_string(),
-        Form::Mode => ConsensusMode::from_number(value)
+    show_value(Declaration::of(parameter.number).map_or(Unit::Number(""), |one| one.unit), value)
+}
+
+pub(crate) fn show_value(unit: Unit, value: u64) -> String {
+    match unit {
+        Unit::Amount => Rao::new(value).to_string(),
+        Unit::Duration => units::show_ms(value),
+        Unit::Flag => (value != 0).to_string(),
+        Unit::Mode => ConsensusMode::from_number(value)
             .map_or_else(|| value.to_string(), |mode| mode.name().into()),
-        Form::Decimal => units::show_millionths(value),
-        Form::Size => units::show_size(value),
-        Form::Uid if value == NO_UID => "none".into(),
-        Form::Uid | Form::Number => value.to_string(),
+        Unit::Decimal => units::show_millionths(value),
+        Unit::Size => units::show_size(value),
+        Unit::Uid if value == NO_UID => "none".into(),
+        Unit::Uid | Unit::Epochs | Unit::Thousandths | Unit::Number(_) => value.to_string(),
     }
 }
 
@@ -156,24 +112,25 @@ pub fn parse(text: &str) -> Result<Change, ChangeError> {
         text.split_once('=').ok_or_else(|| ChangeError::Form { text: text.into() })?;
     let name = name.trim();
     let unknown = || ChangeError::Unknown { name: name.into() };
-    let parameter = Parameter::named(name).ok_or_else(unknown)?;
+    let parameter = DECLARATIONS.iter().find(|one| one.name == name).ok_or_else(unknown)?;
     let value = value.trim().trim_matches('"');
-    let read = match form(parameter) {
-        Form::Units => value.parse::<Rao>().ok().map(Rao::get),
-        Form::Duration => units::parse_ms(value).ok(),
-        Form::Flag => value.parse::<bool>().ok().map(u64::from),
-        Form::Mode => value.parse::<ConsensusMode>().ok().map(|mode| mode.number().into()),
-        Form::Decimal => units::parse_millionths(value).ok().map(u64::from),
-        Form::Size => units::parse_size(value).ok(),
-        Form::Uid if value == "none" => Some(NO_UID),
-        Form::Uid | Form::Number => value.replace('_', "").parse().ok(),
+    let read = match parameter.unit {
+        Unit::Amount => value.parse::<Rao>().ok().map(Rao::get),
+        Unit::Duration => units::parse_ms(value).ok(),
+        Unit::Flag => value.parse::<bool>().ok().map(u64::from),
+        Unit::Mode => value.parse::<ConsensusMode>().ok().map(|mode| mode.number().into()),
+        Unit::Decimal => units::parse_millionths(value).ok().map(u64::from),
+        Unit::Size => units::parse_size(value).ok(),
+        Unit::Uid if value == "none" => Some(NO_UID),
+        Unit::Uid | Unit::Epochs | Unit::Thousandths | Unit::Number(_) => {
+            value.replace('_', "").parse().ok()
+        }
     };
-    let field = field(parameter);
     let wrong = || ChangeError::Value {
         name: parameter.name,
         value: value.into(),
-        unit: field.map_or("", |field| field.unit),
-        bounds: field.map_or("", |field| field.bounds),
+        unit: parameter.unit.name(),
+        bounds: parameter.bounds.text,
     };
     read.map(|value| Change { parameter: parameter.number, value }).ok_or_else(wrong)
 }
@@ -219,9 +176,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_parameter_is_a_field_of_the_manifest() {
-        for parameter in Parameter::ALL {
-            assert!(field(parameter).is_some(), "{parameter:?}");
+    fn declared_defaults_mean_the_same_as_in_a_revision() {
+        for one in DECLARATIONS {
+            let change = parse(&format!("{}={}", one.name, one.default_toml)).unwrap();
+            assert_eq!(change, Change { parameter: one.number, value: one.default_value });
+            assert_eq!(show_value(one.unit, change.value), one.default);
         }
     }
 

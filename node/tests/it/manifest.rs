@@ -183,7 +183,7 @@ const BAD: [Bad; 26] = [
     (
         "epoch_length = \"10s\"",
         "epoch_length = \"1s\"",
-        "epoch_length = \"1s\": must be 2 s to 24 h",
+        "epoch_length = \"1s\": must be 2s to 24h",
         "Use 10s for a testnet, 20m in production.",
     ),
     (
@@ -244,7 +244,7 @@ const BAD: [Bad; 26] = [
     (
         "bonds_moving_avg = 900000",
         "bonds_moving_avg = 1000000",
-        "hyperparameters.bonds_moving_avg = 1000000: must be at most 975000 millionths",
+        "hyperparameters.bonds_moving_avg = 1000000: must be 0 to 975000",
         "Use 900000.",
     ),
     (
@@ -439,7 +439,9 @@ fn the_manifest_page_tells_every_field_as_the_program_does() {
         .chain(&fields::PARTICIPANT)
         .chain(&fields::ACCOUNT);
     let mut missing = String::new();
-    for field in fields {
+    let declared = ganglion_types::internal::DECLARATIONS.iter();
+    let declared = declared.filter(|one| !one.key.starts_with("share_"));
+    for field in fields.copied().chain(declared.map(ganglion_config::internal::field_of)) {
         let default = if field.default.is_empty() { "required" } else { field.default };
         let row = format!(
             "| `{}` | {} | {} | `{default}` | {} | {} |\n",

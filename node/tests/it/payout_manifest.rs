@@ -28,7 +28,7 @@ fn a_bad_table_gets_its_line_the_rule_and_a_hint() {
         ("[payout]\nhold = -1", "payout.hold = -1: must be a whole number, 1 to 10000", "48"),
         ("[payout]\nshare = [1]", "payout.share: is not a known field", "Did you mean shares?"),
         ("[records]\nper_uid = 9", "records.per_uid = 9: must be 0 to 8", "Use 4."),
-        ("[competition]\nmemory = 2", "competition.memory = 2: must be 64 MiB to 1 TiB", "2GiB"),
+        ("[competition]\nmemory = 2", "competition.memory = 2: must be 64MiB to 1TiB", "2GiB"),
         ("[competition]\nscratch = \"1G\"", "must be a whole number of bytes, or a size", "256MiB"),
         ("[competition]\ntime_limit = \"11s\"", "must be at most 10500 ms", "longer epochs"),
         ("[payout]\nleader = false\n[competition]", "must be true with [competition]", "true"),

@@ -1,6 +1,7 @@
 //! The table `[competition]`: the queue of submissions, and the limits within which they run.
 
 use crate::codec::{self, Canonical, DecodeError};
+use crate::parameters::declared_default;
 use crate::proto;
 
 /// The parameters of a competition.
@@ -28,14 +29,14 @@ pub struct Competition {
 impl Competition {
     /// The values of omitted fields. The subnet id covers them, so they never change.
     pub const DEFAULT: Self = Self {
-        max_bytes: 256 << 20,
-        trials: 3,
-        fetch_epochs: 10,
-        work: 10_000_000,
-        time_limit_ms: 10_000,
-        memory_bytes: 2 << 30,
-        processes: 64,
-        scratch_bytes: 256 << 20,
+        max_bytes: declared_default!("competition.max_bytes"),
+        trials: declared_default!("competition.trials"),
+        fetch_epochs: declared_default!("competition.fetch_epochs"),
+        work: declared_default!("competition.work"),
+        time_limit_ms: declared_default!("competition.time_limit"),
+        memory_bytes: declared_default!("competition.memory"),
+        processes: declared_default!("competition.processes"),
+        scratch_bytes: declared_default!("competition.scratch"),
     };
 
     /// The upper bound of [`Self::max_bytes`].

@@ -1,6 +1,7 @@
 //! The table `[payout]`: how the miners' part of the emission is divided.
 
 use crate::codec::{self, Canonical, DecodeError};
+use crate::parameters::declared_default;
 use crate::{Uid, proto};
 
 /// The fraction 1, in millionths.
@@ -32,12 +33,12 @@ pub struct PayoutRules {
 impl PayoutRules {
     /// The values that apply to a subnet without a `[payout]` table.
     pub const OFF: Self = Self {
-        burn: 0,
-        leader: false,
-        margin: 20_000,
-        hold: 48,
-        margin_floor: 10_000,
-        margin_decay: 0,
+        burn: declared_default!("payout.burn"),
+        leader: declared_default!(flag "payout.leader"),
+        margin: declared_default!("payout.margin"),
+        hold: declared_default!("payout.hold"),
+        margin_floor: declared_default!("payout.margin_floor"),
+        margin_decay: declared_default!("payout.margin_decay"),
         shares: [MILLION, 0, 0, 0],
         burn_uid: None,
     };

@@ -1,12 +1,9 @@
-//! Validation rules of the optional tables in [`Extensions`].
+//! The rules that relate the fields of [`crate::Extensions`] to each other and to the manifest.
 
 use super::rules::reject;
 use super::{Manifest, Violation};
-use crate::extensions::{CommitteeRules, MILLION};
-use crate::{Competition, Extensions, PayoutRules, Uid};
-
-const MIB: u64 = 1 << 20;
-const TIB: u64 = 1 << 40;
+use crate::extensions::MILLION;
+use crate::{Competition, PayoutRules, Uid};
 
 impl Manifest {
     pub(super) fn check_extensions(&self, found: &mut Vec<Violation>) {
@@ -17,11 +14,7 @@ impl Manifest {
         if extensions.leader_rule().is_some() {
             self.check_leader_prerequisites(found);
         }
-        if extensions.records_per_uid > Extensions::RECORDS_MAX {
-            reject(found, "records.per_uid", "must be 0 to 8", "use 4");
-        }
         if let Some(competition) = &extensions.competition {
-            check_competition(competition, found);
             self.check_competition_prerequisites(competition, found);
         }
         if extensions.external_weights {
@@ -39,9 +32,7 @@ impl Manifest {
 
     fn check_serving(&self, found: &mut Vec<Violation>) {
         let extensions = self.hyperparameters.extensions;
-        if extensions.least_stake > MILLION / 2 {
-            reject(found, "serving.least_stake", "must be 0 to 0.5", "use 0.02");
-        } else if extensions.least_stake > 0 && extensions.records_per_uid == 0 {
+        if extensions.least_stake > 0 && extensions.records_per_uid == 0 {
             let rule = "needs records, in which validators list their gateways";
             reject(found, "serving.least_stake", rule, "set records.per_uid to 4");
         }
@@ -49,11 +40,6 @@ impl Manifest {
 
     fn check_lifecycle(&self, found: &mut Vec<Violation>) {
         let committee = self.hyperparameters.extensions.committee;
-        let periods = CommitteeRules::ABSENCE_MIN..=CommitteeRules::ABSENCE_MAX;
-        if committee.absence_epochs > 0 && !periods.contains(&committee.absence_epochs) {
-            let rule = "must be 0, or 8 to 1000000 epochs";
-            reject(found, "committee.absence_epochs", rule, "use 100");
-        }
         if committee.approval && self.registry.is_some() {
             let rule = "cannot be combined with [registry], whose chain decides the stake";
             reject(found, "committee.approval", rule, "set it to false");
@@ -152,57 +138,12 @@ impl Manifest {
 fn check_payout(rules: &PayoutRules, found: &mut Vec<Violation>) {
     let total = rules.shares.iter().fold(0u32, |sum, share| sum.saturating_add(*share));
     let [first, ..] = rules.shares;
-    let floors = 10_000..=rules.margin.max(10_000);
-    for (field, is_met, rule, hint) in [
-        ("payout.burn", rules.burn <= MILLION, "must be 0 to 1", "use 0.25 to burn a quarter"),
-        (
-            "payout.margin",
-            (10_000..=500_000).contains(&rules.margin),
-            "must be 0.01 to 0.5",
-            "use 0.02",
-        ),
-        ("payout.hold", (1..=10_000).contains(&rules.hold), "must be 1 to 10000 epochs", "use 48"),
-        (
-            "payout.margin_floor",
-            floors.contains(&rules.margin_floor),
-            "must be at least 0.01 and at most payout.margin",
-            "use 0.01",
-        ),
-        (
-            "payout.margin_decay",
-            rules.margin_decay <= MILLION,
-            "must be 0 to 1000000 epochs",
-            "use 0 for a constant margin",
-        ),
-        (
-            "payout.shares",
-            first > 0 && total <= MILLION && rules.shares.is_sorted_by(|a, b| a >= b),
-            "must begin above 0, not rise, and add up to at most 1",
-            "use [1] or [0.8, 0.15, 0.05]",
-        ),
-    ] {
-        if !is_met {
-            reject(found, field, rule, hint);
-        }
+    if rules.margin_floor > rules.margin.max(PayoutRules::OFF.margin_floor) {
+        reject(found, "payout.margin_floor", "must be at most payout.margin", "use 0.01");
     }
-}
-
-fn check_competition(rules: &Competition, found: &mut Vec<Violation>) {
-    let trials = 1..=Competition::TRIALS_MAX.into();
-    for (field, value, range, bounds, hint) in [
-        ("max_bytes", rules.max_bytes, 4_096..=Competition::BYTES_MAX, "4 KiB to 16 GiB", "256MiB"),
-        ("trials", rules.trials.into(), trials, "1 to 8", "3"),
-        ("fetch_epochs", rules.fetch_epochs.into(), 1..=10_000, "1 to 10000 epochs", "10"),
-        ("work", rules.work, 1..=1 << 48, "1 to 2^48 hashes", "10000000"),
-        ("time_limit", rules.time_limit_ms, 100..=86_400_000, "100 ms to 24 h", "10s"),
-        ("memory", rules.memory_bytes, 64 * MIB..=TIB, "64 MiB to 1 TiB", "2GiB"),
-        ("processes", rules.processes.into(), 8..=4_096, "8 to 4096", "64"),
-        ("scratch", rules.scratch_bytes, MIB..=TIB, "1 MiB to 1 TiB", "256MiB"),
-    ] {
-        if !range.contains(&value) {
-            let (field, rule) = (format!("competition.{field}"), format!("must be {bounds}"));
-            reject(found, &field, &rule, &format!("use {hint}"));
-        }
+    if first == 0 || total > MILLION || !rules.shares.is_sorted_by(|a, b| a >= b) {
+        let rule = "must begin above 0, not rise, and add up to at most 1";
+        reject(found, "payout.shares", rule, "use [1] or [0.8, 0.15, 0.05]");
     }
 }
 
@@ -216,6 +157,7 @@ mod tests {
     fn competition() -> Manifest {
         let mut manifest = manifest();
         manifest.epoch_ms = 120_000;
+        manifest.hyperparameters.extensions.records_per_uid = 4;
         manifest.hyperparameters.extensions.payout = Some(PayoutRules::LEADER);
         manifest.hyperparameters.extensions.competition = Some(Competition::DEFAULT);
         manifest

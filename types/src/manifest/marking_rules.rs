@@ -12,20 +12,6 @@ impl Manifest {
             let rule = format!("must be at most a quarter of task.batch_size, which is {maximum}");
             reject(found, "marking.marks", &rule, "lower it, or use larger batches");
         }
-        for (field, value, hint) in [
-            ("marking.tolerance", marking.tolerance, "use 0.15, or 0.01 for an exact scorer"),
-            ("marking.slack", marking.slack, "use 0.25"),
-        ] {
-            if !(1_000..=500_000).contains(&value) {
-                reject(found, field, "must be 0.001 to 0.5", hint);
-            }
-        }
-        if marking.least_agreement > 1_000_000 {
-            reject(found, "marking.least_agreement", "must be 0 to 1", "use 0.1");
-        }
-        if !(1..=10_000).contains(&marking.warm_up) {
-            reject(found, "marking.warm_up", "must be 1 to 10000 epochs", "use 64");
-        }
         if marking.marks > 0 {
             self.check_marking_prerequisites(&marking, found);
         }

@@ -19,6 +19,7 @@ pub use succession::{
 
 use crate::codec::{Canonical, DecodeError};
 use crate::ids::{Coldkey, CutId, Digest, Hotkey, SubnetId};
+use crate::parameters::declared_default;
 use crate::registry::RegistrySource;
 use crate::sign::tagged_hash;
 use crate::{Extensions, Marking, Rao, TaskParams, limits};
@@ -89,14 +90,14 @@ pub struct Phases {
 impl Default for Phases {
     fn default() -> Self {
         Self {
-            commit_deadline: 350,
-            margin: 50,
-            weights: 600,
-            least_window: 650,
-            grace: 20,
-            propose: 100,
-            vote: 50,
-            delta: 50,
+            commit_deadline: declared_default!("phases.commit_deadline"),
+            margin: declared_default!("phases.margin"),
+            weights: declared_default!("phases.weights"),
+            least_window: declared_default!("phases.least_window"),
+            grace: declared_default!("phases.grace"),
+            propose: declared_default!("phases.propose"),
+            vote: declared_default!("phases.vote"),
+            delta: declared_default!("phases.delta"),
         }
     }
 }
@@ -274,36 +275,36 @@ impl Default for Hyperparameters {
     /// up.
     fn default() -> Self {
         Self {
-            emission: Rao::new(100 * Rao::PER_UNIT),
-            kappa: 32_767,
-            yuma3_enabled: true,
-            liquid_alpha_enabled: false,
-            alpha_low: 45_875,
-            alpha_high: 58_982,
-            alpha_sigmoid_steepness: 1_000,
-            bonds_moving_avg: 900_000,
-            bonds_penalty: 65_535,
-            activity_cutoff: 14,
-            stake_threshold: Rao::ZERO,
-            max_validators: 64,
-            max_allowed_uids: 256,
-            min_allowed_weights: 1,
-            max_weights_limit: 65_535,
-            commit_reveal_weights_enabled: true,
-            registration_allowed: true,
-            max_registrations_per_epoch: 8,
-            min_difficulty: 10_000_000,
-            max_difficulty: 1 << 62,
-            min_balance: Rao::new(Rao::PER_UNIT / 1_000),
-            reveal_grace: 1,
-            weights_rate_limit: 1,
-            immunity_period: 14,
-            min_non_immune_uids: 10,
-            min_burn: Rao::new(500_000),
-            max_burn: Rao::new(100 * Rao::PER_UNIT),
-            unbonding_epochs: 100,
-            slash_fraction: 3_277,
-            revision_delay: 10,
+            emission: Rao::new(declared_default!("emission")),
+            kappa: declared_default!("kappa"),
+            yuma3_enabled: declared_default!(flag "yuma3_enabled"),
+            liquid_alpha_enabled: declared_default!(flag "liquid_alpha_enabled"),
+            alpha_low: declared_default!("alpha_low"),
+            alpha_high: declared_default!("alpha_high"),
+            alpha_sigmoid_steepness: declared_default!("alpha_sigmoid_steepness"),
+            bonds_moving_avg: declared_default!("bonds_moving_avg"),
+            bonds_penalty: declared_default!("bonds_penalty"),
+            activity_cutoff: declared_default!("activity_cutoff"),
+            stake_threshold: Rao::new(declared_default!("stake_threshold")),
+            max_validators: declared_default!("max_validators"),
+            max_allowed_uids: declared_default!("max_allowed_uids"),
+            min_allowed_weights: declared_default!("min_allowed_weights"),
+            max_weights_limit: declared_default!("max_weights_limit"),
+            commit_reveal_weights_enabled: declared_default!(flag "commit_reveal_weights_enabled"),
+            registration_allowed: declared_default!(flag "registration_allowed"),
+            max_registrations_per_epoch: declared_default!("max_registrations_per_epoch"),
+            min_difficulty: declared_default!("min_difficulty"),
+            max_difficulty: declared_default!("max_difficulty"),
+            min_balance: Rao::new(declared_default!("min_balance")),
+            reveal_grace: declared_default!("reveal_grace"),
+            weights_rate_limit: declared_default!("weights_rate_limit"),
+            immunity_period: declared_default!("immunity_period"),
+            min_non_immune_uids: declared_default!("min_non_immune_uids"),
+            min_burn: Rao::new(declared_default!("min_burn")),
+            max_burn: Rao::new(declared_default!("max_burn")),
+            unbonding_epochs: declared_default!("unbonding_epochs"),
+            slash_fraction: declared_default!("slash_fraction"),
+            revision_delay: declared_default!("revision_delay"),
             liquid_alpha_consensus_mode: None,
             registry_max_uids: None,
             marking: None,

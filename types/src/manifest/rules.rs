@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 
 use super::{Manifest, Role};
+use crate::internal::DECLARATIONS;
 use crate::registry::RegistrySource;
 use crate::sign::is_sound_key;
-use crate::{Rao, TaskParams, limits};
+use crate::{Parameters, Rao, TaskParams, limits};
 
 /// A violated manifest rule.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,15 +43,10 @@ impl Manifest {
         found
     }
     fn check_parameters(&self, found: &mut Vec<Violation>) {
-        if !(2_000..=86_400_000).contains(&self.epoch_ms) {
-            let hint = "use 10s for a testnet, 20m in production";
-            reject(found, "epoch_length", "must be 2 s to 24 h", hint);
-        }
+        let parameters = Parameters::of(self);
+        found.extend(DECLARATIONS.iter().filter_map(|one| one.violation(one.get(&parameters)?)));
         self.check_phases(found);
         self.check_hyperparameters(found);
-        self.check_spans(found);
-        self.check_registration(found);
-        self.check_stake(found);
         self.check_marking(found);
         self.check_extensions(found);
     }
@@ -88,36 +84,13 @@ impl Manifest {
     fn check_phases(&self, found: &mut Vec<Violation>) {
         let phases = &self.phases;
         let batches = phases.commit_deadline.saturating_add(phases.margin);
-        if phases.commit_deadline < 50 {
-            reject(found, "phases.commit_deadline", "must be at least 50 thousandths", "use 350");
-        }
-        if phases.margin < 10 {
-            reject(found, "phases.margin", "must be at least 10 thousandths", "use 50");
-        }
         if phases.weights <= batches {
             let rule = "must be greater than commit_deadline + margin, to leave time for scoring";
             reject(found, "phases.weights", rule, "raise it, or lower commit_deadline or margin");
         }
-        if phases.least_window <= phases.weights || phases.least_window > 950 {
-            let hint = "choose a value in that range, and lower weights if it is 950 or more";
-            reject(
-                found,
-                "phases.least_window",
-                "must be greater than weights and at most 950",
-                hint,
-            );
-        }
-        for (field, value, hint) in [
-            ("phases.propose", phases.propose, "use 100"),
-            ("phases.vote", phases.vote, "use 50"),
-            ("phases.delta", phases.delta, "use 50"),
-        ] {
-            if !(5..=500).contains(&value) {
-                reject(found, field, "must be 5 to 500 thousandths", hint);
-            }
-        }
-        if phases.grace > 200 {
-            reject(found, "phases.grace", "must be at most 200 thousandths", "use 20");
+        if phases.least_window <= phases.weights {
+            let hint = "raise it, or lower weights";
+            reject(found, "phases.least_window", "must be greater than weights", hint);
         }
     }
     fn check_task(&self, found: &mut Vec<Violation>) {
@@ -173,14 +146,6 @@ impl Manifest {
                 reject(found, &format!("hyperparameters.{field}"), rule, hint);
             }
         };
-        let emission_max = Rao::new(1_000_000 * Rao::PER_UNIT);
-        check(h.emission <= emission_max, "emission", "must be at most 1000000 units", "lower it");
-        check(
-            h.bonds_moving_avg <= 975_000,
-            "bonds_moving_avg",
-            "must be at most 975000 millionths",
-            "use 900000",
-        );
         check(
             h.alpha_low <= h.alpha_high,
             "alpha_low",
@@ -193,120 +158,23 @@ impl Manifest {
             "must not be negative",
             "use 1000",
         );
-        check(h.activity_cutoff >= 1, "activity_cutoff", "must be at least 1 epoch", "use 14");
-        let committee = u16::try_from(limits::COMMITTEE).unwrap_or(u16::MAX);
         check(
-            (1..=committee).contains(&h.max_validators) && h.max_validators <= h.max_allowed_uids,
+            h.max_validators <= h.max_allowed_uids,
             "max_validators",
-            "must be 1 to 256 and at most max_allowed_uids",
-            "use 64, or max_allowed_uids if that is lower",
-        );
-        let uids = u16::try_from(limits::UIDS).unwrap_or(u16::MAX);
-        check(
-            (1..=uids).contains(&h.max_allowed_uids),
-            "max_allowed_uids",
-            "must be 1 to 4096",
-            "use 256",
+            "must be at most max_allowed_uids",
+            "lower it, or raise max_allowed_uids",
         );
         check(
-            h.max_weights_limit >= 1,
-            "max_weights_limit",
-            "must be at least 1",
-            "use 65535 for no limit",
-        );
-    }
-    fn check_spans(&self, found: &mut Vec<Violation>) {
-        let h = &self.hyperparameters;
-        let mut check = |is_valid: bool, field: &str, rule: &str, hint: &str| {
-            if !is_valid {
-                reject(found, &format!("hyperparameters.{field}"), rule, hint);
-            }
-        };
-        check((1..=3).contains(&h.reveal_grace), "reveal_grace", "must be 1 to 3 epochs", "use 1");
-        check(
-            (1..=1_000).contains(&h.weights_rate_limit),
-            "weights_rate_limit",
-            "must be 1 to 1000 epochs",
-            "use 1",
-        );
-    }
-    fn check_registration(&self, found: &mut Vec<Violation>) {
-        let h = &self.hyperparameters;
-        let mut check = |is_valid: bool, field: &str, rule: &str, hint: &str| {
-            if !is_valid {
-                reject(found, &format!("hyperparameters.{field}"), rule, hint);
-            }
-        };
-        check(
-            h.max_registrations_per_epoch <= 64,
-            "max_registrations_per_epoch",
-            "must be at most 64",
-            "use 8",
-        );
-        check(
-            (1..=1 << 62).contains(&h.min_difficulty),
-            "min_difficulty",
-            "must be 1 to 2^62 hashes",
-            "use 10000000: about 2 s on one core",
-        );
-        check(
-            (h.min_difficulty..=1 << 62).contains(&h.max_difficulty),
+            h.min_difficulty <= h.max_difficulty,
             "max_difficulty",
-            "must be between min_difficulty and 2^62 hashes",
-            "use 4611686018427387904",
+            "must be at least min_difficulty",
+            "raise it, or lower min_difficulty",
         );
         check(
-            h.immunity_period <= 100_000,
-            "immunity_period",
-            "must be at most 100000 epochs",
-            "use 14",
-        );
-        check(
-            h.min_non_immune_uids <= 4_096,
-            "min_non_immune_uids",
-            "must be at most 4096",
-            "use 10",
-        );
-        let burn_max = Rao::new(1_000_000 * Rao::PER_UNIT);
-        check(
-            (Rao::new(1)..=burn_max).contains(&h.min_burn),
-            "min_burn",
-            "must be 1 rao to 1000000 units",
-            "use 0.0005",
-        );
-        check(
-            (h.min_burn..=burn_max).contains(&h.max_burn),
+            h.min_burn <= h.max_burn,
             "max_burn",
-            "must be between min_burn and 1000000 units",
-            "use 100, or min_burn if that is higher",
-        );
-    }
-    fn check_stake(&self, found: &mut Vec<Violation>) {
-        let h = &self.hyperparameters;
-        let mut check = |is_valid: bool, field: &str, rule: &str, hint: &str| {
-            if !is_valid {
-                reject(found, &format!("hyperparameters.{field}"), rule, hint);
-            }
-        };
-        // If `min_balance` exceeded every account's funds, no account could send the revision that
-        // lowers it again.
-        check(
-            h.min_balance <= Rao::new(Rao::PER_UNIT),
-            "min_balance",
-            "must be at most 1 unit",
-            "use 0.001",
-        );
-        check(
-            h.unbonding_epochs <= 100_000,
-            "unbonding_epochs",
-            "must be at most 100000 epochs",
-            "use 100",
-        );
-        check(
-            (2..=100_000).contains(&h.revision_delay),
-            "revision_delay",
-            "must be 2 to 100000 epochs",
-            "use 10",
+            "must be at least min_burn",
+            "raise it, or lower min_burn",
         );
     }
     fn check_participants(&self, found: &mut Vec<Violation>) {
@@ -455,7 +323,7 @@ mod tests {
         bad.hyperparameters.reveal_grace = 4;
         bad.hyperparameters.weights_rate_limit = 0;
         bad.hyperparameters.min_balance = Rao::new(Rao::PER_UNIT + 1);
-        bad.hyperparameters.unbonding_epochs = 100_001;
+        bad.hyperparameters.unbonding_epochs = 1_000_001;
         bad.participants[1].hotkey = bad.participants[0].hotkey;
         bad.accounts[0].1 = Rao::SUPPLY_MAX;
         bad.owner = Some(Coldkey::new([0; 32]));
@@ -464,12 +332,12 @@ mod tests {
         assert_eq!(
             fields,
             [
-                "epoch_length",
                 "hyperparameters.max_validators",
+                "hyperparameters.min_balance",
                 "hyperparameters.reveal_grace",
                 "hyperparameters.weights_rate_limit",
-                "hyperparameters.min_balance",
                 "hyperparameters.unbonding_epochs",
+                "epoch_length",
                 "participants[1].hotkey",
                 "participants",
                 "owner",

@@ -1,6 +1,7 @@
 //! The table `[marking]` of a manifest.
 
 use crate::codec::{self, Canonical, DecodeError};
+use crate::parameters::declared_default;
 use crate::proto;
 
 /// The parameters of cross-marking. Fractions are in millionths.
@@ -27,12 +28,12 @@ impl Marking {
     /// The values that apply to a subnet without a `[marking]` table.
     pub const OFF: Self = Self {
         marks: 0,
-        tolerance: 150_000,
-        slack: 250_000,
-        least_agreement: 100_000,
-        warm_up: 64,
-        enforce: false,
-        service_factors: false,
+        tolerance: declared_default!("marking.tolerance"),
+        slack: declared_default!("marking.slack"),
+        least_agreement: declared_default!("marking.least_agreement"),
+        warm_up: declared_default!("marking.warm_up"),
+        enforce: declared_default!(flag "marking.enforce"),
+        service_factors: declared_default!(flag "marking.service_factors"),
     };
 
     /// The upper bound of `max_validators` with marking, because the ledger keeps sums for every
@@ -42,7 +43,10 @@ impl Marking {
     /// The defaults for batches of this size.
     #[must_use]
     pub fn for_batch(batch_size: u32) -> Self {
-        Self { marks: Self::marks_max(batch_size).min(16), ..Self::OFF }
+        Self {
+            marks: Self::marks_max(batch_size).min(declared_default!("marking.marks")),
+            ..Self::OFF
+        }
     }
 
     /// The upper bound of `marks`, which limits a validator's extra scoring to a quarter of a

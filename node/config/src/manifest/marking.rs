@@ -3,61 +3,40 @@
 //! Its fields may be omitted. Their defaults are therefore part of the id of such a file, and must
 //! never change.
 
-use ganglion_base::document::{Field, Notes, Section, take};
-use ganglion_base::units::show_millionths;
-use ganglion_types::Marking;
+use ganglion_base::document::{Field, Notes, Section};
+use ganglion_types::internal::default_parameters;
+use ganglion_types::{Marking, Parameters};
 
-use super::extensions::fields::EXCUSE_UNANSWERED;
-use super::fields;
+use super::declared;
 
-/// Reads the table, if the file has it, and its field `excuse_unanswered`.
+/// Reads the table into `values`, if the file has it.
 pub(super) fn read(
     notes: &mut Notes,
     root: &mut Section<'_>,
     batch_size: u32,
-) -> Option<(Marking, bool)> {
+    values: &mut Parameters,
+) {
     let mut table = root.table(notes, "marking");
     if table.is_absent() {
-        return None;
+        return;
     }
     let default = Marking::for_batch(batch_size);
-    let [marks, warm_up] = [fields::MARKS, fields::WARM_UP]
-        .map(|field| table.read(notes, &field, take::number(field.unit, 0, 65_535)));
-    let [tolerance, slack, least_agreement] =
-        [fields::TOLERANCE, fields::SLACK, fields::LEAST_AGREEMENT]
-            .map(|field| table.read(notes, &field, take::millionths));
-    let [enforce, service_factors, excuses] =
-        [fields::ENFORCE, fields::SERVICE_FACTORS, EXCUSE_UNANSWERED]
-            .map(|field| table.read(notes, &field, take::boolean));
+    values.hyperparameters.marking = Some(default);
+    let keys = declared::read(notes, &mut table, "marking", values);
     table.finish(notes);
-    if marks.is_none() && default.marks == 0 {
+    if !keys.contains(&"marks") && default.marks == 0 {
         let rule = "needs a task.batch_size of at least 4".into();
         notes.broken("marking", rule, "Raise task.batch_size, or remove [marking].".into());
     }
-    let marking = Marking {
-        marks: marks.unwrap_or(default.marks),
-        tolerance: tolerance.unwrap_or(default.tolerance),
-        slack: slack.unwrap_or(default.slack),
-        least_agreement: least_agreement.unwrap_or(default.least_agreement),
-        warm_up: warm_up.unwrap_or(default.warm_up),
-        enforce: enforce.unwrap_or(default.enforce),
-        service_factors: service_factors.unwrap_or(default.service_factors),
-    };
-    Some((marking, excuses.unwrap_or(false)))
 }
 
 /// Each field with its value as the file writes it.
 #[must_use]
 pub fn values(marking: &Marking) -> [(Field, String); 7] {
-    [
-        (fields::MARKS, marking.marks.to_string()),
-        (fields::TOLERANCE, show_millionths(marking.tolerance.into())),
-        (fields::SLACK, show_millionths(marking.slack.into())),
-        (fields::LEAST_AGREEMENT, show_millionths(marking.least_agreement.into())),
-        (fields::WARM_UP, marking.warm_up.to_string()),
-        (fields::ENFORCE, marking.enforce.to_string()),
-        (fields::SERVICE_FACTORS, marking.service_factors.to_string()),
-    ]
+    let mut values = default_parameters();
+    values.hyperparameters.marking = Some(*marking);
+    let fields = declared::table_values(&values, "marking");
+    std::array::from_fn(|index| fields[index].clone())
 }
 
 #[cfg(test)]
@@ -66,8 +45,9 @@ mod tests {
 
     fn parse(text: &str, batch_size: u32) -> Result<Option<Marking>, String> {
         let (document, mut notes) = Notes::parse("m.toml", text).unwrap();
-        let marking = read(&mut notes, &mut Section::root(&document), batch_size);
-        let marking = marking.map(|(marking, _)| marking);
+        let mut values = default_parameters();
+        read(&mut notes, &mut Section::root(&document), batch_size, &mut values);
+        let marking = values.hyperparameters.marking;
         if notes.is_clean() { Ok(marking) } else { Err(notes.into_problems("m.toml").to_string()) }
     }
 

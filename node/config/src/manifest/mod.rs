@@ -5,6 +5,7 @@
 //! must still be given; otherwise a changed default in a later version would change the id of an
 //! old file. Only [`marking`] and [`extensions`] have defaults, which are frozen.
 
+pub(crate) mod declared;
 pub mod extensions;
 pub mod fields;
 pub mod marking;

@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 
 use ganglion_base::document::{Field, Notes, Problems, Section, take};
+use ganglion_types::internal::default_parameters;
 use ganglion_types::manifest::CarriedMember;
 use ganglion_types::{
-    Coldkey, CutId, Digest, GenesisParticipant, Hotkey, Hyperparameters, Manifest, Phases, Rao,
-    RegistrySource, Role, TaskSpec, limits,
+    Coldkey, CutId, Digest, GenesisParticipant, Hotkey, Manifest, Parameters, Rao, RegistrySource,
+    Role, TaskSpec, limits,
 };
 
-use super::{extensions, fields, marking, params, relaunch};
+use super::{declared, extensions, fields, marking, params, relaunch};
 
 /// The lists that grow with a ledger.
 const LONG_LISTS: &[&str] = &["account", "relaunch.amount", "relaunch.row"];
@@ -37,15 +38,10 @@ pub fn parse(file: &str, text: &str) -> Result<Manifest, Problems> {
     let epoch_ms = root.require(notes_ref, &fields::EPOCH_LENGTH, take::duration_ms);
     let owner = root.read(notes_ref, &fields::OWNER, take::parsed::<Coldkey>);
     let parent = root.read(notes_ref, &fields::PARENT, take::bytes);
-    let phases = read_phases(notes_ref, &mut root);
     let task = read_task(notes_ref, &mut root);
-    let mut hyperparameters = read_hyperparameters(notes_ref, &mut root);
+    let Parameters { mut hyperparameters, timing } = read_parameters(notes_ref, &mut root, &task);
     let (registry, max_uids) = read_registry(notes_ref, &mut root).unzip();
     hyperparameters.registry_max_uids = max_uids.flatten();
-    let (marking, excuses) = marking::read(notes_ref, &mut root, task.batch_size).unzip();
-    hyperparameters.marking = marking;
-    hyperparameters.extensions = extensions::read(notes_ref, &mut root);
-    hyperparameters.extensions.excuse_unanswered = excuses.unwrap_or(false);
     let succession = relaunch::read(notes_ref, &mut root);
     let (genesis, members, paths) = read_genesis(notes_ref, &mut root, succession.is_some());
     root.finish(notes_ref);
@@ -56,8 +52,8 @@ pub fn parse(file: &str, text: &str) -> Result<Manifest, Problems> {
         name: name.unwrap_or_else(|| "unnamed".into()),
         salt: salt.unwrap_or_default(),
         genesis_time: genesis_time.unwrap_or(1),
-        epoch_ms: epoch_ms.unwrap_or(10_000),
-        phases,
+        epoch_ms: epoch_ms.unwrap_or(timing.epoch_ms),
+        phases: timing.phases,
         task,
         hyperparameters,
         participants: genesis.participants,
@@ -98,24 +94,17 @@ fn section<'d>(notes: &mut Notes, root: &mut Section<'d>, key: &'static str) -> 
     section
 }
 
-fn read_phases(notes: &mut Notes, root: &mut Section<'_>) -> Phases {
-    let mut table = section(notes, root, "phases");
-    let mut read = |field: &Field, default: u16| {
-        table.require(notes, field, take::number(field.unit, 0, 1_000)).unwrap_or(default)
-    };
-    let default = Phases::default();
-    let phases = Phases {
-        commit_deadline: read(&fields::COMMIT_DEADLINE, default.commit_deadline),
-        margin: read(&fields::MARGIN, default.margin),
-        weights: read(&fields::WEIGHTS, default.weights),
-        least_window: read(&fields::LEAST_WINDOW, default.least_window),
-        grace: read(&fields::GRACE, default.grace),
-        propose: read(&fields::PROPOSE, default.propose),
-        vote: read(&fields::VOTE, default.vote),
-        delta: read(&fields::DELTA, default.delta),
-    };
-    table.finish(notes);
-    phases
+/// Reads the tables of parameters.
+fn read_parameters(notes: &mut Notes, root: &mut Section<'_>, task: &TaskSpec) -> Parameters {
+    let mut values = default_parameters();
+    for name in ["phases", "hyperparameters"] {
+        let mut table = section(notes, root, name);
+        declared::read(notes, &mut table, name, &mut values);
+        table.finish(notes);
+    }
+    values.hyperparameters.extensions = extensions::read(notes, root);
+    marking::read(notes, root, task.batch_size, &mut values);
+    values
 }
 
 fn read_task(notes: &mut Notes, root: &mut Section<'_>) -> TaskSpec {
@@ -146,85 +135,6 @@ fn read_task(notes: &mut Notes, root: &mut Section<'_>) -> TaskSpec {
         max_input_bytes,
         max_output_bytes,
         params,
-    }
-}
-
-fn read_hyperparameters(notes: &mut Notes, root: &mut Section<'_>) -> Hyperparameters {
-    let mut table = section(notes, root, "hyperparameters");
-    let required = read_required_hyperparameters(notes, &mut table);
-    let mode = table.read(notes, &fields::LIQUID_ALPHA_CONSENSUS_MODE, take::parsed);
-    table.finish(notes);
-    Hyperparameters { liquid_alpha_consensus_mode: mode, ..required }
-}
-
-fn read_required_hyperparameters(notes: &mut Notes, table: &mut Section<'_>) -> Hyperparameters {
-    let d = Hyperparameters::default();
-    let mut boolean = |field: &Field, default: bool| {
-        table.require(notes, field, take::boolean).unwrap_or(default)
-    };
-    let yuma3_enabled = boolean(&fields::YUMA3_ENABLED, d.yuma3_enabled);
-    let liquid_alpha_enabled = boolean(&fields::LIQUID_ALPHA_ENABLED, d.liquid_alpha_enabled);
-    let commit_reveal_weights_enabled =
-        boolean(&fields::COMMIT_REVEAL_WEIGHTS_ENABLED, d.commit_reveal_weights_enabled);
-    let registration_allowed = boolean(&fields::REGISTRATION_ALLOWED, d.registration_allowed);
-    let mut amount =
-        |field: &Field, default: Rao| table.require(notes, field, take::amount).unwrap_or(default);
-    let emission = amount(&fields::EMISSION, d.emission);
-    let stake_threshold = amount(&fields::STAKE_THRESHOLD, d.stake_threshold);
-    let min_balance = amount(&fields::MIN_BALANCE, d.min_balance);
-    let min_burn = amount(&fields::MIN_BURN, d.min_burn);
-    let max_burn = amount(&fields::MAX_BURN, d.max_burn);
-    let mut large = |field: &Field, default: u64| {
-        let any = take::number(field.unit, 0, i64::MAX.unsigned_abs());
-        table.require(notes, field, any).unwrap_or(default)
-    };
-    let bonds_moving_avg = large(&fields::BONDS_MOVING_AVG, d.bonds_moving_avg);
-    let activity_cutoff = large(&fields::ACTIVITY_CUTOFF, d.activity_cutoff);
-    let min_difficulty = large(&fields::MIN_DIFFICULTY, d.min_difficulty);
-    let max_difficulty = large(&fields::MAX_DIFFICULTY, d.max_difficulty);
-    let weights_rate_limit = large(&fields::WEIGHTS_RATE_LIMIT, d.weights_rate_limit);
-    let immunity_period = large(&fields::IMMUNITY_PERIOD, d.immunity_period);
-    let unbonding_epochs = large(&fields::UNBONDING_EPOCHS, d.unbonding_epochs);
-    let revision_delay = large(&fields::REVISION_DELAY, d.revision_delay);
-    let steepness = table.require(notes, &fields::ALPHA_SIGMOID_STEEPNESS, take::i16);
-    let mut small = |field: &Field, default: u16| {
-        table.require(notes, field, take::number(field.unit, 0, 65_535)).unwrap_or(default)
-    };
-    Hyperparameters {
-        emission,
-        kappa: small(&fields::KAPPA, d.kappa),
-        yuma3_enabled,
-        liquid_alpha_enabled,
-        alpha_low: small(&fields::ALPHA_LOW, d.alpha_low),
-        alpha_high: small(&fields::ALPHA_HIGH, d.alpha_high),
-        alpha_sigmoid_steepness: steepness.unwrap_or(d.alpha_sigmoid_steepness),
-        bonds_moving_avg,
-        bonds_penalty: small(&fields::BONDS_PENALTY, d.bonds_penalty),
-        activity_cutoff,
-        stake_threshold,
-        max_validators: small(&fields::MAX_VALIDATORS, d.max_validators),
-        max_allowed_uids: small(&fields::MAX_ALLOWED_UIDS, d.max_allowed_uids),
-        min_allowed_weights: small(&fields::MIN_ALLOWED_WEIGHTS, d.min_allowed_weights),
-        max_weights_limit: small(&fields::MAX_WEIGHTS_LIMIT, d.max_weights_limit),
-        commit_reveal_weights_enabled,
-        registration_allowed,
-        max_registrations_per_epoch: small(
-            &fields::MAX_REGISTRATIONS_PER_EPOCH,
-            d.max_registrations_per_epoch,
-        ),
-        min_difficulty,
-        max_difficulty,
-        min_balance,
-        reveal_grace: small(&fields::REVEAL_GRACE, d.reveal_grace),
-        weights_rate_limit,
-        immunity_period,
-        min_non_immune_uids: small(&fields::MIN_NON_IMMUNE_UIDS, d.min_non_immune_uids),
-        min_burn,
-        max_burn,
-        unbonding_epochs,
-        slash_fraction: small(&fields::SLASH_FRACTION, d.slash_fraction),
-        revision_delay,
-        ..d
     }
 }
 

@@ -5,8 +5,9 @@ use std::fmt::Write as _;
 use ganglion_base::document::{Field, comment};
 use ganglion_base::units;
 use ganglion_types::ids::hex;
-use ganglion_types::{GenesisParticipant, Manifest, Role};
+use ganglion_types::{GenesisParticipant, Manifest, Parameters, Role};
 
+use super::declared::table_values;
 use super::{Committee, Genesis, fields, params, relaunch, timetable};
 
 /// The manifest as TOML that [`super::parse()`] reads back to the same manifest, with a comment on
@@ -102,7 +103,7 @@ fn head(text: &mut String, manifest: &Manifest) {
     line(text, &fields::NAME, quoted(&manifest.name));
     line(text, &fields::SALT, quoted(&hex(&manifest.salt)));
     line(text, &fields::GENESIS_TIME, units::show_time(manifest.genesis_time));
-    line(text, &fields::EPOCH_LENGTH, quoted(&units::show_ms(manifest.epoch_ms)));
+    parameters(text, manifest, "");
     match manifest.owner {
         Some(owner) => line(text, &fields::OWNER, quoted(&owner.to_string())),
         None => absent(text, &fields::OWNER),
@@ -120,17 +121,11 @@ fn phases(text: &mut String, manifest: &Manifest) {
         let at = units::show_seconds(moment.at_ms);
         comment(text, &format!("{at:>10}  {}", moment.what));
     }
-    let phases = &manifest.phases;
-    for (field, value) in [
-        (fields::COMMIT_DEADLINE, phases.commit_deadline),
-        (fields::MARGIN, phases.margin),
-        (fields::WEIGHTS, phases.weights),
-        (fields::LEAST_WINDOW, phases.least_window),
-        (fields::GRACE, phases.grace),
-        (fields::PROPOSE, phases.propose),
-        (fields::VOTE, phases.vote),
-        (fields::DELTA, phases.delta),
-    ] {
+    parameters(text, manifest, "phases");
+}
+
+fn parameters(text: &mut String, manifest: &Manifest, table: &str) {
+    for (field, value) in table_values(&Parameters::of(manifest), table) {
         line(text, &field, value);
     }
 }
@@ -158,63 +153,29 @@ fn task(text: &mut String, manifest: &Manifest) {
 }
 
 fn hyperparameters(text: &mut String, manifest: &Manifest) {
-    let h = &manifest.hyperparameters;
     text.push_str("\n[hyperparameters]\n");
     comment(
         text,
         "Names follow Bittensor. Periods that Bittensor counts in blocks are counted in epochs \
          here, so its defaults are divided by 360 and rounded up.",
     );
-    line(text, &fields::EMISSION, h.emission);
-    line(text, &fields::KAPPA, h.kappa);
-    line(text, &fields::YUMA3_ENABLED, h.yuma3_enabled);
-    line(text, &fields::LIQUID_ALPHA_ENABLED, h.liquid_alpha_enabled);
-    line(text, &fields::ALPHA_LOW, h.alpha_low);
-    line(text, &fields::ALPHA_HIGH, h.alpha_high);
-    line(text, &fields::ALPHA_SIGMOID_STEEPNESS, h.alpha_sigmoid_steepness);
-    match h.liquid_alpha_consensus_mode {
-        Some(mode) => line(text, &fields::LIQUID_ALPHA_CONSENSUS_MODE, quoted(mode.name())),
-        None => absent(text, &fields::LIQUID_ALPHA_CONSENSUS_MODE),
+    parameters(text, manifest, "hyperparameters");
+    if manifest.hyperparameters.liquid_alpha_consensus_mode.is_none() {
+        absent(text, &fields::LIQUID_ALPHA_CONSENSUS_MODE);
     }
-    line(text, &fields::BONDS_MOVING_AVG, h.bonds_moving_avg);
-    line(text, &fields::BONDS_PENALTY, h.bonds_penalty);
-    line(text, &fields::ACTIVITY_CUTOFF, h.activity_cutoff);
-    line(text, &fields::STAKE_THRESHOLD, h.stake_threshold);
-    line(text, &fields::MAX_VALIDATORS, h.max_validators);
-    line(text, &fields::MAX_ALLOWED_UIDS, h.max_allowed_uids);
-    line(text, &fields::MIN_ALLOWED_WEIGHTS, h.min_allowed_weights);
-    line(text, &fields::MAX_WEIGHTS_LIMIT, h.max_weights_limit);
-    line(text, &fields::COMMIT_REVEAL_WEIGHTS_ENABLED, h.commit_reveal_weights_enabled);
-    line(text, &fields::REGISTRATION_ALLOWED, h.registration_allowed);
-    line(text, &fields::MAX_REGISTRATIONS_PER_EPOCH, h.max_registrations_per_epoch);
-    line(text, &fields::MIN_DIFFICULTY, h.min_difficulty);
-    line(text, &fields::MAX_DIFFICULTY, h.max_difficulty);
-    line(text, &fields::MIN_BALANCE, h.min_balance);
-    line(text, &fields::REVEAL_GRACE, h.reveal_grace);
-    line(text, &fields::WEIGHTS_RATE_LIMIT, h.weights_rate_limit);
-    line(text, &fields::IMMUNITY_PERIOD, h.immunity_period);
-    line(text, &fields::MIN_NON_IMMUNE_UIDS, h.min_non_immune_uids);
-    line(text, &fields::MIN_BURN, h.min_burn);
-    line(text, &fields::MAX_BURN, h.max_burn);
-    line(text, &fields::UNBONDING_EPOCHS, h.unbonding_epochs);
-    line(text, &fields::SLASH_FRACTION, h.slash_fraction);
-    line(text, &fields::REVISION_DELAY, h.revision_delay);
 }
 
 fn marking(text: &mut String, manifest: &Manifest) {
-    let Some(marking) = &manifest.hyperparameters.marking else { return };
+    if manifest.hyperparameters.marking.is_none() {
+        return;
+    }
     text.push_str("\n[marking]\n");
     comment(
         text,
         "Cross-marking: validators score a secret sample of each other's tasks. Their agreement \
          and coverage give a factor on their dividends.",
     );
-    for (field, value) in super::marking::values(marking) {
-        line(text, &field, value);
-    }
-    if manifest.hyperparameters.extensions.excuse_unanswered {
-        line(text, &super::extensions::fields::EXCUSE_UNANSWERED, true);
-    }
+    parameters(text, manifest, "marking");
 }
 
 fn extensions(text: &mut String, manifest: &Manifest) {

@@ -7,6 +7,7 @@ use ganglion_base::document::{Field, Found, Notes, Section, take};
 use ganglion_config::manifest::extensions;
 use ganglion_config::settings::split_words;
 use ganglion_types::Competition;
+use ganglion_types::internal::DECLARATIONS;
 
 use super::service::take_command;
 use super::{EPOCH_MAX, Model, Override, Role, Settings, field};
@@ -165,9 +166,11 @@ pub(super) fn read_tables(
     read.competition
 }
 
-/// Whether a path of the manifest is in one of the three tables.
+/// Whether a path of the manifest is in an optional table, which a testnet file has at its top level.
 pub(crate) fn is_extension(field: &str) -> bool {
-    extensions::fields::TABLES.iter().any(|(table, _)| field.split('.').next() == Some(table))
+    let optional = DECLARATIONS.iter().filter(|one| one.is_in_optional_table());
+    let mut tables = optional.map(|one| one.table).chain(["weights"]);
+    tables.any(|table| field.split('.').next() == Some(table))
 }
 
 /// The setting that `runner` gives, which a competition needs.

@@ -1,8 +1,7 @@
 //! `[marking]` of a testnet file, and the behaviours and metrics that need it.
 
 use ganglion_base::document::{Notes, Section};
-use ganglion_config::manifest::extensions::fields::EXCUSE_UNANSWERED;
-use ganglion_config::manifest::fields;
+use ganglion_config::internal::{declared_in, field_of};
 
 use super::{NodeSpec, Override, Role, read_overrides};
 use crate::assertions::Assertion;
@@ -22,9 +21,8 @@ pub(super) fn read(
 ) -> Option<usize> {
     let mut section = root.table(notes, TABLE);
     let line = section.is_there().then(|| notes.line_of(TABLE));
-    for fields in [&fields::MARKING[..], &[EXCUSE_UNANSWERED]] {
-        overrides.extend(read_overrides(notes, &mut section, ("", TABLE), fields));
-    }
+    let fields: Vec<_> = declared_in(TABLE).map(field_of).collect();
+    overrides.extend(read_overrides(notes, &mut section, ("", TABLE), &fields));
     section.finish(notes);
     line
 }

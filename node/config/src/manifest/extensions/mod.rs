@@ -5,11 +5,13 @@
 //! never change.
 
 pub mod fields;
-mod lifecycle;
 
 use ganglion_base::document::{Field, Found, Notes, Section, take};
-use ganglion_base::units::{show_millionths, show_ms, show_size};
-use ganglion_types::{Competition, Extensions, PayoutRules, Uid};
+use ganglion_base::units::show_millionths;
+use ganglion_types::internal::{DECLARATIONS, default_parameters};
+use ganglion_types::{Competition, Extensions, Parameters, PayoutRules};
+
+use super::declared::{self, declared_in, table_values};
 
 /// The default of `records.per_uid` under `[serving]`, which needs a record.
 const SERVING_RECORDS: u16 = 4;
@@ -19,72 +21,71 @@ const SERVING_RECORDS: u16 = 4;
 /// Wrong types and unknown fields are noted here. Ranges and prerequisites are rules of the manifest:
 /// pass each of its `violations` to [`Notes::broken`], which finds the line by the field's name.
 pub fn read(notes: &mut Notes, root: &mut Section<'_>) -> Extensions {
-    let mut extensions = Extensions::default();
-    extensions.competition = read_competition(notes, root);
-    extensions.payout = read_payout(notes, root, extensions.competition.is_some());
-    let mut serving = root.table(notes, "serving");
-    let least_stake = serving.read(notes, &fields::LEAST_STAKE, take::millionths);
-    extensions.least_stake = least_stake.unwrap_or(0);
-    if serving.is_there() && least_stake.is_none() && !notes.has_problem("serving.least_stake") {
-        let rule = "has no least_stake, so miners would serve everybody".into();
-        notes.broken("serving", rule, "Add least_stake = 0.02, or remove [serving].".into());
+    let mut values = default_parameters();
+    let mut given = Vec::new();
+    for name in table_names() {
+        let mut table = root.table(notes, name);
+        if table.is_there() {
+            let keys = read_table(notes, &mut table, name, &mut values);
+            given.extend(keys.into_iter().map(|key| (name, key)));
+        }
+        table.finish(notes);
     }
-    serving.finish(notes);
-    let mut records = root.table(notes, "records");
-    let implied = if extensions.least_stake > 0 { SERVING_RECORDS } else { 0 };
-    extensions.records_per_uid = whole(notes, &mut records, &fields::PER_UID).unwrap_or(implied);
-    records.finish(notes);
-    extensions.external_weights = switch(notes, root, "weights", &fields::EXTERNAL);
-    extensions.links = switch(notes, root, "links", &fields::ENABLED);
-    lifecycle::read(notes, root, &mut extensions);
+    let mut extensions = values.hyperparameters.extensions;
+    if extensions.least_stake > 0 && !given.contains(&("records", "per_uid")) {
+        extensions.records_per_uid = SERVING_RECORDS;
+    }
+    let is_tuned = given.iter().any(|(table, key)| *table == "payout" && !key.starts_with("burn"));
+    if (is_tuned || extensions.competition.is_some()) && !given.contains(&("payout", "leader")) {
+        extensions.payout.get_or_insert(PayoutRules::OFF).leader = true;
+    }
     extensions
 }
 
-/// Reads a table that has one boolean.
-fn switch(notes: &mut Notes, root: &mut Section<'_>, name: &'static str, field: &Field) -> bool {
-    let mut table = root.table(notes, name);
-    let is_on = table.read(notes, field, take::boolean).unwrap_or(false);
-    table.finish(notes);
-    is_on
-}
-
-/// Reads any whole number that fits `T`.
-fn whole<T: TryFrom<i64>>(notes: &mut Notes, table: &mut Section<'_>, field: &Field) -> Option<T> {
-    table.read(notes, field, |item| {
-        let number = item.as_integer().and_then(|number| T::try_from(number).ok());
-        number.ok_or_else(|| format!("must be a whole number, {}", field.bounds))
-    })
-}
-
-fn read_payout(
-    notes: &mut Notes,
-    root: &mut Section<'_>,
-    is_competition: bool,
-) -> Option<PayoutRules> {
-    let mut table = root.table(notes, "payout");
-    if table.is_absent() {
-        return is_competition.then_some(PayoutRules::LEADER);
+/// The optional tables other than `[marking]`, in the order of the file.
+fn table_names() -> Vec<&'static str> {
+    let mut names = fields::TABLES.map(|(name, _)| name).to_vec();
+    for one in DECLARATIONS.iter().filter(|one| one.is_in_optional_table()) {
+        if one.table != "marking" && !names.contains(&one.table) {
+            names.push(one.table);
+        }
     }
-    let burn = table.read(notes, &fields::BURN, take::millionths);
-    let burn_uid = whole(notes, &mut table, &fields::BURN_UID).map(Uid::new);
-    let leader = table.read(notes, &fields::LEADER, take::boolean);
-    let margin = table.read(notes, &fields::MARGIN, take::millionths);
-    let hold = whole(notes, &mut table, &fields::HOLD);
-    let floor = table.read(notes, &fields::MARGIN_FLOOR, take::millionths);
-    let decay = whole(notes, &mut table, &fields::MARGIN_DECAY);
-    let shares = table.read(notes, &fields::SHARES, take_shares);
-    table.finish(notes);
-    let is_tuned = margin.or(floor).or(decay).is_some() || hold.is_some() || shares.is_some();
-    let mut rules = PayoutRules::OFF;
-    rules.burn = burn.unwrap_or(rules.burn);
-    rules.burn_uid = burn_uid;
-    rules.leader = leader.unwrap_or(is_competition || is_tuned);
-    rules.margin = margin.unwrap_or(rules.margin);
-    rules.hold = hold.unwrap_or(rules.hold);
-    rules.margin_floor = floor.unwrap_or(rules.margin_floor);
-    rules.margin_decay = decay.unwrap_or(rules.margin_decay);
-    rules.shares = shares.unwrap_or(rules.shares);
-    Some(rules)
+    names
+}
+
+/// Reads a table that the file has, and returns its keys.
+fn read_table(
+    notes: &mut Notes,
+    table: &mut Section<'_>,
+    name: &str,
+    values: &mut Parameters,
+) -> Vec<&'static str> {
+    if name == "competition" {
+        values.hyperparameters.extensions.competition = Some(Competition::DEFAULT);
+    }
+    let mut keys = declared::read(notes, table, name, values);
+    let extensions = &mut values.hyperparameters.extensions;
+    match name {
+        "payout" => {
+            let payout = extensions.payout.get_or_insert(PayoutRules::OFF);
+            if let Some(shares) = table.read(notes, &fields::SHARES, take_shares) {
+                payout.shares = shares;
+                keys.push(fields::SHARES.key);
+            }
+        }
+        "weights" => {
+            let external = table.read(notes, &fields::EXTERNAL, take::boolean);
+            extensions.external_weights = external.unwrap_or(false);
+        }
+        "serving"
+            if !keys.contains(&"least_stake") && !notes.has_problem("serving.least_stake") =>
+        {
+            let rule = "has no least_stake, so miners would serve everybody".into();
+            notes.broken("serving", rule, "Add least_stake = 0.02, or remove [serving].".into());
+        }
+        _ => {}
+    }
+    keys
 }
 
 fn take_shares(item: &Found<'_>) -> Result<[u32; 4], String> {
@@ -99,76 +100,29 @@ pub(crate) fn pad_shares(list: &[u32]) -> Option<[u32; 4]> {
     (!list.is_empty()).then_some(shares)
 }
 
-fn read_competition(notes: &mut Notes, root: &mut Section<'_>) -> Option<Competition> {
-    let mut table = root.table(notes, "competition");
-    if table.is_absent() {
-        return None;
-    }
-    let mut rules = Competition::DEFAULT;
-    rules.max_bytes = table.read(notes, &fields::MAX_BYTES, take::size).unwrap_or(rules.max_bytes);
-    rules.trials = whole(notes, &mut table, &fields::TRIALS).unwrap_or(rules.trials);
-    rules.fetch_epochs =
-        whole(notes, &mut table, &fields::FETCH_EPOCHS).unwrap_or(rules.fetch_epochs);
-    rules.work = whole(notes, &mut table, &fields::WORK).unwrap_or(rules.work);
-    rules.time_limit_ms =
-        table.read(notes, &fields::TIME_LIMIT, take::duration_ms).unwrap_or(rules.time_limit_ms);
-    rules.memory_bytes =
-        table.read(notes, &fields::MEMORY, take::size).unwrap_or(rules.memory_bytes);
-    rules.processes = whole(notes, &mut table, &fields::PROCESSES).unwrap_or(rules.processes);
-    rules.scratch_bytes =
-        table.read(notes, &fields::SCRATCH, take::size).unwrap_or(rules.scratch_bytes);
-    table.finish(notes);
-    Some(rules)
-}
-
 /// The name of each table that is present, and its fields with their values as TOML.
 #[must_use]
 pub fn values(extensions: &Extensions) -> Vec<(&'static str, Vec<(Field, String)>)> {
-    let per_uid = extensions.records_per_uid;
-    let tables = [
-        extensions.payout.map(|rules| ("payout", payout_values(&rules))),
-        (per_uid > 0).then(|| ("records", vec![(fields::PER_UID, per_uid.to_string())])),
-        extensions.competition.map(|rules| ("competition", competition_values(&rules))),
-        extensions.external_weights.then(|| ("weights", vec![(fields::EXTERNAL, "true".into())])),
-        extensions.links.then(|| ("links", vec![(fields::ENABLED, "true".into())])),
-        lifecycle::committee_values(extensions.committee).map(|values| ("committee", values)),
-        lifecycle::reward_values(extensions.rewards).map(|values| ("rewards", values)),
-        (extensions.least_stake > 0).then(|| {
-            ("serving", vec![(fields::LEAST_STAKE, show_millionths(extensions.least_stake.into()))])
-        }),
-    ];
-    tables.into_iter().flatten().collect()
+    let mut values = default_parameters();
+    values.hyperparameters.extensions = *extensions;
+    let table = |name| {
+        let undeclared = match name {
+            "payout" => extensions.payout.map(|rules| (fields::SHARES, show_shares(rules.shares))),
+            "weights" => extensions.external_weights.then(|| (fields::EXTERNAL, "true".into())),
+            _ => None,
+        };
+        let is_present =
+            undeclared.is_some() || declared_in(name).any(|one| one.get(&values) != one.off());
+        let fields = table_values(&values, name).into_iter().chain(undeclared);
+        is_present.then(|| (name, fields.collect()))
+    };
+    table_names().into_iter().filter_map(table).collect()
 }
 
-fn payout_values(rules: &PayoutRules) -> Vec<(Field, String)> {
-    let decimal = |millionths: u32| show_millionths(millionths.into());
-    let last = rules.shares.iter().rposition(|share| *share > 0).unwrap_or(0);
-    let shares: Vec<String> = rules.shares.into_iter().take(last + 1).map(decimal).collect();
-    let mut values = vec![(fields::BURN, decimal(rules.burn))];
-    values.extend(rules.burn_uid.map(|uid| (fields::BURN_UID, uid.to_string())));
-    values.extend([
-        (fields::LEADER, rules.leader.to_string()),
-        (fields::MARGIN, decimal(rules.margin)),
-        (fields::HOLD, rules.hold.to_string()),
-        (fields::MARGIN_FLOOR, decimal(rules.margin_floor)),
-        (fields::MARGIN_DECAY, rules.margin_decay.to_string()),
-        (fields::SHARES, format!("[{}]", shares.join(", "))),
-    ]);
-    values
-}
-
-fn competition_values(rules: &Competition) -> Vec<(Field, String)> {
-    let size = |bytes| format!("\"{}\"", show_size(bytes));
-    vec![
-        (fields::MAX_BYTES, size(rules.max_bytes)),
-        (fields::TRIALS, rules.trials.to_string()),
-        (fields::FETCH_EPOCHS, rules.fetch_epochs.to_string()),
-        (fields::WORK, rules.work.to_string()),
-        (fields::TIME_LIMIT, format!("\"{}\"", show_ms(rules.time_limit_ms))),
-        (fields::MEMORY, size(rules.memory_bytes)),
-        (fields::PROCESSES, rules.processes.to_string()),
-        (fields::SCRATCH, size(rules.scratch_bytes)),
-    ]
+fn show_shares(shares: [u32; 4]) -> String {
+    let last = shares.iter().rposition(|share| *share > 0).unwrap_or(0);
+    let shares = shares.into_iter().take(last + 1).map(|share| show_millionths(share.into()));
+    format!("[{}]", shares.collect::<Vec<_>>().join(", "))
 }
 
 #[cfg(test)]
