@@ -193,6 +193,12 @@ def competition(table):
     )
 
 
+def unless_default(table, key, default):
+    """A field that is left out at its default."""
+    value = int(table.get(key, default))
+    return 0 if value == default else value
+
+
 def extensions(manifest):
     """Field 34, with the defaults of docs/spec/competitions.md."""
     is_competition = "competition" in manifest
@@ -207,6 +213,7 @@ def extensions(manifest):
         encode(*(int(manifest.get("rewards", {}).get(key, 0)) for key in ("halving_epochs", "restaking"))),
         least_stake,
         int(manifest.get("marking", {}).get("excuse_unanswered", False)),
+        unless_default(manifest, "rules", 1),
     )
     return varint(34 << 3 | 2) + varint(len(body)) + body if body else b""
 

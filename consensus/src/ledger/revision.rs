@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use ganglion_types::injected::{self, RuleBug};
+use ganglion_types::internal::Rules;
 use ganglion_types::{
     Change, Coldkey, Epoch, Parameter, ParameterClass, Parameters, Rao, TaskParams,
 };
@@ -65,6 +66,11 @@ impl Revision {
 }
 
 impl State {
+    /// The version of the rules in force.
+    pub(super) const fn rules(&self) -> Rules {
+        self.parameters.hyperparameters.extensions.rules
+    }
+
     /// The class that decides a change of `class` in this subnet. Under the leader rule that is
     /// always the committee, so that the owner cannot pick the winner.
     #[must_use]
@@ -135,8 +141,8 @@ impl State {
         Some(Epoch::new(epoch.get().saturating_add(if is_early { 0 } else { delay })))
     }
 
-    /// The parameters with `changes` applied; `None` if they would break a manifest rule or allow
-    /// fewer uids than are in use.
+    /// The parameters with `changes` applied; `None` if they would break a manifest rule, lower
+    /// `rules` or allow fewer uids than are in use.
     #[must_use]
     pub fn revised(&self, changes: &[Change]) -> Option<Parameters> {
         self.with_changes(self.parameters, changes)
@@ -154,12 +160,14 @@ impl State {
     }
 
     fn with_changes(&self, mut parameters: Parameters, changes: &[Change]) -> Option<Parameters> {
+        let version = parameters.hyperparameters.extensions.rules;
         let set = changes.iter().all(|change| parameters.set(change));
         let rules = &parameters.hyperparameters;
         // With `registry.max_uids`, that field bounds the uids instead.
         let has_capacity =
             rules.registry_max_uids.is_some() || rules.max_allowed_uids >= self.uid_count();
-        (set && has_capacity && parameters.violations(&self.manifest).is_empty())
+        let is_upward = rules.extensions.rules >= version;
+        (set && has_capacity && is_upward && parameters.violations(&self.manifest).is_empty())
             .then_some(parameters)
     }
 

@@ -259,8 +259,11 @@ pub fn base_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
         document[marking::TABLE] = toml_edit::table();
     }
     for one in &spec.overrides {
-        document.entry(one.table).or_insert_with(toml_edit::table)[one.key] =
-            toml_edit::Item::Value(one.value.clone());
+        let table = match one.table {
+            "" => document.as_item_mut(),
+            name => document.entry(name).or_insert_with(toml_edit::table),
+        };
+        table[one.key] = toml_edit::Item::Value(one.value.clone());
     }
     let file = spec.file.clone().unwrap_or_else(|| "testnet".into());
     manifest::parse(&file, &document.to_string()).map_err(|problems| {

@@ -8,11 +8,14 @@ mod competition;
 mod lifecycle;
 mod operation;
 mod payout;
+pub(crate) mod rules;
 
 pub use competition::Competition;
 pub use lifecycle::{CommitteeRules, RewardRules};
 pub use operation::{ExtensionOp, RECORD_NAME_BYTES, RECORD_VALUE_BYTES, is_record_name};
 pub use payout::{MILLION, PayoutRules};
+
+use rules::Rules;
 
 use crate::codec::{self, Canonical as _, DecodeError};
 use crate::{Uid, proto};
@@ -40,6 +43,9 @@ pub struct Extensions {
     pub least_stake: u32,
     /// Whether cross-marking excuses a validator for miners that do not answer it.
     pub excuse_unanswered: bool,
+    /// The version of the ledger's rules. Programs use the parameter `rules` instead.
+    #[doc(hidden)]
+    pub rules: Rules,
 }
 
 impl Extensions {
@@ -81,6 +87,7 @@ impl Extensions {
             rewards: self.rewards.to_proto(),
             least_stake: self.least_stake,
             excuse_unanswered: self.excuse_unanswered,
+            rules: self.rules.to_proto(),
         })
     }
 
@@ -95,6 +102,7 @@ impl Extensions {
             rewards: RewardRules::from_proto(proto.rewards),
             least_stake: proto.least_stake,
             excuse_unanswered: proto.excuse_unanswered,
+            rules: Rules::from_proto(proto.rules)?,
         })
     }
 }

@@ -44,7 +44,7 @@ impl Manifest {
     }
     fn check_parameters(&self, found: &mut Vec<Violation>) {
         let parameters = Parameters::of(self);
-        found.extend(DECLARATIONS.iter().filter_map(|one| one.violation(one.get(&parameters)?)));
+        found.extend(DECLARATIONS.iter().filter_map(|one| one.check(&parameters)));
         self.check_phases(found);
         self.check_hyperparameters(found);
         self.check_marking(found);

@@ -1,6 +1,7 @@
 //! Reads and writes the typed field behind a parameter as a 64-bit value.
 
 use super::Parameters;
+use crate::internal::Rules;
 use crate::{ConsensusMode, Rao, Uid};
 
 /// The accessors of one field.
@@ -89,6 +90,18 @@ impl Word for Rao {
 
     fn from_word(word: u64) -> Option<Self> {
         Some(Self::new(word))
+    }
+}
+
+/// An unknown version does not fit. A node therefore refuses the cut that proposes it, and never
+/// executes later epochs by the wrong rules.
+impl Word for Rules {
+    fn to_word(self) -> u64 {
+        self.number().into()
+    }
+
+    fn from_word(word: u64) -> Option<Self> {
+        Self::from_number(word)
     }
 }
 

@@ -10,6 +10,7 @@ use super::unit::Unit::{
     Amount, Decimal, Duration, Epochs, Flag, Mode, Number, Size, Thousandths, Uid,
 };
 use super::{Parameter, ParameterClass};
+use crate::internal::Rules;
 use crate::{Marking, PayoutRules};
 
 declare! {
@@ -394,5 +395,12 @@ declare! {
         about: "Share of the stake from which miners serve a validator's calls and those of its \
             gateways; with 0 they serve everybody.",
         hint: "use 0.02",
+    }
+    180 "rules" Committee Governance => extension!(rules) {
+        unit: Number("version"), bounds: bounds!("1" to "2"), default: "1",
+        about: "Version of the ledger's rules. It can be raised, but never lowered. Release 0.2.0 \
+            knows only version 1.",
+        hint: "use 2; higher versions need a newer release of Ganglion",
+        since: Rules::V2,
     }
 }

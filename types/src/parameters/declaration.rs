@@ -4,6 +4,7 @@ use super::access::Access;
 use super::catalogue::DECLARATIONS;
 use super::unit::Unit;
 use super::{ParameterClass, Parameters};
+use crate::internal::Rules;
 use crate::manifest::Violation;
 use crate::{Hyperparameters, Phases, Timing};
 
@@ -111,6 +112,8 @@ pub struct Declaration {
     pub about: &'static str,
     /// The equivalent in Bittensor, or empty.
     pub origin: &'static str,
+    /// The rules that any value but the default needs. Above version 1, it implies `omits_default`.
+    pub since: Rules,
     /// Whether a written file omits the field at its default, so that earlier releases can read it.
     pub omits_default: bool,
     /// The hint for a value out of bounds. If it is empty, the default is suggested.
@@ -177,6 +180,7 @@ impl Declaration {
         default_value: 0,
         about: "",
         origin: "",
+        since: Rules::V1,
         omits_default: false,
         hint: "",
         access: Access { read: |_| None, write: |_, _| false },
@@ -193,6 +197,7 @@ impl Declaration {
             }
             name = before;
         }
+        self.omits_default |= !matches!(self.since, Rules::V1);
         self.default_value = self.unit.literal(self.default);
         self.range.0 = self.unit.literal(self.bounds.min);
         if let Some(max) = self.bounds.max {
@@ -253,6 +258,21 @@ impl Declaration {
     #[must_use]
     pub fn path(&self) -> String {
         if self.table.is_empty() { self.key.into() } else { format!("{}.{}", self.table, self.key) }
+    }
+
+    /// The violation of this declaration by `parameters`, if any.
+    pub(crate) fn check(&self, parameters: &Parameters) -> Option<Violation> {
+        let value = self.get(parameters)?;
+        if value != self.default_value && parameters.hyperparameters.extensions.rules < self.since {
+            let since = self.since.number();
+            let cure = format!("write rules = {since} above the first table");
+            return Some(Violation {
+                field: self.path(),
+                rule: format!("needs rules = {since}"),
+                cure,
+            });
+        }
+        self.violation(value)
     }
 
     /// The violation of the declared range by `value`, if any.

@@ -167,7 +167,8 @@ mod tests {
         for one in Parameter::ALL {
             let before = parameters();
             let mut after = before;
-            let value = 1 - before.get(one.number).unwrap().min(1);
+            let lowest = Declaration::of(one.number).unwrap().range.0;
+            let value = lowest + u64::from(before.get(one.number) == Some(lowest));
             assert!(after.set(&Change { parameter: one.number, value }), "{one:?}");
             for other in Parameter::ALL {
                 let expected = if other.number == one.number {

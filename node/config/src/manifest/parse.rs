@@ -245,7 +245,7 @@ fn in_file(field: &str, paths: &[String]) -> String {
     }
 }
 
-fn sentence(hint: &str) -> String {
+pub(super) fn sentence(hint: &str) -> String {
     let mut letters = hint.chars();
     let first = letters.next().map(|letter| letter.to_ascii_uppercase());
     let end = if hint.ends_with(['.', '?']) { "" } else { "." };

@@ -232,5 +232,9 @@ fn broken_rules(state: &Ledger, operation: &Operation) -> String {
     if seats < held {
         broken.push(format!("max_allowed_uids {seats} is below the {held} registered uids"));
     }
+    let version = state.hyperparameters().extensions.rules;
+    if parameters.hyperparameters.extensions.rules < version {
+        broken.push(format!("rules is {} and cannot be lowered", version.number()));
+    }
     broken.join("; ")
 }

@@ -7,7 +7,7 @@ use ganglion_base::document::{Field, Found, Notes, Section, take};
 use ganglion_config::manifest::extensions;
 use ganglion_config::settings::split_words;
 use ganglion_types::Competition;
-use ganglion_types::internal::DECLARATIONS;
+use ganglion_types::internal::{DECLARATIONS, Rules};
 
 use super::service::take_command;
 use super::{EPOCH_MAX, Model, Override, Role, Settings, field};
@@ -149,7 +149,7 @@ impl Entrants {
     }
 }
 
-/// Adds the values of the three tables to `overrides`, and returns the competition's.
+/// Adds `rules` and the optional tables to `overrides`, and returns the competition's.
 pub(super) fn read_tables(
     notes: &mut Notes,
     root: &mut Section<'_>,
@@ -162,6 +162,10 @@ pub(super) fn read_tables(
             let value = text.parse().expect("a rendered value is TOML");
             overrides.push(Override { table, key: field.key, value, line });
         }
+    }
+    if read.rules != Rules::default() {
+        let value = i64::from(read.rules.number()).into();
+        overrides.push(Override { table: "", key: "rules", value, line: notes.line_of("rules") });
     }
     read.competition
 }

@@ -8,7 +8,7 @@ pub mod fields;
 
 use ganglion_base::document::{Field, Found, Notes, Section, take};
 use ganglion_base::units::show_millionths;
-use ganglion_types::internal::{DECLARATIONS, default_parameters};
+use ganglion_types::internal::{DECLARATIONS, Declaration, Rules, default_parameters};
 use ganglion_types::{Competition, Extensions, Parameters, PayoutRules};
 
 use super::declared::{self, declared_in, table_values};
@@ -16,7 +16,7 @@ use super::declared::{self, declared_in, table_values};
 /// The default of `records.per_uid` under `[serving]`, which needs a record.
 const SERVING_RECORDS: u16 = 4;
 
-/// Reads the tables from the top level of a manifest, or of another file that embeds them.
+/// Reads `rules` and the tables from the top level of a manifest, or of a file that embeds them.
 ///
 /// Wrong types and unknown fields are noted here. Ranges and prerequisites are rules of the manifest:
 /// pass each of its `violations` to [`Notes::broken`], which finds the line by the field's name.
@@ -32,6 +32,7 @@ pub fn read(notes: &mut Notes, root: &mut Section<'_>) -> Extensions {
         table.finish(notes);
     }
     let mut extensions = values.hyperparameters.extensions;
+    extensions.rules = read_rules(notes, root).unwrap_or_default();
     if extensions.least_stake > 0 && !given.contains(&("records", "per_uid")) {
         extensions.records_per_uid = SERVING_RECORDS;
     }
@@ -40,6 +41,19 @@ pub fn read(notes: &mut Notes, root: &mut Section<'_>) -> Extensions {
         extensions.payout.get_or_insert(PayoutRules::OFF).leader = true;
     }
     extensions
+}
+
+fn read_rules(notes: &mut Notes, root: &mut Section<'_>) -> Option<Rules> {
+    const RULES: &Declaration = Declaration::known("rules");
+    let whole = |item: &Found<'_>| {
+        take::number("", 0, u64::MAX)(item)
+            .map_err(|_| format!("must be a whole number, {}", RULES.bounds.text))
+    };
+    let number = root.read(notes, &declared::field_of(RULES), whole)?;
+    if let Some(violation) = RULES.violation(number) {
+        notes.broken(RULES.name, violation.rule, super::parse::sentence(&violation.cure));
+    }
+    Rules::from_number(number)
 }
 
 /// The optional tables other than `[marking]`, in the order of the file.
