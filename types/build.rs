@@ -4,7 +4,7 @@
 const OPEN_MESSAGES: &str = "
     ManifestExtensions Succession CarriedMember CarriedAmount CarriedRow
     Extensions PayoutRules Competition ExtensionOp SetRecord Submit Link LinkRow
-    CommitteeRules RewardRules Heartbeat Admit Restake SeatRow
+    CommitteeRules RewardRules Heartbeat Admit Restake SeatRow Withdraw
     LeadRow Reign Streak SubmissionRow Tally RecordRow ResultExtensions Standings Contender
     ExtensionRequest ExtensionResponse SubmissionRequest SubmissionResponse SubmissionReport
     ScoresRequest ScoresResponse ScoreRow ScoreReason

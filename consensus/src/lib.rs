@@ -15,6 +15,8 @@
 pub mod agreement;
 pub mod certificate;
 pub mod chain;
+#[doc(hidden)]
+pub mod internal;
 pub mod ledger;
 pub mod proof;
 pub mod yuma;

@@ -46,7 +46,7 @@ mod receipt;
 mod records;
 mod relaunch;
 mod result;
-mod revision;
+pub(crate) mod revision;
 mod rows;
 mod seats;
 mod select;

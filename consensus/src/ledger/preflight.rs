@@ -136,7 +136,9 @@ fn revision_capacity_from(
     let (Operation::Revise { .. } | Operation::ReviseTaskParams { .. }) = operation else {
         return None;
     };
-    let own = matches!(failure, Failure::OwnRevisions { .. });
-    let waiting = state.revisions().values().filter(|one| !own || one.proposer == *proposer);
-    waiting.map(super::Revision::gone_from).min()
+    let blocking = match failure {
+        Failure::OwnRevisions { .. } => state.blocking_revisions(proposer),
+        _ => state.revisions().values().collect(),
+    };
+    blocking.into_iter().map(|one| state.revision_gone_from(one)).min()
 }

@@ -305,6 +305,17 @@ pub enum ExtensionRefusal {
         "the subnet has no restaking: the committee can enable it by revising rewards.restaking"
     )]
     NoRestaking,
+    /// The operation needs a higher version of the rules.
+    #[error("the operation needs rules = 2, which the subnet does not have")]
+    OldRules,
+    /// Another coldkey proposed the revision.
+    #[error("only the revision's proposer can withdraw it")]
+    NotProposer,
+    /// The revision can no longer be withdrawn.
+    #[error(
+        "the revision is final: the committee approved it, or it takes effect in the next epoch"
+    )]
+    RevisionFinal,
 }
 
 impl ExtensionRefusal {
@@ -333,6 +344,9 @@ impl ExtensionRefusal {
             Self::NotAdmitted => "not_admitted",
             Self::AlreadyAdmitted => "already_admitted",
             Self::NoRestaking => "no_restaking",
+            Self::OldRules => "old_rules",
+            Self::NotProposer => "not_proposer",
+            Self::RevisionFinal => "revision_final",
         }
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use ganglion_types::injected::{self, RuleBug};
-use ganglion_types::internal::Rules;
+use ganglion_types::internal::{Declaration, Rules};
 use ganglion_types::{
     Change, Coldkey, Epoch, Parameter, ParameterClass, Parameters, Rao, TaskParams,
 };
@@ -13,14 +13,16 @@ use super::state::State;
 
 /// The maximum number of pending revisions.
 pub const REVISIONS_MAX: usize = 16;
-/// The maximum number of pending revisions proposed by the subnet's owner.
+/// The maximum number of pending revisions proposed by the subnet's owner or, under `rules = 2`, by
+/// any one coldkey.
 pub const OWNER_REVISIONS_MAX: usize = 4;
-/// The number of epochs after which an unapproved revision lapses.
+/// The default number of epochs after which an unapproved revision lapses.
 pub const REVISION_EPOCHS: u64 = 1_000;
 /// The minimum number of epochs from the cut with a revision that the owner decides alone to the
-/// first epoch in which it applies.
+/// first epoch in which it applies. Under `rules = 2` this applies only to closing registration.
 pub const OWNER_DELAY: u64 = 2;
 /// The maximum number of epochs from the one being closed to a revision's requested first epoch.
+/// Under `rules = 2`, `revision_delay` is added.
 pub const REVISION_AHEAD_MAX: u64 = 100_000;
 
 /// A proposed change of parameters.
@@ -55,7 +57,9 @@ impl Revision {
         classes.map(|one| one.class).max().unwrap_or(ParameterClass::Committee)
     }
 
-    /// The first epoch in which the revision is no longer pending, assuming no further approvals.
+    /// The first epoch in which the revision is no longer pending, assuming no further approvals and
+    /// the default voting period.
+    #[deprecated(note = "use `State::revision_gone_from`, which knows the subnet's voting period")]
     #[must_use]
     pub fn gone_from(&self) -> Epoch {
         match self.approved_at {
@@ -65,7 +69,71 @@ impl Revision {
     }
 }
 
+/// Whether the changes close registration and do nothing else.
+#[must_use]
+pub fn closes_registration(changes: &[Change]) -> bool {
+    const SWITCHES: [u32; 2] = [
+        Declaration::known("registration_allowed").number,
+        Declaration::known("max_registrations_per_epoch").number,
+    ];
+    !changes.is_empty()
+        && changes.iter().all(|one| one.value == 0 && SWITCHES.contains(&one.parameter))
+}
+
+/// The notice, in epochs, of parameters that the owner changes alone, unless it closes registration.
+#[must_use]
+pub fn owner_delay(state: &State) -> u64 {
+    if state.rules() >= Rules::V2 { state.hyperparameters().revision_delay } else { OWNER_DELAY }
+}
+
+/// The epoch at whose end a revision lapses unless it is approved.
+#[must_use]
+pub fn lapses_at(state: &State, revision: &Revision) -> Epoch {
+    let period = REVISION_EPOCHS;
+    let end = Epoch::new(revision.proposed_at.get().saturating_add(period));
+    // The period may have been shortened since the proposal.
+    if revision.approved_at.is_none() { end.max(state.next_epoch()) } else { end }
+}
+
 impl State {
+    /// The first epoch in which a revision is no longer pending, assuming no further approvals.
+    #[must_use]
+    pub fn revision_gone_from(&self, revision: &Revision) -> Epoch {
+        match revision.approved_at {
+            Some(_) => revision.effective,
+            None => lapses_at(self, revision).next(),
+        }
+    }
+
+    /// The pending revisions that keep a coldkey from proposing another; empty if it may.
+    pub(super) fn blocking_revisions(&self, by: &Coldkey) -> Vec<&Revision> {
+        let own = || self.revisions.values().filter(|one| one.proposer == *by);
+        let is_owner = self.manifest.owner == Some(*by);
+        // Under version 2, an approved revision does not block its proposer for the whole notice.
+        let blocks = |one: &&Revision| one.approved_at.is_none() || self.rules() < Rules::V2;
+        match own().find(blocks) {
+            Some(open) if !is_owner => vec![open],
+            _ if own().count() >= OWNER_REVISIONS_MAX => own().collect(),
+            _ => Vec::new(),
+        }
+    }
+
+    /// The latest first epoch that a revision in the next cut may request.
+    pub(super) fn latest_effective(&self) -> Epoch {
+        let notice =
+            if self.rules() >= Rules::V2 { self.hyperparameters().revision_delay } else { 0 };
+        Epoch::new(
+            self.next_epoch().get().saturating_add(REVISION_AHEAD_MAX).saturating_add(notice),
+        )
+    }
+
+    /// Whether a revision can no longer be withdrawn: the committee has approved it, or nodes already
+    /// rely on it through [`Self::parameters_to_come`].
+    pub(super) fn is_final(&self, revision: &Revision) -> bool {
+        revision.approved_at.is_some()
+            && (!self.is_owner_decision(revision) || revision.effective <= self.next_epoch().next())
+    }
+
     /// The version of the rules in force.
     pub(super) const fn rules(&self) -> Rules {
         self.parameters.hyperparameters.extensions.rules
@@ -132,10 +200,10 @@ impl State {
             }
         }
         // New task params may name a new model, so the full delay applies even to the owner.
-        let delay = if is_owner_only && revision.task_params.is_none() {
-            OWNER_DELAY
-        } else {
-            self.hyperparameters().revision_delay
+        let delay = match is_owner_only && revision.task_params.is_none() {
+            true if closes_registration(&revision.changes) => OWNER_DELAY,
+            true => owner_delay(self),
+            false => self.hyperparameters().revision_delay,
         };
         let is_early = injected::has(RuleBug::PackageEarly) && revision.task_params.is_some();
         Some(Epoch::new(epoch.get().saturating_add(if is_early { 0 } else { delay })))

@@ -47,7 +47,7 @@ pub struct Revisions {
     /// Minimum epochs before an approved revision takes effect; also applies to one proposed by the
     /// owner.
     pub revision_delay: u64,
-    /// Minimum delay for a revision that the owner decides alone.
+    /// Minimum delay for a revision that the owner decides alone. Closing registration always takes 2.
     pub owner_delay: u64,
     /// Stake of the committee.
     pub committee_rao: Amount,

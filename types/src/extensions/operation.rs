@@ -48,6 +48,11 @@ pub enum ExtensionOp {
         /// Whether the pay is staked.
         on: bool,
     },
+    /// Withdraws a pending revision, under `rules = 2`. Its proposer's coldkey signs it.
+    Withdraw {
+        /// The revision's number.
+        revision: u64,
+    },
 }
 
 /// Whether a record may have this name: 1 to 32 characters from `a-z`, `0-9`, `_`, `.` and `-`.
@@ -69,6 +74,7 @@ impl ExtensionOp {
             Self::Heartbeat => "heartbeat",
             Self::Admit { .. } => "admit",
             Self::Restake { .. } => "restake",
+            Self::Withdraw { .. } => "withdraw",
         }
     }
 }
@@ -86,6 +92,7 @@ impl Canonical for ExtensionOp {
                 size: *size,
                 pow_nonce: *pow_nonce,
             }),
+            Self::Withdraw { revision } => Op::Withdraw(proto::Withdraw { revision: *revision }),
             Self::Link(link) => Op::Link(link.to_proto()),
             Self::Heartbeat => Op::Heartbeat(proto::Heartbeat {}),
             Self::Admit { hotkey } => {
@@ -113,6 +120,7 @@ impl Canonical for ExtensionOp {
                 size: op.size,
                 pow_nonce: op.pow_nonce,
             }),
+            Op::Withdraw(op) => Ok(Self::Withdraw { revision: op.revision }),
             Op::Link(op) => LinkOp::from_proto(op).map(Self::Link),
             Op::Heartbeat(_) => Ok(Self::Heartbeat),
             Op::Admit(op) => {

@@ -1,5 +1,6 @@
 //! Admissibility of the operations of the optional rules.
 
+use ganglion_types::internal::Rules;
 use ganglion_types::link::{LINK_EPOCHS, LinkOp};
 use ganglion_types::op::PowChallenge;
 use ganglion_types::{Coldkey, Epoch, ExtensionOp, Hotkey, RegistryOp};
@@ -62,6 +63,9 @@ pub(super) fn admit_extension(
             }
             ExtensionOp::Restake { .. } => {
                 require(rules.rewards.restaking, ExtensionRefusal::NoRestaking)
+            }
+            ExtensionOp::Withdraw { .. } => {
+                require(state.rules() >= Rules::V2, ExtensionRefusal::OldRules)
             }
             _ => require(rules.records_per_uid > 0, ExtensionRefusal::NoRecords),
         };

@@ -6,7 +6,6 @@ use ganglion_types::{
     Change, Coldkey, CutId, Digest, Epoch, Hotkey, Operation, RegistryOp, Role, SubnetId,
 };
 
-use super::super::revision::REVISION_AHEAD_MAX;
 use super::super::state::{Newcomer, Participant, State, TAKE_MAX};
 use super::extensions::{admit_extension, admit_heartbeat, admit_link};
 use super::{Inadmissible, NONCE_WINDOW, VALID_AHEAD_MAX};
@@ -150,7 +149,7 @@ fn admit_changes(state: &State, effective: Epoch, changes: &[Change]) -> Result<
 }
 
 fn admit_effective(state: &State, effective: Epoch) -> Result<(), Inadmissible> {
-    let latest = Epoch::new(state.next_epoch().get().saturating_add(REVISION_AHEAD_MAX));
+    let latest = state.latest_effective();
     if effective > latest {
         return Err(Inadmissible::Effective { effective, latest });
     }

@@ -86,6 +86,9 @@ impl Execution {
             Operation::Extension(ExtensionOp::Restake { hotkey, on }) => {
                 self.restake(by, hotkey, *on)
             }
+            Operation::Extension(ExtensionOp::Withdraw { revision }) => {
+                self.withdraw(by, *revision)
+            }
             // Hotkeys sign these operations, so they never reach an account's queue.
             Operation::Register { .. }
             | Operation::Deregister

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 
 use ganglion_types::{Change, Coldkey, Epoch, TaskParams};
 
-use super::super::receipt::Failure;
-use super::super::revision::{OWNER_REVISIONS_MAX, REVISION_EPOCHS, REVISIONS_MAX, Revision};
+use super::super::receipt::{ExtensionRefusal, Failure};
+use super::super::revision::{REVISIONS_MAX, Revision, lapses_at};
 use super::super::state::State;
 use super::Execution;
 
@@ -21,11 +21,8 @@ impl Execution {
         if task_params.is_none() && self.state.revised(changes).is_none() {
             return Err(Failure::Rules);
         }
-        let owner = self.state.manifest.owner == Some(*by);
-        let limit = if owner { OWNER_REVISIONS_MAX } else { 1 };
-        let waiting = self.state.revisions.values().filter(|one| one.proposer == *by).count();
-        if waiting >= limit {
-            return Err(Failure::OwnRevisions { max: limit });
+        if let max @ 1.. = self.state.blocking_revisions(by).len() {
+            return Err(Failure::OwnRevisions { max });
         }
         let revision = Revision {
             proposer: *by,
@@ -69,13 +66,28 @@ impl Execution {
         Ok(())
     }
 
+    pub(super) fn withdraw(&mut self, by: &Coldkey, number: u64) -> Result<(), Failure> {
+        let revision = self.state.revisions.get(&number).ok_or(Failure::NoRevision { number })?;
+        if revision.proposer != *by {
+            return Err(Failure::Extension(ExtensionRefusal::NotProposer));
+        }
+        if self.state.is_final(revision) {
+            return Err(Failure::Extension(ExtensionRefusal::RevisionFinal));
+        }
+        self.state.revisions.remove(&number);
+        Ok(())
+    }
+
     /// Runs at the end of an epoch: approves revisions with enough support, removes lapsed ones,
     /// and applies those that take effect in the next epoch.
     pub(super) fn revise(&mut self) {
         let absence = |state: &State| state.hyperparameters().extensions.committee.absence_epochs;
         let period = absence(&self.state);
         let (epoch, voters) = (self.epoch, self.state.eligible_voters());
-        for number in self.state.revisions.keys().copied().collect::<Vec<_>>() {
+        // A voting period that is adopted below applies only from the next epoch.
+        let pending = self.state.revisions.iter();
+        let pending: Vec<_> = pending.map(|(id, one)| (*id, lapses_at(&self.state, one))).collect();
+        for (number, lapses) in pending {
             let Some(mut revision) = self.state.revisions.remove(&number) else { continue };
             if revision.approved_at.is_none() {
                 revision.approvals.retain(|coldkey| voters.contains(coldkey));
@@ -84,7 +96,6 @@ impl Execution {
                     revision.approved_at = Some(epoch);
                 }
             }
-            let lapses = revision.proposed_at.get().saturating_add(REVISION_EPOCHS);
             let due = revision.effective <= epoch.next();
             match (revision.approved_at, self.state.revised(&revision.changes)) {
                 (Some(_), _) if due && revision.task_params.is_some() => {
@@ -93,7 +104,7 @@ impl Execution {
                 // A due revision that would now break a manifest rule is dropped without effect.
                 (Some(_), Some(parameters)) if due => self.state.adopt(parameters),
                 (Some(_), None) if due => {}
-                (None, _) if epoch.get() >= lapses => {}
+                (None, _) if epoch >= lapses => {}
                 _ => drop(self.state.revisions.insert(number, revision)),
             }
         }

@@ -8,7 +8,8 @@ use axum::extract::State;
 use ganglion_api::params_json;
 use ganglion_api::types::{Amount, Approver, ChangeRow, RevisionRow, Revisions};
 use ganglion_config::parameters;
-use ganglion_consensus::ledger::{OWNER_DELAY, REVISION_EPOCHS, Revision, State as Ledger};
+use ganglion_consensus::internal::{lapses_at, owner_delay};
+use ganglion_consensus::ledger::{Revision, State as Ledger};
 use ganglion_services::quorum::stake_to_certify;
 use ganglion_types::{Change, Coldkey, Parameter};
 
@@ -28,7 +29,7 @@ pub(crate) async fn get(State(app): Shared) -> Json<Revisions> {
         epoch: state.next_epoch().get(),
         owner: state.manifest().owner.map(|owner| owner.to_string()),
         revision_delay: state.hyperparameters().revision_delay,
-        owner_delay: OWNER_DELAY,
+        owner_delay: owner_delay(&state),
         committee_rao: Amount(committee),
         needed_rao: Amount(stake_to_certify(committee)),
         approvers: approvers(&voices, |_| true),
@@ -70,7 +71,7 @@ fn row(
         effective: revision.effective.get(),
         class: state.deciding_class(revision.class()).name().into(),
         decided_at: revision.approved_at.map(|epoch| epoch.get()),
-        lapses_at: revision.proposed_at.get().saturating_add(REVISION_EPOCHS),
+        lapses_at: lapses_at(state, revision).get(),
         changes: revision.changes.iter().map(|change| changed(state, change)).collect(),
         approvals: approvers(voices, |coldkey| revision.approvals.contains(coldkey)),
         support_rao: Amount(state.support(revision).get()),

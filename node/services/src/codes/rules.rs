@@ -116,6 +116,9 @@ const fn extension(rule: &ExtensionRefusal) -> Code {
         ExtensionRefusal::NotAdmitted => Code::RULE_NOT_ADMITTED,
         ExtensionRefusal::AlreadyAdmitted => Code::RULE_ALREADY_ADMITTED,
         ExtensionRefusal::NoRestaking => Code::RULE_NO_RESTAKING,
+        ExtensionRefusal::OldRules => Code::RULE_OLD_RULES,
+        ExtensionRefusal::NotProposer => Code::RULE_NOT_PROPOSER,
+        ExtensionRefusal::RevisionFinal => Code::RULE_REVISION_FINAL,
         _ => Code::RULE_RULES,
     }
 }

@@ -93,6 +93,9 @@ coldkeys whose validators hold more than 2/3 of the committee's stake. They take
 revision_delay epochs after that. Proposing counts as approving. `ganglion subnet parameters` shows
 who can change each parameter.
 
+Under rules = 2 the owner also waits revision_delay epochs, except to close registration. rules can
+be raised but never lowered. Upgrade every node before you propose rules=2.
+
 --params, --param and --unset-param replace the task params, in a subnet whose manifest has
 [task.params]. The owner decides that alone, or the committee as above; either way it takes effect
 revision_delay epochs later at the earliest, and each node then passes the params to its worker.
@@ -128,7 +131,15 @@ Examples:
 Examples:
   ganglion subnet approve 3 --coldkey treasury --dry-run
   ganglion subnet approve 3 --coldkey treasury")]
-    Approve(revise::ApproveArgs),
+    Approve(revise::PendingArgs),
+    /// Withdraw a revision with the coldkey that proposed it
+    #[command(after_help = "\
+Needs rules = 2. A revision can be withdrawn until the committee has approved it. One that the owner
+decided alone can be withdrawn until two epochs before it takes effect.
+
+Examples:
+  ganglion subnet withdraw 3 --coldkey treasury")]
+    Withdraw(revise::PendingArgs),
     Relaunch(relaunch::RelaunchArgs),
     VerifySuccessor(relaunch::VerifyArgs),
     Switch(relaunch::switch::SwitchArgs),
@@ -252,6 +263,7 @@ pub(crate) fn run(global: &Global, command: SubnetCommand) -> Result<(), Failure
         SubnetCommand::Revise(args) => revise::revise(global, &args),
         SubnetCommand::Revisions(args) => revisions::revisions(global, &args),
         SubnetCommand::Approve(args) => revise::approve(global, &args),
+        SubnetCommand::Withdraw(args) => revise::withdraw(global, &args),
         SubnetCommand::Relaunch(args) => relaunch::relaunch(global, &args),
         SubnetCommand::VerifySuccessor(args) => relaunch::verify_successor(global, &args),
         SubnetCommand::Switch(args) => relaunch::switch::run(global, &args),

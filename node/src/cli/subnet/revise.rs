@@ -1,10 +1,12 @@
-//! `ganglion subnet revise` and `approve`: proposing and approving parameter changes.
+//! `ganglion subnet revise`, `approve` and `withdraw`: voting on parameter changes.
 
 use std::fmt::Write as _;
 
 use clap::Args;
 use ganglion_base::text::line;
-use ganglion_types::{Change, Epoch, Operation, Parameter, ParameterClass};
+use ganglion_consensus::internal::closes_registration;
+use ganglion_consensus::ledger::OWNER_DELAY;
+use ganglion_types::{Change, Epoch, ExtensionOp, Operation, Parameter, ParameterClass};
 use serde_json::json;
 
 use super::task_params::TaskParamsArgs;
@@ -36,9 +38,9 @@ pub(crate) struct ReviseArgs {
     sign: ColdkeyArgs,
 }
 
-/// Approve a proposed revision.
+/// Approve or withdraw a proposed revision.
 #[derive(Debug, Args)]
-pub(crate) struct ApproveArgs {
+pub(crate) struct PendingArgs {
     /// Number of the revision; see `ganglion subnet revisions`
     id: u64,
     #[command(flatten)]
@@ -62,7 +64,11 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
     let alone = !has_leader_rule
         && (params.is_some() || class(&changes) == ParameterClass::Owner)
         && before.owner.as_deref() == Some(signer.coldkey.as_str());
-    let delay = if alone && params.is_none() { before.owner_delay } else { before.revision_delay };
+    let delay = match alone && params.is_none() {
+        true if closes_registration(&changes) => OWNER_DELAY,
+        true => before.owner_delay,
+        false => before.revision_delay,
+    };
     let earliest = before.epoch.saturating_add(delay);
     let effective = args.effective.map_or(earliest, |epoch| epoch.max(earliest));
     if args.effective.is_some_and(|epoch| epoch < earliest) {
@@ -83,7 +89,7 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
     })
 }
 
-pub(crate) fn approve(global: &Global, args: &ApproveArgs) -> Result<(), Failure> {
+pub(crate) fn approve(global: &Global, args: &PendingArgs) -> Result<(), Failure> {
     let sender = Sender::new(global, &args.sign.send)?;
     let signer = sender.coldkey(&args.sign.coldkey)?;
     super::upgrade::show_to_voter(&sender.client, args.id)?;
@@ -91,6 +97,19 @@ pub(crate) fn approve(global: &Global, args: &ApproveArgs) -> Result<(), Failure
     sender.send(&signer, operation, |sender| {
         let after: Revisions = sender.client.get("/v1/revisions")?;
         Ok(told(after.revisions.iter().find(|one| one.id == args.id), &after))
+    })
+}
+
+pub(crate) fn withdraw(global: &Global, args: &PendingArgs) -> Result<(), Failure> {
+    let sender = Sender::new(global, &args.sign.send)?;
+    let signer = sender.coldkey(&args.sign.coldkey)?;
+    let operation = Operation::Extension(ExtensionOp::Withdraw { revision: args.id });
+    sender.send(&signer, operation, |_| {
+        Ok(balances::said(
+            format!("Revision {} is withdrawn.", args.id),
+            "withdrawn",
+            json!(args.id),
+        ))
     })
 }
 

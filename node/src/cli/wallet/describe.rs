@@ -54,6 +54,9 @@ pub(crate) fn sentence(operation: &Operation) -> String {
         Operation::Extension(ExtensionOp::Link(link)) => {
             format!("link {} to the signer", link.hotkey)
         }
+        Operation::Extension(ExtensionOp::Withdraw { revision }) => {
+            format!("withdraw revision {revision}")
+        }
         Operation::Extension(ExtensionOp::Admit { hotkey }) => {
             format!("approve the admission of {hotkey}")
         }

@@ -202,6 +202,12 @@ area! { RULES "Ledger rules"
         "Run `ganglion stake` for it.";
     RULE_NO_RESTAKING "rule-no-restaking" "The subnet has no automatic restaking."
         "Run `ganglion stake` instead, or propose `rewards.restaking=true`.";
+    RULE_OLD_RULES "rule-old-rules" "The operation needs a higher version of the subnet's rules."
+        "Once every node is upgraded, the committee can raise it with `ganglion subnet revise rules=2`.";
+    RULE_NOT_PROPOSER "rule-not-proposer" "Another coldkey proposed the revision."
+        "Select its proposer with --coldkey; `ganglion subnet revisions` names it.";
+    RULE_REVISION_FINAL "rule-revision-final" "The revision can no longer be withdrawn."
+        "Propose the earlier values again with `ganglion subnet revise`.";
     RULE_NOT_OWNED "rule-not-owned" "The hotkey belongs to another coldkey."
         "Select its owner with --coldkey, or delegate to it with `ganglion delegate`.";
     RULE_BALANCE "rule-balance" "The balance is smaller than the amount."
@@ -235,7 +241,7 @@ area! { RULES "Ledger rules"
     RULE_RULES "rule-rules" "The revised parameters would violate a manifest rule."
         "Check names, units and current values with `ganglion subnet parameters`.";
     RULE_OWN_REVISIONS "rule-own-revisions" "The proposer has the maximum number of pending revisions."
-        "List the pending revisions with `ganglion subnet revisions`.";
+        "List the pending revisions with `ganglion subnet revisions`. Under rules = 2, `ganglion subnet withdraw` removes one.";
     RULE_REVISIONS "rule-revisions"
         "The list of pending revisions is full, and none has less support than this one."
         "List the pending revisions with `ganglion subnet revisions`.";
