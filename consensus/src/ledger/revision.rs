@@ -17,7 +17,7 @@ pub const REVISIONS_MAX: usize = 16;
 /// any one coldkey.
 pub const OWNER_REVISIONS_MAX: usize = 4;
 /// The default number of epochs after which an unapproved revision lapses.
-pub const REVISION_EPOCHS: u64 = 1_000;
+pub const REVISION_EPOCHS: u64 = Declaration::known("committee.voting_epochs").default_value;
 /// The minimum number of epochs from the cut with a revision that the owner decides alone to the
 /// first epoch in which it applies. Under `rules = 2` this applies only to closing registration.
 pub const OWNER_DELAY: u64 = 2;
@@ -89,7 +89,7 @@ pub fn owner_delay(state: &State) -> u64 {
 /// The epoch at whose end a revision lapses unless it is approved.
 #[must_use]
 pub fn lapses_at(state: &State, revision: &Revision) -> Epoch {
-    let period = REVISION_EPOCHS;
+    let period = state.hyperparameters().extensions.committee.voting_epochs.into();
     let end = Epoch::new(revision.proposed_at.get().saturating_add(period));
     // The period may have been shortened since the proposal.
     if revision.approved_at.is_none() { end.max(state.next_epoch()) } else { end }

@@ -1,9 +1,12 @@
 //! The tables `[committee]` and `[rewards]` (`docs/spec/seats.md`).
 
+use crate::parameters::declared_default;
 use crate::proto;
 
+const VOTING_EPOCHS: u32 = declared_default!("committee.voting_epochs");
+
 /// Rules for joining the committee and for losing a seat on it. The default disables them all.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct CommitteeRules {
     /// Number of epochs without a heartbeat after which a validator loses its seat; 0 means never.
@@ -12,11 +15,24 @@ pub struct CommitteeRules {
     pub entry_limit: bool,
     /// Whether a validator needs the committee's approval before it can receive stake.
     pub approval: bool,
+    /// Number of epochs after which an unapproved revision lapses.
+    pub voting_epochs: u32,
+}
+
+impl Default for CommitteeRules {
+    fn default() -> Self {
+        Self::from_proto(None)
+    }
 }
 
 impl CommitteeRules {
     /// The rules that a new subnet gets.
-    pub const NEW: Self = Self { absence_epochs: 100, entry_limit: true, approval: false };
+    pub const NEW: Self = Self {
+        absence_epochs: 100,
+        entry_limit: true,
+        approval: false,
+        voting_epochs: VOTING_EPOCHS,
+    };
     /// The lower bound of a non-zero `absence_epochs`: the shortest period in which inclusion lists
     /// have capacity for a heartbeat from every member.
     pub const ABSENCE_MIN: u32 = 8;
@@ -30,15 +46,17 @@ impl CommitteeRules {
     }
 
     pub(super) fn to_proto(self) -> Option<proto::CommitteeRules> {
-        let Self { absence_epochs, entry_limit, approval } = self;
-        let rules = proto::CommitteeRules { absence_epochs, entry_limit, approval };
+        let Self { absence_epochs, entry_limit, approval, voting_epochs } = self;
+        let voting_epochs = if voting_epochs == VOTING_EPOCHS { 0 } else { voting_epochs };
+        let rules = proto::CommitteeRules { absence_epochs, entry_limit, approval, voting_epochs };
         (self != Self::default()).then_some(rules)
     }
 
     pub(super) fn from_proto(proto: Option<proto::CommitteeRules>) -> Self {
-        let proto::CommitteeRules { absence_epochs, entry_limit, approval } =
+        let proto::CommitteeRules { absence_epochs, entry_limit, approval, voting_epochs } =
             proto.unwrap_or_default();
-        Self { absence_epochs, entry_limit, approval }
+        let voting_epochs = if voting_epochs == 0 { VOTING_EPOCHS } else { voting_epochs };
+        Self { absence_epochs, entry_limit, approval, voting_epochs }
     }
 }
 

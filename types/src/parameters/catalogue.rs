@@ -390,6 +390,12 @@ declare! {
         unit: Flag, default: "false",
         about: "Whether a validator's owner may have its pay staked automatically.",
     }
+    165 "committee.voting_epochs" Committee Committee => extension!(committee.voting_epochs) {
+        unit: Epochs, bounds: bounds!("2" to "1000000"), default: "1000",
+        about: "Time that the committee has to approve a proposed revision. Another value than the \
+            default needs rules = 2.",
+        since: Rules::V2,
+    }
     170 "serving.least_stake" Committee Serving => extension!(least_stake) {
         unit: Decimal, bounds: bounds!("0" to "0.5"), default: "0",
         about: "Share of the stake from which miners serve a validator's calls and those of its \
