@@ -1,12 +1,16 @@
 //! Former hotkeys (state table 11): those that were rotated out or slashed.
 //!
-//! Each is remembered for as long as it can be slashed, and a uid changes its hotkey at most once
-//! in that time. The number of entries is therefore at most the number of uids plus ended
-//! memberships, and an entry leads to its current successor in one step.
+//! Each is remembered for as long as it can be slashed, and a uid changes its hotkey only a few times
+//! in that period, which bounds the table. An entry leads to its current successor in one step.
 
+use ganglion_types::internal::Rules;
 use ganglion_types::{Epoch, Hotkey, Uid};
 
+use super::stake::add;
 use super::state::{State, replay_window_epochs};
+
+/// Under `rules = 2`, the number of former hotkeys at which a uid must wait for another key.
+const PREDECESSORS_MAX: usize = 4;
 
 /// The record of a hotkey that was rotated out or slashed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -61,10 +65,28 @@ impl State {
         Some(self.retention_end(former).next())
     }
 
-    /// The first epoch in which a hotkey that got its uid by rotation may be rotated itself; `None`
-    /// if no predecessor of it is recorded.
+    /// The first epoch in which a hotkey may be replaced; `None` if its predecessors do not delay that.
     pub(super) fn earliest_rotation(&self, hotkey: &Hotkey) -> Option<Epoch> {
         let before = self.former.values().filter(|one| one.successor == Some(*hotkey));
-        before.map(|one| self.retention_end(one).next()).max()
+        let mut ends: Vec<Epoch> = before.map(|one| self.retention_end(one).next()).collect();
+        ends.sort_unstable();
+        let limit = if self.rules() >= Rules::V2 { PREDECESSORS_MAX } else { 1 };
+        ends.get(ends.len().checked_sub(limit)?).copied()
+    }
+
+    /// Makes `to` the successor of the predecessors of `from`, which it replaces. Amounts that unbond
+    /// under `from` move along, so that evidence against those predecessors still reaches them.
+    pub(super) fn pass_on_liability(&mut self, from: &Hotkey, to: Hotkey) {
+        let precedes = |one: &Former| one.successor == Some(*from);
+        if self.rules() < Rules::V2 || !self.former.values().any(precedes) {
+            return;
+        }
+        for one in self.former.values_mut().filter(|one| precedes(one)) {
+            one.successor = Some(to);
+        }
+        let moved: Vec<_> = self.unbonding.extract_if(.., |key, _| key.1 == *from).collect();
+        for ((release, _, coldkey), amount) in moved {
+            add(&mut self.unbonding, (release, to, coldkey), amount);
+        }
     }
 }

@@ -7,7 +7,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_types::injected::{self, RuleBug};
-use ganglion_types::link::LinkOp;
+use ganglion_types::internal::Rules;
+use ganglion_types::link::{LINK_EPOCHS, LinkOp};
 use ganglion_types::{Digest, Epoch, ExternalMember, ExternalRegistry, Hotkey, Role, Uid};
 
 use super::former::Former;
@@ -45,10 +46,29 @@ impl State {
         self.links.get(hotkey).and_then(|link| link.key).unwrap_or(*hotkey)
     }
 
-    /// The first epoch whose cut may change a link again.
+    /// The first epoch whose cut may replace a link.
     #[must_use]
     pub fn link_changes_from(&self, link: &Link) -> Epoch {
+        let unlocked = self.link_unlocks(link);
+        link.key
+            .and_then(|key| self.earliest_takeover(&key))
+            .map_or(unlocked, |at| at.max(unlocked))
+    }
+
+    /// The first epoch after the waiting period that follows every change of a link. Under
+    /// `rules = 2` that lasts only until the statement can no longer be replayed.
+    fn link_unlocks(&self, link: &Link) -> Epoch {
+        if self.rules() >= Rules::V2 {
+            return Epoch::new(link.epoch.get().saturating_add(LINK_EPOCHS)).next();
+        }
         self.retention_end(&Former { successor: None, epoch: link.epoch }).next()
+    }
+
+    /// The first epoch in which a new key may take over the uid of `holder`, if the limit on former
+    /// keys delays that. Under `rules = 1` the waiting period implies this limit.
+    fn earliest_takeover(&self, holder: &Hotkey) -> Option<Epoch> {
+        let is_limited = self.external.is_some() && self.rules() >= Rules::V2;
+        is_limited.then(|| self.earliest_rotation(holder)).flatten()
     }
 
     /// The participant that a link operation signed by `signer` affects. An inclusion list names at
@@ -85,7 +105,9 @@ impl State {
         }
         let replaced = self.link_of_key(signer).filter(|_| !op.revoke);
         let changed = current.into_iter().chain(replaced);
-        if let Some(again) = changed.map(|link| self.link_changes_from(link)).max()
+        // A stolen key can be revoked even at the limit on former keys.
+        let takeover = self.earliest_takeover(&self.acting_key(&op.hotkey)).filter(|_| !op.revoke);
+        if let Some(again) = changed.map(|link| self.link_unlocks(link)).chain(takeover).max()
             && self.next_epoch() < again
             && !injected::has(RuleBug::LinkTooSoon)
         {
@@ -141,6 +163,7 @@ impl State {
             (self.acting_key(hotkey), key.unwrap_or(*hotkey), self.next_epoch());
         let Some(uid) = self.uids.remove(&from) else { return };
         self.uids.insert(to, uid);
+        self.pass_on_liability(&from, to);
         if from != *hotkey {
             self.former.insert(from, Former { successor: Some(to), epoch });
         }
@@ -165,7 +188,7 @@ impl State {
     /// Removes links that have ended and may change again in the epoch after the one being closed.
     pub(super) fn remove_ended_links(&mut self) {
         let (links, next) = (std::mem::take(&mut self.links), self.next_epoch().next());
-        let stays = |link: &Link| link.key.is_some() || next < self.link_changes_from(link);
+        let stays = |link: &Link| link.key.is_some() || next < self.link_unlocks(link);
         self.links = links.into_iter().filter(|(_, link)| stays(link)).collect();
     }
 

@@ -2,6 +2,7 @@
 
 use ganglion_types::Uid;
 use ganglion_types::injected::{self, RuleBug};
+use ganglion_types::internal::Rules;
 
 use super::contest::SubmissionStatus;
 use super::state::State;
@@ -11,8 +12,8 @@ impl State {
     ///
     /// Candidates are ordered by last payment, registration epoch and uid, lowest first. Uids in
     /// their immunity period are spared while more than `min_non_immune_uids` other candidates
-    /// exist. With `[payout]`, incentive replaces payment, and paid former leaders and queued
-    /// submissions go last.
+    /// exist or, under `rules = 2`, while one of those earns nothing. With `[payout]`, incentive
+    /// replaces payment, and paid former leaders and queued submissions go last.
     ///
     /// These are never pruned: committee members, unseated validators whose stake would earn a
     /// permit, the owner's uid, the burn uid, the leader, submissions on trial, uids registered in
@@ -47,7 +48,8 @@ impl State {
         }
         let spare = others.len() <= usize::from(rules.min_non_immune_uids);
         let (immune, others) = (immune.into_iter().min(), others.into_iter().min());
-        let taken = if spare { immune.or(others) } else { others };
+        let is_idle = self.rules() >= Rules::V2 && matches!(others, Some((0, ..)));
+        let taken = if spare && !is_idle { immune.or(others) } else { others };
         let taken = taken.or_else(|| former.into_iter().min()).map(|(_, _, uid)| uid);
         taken.or_else(|| queued.into_iter().max().map(|(_, uid)| uid))
     }

@@ -261,7 +261,7 @@ pub enum ExtensionRefusal {
     /// The hotkey has no link to revoke.
     #[error("the hotkey has no link to revoke")]
     NotLinked,
-    /// The link changed too recently. The waiting period is the same as between hotkey rotations.
+    /// The link changed too recently.
     #[error("the link changed too recently: it can change again from epoch {again} on")]
     LinkTooSoon {
         /// The first epoch in which the link may change.

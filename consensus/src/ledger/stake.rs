@@ -12,11 +12,18 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use ganglion_types::injected::{self, RuleBug};
+use ganglion_types::internal::Rules;
 use ganglion_types::sign::tagged_hash;
 use ganglion_types::{Coldkey, Digest, Epoch, Hotkey, Rao, Uid};
 
 use super::former::Former;
 use super::state::{Participant, State};
+
+/// Under `rules = 2`, the number of unbonding amounts from which release epochs are rounded up.
+/// Otherwise each staker could add one row in every epoch of a long unbonding period.
+const EXACT_RELEASES: usize = 1_024;
+/// The number of rounded release epochs in one unbonding period.
+const RELEASE_STEPS: u64 = 100;
 
 /// At most the committee's stake divided by this number may enter per epoch, and as much may leave.
 const CHURN_DIVISOR: u64 = 10;
@@ -340,7 +347,10 @@ impl State {
         if wait == 0 {
             self.credit(coldkey, amount);
         } else {
-            let release = Epoch::new(epoch.get().saturating_add(wait));
+            let is_crowded = self.rules() >= Rules::V2 && self.unbonding.len() >= EXACT_RELEASES;
+            let step = if is_crowded { wait.div_ceil(RELEASE_STEPS) } else { 1 };
+            let release = epoch.get().saturating_add(wait).checked_next_multiple_of(step);
+            let release = Epoch::new(release.unwrap_or(u64::MAX));
             add(&mut self.unbonding, (release, hotkey, coldkey), amount);
         }
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{Manifest, Role};
-use crate::internal::DECLARATIONS;
+use crate::internal::{DECLARATIONS, Rules};
 use crate::registry::RegistrySource;
 use crate::sign::is_sound_key;
 use crate::{Parameters, Rao, TaskParams, limits};
@@ -176,6 +176,19 @@ impl Manifest {
             "must be at least min_burn",
             "raise it, or lower min_burn",
         );
+        for (field, epochs) in [
+            ("immunity_period", h.immunity_period),
+            ("unbonding_epochs", h.unbonding_epochs),
+            ("revision_delay", h.revision_delay),
+        ] {
+            let is_valid = epochs <= 100_000 || h.extensions.rules >= Rules::V2;
+            check(
+                is_valid,
+                field,
+                "must be at most 100000 epochs with rules = 1",
+                "lower it, or use rules = 2",
+            );
+        }
     }
     fn check_participants(&self, found: &mut Vec<Violation>) {
         let count = self.participants.len();
@@ -323,7 +336,7 @@ mod tests {
         bad.hyperparameters.reveal_grace = 4;
         bad.hyperparameters.weights_rate_limit = 0;
         bad.hyperparameters.min_balance = Rao::new(Rao::PER_UNIT + 1);
-        bad.hyperparameters.unbonding_epochs = 1_000_001;
+        bad.hyperparameters.unbonding_epochs = 100_001;
         bad.participants[1].hotkey = bad.participants[0].hotkey;
         bad.accounts[0].1 = Rao::SUPPLY_MAX;
         bad.owner = Some(Coldkey::new([0; 32]));
@@ -336,8 +349,8 @@ mod tests {
                 "hyperparameters.min_balance",
                 "hyperparameters.reveal_grace",
                 "hyperparameters.weights_rate_limit",
-                "hyperparameters.unbonding_epochs",
                 "epoch_length",
+                "hyperparameters.unbonding_epochs",
                 "participants[1].hotkey",
                 "participants",
                 "owner",

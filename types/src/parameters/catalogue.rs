@@ -149,7 +149,8 @@ declare! {
         origin: "weights_rate_limit 100 blocks, / 360 rounded up",
     }
     24 "immunity_period" Owner Registration => field!(hyperparameters.immunity_period) {
-        unit: Epochs, bounds: bounds!("0" to "100000"), default: "14",
+        unit: Epochs, bounds: bounds!("0" to "1000000", "at most 100000 with rules = 1"),
+        default: "14",
         about: "How long a new participant is replaced only if no other participant can be.",
         origin: "immunity_period 5000 blocks, / 360 rounded up",
     }
@@ -171,7 +172,8 @@ declare! {
         origin: "max_burn 100",
     }
     28 "unbonding_epochs" Committee Governance => field!(hyperparameters.unbonding_epochs) {
-        unit: Epochs, bounds: bounds!("0" to "100000"), default: "100",
+        unit: Epochs, bounds: bounds!("0" to "1000000", "at most 100000 with rules = 1"),
+        default: "100",
         about: "How long unstaked amounts stay locked and slashable before they return to the \
             balance.",
     }
@@ -181,7 +183,8 @@ declare! {
             proposals).",
     }
     30 "revision_delay" Committee Governance => field!(hyperparameters.revision_delay) {
-        unit: Epochs, bounds: bounds!("2" to "100000"), default: "10",
+        unit: Epochs, bounds: bounds!("2" to "1000000", "at most 100000 with rules = 1"),
+        default: "10",
         about: "Minimum delay between the committee's approval of a revision and its activation.",
     }
     31 "liquid_alpha_consensus_mode" Owner Rewards

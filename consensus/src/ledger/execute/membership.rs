@@ -78,6 +78,7 @@ impl Execution {
             ((if hotkey == *from { *to } else { hotkey }, coldkey), amount)
         };
         self.state.entering = waiting.into_iter().map(moved).collect();
+        self.state.pass_on_liability(from, *to);
         self.state.former.insert(*from, Former { successor: Some(*to), epoch: self.epoch });
         Ok(())
     }

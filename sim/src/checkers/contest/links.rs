@@ -76,7 +76,10 @@ fn expected(step: &Step, pruned: &[u32]) -> Links {
     for row in links.values_mut() {
         row.key = keys.get(&row.key).map(|key| (*key).clone()).unwrap_or_default();
     }
-    let wait = step.before.rules.unbonding_epochs.max(VALID_EPOCHS);
+    let wait = match step.before.extensions().rules {
+        2.. => VALID_EPOCHS,
+        _ => step.before.rules.unbonding_epochs.max(VALID_EPOCHS),
+    };
     let is_recent = |row: &proto::LinkRow| step.epoch <= row.epoch + wait;
     for (op, link) in statements(step) {
         let current = links.get(&link.hotkey);

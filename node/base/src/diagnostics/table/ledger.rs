@@ -181,7 +181,7 @@ area! { RULES "Ledger rules"
     RULE_NOT_LINKED "rule-not-linked" "The hotkey has no link to revoke."
         "Check --wallet and --wallet-hotkey.";
     RULE_LINK_TOO_SOON "rule-link-too-soon" "The link changed too recently."
-        "Wait for the epoch that the message names. A link changes at most once in unbonding_epochs.";
+        "Wait for the epoch that the message names. A link changes at most once in unbonding_epochs, or four times under rules = 2.";
     RULE_LINK_UNREGISTERED "rule-link-unregistered" "The node's key has no uid, and the link cannot give it one."
         "Run `ganglion register`. Beside a chain, wait until `ganglion registry status` shows an adopted snapshot.";
     RULE_NOT_ON_CHAIN "rule-not-on-chain" "The wallet's hotkey is not in the adopted snapshot of the chain's registry."
