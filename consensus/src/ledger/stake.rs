@@ -405,3 +405,26 @@ impl State {
         self.bonds.truncate(slots);
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::super::fixture::{Subnet, coldkey, hotkey};
+    use super::*;
+
+    #[test]
+    fn unstaking_in_every_epoch_of_a_long_period_adds_few_rows_and_little_delay() {
+        for (version, rows) in [(Rules::V1, 5_000), (Rules::V2, EXACT_RELEASES + 80)] {
+            let subnet = Subnet::with(&[1], 0, |manifest| {
+                manifest.hyperparameters.unbonding_epochs = 5_000;
+                manifest.hyperparameters.extensions.rules = version;
+            });
+            let mut state = State::genesis(subnet.manifest).unwrap();
+            for epoch in 1..=5_000 {
+                state.unbond(hotkey(0), coldkey(0), Rao::new(1), Epoch::new(epoch));
+                let (release, ..) = state.unbonding.keys().next_back().unwrap();
+                assert!((5_000..5_050).contains(&(release.get() - epoch)));
+            }
+            assert_eq!((state.unbonding.len(), state.supply_parts().unbonding), (rows, 5_000));
+        }
+    }
+}

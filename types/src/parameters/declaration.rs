@@ -1,9 +1,9 @@
 //! The description of a parameter, from which its validation, parsing and display are derived.
 
+use super::Parameters;
 use super::access::Access;
 use super::catalogue::DECLARATIONS;
 use super::unit::Unit;
-use super::{ParameterClass, Parameters};
 use crate::internal::Rules;
 use crate::manifest::Violation;
 use crate::{Hyperparameters, Phases, Timing};

@@ -1,5 +1,7 @@
 //! Links with an external registry, where the linked key takes the hotkey's uid, stake and permit.
 
+use ganglion_types::internal::Rules;
+use ganglion_types::link::LINK_EPOCHS;
 use ganglion_types::{Body, Hotkey, Role, Uid, Weights};
 
 use super::{Linked, wallet};
@@ -116,4 +118,30 @@ fn a_link_ends_when_it_is_revoked_or_its_hotkey_leaves_the_chain() {
     assert_eq!((net.linked(), members(&net).len()), (vec![(2, wallet(1))], 1));
     net.wait();
     assert_eq!(net.state.links().len(), 1);
+}
+
+#[test]
+fn under_rules_two_a_stolen_key_is_replaced_soon_and_stays_liable() {
+    let mut net = Linked::with(true, |rules| {
+        (rules.extensions.rules, rules.unbonding_epochs) = (Rules::V2, 1_000);
+    });
+    net.apply(&[net.link(0, 0), net.link(1, 1), net.link(2, 2)]);
+    net.apply(&net.snapshot(&CHAIN));
+    net.wait();
+    let revocation = net.revoke(0);
+    net.apply(std::slice::from_ref(&revocation));
+    for key in 20..24 {
+        for _ in 0..LINK_EPOCHS {
+            assert_eq!(net.refusal(&net.link(0, key)), "link_too_soon");
+            net.apply(&[]);
+        }
+        assert_eq!(net.refusal(&revocation), "expired");
+        net.apply(&[net.link(0, key)]);
+    }
+    net.wait();
+    assert_eq!(net.refusal(&net.link(0, 24)), "link_too_soon");
+    assert_eq!(net.state.link_changes_from(&net.state.links()[&wallet(0)]).get(), 1_010);
+    assert_eq!(net.refusal(&net.revoke(0)), "admissible");
+    net.apply(&[net.subnet.double_vote(0, 3)]);
+    assert!(net.state.was_slashed(&hotkey(23)));
 }

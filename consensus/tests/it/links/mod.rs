@@ -8,8 +8,8 @@ mod properties;
 use ganglion_consensus::ledger::{Outcome, State, admissible, execute};
 use ganglion_types::link::{LINK_EPOCHS, LinkOp};
 use ganglion_types::{
-    Body, Digest, Epoch, ExtensionOp, ExternalMember, ExternalRegistry, Hotkey, Item, Operation,
-    Rao, RegistryOp, RegistrySource, Signature, Uid,
+    Body, Digest, Epoch, ExtensionOp, ExternalMember, ExternalRegistry, Hotkey, Hyperparameters,
+    Item, Operation, Rao, RegistryOp, RegistrySource, Signature, Uid,
 };
 
 use crate::fixture::{Subnet, coldkey, hot, hotkey};
@@ -32,9 +32,14 @@ struct Linked {
 
 impl Linked {
     fn new(has_external_registry: bool) -> Self {
+        Self::with(has_external_registry, |_| ())
+    }
+
+    fn with(has_external_registry: bool, change: impl FnOnce(&mut Hyperparameters)) -> Self {
         let subnet = Subnet::with(&[10 * Rao::PER_UNIT; 3], 2, |manifest| {
             manifest.hyperparameters.extensions.links = true;
             manifest.hyperparameters.unbonding_epochs = UNBONDING;
+            change(&mut manifest.hyperparameters);
             manifest.registry = has_external_registry.then_some(RegistrySource {
                 genesis: GENESIS,
                 netuid: 11,

@@ -1,9 +1,10 @@
-//! The rules of `[committee]` and `[rewards]`.
+//! The rules of `[committee]` and `[rewards]`, and the versions of the rules.
 
 mod absence;
 mod entry;
 mod properties;
 mod rewards;
+mod rules;
 
 use ganglion_consensus::ledger::{Outcome, State, admissible, execute};
 use ganglion_types::{
