@@ -11,9 +11,12 @@ mod anchors;
 mod client;
 pub mod competition;
 pub mod condition;
+mod described;
 mod explanation;
 pub mod gateways;
 pub mod history;
+#[doc(hidden)]
+pub mod internal;
 pub mod invitation;
 #[cfg(feature = "consensus")]
 mod leaderboard;

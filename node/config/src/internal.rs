@@ -1,5 +1,5 @@
 //! Unsupported: these items serve Ganglion's own crates and may change in any release.
 
-pub use crate::manifest::declared::{declared_in, field_of, table_values};
+pub use crate::manifest::declared::{declared_in, duration_ms, field_of, table_values};
 pub use crate::settings::bootnodes::bootnode_hotkeys;
 pub use crate::settings::history::requires_checkpoint;

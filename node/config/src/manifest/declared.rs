@@ -100,3 +100,12 @@ pub fn table_values(values: &Parameters, table: &str) -> Vec<(Field, String)> {
     };
     declared_in(table).filter_map(written).collect()
 }
+
+/// The nominal time that a parameter stands for, if it is a number of epochs above 0.
+#[must_use]
+pub fn duration_ms(one: &Declaration, values: &Parameters) -> Option<u64> {
+    let counts_evaluations =
+        one.name == "payout.hold" && values.hyperparameters.extensions.external_weights;
+    let epochs = one.get(values).filter(|_| one.unit == Unit::Epochs && !counts_evaluations)?;
+    epochs.checked_mul(values.timing.epoch_ms).filter(|ms| *ms > 0)
+}

@@ -2,9 +2,12 @@
 
 use axum::Json;
 use axum::extract::State;
+use ganglion_api::internal::{ParameterDescription, ParametersReport};
 use ganglion_api::params_json;
 use ganglion_api::types::{Amount, InForce, ParameterRow};
+use ganglion_config::internal::duration_ms;
 use ganglion_config::parameters;
+use ganglion_types::internal::{DECLARATIONS, Declaration};
 use ganglion_types::{Parameter, Parameters};
 
 use crate::Shared;
@@ -12,9 +15,9 @@ use crate::Shared;
 /// The parameters in force.
 #[utoipa::path(
     get, path = "/parameters", operation_id = "parameters", tag = "subnet",
-    responses((status = 200, description = "Each parameter with its value.", body = InForce))
+    responses((status = 200, description = "Each parameter with its value.", body = ParametersReport))
 )]
-pub(crate) async fn get(State(app): Shared) -> Json<InForce> {
+pub(crate) async fn get(State(app): Shared) -> Json<ParametersReport> {
     let state = app.now().state;
     let genesis = Parameters::of(state.manifest());
     let row = |one: &Parameter| {
@@ -30,13 +33,30 @@ pub(crate) async fn get(State(app): Shared) -> Json<InForce> {
             class: state.deciding_class(one.class).name().into(),
         }
     };
-    let is_competition = state.hyperparameters().extensions.competition.is_some();
-    let exists =
-        |one: &&Parameter| is_competition || !one.name.starts_with(parameters::COMPETITION_PREFIX);
-    Json(InForce {
+    let exists = |one: &&Parameter| {
+        Declaration::of(one.number).and_then(|one| one.get(state.parameters())).is_some()
+    };
+    let in_force = InForce {
         epoch: state.next_epoch().get(),
         parameters: Parameter::ALL.iter().filter(exists).map(row).collect(),
         task_params: state.task_params().map(params_json),
         task_params_genesis: state.manifest().task.params.as_ref().map(params_json),
-    })
+    };
+    Json(ParametersReport { in_force, descriptions: descriptions(state.parameters(), &genesis) })
+}
+
+fn descriptions(now: &Parameters, genesis: &Parameters) -> Vec<ParameterDescription> {
+    let mut all: Vec<_> = DECLARATIONS.iter().filter(|one| one.get(now).is_some()).collect();
+    all.sort_by_key(|one| one.topic);
+    let on = all.iter().filter(|one| one.get(now) != one.off() || one.get(genesis) != one.off());
+    let used_tables: Vec<&str> = on.map(|one| one.table).collect();
+    let describe = |one: &Declaration| ParameterDescription {
+        number: one.number,
+        topic: one.topic.title().into(),
+        meaning: one.about.into(),
+        bounds: one.bounds.text.into(),
+        in_use: !one.is_in_optional_table() || used_tables.contains(&one.table),
+        duration_ms: duration_ms(one, now),
+    };
+    all.into_iter().map(describe).collect()
 }
