@@ -43,6 +43,7 @@ mod openapi;
 mod paths;
 mod payments;
 mod payout_manifest;
+mod periods;
 mod places;
 mod process;
 mod proof;

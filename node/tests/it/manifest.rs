@@ -74,7 +74,7 @@ fn a_new_manifest_shows_its_times_stakes_and_powers() {
         (&3.into(), &2.into())
     );
     assert_eq!(shown["accounts"][0]["balance_rao"], "9007199254740993");
-    assert_eq!(shown["warnings"].as_array().unwrap().len(), 0);
+    assert_eq!(shown["warnings"].as_array().unwrap().len(), 1, "only the short periods");
 
     let text = ganglion.ok(&["subnet", "show", "demo.toml"]);
     for part in [
@@ -138,7 +138,8 @@ fn a_stake_that_can_halt_alone_is_warned_of() {
         let file = ganglion.file("w.toml", &file, 0o644);
         let shown = ganglion.json(&["subnet", "show", &file]);
         let expected = if stake == "35" { None } else { warning };
-        assert_eq!(shown["warnings"][0].as_str(), expected, "{stake}");
+        let first = shown["warnings"][0].as_str().filter(|one| !one.starts_with("periods "));
+        assert_eq!(first, expected, "{stake}");
     }
 }
 

@@ -19,6 +19,7 @@ fn write(ganglion: &Ganglion, manifest: &Manifest, table: &str) -> String {
 
 fn marking_warnings(shown: &serde_json::Value) -> Vec<&str> {
     let all = shown["warnings"].as_array().unwrap().iter().map(|one| one.as_str().unwrap());
+    let all = all.filter(|one| !one.starts_with("periods "));
     all.filter(|warning| warning.contains("marking")).collect()
 }
 

@@ -56,7 +56,11 @@ fn show_explains_the_rule_and_warns_when_it_works_badly() {
         let shown = ganglion.json(&["subnet", "show", &write(&ganglion, &manifest, tables)]);
         let found = shown["warnings"].as_array().unwrap().iter().map(|one| one.as_str().unwrap());
         let found: Vec<&str> = found
-            .filter(|one| !one.starts_with("uid ") && !one.starts_with("the emission"))
+            .filter(|one| {
+                !one.starts_with("periods ")
+                    && !one.starts_with("uid ")
+                    && !one.starts_with("the emission")
+            })
             .collect();
         assert_eq!(found.len(), expected.iter().len(), "{tables}: {found:?}");
         assert!(expected.is_none_or(|part| found[0].contains(part)), "{tables}: {found:?}");

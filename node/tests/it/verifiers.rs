@@ -224,3 +224,28 @@ fn both_verifiers_give_omitted_payout_fields_the_same_defaults() {
         assert_eq!(String::from_utf8(output.stdout).unwrap(), format!("0:{head}\n"), "{tables}");
     }
 }
+
+#[test]
+fn the_python_verifier_encodes_every_declared_parameter() {
+    let Some(derive) = example("genesis.py") else { return };
+    let ganglion = Ganglion::new();
+    let mut manifest = crate::world::manifest(&[50, 50], 1, Hyperparameters::default());
+    manifest.hyperparameters = Hyperparameters::default();
+    let mut values = ganglion_types::Parameters::of(&manifest);
+    // The second pass sets the parameters that depend on later ones.
+    for one in ganglion_types::internal::DECLARATIONS.repeat(2) {
+        let mut changed = values;
+        let value = (one.default_value + 1).max(one.range.0);
+        if one.set(&mut changed, value) && changed.violations(&manifest).is_empty() {
+            values = changed;
+        }
+    }
+    manifest.hyperparameters = values.hyperparameters;
+    let text = ganglion::manifest::render(&manifest);
+    assert!(text.contains("\nrules = 2\n") && text.contains("voting_epochs = 1001"), "{text}");
+    assert_eq!(ganglion::manifest::parse("m.toml", &text).as_ref(), Ok(&manifest));
+    let head = State::genesis(Arc::new(manifest)).unwrap().head().to_hex();
+    let file = ganglion.file("m.toml", &text, 0o644);
+    let output = Command::new("python3").arg(&derive).arg(&file).output().unwrap();
+    assert_eq!(String::from_utf8(output.stdout).unwrap(), format!("0:{head}\n"));
+}

@@ -13,14 +13,6 @@ pub(super) fn manifest_json(
     committee: &Committee,
     current: &Current,
 ) -> Value {
-    let warnings = [
-        warnings(manifest, committee),
-        marking::warnings(current),
-        payout::warnings(current),
-        super::serving::warnings(current),
-        super::lifecycle::warnings(current),
-    ]
-    .concat();
     let extensions = current.manifest.hyperparameters.extensions;
     let [committee_rules, rewards] = super::lifecycle::json(current);
     let [payout, records, competition] = payout::json(current);
@@ -43,6 +35,10 @@ pub(super) fn manifest_json(
         "task": task::task_json(&manifest.task),
         "round": task::round_json(manifest),
         "hyperparameters": hyperparameters_json(&manifest.hyperparameters),
+        "rules": extensions.rules.number(),
+        "parameters": super::fields::parameters_json(&current.manifest),
+        "periods": super::periods::json(current),
+        "fixed": Value::from_iter(super::fields::fixed(manifest)),
         "marking": marking::json(current),
         "payout": payout,
         "records": records,
@@ -72,8 +68,20 @@ pub(super) fn manifest_json(
             "fewest_to_certify": committee.fewest_holding(committee.to_certify()),
             "fewest_to_halt": committee.fewest_holding(committee.to_halt()),
         },
-        "warnings": warnings,
+        "warnings": all_warnings(manifest, committee, current),
     })
+}
+
+fn all_warnings(manifest: &Manifest, committee: &Committee, current: &Current) -> Vec<String> {
+    [
+        warnings(manifest, committee),
+        marking::warnings(current),
+        payout::warnings(current),
+        super::serving::warnings(current),
+        super::lifecycle::warnings(current),
+        super::periods::warnings(current),
+    ]
+    .concat()
 }
 
 fn phases_json(phases: &Phases) -> Value {
@@ -89,7 +97,7 @@ fn phases_json(phases: &Phases) -> Value {
     })
 }
 
-pub(super) fn hyperparameters_json(h: &Hyperparameters) -> Value {
+fn hyperparameters_json(h: &Hyperparameters) -> Value {
     json!({
         "emission": output::rao_json(h.emission),
         "kappa": h.kappa,

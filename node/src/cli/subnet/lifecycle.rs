@@ -29,8 +29,9 @@ pub(super) struct LifecycleFlags {
     #[arg(long, value_name = "EPOCHS", value_parser = clap::value_parser!(u32).range(1..))]
     halving_epochs: Option<u32>,
     /// Epochs without a heartbeat after which a validator loses its seat; 0 is never
-    #[arg(long, value_name = "EPOCHS", default_value_t = CommitteeRules::NEW.absence_epochs)]
-    absence_epochs: u32,
+    #[arg(long, value_name = "EPOCHS", default_value = "100")]
+    #[arg(default_value_if("public", "true", None))]
+    pub(super) absence_epochs: Option<u32>,
     /// Let a new validator receive a third or more of the committee's stake
     #[arg(long)]
     no_entry_limit: bool,
@@ -49,7 +50,7 @@ impl LifecycleFlags {
         // An account must be able to act after one epoch's pay, such as the owner's part.
         rules.min_balance = rules.min_balance.min(Rao::new((rules.emission.get() / 10).max(1)));
         let (mut committee, mut rewards) = (CommitteeRules::NEW, RewardRules::NEW);
-        committee.absence_epochs = self.absence_epochs;
+        committee.absence_epochs = self.absence_epochs.unwrap_or(committee.absence_epochs);
         committee.entry_limit = has_own_stake && !self.no_entry_limit;
         committee.approval = self.approval;
         rewards.halving_epochs = self.halving_epochs.unwrap_or(0);

@@ -2,7 +2,8 @@
 
 use std::fmt::Write as _;
 
-use ganglion_types::{Change, Manifest, Marking, Parameter};
+use ganglion_config::internal::table_values;
+use ganglion_types::{Change, Manifest, Marking, Parameter, Parameters};
 use serde_json::{Value, json};
 
 use super::current::Current;
@@ -11,7 +12,7 @@ use crate::api::types::InForce;
 use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::diagnostics::Code;
-use crate::{manifest, models, parameters};
+use crate::{models, parameters};
 
 /// Adds `[marking]` to a new manifest, and lowers the limits that a sheet does not fit.
 pub(super) fn switch_on(manifest: &mut Manifest) -> Result<(), Failure> {
@@ -65,11 +66,8 @@ pub(super) fn show(text: &mut String, current: &Current) {
         (_, true) => "factors are applied to dividends",
     };
     let _ = writeln!(text, "\nCross-marking {when} ({state}):");
-    let excuses = current.manifest.hyperparameters.extensions.excuse_unanswered;
-    let excuses = (manifest::extensions::fields::EXCUSE_UNANSWERED, excuses.to_string());
-    for (field, value) in manifest::marking::values(&marking).into_iter().chain([excuses]) {
-        let _ = writeln!(text, "  {:30} {value:>20}  {}", field.key, field.unit);
-    }
+    let values = table_values(&Parameters::of(&current.manifest), "marking");
+    super::fields::show_table(text, &current.manifest, "marking", values);
     for warning in warnings(current) {
         let _ = writeln!(text, "WARNING: {warning}");
     }
@@ -96,7 +94,7 @@ fn is_marking(number: u32) -> bool {
     Parameter::of(number).is_some_and(|one| one.name.starts_with(parameters::MARKING_PREFIX))
 }
 
-/// Warns about changes that add `[marking]` to a subnet, or that leave marking off.
+/// Warns about changes that leave marking off.
 pub(super) fn warn_of_revision(now: &InForce, changes: &[Change]) {
     if !changes.iter().any(|change| is_marking(change.parameter)) {
         return;
@@ -105,16 +103,6 @@ pub(super) fn warn_of_revision(now: &InForce, changes: &[Change]) {
         let name = format!("{}{key}", parameters::MARKING_PREFIX);
         now.parameters.iter().find(|row| row.name == name)
     };
-    // The API shows a subnet without the table as one that has these values.
-    let lacks_table = manifest::marking::values(&Marking::OFF).iter().all(|(field, off)| {
-        current(field.key).is_none_or(|row| row.text == *off && row.genesis == *off)
-    });
-    if lacks_table {
-        output::note(
-            "Warning: this adds [marking] to the subnet. Every node must be upgraded before it is \
-             proposed: a release without cross-marking stops at the cut that contains the proposal.",
-        );
-    }
     let is_set = |number| changes.iter().any(|change| change.parameter == number);
     if current("marks").is_some_and(|marks| marks.value.0 == 0 && !is_set(marks.number)) {
         output::note("Note: cross-marking stays off until marking.marks is above 0.");

@@ -15,7 +15,7 @@ const EXACT_TOLERANCE: u32 = 50_000;
 const WARM_UP_PER_VALIDATOR: usize = 4;
 /// A cheat that registers again after each warm-up earns for `warm_up` of every `warm_up +
 /// unbonding_epochs` epochs. This ratio keeps that to a quarter.
-const UNBONDING_PER_WARM_UP: u64 = 3;
+pub(super) const UNBONDING_PER_WARM_UP: u64 = 3;
 
 /// The participants whose scores are compared.
 pub(super) struct Members {

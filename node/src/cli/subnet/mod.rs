@@ -1,12 +1,15 @@
 //! `ganglion subnet`: writes and checks manifests, and shows and revises a running subnet's parameters.
 
+mod consequences;
 mod current;
+mod fields;
 mod genesis_keys;
 mod json;
 mod lifecycle;
 mod marking;
 mod marking_warnings;
 mod payout;
+mod periods;
 mod registry;
 pub(crate) mod relaunch;
 mod revise;
@@ -20,13 +23,15 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand, ValueEnum};
+use ganglion_config::internal::table_values;
 use ganglion_types::{
-    ConsensusMode, GenesisParticipant, Hotkey, Hyperparameters, Manifest, Phases, Rao, Role,
+    ConsensusMode, GenesisParticipant, Hotkey, Hyperparameters, Manifest, Parameters, Phases, Rao,
+    Role,
 };
 use serde_json::json;
 
 use self::current::Current;
-use self::json::{hyperparameters_json, manifest_json, participant_json};
+use self::json::{manifest_json, participant_json};
 use super::common::address;
 use super::common::api::ApiArgs;
 use super::exit::{Failure, no_randomness};
@@ -47,8 +52,13 @@ A task that is not built in gets round format 2, limits of 64 KiB and an empty [
 --answer-time and --scoring-time choose the shortest epoch, and its phases, that give these times.
 --competition chooses an epoch in which the leader and three trials can each use their time limit.
 
+Use --public for a real launch: the other defaults leave operators minutes to react. Durations are
+rounded up to whole epochs, and to at least 2 for notice and voting, 8 for absence, 14 for immunity
+and, with --marking, 192 for unbonding.
+
 Examples:
   ganglion subnet new --name demo
+  ganglion subnet new --name demo --public --unbonding 7d
   ganglion subnet new --name demo --task demo --package demo
   ganglion subnet new --name demo --marking
   ganglion subnet new --name demo --leader --burn 0.25
@@ -62,9 +72,10 @@ Examples:
     #[command(after_help = "\
 For an invalid manifest, prints the line, the rule and a hint for every problem, and exits with 2.
 
-Warns if miners can soon earn enough to halt the subnet, or if cross-marking or the leader rule
-cannot work well. Those sections have the values in force if --api or --node is a running node of
-the subnet. The rest is shown as at genesis.")]
+Lists what can never be changed. Warns if periods are too short for a public subnet, if miners can
+soon earn enough to halt it, or if cross-marking or the leader rule cannot work well. Those sections
+have the values in force if --api or --node is a running node of the subnet. The rest is shown as at
+genesis.")]
     Show(ShowArgs),
     /// Print the subnet id of a manifest
     Id(FileArgs),
@@ -211,6 +222,8 @@ pub(crate) struct NewArgs {
     #[arg(long, value_name = "DIR")]
     package: Option<PathBuf>,
     #[command(flatten)]
+    periods: periods::PeriodFlags,
+    #[command(flatten)]
     flags: task::TaskFlags,
     #[command(flatten)]
     payout: payout::PayoutFlags,
@@ -318,10 +331,12 @@ fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
         registry: args.registry.source(),
     };
     args.lifecycle.apply(&mut manifest);
-    manifest.hyperparameters.extensions.least_stake = args.least_stake.unwrap_or(0);
+    let least_stake = if args.periods.public { serving::PUBLIC_LEAST_STAKE } else { 0 };
+    manifest.hyperparameters.extensions.least_stake = args.least_stake.unwrap_or(least_stake);
     if args.marking {
         marking::switch_on(&mut manifest)?;
     }
+    args.periods.apply(&mut manifest, args.lifecycle.absence_epochs)?;
     genesis_keys::require_usable(global, &manifest)?;
     let text = manifest::render(&manifest);
     if args.out.as_ref().is_some_and(|out| out.as_os_str() == "-") {
@@ -461,6 +476,8 @@ fn show(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     payout::show(&mut text, &current);
     serving::show(&mut text, &current);
     lifecycle::show(&mut text, &current);
+    periods::show(&mut text, &current);
+    fields::show_fixed(&mut text, &manifest);
     output::print(&text)
 }
 
@@ -554,20 +571,6 @@ fn warnings(manifest: &Manifest, committee: &Committee) -> Vec<String> {
 
 fn show_rules(text: &mut String, manifest: &Manifest) {
     text.push_str("\nHyperparameters:\n");
-    let values = hyperparameters_json(&manifest.hyperparameters);
-    for field in manifest::fields::HYPERPARAMETERS {
-        let value = match field.key {
-            "emission" => manifest.hyperparameters.emission.to_string(),
-            "stake_threshold" => manifest.hyperparameters.stake_threshold.to_string(),
-            "min_balance" => manifest.hyperparameters.min_balance.to_string(),
-            "min_burn" => manifest.hyperparameters.min_burn.to_string(),
-            "max_burn" => manifest.hyperparameters.max_burn.to_string(),
-            key => values[key].to_string(),
-        };
-        let _ = writeln!(text, "  {:30} {value:>20}  {}", field.key, field.unit);
-    }
-    if let Some(mode) = manifest.hyperparameters.liquid_alpha_consensus_mode {
-        let field = manifest::fields::LIQUID_ALPHA_CONSENSUS_MODE;
-        let _ = writeln!(text, "  {:30} {:>20}  {}", field.key, mode.name(), field.unit);
-    }
+    let values = table_values(&Parameters::of(manifest), "hyperparameters");
+    fields::show_table(text, manifest, "hyperparameters", values);
 }

@@ -113,15 +113,7 @@ pub(super) fn show(text: &mut String, current: &Current) {
     }
     for (table, values) in manifest::extensions::values(extensions) {
         let _ = writeln!(text, "\n[{table}] {}:", current.when());
-        for (field, value) in values {
-            let _ = writeln!(
-                text,
-                "  {:30} {:>20}  {}",
-                field.key,
-                value.trim_matches('"'),
-                field.unit
-            );
-        }
+        super::fields::show_table(text, &current.manifest, table, values);
     }
     for warning in warnings(current) {
         let _ = writeln!(text, "WARNING: {warning}");
@@ -222,13 +214,10 @@ pub(super) fn has_leader_rule(now: &InForce) -> bool {
     row(now, "payout.leader").is_some_and(|row| row.value.0 != 0)
 }
 
-/// Refuses changes of a table that cannot be added, and warns of those that add one or have no effect.
+/// Refuses changes of a table that cannot be added, and warns of those that have no effect.
 pub(super) fn check_revision(now: &InForce, changes: &[Change]) -> Result<(), Failure> {
     let names = changes.iter().filter_map(|change| Parameter::of(change.parameter));
-    let names: Vec<&str> = names.map(|one| one.name).filter(|name| is_extension(name)).collect();
-    if names.is_empty() {
-        return Ok(());
-    }
+    let names: Vec<&str> = names.map(|one| one.name).collect();
     let is_missing =
         |name: &&&str| name.starts_with(parameters::COMPETITION_PREFIX) && row(now, name).is_none();
     if let Some(name) = names.iter().find(is_missing) {
@@ -236,12 +225,6 @@ pub(super) fn check_revision(now: &InForce, changes: &[Change]) -> Result<(), Fa
         return Err(Failure::check(Code::CHANGE_UNKNOWN, message).with_hint(
             "A revision cannot add that table. `ganglion subnet new --competition` writes a new subnet.",
         ));
-    }
-    if lacks_extensions(now) {
-        output::note(
-            "Warning: this adds a table, such as [payout], to the subnet. Every node must be upgraded \
-             before it is proposed: an earlier release stops at the cut that contains the proposal.",
-        );
     }
     let leader = Parameter::named("payout.leader").map(|one| one.number);
     let proposed = changes.iter().find(|change| Some(change.parameter) == leader);
@@ -258,28 +241,4 @@ pub(super) fn check_revision(now: &InForce, changes: &[Change]) -> Result<(), Fa
         _ => {}
     }
     Ok(())
-}
-
-fn is_extension(name: &str) -> bool {
-    let table = name.split_once('.').map(|(table, _)| table);
-    name == "marking.excuse_unanswered"
-        || manifest::extensions::fields::TABLES.iter().any(|(known, _)| Some(*known) == table)
-}
-
-/// The API shows a subnet without the tables as one that has their defaults.
-fn lacks_extensions(now: &InForce) -> bool {
-    let switches = [
-        "payout.leader",
-        "payout.burn",
-        "records.per_uid",
-        "links.enabled",
-        "committee.absence_epochs",
-        "committee.entry_limit",
-        "committee.approval",
-        "rewards.halving_epochs",
-        "rewards.restaking",
-        "marking.excuse_unanswered",
-    ];
-    let is_off = |row: &ParameterRow| row.value.0 == 0 && row.text == row.genesis;
-    switches.into_iter().filter_map(|name| row(now, name)).all(is_off)
 }

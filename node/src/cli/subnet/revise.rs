@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use clap::Args;
+use ganglion_api::internal::ParametersReport;
 use ganglion_base::text::line;
 use ganglion_consensus::internal::closes_registration;
 use ganglion_consensus::ledger::OWNER_DELAY;
@@ -10,9 +11,10 @@ use ganglion_types::{Change, Epoch, ExtensionOp, Operation, Parameter, Parameter
 use serde_json::json;
 
 use super::task_params::TaskParamsArgs;
-use super::{marking, payout};
-use crate::api::types::{Amount, Approver, InForce, RevisionRow, Revisions};
+use super::{consequences, marking, payout};
+use crate::api::types::{Amount, Approver, RevisionRow, Revisions};
 use crate::cli::common::api::units;
+use crate::cli::common::pace::Pace;
 use crate::cli::exit::Failure;
 use crate::cli::wallet::balances;
 use crate::cli::wallet::operation::{ColdkeyArgs, Ending, Sender};
@@ -51,16 +53,20 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
     let changes = parameters::parse_all(&args.changes)?;
     let sender = Sender::new(global, &args.sign.send)?;
     let signer = sender.coldkey(&args.sign.coldkey)?;
-    let now: InForce = sender.client.get("/v1/parameters")?;
-    marking::warn_of_revision(&now, &changes);
-    payout::check_revision(&now, &changes)?;
+    let report: ParametersReport = sender.client.get("/v1/parameters")?;
+    let now = &report.in_force;
+    consequences::check_rules(now, &changes)?;
+    payout::check_revision(now, &changes)?;
+    consequences::warn_of_older_nodes(now, &changes);
+    marking::warn_of_revision(now, &changes);
+    consequences::note_durations(&report, &changes);
     let before: Revisions = sender.client.get("/v1/revisions")?;
     let params = if args.task_params.is_given() {
-        Some(args.task_params.resolve(&sender, &now, &before)?)
+        Some(args.task_params.resolve(&sender, now, &before)?)
     } else {
         None
     };
-    let has_leader_rule = payout::has_leader_rule(&now);
+    let has_leader_rule = payout::has_leader_rule(now);
     let alone = !has_leader_rule
         && (params.is_some() || class(&changes) == ParameterClass::Owner)
         && before.owner.as_deref() == Some(signer.coldkey.as_str());
@@ -85,7 +91,7 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
         // The newest of this proposer that was not there before.
         let known = |id: u64| before.revisions.iter().any(|one| one.id == id);
         let mine = |one: &&RevisionRow| one.proposer == signer.coldkey && !known(one.id);
-        Ok(told(after.revisions.iter().rfind(mine), &after))
+        Ok(told(after.revisions.iter().rfind(mine), &after, Pace::now(&sender.client)?))
     })
 }
 
@@ -96,7 +102,11 @@ pub(crate) fn approve(global: &Global, args: &PendingArgs) -> Result<(), Failure
     let operation = Operation::Approve { revision: args.id };
     sender.send(&signer, operation, |sender| {
         let after: Revisions = sender.client.get("/v1/revisions")?;
-        Ok(told(after.revisions.iter().find(|one| one.id == args.id), &after))
+        Ok(told(
+            after.revisions.iter().find(|one| one.id == args.id),
+            &after,
+            Pace::now(&sender.client)?,
+        ))
     })
 }
 
@@ -171,7 +181,7 @@ const fn verb(names: usize) -> &'static str {
 }
 
 /// How a revision stands.
-fn told(revision: Option<&RevisionRow>, state: &Revisions) -> Ending {
+fn told(revision: Option<&RevisionRow>, state: &Revisions, pace: Pace) -> Ending {
     let Some(one) = revision else {
         return balances::said(
             "The revision is no longer pending: `ganglion subnet parameters` shows what is in force.",
@@ -181,16 +191,21 @@ fn told(revision: Option<&RevisionRow>, state: &Revisions) -> Ending {
     };
     let text = match one.decided_at {
         Some(_) => {
-            format!("Revision {} is decided and takes effect in epoch {}.", one.id, one.effective)
+            let (id, epoch) = (one.id, one.effective);
+            let last = pace.end_of(epoch.saturating_sub(1));
+            format!(
+                "Revision {id} is decided and takes effect in epoch {epoch}. The notice ends \
+                 with {last}."
+            )
         }
         None => format!(
             "Revision {} is pending: approved by {} of the {} units it needs. Others can approve it with \
-             `ganglion subnet approve {} --coldkey NAME`, until epoch {}.",
+             `ganglion subnet approve {} --coldkey NAME`, until the end of {}.",
             one.id,
             units(one.support_rao),
             units(state.needed_rao),
             one.id,
-            one.lapses_at
+            pace.end_of(one.lapses_at)
         ),
     };
     balances::said(text, "revision", json!(one))

@@ -4,9 +4,11 @@ use std::fmt::Write as _;
 
 use clap::Args;
 use comfy_table::Cell;
+use ganglion_api::internal::ParametersReport;
 use serde_json::Value;
 
-use super::task_params;
+use super::fields::with_duration;
+use super::{consequences, task_params};
 use crate::api::Client;
 use crate::api::types::{InForce, RevisionRow, Revisions};
 use crate::cli::common::api::{ApiArgs, Rows, short, units};
@@ -38,19 +40,21 @@ pub(crate) fn parameters(global: &Global, args: &ParametersArgs) -> Result<(), F
     if global.json {
         return print(&client, "/v1/parameters", "ganglion/parameters/1");
     }
-    let all: InForce = client.get("/v1/parameters")?;
+    let report: ParametersReport = client.get("/v1/parameters")?;
+    let all = &report.in_force;
     let mut rows = Rows::new(&["NAME", ">VALUE", "UNIT", "CHANGED BY", ">AT GENESIS"]);
     let shown = |row: &&crate::api::types::ParameterRow| !args.changed || row.text != row.genesis;
     for row in all.parameters.iter().filter(shown) {
         let genesis = if row.text == row.genesis { "" } else { &row.genesis };
+        let unit = with_duration(&row.unit, report.duration_ms(row.number));
         rows.add(
-            [&row.name, &row.text, &row.unit, &row.class]
+            [&row.name, &row.text, &unit, &row.class]
                 .map(Cell::new)
                 .into_iter()
                 .chain([Cell::new(genesis)]),
         );
     }
-    let task = task_params::section(&all, args.changed)?;
+    let task = task_params::section(all, args.changed)?;
     output::print(&format!("In force in epoch {}\n\n{}{task}", all.epoch, rows.render()))
 }
 
@@ -111,7 +115,13 @@ fn changes(client: &Client, one: &RevisionRow) -> Result<String, Failure> {
         .iter()
         .map(|change| format!("{} {} -> {}", change.name, change.from, change.to))
         .collect();
-    Ok(format!("{}\n", ganglion_base::text::line(&changes.join(", "))))
+    let mut text = format!("{}\n", ganglion_base::text::line(&changes.join(", ")));
+    for line in
+        consequences::durations(&client.get("/v1/parameters")?, &consequences::changes_of(one))
+    {
+        let _ = writeln!(text, "  period     {line}");
+    }
+    Ok(text)
 }
 
 fn describe(text: &mut String, one: &RevisionRow, all: &Revisions, pace: Pace) {

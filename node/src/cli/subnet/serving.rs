@@ -8,6 +8,9 @@ use serde_json::{Value, json};
 use super::current::Current;
 use crate::units::{self, show_millionths};
 
+/// `serving.least_stake` under `--public`, in millionths.
+pub(super) const PUBLIC_LEAST_STAKE: u32 = 20_000;
+
 /// Reads the value of `--least-stake`.
 pub(super) fn parse_share(text: &str) -> Result<u32, String> {
     let share = units::parse_millionths(text).ok().filter(|share| *share <= MILLION / 2);

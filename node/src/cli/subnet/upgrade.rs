@@ -3,12 +3,14 @@
 //! A revision replaces all task params, and the package is one of them. So a revision that is meant to
 //! change something else could undo an upgrade.
 
+use ganglion_api::internal::ParametersReport;
 use ganglion_types::TaskParams;
 use ganglion_types::package::{PARAM, PackageId};
 
+use super::consequences;
 use super::task_params::{difference, from_json};
 use crate::api::Client;
-use crate::api::types::{InForce, RevisionRow, Revisions};
+use crate::api::types::{RevisionRow, Revisions};
 use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::diagnostics::Code;
@@ -73,12 +75,14 @@ pub(super) fn describe(from: &TaskParams, to: &TaskParams) -> String {
     }
 }
 
-/// Tells a voter what a revision does to the task params, before it is approved.
+/// Tells a voter what a revision does to the periods or the task params, before it is approved.
 pub(super) fn show_to_voter(client: &Client, id: u64) -> Result<(), Failure> {
     let waiting: Revisions = client.get("/v1/revisions")?;
     let revision = waiting.revisions.iter().find(|one| one.id == id);
+    let now: ParametersReport = client.get("/v1/parameters")?;
+    consequences::note_durations(&now, &revision.map(consequences::changes_of).unwrap_or_default());
     let Some(proposed) = revision.and_then(|one| one.task_params.as_ref()) else { return Ok(()) };
-    let current = client.get::<InForce>("/v1/parameters")?.task_params.unwrap_or_default();
+    let current = now.in_force.task_params.unwrap_or_default();
     let (current, proposed) = (from_json(&current)?, from_json(proposed)?);
     output::note(format!("Revision {id}: {}", describe(&current, &proposed)).trim_end());
     let package = PackageId::of(&proposed);

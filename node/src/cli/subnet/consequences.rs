@@ -1,0 +1,106 @@
+//! The side effects of a revision, as proposers and voters are told before they sign.
+
+use ganglion_api::internal::ParametersReport;
+use ganglion_types::Change;
+use ganglion_types::internal::{Declaration, Rules, Unit};
+
+use super::fields::with_duration;
+use crate::api::types::{InForce, RevisionRow};
+use crate::cli::exit::Failure;
+use crate::cli::output;
+use crate::diagnostics::Code;
+use crate::parameters;
+
+const RULES: &Declaration = Declaration::known("rules");
+const EPOCH_LENGTH: &Declaration = Declaration::known("epoch_length");
+
+fn in_force(now: &InForce, one: &Declaration) -> Option<u64> {
+    now.parameters.iter().find(|row| row.number == one.number).map(|row| row.value.0)
+}
+
+fn proposed(changes: &[Change], one: &Declaration) -> Option<u64> {
+    changes.iter().find(|change| change.parameter == one.number).map(|change| change.value)
+}
+
+/// The changes of a pending revision that this release knows.
+pub(super) fn changes_of(revision: &RevisionRow) -> Vec<Change> {
+    let texts = revision.changes.iter().map(|one| format!("{}={}", one.name, one.to));
+    texts.filter_map(|text| parameters::parse(&text).ok()).collect()
+}
+
+/// Refuses a version of the rules that this release or the node does not know.
+pub(super) fn check_rules(now: &InForce, changes: &[Change]) -> Result<(), Failure> {
+    let Some(version) = proposed(changes, RULES) else { return Ok(()) };
+    let problem = match RULES.violation(version) {
+        Some(violation) => format!("in this release it {}", violation.rule),
+        None if in_force(now, RULES).is_none() => "the node's release does not know it".into(),
+        None => return Ok(()),
+    };
+    Err(Failure::input(Code::CHANGE_VALUE, format!("cannot propose rules = {version}: {problem}"))
+        .with_hint(
+            "A higher version of the rules needs a newer release of Ganglion on every node.",
+        ))
+}
+
+/// Warns of changes that nodes of an earlier release, which can run the subnet so far, do not know.
+pub(super) fn warn_of_older_nodes(now: &InForce, changes: &[Change]) {
+    let changed = || changes.iter().filter_map(|change| Declaration::of(change.parameter));
+    let version = in_force(now, RULES).and_then(Rules::from_number).unwrap_or_default();
+    // The API shows a subnet without a table as one that has its off values.
+    let adds = |belongs: fn(&Declaration) -> bool| {
+        changed().any(belongs)
+            && now.parameters.iter().all(|row| {
+                let declared = Declaration::of(row.number).filter(|one| belongs(one));
+                declared.is_none_or(|one| one.off() == Some(row.value.0) && row.text == row.genesis)
+            })
+    };
+    let target = proposed(changes, RULES).and_then(Rules::from_number);
+    let effect = if let Some(target) = target.filter(|target| *target > version) {
+        format!("raises rules to {}, which cannot be undone", target.number())
+    } else if let Some(one) = changed().find(|one| one.since > version) {
+        format!("names the new parameter {}", one.name)
+    } else if version > Rules::V1 {
+        return;
+    } else if adds(|one| one.table == "marking") {
+        "adds [marking] to the subnet".into()
+    } else if adds(is_extension) {
+        "adds a table, such as [payout], to the subnet".into()
+    } else {
+        return;
+    };
+    output::note(&format!(
+        "Warning: this {effect}. Every node must be upgraded before it is proposed: an older \
+         release stops at the cut that contains the proposal."
+    ));
+}
+
+/// Whether a parameter is stored in `Extensions`, which releases before 0.2.0 do not know.
+fn is_extension(one: &Declaration) -> bool {
+    one.number >= const { Declaration::known("marking.excuse_unanswered").number }
+}
+
+/// One line for each number of epochs whose duration changes, also through `epoch_length`.
+pub(super) fn durations(now: &ParametersReport, changes: &[Change]) -> Vec<String> {
+    let after = |one| proposed(changes, one).or_else(|| in_force(&now.in_force, one));
+    let lines = now.descriptions.iter().filter_map(|described| {
+        let one = Declaration::of(described.number).filter(|one| one.unit == Unit::Epochs)?;
+        let (old, new) = (in_force(&now.in_force, one)?, after(one)?);
+        let ms = new.checked_mul(after(EPOCH_LENGTH)?).filter(|ms| *ms > 0);
+        let is_time = old == 0 || described.duration_ms.is_some();
+        (is_time && ms != described.duration_ms && (described.in_use || new != old)).then(|| {
+            let from = with_duration(&old.to_string(), described.duration_ms);
+            format!("{} {from} -> {}", one.name, with_duration(&new.to_string(), ms))
+        })
+    });
+    lines.collect()
+}
+
+pub(super) fn note_durations(now: &ParametersReport, changes: &[Change]) {
+    let lines = durations(now, changes);
+    if !lines.is_empty() {
+        output::note(&format!(
+            "These periods change, in epochs and time:\n  {}",
+            lines.join("\n  ")
+        ));
+    }
+}

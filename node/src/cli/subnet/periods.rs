@@ -1,0 +1,242 @@
+//! Human time scales: `subnet new --public`, and the periods in `subnet show`.
+
+use std::fmt::Write as _;
+
+use clap::Args;
+use ganglion_types::internal::{Declaration, Rules};
+use ganglion_types::{Hyperparameters, Manifest, Parameters};
+use serde_json::{Value, json};
+
+use super::current::Current;
+use super::marking_warnings::UNBONDING_PER_WARM_UP;
+use crate::cli::exit::Failure;
+use crate::cli::output;
+use crate::diagnostics::Code;
+use crate::units::{parse_ms, show_ms};
+
+const HOUR: u64 = 3_600_000;
+const DAY: u64 = 24 * HOUR;
+
+/// A parameter that gives people time to act.
+struct Period {
+    /// The name of its flag.
+    name: &'static str,
+    parameter: &'static Declaration,
+    /// The fewest epochs that a duration is converted to.
+    floor: fn(&Hyperparameters) -> u64,
+    /// The duration under `--public`.
+    public_ms: u64,
+    /// `subnet show` warns of a shorter duration.
+    short_ms: u64,
+}
+
+const NOTICE: Period = Period {
+    name: "notice",
+    parameter: Declaration::known("revision_delay"),
+    floor: |_| 2,
+    public_ms: 2 * DAY,
+    short_ms: DAY,
+};
+const VOTING: Period = Period {
+    name: "voting",
+    parameter: Declaration::known("committee.voting_epochs"),
+    floor: |_| 2,
+    public_ms: 7 * DAY,
+    short_ms: 2 * DAY,
+};
+const UNBONDING: Period = Period {
+    name: "unbonding",
+    parameter: Declaration::known("unbonding_epochs"),
+    floor: |rules| {
+        rules.active_marking().map_or(0, |one| u64::from(one.warm_up) * UNBONDING_PER_WARM_UP)
+    },
+    public_ms: 2 * DAY,
+    short_ms: DAY,
+};
+const IMMUNITY: Period = Period {
+    name: "immunity",
+    parameter: Declaration::known("immunity_period"),
+    floor: |_| 14,
+    public_ms: 12 * HOUR,
+    short_ms: 2 * HOUR,
+};
+const ABSENCE: Period = Period {
+    name: "absence",
+    parameter: Declaration::known("committee.absence_epochs"),
+    floor: |_| 8,
+    public_ms: 6 * HOUR,
+    short_ms: HOUR,
+};
+const PERIODS: [Period; 5] = [NOTICE, VOTING, UNBONDING, IMMUNITY, ABSENCE];
+
+/// The flags of `subnet new` for the version of the rules and the periods.
+#[derive(Debug, Args)]
+#[group(skip)]
+pub(super) struct PeriodFlags {
+    /// Use the defaults for a real launch: --rules 2, --least-stake 0.02, and the durations below
+    #[arg(long)]
+    pub(super) public: bool,
+    /// Version of the ledger's rules. Release 0.2.0 knows only 1 [default: 1, with --public 2]
+    #[arg(long, value_name = "VERSION", value_parser = parse_rules)]
+    rules: Option<Rules>,
+    /// Time from a revision's approval to its effect [with --public: 2d]
+    #[arg(long, value_name = "DURATION", value_parser = parse_ms)]
+    notice: Option<u64>,
+    /// Time to vote on a revision; needs --rules 2 [with --public: 7d]
+    #[arg(long, value_name = "DURATION", value_parser = parse_ms)]
+    voting: Option<u64>,
+    /// Time for which withdrawn stake stays locked [with --public: 2d]
+    #[arg(long, value_name = "DURATION", value_parser = parse_ms)]
+    unbonding: Option<u64>,
+    /// Time for which a newcomer is protected from replacement [with --public: 12h]
+    #[arg(long, value_name = "DURATION", value_parser = parse_ms)]
+    immunity: Option<u64>,
+    /// Time without a heartbeat after which a validator loses its seat; 0s is never [with --public: 6h]
+    #[arg(long, value_name = "DURATION", value_parser = parse_ms, conflicts_with = "absence_epochs")]
+    absence: Option<u64>,
+}
+
+fn parse_rules(text: &str) -> Result<Rules, String> {
+    text.parse().ok().and_then(Rules::from_number).ok_or_else(|| {
+        format!("must be 1 to {}; higher versions need a newer release", Rules::LATEST.number())
+    })
+}
+
+impl PeriodFlags {
+    /// Sets `rules` and the periods. The manifest must have its epoch length and `[marking]`.
+    /// `absence_epochs` is the value of that flag, which takes precedence over `--public`.
+    pub(super) fn apply(
+        &self,
+        manifest: &mut Manifest,
+        absence_epochs: Option<u32>,
+    ) -> Result<(), Failure> {
+        let version = self.rules.unwrap_or(if self.public { Rules::V2 } else { Rules::V1 });
+        if version < Rules::V2 && (self.public || self.voting.is_some()) {
+            let flag = if self.public { "--public" } else { "--voting" };
+            return Err(Failure::input(Code::USAGE, format!("{flag} needs rules = 2"))
+                .with_hint("Use --rules 2."));
+        }
+        let mut values = Parameters::of(manifest);
+        values.hyperparameters.extensions.rules = version;
+        for (period, given, is_public) in [
+            (NOTICE, self.notice, self.public),
+            (VOTING, self.voting, self.public),
+            (UNBONDING, self.unbonding, self.public),
+            (IMMUNITY, self.immunity, self.public),
+            (ABSENCE, self.absence, self.public && absence_epochs.is_none()),
+        ] {
+            if let Some(ms) = given.or(is_public.then_some(period.public_ms)) {
+                period.set(ms, &mut values, manifest)?;
+            }
+        }
+        let rules = &mut values.hyperparameters;
+        if version >= Rules::V2 && is_floodable(rules) {
+            rules.min_non_immune_uids = rules.max_allowed_uids / 2;
+        }
+        manifest.hyperparameters = *rules;
+        Ok(())
+    }
+}
+
+impl Period {
+    fn is_never(&self, length: u64) -> bool {
+        length == 0 && self.parameter.number == ABSENCE.parameter.number
+    }
+
+    fn set(&self, ms: u64, values: &mut Parameters, manifest: &Manifest) -> Result<(), Failure> {
+        let (name, epoch_ms) = (self.parameter.name, manifest.epoch_ms.max(1));
+        let exact = ms.div_ceil(epoch_ms);
+        let epochs =
+            if self.is_never(ms) { 0 } else { exact.max((self.floor)(&values.hyperparameters)) };
+        let violation = match self.parameter.set(values, epochs) {
+            true => values
+                .violations(manifest)
+                .into_iter()
+                .find(|one| one.field == self.parameter.path()),
+            false => self.parameter.violation(epochs),
+        };
+        if let Some(violation) = violation {
+            let (time, length, rule) = (show_ms(ms), show_ms(epoch_ms), violation.rule);
+            let message =
+                format!("--{} {time} is {epochs} epochs of {length}, but {name} {rule}", self.name);
+            return Err(Failure::input(Code::USAGE, message)
+                .with_hint("Use a shorter duration or longer epochs."));
+        }
+        if epochs > exact {
+            let time = show_ms(epochs.saturating_mul(epoch_ms));
+            output::note(&format!(
+                "Note: {name} is raised to {epochs} epochs ({time}), its minimum."
+            ));
+        }
+        Ok(())
+    }
+
+    /// The number of epochs, and their duration unless the rule is off.
+    fn length(&self, values: &Parameters) -> (u64, Option<u64>) {
+        let epochs = self.parameter.get(values).unwrap_or(0);
+        (epochs, (!self.is_never(epochs)).then(|| epochs.saturating_mul(values.timing.epoch_ms)))
+    }
+}
+
+/// Whether immunity is so long that registrations can replace nearly all established miners.
+fn is_floodable(rules: &Hyperparameters) -> bool {
+    let immune = rules.immunity_period.saturating_mul(rules.max_registrations_per_epoch.into());
+    rules.immunity_period > IMMUNITY.parameter.default_value
+        && immune >= rules.max_allowed_uids.into()
+        && rules.min_non_immune_uids < rules.max_allowed_uids / 4
+}
+
+pub(super) fn show(text: &mut String, current: &Current) {
+    let values = Parameters::of(&current.manifest);
+    let version = values.hyperparameters.extensions.rules.number();
+    let _ = writeln!(text, "\nPeriods {}, under rules = {version}:", current.when());
+    for period in PERIODS {
+        let (epochs, ms) = period.length(&values);
+        let time = ms.map_or("never".into(), show_ms);
+        let _ =
+            writeln!(text, "  {:10} {time:>12}  {} = {epochs}", period.name, period.parameter.name);
+    }
+    for warning in warnings(current) {
+        let _ = writeln!(text, "WARNING: {warning}");
+    }
+}
+
+pub(super) fn warnings(current: &Current) -> Vec<String> {
+    let (manifest, rules) = (&current.manifest, &current.manifest.hyperparameters);
+    let prunes = manifest.registry.is_none();
+    let short = |period: &Period| {
+        let applies = prunes || period.parameter.number != IMMUNITY.parameter.number;
+        let ms = period.length(&Parameters::of(manifest)).1?;
+        (applies && ms < period.short_ms).then(|| format!("{} {}", period.name, show_ms(ms)))
+    };
+    let mut short: Vec<String> = PERIODS.iter().filter_map(short).collect();
+    let decides_alone = manifest.owner.is_some() && rules.extensions.leader_rule().is_none();
+    if decides_alone && rules.extensions.rules < Rules::V2 {
+        short.push("the owner's notice 2 epochs (rules = 1)".into());
+    }
+    let short = (!short.is_empty()).then(|| {
+        format!(
+            "periods are too short for operators who check once a day: {}. For a real launch use \
+             `subnet new --public`; in a running subnet, revise them.",
+            short.join(", ")
+        )
+    });
+    let flood = (prunes && is_floodable(rules)).then(|| {
+        format!(
+            "immune newcomers can replace all but {} of the established miners. Raise \
+             min_non_immune_uids to {}, under rules = 2.",
+            rules.min_non_immune_uids,
+            rules.max_allowed_uids / 2
+        )
+    });
+    short.into_iter().chain(flood).collect()
+}
+
+/// The object `periods` of `subnet show --json`.
+pub(super) fn json(current: &Current) -> Value {
+    let entry = |period: &Period| {
+        let (epochs, ms) = period.length(&Parameters::of(&current.manifest));
+        (period.name, json!({"parameter": period.parameter.name, "epochs": epochs, "ms": ms}))
+    };
+    PERIODS.iter().map(entry).collect()
+}

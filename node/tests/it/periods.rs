@@ -1,0 +1,118 @@
+//! `rules`, `subnet new --public`, and durations beside numbers of epochs.
+
+use ganglion::manifest;
+use ganglion_types::{Hyperparameters, PayoutRules, Uid};
+
+use crate::asking::{ask, home, json};
+use crate::marking::assert_shows;
+use crate::run::{Ended, Ganglion};
+use crate::world::{self, World, coldkey};
+
+fn new(ganglion: &Ganglion, flags: &str) -> Ended {
+    let participants = world::manifest(&[25; 4], 1, Hyperparameters::default()).participants;
+    let genesis = manifest::Genesis { participants, accounts: Vec::new() };
+    let entries = ganglion.file("entries.toml", &manifest::render_genesis(&genesis), 0o644);
+    let mut args = vec!["subnet", "new", "--name", "a", "--out", "-", "--participants", &entries];
+    args.extend(flags.split_whitespace());
+    ganglion.run(&args)
+}
+
+#[test]
+fn durations_are_rounded_up_to_epochs_and_short_ones_are_warned_of() {
+    let ganglion = Ganglion::new();
+    for (flags, epochs, is_short) in [
+        ("", [10, 1_000, 100, 14, 100], true),
+        ("--notice 61s --absence 0s", [7, 1_000, 100, 14, 0], true),
+        ("--public", [17_280, 60_480, 17_280, 4_320, 2_160], false),
+        ("--public --absence-epochs 100", [17_280, 60_480, 17_280, 4_320, 100], true),
+        (
+            "--public --epoch-length 2s --unbonding 7d",
+            [86_400, 302_400, 302_400, 21_600, 10_800],
+            false,
+        ),
+        ("--public --epoch-length 24h --notice 1h --marking", [2, 7, 192, 14, 8], false),
+    ] {
+        let file = ganglion.file("m.toml", &new(&ganglion, flags).out, 0o644);
+        let shown = ganglion.json(&["subnet", "show", &file]);
+        let names = ["notice", "voting", "unbonding", "immunity", "absence"];
+        assert_eq!(names.map(|name| shown["periods"][name]["epochs"].clone()), epochs, "{flags}");
+        let warnings = shown["warnings"].to_string();
+        assert_eq!(warnings.contains("periods are too short"), is_short, "{flags}");
+        assert!(!warnings.contains("immune newcomers"), "{flags}");
+        let is_public = flags.contains("--public");
+        assert_eq!(shown["rules"] == 2, is_public);
+        assert_eq!(shown["parameters"]["serving.least_stake"] == "0.02", is_public);
+        assert_eq!(shown["fixed"]["task.batch_size"], "64");
+    }
+}
+
+#[test]
+fn impossible_periods_and_unknown_rules_are_refused_with_the_cause() {
+    let ganglion = Ganglion::new();
+    for (flags, cause) in [
+        ("--rules 3", "newer release"),
+        ("--voting 7d", "--voting needs rules = 2"),
+        ("--public --rules 1", "--public needs rules = 2"),
+        ("--unbonding 21d", "at most 100000 epochs with rules = 1"),
+        ("--public --voting 9999999d", "must be 2 to 1000000 epochs"),
+    ] {
+        let ended = new(&ganglion, flags);
+        assert!(ended.code == 2 && ended.err.contains(cause), "{ended:?}");
+    }
+    let text = new(&ganglion, "").out;
+    assert!(!text.contains("\nrules =") && !text.contains("voting_epochs"), "0.2.0 reads it");
+    let with = |line: &str| manifest::parse("m.toml", &format!("{line}\n{text}"));
+    assert_eq!(with("rules = 1").unwrap().subnet_id(), with("").unwrap().subnet_id());
+    assert!(with("rules = 3").unwrap_err().list[0].cure.contains("newer release"));
+}
+
+#[test]
+fn a_subnet_raises_its_rules_and_its_voters_see_what_a_revision_does() {
+    let world = World::changed(&[70, 30], 1, |manifest| {
+        let mut payout = PayoutRules::OFF;
+        payout.burn_uid = Some(Uid::new(0));
+        (manifest.owner, manifest.epoch_ms) = (Some(coldkey(1)), 10_000);
+        let rules = &mut manifest.hyperparameters;
+        (rules.revision_delay, rules.extensions.payout) = (2, Some(payout));
+    })
+    .eager();
+    let ganglion = home(&[0, 1]);
+    let run = |line: &str| {
+        let args: Vec<&str> = std::iter::once("subnet").chain(line.split(' ')).collect();
+        let ended = ask(&ganglion, &world, &args);
+        ended.err + &ended.out
+    };
+    assert!(!run("revise payout.burn=0.1 --coldkey c0 --dry-run").contains("upgraded"));
+    let described = &json(&ganglion, &world, &["subnet", "parameters"])["descriptions"];
+    let in_use = |topic| {
+        described
+            .as_array()
+            .unwrap()
+            .iter()
+            .any(|one| one["topic"] == topic && one["in_use"] == true)
+    };
+    assert_eq!(["Payout", "Links", "Timing"].map(in_use), [true, false, true]);
+    assert_shows(&run("withdraw 1 --coldkey c0"), &["needs rules = 2"]);
+    assert_shows(&run("revise rules=3 --coldkey c0"), &["newer release"]);
+    let raised = run("revise rules=2 revision_delay=360 committee.voting_epochs=8640 --coldkey c0");
+    assert_shows(&raised, &["Every node must be upgraded", "revision_delay 2 (20s) -> 360 (1h)"]);
+    world.close();
+    assert_shows(&run("revise rules=1 --coldkey c0"), &["cannot be lowered"]);
+    assert_shows(&run("parameters --changed"), &["epochs (1d)"]);
+    for line in
+        ["revise epoch_length=5s --coldkey c1", "revisions", "approve 2 --coldkey c0 --dry-run"]
+    {
+        assert_shows(&run(line), &["revision_delay 360 (1h) -> 360 (30m)"]);
+    }
+    let ahead = |field: &str| {
+        let all = json(&ganglion, &world, &["subnet", "revisions"]);
+        let last = all["revisions"].as_array().unwrap().last().unwrap();
+        last[field].as_u64().unwrap() - last["proposed_at"].as_u64().unwrap()
+    };
+    assert_eq!(ahead("lapses_at"), 8_640);
+    assert_shows(&run("withdraw 2 --coldkey c1"), &["Revision 2 is withdrawn."]);
+    for (change, notice) in [("kappa=1", 360), ("registration_allowed=false", 2)] {
+        run(&format!("revise {change} --coldkey c1"));
+        assert_eq!(ahead("effective"), notice);
+    }
+}
