@@ -3,10 +3,11 @@
 
 use ganglion_consensus::ledger::State;
 use ganglion_subnet::{Channel, Input, Ticket};
+use ganglion_types::internal::Rules;
 use ganglion_types::op::{PowChallenge, consent_hash};
 use ganglion_types::{
-    Body, Canonical as _, Change, Epoch, Hotkey, Item, Operation, ParamValue, Rao, RegistryOp,
-    Role, Signature, TaskParams, limits, sign,
+    Body, Canonical as _, Change, Epoch, ExtensionOp, Hotkey, Item, Operation, ParamValue, Rao,
+    RegistryOp, Role, Signature, TaskParams, limits, sign,
 };
 
 use crate::byzantine::ALL;
@@ -193,6 +194,14 @@ impl Simulation {
 
     /// A revision, or the word of everybody who has not agreed yet to the one that waits.
     fn of_rules(&mut self, state: &State) -> Vec<(usize, Operation)> {
+        if state.hyperparameters().extensions.rules >= Rules::V2
+            && let Some(&revision) = state.revisions().keys().next()
+            && self.random.permille(300)
+        {
+            // Every voter tries, but only the proposer may.
+            let withdraw = |at| (at, Operation::Extension(ExtensionOp::Withdraw { revision }));
+            return self.voters(state).into_iter().map(withdraw).collect();
+        }
         if let Some(approvals) = self.approvals(state) {
             return approvals;
         }

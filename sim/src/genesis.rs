@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
 use ed25519_dalek::SigningKey;
+use ganglion_types::internal::Rules;
 use ganglion_types::{
     Coldkey, Digest, GenesisParticipant, Hyperparameters, Manifest, Phases, Rao, Role, SubnetId,
     TaskParams, TaskSpec, seed, sign,
@@ -58,6 +59,11 @@ fn scores(plan: &Plan, random: &mut Random) -> Vec<u8> {
     });
     let rows: BTreeMap<[u8; 32], [u8; 8]> = rows.collect();
     rows.into_iter().flat_map(|(hotkey, average)| hotkey.into_iter().chain(average)).collect()
+}
+
+/// Two fifths of the seeds have `rules = 2`. The ranges avoid the seeds known to expose injected bugs.
+pub(crate) const fn rules(seed: u64) -> Rules {
+    if matches!(seed % 500, 160..250 | 380..490) { Rules::V2 } else { Rules::V1 }
 }
 
 pub(crate) fn manifest(plan: &Plan, random: &mut Random) -> Manifest {

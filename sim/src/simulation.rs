@@ -173,6 +173,7 @@ impl Simulation {
         if plan.long_absences {
             manifest.hyperparameters.unbonding_epochs = crate::returning::RETAINED;
         }
+        manifest.hyperparameters.extensions.rules = genesis::rules(plan.seed);
         let marking = plan.marking().inspect(|marking| marking.apply(&mut manifest));
         let manifest = Arc::new(manifest);
         let subnet = manifest.subnet_id();

@@ -67,6 +67,7 @@ fn world(params: Option<TaskParams>) -> World {
         manifest.hyperparameters.unbonding_epochs = 3;
         manifest.hyperparameters.activity_cutoff = 2;
         if params.is_some() {
+            manifest.hyperparameters.extensions.rules = ganglion_types::internal::Rules::V2;
             manifest.owner = Some(coldkey(0));
             manifest.hyperparameters.revision_delay = 2;
         }
@@ -123,7 +124,7 @@ fn role(u: &mut Unstructured<'_>) -> Result<(Role, Option<Digest>)> {
 fn operation(u: &mut Unstructured<'_>, subnet: &Subnet, signer: u16) -> Result<Operation> {
     let other = who(u)?;
     let hot_key = hotkey(other);
-    Ok(match u.int_in_range(0..=17)? {
+    Ok(match u.int_in_range(0..=18)? {
         0 => {
             let (role, seed_tail) = role(u)?;
             let prev = CutId::new([u.int_in_range(0..=4)?; 32]);
@@ -163,6 +164,7 @@ fn operation(u: &mut Unstructured<'_>, subnet: &Subnet, signer: u16) -> Result<O
         15 => Operation::Extension(ExtensionOp::Heartbeat),
         16 => Operation::Extension(ExtensionOp::Admit { hotkey: hot_key }),
         17 => Operation::Extension(ExtensionOp::Restake { hotkey: hot_key, on: u.arbitrary()? }),
+        18 => Operation::Extension(ExtensionOp::Withdraw { revision: u.int_in_range(0..=4)? }),
         _ => Operation::Approve { revision: u.int_in_range(0..=4)? },
     })
 }
