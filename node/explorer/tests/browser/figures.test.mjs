@@ -190,13 +190,19 @@ describe("figures equal the API's", () => {
 
   test("parameters", async (t) => {
     const page = await openPage(t, node, "/parameters");
-    const { parameters } = await node.get("v1/parameters");
+    const { parameters, descriptions } = await node.get("v1/parameters");
     const shown = await page.getByRole("main").getByRole("row").allInnerTexts();
     assert.ok(parameters.length > 30);
-    const unused = /^(marking|payout|records|links|committee|rewards|serving)\./;
-    assert.ok(!shown.some((words) => unused.test(words)));
-    for (const { name, text } of parameters.filter(({ name }) => !unused.test(name))) {
+    assert.ok(!shown.some((words) => words.startsWith("payout.")));
+    assert.match(
+      shown.find((words) => words.startsWith("unbonding_epochs")),
+      /epochs = \d/,
+    );
+    for (const { number, name, text } of parameters) {
+      const { in_use, meaning } = descriptions.find((one) => one.number === number);
       const row = shown.find((words) => words.split(/\s+/)[0] === name);
+      assert.equal(row?.includes(meaning), in_use || undefined, name);
+      if (!in_use) continue;
       assert.ok(row?.replaceAll(",", "").includes(text), `${name} is ${text}, but its row is ${row}`);
     }
   });

@@ -6,12 +6,11 @@ import { test } from "node:test";
 import { board as makeBoard, lead } from "./support/boards.mjs";
 import { load } from "./support/load.mjs";
 
-const { assessMiner, assessValidator, buildMatrix, byTopic, mechanism, placeOf, purpose, replacementRisk } =
+const { assessMiner, assessValidator, buildMatrix, mechanism, placeOf, purpose, replacementRisk } =
   await load(
     "views/epoch/matrix.ts",
     "views/leaderboard/contest.ts",
     "views/overview/summary.ts",
-    "views/parameters/catalogue.ts",
     "views/participant/miner-rules.ts",
     "views/participant/replacement.ts",
     "views/participant/validator-rules.ts",
@@ -110,13 +109,4 @@ test("the burn uid is never replaced", () => {
   const registration = { allowed: true, free: 0, per_epoch: 1 };
   const risk = (uid) => replacementRisk({ row: rows[uid], rows, epoch: 20, registration }, BOARD).title;
   assert.deepEqual([risk(0), risk(1)], ["None", "At risk"]);
-});
-
-test("the parameters of links and the burn uid are listed only where they are used", () => {
-  const topics = (values) => {
-    const all = { "payout.burn": 0, "payout.burn_uid": 65_535, "links.enabled": 0, ...values };
-    return byTopic(Object.entries(all).map(([name, value]) => ({ name, value }))).map(([topic]) => topic);
-  };
-  assert.deepEqual(topics({}), []);
-  assert.deepEqual(topics({ "payout.burn_uid": 0, "links.enabled": 1 }), ["Payout", "Links"]);
 });

@@ -7,7 +7,6 @@ import { load } from "./support/load.mjs";
 const {
   assessMiner,
   buildMatrix,
-  byTopic,
   formatLead,
   formatPpm,
   outlook,
@@ -19,7 +18,6 @@ const {
 } = await load(
   "views/epoch/matrix.ts",
   "views/leaderboard/contest.ts",
-  "views/parameters/catalogue.ts",
   "views/participant/miner-rules.ts",
   "views/participant/replacement.ts",
 );
@@ -157,14 +155,4 @@ test("replacement spares the contest's uids, and ranks the others by incentive",
     rows.map((row) => replacementRisk({ row, rows, epoch: 20, registration }, COMPETITION).title),
     ["None", "None", "Low", "Low", "Low", "At risk"],
   );
-});
-
-test("optional tables are listed only where they are used", () => {
-  const topics = (values) => {
-    const all = { "payout.leader": 0, "payout.burn": 0, "payout.hold": 48, "records.per_uid": 0, ...values };
-    return byTopic(Object.entries(all).map(([name, value]) => ({ name, value }))).map(([topic]) => topic);
-  };
-  assert.deepEqual(topics({}), []);
-  assert.deepEqual(topics({ "payout.burn": 1 }), ["Payout"]);
-  assert.deepEqual(topics({ "records.per_uid": 2, "competition.trials": 3 }), ["Competition", "Records"]);
 });

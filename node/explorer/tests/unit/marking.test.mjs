@@ -3,10 +3,9 @@ import { test } from "node:test";
 
 import { load } from "./support/load.mjs";
 
-const { assessValidator, buildMatrix, byTopic, formatDecimal, statusOf, summarise } = await load(
+const { assessValidator, buildMatrix, formatDecimal, statusOf, summarise } = await load(
   "views/epoch/matrix.ts",
   "views/marking/status.ts",
-  "views/parameters/catalogue.ts",
   "views/participant/validator-rules.ts",
 );
 
@@ -94,23 +93,4 @@ test("an epoch's summary tells applied factors from published ones", () => {
 
 test("a status of a later version is shown by its name", () => {
   assert.equal(statusOf({ status: "constructor" }).label, "constructor");
-});
-
-test("the parameters of cross-marking are listed only if it is on or was revised", () => {
-  const parameter = (name, value, genesis = value) => ({
-    name,
-    value,
-    text: `${value}`,
-    genesis: `${genesis}`,
-  });
-  const topics = (...marks) =>
-    byTopic([
-      parameter("kappa", 1),
-      parameter("marking.marks", ...marks),
-      parameter("marking.warm_up", 64),
-    ]).map(([topic, rows]) => [topic, rows.length]);
-  const others = ["Rewards and consensus", 1];
-  assert.deepEqual(topics(0), [others]);
-  assert.deepEqual(topics(16), [others, ["Cross-marking", 2]]);
-  assert.deepEqual(topics(0, 16), [others, ["Cross-marking", 2]]);
 });

@@ -1,6 +1,6 @@
 // The subnet's rules: parameters in force, the task's settings and pending revisions.
 import { useApi, useBoard, useSubnet } from "../../api/hooks.ts";
-import type { InForce, ParameterRow, Revisions } from "../../api/types.ts";
+import type { InForce, ParameterRow, ParametersReport, Revisions } from "../../api/types.ts";
 import { useChoice } from "../../app/router.ts";
 import {
   Async,
@@ -11,6 +11,7 @@ import {
   Fact,
   Facts,
   formatBytes,
+  formatDuration,
   formatPercent,
   PageHeader,
   plural,
@@ -32,7 +33,9 @@ function Name({ name, meaning }: Described) {
       <code>
         <Text>{name}</Text>
       </code>
-      <p class="hint">{meaning}</p>
+      <p class="hint">
+        <Text>{meaning}</Text>
+      </p>
     </div>
   );
 }
@@ -47,6 +50,7 @@ function Value(row: Described) {
       </data>{" "}
       <span class="muted">
         <Text>{unitOf(row)}</Text>
+        {row.duration_ms !== null && ` = ${formatDuration(row.duration_ms)}`}
       </span>
       {changed(row) && (
         <p class="hint">
@@ -124,7 +128,7 @@ function TaskCard({ task_params, task_params_genesis }: InForce) {
   );
 }
 
-function Topics({ parameters }: { parameters: ParameterRow[] }) {
+function Topics({ parameters, descriptions }: Pick<ParametersReport, "parameters" | "descriptions">) {
   const owned = useSubnet().owner !== null;
   if (parameters.length === 0)
     return (
@@ -134,7 +138,7 @@ function Topics({ parameters }: { parameters: ParameterRow[] }) {
     );
   return (
     <>
-      {byTopic(parameters).map(([topic, rows]) => (
+      {byTopic(parameters, descriptions).map(([topic, rows]) => (
         <Card key={topic} title={topic} class="parameter-topic">
           <Table
             label={topic}
@@ -150,7 +154,7 @@ function Topics({ parameters }: { parameters: ParameterRow[] }) {
 }
 
 export function Parameters() {
-  const inForce = useApi<InForce>("v1/parameters");
+  const inForce = useApi<ParametersReport>("v1/parameters");
   const revisions = useApi<Revisions>("v1/revisions");
   const [show, setShow] = useChoice("show", ["all", "changed"]);
   const revised = inForce.data?.parameters.filter(changed) ?? [];
@@ -173,7 +177,10 @@ export function Parameters() {
       <Async of={inForce} what="the parameters">
         {(data) => (
           <>
-            <Topics parameters={show === "all" ? data.parameters : revised} />
+            <Topics
+              parameters={show === "all" ? data.parameters : revised}
+              descriptions={data.descriptions}
+            />
             <TaskCard {...data} />
           </>
         )}

@@ -1,5 +1,5 @@
 // Proposed changes to the parameters, and how far their approval is.
-import { useBoard } from "../../api/hooks.ts";
+import { useBoard, useSubnet } from "../../api/hooks.ts";
 import type { ChangeRow, RevisionRow, Revisions } from "../../api/types.ts";
 import { links } from "../../app/router.ts";
 import {
@@ -12,6 +12,7 @@ import {
   EpochLink,
   Fact,
   Facts,
+  formatDuration,
   formatPercent,
   Hash,
   plural,
@@ -85,6 +86,8 @@ function Progress({
 function Revision({ revision, all }: RevisionProps) {
   const { id, proposer, proposed_at, decided_at, effective, lapses_at, changes, task_params } = revision;
   const byOwner = revision.class === "owner" && proposer === all.owner;
+  const { epoch_ms } = useSubnet();
+  const until = (epoch: number) => formatDuration(Math.max(0, epoch - all.epoch) * epoch_ms);
   const earliest = Math.max(effective, all.epoch + all.revision_delay);
   return (
     <div class="revision">
@@ -122,13 +125,16 @@ function Revision({ revision, all }: RevisionProps) {
             <Progress revision={revision} all={all} />
           )}
           {decided_at === null ? (
-            <Fact label="Takes effect" hint={`Without approval, it lapses after epoch ${lapses_at}.`}>
+            <Fact
+              label="Takes effect"
+              hint={`Without approval, it lapses after epoch ${lapses_at}, in about ${until(lapses_at + 1)}.`}
+            >
               In epoch {earliest} at the earliest
             </Fact>
           ) : (
             <Fact
               label="Takes effect"
-              hint={`${plural(Math.max(0, effective - all.epoch), "epoch")} from now; approved in epoch ${decided_at}.`}
+              hint={`${plural(Math.max(0, effective - all.epoch), "epoch")} (${until(effective)}) from now; approved in epoch ${decided_at}.`}
             >
               In epoch {effective}
             </Fact>
@@ -153,7 +159,9 @@ export function RevisionsCard({ all }: { all: Revisions }) {
   return (
     <Card title="Pending revisions" hint={hint}>
       {all.revisions.length === 0 && (
-        <Empty title="No revision is pending">A proposal appears here until it takes effect or lapses.</Empty>
+        <Empty title="No revision is pending">
+          A proposal appears here until it takes effect, lapses or is withdrawn.
+        </Empty>
       )}
       {all.revisions.map((revision) => (
         <Revision key={revision.id} revision={revision} all={all} />
