@@ -1,6 +1,7 @@
 //! `[committee]`, `[rewards]` and their operations.
 
 use ganglion_types::extensions::{CommitteeRules, RewardRules};
+use ganglion_types::internal::Rules;
 use ganglion_types::{Digest, ExtensionOp};
 
 use super::{hotkey, line, manifest};
@@ -12,10 +13,15 @@ pub(super) fn lines() -> Vec<Line> {
     (extensions.committee, extensions.rewards) = (CommitteeRules::NEW, RewardRules::NEW);
     (extensions.committee.approval, extensions.rewards.halving_epochs) = (true, 1_000);
     let id = Digest::new(*manifest.subnet_id().as_bytes());
+    let mut second = manifest.clone();
+    let extensions = &mut second.hyperparameters.extensions;
+    (extensions.rules, extensions.committee.voting_epochs) = (Rules::V2, 60_480);
     vec![
         line("manifest/seats", &manifest, Some(id)),
         line("extension/heartbeat", &ExtensionOp::Heartbeat, None),
         line("extension/admit", &ExtensionOp::Admit { hotkey: hotkey(2) }, None),
         line("extension/restake", &ExtensionOp::Restake { hotkey: hotkey(2), on: true }, None),
+        line("manifest/rules", &second, Some(Digest::new(*second.subnet_id().as_bytes()))),
+        line("extension/withdraw", &ExtensionOp::Withdraw { revision: 3 }, None),
     ]
 }
