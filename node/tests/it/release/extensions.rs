@@ -69,7 +69,7 @@ fn a_competition_keeps_its_packages_consent_submission_and_invitation() {
     until_weighed(&validator, &facts, leader);
     let ended = files.run(&format!("submission download {leader} --output got --node v"));
     assert_eq!(ended.code, 0, "{ended:?}");
-    assert_eq!(fs::read(files.home.path("got")).unwrap(), b"0.75");
+    assert_eq!(fs::read(files.home.path("got/submission")).unwrap(), b"0.75");
 
     let line = facts["invitation"].as_str().unwrap();
     let address = line.split(',').nth(1).unwrap();
