@@ -75,7 +75,7 @@ pub(super) fn launch(cluster: &mut Cluster, plan: &Plan) -> anyhow::Result<()> {
     write_project(cluster, "first")?;
     let line = format!(
         "subnet new --name endurance --out - --participants entries.toml --package first \
-         --batch-size 1 --emission 1 --genesis-in 10s \
+         --rules 2 --batch-size 1 --emission 1 --genesis-in 10s \
          --task {} --epoch-length {}ms --absence-epochs {} --owner {}",
         worker::TASK,
         cluster.epoch_ms,
@@ -87,6 +87,8 @@ pub(super) fn launch(cluster: &mut Cluster, plan: &Plan) -> anyhow::Result<()> {
     subnet.task.alpha = 1_000_000;
     subnet.hyperparameters.activity_cutoff = ACTIVITY_CUTOFF;
     subnet.hyperparameters.min_difficulty = 1_000;
+    // The default timeouts would be 200 ms and less, which nodes that share two cores often miss.
+    (subnet.phases.propose, subnet.phases.vote, subnet.phases.delta) = (400, 200, 250);
     let text = manifest::render(&subnet);
     let records: Vec<&NodeRecord> = cluster.nodes.iter().map(|node| &node.record).collect();
     for record in &records {

@@ -4,24 +4,22 @@ use std::ops::RangeInclusive;
 
 use ganglion::testnet::spec::Role;
 
-/// Name, role and stake in units of each node of genesis. The first three are the bootnodes.
-pub(super) const FOUNDERS: [(&str, Role, u64); 8] = [
+/// Name, role and stake in units of each node of genesis. The first two are the bootnodes.
+pub(super) const FOUNDERS: [(&str, Role, u64); 6] = [
     ("validator-1", Role::Validator, 1_000),
     ("validator-2", Role::Validator, 1_000),
-    ("validator-3", Role::Validator, 1_000),
-    ("validator-4", Role::Validator, 600),
-    ("validator-5", Role::Validator, 600),
+    ("validator-3", Role::Validator, 400),
+    ("validator-4", Role::Validator, 400),
     ("miner-1", Role::Miner, 0),
     ("miner-2", Role::Miner, 0),
-    ("miner-3", Role::Miner, 0),
 ];
-pub(super) const BOOTNODES: usize = 3;
+pub(super) const BOOTNODES: usize = 2;
 /// The node with which the others are compared. It never stops, and its coldkey owns the subnet.
 pub(super) const REFERENCE: usize = 0;
+const VALIDATOR_3: usize = 2;
 const VALIDATOR_4: usize = 3;
-const VALIDATOR_5: usize = 4;
-const MINER_2: usize = 6;
-const MINER_3: usize = 7;
+const MINER_1: usize = 4;
+const MINER_2: usize = 5;
 
 /// A node stops after the epoch `from`, and starts again `epochs` later.
 #[derive(Clone, Copy, Debug)]
@@ -59,20 +57,20 @@ pub(super) const FULL: Plan = Plan {
     epochs: 600,
     absence_epochs: 100,
     absences: &[
-        absent(VALIDATOR_4, 15, 300),
-        absent(MINER_2, 20, 300),
-        absent(MINER_3, 30, 1),
-        absent(VALIDATOR_5, 40, 1),
-        absent(MINER_3, 70, 10),
-        absent(VALIDATOR_5, 90, 10),
-        absent(MINER_3, 140, 100),
-        absent(VALIDATOR_5, 200, 50),
-        absent(MINER_2, 400, 150),
-        absent(VALIDATOR_4, 410, 3),
-        absent(VALIDATOR_5, 450, 30),
-        absent(MINER_3, 500, 30),
+        absent(VALIDATOR_3, 15, 300),
+        absent(MINER_1, 20, 300),
+        absent(MINER_2, 30, 1),
+        absent(VALIDATOR_4, 40, 1),
+        absent(MINER_2, 70, 10),
+        absent(VALIDATOR_4, 90, 10),
+        absent(MINER_2, 140, 100),
+        absent(VALIDATOR_4, 200, 50),
+        absent(MINER_1, 400, 150),
+        absent(VALIDATOR_3, 410, 3),
+        absent(VALIDATOR_4, 450, 30),
+        absent(MINER_2, 500, 30),
     ],
-    joins: [60, 345],
+    joins: [10, 345],
     upgrade: 150,
     measured: [365..=395, 570..=600],
     is_full: true,
@@ -82,13 +80,13 @@ pub(super) const SHORT: Plan = Plan {
     epochs: 80,
     absence_epochs: 20,
     absences: &[
-        absent(VALIDATOR_4, 6, 35),
-        absent(MINER_2, 8, 35),
-        absent(MINER_3, 10, 1),
-        absent(VALIDATOR_5, 12, 1),
-        absent(MINER_3, 36, 10),
+        absent(VALIDATOR_3, 6, 35),
+        absent(MINER_1, 8, 35),
+        absent(MINER_2, 10, 1),
+        absent(VALIDATOR_4, 12, 1),
+        absent(MINER_2, 36, 10),
     ],
-    joins: [14, 48],
+    joins: [4, 48],
     upgrade: 16,
     measured: [58..=66, 72..=80],
     is_full: false,
