@@ -210,6 +210,8 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
         let mut offers = all_offers(&joiner, &peers, time_limit).await;
         let mut headers = offers.headers(self.files.partial()?);
         headers.retain(|header| header.epoch > self.state.epoch());
+        // A checkpoint's own snapshot goes first, because nobody can dispute it.
+        headers.sort_by_key(|header| Checkpoint::Cut(header.epoch, header.cut) != trusted);
         let mut history = start.clone().keeping(offers.epochs());
         let (mut progress, mut failure) = (Progress::default(), JumpError::NoSnapshot);
         for header in headers {
