@@ -1,5 +1,6 @@
 //! The packages that an operator lets a node run. A running node reads the file again every second.
 
+use std::fs::File;
 use std::path::Path;
 
 use ganglion_base::files::{self, Access, FileError};
@@ -10,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::PackageError;
 
 const FILE_NAME: &str = "package-consent.json";
+const LOCK_NAME: &str = "package-consent.lock";
 const FILE_BYTES_MAX: u64 = 64 * 1024;
 /// Digests in each list; the oldest is forgotten.
 const DIGESTS_MAX: usize = 256;
@@ -75,6 +77,15 @@ impl Consents {
     }
 }
 
+/// Waits until no other command is changing the record. An existing lock file is opened only for
+/// reading, because root may have created it.
+fn lock(data_dir: &Path) -> Result<File, FileError> {
+    let path = data_dir.join(LOCK_NAME);
+    let file = File::open(&path).or_else(|_| File::create(&path));
+    let locked = file.and_then(|file| file.lock().map(|()| file));
+    locked.map_err(|source| FileError::Io { verb: "lock", path, source })
+}
+
 fn move_digest(digest: &Digest, from: &mut Vec<String>, to: &mut Vec<String>) {
     let hex = digest.to_hex();
     from.retain(|one| *one != hex);
@@ -88,6 +99,7 @@ fn move_digest(digest: &Digest, from: &mut Vec<String>, to: &mut Vec<String>) {
 /// # Errors
 /// If the record cannot be read or written.
 pub fn allow(data_dir: &Path, consent: Consent) -> Result<(), PackageError> {
+    let _lock = lock(data_dir)?;
     let mut record = Consents::read(data_dir)?;
     match consent {
         Consent::Package(digest) => {
@@ -103,6 +115,7 @@ pub fn allow(data_dir: &Path, consent: Consent) -> Result<(), PackageError> {
 /// # Errors
 /// If the record cannot be read or written.
 pub fn withdraw(data_dir: &Path, consent: Consent) -> Result<(), PackageError> {
+    let _lock = lock(data_dir)?;
     let mut record = Consents::read(data_dir)?;
     match consent {
         Consent::Package(digest) => {
@@ -132,6 +145,20 @@ mod tests {
         allow(dir, Consent::Package(first)).unwrap();
         withdraw(dir, Consent::All).unwrap();
         assert_eq!(allowed(), [false, false]);
+    }
+
+    #[test]
+    fn no_concurrent_withdrawal_is_lost() {
+        let dir = tempfile::tempdir().unwrap();
+        let (dir, digests) = (dir.path(), (0..16).map(|byte| Digest::new([byte; 32])));
+        allow(dir, Consent::All).unwrap();
+        std::thread::scope(|scope| {
+            for digest in digests.clone() {
+                scope.spawn(move || withdraw(dir, Consent::Package(digest)).unwrap());
+            }
+        });
+        let record = Consents::read(dir).unwrap();
+        assert_eq!(digests.filter(|digest| record.allows(digest)).count(), 0);
     }
 
     #[test]
