@@ -102,10 +102,19 @@ pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
         | "audit.token"
         | "api-keys.json"
         | "api-keys.lock"
-        | "api-key-usage.json" => "settings",
-        "service-factors.json" => "local",
+        | "api-key-usage.json"
+        | "package-consent.json"
+        | "package-consent.lock"
+        | "role"
+        | "coldkey"
+        | "relaunched.json"
+        | "relaunched-as"
+        | "successor.toml"
+        | "successor.json"
+        | "successor.rejected" => "settings",
+        "service-factors.json" | "jump.json" => "local",
         "anchors" => "anchors",
-        "worker" => "worker",
+        "worker" | "packages" | "submissions" => "worker",
         "log" => "log",
         "certificates.mended" => "unfinished",
         _ => "",
