@@ -34,10 +34,14 @@ pub const CODES: &[&str] = &[
     "unseated",
     "not_admitted",
     "not_served",
+    "jumped",
+    "needs_checkpoint",
+    "conflicting_history",
 ];
 
 /// The codes whose text states public facts only. Others may contain paths, addresses or a program's output.
-const PUBLIC: [&str; 7] = [
+const PUBLIC: [&str; 8] = [
+    "jumped",
     "halted",
     "clock_wrong",
     "revision_pending",
