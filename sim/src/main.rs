@@ -60,7 +60,7 @@ struct Arguments {
     #[arg(long, requires = "seeds", conflicts_with_all = ["planted", "mode"])]
     marking: bool,
     /// Have no archives, and switch nodes off until their peers have pruned. Fail if none jumps
-    #[arg(long, conflicts_with_all = ["planted", "mode"])]
+    #[arg(long, conflicts_with = "planted")]
     long_absences: bool,
     /// Run only every N-th seed a second time to compare the traces
     #[arg(long, value_name = "N", default_value = "1", conflicts_with = "planted")]

@@ -200,10 +200,11 @@ impl Run<'_> {
         let mode = self.arguments.mode.to_possible_value();
         let mode = mode.as_ref().map_or("bounded", |mode| mode.get_name());
         let epochs = self.arguments.epochs;
+        let absences = if self.arguments.long_absences { " --long-absences" } else { "" };
         let format = self.arguments.format.and_then(|format| format.to_possible_value());
         let format = format.map(|one| format!(" --format {}", one.get_name())).unwrap_or_default();
         format!(
-            "cargo run --release -p ganglion-sim -- --seed {seed} --trace --epochs {epochs} --mode {mode}{format}"
+            "cargo run --release -p ganglion-sim -- --seed {seed} --trace --epochs {epochs} --mode {mode}{format}{absences}"
         )
     }
 }
