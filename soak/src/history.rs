@@ -14,7 +14,7 @@ use crate::cluster::{Cluster, LOOK, pause};
 /// The default of `history_epochs`.
 const HISTORY_EPOCHS: u64 = 10_000;
 /// Epochs asked for at once.
-const PAGE: usize = 100;
+pub(crate) const PAGE: usize = 100;
 /// Epochs that a running node gets to answer in: it may be busy, or open its store again.
 const PATIENCE: u64 = 10;
 

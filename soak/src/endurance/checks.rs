@@ -1,14 +1,16 @@
 //! The requirements of the trial. Each check adds its figures, also after another has failed.
 
+use std::collections::BTreeMap;
+
 use anyhow::ensure;
-use ganglion::api::types::{EpochDetail, ResultRow, Status};
+use ganglion::api::types::{EpochSummary, ResultRow, Status};
 use ganglion::testnet::spec::Role;
 use serde_json::Value;
 
 use super::operators::ACTIVITY_CUTOFF;
 use super::plan::REFERENCE;
 use super::{Arrival, Trial, growth};
-use crate::history::insist;
+use crate::history::{PAGE, insist};
 use crate::report::Report;
 
 /// Work from before an absence is paid for fewer epochs than this: commit, reveal and cutoff.
@@ -147,18 +149,17 @@ fn history(trial: &Trial, node: usize, report: &mut Report) -> anyhow::Result<()
         own.filter(|one| one.jump.is_some() || one.stopped.is_none())
             .any(|one| one.had < epoch && Some(epoch) <= one.caught_up)
     };
-    let outcome = |detail: &EpochDetail| {
-        let paid: Vec<u64> = detail.rows.iter().map(|row| row.paid_rao.0).collect();
-        (detail.summary.cut.clone(), detail.summary.state_root.clone(), paid)
-    };
+    let outcome = |one: &EpochSummary| (one.cut.clone(), one.state_root.clone(), one.emitted_rao);
+    let mut listed = BTreeMap::new();
+    for from in (1..=trial.last()).step_by(PAGE) {
+        let page: Vec<EpochSummary> =
+            trial.get(node, &format!("/v1/epochs?from={from}&limit={PAGE}"))?;
+        listed.extend(page.iter().map(|one| (one.epoch, outcome(one))));
+    }
     let mut missing = Vec::new();
     for (epoch, expected) in &trial.epochs {
-        let served = insist(&trial.cluster, || match client.get(&format!("/v1/epochs/{epoch}")) {
-            Err(error) if matches!(error.status(), Some(404 | 410)) => Ok(None),
-            served => Ok(Some(outcome(&served?))),
-        })?;
-        if let Some(served) = served {
-            let expected = outcome(expected);
+        if let Some(served) = listed.remove(epoch) {
+            let expected = outcome(&expected.summary);
             ensure!(served == expected, "its epoch {epoch} is {served:?}, not {expected:?}");
         } else {
             ensure!(may_lack(*epoch), "it lacks epoch {epoch}");

@@ -88,6 +88,7 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     if let Err(error) = trial.follow_plan() {
         report.failure(format!("the trial ended after epoch {}: {error:#}", trial.last()));
     }
+    note("comparing the nodes");
     checks::all(&trial, &mut report);
     let strangers: Vec<usize> = (FOUNDERS.len()..trial.cluster.nodes.len()).collect();
     trial.cluster.kill_all(&strangers)?;
