@@ -338,8 +338,8 @@ groups:
             {{ $labels.instance }} has {{ $value }} epochs to sync and is making no progress
           runbook: >-
             Syncing has stopped. `ganglion status` shows whether peers have pruned the next epoch or
-            are not responding. Connect to an archive node, or start with a new data directory and
-            `--checkpoint`.
+            are not responding. If they have pruned it, the node continues from a snapshot, or a
+            notice says why it cannot.
           runbook_url: docs/ALERTS.md#ganglionsyncstuck
       - alert: GanglionPeersNone
         expr: >-
@@ -506,6 +506,19 @@ groups:
             regains the seat by itself. If the alert lasts, check its peers and whether it signs
             with `ganglion status`.
           runbook_url: docs/ALERTS.md#ganglionunseated
+      - alert: GanglionNeedsCheckpoint
+        expr: ganglion_notice{job="ganglion",code=~"needs_checkpoint|conflicting_history"} == 1
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: >-
+            {{ $labels.instance }} needs a fresh invitation to catch up
+          runbook: >-
+            Peers have pruned the epochs that the node missed, and it cannot skip them by itself.
+            `ganglion status` gives the cause. Stop the node and run `ganglion join` with a fresh
+            invitation from an operator whom you trust.
+          runbook_url: docs/ALERTS.md#ganglionneedscheckpoint
       - alert: GanglionPackageFailed
         expr: ganglion_notice{job="ganglion",code="package_failed"} == 1
         for: 2m

@@ -51,6 +51,30 @@ tests:
       - expr: ALERTS{alertname="GanglionUnseated", alertstate="firing"}
         eval_time: 30m
         exp_samples: []
+  - name: GanglionNeedsCheckpoint fires
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="needs_checkpoint"}'
+        values: '0x20 1x40'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionNeedsCheckpoint", alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - labels: >-
+              ALERTS{alertname="GanglionNeedsCheckpoint", alertstate="firing", job="ganglion", instance="v1",
+              code="needs_checkpoint", severity="critical"}
+            value: 1
+  - name: GanglionNeedsCheckpoint does not fire
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="needs_checkpoint"}'
+        values: '1x20 0x40'
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="halted"}'
+        values: '1x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionNeedsCheckpoint", alertstate="firing"}
+        eval_time: 30m
+        exp_samples: []
   - name: GanglionPackageFailed fires
     interval: 1m
     input_series:
