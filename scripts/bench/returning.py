@@ -48,7 +48,8 @@ def returning(setup: Setup) -> None:
     ]
     table(["Way", "Seconds", "CPU seconds", "Peak memory, MiB"], rows)
     ratio = jumped.seconds / executed.seconds
-    sizes = [disk_mib(full, files) * 1024 / LATER.epochs for files in ["certificates-*", "results/*"]]
+    parts = ["certificates-*", "results/*"]
+    sizes = [disk_mib(full, files) * 1024 / LATER.epochs for files in parts]
     header = ["Time ratio", "KiB per epoch: log with items", "Results"]
     table(header, [[f"{ratio:.2f}", *(f"{size:.0f}" for size in sizes)]])
     if ratio > TIME_RATIO_MAX or jumped.peak_mib >= MEMORY_MIB_MAX:
