@@ -49,7 +49,8 @@ impl<S: Surroundings> CrossCheck<'_, S> {
         let compare = |peer: Hotkey| async move {
             let epoch = self.epoch.min(*ahead.get(&peer)?);
             let theirs = fetch(self.world, peer, epoch, 1).await?.pop()?.id;
-            Some((peer, epoch, history.id(epoch)? == theirs))
+            // A last cut among bridged epochs objects too: the snapshot may be ahead of the truth.
+            Some((peer, epoch, history.id(epoch) == Some(theirs)))
         };
         let answers = join_all(self.peers.iter().copied().map(compare)).await;
         let (mut confirming, mut objecting) = (Vec::new(), Vec::new());
@@ -120,7 +121,8 @@ impl<S: Surroundings> CrossCheck<'_, S> {
             let Some(last) = named.iter().map(|(last, _)| *last).max() else { continue };
             history.follow(self.world, self.peers, last, None).await?;
             let matches = named.iter().filter_map(|(last, cut)| Some(history.id(*last)? == *cut));
-            if matches.max() == Some(false) {
+            // The first epoch may have been bridged, but withheld later cuts excuse nothing.
+            if !matches.max().unwrap_or(epoch < self.epoch) {
                 return Err(JumpError::AnchorsDiffer(epoch));
             }
         }

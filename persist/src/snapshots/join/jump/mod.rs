@@ -60,8 +60,8 @@ pub enum JumpError {
     /// Bootnodes or former committee members disagree, but have not proved it.
     #[error("its bootnodes or former committee members do not confirm the cut of epoch {0}")]
     Unconfirmed(Epoch),
-    /// Every comparable anchor of an epoch names another cut.
-    #[error("the anchors of epoch {0} contradict the cuts that its peers offer")]
+    /// An epoch has anchors, and none names a verified cut.
+    #[error("the anchors of epoch {0} do not match the cuts that its peers offer")]
     AnchorsDiffer(Epoch),
     /// The anchors cannot be read.
     #[error("its anchors cannot be checked: {0}")]

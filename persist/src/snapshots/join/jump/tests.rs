@@ -171,6 +171,14 @@ fn an_unproven_objection_counts_only_from_bootnodes_or_a_third_of_the_former_com
 }
 
 #[test]
+fn former_members_object_to_a_bridge_that_passes_their_last_cut() {
+    let (real, second) = (honest(20), forged(LEFT, 40, &key()));
+    let mut network = MockNetwork::default().with(1, partial(&second, |at| at >= 32));
+    network.peers.insert(hotkey_of(&key()), Box::new(partial(&real, |at| at >= 15)));
+    assert!(matches!(attempt(&network), Err(JumpError::Unconfirmed(_))));
+}
+
+#[test]
 fn anchors_stop_the_jump_unless_one_matches() {
     let store = honest(40);
     let network = MockNetwork::default().with(1, peer(&store));
@@ -181,6 +189,8 @@ fn anchors_stop_the_jump_unless_one_matches() {
     };
     assert!(matches!(anchored(&[other]), Err(JumpError::AnchorsDiffer(_))));
     anchored(&[other, same]).unwrap();
+    let later = Settings { anchors: vec![(Epoch::new(50), other)], ..Settings::default() };
+    assert!(matches!(attempt_with(&network, &later), Err(JumpError::AnchorsDiffer(_))));
     let down = Settings { is_chain_down: true, ..Settings::default() };
     assert!(matches!(attempt_with(&network, &down), Err(JumpError::AnchorsUnreadable(_))));
 }
