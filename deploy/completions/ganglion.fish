@@ -175,24 +175,25 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand keys; and __fish_seen_
 complete -c ganglion -n "__fish_ganglion_using_subcommand keys; and __fish_seen_subcommand_from help" -f -a "export" -d 'Print a key\'s secret seed, to back it up or to use it as an ed25519 key in Substrate\'s tools'
 complete -c ganglion -n "__fish_ganglion_using_subcommand keys; and __fish_seen_subcommand_from help" -f -a "history" -d 'Move a hotkey\'s signing history (slashing-protection data) to another machine'
 complete -c ganglion -n "__fish_ganglion_using_subcommand keys; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
-complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve relaunch verify-successor switch help" -l home -d 'Directory of keys and nodes [default: ~/.ganglion]' -r -F
-complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve relaunch verify-successor switch help" -l json -d 'Print JSON for scripts'
-complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve relaunch verify-successor switch help" -s v -l verbose -d 'Log more detail; repeat for trace logs'
-complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve relaunch verify-successor switch help" -s q -l quiet -d 'Log errors only'
-complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve relaunch verify-successor switch help" -s h -l help -d 'Print help'
-complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve relaunch verify-successor switch help" -f -a "new" -d 'Write a manifest with every setting and its description'
-complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve relaunch verify-successor switch help" -f -a "show" -d 'Check a manifest and show its schedule, stake and rules'
-complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve relaunch verify-successor switch help" -f -a "id" -d 'Print the subnet id of a manifest'
-complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve relaunch verify-successor switch help" -f -a "invite" -d 'Print the line with which others join a running subnet'
-complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve relaunch verify-successor switch help" -f -a "entry" -d 'Print one participant\'s table for a manifest'
-complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve relaunch verify-successor switch help" -f -a "parameters" -d 'Show a running subnet\'s parameters and who can change each'
-complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve relaunch verify-successor switch help" -f -a "revise" -d 'Propose new parameters for a running subnet'
-complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve relaunch verify-successor switch help" -f -a "revisions" -d 'Show pending revisions and the stake that has approved them'
-complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve relaunch verify-successor switch help" -f -a "approve" -d 'Approve a revision with a coldkey that owns a member of the committee'
-complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve relaunch verify-successor switch help" -f -a "relaunch" -d 'Write the manifest of a halted subnet\'s successor'
-complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve relaunch verify-successor switch help" -f -a "verify-successor" -d 'Check a successor\'s manifest against this node\'s copy of the parent'
-complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve relaunch verify-successor switch help" -f -a "switch" -d 'Move a node from a halted subnet to its successor, and run it'
-complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve relaunch verify-successor switch help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve withdraw relaunch verify-successor switch help" -l home -d 'Directory of keys and nodes [default: ~/.ganglion]' -r -F
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve withdraw relaunch verify-successor switch help" -l json -d 'Print JSON for scripts'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve withdraw relaunch verify-successor switch help" -s v -l verbose -d 'Log more detail; repeat for trace logs'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve withdraw relaunch verify-successor switch help" -s q -l quiet -d 'Log errors only'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve withdraw relaunch verify-successor switch help" -s h -l help -d 'Print help'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve withdraw relaunch verify-successor switch help" -f -a "new" -d 'Write a manifest with every setting and its description'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve withdraw relaunch verify-successor switch help" -f -a "show" -d 'Check a manifest and show its schedule, stake and rules'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve withdraw relaunch verify-successor switch help" -f -a "id" -d 'Print the subnet id of a manifest'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve withdraw relaunch verify-successor switch help" -f -a "invite" -d 'Print the line with which others join a running subnet'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve withdraw relaunch verify-successor switch help" -f -a "entry" -d 'Print one participant\'s table for a manifest'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve withdraw relaunch verify-successor switch help" -f -a "parameters" -d 'Show a running subnet\'s parameters and who can change each'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve withdraw relaunch verify-successor switch help" -f -a "revise" -d 'Propose new parameters for a running subnet'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve withdraw relaunch verify-successor switch help" -f -a "revisions" -d 'Show pending revisions and the stake that has approved them'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve withdraw relaunch verify-successor switch help" -f -a "approve" -d 'Approve a revision with a coldkey that owns a member of the committee'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve withdraw relaunch verify-successor switch help" -f -a "withdraw" -d 'Withdraw a revision with the coldkey that proposed it'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve withdraw relaunch verify-successor switch help" -f -a "relaunch" -d 'Write the manifest of a halted subnet\'s successor'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve withdraw relaunch verify-successor switch help" -f -a "verify-successor" -d 'Check a successor\'s manifest against this node\'s copy of the parent'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve withdraw relaunch verify-successor switch help" -f -a "switch" -d 'Move a node from a halted subnet to its successor, and run it'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and not __fish_seen_subcommand_from new show id invite entry parameters revise revisions approve withdraw relaunch verify-successor switch help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l name -d 'Name of the subnet' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l out -d 'Output file; - for standard output [default: NAME.toml]' -r -F
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l genesis-in -d 'Time from now to the first epoch' -r
@@ -205,6 +206,12 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_see
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l liquid-alpha-consensus-mode -d 'Which consensus liquid alpha uses: current, previous or auto. Without this flag it is current and cannot be revised' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l least-stake -d 'Let miners serve only validators with this share of the stake, such as 0.02, and their gateways. Without it, a miner can pass its tasks to the others' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l package -d 'Project with a ganglion.toml, whose code and description every node fetches' -r -F
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l rules -d 'Version of the ledger\'s rules. Release 0.2.0 knows only 1 [default: 1, with --public 2]' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l notice -d 'Time from a revision\'s approval to its effect [with --public: 2d]' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l voting -d 'Time to vote on a revision; needs --rules 2 [with --public: 7d]' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l unbonding -d 'Time for which withdrawn stake stays locked [with --public: 2d]' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l immunity -d 'Time for which a newcomer is protected from replacement [with --public: 12h]' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l absence -d 'Time without a heartbeat after which a validator loses its seat; 0s is never [with --public: 6h]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l batch-size -d 'Tasks that one validator sends to every miner in a round [default: 64, or the pack\'s]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l max-input-bytes -d 'Largest input of one task, such as 200000, 500KB or 5MiB [default: 64KiB]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l max-output-bytes -d 'Largest answer to one task [default: 64KiB]' -r
@@ -226,6 +233,7 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_see
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l home -d 'Directory of keys and nodes [default: ~/.ganglion]' -r -F
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l force -d 'Replace an existing file'
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l marking -d 'Add cross-marking, in which validators check each other\'s scores. Its factors are only published until you set enforce = true'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l public -d 'Use the defaults for a real launch: --rules 2, --least-stake 0.02, and the durations below'
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l leader -d 'Pay only the best miner, until a challenger beats it by a margin for long enough'
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l external-weights -d 'Have validators\' own programs set the weights, in place of rounds'
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l links -d 'Let nodes act for the sr25519 hotkeys of Bittensor wallets'
@@ -323,6 +331,20 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_see
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from approve" -s v -l verbose -d 'Log more detail; repeat for trace logs'
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from approve" -s q -l quiet -d 'Log errors only'
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from approve" -s h -l help -d 'Print help'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from withdraw" -l coldkey -d 'Coldkey that signs: the name of a local key, or the path of its file' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from withdraw" -l api -d 'API address of the node, such as 127.0.0.1:7880 [default: the address of --node]' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from withdraw" -l node -d 'Name of a local node; the API address is read from its configuration' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from withdraw" -l api-token-file -d 'File with the API token, required to change the node\'s state [default: the local node\'s token]' -r -F
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from withdraw" -l nonce -d 'Nonce of the operation [default: the signer\'s next free nonce]' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from withdraw" -l password-file -d 'File with the password in its first line, also `GANGLION_PASSWORD_FILE`' -r -F
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from withdraw" -l home -d 'Directory of keys and nodes [default: ~/.ganglion]' -r -F
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from withdraw" -l dry-run -d 'Check the operation without signing it; show which rule fails, if any, and when it will pass'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from withdraw" -l force -d 'Send the operation even if the check fails; this uses up its nonce'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from withdraw" -l no-wait -d 'Print the operation\'s id and do not wait for the cut; `ganglion operation ID` shows the outcome'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from withdraw" -l json -d 'Print JSON for scripts'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from withdraw" -s v -l verbose -d 'Log more detail; repeat for trace logs'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from withdraw" -s q -l quiet -d 'Log errors only'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from withdraw" -s h -l help -d 'Print help'
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from relaunch" -l without -d 'A validator that is gone: its uid, its hotkey\'s address, or a local key name; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from relaunch" -l out -d 'Output file' -r -F
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from relaunch" -l genesis-time -d 'When the first epoch may begin [default: as soon as enough validators have moved]' -r
@@ -360,6 +382,7 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_see
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from help" -f -a "revise" -d 'Propose new parameters for a running subnet'
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from help" -f -a "revisions" -d 'Show pending revisions and the stake that has approved them'
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from help" -f -a "approve" -d 'Approve a revision with a coldkey that owns a member of the committee'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from help" -f -a "withdraw" -d 'Withdraw a revision with the coldkey that proposed it'
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from help" -f -a "relaunch" -d 'Write the manifest of a halted subnet\'s successor'
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from help" -f -a "verify-successor" -d 'Check a successor\'s manifest against this node\'s copy of the parent'
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from help" -f -a "switch" -d 'Move a node from a halted subnet to its successor, and run it'
@@ -416,6 +439,7 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand join" -l host-leader -
 complete -c ganglion -n "__fish_ganglion_using_subcommand join" -l submission-quota -d 'Disk space for other miners\' submissions, such as 200GiB [default: auto]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand join" -l gateway-host -d 'Host name that opens only the gateway\'s routes; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand join" -l audit-calls -d 'Whether users\' calls are sampled to judge miners [default: true]' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand join" -l require-checkpoint -d 'Whether skipping epochs after a long absence needs a checkpoint [default: false]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand join" -l home -d 'Directory of keys and nodes [default: ~/.ganglion]' -r -F
 complete -c ganglion -n "__fish_ganglion_using_subcommand join" -l mine -d 'Mine, with the subnet\'s own miner unless another worker is set'
 complete -c ganglion -n "__fish_ganglion_using_subcommand join" -l validate -d 'Validate, with the subnet\'s own validator unless another worker is set'
@@ -531,6 +555,7 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l host-leader -
 complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l submission-quota -d 'Disk space for other miners\' submissions, such as 200GiB [default: auto]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l gateway-host -d 'Host name that opens only the gateway\'s routes; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l audit-calls -d 'Whether users\' calls are sampled to judge miners [default: true]' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l require-checkpoint -d 'Whether skipping epochs after a long absence needs a checkpoint [default: false]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l home -d 'Directory of keys and nodes [default: ~/.ganglion]' -r -F
 complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l force -d 'Replace node.toml and the manifest of an existing directory; its store is kept'
 complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l json -d 'Print JSON for scripts'
@@ -583,6 +608,7 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l host-leader -d
 complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l submission-quota -d 'Disk space for other miners\' submissions, such as 200GiB [default: auto]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l gateway-host -d 'Host name that opens only the gateway\'s routes; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l audit-calls -d 'Whether users\' calls are sampled to judge miners [default: true]' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l require-checkpoint -d 'Whether skipping epochs after a long absence needs a checkpoint [default: false]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l home -d 'Directory of keys and nodes [default: ~/.ganglion]' -r -F
 complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l init -d 'Create the data directory if it is missing, for example on a new container volume'
 complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l exit-with-stdin -d 'Stop when standard input ends, as a child process of a test network does'
@@ -1649,6 +1675,7 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l host-leader
 complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l submission-quota -d 'Disk space for other miners\' submissions, such as 200GiB [default: auto]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l gateway-host -d 'Host name that opens only the gateway\'s routes; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l audit-calls -d 'Whether users\' calls are sampled to judge miners [default: true]' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l require-checkpoint -d 'Whether skipping epochs after a long absence needs a checkpoint [default: false]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l home -d 'Directory of keys and nodes [default: ~/.ganglion]' -r -F
 complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l offline -d 'Skip the checks that contact other machines'
 complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l strict -d 'Treat warnings as failures'
@@ -1740,6 +1767,7 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_see
 complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l submission-quota -d 'Disk space for other miners\' submissions, such as 200GiB [default: auto]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l gateway-host -d 'Host name that opens only the gateway\'s routes; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l audit-calls -d 'Whether users\' calls are sampled to judge miners [default: true]' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l require-checkpoint -d 'Whether skipping epochs after a long absence needs a checkpoint [default: false]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l home -d 'Directory of keys and nodes [default: ~/.ganglion]' -r -F
 complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l json -d 'Print JSON for scripts'
 complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -s v -l verbose -d 'Log more detail; repeat for trace logs'
@@ -1932,6 +1960,7 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand help; and __fish_seen_
 complete -c ganglion -n "__fish_ganglion_using_subcommand help; and __fish_seen_subcommand_from subnet" -f -a "revise" -d 'Propose new parameters for a running subnet'
 complete -c ganglion -n "__fish_ganglion_using_subcommand help; and __fish_seen_subcommand_from subnet" -f -a "revisions" -d 'Show pending revisions and the stake that has approved them'
 complete -c ganglion -n "__fish_ganglion_using_subcommand help; and __fish_seen_subcommand_from subnet" -f -a "approve" -d 'Approve a revision with a coldkey that owns a member of the committee'
+complete -c ganglion -n "__fish_ganglion_using_subcommand help; and __fish_seen_subcommand_from subnet" -f -a "withdraw" -d 'Withdraw a revision with the coldkey that proposed it'
 complete -c ganglion -n "__fish_ganglion_using_subcommand help; and __fish_seen_subcommand_from subnet" -f -a "relaunch" -d 'Write the manifest of a halted subnet\'s successor'
 complete -c ganglion -n "__fish_ganglion_using_subcommand help; and __fish_seen_subcommand_from subnet" -f -a "verify-successor" -d 'Check a successor\'s manifest against this node\'s copy of the parent'
 complete -c ganglion -n "__fish_ganglion_using_subcommand help; and __fish_seen_subcommand_from subnet" -f -a "switch" -d 'Move a node from a halted subnet to its successor, and run it'
