@@ -77,6 +77,7 @@ const LEDGER: &str = "
     subnet revise max_validators=32 --coldkey c1
     subnet revisions
     subnet approve 1 --coldkey c0
+    ! subnet withdraw 1 --coldkey c1
     subnet parameters
     serve --hotkey h0 --seed-index 1
     rotate --from h2 --to h21 --coldkey c2

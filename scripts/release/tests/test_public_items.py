@@ -55,7 +55,7 @@ ADDITIONS = [
         "[supported] a::Old::f",
     ),
     (
-        "docs/spec/proto/a.proto",
+        "docs/spec/proto/items.proto",
         'syntax = "proto3"; message M { bytes b = 1; }',
         "[supported] ganglion_types::proto::M ganglion_types::proto::M::b",
     ),

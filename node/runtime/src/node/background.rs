@@ -34,7 +34,6 @@ impl BackgroundTasks {
     /// Creates the tasks, and gives the peer request server and the HTTP context access to them.
     pub(super) fn new(
         config: &Config,
-        manifest: &Manifest,
         hotkey: &KeyPair,
         network: &p2p::Handle,
         driver: &Driver,
@@ -47,7 +46,8 @@ impl BackgroundTasks {
             witness_logs.map(|logs| Exchange::new(network.clone(), context.view.clone(), logs));
         server.anchors.clone_from(&anchors);
         context.anchors = anchors;
-        let registry_watcher = open_registry_watcher(config, manifest, hotkey, context);
+        let state = context.view.state();
+        let registry_watcher = open_registry_watcher(config, state.manifest(), hotkey, context);
         context.registry = registry_watcher.as_ref().map(RegistryWatcher::seen);
         Self {
             anchoring,

@@ -292,15 +292,8 @@ async fn assemble(
     let calls = Calls::new(&config, &server, &network)?;
     let mut context = parts::context(&config, &server, &calls, reader, &driver, &network, exporter);
     context.token = Some(token);
-    let background = BackgroundTasks::new(
-        &config,
-        &manifest,
-        &hotkey,
-        &network,
-        &driver,
-        &mut server,
-        &mut context,
-    );
+    let background =
+        BackgroundTasks::new(&config, &hotkey, &network, &driver, &mut server, &mut context);
     context.anchors.iter().for_each(|anchors| anchors.keep_entries(history_epochs));
     connected.into_iter().for_each(|peer| driver.input(Input::Connected(peer)));
     tracing::info!(target: LOG, api = %listeners.api_address, hotkey = %me, %subnet, "running");

@@ -203,11 +203,11 @@ area! { RULES "Ledger rules"
     RULE_NO_RESTAKING "rule-no-restaking" "The subnet has no automatic restaking."
         "Run `ganglion stake` instead, or propose `rewards.restaking=true`.";
     RULE_OLD_RULES "rule-old-rules" "The operation needs a higher version of the subnet's rules."
-        "Once every node is upgraded, the committee can raise it with `ganglion subnet revise rules=2`.";
+        "Run `ganglion subnet revise rules=2` once every node is upgraded; the committee must approve it.";
     RULE_NOT_PROPOSER "rule-not-proposer" "Another coldkey proposed the revision."
         "Select its proposer with --coldkey; `ganglion subnet revisions` names it.";
     RULE_REVISION_FINAL "rule-revision-final" "The revision can no longer be withdrawn."
-        "Propose the earlier values again with `ganglion subnet revise`.";
+        "Run `ganglion subnet revise` to propose the earlier values again.";
     RULE_NOT_OWNED "rule-not-owned" "The hotkey belongs to another coldkey."
         "Select its owner with --coldkey, or delegate to it with `ganglion delegate`.";
     RULE_BALANCE "rule-balance" "The balance is smaller than the amount."
