@@ -74,6 +74,10 @@ impl Release {
         for stake in rows.filter_map(|row| row.get_mut("signed_rao")) {
             *stake = "<number>".into();
         }
+        // 0.2.0 wrongly listed its own directory `packages` as a stray.
+        for strays in steps.iter_mut().filter_map(|step| step.pointer_mut("/output/strays")) {
+            *strays = Value::Array(Vec::new());
+        }
         assert!(!steps.is_empty(), "no commands in group {group}");
         steps
     }
