@@ -8,6 +8,7 @@ import pytest
 from ganglion_sdk import ApiError, ReceiptError, Testnet, verify_gateway_receipt
 
 MINER = """
+import os
 import time
 import ganglion_sdk as g
 
@@ -34,7 +35,9 @@ def chat(request: dict):
         yield {"choices": [{"index": 1, "delta": {"refusal": "2"}, "logprobs": logprobs}]}
     if prompt == "long":
         yield {"finish_reason": "length", "usage": {"prompt_tokens": 3, "completion_tokens": 2}}
-    if prompt == "crash":
+    if prompt.startswith("crash after "):
+        while not os.path.exists(prompt.removeprefix("crash after ")):
+            time.sleep(0.01)
         raise RuntimeError("the model failed")
 
 g.serve(concurrency=8)
@@ -154,11 +157,14 @@ def test_a_task_may_take_ten_minutes(net):
     assert net.client().ask(chat("hi"), timeout=600) == "one twö"
 
 
-def test_failures_reach_the_client_and_have_no_receipt(client):
+def test_failures_reach_the_client_and_have_no_receipt(client, tmp_path):
     with pytest.raises(openai.BadRequestError):
         client.chat.completions.create(**chat("invalid"))
-    request = {**chat("crash"), "stream": True}
+    # A failure before the stream has begun would be a 502 instead.
+    begun = tmp_path / "begun"
+    request = {**chat(f"crash after {begun}"), "stream": True}
     with client.chat.completions.with_streaming_response.create(**request) as raw:
+        begun.touch()
         text = raw.text()
     assert "one" in text
     with pytest.raises(ReceiptError, match="is an error"):
