@@ -62,6 +62,9 @@ pub struct Close {
     /// The second list of each member that signed more than one.
     second: BTreeSet<ItemId>,
     bodies: BTreeMap<Digest, Arc<ListBody>>,
+    /// The bodies of the previous height. A member that certifies alone decides before its peers
+    /// can ask for them.
+    previous_bodies: BTreeMap<Digest, Arc<ListBody>>,
     /// Lists whose header and body have both arrived.
     joined: BTreeMap<ItemId, List>,
     /// Cache of the ids that complete lists of more than 1/3 of stake contain. Cleared whenever
@@ -72,6 +75,8 @@ pub struct Close {
     own_list: bool,
     deadline_passed: bool,
     third_at: Option<u64>,
+    /// When to ask peers for the decision, set once a quorum has precommitted one cut.
+    ask_decision_at: Option<u64>,
     grace: Grace,
     engine: Option<Engine>,
     /// This height's messages, including this node's own. They are replayed to an engine that
@@ -110,6 +115,7 @@ impl Close {
             first: BTreeMap::new(),
             second: BTreeSet::new(),
             bodies: BTreeMap::new(),
+            previous_bodies: BTreeMap::new(),
             joined: BTreeMap::new(),
             demanded: None,
             fetched: BTreeMap::new(),
@@ -117,6 +123,7 @@ impl Close {
             own_list: false,
             deadline_passed: false,
             third_at: None,
+            ask_decision_at: None,
             grace: Grace::Unset,
             engine: None,
             messages_seen: MessageBuffer::default(),
@@ -129,6 +136,12 @@ impl Close {
             recovered_log: recovered_log.unwrap_or_default(),
             logged: BTreeSet::new(),
         }
+    }
+
+    /// Drops the state of the decided height, and starts that of `epoch`.
+    pub(crate) fn advance(&mut self, epoch: Epoch) {
+        let previous_bodies = std::mem::take(&mut self.bodies);
+        *self = Self { previous_bodies, ..Self::new(epoch, &mut Recovered::default()) };
     }
 
     /// Returns the stake of the members whose inclusion lists have arrived.

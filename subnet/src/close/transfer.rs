@@ -153,7 +153,8 @@ impl Close {
         let digests = asked.digests.iter().take(limits::REQUEST_BODIES);
         let bodies = digests.filter_map(|digest| {
             let digest = Digest::from_slice(digest)?;
-            self.body(&digest).map(Canonical::to_proto)
+            let body = self.bodies.get(&digest).or_else(|| self.previous_bodies.get(&digest))?;
+            Some(body.to_proto())
         });
         proto::ListBodies { bodies: bodies.collect() }
     }

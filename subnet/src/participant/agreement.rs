@@ -103,6 +103,7 @@ impl Participant {
             }
             _ => self.feed_engine(digest, &message)?,
         }
+        self.close.watch_for_decision(&mut self.ctx, &message);
         Ok(digest)
     }
 
@@ -114,8 +115,7 @@ impl Participant {
         self.ctx.send(Effect::CancelTimer(Timer::Deadline));
         self.ctx.report_phase(Phase::Lists);
         self.close.sign_list(&mut self.ctx, &self.pool, &self.signing, &mut self.reconciliation);
-        let again = self.ctx.now().mono.saturating_add(self.ctx.schedule().resend);
-        self.ctx.set_timer(Timer::Resend, again);
+        self.close.schedule_resend(&mut self.ctx);
         self.pursue_agreement();
     }
 

@@ -11,32 +11,20 @@ use super::Participant;
 use crate::behaviour::take_damage;
 use crate::catch_up::divergence::{Decided, differing_root};
 use crate::catch_up::sync::schedule_status;
-use crate::close::Close;
-use crate::close::voting::{Recovered, is_cut_off};
+use crate::close::voting::is_cut_off;
 use crate::effect::{Certified, Commit, Effect, Phase, Report, Timer};
 use crate::input::Job;
 use crate::round::tasks::Round;
 use crate::round::{Validator, feedback};
 
+/// How often a node that waits for genesis reads the wall clock, which may have been corrected.
+const GENESIS_POLL_MS: u64 = 5_000;
+
 impl Participant {
     pub(super) fn on_started(&mut self) {
-        let genesis = self.ctx.manifest().genesis_time;
-        let (now, length) = (self.ctx.now(), self.ctx.schedule().epoch);
-        let since = now.wall.saturating_sub(genesis);
         self.close.restore_kept(&mut self.ctx, &mut self.pool);
         self.signing.begin_voting(&mut self.ctx);
-        let at_genesis = self.ctx.state().epoch() == Epoch::GENESIS;
-        if at_genesis && now.wall < genesis {
-            let opens = now.mono.saturating_add(genesis.saturating_sub(now.wall));
-            self.ctx.set_window(self.ctx.window_start(), opens.saturating_add(length));
-            self.ctx.set_timer(Timer::Genesis, opens);
-            self.ctx.report_phase(Phase::Waiting);
-        } else if at_genesis && since < length {
-            let opened = now.mono.saturating_sub(since);
-            self.open_window(opened, opened.saturating_add(length));
-        } else {
-            self.open_window(now.mono, self.ctx.schedule().next_deadline(None, now.mono));
-        }
+        self.open_first_window();
         // Also resume at the first height. It has no listening period, but the previous process may
         // have left a log whose votes are binding.
         let first = self.ctx.state().epoch() == Epoch::GENESIS;
@@ -45,6 +33,32 @@ impl Participant {
         }
         schedule_status(&mut self.ctx);
         self.reconciliation.schedule_exchange(&mut self.ctx);
+    }
+
+    /// Opens this process's first window, or waits for genesis.
+    fn open_first_window(&mut self) {
+        let genesis = self.ctx.manifest().genesis_time;
+        let (now, length) = (self.ctx.now(), self.ctx.schedule().epoch);
+        let since = now.wall.saturating_sub(genesis);
+        let at_genesis = self.ctx.state().epoch() == Epoch::GENESIS;
+        if at_genesis && now.wall < genesis {
+            let opens = now.mono.saturating_add(genesis.saturating_sub(now.wall));
+            self.ctx.set_window(self.ctx.window_start(), opens.saturating_add(length));
+            self.ctx.set_timer(Timer::Genesis, opens.min(now.mono.saturating_add(GENESIS_POLL_MS)));
+            self.ctx.report_phase(Phase::Waiting);
+        } else if at_genesis && since < length {
+            let opened = now.mono.saturating_sub(since);
+            self.open_window(opened, opened.saturating_add(length));
+        } else {
+            self.open_window(now.mono, self.ctx.schedule().next_deadline(None, now.mono));
+        }
+    }
+
+    pub(super) fn on_genesis_timer(&mut self) {
+        // With a clock that is behind, the node may have followed its peers past genesis.
+        if self.ctx.phase() == Phase::Waiting {
+            self.open_first_window();
+        }
     }
 
     pub(super) fn on_listen_over(&mut self) {
@@ -91,7 +105,7 @@ impl Participant {
         if needs_log && !self.signing.is_unsure() {
             self.ctx.send(Effect::ResetLog(closing));
         }
-        self.close = Close::new(closing, &mut Recovered::default());
+        self.close.advance(closing);
         self.reconciliation.epoch_passed();
     }
 

@@ -218,10 +218,7 @@ impl Participant {
 
     fn on_timer(&mut self, timer: Timer) {
         match timer {
-            Timer::Genesis => {
-                let deadline = self.ctx.now().mono.saturating_add(self.ctx.schedule().epoch);
-                self.open_window(self.ctx.now().mono, deadline);
-            }
+            Timer::Genesis => self.on_genesis_timer(),
             Timer::Commit => self.as_miner(|_, env| miner::on_commit_timer(env)),
             Timer::Batches => {
                 self.as_miner(|_, env| miner::send_answers(env));

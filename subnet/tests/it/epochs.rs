@@ -170,3 +170,30 @@ fn a_single_validator_certifies_alone() {
         cluster.assert_one_cut_per_epoch();
     }
 }
+
+#[test]
+fn miners_keep_pace_with_a_validator_that_certifies_alone() {
+    const LONG_MS: u64 = 240_000;
+    for (stakes, withholds) in [(&[100][..], false), (&[77, 8, 8, 7], false), (&[100], true)] {
+        let mut manifest = manifest(stakes, 2);
+        manifest.epoch_ms = LONG_MS;
+        let mut cluster = Cluster::new(1, manifest, &[50, 70], 0);
+        cluster.withholds_bodies = withholds;
+        let all: Vec<usize> = (0..stakes.len() + 2).collect();
+        assert!(cluster.run_to_epoch(&all, 4, 6 * LONG_MS));
+        for (at, epoch) in all.iter().flat_map(|at| (1..=4).map(|epoch| (*at, epoch))) {
+            let [first, own] = [0, at].map(|node| cluster.host(node).certified_at[&epoch]);
+            assert!(own < first + 700, "{stakes:?}: node {at} is {} ms late", own - first);
+        }
+    }
+}
+
+#[test]
+fn a_clock_that_is_corrected_ends_the_wait_for_genesis() {
+    let mut cluster = Cluster::new(1, manifest(&[100], 1), &[50], 0);
+    cluster.kill(0);
+    cluster.clock_lag = 8 * 3_600_000;
+    cluster.start(0);
+    cluster.clock_lag = 0;
+    assert!(cluster.run_to_epoch(&[0, 1], 2, 30_000 + 4 * EPOCH_MS));
+}

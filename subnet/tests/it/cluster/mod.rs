@@ -121,6 +121,10 @@ pub(crate) struct Cluster {
     pub(crate) forgetful: bool,
     /// Whether all requests for stages go unanswered.
     pub(crate) deaf_to_stages: bool,
+    /// Whether all requests for list bodies go unanswered.
+    pub(crate) withholds_bodies: bool,
+    /// How far every wall clock is behind, in milliseconds.
+    pub(crate) clock_lag: u64,
     /// Whether all proposals are dropped.
     pub(crate) unproposed: bool,
     pub(crate) workers: Workers,
@@ -245,6 +249,8 @@ impl Cluster {
             origin: None,
             forgetful: false,
             deaf_to_stages: false,
+            withholds_bodies: false,
+            clock_lag: 0,
             unproposed: false,
             workers: Workers::default(),
             feign: None,
@@ -275,7 +281,10 @@ impl Cluster {
 
     fn clock(&self, at: usize) -> Now {
         // Each node's monotonic clock has a different origin.
-        Now { mono: self.now + 10_000 - GENESIS + 1_000_000 * (at as u64 + 1), wall: self.now }
+        Now {
+            mono: self.now + 10_000 - GENESIS + 1_000_000 * (at as u64 + 1),
+            wall: self.now - self.clock_lag,
+        }
     }
 
     fn push(&mut self, after: u64, event: Event) {
@@ -539,7 +548,9 @@ impl Cluster {
                     return self.push(20, Event::Answer { from: to, to: from, id, response });
                 }
                 let stages = matches!(request.request, Some(proto::request::Request::Stages(_)));
-                if self.deaf_to_stages && stages {
+                let bodies =
+                    matches!(request.request, Some(proto::request::Request::ListBodies(_)));
+                if (self.deaf_to_stages && stages) || (self.withholds_bodies && bodies) {
                     return self.push(20, Event::Answer { from: to, to: from, id, response: None });
                 }
                 if !self.is_running(to) || self.cut.contains(&(from, to)) {
