@@ -295,6 +295,39 @@ pub(crate) fn is_loopback(address: &Multiaddr) -> bool {
     ip_of(address).is_some_and(|ip| ip.is_loopback())
 }
 
+/// Whether this host can listen on IPv6.
+#[must_use]
+pub fn has_ipv6() -> bool {
+    TcpListener::bind((std::net::Ipv6Addr::LOCALHOST, 0)).is_ok()
+}
+
+/// Drops the IPv6 wildcard on a host without IPv6, if another address remains.
+pub(crate) fn skip_unavailable_ipv6(listen: &mut Vec<Multiaddr>) {
+    let is_wildcard =
+        |address: &Multiaddr| ip_of(address).is_some_and(|ip| ip.is_ipv6() && ip.is_unspecified());
+    if listen.iter().any(is_wildcard) && !listen.iter().all(is_wildcard) && !has_ipv6() {
+        tracing::warn!("this host has no IPv6, so the node does not listen on it");
+        listen.retain(|address| !is_wildcard(address));
+    }
+}
+
+/// The addresses that other hosts can dial, with IPv4 and IPv6 in turns so that a limit keeps both.
+/// A link-local IPv6 address means nothing without its interface.
+pub(crate) fn remote_addresses(all: &[Multiaddr]) -> Vec<Multiaddr> {
+    let (mut counts, mut ranked) = ([0; 2], Vec::new());
+    for address in all.iter().filter(|address| !is_loopback(address)) {
+        let family = match ip_of(address) {
+            Some(IpAddr::V6(ip)) if ip.is_unicast_link_local() => continue,
+            Some(IpAddr::V6(_)) => 1,
+            _ => 0,
+        };
+        counts[family] += 1;
+        ranked.push(((counts[family], family), address.clone()));
+    }
+    ranked.sort_by_key(|(rank, _)| *rank);
+    ranked.into_iter().map(|(_, address)| address).collect()
+}
+
 /// Fails if another socket listens at `address`.
 ///
 /// libp2p listens with `SO_REUSEPORT`, so a second node of the same user at the same port would start
@@ -328,6 +361,13 @@ mod tests {
 
     fn config() -> Config {
         Config::new(SigningKey::from_bytes(&[3; 32]), SubnetId::new([1; 32]))
+    }
+
+    #[test]
+    fn many_addresses_of_one_family_do_not_displace_the_other() {
+        let all = ["ip6/::1", "ip6/fe80::1", "ip6/2001:db8::1", "ip6/2001:db8::2", "ip4/192.0.2.1"]
+            .map(|host| format!("/{host}/tcp/1").parse::<Multiaddr>().unwrap());
+        assert_eq!(remote_addresses(&all), [4, 2, 3].map(|at| all[at].clone()));
     }
 
     #[test]

@@ -1,16 +1,19 @@
 //! Why connections failed, for operators: peers of another subnet, bootnode addresses with a wrong
-//! peer id, and preferred peers that cannot be reached.
+//! peer id, and bootnodes and preferred peers that cannot be reached.
 
-use std::collections::{HashMap, HashSet, VecDeque};
+use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
+use std::io;
 use std::time::{Duration, Instant};
 
 use ganglion_types::{Hotkey, PROTOCOL_VERSION, SubnetId};
-use libp2p::PeerId;
 use libp2p::swarm::DialError;
+use libp2p::{Multiaddr, PeerId, TransportError};
 
+use crate::config::parts;
 use crate::handle::Handle;
 use crate::identity;
 use crate::service::Service;
+use crate::transport::dial_cause;
 
 /// Mismatches kept of peers that are not bootnodes.
 const OTHERS_MAX: usize = 8;
@@ -65,6 +68,26 @@ impl MismatchKind {
     }
 }
 
+/// A bootnode's address that could not be dialed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct BootnodeFailure {
+    /// The configured address, without the peer id.
+    pub address: String,
+    /// Why the last dial failed.
+    pub cause: String,
+    /// The time between the first and the last of the failed dials.
+    pub duration: Duration,
+}
+
+/// The failed dials of a bootnode since it last answered.
+#[derive(Debug)]
+struct Outage {
+    first: Instant,
+    last: Instant,
+    /// The cause for each configured address.
+    causes: BTreeMap<String, String>,
+}
+
 /// The service's record of failed connections.
 #[derive(Debug, Default)]
 pub(crate) struct DialOutcomes {
@@ -72,6 +95,7 @@ pub(crate) struct DialOutcomes {
     mismatches: VecDeque<(PeerId, Instant, Mismatch)>,
     /// Preferred peers whose last dial failed.
     unreachable: HashSet<PeerId>,
+    outages: BTreeMap<PeerId, Outage>,
     /// Connected peers of other subnets, and since when that is known.
     leaving: HashMap<PeerId, Instant>,
 }
@@ -79,6 +103,7 @@ pub(crate) struct DialOutcomes {
 impl DialOutcomes {
     fn add(&mut self, peer: PeerId, mismatch: Mismatch, now: Instant) {
         self.forget(&peer);
+        self.outages.remove(&peer);
         self.mismatches.push_back((peer, now, mismatch));
         let is_other = |(.., one): &(PeerId, Instant, Mismatch)| one.bootnode.is_none();
         if self.mismatches.iter().filter(|one| is_other(one)).count() > OTHERS_MAX
@@ -96,11 +121,21 @@ impl DialOutcomes {
     pub(crate) fn on_admitted(&mut self, peer: &PeerId) {
         self.forget(peer);
         self.unreachable.remove(peer);
+        self.outages.remove(peer);
         self.leaving.remove(peer);
     }
 
     pub(crate) fn mismatches(&self) -> Vec<Mismatch> {
         self.mismatches.iter().map(|(.., one)| one.clone()).collect()
+    }
+
+    pub(crate) fn bootnode_failures(&self) -> Vec<BootnodeFailure> {
+        let failures = self.outages.values().flat_map(|outage| {
+            let duration = outage.last.saturating_duration_since(outage.first);
+            let causes = outage.causes.clone().into_iter();
+            causes.map(move |(address, cause)| BootnodeFailure { address, cause, duration })
+        });
+        failures.collect()
     }
 
     pub(crate) fn unreachable(&self) -> Vec<Hotkey> {
@@ -136,7 +171,10 @@ impl Service {
                     self.outcomes.add(peer, mismatch, now);
                 }
             }
-            DialError::Transport(_) => self.outcomes.forget(&peer),
+            DialError::Transport(errors) => {
+                self.outcomes.forget(&peer);
+                self.record_outage(peer, errors, now);
+            }
             _ => return,
         }
         if self.preferred.contains(&peer) {
@@ -145,16 +183,43 @@ impl Service {
         self.stale = true;
     }
 
+    fn record_outage(
+        &mut self,
+        peer: PeerId,
+        errors: &[(Multiaddr, TransportError<io::Error>)],
+        now: Instant,
+    ) {
+        // Founders share one list of bootnodes, which names each of them.
+        let bootnode = self.peers.get(&peer).filter(|held| held.bootnode && peer != self.peer_id);
+        let Some(bootnode) = bootnode else { return };
+        let causes = errors.iter().filter_map(|(address, error)| {
+            let (address, _) = parts(address).filter(|(base, _)| bootnode.hints.contains(base))?;
+            Some((address.to_string(), dial_cause(&address, error)))
+        });
+        let new = Outage { first: now, last: now, causes: BTreeMap::new() };
+        let outage = self.outcomes.outages.entry(peer).or_insert(new);
+        outage.last = now;
+        outage.causes.extend(causes);
+    }
+
     /// Disconnects peers of other subnets, and drops outcomes that no longer matter.
     pub(crate) fn expire_outcomes(&mut self, now: Instant) {
         let age = |since: &Instant| now.saturating_duration_since(*since);
-        let DialOutcomes { mismatches, unreachable, leaving } = &mut self.outcomes;
+        let DialOutcomes { mismatches, unreachable, outages, leaving } = &mut self.outcomes;
+        // A node with enough peers stops dialing, and then cannot tell.
+        outages.retain(|_, outage| age(&outage.last) < KEPT);
         mismatches.retain(|(_, since, one)| one.bootnode.is_some() || age(since) < KEPT);
         unreachable.retain(|peer| self.preferred.contains(peer));
         for (peer, _) in leaving.extract_if(|_, since| age(since) >= LINGER) {
             let _ = self.swarm.disconnect_peer_id(peer);
         }
     }
+}
+
+/// The addresses of bootnodes whose last dial failed.
+#[must_use]
+pub fn bootnode_failures(network: &Handle) -> Vec<BootnodeFailure> {
+    network.shared.snapshot.borrow().bootnode_failures.clone()
 }
 
 impl Handle {

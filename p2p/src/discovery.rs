@@ -18,7 +18,7 @@ use ganglion_types::proto::{self, request, response};
 use ganglion_types::{Body, Canonical as _, Item, PeerRecord, limits};
 
 use crate::circuit::is_circuit;
-use crate::config::{is_loopback, parts};
+use crate::config::{is_loopback, parts, remote_addresses};
 use crate::frame::Frame;
 use crate::handle::{Event, Fault, Verdict};
 use crate::nat::Reach;
@@ -33,6 +33,8 @@ use crate::{metrics, peers};
 const RENEW: Duration = Duration::from_secs(limits::PEER_TTL_SECONDS / 4);
 /// Own record: so much shorter than allowed, that a clock five minutes behind still takes it.
 const SKEW_SECONDS: u64 = 300;
+/// A change of the wall clock after which the own record is signed again.
+const CLOCK_STEP_SECONDS: u64 = 60;
 /// Dials at a time. Each costs about 5 ms of a core.
 const DIALS: usize = 8;
 /// Records are exchanged so often while the node is young or alone ...
@@ -60,10 +62,14 @@ pub(crate) struct Discovery {
     own_addresses: Vec<String>,
     own_seq: u64,
     own_signed: Instant,
+    /// The wall clock at `own_signed`, in seconds.
+    own_signed_unix: u64,
     own_published: bool,
     next_exchange: Instant,
     next_lookup: Instant,
     providing: bool,
+    /// Whether the node signs a peer record.
+    pub(crate) is_listed: bool,
 }
 
 impl Discovery {
@@ -74,11 +80,19 @@ impl Discovery {
             own_addresses: Vec::new(),
             own_seq: 0,
             own_signed: now,
+            own_signed_unix: 0,
             own_published: false,
             next_exchange: now + EXCHANGE_YOUNG,
             next_lookup: now,
             providing: false,
+            is_listed: true,
         }
+    }
+
+    /// Whether the own record is old, or has its expiry from a clock that has since been set.
+    fn is_renewal_due(&self, now: Instant, unix: u64) -> bool {
+        let age = now.saturating_duration_since(self.own_signed);
+        age >= RENEW || unix.abs_diff(self.own_signed_unix + age.as_secs()) > CLOCK_STEP_SECONDS
     }
 }
 
@@ -180,7 +194,7 @@ impl Service {
             return self.told_behind().into_iter().take(limits::PEER_ADDRESSES).collect();
         }
         let all = if self.external.is_empty() { &self.listening } else { &self.external };
-        let public: Vec<_> = all.iter().filter(|a| !is_loopback(a)).cloned().collect();
+        let public = remote_addresses(all);
         let told = if public.is_empty() { all.clone() } else { public };
         told.into_iter().take(limits::PEER_ADDRESSES).collect()
     }
@@ -188,9 +202,9 @@ impl Service {
     fn renew_own(&mut self, now: Instant) {
         let told = self.advertised_addresses();
         let texts: Vec<String> = told.iter().map(ToString::to_string).collect();
-        let due = now.saturating_duration_since(self.discovery.own_signed) >= RENEW;
+        let due = self.discovery.is_renewal_due(now, unix_seconds());
         let signed = self.discovery.own.is_some() && texts == self.discovery.own_addresses;
-        if texts.is_empty() || (signed && !due) {
+        if texts.is_empty() || (signed && !due) || !self.discovery.is_listed {
             return;
         }
         let seq = unix_millis().max(self.discovery.own_seq.saturating_add(1));
@@ -205,6 +219,7 @@ impl Service {
         self.discovery.own_addresses = texts;
         self.discovery.own_seq = seq;
         self.discovery.own_signed = now;
+        self.discovery.own_signed_unix = unix_seconds();
         self.discovery.own_published = false;
         // Kademlia tells only what the swarm calls external.
         for address in told {
@@ -470,5 +485,18 @@ impl Service {
                 self.route(&peer, base);
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_corrected_clock_renews_the_own_record() {
+        let (signed, unix) = (Instant::now(), 1_000_000);
+        let discovery = Discovery { own_signed_unix: unix, ..Discovery::new(signed) };
+        let is_due = |unix| discovery.is_renewal_due(signed + Duration::from_secs(100), unix);
+        assert_eq!([unix - 28_800, unix + 100, unix + 28_800].map(is_due), [true, false, true]);
     }
 }

@@ -13,7 +13,7 @@ use ganglion_types::{Hotkey, Item, limits, proto};
 use crate::bucket::Bucket;
 use crate::calls::{Channels, Opened};
 use crate::counts::Counted;
-use crate::dial_outcomes::Mismatch;
+use crate::dial_outcomes::{BootnodeFailure, Mismatch};
 use crate::nat::Reach;
 use crate::request;
 use crate::topics::Topic;
@@ -335,6 +335,7 @@ pub(crate) struct Snapshot {
     pub(crate) reach: Reach,
     pub(crate) mismatches: Vec<Mismatch>,
     pub(crate) unreachable: Vec<Hotkey>,
+    pub(crate) bootnode_failures: Vec<BootnodeFailure>,
 }
 
 #[derive(Debug)]

@@ -72,6 +72,8 @@ mod gate;
 mod gossip;
 mod handle;
 mod identity;
+#[doc(hidden)]
+pub mod internal;
 mod metrics;
 mod muxer;
 mod nat;
@@ -81,6 +83,7 @@ mod peers;
 mod record;
 mod repoll;
 mod request;
+mod resolver;
 mod service;
 mod subnet_filter;
 mod ticks;

@@ -16,7 +16,7 @@ use libp2p::swarm::{FromSwarm, NetworkBehaviour as _, NewExternalAddrCandidate};
 use libp2p::{Multiaddr, PeerId, autonat, dcutr, relay};
 
 use crate::circuit::through;
-use crate::config::{Nat, Relay, is_loopback};
+use crate::config::{Nat, Relay, remote_addresses};
 use crate::metrics;
 use crate::peers::{Link, Way};
 use crate::request::TIMEOUT;
@@ -359,7 +359,7 @@ impl Service {
     /// A node behind NAT tells where relays take its connections, and where neighbours find it.
     pub(crate) fn told_behind(&self) -> Vec<Multiaddr> {
         let direct = if self.external.is_empty() { &self.listening } else { &self.external };
-        self.nat.circuits().chain(direct.iter().filter(|a| !is_loopback(a))).cloned().collect()
+        self.nat.circuits().cloned().chain(remote_addresses(direct)).collect()
     }
 
     /// `DCUtR` offers what peers say they see, which libp2p hides from it where it is known to be true.

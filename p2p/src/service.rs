@@ -142,7 +142,23 @@ struct Inputs {
 /// # Errors
 /// If the configuration does not hold or an address cannot be listened at.
 pub async fn start(config: Config) -> Result<(Handle, mpsc::Receiver<Event>), StartError> {
-    let checked = Checked::new(config)?;
+    launch(config, true).await
+}
+
+/// Like [`start`], for a short visit: the node signs no peer record, so nobody remembers or dials it.
+///
+/// # Errors
+/// As [`start`].
+pub async fn start_unlisted(config: Config) -> Result<(Handle, mpsc::Receiver<Event>), StartError> {
+    launch(config, false).await
+}
+
+async fn launch(
+    config: Config,
+    is_listed: bool,
+) -> Result<(Handle, mpsc::Receiver<Event>), StartError> {
+    let mut checked = Checked::new(config)?;
+    config::skip_unavailable_ipv6(&mut checked.listen);
     for address in &checked.listen {
         config::probe_port(address)?;
     }
@@ -156,6 +172,7 @@ pub async fn start(config: Config) -> Result<(Handle, mpsc::Receiver<Event>), St
     let (partners, partners_input) = watch::channel(Vec::new());
     let (listen, bootnodes) = (checked.listen.clone(), checked.bootnodes.clone());
     let mut service = Service::new(&checked, sender, snapshot, now)?;
+    service.discovery.is_listed = is_listed;
     service.begin_nat();
     service.seed(&bootnodes, checked.config.known, now);
     service.listen(listen).await?;
@@ -594,7 +611,14 @@ impl Service {
         let reach = self.nat.reach();
         let (mismatches, unreachable) = (self.outcomes.mismatches(), self.outcomes.unreachable());
         let peers = Arc::new(peers);
-        self.snapshot.send_replace(Snapshot { peers, listen, reach, mismatches, unreachable });
+        self.snapshot.send_replace(Snapshot {
+            peers,
+            listen,
+            reach,
+            mismatches,
+            unreachable,
+            bootnode_failures: self.outcomes.bootnode_failures(),
+        });
     }
 }
 

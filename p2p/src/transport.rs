@@ -10,21 +10,25 @@ use futures::future::Either;
 use futures::{AsyncRead, AsyncWrite, ready};
 use libp2p::core::muxing::StreamMuxerBox;
 use libp2p::core::transport::Boxed;
-use libp2p::core::transport::timeout::TransportTimeout;
+use libp2p::core::transport::timeout::{TransportTimeout, TransportTimeoutError};
 use libp2p::core::upgrade::Version;
 use libp2p::identity::Keypair;
-use libp2p::{PeerId, Transport, dns, noise, relay, tcp};
+use libp2p::{Multiaddr, PeerId, Transport, TransportError, noise, relay, tcp};
 use metrics::{Counter, counter};
 
+use crate::config::ip_of;
 use crate::counts::Counts;
 use crate::metrics::BYTES;
 use crate::muxer::Upgrade;
+use crate::resolver::Resolving;
 use crate::timeouts::Connection;
 
 /// Time from the first packet to a secure connection. Ten seconds are three lost SYNs.
 const CONNECT: Duration = Duration::from_secs(10);
 /// The same for connections that others begin, whose first packet has arrived: silence takes a place for so long.
 const ACCEPT: Duration = Duration::from_secs(5);
+/// Characters kept of a dial error.
+const CAUSE_CHARS: usize = 200;
 
 /// Streams of one connection over QUIC, as over Yamux.
 #[cfg(feature = "quic")]
@@ -38,15 +42,7 @@ pub(crate) fn build(
     circuits: relay::client::Transport,
     counts: &mut Counts,
 ) -> Result<Boxed<(PeerId, StreamMuxerBox)>, io::Error> {
-    let named = match dns::tokio::Transport::system(numeric(keypair)?) {
-        Ok(transport) => transport,
-        // A bare container without `/etc/resolv.conf` still runs.
-        Err(error) => {
-            tracing::warn!(%error, "no DNS configuration: only numeric addresses can be dialed");
-            let (config, options) = (dns::ResolverConfig::default(), dns::ResolverOpts::default());
-            dns::tokio::Transport::custom(numeric(keypair)?, config, options)
-        }
-    };
+    let named = Resolving::new(numeric(keypair)?);
     // Bytes of a circuit are bytes of the connection to its relay, and counted there.
     let direct = counts.bandwidth(named).map(|(peer, muxer), _| (peer, StreamMuxerBox::new(muxer)));
     let circuits = circuits
@@ -58,8 +54,25 @@ pub(crate) fn build(
         let (Either::Left((peer, muxer)) | Either::Right((peer, muxer))) = either;
         (peer, StreamMuxerBox::new(Connection::new(muxer)))
     });
-    let all = TransportTimeout::with_outgoing_timeout(all, CONNECT);
-    Ok(TransportTimeout::with_ingoing_timeout(all, ACCEPT).boxed())
+    let all = TransportTimeout::with_ingoing_timeout(all, ACCEPT);
+    let all = TransportTimeout::with_outgoing_timeout(all, CONNECT).map_err(|error| match error {
+        TransportTimeoutError::Timeout => io::ErrorKind::TimedOut.into(),
+        other => io::Error::other(other),
+    });
+    Ok(all.boxed())
+}
+
+/// Describes why dialing `address` failed.
+pub(crate) fn dial_cause(address: &Multiaddr, error: &TransportError<io::Error>) -> String {
+    let TransportError::Other(error) = error else {
+        return "this build cannot dial such an address".into();
+    };
+    let inner = error.get_ref().and_then(|inner| inner.downcast_ref::<io::Error>());
+    if inner.is_none_or(|inner| inner.kind() != io::ErrorKind::TimedOut) {
+        return error.to_string().chars().take(CAUSE_CHARS).collect();
+    }
+    let silent = if ip_of(address).is_some() { "the host" } else { "the name server or the host" };
+    format!("timed out, {silent} did not answer within {} s", CONNECT.as_secs())
 }
 
 /// The transports proper, which dial IP addresses only.

@@ -170,3 +170,18 @@ async fn the_rendezvous_tells_who_provides_the_subnet() {
         found.extend(providers.iter().map(ToString::to_string));
     }
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_unreachable_bootnode_is_reported_with_the_cause_until_it_answers() {
+    let boot = Node::start(config(1, &[])).await;
+    let (address, listen) = (boot.address(), boot.handle.listen_addresses());
+    boot.handle.shutdown();
+    boot.handle.stopped().await;
+    let node =
+        Node::start(config(2, &[address.replace("/ip4/127.0.0.1", "/dns4/localhost")])).await;
+    let failures = || ganglion_p2p::internal::bootnode_failures(&node.handle);
+    node.peers_until("a failed dial", |_| !failures().is_empty()).await;
+    assert!(failures()[0].cause.starts_with("Connection refused"), "{:?}", failures());
+    let _boot = Node::start(Config { listen, ..config(1, &[]) }).await;
+    node.peers_until("no failure", |_| failures().is_empty()).await;
+}

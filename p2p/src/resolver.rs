@@ -1,0 +1,107 @@
+//! Dials host names with the name servers that the system has now.
+
+use std::io;
+use std::pin::Pin;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::{Context, Poll};
+use std::time::SystemTime;
+
+use futures::{FutureExt as _, TryFutureExt as _};
+use libp2p::core::muxing::StreamMuxerBox;
+use libp2p::core::transport::{Boxed, DialOpts, ListenerId, TransportError, TransportEvent};
+use libp2p::{Multiaddr, PeerId, Transport, dns};
+
+/// The files that a resolver reads once, when it is created.
+const SYSTEM_FILES: [&str; 2] = ["/etc/resolv.conf", "/etc/hosts"];
+
+type Numeric = Boxed<(PeerId, StreamMuxerBox)>;
+/// The modification time and size of each of [`SYSTEM_FILES`].
+type Versions = [Option<(SystemTime, u64)>; 2];
+
+/// A transport that replaces its resolver when the system's files change. Listeners stay open.
+pub(crate) struct Resolving {
+    numeric: Arc<Mutex<Numeric>>,
+    /// It dials what it has resolved through a second handle on `numeric`.
+    resolver: Option<(Versions, Box<dns::tokio::Transport<Self>>)>,
+}
+
+impl Resolving {
+    pub(crate) fn new(numeric: Numeric) -> Self {
+        Self { numeric: Arc::new(Mutex::new(numeric)), resolver: None }
+    }
+
+    fn numeric(&self) -> MutexGuard<'_, Numeric> {
+        self.numeric.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn resolver(&mut self) -> &mut dns::tokio::Transport<Self> {
+        let versions = SYSTEM_FILES.map(|path| {
+            let file = std::fs::metadata(path).ok()?;
+            Some((file.modified().ok()?, file.len()))
+        });
+        self.resolver.take_if(|(read, _)| *read != versions);
+        let inner = || Self { numeric: Arc::clone(&self.numeric), resolver: None };
+        let create = || match dns::tokio::Transport::system(inner()) {
+            Ok(resolver) => (versions, Box::new(resolver)),
+            // Names in `/etc/hosts` still resolve. The next dial reads the files again.
+            Err(error) => {
+                tracing::debug!(%error, "cannot read the system's name servers");
+                let (config, options) =
+                    (dns::ResolverConfig::default(), dns::ResolverOpts::default());
+                ([None; 2], Box::new(dns::tokio::Transport::custom(inner(), config, options)))
+            }
+        };
+        &mut self.resolver.get_or_insert_with(create).1
+    }
+}
+
+/// The error of the last attempt, in one line.
+fn last_cause(error: dns::Error<io::Error>) -> io::Error {
+    match error {
+        dns::Error::Transport(error) => error,
+        dns::Error::Dial(mut all) => all.pop().map_or(io::ErrorKind::NotFound.into(), last_cause),
+        dns::Error::ResolveError(error) if error.is_no_records_found() => {
+            io::Error::other("cannot resolve the host name: DNS has no address for it")
+        }
+        other => io::Error::other(format!("cannot resolve the host name: {other}")),
+    }
+}
+
+impl Transport for Resolving {
+    type Output = <Numeric as Transport>::Output;
+    type Error = io::Error;
+    type ListenerUpgrade = <Numeric as Transport>::ListenerUpgrade;
+    type Dial = <Numeric as Transport>::Dial;
+
+    fn listen_on(
+        &mut self,
+        id: ListenerId,
+        address: Multiaddr,
+    ) -> Result<(), TransportError<io::Error>> {
+        self.numeric().listen_on(id, address)
+    }
+
+    fn remove_listener(&mut self, id: ListenerId) -> bool {
+        self.numeric().remove_listener(id)
+    }
+
+    fn dial(
+        &mut self,
+        address: Multiaddr,
+        options: DialOpts,
+    ) -> Result<Self::Dial, TransportError<io::Error>> {
+        use libp2p::multiaddr::Protocol::{Dns, Dns4, Dns6};
+        if !matches!(address.iter().next(), Some(Dns(_) | Dns4(_) | Dns6(_))) {
+            return self.numeric().dial(address, options);
+        }
+        let dial = self.resolver().dial(address, options).map_err(|error| error.map(last_cause))?;
+        Ok(dial.map_err(last_cause).boxed())
+    }
+
+    fn poll(
+        self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+    ) -> Poll<TransportEvent<Self::ListenerUpgrade, io::Error>> {
+        Pin::new(&mut *self.numeric()).poll(cx)
+    }
+}
