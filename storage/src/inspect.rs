@@ -104,7 +104,7 @@ pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
         | "api-keys.lock"
         | "api-key-usage.json"
         | "package-consent.json"
-        | "package-consent.lock"
+        | "settings.lock"
         | "role"
         | "coldkey"
         | "relaunched.json"
@@ -138,8 +138,15 @@ pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
         () if numbered("agreement-", ".log") => Some("agreement log"),
         () if numbered("fork-", "") => Some("forks"),
         () if name.starts_with("local-") => Some("local"),
+        // The data of a relaunched subnet stays with the node, like its log.
+        () if is_parent_dir(name) => Some("log"),
         () => None,
     }
+}
+
+fn is_parent_dir(name: &str) -> bool {
+    let id = name.strip_prefix("parent-").map(|id| id.trim_end_matches(".moving"));
+    id.is_some_and(|id| id.len() == 12 && id.bytes().all(|byte| byte.is_ascii_hexdigit()))
 }
 
 /// Whether a file name in the data directory belongs to a part that this crate writes.

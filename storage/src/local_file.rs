@@ -9,9 +9,16 @@
 //! They are not stored in a table, because tables may be rebuilt, and committed weights that are
 //! lost cannot be revealed.
 
-use std::{io, path::PathBuf};
+use std::{
+    io,
+    path::{Path, PathBuf},
+    sync::Arc,
+};
 
-use crate::{codec::Context, error::StoreError, small_file, store::Paths, table::VALUE_BYTES_MAX};
+use crate::{
+    codec::Context, disk::RealDisk, error::StoreError, small_file, store::Paths,
+    table::VALUE_BYTES_MAX,
+};
 
 static CONTEXT: Context = Context::new("ganglion storage local file");
 const MAGIC: &[u8; 8] = b"GNGLLOCL";
@@ -53,10 +60,29 @@ pub(crate) fn read(paths: &Paths, name: &str) -> Result<Option<Vec<u8>>, StoreEr
     }
 }
 
+/// Reads a node-local value without opening the store in `dir`.
+///
+/// # Errors
+/// Returns any I/O error.
+pub fn read_local(dir: &Path, subnet: [u8; 32], name: &str) -> Result<Option<Vec<u8>>, StoreError> {
+    read(&Paths::new(Arc::new(RealDisk), dir, subnet), name)
+}
+
+/// Writes a node-local value without opening the store in `dir`, which no node may be using.
+///
+/// # Errors
+/// Returns any I/O error.
+pub fn write_local(
+    dir: &Path,
+    subnet: [u8; 32],
+    name: &str,
+    value: &[u8],
+) -> Result<(), StoreError> {
+    write(&Paths::new(Arc::new(RealDisk), dir, subnet), name, value)
+}
+
 #[cfg(test)]
 mod tests {
-    use std::{path::Path, sync::Arc};
-
     use super::*;
     use crate::faulty::{Crash, FaultyDisk};
 

@@ -6,7 +6,7 @@ use crate::{
     agreement_log::{self, AgreementLog, Opened},
     certificate_log::{CertificateLog, OpenOptions, SEGMENT_EPOCHS},
     database::{Database, Engine, STATE_DIR, STATE_JOURNAL},
-    disk::{Disk, EIO, RealDisk},
+    disk::{Disk, RealDisk},
     error::{Damage, OpenError, Part, StoreError},
     lock::DirectoryLock,
     migrate,
@@ -15,7 +15,7 @@ use crate::{
     results::{ResultFiles, ResultWriter},
     schema::{META, MetaKey, SCHEMA},
     signer,
-    sled_backend::mentions_device_error,
+    sled_backend::system_error,
     snapshots::SnapshotFiles,
     store::{Paths, Recovered, SigningStatus, Store, aged_tables, agreement_epochs},
     table::{Step, Tables},
@@ -431,10 +431,9 @@ pub(crate) fn from_store(dir: &Path, error: StoreError) -> OpenError {
             path: dir.join(STATE_DIR),
             source: io::Error::new(io::ErrorKind::StorageFull, reason),
         },
-        // A device error does not imply corrupt data, so it must not lead to a quarantine.
-        StoreError::Database { reason, .. } if mentions_device_error(&reason) => {
-            OpenError::Io { path: dir.join(STATE_DIR), source: io::Error::from_raw_os_error(EIO) }
-        }
-        other => OpenError::damaged(dir, Part::State, Damage::Database(other.to_string())),
+        other => match system_error(&other.to_string()) {
+            Some(source) => OpenError::Io { path: dir.join(STATE_DIR), source },
+            None => OpenError::damaged(dir, Part::State, Damage::Database(other.to_string())),
+        },
     }
 }

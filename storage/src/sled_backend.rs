@@ -50,6 +50,7 @@ impl SledBackend {
     /// for an operating system error.
     pub fn open(dir: &Path) -> Result<Self, OpenError> {
         remove_stray_snapshots(dir).map_err(OpenError::io(dir))?;
+        probe_threads(3).map_err(OpenError::io(dir))?;
         let config = sled::Config::new()
             .path(dir)
             .cache_capacity(CACHE_BYTES)
@@ -67,13 +68,12 @@ impl SledBackend {
             Ok(Err(Failure::Sled(sled::Error::Io(source)))) if is_os_fault(&source) => {
                 return Err(OpenError::Io { path: dir.to_owned(), source });
             }
-            Ok(Err(failure)) if mentions_device_error(failure.text()) => {
-                return Err(OpenError::Io {
-                    path: dir.to_owned(),
-                    source: io::Error::from_raw_os_error(EIO),
+            Ok(Err(failure)) => {
+                return Err(match system_error(&failure.text()) {
+                    Some(source) => OpenError::Io { path: dir.to_owned(), source },
+                    None => damaged(Damage::Database(failure.text())),
                 });
             }
-            Ok(Err(failure)) => return Err(damaged(Damage::Database(failure.text()))),
             Err(_) => return Err(damaged(Damage::Stuck { seconds: OPEN_LIMIT.as_secs() })),
         };
         let path = dir.join("db");
@@ -227,10 +227,28 @@ fn mentions_disk_full(text: impl AsRef<str>) -> bool {
     numbers.iter().any(|number| text.as_ref().contains(number))
 }
 
-/// Whether an error message contains EIO. The data on a failing device may be intact, so this is no
-/// reason to quarantine the tables.
-pub(crate) fn mentions_device_error(text: impl AsRef<str>) -> bool {
-    ["(os error 5)", "code: 5,"].iter().any(|number| text.as_ref().contains(number))
+/// The failing device or exhausted resource that a message of sled names. The data may then be
+/// intact, so this is no reason to quarantine the tables.
+#[must_use]
+pub fn system_error(text: &str) -> Option<io::Error> {
+    const EAGAIN: i32 = 11;
+    const ENOMEM: i32 = 12;
+    const ENFILE: i32 = 23;
+    const EMFILE: i32 = 24;
+    const EFBIG: i32 = 27;
+    const ENOSPC: i32 = 28;
+    let is_named = |number: &i32| {
+        text.contains(&format!("(os error {number})")) || text.contains(&format!("code: {number},"))
+    };
+    let numbers = [EIO, EAGAIN, ENOMEM, ENFILE, EMFILE, EFBIG, ENOSPC];
+    numbers.into_iter().find(is_named).map(io::Error::from_raw_os_error)
+}
+
+/// Fails unless `count` more threads can run at once. sled waits forever for a thread that it could
+/// not start, which would look like damage.
+fn probe_threads(count: usize) -> io::Result<()> {
+    let Some(rest) = count.checked_sub(1) else { return Ok(()) };
+    thread::Builder::new().spawn(move || probe_threads(rest))?.join().unwrap_or(Ok(()))
 }
 
 /// Whether an error comes from the operating system or its configuration, rather than corrupt data.
@@ -341,10 +359,10 @@ mod tests {
             Failure::Sled(sled::Error::Io(io::Error::from_raw_os_error(EIO))),
             Failure::Panic(format!("called `Result::unwrap()` on an `Err` value: {error:?}")),
         ] {
-            assert!(mentions_device_error(failure.text()), "{}", failure.text());
+            assert_eq!(system_error(&failure.text()).unwrap().raw_os_error(), Some(EIO));
             assert!(!BackendError::from(failure).full);
         }
-        assert!(!mentions_device_error(io::Error::from_raw_os_error(28).to_string()));
+        assert!(system_error(&io::Error::from_raw_os_error(22).to_string()).is_none());
     }
 
     #[test]

@@ -18,6 +18,7 @@ use std::process::{ExitCode, Termination};
 use serde_json::json;
 
 use crate::diagnostics::{Code, Diagnostic, Fault};
+use crate::exhaustion::hint_for_exhaustion;
 use crate::text;
 
 /// Errors whose message ends with the last lines of a local process's log, each indented.
@@ -125,12 +126,12 @@ impl Failure {
     pub fn render(&self) -> String {
         let shown = |part: &str| text::line(&text::redact_urls(part)).into_owned();
         let mut lines = String::new();
-        for Diagnostic { code, sentence, cure: hint } in &self.problems {
+        for problem @ Diagnostic { code, sentence, .. } in &self.problems {
             let sentence = match QUOTE_A_LOG.contains(code) {
                 true => sentence.split('\n').map(shown).collect::<Vec<_>>().join("\n"),
                 false => shown(sentence),
             };
-            let hint = shown(hint);
+            let hint = shown(&hint_of(problem));
             lines.push_str(&format!("error[{}]: {sentence}\n  help: {hint}\n", code.name()));
         }
         lines
@@ -140,12 +141,23 @@ impl Failure {
     #[must_use]
     pub fn json(&self) -> String {
         let error = |one: &Diagnostic| {
-            let (message, hint) = (text::redact_urls(&one.sentence), text::redact_urls(&one.cure));
+            let hint = hint_of(one);
+            let (message, hint) = (text::redact_urls(&one.sentence), text::redact_urls(&hint));
             json!({"code": one.code.name(), "message": message, "cure": hint})
         };
         let errors: Vec<_> = self.problems.iter().map(error).collect();
         let line = json!({"errors": errors, "exit": self.exit.number()}).to_string();
         format!("{}\n", text::json(&line))
+    }
+}
+
+/// An exhausted resource's remedy replaces the code's general hint. A hint for this very case stays,
+/// since it may say how to repeat an operation safely.
+fn hint_of(problem: &Diagnostic) -> String {
+    match hint_for_exhaustion(&problem.sentence) {
+        None => problem.cure.clone(),
+        Some(remedy) if problem.cure == problem.code.hint() => remedy.into(),
+        Some(remedy) => format!("{} {remedy}", problem.cure),
     }
 }
 

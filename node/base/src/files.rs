@@ -1,6 +1,7 @@
 //! File helpers: permission checks for secrets, size-limited reads and atomic writes.
 
 use std::fs;
+use std::hash::{BuildHasher as _, RandomState};
 use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 
@@ -251,7 +252,8 @@ pub fn write_atomic(
     let name = path.file_name().ok_or_else(|| io(io::ErrorKind::InvalidInput.into()))?;
     let mut temporary_name = std::ffi::OsString::from(".");
     temporary_name.push(name);
-    temporary_name.push(format!(".{}.tmp", std::process::id()));
+    // Threads share a process id, and so do processes in different containers.
+    temporary_name.push(format!(".{:016x}.tmp", RandomState::new().hash_one(())));
     let temporary = parent.join(temporary_name);
 
     let written = write_temporary(&temporary, bytes, access)
@@ -280,8 +282,6 @@ pub fn write_whole(
 }
 
 fn write_temporary(path: &Path, bytes: &[u8], access: Access) -> io::Result<()> {
-    // A leftover of a crashed process with our id.
-    let _ = fs::remove_file(path);
     let mut options = fs::OpenOptions::new();
     options.write(true).create_new(true);
     #[cfg(unix)]
@@ -325,6 +325,21 @@ pub fn shell_word(word: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn writers_with_one_process_id_do_not_disturb_each_other() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = &dir.path().join("file");
+        std::thread::scope(|scope| {
+            for byte in 0..8 {
+                scope.spawn(move || {
+                    write_atomic(path, &[byte; 4096], Access::Shared, true).unwrap()
+                });
+            }
+        });
+        let bytes = fs::read(path).unwrap();
+        assert_eq!(bytes, [bytes[0]; 4096]);
+    }
 
     #[test]
     fn a_taken_name_is_kept_unless_told_otherwise() {

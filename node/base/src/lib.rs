@@ -4,8 +4,12 @@
 pub mod bucket;
 pub mod diagnostics;
 pub mod document;
+mod exhaustion;
 pub mod exit;
 pub mod files;
 pub mod footprint;
+#[doc(hidden)]
+pub mod internal;
+mod settings_lock;
 pub mod text;
 pub mod units;

@@ -59,7 +59,7 @@ pub fn search<R>(
         let (found_in, found) = sync_channel(threads.max(1));
         for lane in 0..lanes {
             let (found_in, stop, tries) = (found_in.clone(), &stop, &tries);
-            scope.spawn(move || {
+            let work = move || {
                 let mut nonce = start.wrapping_add(lane);
                 while !stop.load(Ordering::Relaxed) {
                     for _ in 0..BATCH {
@@ -72,7 +72,13 @@ pub fn search<R>(
                     }
                     tries.fetch_add(BATCH, Ordering::Relaxed);
                 }
-            });
+            };
+            if lane == 0 {
+                scope.spawn(work);
+            } else if std::thread::Builder::new().spawn_scoped(scope, work).is_err() {
+                // A container may allow fewer threads than it shows cores.
+                break;
+            }
         }
         let ended = loop {
             match found.recv_timeout(REPORT) {

@@ -24,6 +24,7 @@ use std::path::PathBuf;
 
 use clap::{ArgAction, Args, CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use exit::{Exit, Failure};
+use ganglion_base::internal::hint_for_exhaustion;
 
 use crate::diagnostics::Code;
 use crate::home::Home;
@@ -206,6 +207,7 @@ pub fn main() -> Exit {
         Err(usage) => return misused(&usage),
     };
     let json = cli.global.json;
+    explain_exhaustion(json);
     // Without the handlers, signals still end the process.
     let _ = signals::install();
     let outcome = run(cli);
@@ -223,6 +225,23 @@ fn parse() -> Result<Cli, clap::Error> {
     let mut program = program();
     let mut matches = program.try_get_matches_from_mut(std::env::args_os())?;
     Cli::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut program))
+}
+
+/// Libraries panic when they cannot get a thread or a file descriptor. That is reported as an error
+/// of the environment, since it is no bug.
+fn explain_exhaustion(json: bool) {
+    let (others, main) = (std::panic::take_hook(), std::thread::current().id());
+    std::panic::set_hook(Box::new(move |panic| {
+        let message = panic.payload().downcast_ref::<String>();
+        let Some(message) = message.filter(|text| hint_for_exhaustion(text).is_some()) else {
+            return others(panic);
+        };
+        let exit = ended(&Failure::environment(Code::SYSTEM_REFUSED, message), json);
+        // Unwinding would wait for threads that never started.
+        if std::thread::current().id() == main {
+            std::process::exit(exit as i32);
+        }
+    }));
 }
 
 fn ended(failure: &Failure, json: bool) -> Exit {

@@ -19,7 +19,7 @@ use std::sync::{Arc, LazyLock, OnceLock};
 use std::time::{Duration, Instant};
 
 use rustix::termios::{self, LocalModes, OptionalActions, Termios};
-use signal_hook::consts::{SIGHUP, SIGINT, SIGQUIT, SIGTERM};
+use signal_hook::consts::{SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGXFSZ};
 use signal_hook::iterator::SignalsInfo;
 use signal_hook::iterator::exfiltrator::WithRawSiginfo;
 use tokio::sync::watch;
@@ -98,6 +98,8 @@ pub(crate) fn intercept(grace: Duration) -> &'static Stop {
 
 /// Installs the handlers. After an error, signals keep their default actions.
 pub(super) fn install() -> io::Result<()> {
+    // With a handler, a write beyond the limit on file sizes fails with an error that names it.
+    signal_hook::flag::register(SIGXFSZ, Arc::default())?;
     let mut signals = SignalsInfo::<WithRawSiginfo>::new([0; 0])?;
     let handle = signals.handle();
     let is_background_job = is_ignored(SIGINT) && is_ignored(SIGQUIT);

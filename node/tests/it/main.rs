@@ -15,6 +15,7 @@ mod doctor;
 mod driver;
 mod emission;
 mod errors;
+mod exhaustion;
 mod explained;
 mod explorer;
 mod external_weights;

@@ -141,6 +141,9 @@ impl Child {
 fn ended(status: ExitStatus) -> String {
     match status.code() {
         Some(code) => format!("it exited with code {code}"),
+        None if std::os::unix::process::ExitStatusExt::signal(&status) == Some(9) => {
+            format!("it was killed ({status}), as the system does when memory runs out")
+        }
         None => format!("it was killed ({status})"),
     }
 }

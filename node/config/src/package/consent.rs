@@ -1,9 +1,9 @@
 //! The packages that an operator lets a node run. A running node reads the file again every second.
 
-use std::fs::File;
 use std::path::Path;
 
 use ganglion_base::files::{self, Access, FileError};
+use ganglion_base::internal::lock_settings;
 use ganglion_base::units::now_ms;
 use ganglion_types::Digest;
 use serde::{Deserialize, Serialize};
@@ -11,7 +11,6 @@ use serde::{Deserialize, Serialize};
 use super::PackageError;
 
 const FILE_NAME: &str = "package-consent.json";
-const LOCK_NAME: &str = "package-consent.lock";
 const FILE_BYTES_MAX: u64 = 64 * 1024;
 /// Digests in each list; the oldest is forgotten.
 const DIGESTS_MAX: usize = 256;
@@ -77,15 +76,6 @@ impl Consents {
     }
 }
 
-/// Waits until no other command is changing the record. An existing lock file is opened only for
-/// reading, because root may have created it.
-fn lock(data_dir: &Path) -> Result<File, FileError> {
-    let path = data_dir.join(LOCK_NAME);
-    let file = File::open(&path).or_else(|_| File::create(&path));
-    let locked = file.and_then(|file| file.lock().map(|()| file));
-    locked.map_err(|source| FileError::Io { verb: "lock", path, source })
-}
-
 fn move_digest(digest: &Digest, from: &mut Vec<String>, to: &mut Vec<String>) {
     let hex = digest.to_hex();
     from.retain(|one| *one != hex);
@@ -99,7 +89,7 @@ fn move_digest(digest: &Digest, from: &mut Vec<String>, to: &mut Vec<String>) {
 /// # Errors
 /// If the record cannot be read or written.
 pub fn allow(data_dir: &Path, consent: Consent) -> Result<(), PackageError> {
-    let _lock = lock(data_dir)?;
+    let _lock = lock_settings(data_dir)?;
     let mut record = Consents::read(data_dir)?;
     match consent {
         Consent::Package(digest) => {
@@ -115,7 +105,7 @@ pub fn allow(data_dir: &Path, consent: Consent) -> Result<(), PackageError> {
 /// # Errors
 /// If the record cannot be read or written.
 pub fn withdraw(data_dir: &Path, consent: Consent) -> Result<(), PackageError> {
-    let _lock = lock(data_dir)?;
+    let _lock = lock_settings(data_dir)?;
     let mut record = Consents::read(data_dir)?;
     match consent {
         Consent::Package(digest) => {

@@ -3,6 +3,7 @@
 use std::io;
 
 use ganglion_storage::disk::takes_no_writes;
+use ganglion_storage::internal::system_error;
 use ganglion_storage::{OpenError, StoreError};
 
 use ganglion_base::diagnostics::Code;
@@ -31,8 +32,10 @@ pub fn of_the_store(error: &StoreError) -> Code {
         StoreError::Damaged { .. } => Code::DAMAGED,
         _ if error.is_full() => Code::NO_ROOM,
         StoreError::Io { source, .. } => of_the_system(source),
-        // Writing has failed, and it was not for want of room.
-        StoreError::Database { .. } | StoreError::Poisoned { .. } => Code::DISK_FAILING,
+        StoreError::Database { .. } | StoreError::Poisoned { .. } => {
+            system_error(&error.to_string())
+                .map_or(Code::DISK_FAILING, |source| of_the_system(&source))
+        }
         _ => Code::STORE_FAILED,
     }
 }

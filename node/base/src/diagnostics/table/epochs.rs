@@ -29,8 +29,8 @@ area! { EPOCHS "Epochs, proofs and snapshots"
     DUMP_EPOCH "dump-epoch" "The file contains a different epoch than the one requested."
         "Give the epoch that the file contains.";
     WEIGHTS_INVALID "weights-invalid" "The weight vector is invalid, so the node keeps its last one."
-        "Give registered hotkeys, or uids with their metagraph's epoch, each with a finite number of at least 0. \
-         JSON has no NaN.";
+        "Give `weights` by registered hotkey, or the lists `uids` and `values` with their metagraph's `epoch`. \
+         Values are finite and at least 0; JSON has no NaN.";
     WEIGHTS_NOT_EXTERNAL "weights-not-external" "The subnet has rounds, so it takes no weight vector."
         "Use the worker method `weigh`, or create a subnet with `subnet new --external-weights`.";
     WEIGHTS_NO_PERMIT "weights-no-permit" "The node is not a validator with a permit, so it cannot publish weights."
