@@ -14,7 +14,10 @@ use ganglion_storage::{
 };
 use ganglion_subnet::Commit;
 use ganglion_types::injected::{self, RuleBug};
-use ganglion_types::{Body, Canonical as _, CutId, Epoch, Fork, Item, Round, limits};
+use ganglion_types::internal::Rules;
+use ganglion_types::{
+    Body, Canonical as _, CutId, Epoch, Fork, Hyperparameters, Item, Round, limits,
+};
 
 use crate::retention::{self, Compaction};
 use crate::{history, snapshots, stored};
@@ -29,6 +32,10 @@ const _: () = assert!(BUNDLE_BYTES_MAX >= limits::RPC_BYTES);
 const RECORD: u8 = 0;
 /// Minimum number of epochs whose items are kept, even if the unbonding period is shorter.
 const RETAINED_EPOCHS: u64 = 16;
+/// Under `rules = 2`, the bytes of items that are kept if the unbonding period has more ...
+const RETAINED_BYTES: u64 = 512 << 20;
+/// ... though never fewer epochs than this. It is also the span of the average size.
+const BUDGET_EPOCHS: u64 = 256;
 /// Maximum calls to `Store::prune` per epoch. At 128 rows per table each, they remove more items
 /// than one cut has.
 const PRUNE_CALLS: usize = 20;
@@ -40,6 +47,8 @@ pub struct StoreWriter {
     archive: bool,
     /// Minimum number of epochs whose items are kept.
     retained: u64,
+    /// Moving average of the bytes of items per epoch. It starts at 0, which keeps more.
+    epoch_bytes: u64,
     /// Root of the committee that `keep_committee` stored last.
     last_committee_root: Option<[u8; 32]>,
     /// The epochs of the last group commit.
@@ -54,7 +63,14 @@ impl StoreWriter {
     /// Wraps a store. With `archive`, the items of every epoch are kept.
     #[must_use]
     pub const fn new(store: Store, archive: bool) -> Self {
-        Self { store, archive, retained: RETAINED_EPOCHS, last_committee_root: None, group: 0..0 }
+        Self {
+            store,
+            archive,
+            retained: RETAINED_EPOCHS,
+            epoch_bytes: 0,
+            last_committee_root: None,
+            group: 0..0,
+        }
     }
 
     /// Overrides the minimum number of epochs whose items are kept, for short-lived subnets.
@@ -122,10 +138,15 @@ impl StoreWriter {
     /// # Errors
     /// Returns any error from the store.
     pub fn commit(&mut self, commit: &Commit) -> Result<(), StoreError> {
+        self.measure(commit.bundle.items.iter().map(|item| item.encoded_len() as u64).sum());
         if self.group.contains(&commit.bundle.cut.epoch.get()) {
             return Ok(());
         }
         self.store.commit_epoch(EpochCommit { state: changes(&[commit]), ..logged_parts(commit) })
+    }
+
+    const fn measure(&mut self, bytes: u64) {
+        self.epoch_bytes = (self.epoch_bytes * (BUDGET_EPOCHS - 1) + bytes) / BUDGET_EPOCHS;
     }
 
     /// Stores consecutive epochs in groups. See [`ganglion_subnet::runner::Host::commit_group`].
@@ -155,7 +176,7 @@ impl StoreWriter {
         self.group.contains(&state.next_epoch().get())
     }
 
-    /// Removes items older than the slashing period, and any history beyond the store's [history
+    /// Removes the items that are no longer retained, and any history beyond the store's [history
     /// setting](Store::keep_history).
     ///
     /// # Errors
@@ -177,8 +198,15 @@ impl StoreWriter {
 
     /// The first epoch whose items must be kept; `None` if all must be kept.
     fn retained_from(&self, state: &State) -> Option<u64> {
-        let retained = state.hyperparameters().unbonding_epochs.max(self.retained);
+        let retained = self.retained_epochs(state.hyperparameters());
         state.epoch().get().checked_sub(retained).filter(|_| !self.archive)
+    }
+
+    fn retained_epochs(&self, parameters: &Hyperparameters) -> u64 {
+        let is_limited = parameters.extensions.rules >= Rules::V2;
+        let affordable = RETAINED_BYTES.checked_div(self.epoch_bytes).filter(|_| is_limited);
+        let most = affordable.unwrap_or(u64::MAX).max(BUDGET_EPOCHS);
+        parameters.unbonding_epochs.min(most).max(self.retained)
     }
 
     /// Returns a job that compacts the certificate log, if that may be due. It is slow, so run it
@@ -284,5 +312,32 @@ fn logged_parts(commit: &Commit) -> EpochCommit {
         results: stored::result_rows(commit),
         next_committee: snapshots::committee_of(&commit.state),
         ..EpochCommit::default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ganglion_storage::faulty::FaultyDisk;
+
+    use super::*;
+
+    #[test]
+    fn large_epochs_shorten_retention_only_under_the_second_rules() {
+        let (disk, dir) = (Arc::new(FaultyDisk::new()), std::path::Path::new("/node"));
+        Store::init_on(disk.clone(), dir, [1; 32]).unwrap();
+        let mut writer = StoreWriter::new(Store::open_on(disk, dir, [1; 32]).unwrap().0, false);
+        let first = Hyperparameters { unbonding_epochs: 17_280, ..Hyperparameters::default() };
+        let mut second = first;
+        second.extensions.rules = Rules::V2;
+        for (epochs, bytes, retained) in [
+            (5_000, 2 << 10, 17_280),
+            (1, 4 << 20, 17_280),
+            (5_000, 1 << 20, 512),
+            (5_000, 4 << 20, 256),
+        ] {
+            (0..epochs).for_each(|_| writer.measure(bytes));
+            assert_eq!(writer.retained_epochs(&second), retained);
+            assert_eq!(writer.retained_epochs(&first), 17_280);
+        }
     }
 }
