@@ -18,6 +18,8 @@ const PREFIX: &str = "ganglion:";
 pub const ADDRESSES_MAX: usize = 8;
 /// Bytes of a line: above the longest valid one.
 const LINE_BYTES_MAX: usize = 4 * 1024;
+/// Fields that are searched for the checksum: more than a valid line has.
+const FIELDS_MAX: usize = 32;
 const CHECKSUM_BYTES: usize = 4;
 
 /// Why a line is not an invitation.
@@ -104,8 +106,7 @@ impl PeerAddress {
     }
 
     fn checked(text: &str) -> Option<Self> {
-        let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"/.:-_".contains(&byte);
-        if text.len() > limits::ADDRESS_BYTES || !text.bytes().all(is_plain) {
+        if text.len() > limits::ADDRESS_BYTES || !text.chars().all(is_plain) {
             return None;
         }
         let address: Multiaddr = text.parse().ok()?;
@@ -183,6 +184,30 @@ fn checksum(body: &str) -> String {
     hex(&tagged_hash("ganglion/invitation", &[body.as_bytes()]).as_bytes()[..CHECKSUM_BYTES])
 }
 
+/// Whether a field may contain `c`.
+fn is_plain(c: char) -> bool {
+    c.is_ascii_alphanumeric() || "/.:-_".contains(c)
+}
+
+/// The part of `text` between the prefix and a matching checksum.
+fn find_body(text: &str) -> Result<&str, InvitationError> {
+    // Phones capitalise the first word of a message.
+    let lowercase = text.to_ascii_lowercase();
+    let mut starts = lowercase.match_indices(PREFIX).peekable();
+    starts.peek().ok_or(InvitationError::Prefix)?;
+    let mut bodies = starts.filter_map(|(start, _)| {
+        let rest = &text[start + PREFIX.len()..];
+        let mut ends = rest.match_indices(',').take(FIELDS_MAX).map(|(end, _)| end);
+        ends.find(|end| rest[end + 1..].starts_with(&checksum(&rest[..*end])))
+            .map(|end| &rest[..end])
+    });
+    let body = bodies.next().ok_or(InvitationError::Checksum)?;
+    if bodies.any(|other| other != body) {
+        return Err(InvitationError::Form("the text has two different invitations"));
+    }
+    Ok(body)
+}
+
 impl fmt::Display for Invitation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut fields = vec![self.subnet.to_hex()];
@@ -196,15 +221,14 @@ impl fmt::Display for Invitation {
 impl FromStr for Invitation {
     type Err = InvitationError;
 
-    /// Ignores white space, which a mail program adds when it wraps the line.
+    /// Ignores what mail and chat add: text around the line, and characters that no line contains,
+    /// such as white space and quotation marks. The checksum shows that nothing else has changed.
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         if text.len() > LINE_BYTES_MAX {
             return Err(InvitationError::Form("it is longer than 4 KiB"));
         }
-        let line: String = ganglion_base::text::trim(text).split_whitespace().collect();
-        let rest = line.strip_prefix(PREFIX).ok_or(InvitationError::Prefix)?;
-        let split = rest.rsplit_once(',').filter(|(body, sum)| checksum(body) == *sum);
-        let mut fields = split.ok_or(InvitationError::Checksum)?.0.split(',').peekable();
+        let line: String = text.chars().filter(|c| *c == ',' || is_plain(*c)).collect();
+        let mut fields = find_body(&line)?.split(',').peekable();
         let subnet = fields.next().and_then(SubnetId::from_hex);
         let subnet = subnet.ok_or(InvitationError::Form("its subnet id is malformed"))?;
         let mut addresses = Vec::new();
@@ -244,6 +268,24 @@ mod tests {
         assert!(line.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"/.:,".contains(&byte)));
         assert_eq!(line.parse(), Ok(invitation()));
         assert_eq!(format!(" {}\n  {}\r\n", &line[..72], &line[72..]).parse(), Ok(invitation()));
+    }
+
+    #[test]
+    fn a_line_is_found_in_what_mail_and_chat_make_of_it() {
+        let line = invitation().to_string();
+        let (head, tail) = line.split_at(72);
+        for pasted in [
+            format!("> {head}\n>> {tail}"),
+            format!("{head}\u{200b}\u{ad}{tail}."),
+            format!("{head}=\r\n{tail}"),
+            format!("Our Ganglion: run `ganglion join {line}`, and tell me."),
+            format!("“G{}”", &line[1..]),
+            format!("<{line}|{line}>"),
+        ] {
+            assert_eq!(pasted.parse(), Ok(invitation()), "{pasted}");
+        }
+        let two = format!("{line} or {}", Invitation { checkpoint: None, ..invitation() });
+        assert!(two.parse::<Invitation>().unwrap_err().to_string().contains("two different"));
     }
 
     #[test]

@@ -72,7 +72,7 @@ fn a_bad_vector_is_refused_with_its_cause() {
         (by_uid(json!([2, 5]), json!([1, 1])), "unknown uid 5"),
         (by_uid(json!([2, 3]), json!([1])), "2 uids but 1 values"),
         (by_uid(json!([0, 3]), json!([1, 0])), "no other participant"),
-        (json!({"uids": [2, 3], "values": [1, 1]}), "give either"),
+        (json!({"uids": [2, 3], "values": [1, 1]}), "`epoch` is missing"),
         (json!({"uids": [2, 3], "values": [1, 1], "epoch": 9}), "not certified"),
         (json!({"uids": [2, 3], "values": [1, 1], "epoch": 0, "valid_for": 0}), "`valid_for`"),
     ] {

@@ -110,6 +110,12 @@ fn entries(state: &Ledger, request: &SetWeights) -> Result<(Entries, Epoch), Api
             epoch: Some(epoch),
             ..
         } => (uids, values, Epoch::new(*epoch)),
+        SetWeights { weights: None, uids: Some(_), values: Some(_), .. } => {
+            return Err(invalid(format!(
+                "`epoch` is missing: uids change hands, so give the epoch of their metagraph (now {})",
+                state.epoch()
+            )));
+        }
         _ => return Err(invalid("give either `weights`, or `uids`, `values` and `epoch`")),
     };
     if uids.len() != values.len() {
