@@ -1,6 +1,6 @@
 //! The commands that ask a node, through the binary, against a server over a real ledger.
 
-use ganglion_types::Rao;
+use ganglion_types::{Change, Epoch, Operation, Parameter, Rao};
 use serde_json::Value;
 
 use crate::process::free_port;
@@ -73,6 +73,41 @@ fn a_miner_registers_by_its_own_work() {
         again.err.contains("help: Register a different hotkey: each uid needs its own."),
         "{again:?}"
     );
+}
+
+#[test]
+fn work_is_done_again_if_the_difficulty_rises_while_it_is_pending() {
+    const HARDER: u64 = 50_000;
+    let (world, ganglion) = (
+        World::changed(&[50], 1, |manifest| manifest.hyperparameters.min_difficulty = 1),
+        home(&[20]),
+    );
+    let changes = vec![Change {
+        parameter: Parameter::named("min_difficulty").unwrap().number,
+        value: HARDER,
+    }];
+    world.submit(world.operation(0, 0, Operation::Revise { effective: Epoch::new(15), changes }));
+    while world.close().get() < 13 {}
+    let args = ["register", "--hotkey", "h20", "--coldkey", "c20", "--threads", "1"];
+    let api = world.api();
+    std::thread::scope(|scope| {
+        let command = scope.spawn(|| ganglion.run_with(&args, &[("GANGLION_API_URL", &api)], ""));
+        let wait_for_work = || {
+            while world.pooled().is_empty() && !command.is_finished() {
+                std::thread::park_timeout(std::time::Duration::from_millis(20));
+            }
+        };
+        wait_for_work();
+        world.drop_pool();
+        world.close();
+        assert_eq!(world.view.state().chain().difficulty, HARDER);
+        while !command.is_finished() {
+            wait_for_work();
+            world.close();
+        }
+        let ended = command.join().unwrap();
+        assert!(ended.out.contains("holds uid 2"), "{ended:?}");
+    });
 }
 
 #[test]

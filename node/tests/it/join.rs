@@ -90,6 +90,38 @@ fn two_subnets_share_a_home_and_a_coldkey_but_no_hotkey_or_port() {
     );
 }
 
+#[test]
+fn a_node_that_joins_remote_peers_listens_on_every_address_family_of_its_host() {
+    let (founder, home) = (Ganglion::new(), Ganglion::new());
+    let (line, manifest) = offline_subnet(&founder);
+    let mut invitation: Invitation = line.parse().unwrap();
+    invitation.addresses =
+        vec![PeerAddress::at("[2001:db8::1]:1", &peer_of(&founder, "v")).unwrap()];
+    home.ok(&create(&(invitation.to_string(), manifest), &[]));
+    let settings = fs::read_to_string(home.path("home/nodes/default/node.toml")).unwrap();
+    let listens = ["/ip4/0.0.0.0/", "/ip6/::/"].map(|host| settings.contains(host));
+    assert_eq!(listens, [true, std::net::TcpListener::bind("[::1]:0").is_ok()]);
+}
+
+#[test]
+fn commands_that_change_the_settings_at_once_lose_nothing() {
+    let home = &Ganglion::new();
+    let (_, manifest) = offline_subnet(home);
+    let init = ["init", "--manifest", &manifest, "--hotkey", "v", "--force"];
+    let flags = [
+        ["--api", "127.0.0.1:4001"],
+        ["--listen", "/ip4/127.0.0.1/tcp/4002"],
+        ["--history-epochs", "4003"],
+    ];
+    std::thread::scope(|scope| {
+        for flag in flags {
+            scope.spawn(move || home.ok(&[&init[..], &flag].concat()));
+        }
+    });
+    let settings = fs::read_to_string(home.path("home/nodes/default/node.toml")).unwrap();
+    assert!(flags.iter().all(|[_, value]| settings.contains(value)), "{settings}");
+}
+
 struct Joining(Child);
 
 impl Drop for Joining {

@@ -64,7 +64,9 @@ fn addresses(app: &App) -> Vec<PeerAddress> {
 /// Widest scope first.
 fn dialable(places: &[String], hotkey: &Hotkey) -> Vec<PeerAddress> {
     let id = peer_id(hotkey).to_string();
-    let direct = places.iter().filter(|place| !place.contains("/p2p/"));
+    // A link-local address means nothing without its interface.
+    let direct =
+        places.iter().filter(|place| !place.contains("/p2p/") && !place.starts_with("/ip6/fe80:"));
     let mut found: Vec<_> = direct.filter_map(|place| PeerAddress::at(place, &id).ok()).collect();
     found.sort_by_key(|address| Reverse(address.scope()));
     found
@@ -74,7 +76,16 @@ fn dialable(places: &[String], hotkey: &Hotkey) -> Vec<PeerAddress> {
 /// can connect, so other peers are named only if they reach further than this node.
 fn choose(mut own: Vec<PeerAddress>, mut peers: Vec<(PeerAddress, bool)>) -> Vec<PeerAddress> {
     let best = own.first().map(PeerAddress::scope);
+    // A newcomer may have only one of IPv4 and IPv6, so the best address of each is named.
+    let is_ipv6 = |address: &PeerAddress| address.as_str().starts_with("/ip6/");
+    let other = own
+        .iter()
+        .find(|one| is_ipv6(one) != is_ipv6(&own[0]) && one.scope() > Scope::Loopback)
+        .cloned();
     own.retain(|address| Some(address.scope()) == best);
+    if let Some(other) = other {
+        own.insert(1, other);
+    }
     own.truncate(OWN_ADDRESSES);
     peers.retain(|(address, is_member)| {
         Some(address.scope()) > best || (*is_member && Some(address.scope()) == best)

@@ -29,8 +29,18 @@ use crate::units::{now_ms, show_time};
 const PROGRESS_EVERY: Duration = Duration::from_secs(5);
 /// How long a worker may keep failing before the command gives up.
 const WORKER_FAILING_MAX: Duration = Duration::from_secs(20);
-/// How often a registration is tried, an epoch apart, while the node or the epoch's limit refuses it.
-const REGISTRATIONS_MAX: u32 = 10;
+/// How often a registration is tried, an epoch apart, while it fails with one of [`PASSING`].
+const REGISTRATIONS_MAX: u32 = 100;
+/// Failures that the next epoch may not have: others came first, or the registration of an
+/// interrupted run is pending.
+const PASSING: [Code; 6] = [
+    Code::RULE_EPOCH_LIMIT,
+    Code::NOT_DONE,
+    Code::WORK_OVERTAKEN,
+    Code::RULE_STALE_WORK,
+    Code::OPERATION_EXPIRED,
+    Code::REFUSED,
+];
 
 /// A node that is to take part.
 pub(super) struct Enrollment {
@@ -222,10 +232,9 @@ impl Enrollment {
                 return Ok(());
             };
             attempts += 1;
-            // The node refuses a second registration while that of an interrupted run is pending.
-            let may_pass =
-                failure.has_code(Code::RULE_EPOCH_LIMIT) || failure.has_code(Code::REFUSED);
+            let may_pass = PASSING.into_iter().any(|code| failure.has_code(code));
             if may_pass {
+                output::note("The registration did not pass in this epoch; trying again.");
                 let epoch = client.get::<Status>("/v1/status")?.epoch;
                 poll(client, |report| match report.status.epoch > epoch {
                     true => Ok(Step::Done(())),

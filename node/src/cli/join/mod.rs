@@ -20,6 +20,7 @@ mod terminal;
 use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
+use ganglion_base::internal::lock_settings;
 use ganglion_config::intended_role;
 use ganglion_runtime::manifests;
 use ganglion_storage::{OpenError, Store};
@@ -194,6 +195,9 @@ fn prepare(
         keys::coldkey(global, args, &config)?;
     }
     files::create_private_dir(&dir)?;
+    let lock = lock_settings(&dir)?;
+    // Another command may have written the settings while this one waited.
+    let config = resolve(global, args)?;
     // Fails if the node is running.
     match Store::init(&dir, *subnet.as_bytes()) {
         Ok(()) | Err(OpenError::AlreadyInitialised { .. }) => {}
@@ -204,13 +208,14 @@ fn prepare(
         files::write_atomic(&dir.join(MANIFEST_NAME), text.as_bytes(), Access::Shared, true)?;
     }
     role.map(|role| intended_role::write(&dir, role)).transpose()?;
-    args.allow_code.map(|consent| ganglion_config::package::allow(&dir, consent)).transpose()?;
     // After a relaunch, the parent's invitation says nothing about the successor.
     if invitation.subnet == subnet {
         use_invitation(args, &config, invitation);
     }
     nodes::choose_ports(&mut args.config, &config, others, invitation);
     init::store_settings(global, &args.config, &args.competition)?;
+    drop(lock);
+    args.allow_code.map(|consent| ganglion_config::package::allow(&dir, consent)).transpose()?;
     Ok((hotkey, role))
 }
 

@@ -1,8 +1,9 @@
 //! Fits a joining node in among the other nodes of its home: its name, its hotkey and its ports.
 
-use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
 use std::ops::Range;
 
+use ganglion_p2p::internal::has_ipv6;
 use ganglion_types::{Hotkey, Manifest, SubnetId};
 
 use crate::cli::exit::Failure;
@@ -18,6 +19,10 @@ const OWN_PREFIX: &str = "subnet-";
 /// The first of each is the setting's default.
 const LISTEN_PORTS: Range<u16> = 7800..7880;
 const API_PORTS: Range<u16> = 7880..7960;
+/// The hosts that a joining node may choose to listen on.
+const LOOPBACK: &[&str] = &["/ip4/127.0.0.1"];
+const IPV4: &[&str] = &["/ip4/0.0.0.0"];
+const DUAL_STACK: &[&str] = &["/ip4/0.0.0.0", "/ip6/::"];
 
 /// A node of this home.
 pub(super) struct LocalNode {
@@ -125,23 +130,29 @@ pub(super) fn choose_ports(
     let free = |mut ports: Range<u16>| {
         ports.find(|port| !is_reserved(*port) && is_free(*port)).unwrap_or(0)
     };
-    let listen = |ip: Ipv4Addr, port: u16| format!("/ip4/{ip}/tcp/{port}");
-    match (source(config, "listen"), config.listen.as_slice()) {
-        (Source::Default, _) => {
-            let is_local = invitation.scope() == Scope::Loopback;
-            let ip = if is_local { Ipv4Addr::LOCALHOST } else { Ipv4Addr::UNSPECIFIED };
-            args.listen = vec![listen(ip, free(LISTEN_PORTS))];
+    let listen = |hosts: &[&str], port: u16| -> Vec<String> {
+        hosts.iter().map(|host| format!("{host}/tcp/{port}")).collect()
+    };
+    match source(config, "listen") {
+        Source::Default => {
+            let hosts = if invitation.scope() == Scope::Loopback {
+                LOOPBACK
+            } else if has_ipv6() {
+                DUAL_STACK
+            } else {
+                IPV4
+            };
+            args.listen = listen(hosts, free(LISTEN_PORTS));
         }
         // An external address names a port that must not move.
-        (Source::File { .. }, [stored]) if config.external.is_empty() => {
-            for ip in [Ipv4Addr::LOCALHOST, Ipv4Addr::UNSPECIFIED] {
-                let taken = |port: &u16| stored.as_str() == listen(ip, *port) && !is_free(*port);
+        Source::File { .. } if config.external.is_empty() => {
+            let stored: Vec<&str> = config.listen.iter().map(|at| at.as_str()).collect();
+            for hosts in [LOOPBACK, IPV4, DUAL_STACK] {
+                let taken = |port: &u16| stored == listen(hosts, *port) && !is_free(*port);
                 if let Some(port) = LISTEN_PORTS.into_iter().find(taken) {
-                    args.listen = vec![listen(ip, free(LISTEN_PORTS))];
-                    output::note(&format!(
-                        "Port {port} is taken; listening at {}.",
-                        args.listen[0]
-                    ));
+                    args.listen = listen(hosts, free(LISTEN_PORTS));
+                    let addresses = args.listen.join(" and ");
+                    output::note(&format!("Port {port} is taken; listening at {addresses}."));
                 }
             }
         }
@@ -170,4 +181,5 @@ fn is_free(port: u16) -> bool {
     [Ipv4Addr::UNSPECIFIED, Ipv4Addr::LOCALHOST]
         .iter()
         .all(|ip| TcpListener::bind((*ip, port)).is_ok())
+        && (!has_ipv6() || TcpListener::bind((Ipv6Addr::UNSPECIFIED, port)).is_ok())
 }

@@ -124,5 +124,5 @@ pub(super) fn print_node(
 /// The command with which somebody funds a coldkey.
 pub(super) fn funding(amount: Option<Rao>, coldkey: &str) -> String {
     let amount = amount.map_or_else(|| "AMOUNT".into(), |amount| amount.to_string());
-    format!("ganglion transfer {amount} --to {coldkey}")
+    format!("ganglion transfer {amount} --to {coldkey} --coldkey SENDER")
 }

@@ -1,8 +1,10 @@
 //! `ganglion init`: creates a node's data directory from a manifest and a hotkey.
 
+use std::fs::File;
 use std::path::Path;
 
 use clap::Args;
+use ganglion_base::internal::lock_settings;
 use ganglion_config::{intended_role, paths};
 use ganglion_storage::{OpenError, Store};
 use ganglion_types::{Hotkey, Manifest};
@@ -65,7 +67,7 @@ pub(crate) fn run(global: &Global, mut args: InitArgs) -> Result<(), Failure> {
     if let Some(hotkey) = &mut args.config.hotkey {
         *hotkey = address::as_name(global, KeyKind::Hotkey, hotkey)?;
     }
-    let prepared = prepare(global, &args)?;
+    let (prepared, _lock) = prepare(global, &args)?;
     let subnet = prepared.manifest.subnet_id();
     match Store::init(&prepared.config.data_dir, *subnet.as_bytes()) {
         // Replacing the settings leaves the store as it is.
@@ -76,23 +78,28 @@ pub(crate) fn run(global: &Global, mut args: InitArgs) -> Result<(), Failure> {
 }
 
 /// Checks everything first and writes afterwards, so that a failure leaves nothing half made.
-fn prepare(global: &Global, args: &InitArgs) -> Result<Prepared, Failure> {
+/// Also returns the lock on the settings.
+fn prepare(global: &Global, args: &InitArgs) -> Result<(Prepared, File), Failure> {
     if args.config.manifest.is_none() {
         return Err(Failure::input(Code::INIT_NO_MANIFEST, "init needs the subnet's manifest"));
     }
     let home = global.home();
     let env = |name: &str| std::env::var(name).ok();
-    let config = config::resolve_with(&args.config, &args.competition, &home, &env)?;
-    let manifest = manifest::load(&config.manifest)?;
-    let hotkey = read_hotkey(&config, global)?;
-    let data_dir = config.data_dir.clone();
+    let data_dir = args.config.data_dir(&home)?;
     let file = data_dir.join(FILE_NAME);
-    if file.exists() && !args.force {
-        return Err(files::FileError::Exists { path: file }.into());
-    }
-
-    let given = stored_settings(&config, args.force)?;
+    let check = || -> Result<_, Failure> {
+        let config = config::resolve_with(&args.config, &args.competition, &home, &env)?;
+        let (manifest, hotkey) = (manifest::load(&config.manifest)?, read_hotkey(&config, global)?);
+        if file.exists() && !args.force {
+            return Err(files::FileError::Exists { path: file.clone() }.into());
+        }
+        Ok((stored_settings(&config, args.force)?, config, manifest, hotkey))
+    };
+    check()?;
     files::create_private_dir(&data_dir)?;
+    // Another command may have written the settings while this one waited.
+    let lock = lock_settings(&data_dir)?;
+    let (given, config, manifest, hotkey) = check()?;
     // Byte for byte as the user wrote it, comments included.
     let text = files::read_text(&config.manifest, manifest::BYTES_MAX)?;
     files::write_atomic(&data_dir.join(MANIFEST_NAME), text.as_bytes(), Access::Shared, true)?;
@@ -106,24 +113,24 @@ fn prepare(global: &Global, args: &InitArgs) -> Result<Prepared, Failure> {
         ..ConfigArgs::default()
     };
     let config = config::resolve(&again, &home, &env)?;
-    Ok(Prepared { config, manifest, hotkey })
+    Ok((Prepared { config, manifest, hotkey }, lock))
 }
 
 /// Writes these flags into `node.toml`, beside what it has. A file that already has them is left as
-/// it is, with its comments.
+/// it is, with its comments. The caller must hold [`lock_settings`].
 pub(crate) fn store_settings(
     global: &Global,
     args: &ConfigArgs,
     competition: &CompetitionArgs,
 ) -> Result<(), Failure> {
+    let dir = args.data_dir(&global.home())?;
     // The environment would hide values of the file.
     let settings = |args: &ConfigArgs, competition: &CompetitionArgs| {
         stored_settings(&config::resolve_with(args, competition, &global.home(), &|_| None)?, true)
     };
     let (node, data_dir) = (args.node.clone(), args.data_dir.clone());
     let no_flags = ConfigArgs { node, data_dir, ..ConfigArgs::default() };
-    let (file, given) =
-        (args.data_dir(&global.home())?.join(FILE_NAME), settings(args, competition)?);
+    let (file, given) = (dir.join(FILE_NAME), settings(args, competition)?);
     if file.exists()
         && settings(&no_flags, &CompetitionArgs::default()).is_ok_and(|had| had == given)
     {

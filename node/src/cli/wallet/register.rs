@@ -308,16 +308,19 @@ impl<'a> Applicant<'a> {
             let mut tracker = self.sender.tracker(self.journal, signed, entry);
             let refused = tracker.offer(true);
             drop(lock);
-            let Some(error) = refused else {
-                let fate = self.sender.follow(&mut tracker)?;
-                return Ok((tracker, fate));
+            let fate = refused
+                .map_or_else(|| self.sender.follow(&mut tracker), |error| Ok(Fate::Refused(error)));
+            // A node that was behind accepts work that the next cut makes too little. A hotkey
+            // registers only once, so a second operation is safe even if the first is pending.
+            let is_refused = match &fate {
+                Ok(fate) => matches!(fate, Fate::Refused(error) if error.status() == Some(422)),
+                Err(failure) => failure.has_code(Code::RULE_LITTLE_WORK),
             };
-            // Only the subnet's state can have changed between finding and sending.
             let changed =
                 |now: &Registration| now.prev != found.prev || now.difficulty != found.difficulty;
-            match client.get("/v1/registration") {
-                Ok(now) if error.status() == Some(422) && changed(&now) => registration = now,
-                _ => return Ok((tracker, Fate::Refused(error))),
+            match is_refused.then(|| client.get("/v1/registration")) {
+                Some(Ok(now)) if changed(&now) => registration = now,
+                _ => return Ok((tracker, fate?)),
             }
             tracker.discard();
             require_capacity(&registration)?;
