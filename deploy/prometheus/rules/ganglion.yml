@@ -519,6 +519,18 @@ groups:
             `ganglion status` gives the cause. Stop the node and run `ganglion join` with a fresh
             invitation from an operator whom you trust.
           runbook_url: docs/ALERTS.md#ganglionneedscheckpoint
+      - alert: GanglionSuccessor
+        expr: ganglion_notice{job="ganglion",code="successor"} == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: >-
+            The subnet of {{ $labels.instance }} has a successor
+          runbook: >-
+            A bootnode or validator has moved to a relaunched subnet, and this node earns nothing
+            until it follows. Confirm the id in `ganglion status` with operators whom you trust,
+            then run the command that it shows.
+          runbook_url: docs/ALERTS.md#ganglionsuccessor
       - alert: GanglionPackageFailed
         expr: ganglion_notice{job="ganglion",code="package_failed"} == 1
         for: 2m
@@ -556,6 +568,41 @@ groups:
             Validators score a miner 0. `ganglion rounds` shows their reasons. After an upgrade,
             check that the miner uses the current answer format; `ganglion worker check` tests it.
           runbook_url: docs/ALERTS.md#ganglionscoredzero
+      - alert: GanglionVoteWanted
+        expr: ganglion_notice{job="ganglion",code="vote_wanted"} == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            A proposal awaits the vote of {{ $labels.instance }}
+          runbook: >-
+            Read the proposal with `ganglion subnet revisions`, and run `ganglion subnet approve` if
+            you agree. There is no vote against: silence the alert until the proposal lapses, at the
+            time in `ganglion status`.
+          runbook_url: docs/ALERTS.md#ganglionvotewanted
+      - alert: GanglionAdmissionWanted
+        expr: ganglion_notice{job="ganglion",code="admission_wanted"} == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            A new validator awaits admission by {{ $labels.instance }}
+          runbook: >-
+            `ganglion seats` lists the candidates. Run `ganglion admit` for one whose operator you
+            know. Anybody can apply, so otherwise silence the alert.
+          runbook_url: docs/ALERTS.md#ganglionadmissionwanted
+      - alert: GanglionBootnodeUnreachable
+        expr: ganglion_notice{job="ganglion",code="bootnode_unreachable"} == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            {{ $labels.instance }} cannot reach a bootnode
+          runbook: >-
+            `ganglion status` names the address and the cause. Check the network and the name
+            servers. If the bootnode is gone for good, replace it in `bootnodes`.
+          runbook_url: docs/ALERTS.md#ganglionbootnodeunreachable
       - alert: GanglionRevisionPending
         expr: ganglion_notice{job="ganglion",code="revision_pending"} == 1
         labels:

@@ -206,3 +206,99 @@ tests:
       - expr: ALERTS{alertname="GanglionPeersNone", alertstate="firing"}
         eval_time: 30m
         exp_samples: []
+  - name: GanglionSuccessor fires
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="successor"}'
+        values: '0x20 1x40'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionSuccessor", alertstate="firing"}
+        eval_time: 40m
+        exp_samples:
+          - labels: >-
+              ALERTS{alertname="GanglionSuccessor", alertstate="firing", job="ganglion",
+              instance="v1", code="successor", severity="critical"}
+            value: 1
+  - name: GanglionSuccessor does not fire
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="successor"}'
+        values: '1x20 0x40'
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="halted"}'
+        values: '1x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionSuccessor", alertstate="firing"}
+        eval_time: 40m
+        exp_samples: []
+  - name: GanglionVoteWanted fires
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="vote_wanted"}'
+        values: '0x20 1x40'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionVoteWanted", alertstate="firing"}
+        eval_time: 40m
+        exp_samples:
+          - labels: >-
+              ALERTS{alertname="GanglionVoteWanted", alertstate="firing", job="ganglion",
+              instance="v1", code="vote_wanted", severity="warning"}
+            value: 1
+  - name: GanglionVoteWanted does not fire
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="vote_wanted"}'
+        values: '1x20 0x40'
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="halted"}'
+        values: '1x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionVoteWanted", alertstate="firing"}
+        eval_time: 40m
+        exp_samples: []
+  - name: GanglionAdmissionWanted fires
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="admission_wanted"}'
+        values: '0x20 1x40'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionAdmissionWanted", alertstate="firing"}
+        eval_time: 40m
+        exp_samples:
+          - labels: >-
+              ALERTS{alertname="GanglionAdmissionWanted", alertstate="firing", job="ganglion",
+              instance="v1", code="admission_wanted", severity="warning"}
+            value: 1
+  - name: GanglionAdmissionWanted does not fire
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="admission_wanted"}'
+        values: '1x20 0x40'
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="halted"}'
+        values: '1x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionAdmissionWanted", alertstate="firing"}
+        eval_time: 40m
+        exp_samples: []
+  - name: GanglionBootnodeUnreachable fires
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="bootnode_unreachable"}'
+        values: '0x20 1x40'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionBootnodeUnreachable", alertstate="firing"}
+        eval_time: 40m
+        exp_samples:
+          - labels: >-
+              ALERTS{alertname="GanglionBootnodeUnreachable", alertstate="firing", job="ganglion",
+              instance="v1", code="bootnode_unreachable", severity="warning"}
+            value: 1
+  - name: GanglionBootnodeUnreachable does not fire
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="bootnode_unreachable"}'
+        values: '1x20 0x40'
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="halted"}'
+        values: '1x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionBootnodeUnreachable", alertstate="firing"}
+        eval_time: 40m
+        exp_samples: []

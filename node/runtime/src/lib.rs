@@ -24,5 +24,6 @@ mod scores;
 mod signatures;
 pub mod snapshots;
 mod submissions;
+mod successor;
 mod task_server;
 pub mod workers;

@@ -33,3 +33,9 @@ impl Clock {
         self.start + Duration::from_millis(mono)
     }
 }
+
+/// Whether a cut's time was raised to follow that of the previous cut. It then says nothing about
+/// the committee's clocks, which may have been ahead and are right again.
+pub(crate) const fn is_clamped(previous: u64, time: u64) -> bool {
+    time == previous.saturating_add(1)
+}

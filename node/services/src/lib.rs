@@ -12,6 +12,8 @@ pub mod codes;
 pub mod condition;
 #[cfg(any(test, feature = "fixture"))]
 pub mod fixture;
+#[doc(hidden)]
+pub mod internal;
 pub mod metrics;
 pub mod network;
 pub mod notices;

@@ -37,10 +37,16 @@ pub const CODES: &[&str] = &[
     "jumped",
     "needs_checkpoint",
     "conflicting_history",
+    "vote_wanted",
+    "admission_wanted",
+    "successor",
+    "bootnode_unreachable",
 ];
 
 /// The codes whose text states public facts only. Others may contain paths, addresses or a program's output.
-const PUBLIC: [&str; 8] = [
+const PUBLIC: [&str; 10] = [
+    "vote_wanted",
+    "admission_wanted",
     "jumped",
     "halted",
     "clock_wrong",
@@ -112,6 +118,10 @@ impl Notices {
                 format!("This node reports `{}`; details are not published.", notice.code);
         }
         all
+    }
+
+    pub(crate) fn is_set(&self, code: &str) -> bool {
+        self.table().contains_key(code)
     }
 
     fn table(&self) -> MutexGuard<'_, Table> {

@@ -100,6 +100,7 @@ fn notice(notice: &Notice, report: &mut Report) {
         "halted" => Code::SUBNET_HALTED,
         "other_subnet" => Code::BOOTNODE_OTHER_SUBNET,
         "wrong_peer_id" => Code::BOOTNODE_STRANGER,
+        "bootnode_unreachable" => Code::BOOTNODE_UNREACHABLE,
         _ => Code::NOTICE,
     };
     // The last sentence of a notice is its remedy.

@@ -7,9 +7,12 @@ use std::sync::Arc;
 
 use ganglion::manifest;
 use ganglion_consensus::ledger::State;
+use ganglion_storage::internal::{read_local, write_local};
+use ganglion_subnet::supplied::{LOCAL_SUPPLIED, Supplied};
 use ganglion_types::manifest::{AmountKind, CarriedAmount, CarriedRow};
 use ganglion_types::{Digest, Epoch, Hyperparameters, Manifest, Rao, RegistrySource, Role, Uid};
 
+use crate::process::{Node, free_port};
 use crate::run::Ganglion;
 use crate::world::{self, coldkey, hot, hotkey, lived_on_disk, secret};
 
@@ -142,6 +145,55 @@ fn a_moved_node_keeps_its_files_and_never_signs_for_the_parent() {
     // A release that does not know the mark refuses as well.
     fs::remove_file(PathBuf::from(kept).join("relaunched-as")).unwrap();
     assert_fails(&home, &run, 3, &["error[retired]"]);
+}
+
+#[test]
+fn a_moved_validator_keeps_its_supplied_weights_and_has_no_unknown_files() {
+    let home = Ganglion::new();
+    let dir = node(&home, "a", &parent(), 3);
+    let vector = Supplied::new([(hotkey(3), 7)], Epoch::new(50));
+    write_local(&dir, *parent().subnet_id().as_bytes(), LOCAL_SUPPLIED, &vector.to_bytes())
+        .unwrap();
+    home.ok(&["package", "allow", "--all", "--node", "a"]);
+    home.ok(&["api-key", "create", "app", "--node", "a"]);
+    let (file, _) = relaunch(&home, "a");
+    home.ok(&["subnet", "switch", &file, "--node", "a", "--no-run"]);
+    let subnet = *manifest::load(file.as_ref()).unwrap().subnet_id().as_bytes();
+    let carried =
+        Supplied::from_bytes(&read_local(&dir, subnet, LOCAL_SUPPLIED).unwrap().unwrap()).unwrap();
+    assert_eq!(
+        (carried.values, carried.since.get(), carried.valid_until.get()),
+        (vector.values, 1, 47)
+    );
+    home.ok(&["run", "--node", "a", "--exit-with-stdin"]);
+    fs::write(dir.join("parent-notes"), "").unwrap();
+    let strays = ganglion_storage::inspect::inspect(&dir, subnet, None).unwrap().strays;
+    assert_eq!(strays, [dir.join("parent-notes")]);
+}
+
+#[test]
+fn a_node_that_was_left_behind_follows_the_invitation_in_its_notice() {
+    let (home, other) = (Ganglion::new(), Ganglion::new());
+    node(&home, "a", &parent(), 3);
+    node(&other, "b", &parent(), 3);
+    other.ok(&["keys", "new", "--name", "observer", "--no-password"]);
+    let (file, id) = relaunch(&home, "a");
+    home.ok(&["subnet", "switch", &file, "--node", "a", "--no-run"]);
+    let [first, second] = [(); 2].map(|()| format!("127.0.0.1:{}", free_port()));
+    let moved = Node::run(&home, "a", &first, &["--api", &first]);
+    moved.until_epoch(0);
+    let address = moved.get("/v1/status").unwrap()["listen"][0].take();
+    let flags = ["--api", &second, "--hotkey", "observer", "--bootnode", address.as_str().unwrap()];
+    let left = Node::run(&other, "b", &second, &flags);
+    let notice = |node: &Node, code: &str| {
+        let all = node.get("/v1/status")?["notices"].take();
+        Some(all.as_array()?.iter().find(|one| one["code"] == code)?["text"].as_str()?.to_owned())
+    };
+    left.until("only the right notice", |node| {
+        notice(node, "successor").is_some() && notice(node, "other_subnet").is_none()
+    });
+    let text = notice(&left, "successor").unwrap();
+    assert_eq!(other.json(&["join", &text, "--node", "b", "--yes"])["subnet"], id);
 }
 
 #[test]

@@ -80,6 +80,11 @@ fn measure(reader: &Reader, state: &Ledger, coldkey: Coldkey) -> Result<Earnings
         let mut source = EarningsSource::default();
         (source.uid, source.from, source.paid_rao) = (uid.map(|uid| uid.get()), from, Amount(paid));
         source.span_ms = state.chain().time.saturating_sub(before);
+        // After a clock that was ahead is corrected, cuts are only a millisecond apart.
+        let epochs = last + 1 - from;
+        if source.span_ms <= epochs {
+            source.span_ms = epochs.saturating_mul(state.timing().epoch_ms);
+        }
         let per_day = u128::from(paid) * u128::from(DAY_MS) / u128::from(source.span_ms.max(1));
         source.per_day_rao = Amount(u64::try_from(per_day).unwrap_or(u64::MAX));
         earnings.sources.push(source);

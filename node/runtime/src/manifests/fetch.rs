@@ -6,7 +6,7 @@ use std::time::Duration;
 use ed25519_dalek::SigningKey;
 use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use ganglion_config::invitation::Invitation;
-use ganglion_p2p::{self as p2p, RequestError};
+use ganglion_p2p::{self as p2p, MismatchKind, RequestError};
 use ganglion_persist::snapshots::serve::PRUNED;
 use ganglion_types::proto::{self, request::Request, response::Response};
 use ganglion_types::sign::tagged_hash;
@@ -97,7 +97,7 @@ pub async fn fetch(
     mut warn: impl FnMut(&str),
 ) -> Result<Fetched, FetchError> {
     let bootnodes = invitation.bootnodes();
-    let (network, mut events) = p2p::start(p2p::Config {
+    let (network, mut events) = p2p::internal::start_unlisted(p2p::Config {
         bootnodes: bootnodes.clone(),
         discover: false,
         nat: p2p::Nat::None,
@@ -136,7 +136,7 @@ pub async fn fetch(
         }
     };
     network.shutdown();
-    let (bytes, is_pruned) = found.ok_or_else(|| explain(&bootnodes, &failed))?;
+    let (bytes, is_pruned) = found.ok_or_else(|| explain(&network, &bootnodes, &failed))?;
     let manifest = Manifest::from_bytes(&bytes, bytes.len())
         .map_err(|error| FetchError::Unreadable(error.to_string()))?;
     Ok(Fetched { manifest, is_pruned })
@@ -147,10 +147,26 @@ fn split(address: &str) -> (&str, &str) {
     address.rsplit_once("/p2p/").unwrap_or((address, ""))
 }
 
-fn explain(bootnodes: &[String], failed: &BTreeMap<&str, PeerError>) -> FetchError {
-    let reason = |address: &String| match (split(address).0, failed.get(split(address).1)) {
-        (transport, Some(error)) => format!("{transport} {error}"),
-        (transport, None) => format!("{transport} is unreachable, or not a node of this subnet"),
+fn explain(
+    network: &p2p::Handle,
+    bootnodes: &[String],
+    failed: &BTreeMap<&str, PeerError>,
+) -> FetchError {
+    let (dials, mismatches) = (p2p::internal::bootnode_failures(network), network.mismatches());
+    let reason = |address: &String| {
+        let (transport, id) = split(address);
+        let mismatch = mismatches.iter().find(|one| one.peer_id == id).map(|one| &one.kind);
+        match (mismatch, failed.get(id), dials.iter().find(|one| one.address == transport)) {
+            (Some(MismatchKind::Subnet(other)), ..) => {
+                format!("{transport} now runs the subnet {other}")
+            }
+            (Some(MismatchKind::PeerId(other)), ..) => {
+                format!("{transport} is now another node, {other}")
+            }
+            (_, Some(error), _) => format!("{transport} {error}"),
+            (.., Some(dial)) => format!("{transport} is unreachable: {}", dial.cause),
+            _ => format!("{transport} is unreachable, or not a node of this subnet"),
+        }
     };
     let reasons = bootnodes.iter().map(reason).collect::<Vec<_>>().join("; ");
     match failed.values().any(|error| matches!(error, PeerError::Mismatch)) {

@@ -8,6 +8,7 @@ use ganglion_http as http;
 use ganglion_p2p as p2p;
 use ganglion_services::anchors::{self, Anchors, Exchange};
 use ganglion_services::registry_watcher::{self, RegistryWatcher};
+use ganglion_services::view::View;
 use ganglion_types::{Manifest, SubnetId};
 use tokio::task::JoinHandle;
 
@@ -28,6 +29,8 @@ pub(super) struct BackgroundTasks {
     submissions: Option<Submissions>,
     packages: Option<Packages>,
     returning: Returning,
+    view: View,
+    network: p2p::Handle,
 }
 
 impl BackgroundTasks {
@@ -56,6 +59,8 @@ impl BackgroundTasks {
             submissions: server.workers.submissions().cloned(),
             packages: server.workers.packages().cloned(),
             returning: Returning::new(config, context, network, driver),
+            view: context.view.clone(),
+            network: network.clone(),
         }
     }
 
@@ -67,6 +72,7 @@ impl BackgroundTasks {
             self.packages.map(|task| tokio::spawn(task.follow_ledger())),
             self.submissions.map(|task| tokio::spawn(task.follow_ledger())),
             Some(tokio::spawn(self.returning.run())),
+            Some(tokio::spawn(crate::successor::watch(self.view, self.network))),
         ];
         handles.into_iter().flatten().collect()
     }

@@ -104,11 +104,14 @@ impl Joining<'_> {
     }
 }
 
-/// Reports peers of other subnets, as the driver does later. Returns when the network ends.
+/// Reports peers of other subnets and unreachable bootnodes, as the driver does later. Returns
+/// when the network ends.
 async fn watch_mismatches(view: View, network: &p2p::Handle) {
     while network.peers_changed().await {
         let in_contact = network.peers().iter().any(|peer| peer.subscribed);
         ganglion_services::condition::report_mismatches(&view, &network.mismatches(), in_contact);
+        let failures = p2p::internal::bootnode_failures(network);
+        ganglion_services::internal::report_bootnodes(view.notices(), &failures, in_contact);
     }
 }
 

@@ -218,11 +218,13 @@ impl Submissions {
     /// Returns this node's recent uploads whose records may still be included in the ledger.
     fn recent_uploads(&self, state: &State) -> Vec<Digest> {
         let recorded = state.uid_of(&self.0.me).and_then(|uid| state.submissions().get(&uid));
+        // A wrong clock in the committee can leave the ledger's time far ahead.
+        let now = state.chain().time.min(ganglion_base::units::now_ms());
         let mut own = self.0.store.all();
         own.retain(|entry| {
             entry.is_by(&self.0.me)
                 && !recorded.is_some_and(|row| entry.matches(row))
-                && state.chain().time < entry.stored_at_ms().saturating_add(UPLOAD_KEPT_MS)
+                && now < entry.stored_at_ms().saturating_add(UPLOAD_KEPT_MS)
         });
         own.sort_by_key(|entry| std::cmp::Reverse(entry.stored_at_ms()));
         own.iter().take(UPLOADS_KEPT).map(|entry| entry.commitment).collect()

@@ -22,7 +22,8 @@ pub fn report(view: &View, mismatches: &[Mismatch], in_contact: bool) -> bool {
         let level = if is_cause { Level::Problem } else { Level::Warning };
         Some((level, format!("{}. {}", describe(first, &own), remedy(first, in_contact))))
     };
-    let other_subnet = notice(false);
+    // Peers that have moved to a successor are not misconfigured.
+    let other_subnet = notice(false).filter(|_| !view.notices().is_set("successor"));
     let is_cause = other_subnet.as_ref().is_some_and(|(level, _)| *level == Level::Problem);
     view.notices().update("other_subnet", other_subnet);
     view.notices().update("wrong_peer_id", notice(true));

@@ -3,10 +3,12 @@
 //! The driver feeds a [`Monitor`], which publishes a [`Condition`] through the [`View`]. A node that is
 //! syncing or cut off cannot judge the subnet, so it reports no presence and no halt.
 
+pub(crate) mod bootnodes;
 mod mismatches;
 mod presence;
 mod revisions;
 mod seat;
+mod votes;
 
 use std::sync::Arc;
 
@@ -20,6 +22,7 @@ use ganglion_types::Hotkey;
 
 pub use self::mismatches::{describe as describe_mismatch, report as report_mismatches};
 use self::presence::Attendance;
+use crate::clock::is_clamped;
 use crate::notices::Level;
 use crate::quorum::{stake_to_certify, stake_to_halt};
 use crate::view::{Snapshot, View};
@@ -59,6 +62,8 @@ pub struct Monitor {
     clock_off_epochs: u32,
     /// The revisions that the log has announced.
     announced: Vec<u64>,
+    /// The same for proposals that await this validator's vote.
+    votes_announced: Vec<u64>,
 }
 
 impl Monitor {
@@ -78,6 +83,7 @@ impl Monitor {
             deaf_at: 0,
             clock_off_epochs: 0,
             announced: Vec::new(),
+            votes_announced: Vec::new(),
         }
     }
 
@@ -104,10 +110,10 @@ impl Monitor {
             self.attendance.signed(signer, 0, now.mono);
         }
         self.attendance.close(certified.stake_seen.0, now.mono);
+        self.check_clock(now, certified);
         self.state = Arc::clone(&certified.state);
         self.attendance.open(&self.state);
         self.view.notices().clear("halted");
-        self.check_clock(now, certified);
     }
 
     /// Publishes the condition and its notices. `deadline` is that of the open epoch; the last two
@@ -155,24 +161,32 @@ impl Monitor {
         self.view.notices().update("halted", halt);
         seat::report(self.view.notices(), &self.state, &self.me, current);
         crate::serving::report(self.view.notices(), &self.state, &self.me, current);
-        self.announce_revisions(now, syncing);
+        self.announce(now, syncing);
     }
 
-    fn announce_revisions(&mut self, now: Now, syncing: bool) {
-        let pending = revisions::pending(&self.state, now.wall).filter(|_| !syncing);
-        let notices = self.view.notices();
-        let Some((ids, text)) = pending else {
-            self.announced.clear();
-            return notices.clear("revision_pending");
-        };
-        let is_news = ids.iter().any(|id| !self.announced.contains(id));
-        notices.put("revision_pending", Level::Warning, &text, is_news);
-        self.announced = ids;
+    /// Announces revisions and open votes. Each new revision is logged once.
+    fn announce(&mut self, now: Now, syncing: bool) {
+        let (state, notices) = (&self.state, self.view.notices());
+        for (code, announced, found) in [
+            ("revision_pending", &mut self.announced, revisions::pending(state, now.wall)),
+            ("vote_wanted", &mut self.votes_announced, votes::proposals(state, &self.me, now.wall)),
+        ] {
+            let Some((ids, text)) = found.filter(|_| !syncing) else {
+                announced.clear();
+                notices.clear(code);
+                continue;
+            };
+            notices.put(code, Level::Warning, &text, ids.iter().any(|id| !announced.contains(id)));
+            *announced = ids;
+        }
+        let admissions = votes::admissions(state, &self.me).filter(|_| !syncing);
+        notices.update("admission_wanted", admissions.map(|text| (Level::Info, text)));
     }
 
     fn check_clock(&mut self, now: Now, certified: &Certified) {
         let committee = certified.cut.time;
         let own = match certified.latency_ms {
+            _ if is_clamped(self.state.chain().time, committee) => committee,
             Some(latency) => now.wall.saturating_sub(latency),
             // A fetched epoch may be old, but cannot lie in the future.
             None if committee > now.wall => now.wall,
@@ -185,7 +199,8 @@ impl Monitor {
             let side = if own > committee { "ahead of" } else { "behind" };
             let text = format!(
                 "This machine's clock is {} {side} the committee's; beyond five minutes, finding peers \
-                 can fail. Enable clock synchronisation: `timedatectl set-ntp true`, or chrony.",
+                 can fail. Enable clock synchronisation (`timedatectl set-ntp true`, or chrony) or, if \
+                 this clock is right, tell the validators' operators.",
                 show_ms(off / 1_000 * 1_000)
             );
             (Level::Warning, text)

@@ -6,7 +6,7 @@ use ganglion_api::params_json;
 use ganglion_base::units::{show_ms, show_time};
 use ganglion_config::parameters;
 use ganglion_consensus::ledger::{Revision, State};
-use ganglion_types::{Change, Parameter, TaskParams};
+use ganglion_types::{Change, Epoch, Parameter, TaskParams};
 
 /// The task param that names the package. Its changes have the notice `upgrade_pending`.
 const PACKAGE: &str = ganglion_types::package::PARAM;
@@ -29,7 +29,7 @@ pub(super) fn pending(state: &State, wall: u64) -> Option<(Vec<u64>, String)> {
             changes.extend(task_changes(params.replace(new), new));
         }
         if !changes.is_empty() {
-            let (epoch, when) = (revision.effective, when(state, revision, wall));
+            let (epoch, when) = (revision.effective, when(state, revision.effective, wall));
             let changes = first(&changes, DESCRIBED.1, ", ");
             parts.push(format!("revision {id} takes effect in epoch {epoch}, {when}: {changes}"));
             ids.push(*id);
@@ -43,7 +43,21 @@ pub(super) fn pending(state: &State, wall: u64) -> Option<(Vec<u64>, String)> {
     (!ids.is_empty()).then_some((ids, text))
 }
 
-fn first(all: &[String], most: usize, separator: &str) -> String {
+/// What a proposal would change, including the package.
+pub(super) fn summary(state: &State, revision: &Revision) -> String {
+    let mut changes: Vec<String> =
+        revision.changes.iter().map(|change| parameter_change(state, change)).collect();
+    if let Some(new) = &revision.task_params {
+        let old = state.task_params();
+        if old.and_then(|old| old.0.get(PACKAGE)) != new.0.get(PACKAGE) {
+            changes.push("an upgrade of the package".into());
+        }
+        changes.extend(task_changes(old, new));
+    }
+    if changes.is_empty() { "no change".into() } else { first(&changes, DESCRIBED.1, ", ") }
+}
+
+pub(super) fn first(all: &[String], most: usize, separator: &str) -> String {
     let shown = all[..all.len().min(most)].join(separator);
     match all.len().saturating_sub(most) {
         0 => shown,
@@ -51,11 +65,11 @@ fn first(all: &[String], most: usize, separator: &str) -> String {
     }
 }
 
-/// When the revision's first epoch opens, if the open epoch closes in time or else now.
-fn when(state: &State, revision: &Revision, wall: u64) -> String {
+/// When `epoch` opens, if the open epoch closes in time or else now.
+pub(super) fn when(state: &State, epoch: Epoch, wall: u64) -> String {
     let length = state.timing().epoch_ms;
-    let closes = state.chain().time.saturating_add(length).max(wall);
-    let between = revision.effective.get().saturating_sub(state.next_epoch().next().get());
+    let closes = state.chain().time.min(wall).saturating_add(length).max(wall);
+    let between = epoch.get().saturating_sub(state.next_epoch().next().get());
     let at = closes.saturating_add(between.saturating_mul(length));
     let seconds = |ms: u64| ms / 1_000 * 1_000;
     format!("in about {} ({})", show_ms(seconds(at - wall).max(1_000)), show_time(seconds(at)))

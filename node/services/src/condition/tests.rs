@@ -2,11 +2,11 @@
 
 use ganglion_subnet::Stranded;
 use ganglion_types::{
-    Body, Change, Epoch, GenesisParticipant, Item, Manifest, Operation, Parameter, RegistryOp,
+    Body, Change, Epoch, GenesisParticipant, Item, Manifest, Operation, Parameter, RegistryOp, Role,
 };
 
 use super::*;
-use crate::fixture::{certified, close, genesis, hotkey, key};
+use crate::fixture::{certified, close, element, genesis, hotkey, key};
 
 const OBSERVER: u8 = 9;
 const ALL: [u8; 4] = [1, 2, 3, 4];
@@ -261,4 +261,65 @@ fn a_revision_is_announced_from_its_approval_until_it_takes_effect() {
     }
     node.wait(1_000);
     assert_eq!((node.view.state().next_epoch().get(), node.notice("revision_pending")), (15, None));
+}
+
+#[test]
+fn no_clock_is_blamed_while_the_subnet_time_waits_for_the_clocks() {
+    let mut node = Node::new(OBSERVER, 4, 3_600_000);
+    for _ in 0..2 * CLOCK_EPOCHS {
+        node.now += node.epoch_ms;
+        let mut report = certified(&close(&node.monitor.state, Vec::new()), Some(0));
+        report.cut.time = node.monitor.state.chain().time + 1;
+        node.monitor.certified(node.time(), &report);
+        assert_eq!(node.notice("clock_wrong"), None);
+    }
+}
+
+/// Signs the first operation of validator `number`'s coldkey.
+fn signed(state: &State, number: u8, operation: Operation) -> Vec<Item> {
+    let signer = *hotkey(100 + number).as_bytes();
+    let op = RegistryOp { signer, nonce: 0, valid_until: Epoch::new(20), operation };
+    vec![Item::sign(*state.subnet(), Body::RegistryOp(op), &key(100 + number))]
+}
+
+#[test]
+fn only_a_validator_that_has_not_approved_is_asked_to_vote() {
+    let notice = |state: &State, me| {
+        let view = View::new(hotkey(me), state.clone());
+        Monitor::new(view.clone()).announce(Now { mono: 0, wall: state.chain().time }, false);
+        view.notices().list().into_iter().find(|one| one.code == "vote_wanted").map(|one| one.text)
+    };
+    let changes =
+        vec![Change { parameter: Parameter::named("kappa").unwrap().number, value: 40_000 }];
+    let (state, effective) = (genesis(true), Epoch::new(15));
+    let state = close(&state, signed(&state, 1, Operation::Revise { effective, changes })).state;
+    let (text, revision) = (notice(&state, 2).unwrap(), *state.revisions().keys().next().unwrap());
+    for part in
+        ["kappa from", "55 %", "lapses in about 3h20m", &format!("subnet approve {revision} ")]
+    {
+        assert!(text.contains(part), "{part} in {text}");
+    }
+    assert_eq!([1, 3, OBSERVER].map(|me| notice(&state, me)), [None, None, None]);
+    let state = close(&state, signed(&state, 2, Operation::Approve { revision })).state;
+    assert_eq!(notice(&state, 2), None);
+}
+
+#[test]
+fn members_are_told_of_a_validator_that_waits_for_admission() {
+    let mut manifest = Manifest::clone(genesis(true).manifest());
+    manifest.hyperparameters.extensions.committee.approval = true;
+    let state = State::genesis(Arc::new(manifest)).unwrap();
+    assert_eq!(votes::admissions(&state, &hotkey(1)), None);
+    let operation = Operation::Serve { role: Role::Validator, seed_tail: Some(element(3, 0)) };
+    let op = RegistryOp {
+        signer: *hotkey(3).as_bytes(),
+        nonce: 0,
+        valid_until: Epoch::new(9),
+        operation,
+    };
+    let state =
+        close(&state, vec![Item::sign(*state.subnet(), Body::RegistryOp(op), &key(3))]).state;
+    let text = votes::admissions(&state, &hotkey(1)).unwrap();
+    assert!(text.contains(&format!("ganglion admit {}", hotkey(3))), "{text}");
+    assert_eq!(votes::admissions(&state, &hotkey(3)), None);
 }

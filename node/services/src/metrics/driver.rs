@@ -1,6 +1,7 @@
 //! Metrics recorded by the driver.
 
 use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -106,6 +107,7 @@ pub struct DriverMetrics {
     /// Uids that have metrics: one that is given back shows zeros, for no series can be taken back.
     shown: Mutex<BTreeSet<u16>>,
     marking: Mutex<MarkingMetrics>,
+    last_cut_time: AtomicU64,
 }
 
 impl Default for DriverMetrics {
@@ -123,6 +125,7 @@ impl DriverMetrics {
             phase: Mutex::new(None),
             shown: Mutex::new(BTreeSet::new()),
             marking: Mutex::new(MarkingMetrics::new()),
+            last_cut_time: AtomicU64::new(0),
         }
     }
 
@@ -172,6 +175,7 @@ impl DriverMetrics {
     pub fn count_certified(&self, certified: &Certified, tally: &Tally, me: &Hotkey, wall: u64) {
         let Certified { cut, result, state, latency_ms, .. } = certified;
         counter!(EPOCHS).increment(1);
+        let previous = self.last_cut_time.swap(cut.time, Ordering::Relaxed);
         match latency_ms {
             Some(latency) => {
                 histogram!(CERTIFY_SECONDS).record(Duration::from_millis(*latency));
@@ -180,7 +184,9 @@ impl DriverMetrics {
                     counter!(EQUIVOCATIONS, "kind" => *kind).increment(*count);
                 }
                 // Deadlines fall together, whatever clocks say: they follow from decisions.
-                let own = float64(wall.saturating_sub(*latency));
+                let is_unknown = crate::clock::is_clamped(previous, cut.time);
+                let own =
+                    float64(if is_unknown { cut.time } else { wall.saturating_sub(*latency) });
                 gauge!(CLOCK).set((own - float64(cut.time)) / 1_000.0);
             }
             None => counter!(SYNC_VERIFIED).increment(1),

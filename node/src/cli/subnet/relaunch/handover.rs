@@ -14,9 +14,12 @@ use std::sync::Arc;
 use std::time::Duration;
 use std::{fs, io};
 
+use ganglion_base::internal::lock_settings;
 use ganglion_consensus::ledger::{State, SuccessorError};
+use ganglion_storage::internal::{read_local, write_local};
 use ganglion_storage::{OpenError, SigningHistory, Store, relocate_store};
-use ganglion_types::{Manifest, SubnetId};
+use ganglion_subnet::supplied::{LOCAL_SUPPLIED, Supplied};
+use ganglion_types::{Epoch, Manifest, SubnetId};
 use serde::{Deserialize, Serialize};
 
 use super::parent::Parent;
@@ -55,6 +58,7 @@ impl Request {
     }
 
     pub(super) fn write(&self, dir: &Path, successor: &Manifest) -> Result<(), Failure> {
+        let _lock = lock_settings(dir)?;
         remove(&dir.join(REJECTED))?;
         write(&dir.join(SUCCESSOR), &manifest::render(successor))?;
         write(&dir.join(REQUEST), &serde_json::json!(self).to_string())
@@ -134,6 +138,7 @@ pub(crate) fn before_run(resolve: impl Fn() -> Result<Config, Failure>) -> Resul
 /// the check is withdrawn, and the directory stays the parent's.
 pub(super) fn complete(config: &Config) -> Result<(), Failure> {
     let dir = &config.data_dir;
+    let _lock = is_requested(dir).then(|| lock_settings(dir)).transpose()?;
     let Some(request) = Request::read(dir) else { return Ok(()) };
     let successor = super::load(&dir.join(SUCCESSOR))?;
     let parent = successor.succession().map(|one| one.subnet).unwrap_or_default();
@@ -150,8 +155,23 @@ pub(super) fn complete(config: &Config) -> Result<(), Failure> {
         Ok(()) | Err(OpenError::AlreadyInitialised { .. }) => {}
         Err(error) => return Err(NodeError::from(error).into()),
     }
+    carry_weights(config, &kept, &successor)?;
     rename(&dir.join(SUCCESSOR), &dir.join(MANIFEST_NAME))?;
     withdraw(dir)
+}
+
+/// Copies the validator's supplied vector for the epochs that it had left, so that miners earn before
+/// the next one arrives.
+fn carry_weights(config: &Config, kept: &Path, successor: &Manifest) -> Result<(), Failure> {
+    let Some(parent) = successor.succession() else { return Ok(()) };
+    let stored =
+        read_local(kept, *parent.subnet.as_bytes(), LOCAL_SUPPLIED).map_err(NodeError::from)?;
+    let Some(mut vector) = stored.as_deref().and_then(Supplied::from_bytes) else { return Ok(()) };
+    vector.since = Epoch::GENESIS.next();
+    vector.valid_until = Epoch::new(vector.valid_until.get().saturating_sub(parent.epoch.get()));
+    let subnet = *successor.subnet_id().as_bytes();
+    Ok(write_local(&config.data_dir, subnet, LOCAL_SUPPLIED, &vector.to_bytes())
+        .map_err(NodeError::from)?)
 }
 
 /// Checks the successor, ends signing for the parent, and prepares the directory for its data.

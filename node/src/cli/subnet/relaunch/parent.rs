@@ -108,7 +108,15 @@ impl Parent {
                 "this node is at epoch {epoch}, but a peer reports epoch {ahead}"
             ));
         }
-        let age = units::now_ms().saturating_sub(self.state.chain().time);
+        let Some(age) = units::now_ms().checked_sub(self.state.chain().time) else {
+            // A wrong clock has moved the subnet's time ahead, so only a running node can tell.
+            let mut notices = self.status.iter().flat_map(|report| &report.notices);
+            let is_halted = notices.any(|one| matches!(&*one.code, "halted" | "successor"));
+            let time = units::show_time(self.state.chain().time);
+            return (!is_halted).then(|| {
+                format!("the subnet does not look halted: epoch {epoch} has the future time {time}")
+            });
+        };
         (age < length.saturating_mul(HALTED_AFTER)).then(|| {
             let age = units::show_ms(age / 1_000 * 1_000);
             format!("the subnet does not look halted: epoch {epoch} was certified {age} ago")

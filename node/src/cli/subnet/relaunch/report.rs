@@ -123,7 +123,7 @@ impl Report<'_> {
         }
         if self.successor.genesis_time > units::now_ms() {
             let time = units::show_time(self.successor.genesis_time);
-            changes.push(format!("The first epoch does not begin before {time}."));
+            changes.push(format!("The first epoch does not begin before {time}; `subnet relaunch --genesis-time` sets that."));
         }
         changes
             .push("Epochs and nonces restart at 0. Weights, bonds and trials begin again.".into());

@@ -93,7 +93,10 @@ impl<'a> Plan<'a> {
         if !parent::is_running(dir) {
             return handover::complete(self.config).map(|()| false);
         }
-        output::note("The running node is restarting as the successor's.");
+        output::note(
+            "The running node is restarting as the successor's. If it asked for its hotkey's password \
+             when it started, it now asks again in its own terminal.",
+        );
         wait_until_running(dir, &self.request.subnet).map(|()| true)
     }
 }

@@ -1,0 +1,157 @@
+//! Tells a node that was left behind by a relaunch about the successor (`docs/spec/relaunch.md`).
+//!
+//! A peer that has moved shows up as a node of another subnet. Anybody can write a valid successor,
+//! so only bootnodes and committee members are asked for their manifest, and only while this
+//! subnet makes no progress. The operator decides whether to follow.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use ed25519_dalek::SigningKey;
+use ganglion_config::invitation::{Invitation, PeerAddress};
+use ganglion_consensus::ledger::{State, SuccessorError};
+use ganglion_p2p::{self as p2p, Mismatch, MismatchKind};
+use ganglion_services::notices::Level;
+use ganglion_services::view::View;
+use ganglion_types::{Hotkey, Manifest, Rao, SubnetId};
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::manifests;
+
+const POLL: Duration = Duration::from_secs(1);
+const CONNECT_TIME: Duration = Duration::from_secs(10);
+const FETCH_TIME: Duration = Duration::from_secs(60);
+/// The least pause between two requests to one peer.
+const RETRY: Duration = Duration::from_secs(20);
+/// Addresses of a peer that the notice's invitation names.
+const ADDRESSES: usize = 3;
+
+/// A bootnode or committee member that runs another subnet.
+struct Moved {
+    hotkey: Hotkey,
+    stake: Rao,
+    name: String,
+    invitation: Invitation,
+}
+
+/// The last request for a peer's manifest.
+struct Inquiry {
+    at: Instant,
+    /// The subnet whose manifest arrived.
+    fetched: Option<SubnetId>,
+    /// The peer's stake and the notice's text, if that is a successor.
+    notice: Option<(Rao, String)>,
+}
+
+/// Maintains the notice `successor`. Runs until it is aborted.
+pub(crate) async fn watch(view: View, network: p2p::Handle) {
+    let (mut inquiries, mut epoch) = (BTreeMap::<Hotkey, Inquiry>::new(), view.state().epoch());
+    loop {
+        sleep(POLL).await;
+        let state = view.state();
+        let has_advanced = std::mem::replace(&mut epoch, state.epoch()) != epoch;
+        if has_advanced {
+            inquiries.clear();
+        }
+        let best = inquiries.values().filter_map(|one| one.notice.clone()).max();
+        view.notices().update("successor", best.map(|(_, text)| (Level::Problem, text)));
+        let is_halted = || view.notices().list().iter().any(|one| one.code == "halted");
+        if has_advanced || (view.condition().current && !is_halted()) {
+            continue;
+        }
+        let last = |peer: &Moved| inquiries.get(&peer.hotkey);
+        let is_due = |peer: &Moved| {
+            last(peer).is_none_or(|last| {
+                last.fetched != Some(peer.invitation.subnet) && last.at.elapsed() >= RETRY
+            })
+        };
+        let all = network.mismatches().into_iter().filter_map(|one| moved(&state, &network, &one));
+        if let Some(peer) = all.filter(is_due).min_by_key(|peer| last(peer).map(|last| last.at)) {
+            let hotkey = peer.hotkey;
+            let inquiry = tokio::task::spawn_blocking(move || inquire(&state, &peer)).await;
+            inquiries.extend(inquiry.map(|inquiry| (hotkey, inquiry)));
+        }
+    }
+}
+
+fn moved(state: &State, network: &p2p::Handle, mismatch: &Mismatch) -> Option<Moved> {
+    let MismatchKind::Subnet(subnet) = mismatch.kind else { return None };
+    let peer = network.peers().into_iter().find(|peer| peer.peer_id == mismatch.peer_id)?;
+    let member = state.participants().find(|(_, one)| one.hotkey == peer.hotkey && one.is_member());
+    let (name, stake) = match member {
+        Some((uid, one)) => (format!("the validator with uid {uid}"), one.stake),
+        None => (format!("the bootnode {}", mismatch.bootnode.as_ref()?), Rao::ZERO),
+    };
+    let others = peer.addresses.iter().filter(|place| Some(*place) != mismatch.bootnode.as_ref());
+    let places = mismatch.bootnode.iter().chain(others);
+    let addresses = places.filter_map(|place| PeerAddress::at(place, &peer.peer_id).ok());
+    let invitation = Invitation::new(subnet, addresses.take(ADDRESSES).collect(), None).ok()?;
+    Some(Moved { hotkey: peer.hotkey, stake, name, invitation })
+}
+
+/// Blocks for up to [`FETCH_TIME`].
+fn inquire(state: &State, peer: &Moved) -> Inquiry {
+    let manifest = fetch(&peer.invitation);
+    let text = manifest.as_ref().and_then(|manifest| notice(state, peer, manifest));
+    Inquiry {
+        at: Instant::now(),
+        fetched: manifest.map(|_| peer.invitation.subnet),
+        notice: text.map(|text| (peer.stake, text)),
+    }
+}
+
+/// Visits the other subnet on this thread alone, so that it adds nothing to the node's log or metrics.
+fn fetch(invitation: &Invitation) -> Option<Manifest> {
+    let _log = tracing::subscriber::set_default(tracing::subscriber::NoSubscriber::new());
+    let _metrics = metrics::set_default_local_recorder(&metrics::NoopRecorder);
+    let mut seed = [0; 32];
+    getrandom::fill(&mut seed).ok()?;
+    let fetch = manifests::fetch(invitation, SigningKey::from_bytes(&seed), CONNECT_TIME, |_| {});
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().ok()?;
+    let fetched = runtime.block_on(async { timeout(FETCH_TIME, fetch).await });
+    Some(fetched.ok()?.ok()?.manifest)
+}
+
+fn notice(state: &State, peer: &Moved, manifest: &Manifest) -> Option<String> {
+    let (succession, Moved { name, invitation, .. }) = (manifest.succession()?, peer);
+    let (subnet, epoch) = (invitation.subnet, succession.epoch);
+    match state.check_successor(manifest) {
+        Ok(()) => Some(format!(
+            "The subnet has a successor, {subnet}, which {name} runs. It continues this node's ledger \
+             without {} of the validators. If the operators that you trust have moved, run \
+             `ganglion join {invitation}`.",
+            succession.without.len()
+        )),
+        Err(SuccessorError::OtherEpoch { named, ours }) if named > ours => Some(format!(
+            "The subnet may have a successor, {subnet}, which {name} runs. It claims to continue epoch \
+             {epoch}, which this node lacks and cannot check. If the operators that you trust confirm \
+             that id, get its manifest from them and run `ganglion subnet switch FILE --unverified`."
+        )),
+        Err(_) => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ganglion_services::fixture::{close, genesis, hotkey};
+
+    use super::*;
+
+    #[test]
+    fn only_a_faithful_successor_of_the_last_epoch_is_offered() {
+        let before = genesis(true);
+        let last = close(&before, Vec::new()).state;
+        let successor = last.successor(&[hotkey(2)].into(), last.chain().time).unwrap();
+        let address = PeerAddress::at("127.0.0.1:1", &p2p::peer_id(&hotkey(1)).unwrap()).unwrap();
+        let invitation = Invitation::new(successor.subnet_id(), vec![address], None).unwrap();
+        let peer = Moved { hotkey: hotkey(1), stake: Rao::ZERO, name: "a".into(), invitation };
+        let text = notice(&last, &peer, &successor).unwrap();
+        assert_eq!(text.parse().as_ref(), Ok(&peer.invitation));
+        assert!(notice(&before, &peer, &successor).unwrap().contains("cannot check"));
+        assert_eq!(notice(&close(&last, Vec::new()).state, &peer, &successor), None);
+        assert_eq!(notice(&last, &peer, before.manifest()), None);
+        let mut forged = successor;
+        forged.participants[0].stake = Rao::new(1);
+        assert_eq!(notice(&last, &peer, &forged), None);
+    }
+}

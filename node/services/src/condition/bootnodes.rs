@@ -1,0 +1,53 @@
+//! The notice about bootnodes that cannot be reached.
+
+use std::time::Duration;
+
+use ganglion_base::internal::hint_for_exhaustion;
+use ganglion_p2p::internal::BootnodeFailure;
+
+use super::revisions::first;
+use crate::notices::{Level, Notices};
+
+/// A shorter outage may be a bootnode that is still starting.
+const GRACE: Duration = Duration::from_secs(5);
+/// Addresses that the text names.
+const NAMED: usize = 3;
+
+/// Sets or clears `bootnode_unreachable`.
+pub fn report_bootnodes(notices: &Notices, failures: &[BootnodeFailure], has_peers: bool) {
+    let lasting = failures.iter().filter(|one| one.duration >= GRACE);
+    let parts: Vec<String> = lasting.map(|one| format!("{}: {}", one.address, one.cause)).collect();
+    let notice = (!parts.is_empty()).then(|| {
+        let causes = first(&parts, NAMED, "; ");
+        let (level, remedy) = match has_peers {
+            true => (Level::Info, "The node has other peers; if that one is gone for good, replace it in `bootnodes`."),
+            false => (
+                Level::Warning,
+                "Check this machine's network and name servers, then ask its operator, or run \
+                 `ganglion join` with a fresh invitation.",
+            ),
+        };
+        let remedy = hint_for_exhaustion(&causes).unwrap_or(remedy);
+        (level, format!("Cannot reach the bootnode {causes}. {remedy}"))
+    });
+    notices.update("bootnode_unreachable", notice);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_lasting_outage_is_reported_and_only_a_lone_node_warns() {
+        let notices = Notices::default();
+        let report = |duration, has_peers| {
+            let (address, cause) = ("/dns/a/tcp/1".into(), "refused".into());
+            report_bootnodes(&notices, &[BootnodeFailure { address, cause, duration }], has_peers);
+            notices.list().pop()
+        };
+        let alone = report(GRACE, false).unwrap();
+        assert!(alone.level == Level::Warning && alone.text.contains("/dns/a/tcp/1: refused"));
+        assert_eq!(report(GRACE, true).unwrap().level, Level::Info);
+        assert!(report(Duration::ZERO, false).is_none());
+    }
+}

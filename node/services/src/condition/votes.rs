@@ -1,0 +1,58 @@
+//! The notices about decisions that await this validator's vote.
+
+use ganglion_consensus::ledger::{Revision, State};
+use ganglion_types::{Coldkey, Hotkey, Rao, Role};
+
+use super::revisions::{first, summary, when};
+
+/// Proposals that a text names.
+const NAMED: usize = 2;
+
+/// The coldkey that votes for this node, if the node is in the committee.
+fn voter(state: &State, me: &Hotkey) -> Option<Coldkey> {
+    state.participant(state.uid_of(me)?).filter(|one| one.is_member()).map(|one| one.coldkey)
+}
+
+fn percent(state: &State, support: Rao) -> u128 {
+    u128::from(support.get()) * 100 / u128::from(state.committee_stake().get().max(1))
+}
+
+/// The ids of the open proposals that this validator has not approved, and their notice. The newest
+/// comes first, because the operator may have decided against the others.
+pub(super) fn proposals(state: &State, me: &Hotkey, wall: u64) -> Option<(Vec<u64>, String)> {
+    let coldkey = voter(state, me)?;
+    let is_open = |one: &Revision| one.approved_at.is_none() && !one.approvals.contains(&coldkey);
+    let open = state.revisions().iter().rev().filter(|(_, one)| is_open(one));
+    let described = open.map(|(id, one)| {
+        let (changes, support) = (summary(state, one), percent(state, state.support(one)));
+        let lapses = when(state, state.revision_gone_from(one), wall);
+        (*id, format!("proposal {id} ({changes}) has {support} % of the stake and lapses {lapses}"))
+    });
+    let (ids, parts): (Vec<u64>, Vec<String>) = described.unzip();
+    let text = format!(
+        "This validator's vote is wanted: {}. Read `ganglion subnet revisions`, and if you agree, run \
+         `ganglion subnet approve {} --coldkey {coldkey}`.",
+        first(&parts, NAMED, "; "),
+        ids.first()?
+    );
+    Some((ids, text))
+}
+
+/// The notice of the validators that wait for admission and lack this one's approval.
+pub(super) fn admissions(state: &State, me: &Hotkey) -> Option<String> {
+    let coldkey = voter(state, me)?;
+    let mut waiting = state.participants().filter(|(uid, one)| {
+        let is_approved = state.seat_of(*uid).is_some_and(|seat| seat.approvals.contains(&coldkey));
+        one.role == Role::Validator && !is_approved && !state.is_admitted(*uid)
+    });
+    let (uid, candidate) = waiting.next()?;
+    let more = match waiting.count() {
+        0 => String::new(),
+        count => format!(", and so do {count} more"),
+    };
+    Some(format!(
+        "The validator with uid {uid} waits for this validator's vote on its admission{more}. Read \
+         `ganglion seats`, and if you agree, run `ganglion admit {} --coldkey {coldkey}`.",
+        candidate.hotkey
+    ))
+}
