@@ -153,7 +153,7 @@ impl Participant {
     /// Restores the vector that was stored under [`crate::supplied::LOCAL_SUPPLIED`]. Call this
     /// before the first step.
     pub fn restore_supplied(&mut self, bytes: &[u8]) {
-        self.validator.restore_supplied(bytes);
+        self.validator.restore_supplied(bytes, self.ctx.state());
     }
 
     /// Skips the signature checks of fetched epochs that are in `cache`.

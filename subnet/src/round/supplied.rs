@@ -91,9 +91,17 @@ impl Supplied {
 }
 
 impl Validator {
-    /// Restores the vector that was stored under [`LOCAL_SUPPLIED`].
-    pub(crate) fn restore_supplied(&mut self, bytes: &[u8]) {
-        self.supplied = Supplied::from_bytes(bytes);
+    /// Restores the vector that was stored under [`LOCAL_SUPPLIED`]. Hotkeys may have been rotated
+    /// in epochs that the node skipped.
+    pub(crate) fn restore_supplied(&mut self, bytes: &[u8], state: &State) {
+        let current = |(hotkey, value): (Hotkey, u64)| {
+            let holder = state.uid_behind(&hotkey).and_then(|uid| state.participant(uid));
+            (holder.map_or(hotkey, |one| one.hotkey), value)
+        };
+        self.supplied = Supplied::from_bytes(bytes).map(|stored| Supplied {
+            values: stored.values.into_iter().map(current).collect(),
+            ..stored
+        });
     }
 
     pub(crate) fn on_extension(&mut self, env: &mut RoundEnv<'_>, input: InputExtension) {

@@ -1,6 +1,6 @@
 //! Weights from the subnet's own code: posted vectors, and the worker method `weigh`.
 
-use ganglion_subnet::supplied::Supplied;
+use ganglion_subnet::supplied::{LOCAL_SUPPLIED, Supplied};
 use ganglion_subnet::{Input, InputExtension};
 use ganglion_types::{
     Body, Canonical as _, Epoch, Hotkey, Item, Operation, PayoutRules, RegistryOp, Uid, op, sign,
@@ -103,6 +103,7 @@ fn a_weight_follows_a_rotation_and_a_reused_uid_inherits_nothing() {
 
     let vector = Supplied::new([(miner(20), 1)], Epoch::new(100));
     cluster.give(0, Input::Extension(InputExtension::Supply(vector)));
+    let stored = cluster.host(0).local.get(LOCAL_SUPPLIED).unwrap().clone();
     let operation =
         Operation::RotateHotkey { from: miner(20), to: miner(21), consent: consent(101, 21) };
     let op = RegistryOp { signer: *coldkey(101).as_bytes(), nonce: 1, valid_until, operation };
@@ -110,6 +111,13 @@ fn a_weight_follows_a_rotation_and_a_reused_uid_inherits_nothing() {
     run(&mut cluster, 12);
     assert_eq!(cluster.state(0).uid_of(&miner(21)), Some(Uid::new(3)));
     assert_eq!(weights(&cluster), (vec![(3, u16::MAX)], 11));
+
+    // A node that skipped the rotation's epoch still has the old hotkey on its disk.
+    cluster.kill(0);
+    *cluster.disk(0).local.get_mut(LOCAL_SUPPLIED).unwrap() = stored;
+    cluster.start(0);
+    run(&mut cluster, 17);
+    assert_eq!(weights(&cluster), (vec![(3, u16::MAX)], 16));
 }
 
 #[test]

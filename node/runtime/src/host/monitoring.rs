@@ -1,7 +1,5 @@
 //! Feeds the driver's inputs to the monitor that assesses the node's condition.
 
-use ganglion_p2p::internal::bootnode_failures;
-use ganglion_services::internal::report_bootnodes;
 use ganglion_subnet::close::progress::ClosingProgress;
 use ganglion_subnet::{Input, Now, Phase};
 use ganglion_types::proto::response::Response;
@@ -48,10 +46,5 @@ impl NodeHost {
         }
         let (unreachable, mismatches) = (self.network.unreachable(), self.network.mismatches());
         self.monitor.assess(now, deadline, progress, &unreachable, &mismatches);
-        report_bootnodes(
-            self.view.notices(),
-            &bootnode_failures(&self.network),
-            progress.peers > 0,
-        );
     }
 }

@@ -20,7 +20,7 @@ use ganglion_persist::internal::{Jump, JumpError, Jumper};
 use ganglion_persist::snapshots::Checkpoint;
 use ganglion_services::notices::Level;
 use ganglion_services::shared_reader::SharedReader;
-use ganglion_services::view::View;
+use ganglion_services::view::{Snapshot, View};
 use ganglion_storage::internal::gaps;
 use ganglion_types::{Canonical as _, Cut, Hotkey, limits};
 use tokio::time::{Instant, sleep};
@@ -161,14 +161,8 @@ impl Returning {
         }
     }
 
-    /// Whether peers claim later epochs, and the node is neither frozen nor suspended.
     fn is_behind(&self) -> bool {
-        self.view.read(|now| {
-            (now.stranded.is_some() || now.behind.is_some())
-                && now.forks.is_empty()
-                && now.halted.is_none()
-                && now.storage.is_none()
-        })
+        self.view.read(is_behind)
     }
 
     async fn attempt(&self, failures: u32) -> Result<Jump, JumpError> {
@@ -192,6 +186,10 @@ impl Returning {
         let is_served = has_moved && (began.is_catching_up(&self.view) || !self.is_behind());
         match found {
             Err(JumpError::Conflict(_)) => found,
+            // Restarting the participant would cost a node that keeps pace its round.
+            Ok(jump) if has_moved && jump.fetched.0.cut.epoch <= self.view.state().next_epoch() => {
+                Err(JumpError::NotNeeded)
+            }
             _ if is_served => Err(JumpError::NotNeeded),
             _ => found,
         }
@@ -218,10 +216,43 @@ impl Returning {
     }
 }
 
+/// Whether peers claim later epochs, and the node is neither frozen nor suspended. Anybody can make
+/// that claim, so it does not count while the node decides epochs itself.
+fn is_behind(now: &Snapshot) -> bool {
+    let length = Duration::from_millis(now.state.timing().epoch_ms);
+    let keeps_pace = now.latencies.contains_key(&now.state.epoch())
+        && now.deadline.is_some_and(|deadline| deadline.elapsed() < length);
+    (now.stranded.is_some() || now.behind.is_some())
+        && !keeps_pace
+        && now.forks.is_empty()
+        && now.halted.is_none()
+        && now.storage.is_none()
+}
+
 fn jumped_text(cut: &Cut) -> String {
     format!(
         "This node continued from the snapshot of cut {}, because its peers had pruned the epochs \
          that it missed. It has no results for those. Compare the cut with a node that you trust.",
         Checkpoint::Cut(cut.epoch, cut.id())
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use ganglion_services::fixture::{genesis, hotkey};
+    use ganglion_types::Epoch;
+
+    use super::*;
+
+    #[test]
+    fn claims_do_not_send_a_node_that_keeps_pace_after_a_snapshot() {
+        let (mut now, time) =
+            (View::new(hotkey(1), genesis(true)).now(), std::time::Instant::now());
+        (now.behind, now.deadline) = (Some(Epoch::new(500)), Some(time + Duration::from_secs(600)));
+        assert!(is_behind(&now));
+        now.latencies.insert(now.state.epoch(), 0);
+        assert!(!is_behind(&now));
+        now.deadline = time.checked_sub(Duration::from_secs(13));
+        assert!(is_behind(&now));
+    }
 }

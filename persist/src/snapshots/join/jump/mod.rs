@@ -210,8 +210,13 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
         let mut offers = all_offers(&joiner, &peers, time_limit).await;
         let mut headers = offers.headers(self.files.partial()?);
         headers.retain(|header| header.epoch > self.state.epoch());
-        // A checkpoint's own snapshot goes first, because nobody can dispute it.
-        headers.sort_by_key(|header| Checkpoint::Cut(header.epoch, header.cut) != trusted);
+        // A checkpoint's own snapshot goes first, because nobody can dispute it. The number of
+        // peers only breaks ties, or a crowd of strangers could keep the node at old snapshots.
+        headers.sort_by_cached_key(|header| {
+            let is_trusted = Checkpoint::Cut(header.epoch, header.cut) == trusted;
+            let is_known = offers.of(header).iter().any(|peer| known.contains(peer));
+            std::cmp::Reverse((is_trusted, is_known, header.epoch))
+        });
         let mut history = start.clone().keeping(offers.epochs());
         let (mut progress, mut failure) = (Progress::default(), JumpError::NoSnapshot);
         for header in headers {

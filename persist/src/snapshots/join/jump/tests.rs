@@ -120,6 +120,16 @@ fn cuts_are_gathered_from_peers_that_each_have_gaps() {
 }
 
 #[test]
+fn a_crowd_that_offers_an_old_snapshot_does_not_keep_the_node_behind() {
+    let (old, current) = (honest(33), honest(65));
+    for number in [BOOTNODE, 50] {
+        let start = MockNetwork::default().with(number, peer(&current));
+        let network = (1..9).fold(start, |all, at| all.with(at, peer(&old)));
+        assert_eq!(attempt(&network).unwrap().fetched.0.cut, cut_at(&current, 64));
+    }
+}
+
+#[test]
 fn missing_cuts_are_bridged_only_by_a_quorum_of_the_last_verified_committee() {
     let stores = [honest(33), honest(32), forged(LEFT, 40, &outsider())];
     let [built_on, newest, replaced] = stores
