@@ -36,7 +36,7 @@ ENV TMPDIR=/var/lib/ganglion \
     GANGLION_HOME=/var/lib/ganglion \
     GANGLION_MANIFEST=/etc/ganglion/subnet.toml \
     GANGLION_HOTKEY=/run/secrets/hotkey.json \
-    GANGLION_LISTEN=/ip4/0.0.0.0/tcp/7800 \
+    GANGLION_LISTEN=/ip4/0.0.0.0/tcp/7800,/ip6/::/tcp/7800 \
     GANGLION_LOG_FORMAT=json
 VOLUME ["/var/lib/ganglion"]
 EXPOSE 7800 7880

@@ -223,8 +223,7 @@ impl From<Failure> for BackendError {
 /// Whether an error message contains the errno of a full or read-only disk: ENOSPC, EROFS or
 /// EDQUOT.
 fn mentions_disk_full(text: impl AsRef<str>) -> bool {
-    let numbers = ["(os error 28)", "code: 28,", "(os error 30)", "code: 30,", "(os error 122)"];
-    numbers.iter().any(|number| text.as_ref().contains(number))
+    system_error(text.as_ref()).is_some_and(|error| takes_no_writes(&error))
 }
 
 /// The failing device or exhausted resource that a message of sled names. The data may then be
@@ -237,10 +236,12 @@ pub fn system_error(text: &str) -> Option<io::Error> {
     const EMFILE: i32 = 24;
     const EFBIG: i32 = 27;
     const ENOSPC: i32 = 28;
+    const EROFS: i32 = 30;
+    const EDQUOT: i32 = 122;
     let is_named = |number: &i32| {
         text.contains(&format!("(os error {number})")) || text.contains(&format!("code: {number},"))
     };
-    let numbers = [EIO, EAGAIN, ENOMEM, ENFILE, EMFILE, EFBIG, ENOSPC];
+    let numbers = [EIO, EAGAIN, ENOMEM, ENFILE, EMFILE, EFBIG, ENOSPC, EROFS, EDQUOT];
     numbers.into_iter().find(is_named).map(io::Error::from_raw_os_error)
 }
 

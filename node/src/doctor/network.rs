@@ -138,13 +138,25 @@ pub(super) fn ports(patient: &Patient, report: &mut Report) {
         return;
     }
     let before = report.findings.len();
-    // Held until all are tried, so that two settings with one port are seen.
-    let mut held = Vec::new();
-    for endpoint in endpoints(&patient.config.listen) {
-        let Some(ip) = endpoint.ip() else { continue };
-        bind(SocketAddr::new(ip, endpoint.port), "listen", &mut held, report);
+    let listen = &patient.config.listen;
+    let addresses = || {
+        endpoints(listen)
+            .into_iter()
+            .filter_map(|one| Some((SocketAddr::new(one.ip()?, one.port), "listen")))
+    };
+    let is_skipped = |at: &SocketAddr| {
+        at.is_ipv6() && at.ip().is_unspecified() && listen.len() > 1 && !p2p::internal::has_ipv6()
+    };
+    // One family at a time: unlike the node's, these IPv6 sockets take the IPv4 port too.
+    for is_ipv6 in [false, true] {
+        let all =
+            addresses().filter(|(at, _)| !is_skipped(at)).chain([(patient.config.api, "api")]);
+        // Held until all are tried, so that two settings with one port are seen.
+        let mut held = Vec::new();
+        for (address, flag) in all.filter(|(at, _)| at.is_ipv6() == is_ipv6) {
+            bind(address, flag, &mut held, report);
+        }
     }
-    bind(patient.config.api, "api", &mut held, report);
     if report.findings.len() == before {
         report.good("ports", "the node can listen on its configured addresses");
     }
@@ -283,8 +295,9 @@ async fn reach(patient: &Patient, address: &Address, endpoint: &Endpoint) -> Rea
         discover: false,
         ..p2p::Config::new(SigningKey::from_bytes(&secret), patient.manifest.subnet_id())
     };
-    let Ok((network, _events)) = p2p::start(settings).await else {
-        return Reached::No("cannot start the local network stack".into());
+    let (network, _events) = match p2p::internal::start_unlisted(settings).await {
+        Ok(started) => started,
+        Err(error) => return Reached::No(format!("cannot start the local network stack: {error}")),
     };
     let met = async {
         // A connection proves the peer id only. A peer has an agent once it has reported this subnet.

@@ -101,6 +101,10 @@ fn a_node_that_joins_remote_peers_listens_on_every_address_family_of_its_host() 
     let settings = fs::read_to_string(home.path("home/nodes/default/node.toml")).unwrap();
     let listens = ["/ip4/0.0.0.0/", "/ip6/::/"].map(|host| settings.contains(host));
     assert_eq!(listens, [true, std::net::TcpListener::bind("[::1]:0").is_ok()]);
+    let listen = format!("/ip4/0.0.0.0/tcp/{0},/ip6/::/tcp/{0}", free_port());
+    let env = [("GANGLION_LISTEN", listen.as_str()), ("GANGLION_API", "127.0.0.1:0")];
+    let checked = home.run_with(&["doctor", "--offline"], &env, "");
+    assert!(checked.out.contains("the node can listen"), "{checked:?}");
 }
 
 #[test]
@@ -120,6 +124,25 @@ fn commands_that_change_the_settings_at_once_lose_nothing() {
     });
     let settings = fs::read_to_string(home.path("home/nodes/default/node.toml")).unwrap();
     assert!(flags.iter().all(|[_, value]| settings.contains(value)), "{settings}");
+}
+
+#[test]
+fn of_two_joins_at_once_neither_takes_over_the_node_of_the_other() {
+    let (founders, home) = ([Ganglion::new(), Ganglion::new()], &Ganglion::new());
+    home.ok(&["keys", "new", "--name", "default", "--no-password"]);
+    let subnets = founders.each_ref().map(offline_subnet);
+    let ended = std::thread::scope(|scope| {
+        let runs =
+            subnets.each_ref().map(|one| scope.spawn(move || home.run(&create(one, &["--json"]))));
+        runs.map(|run| run.join().unwrap())
+    });
+    for (ended, (_, manifest)) in ended.iter().zip(&subnets) {
+        if !ended.err.contains("join-conflict") {
+            let dir = ended.out.parse::<Value>().unwrap()["data_dir"].take();
+            let stored = format!("{}/subnet.toml", dir.as_str().unwrap());
+            assert_eq!(home.ok(&["subnet", "id", &stored]), home.ok(&["subnet", "id", manifest]));
+        }
+    }
 }
 
 struct Joining(Child);

@@ -87,6 +87,8 @@ fn choose(mut own: Vec<PeerAddress>, mut peers: Vec<(PeerAddress, bool)>) -> Vec
         own.insert(1, other);
     }
     own.truncate(OWN_ADDRESSES);
+    // Home routers give out public IPv6 addresses, but block connections to them.
+    let best = own.iter().map(PeerAddress::scope).min();
     peers.retain(|(address, is_member)| {
         Some(address.scope()) > best || (*is_member && Some(address.scope()) == best)
     });
@@ -117,7 +119,10 @@ mod tests {
     fn chosen(own: &[&str], peers: &[(&str, bool)]) -> Vec<String> {
         let hotkey = KeyPair::from_seed(&[1; 32]).hotkey();
         let at = |hosts: &[&str]| {
-            let places: Vec<_> = hosts.iter().map(|host| format!("/ip4/{host}/tcp/1")).collect();
+            let places: Vec<_> = hosts
+                .iter()
+                .map(|host| format!("/ip{}/{host}/tcp/1", if host.contains(':') { 6 } else { 4 }))
+                .collect();
             dialable(&places, &hotkey)
         };
         let peers = peers.iter().map(|(host, is_member)| (at(&[host]).remove(0), *is_member));
@@ -131,6 +136,8 @@ mod tests {
         assert_eq!(chosen(&["127.0.0.1", "203.0.113.1"], &peers), ["203.0.113.1", "203.0.113.2"]);
         assert_eq!(chosen(&["127.0.0.1"], &peers), ["203.0.113.2", "203.0.113.3", "10.0.0.2"]);
         assert_eq!(chosen(&["10.0.0.1"], &[("10.0.0.2", true); 9]).len(), ADDRESSES);
+        let home = ["fe80::1", "2001:db8::1", "2001:db8::2", "10.0.0.1"];
+        assert_eq!(chosen(&home, &peers[2..]), ["2001:db8::1", "10.0.0.1", "203.0.113.3"]);
         assert_eq!(chosen(&["127.0.0.1"], &[]), ["127.0.0.1"]);
     }
 }

@@ -33,7 +33,8 @@ const WORKER_FAILING_MAX: Duration = Duration::from_secs(20);
 const REGISTRATIONS_MAX: u32 = 100;
 /// Failures that the next epoch may not have: others came first, or the registration of an
 /// interrupted run is pending.
-const PASSING: [Code; 6] = [
+const PASSING: [Code; 7] = [
+    Code::RULE_LITTLE_WORK,
     Code::RULE_EPOCH_LIMIT,
     Code::NOT_DONE,
     Code::WORK_OVERTAKEN,
@@ -234,7 +235,9 @@ impl Enrollment {
             attempts += 1;
             let may_pass = PASSING.into_iter().any(|code| failure.has_code(code));
             if may_pass {
-                output::note("The registration did not pass in this epoch; trying again.");
+                let report = failure.render();
+                let cause = report.lines().next().unwrap_or_default();
+                output::note(&format!("Registering again in the next epoch, after {cause}"));
                 let epoch = client.get::<Status>("/v1/status")?.epoch;
                 poll(client, |report| match report.status.epoch > epoch {
                     true => Ok(Step::Done(())),

@@ -198,6 +198,10 @@ fn prepare(
     let lock = lock_settings(&dir)?;
     // Another command may have written the settings while this one waited.
     let config = resolve(global, args)?;
+    if dir.join(FILE_NAME).exists() && manifest::load(&config.manifest)?.subnet_id() != subnet {
+        let sentence = format!("another command has taken {} for another subnet", dir.display());
+        return Err(Failure::input(Code::JOIN_CONFLICT, sentence).with_hint("Repeat this command."));
+    }
     // Fails if the node is running.
     match Store::init(&dir, *subnet.as_bytes()) {
         Ok(()) | Err(OpenError::AlreadyInitialised { .. }) => {}
