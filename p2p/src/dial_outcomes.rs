@@ -71,6 +71,8 @@ impl MismatchKind {
 /// A bootnode's address that could not be dialed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BootnodeFailure {
+    /// The bootnode's key.
+    pub hotkey: Hotkey,
     /// The configured address, without the peer id.
     pub address: String,
     /// Why the last dial failed.
@@ -82,6 +84,7 @@ pub struct BootnodeFailure {
 /// The failed dials of a bootnode since it last answered.
 #[derive(Debug)]
 struct Outage {
+    hotkey: Hotkey,
     first: Instant,
     last: Instant,
     /// The cause for each configured address.
@@ -133,7 +136,12 @@ impl DialOutcomes {
         let failures = self.outages.values().flat_map(|outage| {
             let duration = outage.last.saturating_duration_since(outage.first);
             let causes = outage.causes.clone().into_iter();
-            causes.map(move |(address, cause)| BootnodeFailure { address, cause, duration })
+            causes.map(move |(address, cause)| BootnodeFailure {
+                hotkey: outage.hotkey,
+                address,
+                cause,
+                duration,
+            })
         });
         failures.collect()
     }
@@ -196,7 +204,8 @@ impl Service {
             let (address, _) = parts(address).filter(|(base, _)| bootnode.hints.contains(base))?;
             Some((address.to_string(), dial_cause(&address, error)))
         });
-        let new = Outage { first: now, last: now, causes: BTreeMap::new() };
+        let new =
+            Outage { hotkey: bootnode.hotkey, first: now, last: now, causes: BTreeMap::new() };
         let outage = self.outcomes.outages.entry(peer).or_insert(new);
         outage.last = now;
         outage.causes.extend(causes);

@@ -22,7 +22,8 @@ groups:
           (ganglion_epoch_phase{job="ganglion",phase=~"lists|agreement"} == 1)
           and on (job, instance)
           (time() - ganglion_epoch_certified_timestamp_seconds{job="ganglion"}
-          > 300 + 2 * ganglion_epoch_length_seconds{job="ganglion"})
+          > 300 + 2 * ganglion_epoch_length_seconds{job="ganglion"}
+          or min_over_time(ganglion_notice{job="ganglion",code="halted"}[5m]) == 1)
           unless on (job, instance) (ganglion_sync_epochs_left{job="ganglion"} > 0)
         for: 2m
         labels:
@@ -569,7 +570,9 @@ groups:
             check that the miner uses the current answer format; `ganglion worker check` tests it.
           runbook_url: docs/ALERTS.md#ganglionscoredzero
       - alert: GanglionVoteWanted
-        expr: ganglion_notice{job="ganglion",code="vote_wanted"} == 1
+        expr: >-
+          count_values without () ("newest", ganglion_vote_newest{job="ganglion"}
+          and ganglion_notice{job="ganglion",code="vote_wanted"} == 1)
         labels:
           severity: warning
         annotations:
@@ -577,11 +580,13 @@ groups:
             A proposal awaits the vote of {{ $labels.instance }}
           runbook: >-
             Read the proposal with `ganglion subnet revisions`, and run `ganglion subnet approve` if
-            you agree. There is no vote against: silence the alert until the proposal lapses, at the
-            time in `ganglion status`.
+            you agree. There is no vote against: silence the alert with its label `newest`, so that
+            the next proposal raises it again.
           runbook_url: docs/ALERTS.md#ganglionvotewanted
       - alert: GanglionAdmissionWanted
-        expr: ganglion_notice{job="ganglion",code="admission_wanted"} == 1
+        expr: >-
+          count_values without () ("newest", ganglion_vote_newest{job="ganglion"}
+          and ganglion_notice{job="ganglion",code="admission_wanted"} == 1)
         labels:
           severity: warning
         annotations:
@@ -589,7 +594,7 @@ groups:
             A new validator awaits admission by {{ $labels.instance }}
           runbook: >-
             `ganglion seats` lists the candidates. Run `ganglion admit` for one whose operator you
-            know. Anybody can apply, so otherwise silence the alert.
+            know. Anybody can apply, so otherwise silence the alert with its label `newest`.
           runbook_url: docs/ALERTS.md#ganglionadmissionwanted
       - alert: GanglionBootnodeUnreachable
         expr: ganglion_notice{job="ganglion",code="bootnode_unreachable"} == 1

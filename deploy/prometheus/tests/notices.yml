@@ -233,6 +233,8 @@ tests:
   - name: GanglionVoteWanted fires
     interval: 1m
     input_series:
+      - series: 'ganglion_vote_newest{job="ganglion",instance="v1",code="vote_wanted"}'
+        values: '7x60'
       - series: 'ganglion_notice{job="ganglion",instance="v1",code="vote_wanted"}'
         values: '0x20 1x40'
     promql_expr_test:
@@ -241,11 +243,13 @@ tests:
         exp_samples:
           - labels: >-
               ALERTS{alertname="GanglionVoteWanted", alertstate="firing", job="ganglion",
-              instance="v1", code="vote_wanted", severity="warning"}
+              instance="v1", code="vote_wanted", newest="7", severity="warning"}
             value: 1
   - name: GanglionVoteWanted does not fire
     interval: 1m
     input_series:
+      - series: 'ganglion_vote_newest{job="ganglion",instance="v1",code="vote_wanted"}'
+        values: '7x60'
       - series: 'ganglion_notice{job="ganglion",instance="v1",code="vote_wanted"}'
         values: '1x20 0x40'
       - series: 'ganglion_notice{job="ganglion",instance="v1",code="halted"}'
@@ -257,6 +261,8 @@ tests:
   - name: GanglionAdmissionWanted fires
     interval: 1m
     input_series:
+      - series: 'ganglion_vote_newest{job="ganglion",instance="v1",code="admission_wanted"}'
+        values: '7x60'
       - series: 'ganglion_notice{job="ganglion",instance="v1",code="admission_wanted"}'
         values: '0x20 1x40'
     promql_expr_test:
@@ -265,11 +271,13 @@ tests:
         exp_samples:
           - labels: >-
               ALERTS{alertname="GanglionAdmissionWanted", alertstate="firing", job="ganglion",
-              instance="v1", code="admission_wanted", severity="warning"}
+              instance="v1", code="admission_wanted", newest="7", severity="warning"}
             value: 1
   - name: GanglionAdmissionWanted does not fire
     interval: 1m
     input_series:
+      - series: 'ganglion_vote_newest{job="ganglion",instance="v1",code="admission_wanted"}'
+        values: '7x60'
       - series: 'ganglion_notice{job="ganglion",instance="v1",code="admission_wanted"}'
         values: '1x20 0x40'
       - series: 'ganglion_notice{job="ganglion",instance="v1",code="halted"}'
@@ -302,3 +310,18 @@ tests:
       - expr: ALERTS{alertname="GanglionBootnodeUnreachable", alertstate="firing"}
         eval_time: 40m
         exp_samples: []
+  - name: GanglionEpochStalled fires although the last cut has a future time
+    interval: 1m
+    input_series:
+      - series: 'ganglion_epoch_phase{job="ganglion",instance="v1",phase="lists"}'
+        values: '1x60'
+      - series: 'ganglion_epoch_certified_timestamp_seconds{job="ganglion",instance="v1"}'
+        values: '28800x60'
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="halted"}'
+        values: '0x20 1x40'
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="GanglionEpochStalled", alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - labels: '{}'
+            value: 1

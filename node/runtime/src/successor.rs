@@ -4,7 +4,7 @@
 //! so only bootnodes and committee members are asked for their manifest, and only while this
 //! subnet makes no progress. The operator decides whether to follow.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
@@ -44,7 +44,7 @@ struct Inquiry {
 }
 
 /// Maintains the notice `successor`. Runs until it is aborted.
-pub(crate) async fn watch(view: View, network: p2p::Handle) {
+pub(crate) async fn watch(view: View, network: p2p::Handle, bootnodes: BTreeSet<Hotkey>) {
     let (mut inquiries, mut epoch) = (BTreeMap::<Hotkey, Inquiry>::new(), view.state().epoch());
     loop {
         sleep(POLL).await;
@@ -66,6 +66,7 @@ pub(crate) async fn watch(view: View, network: p2p::Handle) {
             })
         };
         let all = network.mismatches().into_iter().filter_map(|one| moved(&state, &network, &one));
+        let all = all.filter(|peer| !peer.stake.is_zero() || bootnodes.contains(&peer.hotkey));
         if let Some(peer) = all.filter(is_due).min_by_key(|peer| last(peer).map(|last| last.at)) {
             let hotkey = peer.hotkey;
             let inquiry = tokio::task::spawn_blocking(move || inquire(&state, &peer)).await;

@@ -5,13 +5,20 @@ use std::collections::BTreeSet;
 use ganglion_types::Hotkey;
 use multiaddr::PeerId;
 
-use super::{Address, Config};
+use super::{Address, Config, Relaunched};
 use crate::keys::peer_id;
 
-/// The hotkeys of the bootnodes whose addresses end with a peer id.
+/// The hotkeys of the bootnodes whose addresses end with a peer id. The former peers that a relaunch
+/// adds are left out, since the operator did not choose them.
 #[must_use]
 pub fn bootnode_hotkeys(config: &Config) -> BTreeSet<Hotkey> {
-    config.bootnodes.iter().filter_map(hotkey_in).collect()
+    let added = Relaunched::read(&config.data_dir).unwrap_or_default().peers;
+    let setting = config.shown().iter().find(|shown| shown.key == "bootnodes");
+    let is_chosen = |address: &&Address| {
+        let text = address.to_string();
+        !added.contains(&text) || setting.is_some_and(|shown| shown.values.contains(&text))
+    };
+    config.bootnodes.iter().filter(is_chosen).filter_map(hotkey_in).collect()
 }
 
 fn hotkey_in(address: &Address) -> Option<Hotkey> {

@@ -1,5 +1,6 @@
 //! Creates and starts the background tasks, on which the subnet's progress does not depend.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use ganglion_config::keys::KeyPair;
@@ -9,7 +10,7 @@ use ganglion_p2p as p2p;
 use ganglion_services::anchors::{self, Anchors, Exchange};
 use ganglion_services::registry_watcher::{self, RegistryWatcher};
 use ganglion_services::view::View;
-use ganglion_types::{Manifest, SubnetId};
+use ganglion_types::{Hotkey, Manifest, SubnetId};
 use tokio::task::JoinHandle;
 
 use crate::bridge::Server;
@@ -29,6 +30,7 @@ pub(super) struct BackgroundTasks {
     submissions: Option<Submissions>,
     packages: Option<Packages>,
     returning: Returning,
+    bootnodes: BTreeSet<Hotkey>,
     view: View,
     network: p2p::Handle,
 }
@@ -59,6 +61,7 @@ impl BackgroundTasks {
             submissions: server.workers.submissions().cloned(),
             packages: server.workers.packages().cloned(),
             returning: Returning::new(config, context, network, driver),
+            bootnodes: ganglion_config::internal::bootnode_hotkeys(config),
             view: context.view.clone(),
             network: network.clone(),
         }
@@ -72,9 +75,24 @@ impl BackgroundTasks {
             self.packages.map(|task| tokio::spawn(task.follow_ledger())),
             self.submissions.map(|task| tokio::spawn(task.follow_ledger())),
             Some(tokio::spawn(self.returning.run())),
-            Some(tokio::spawn(crate::successor::watch(self.view, self.network))),
+            Some(tokio::spawn(watch_bootnodes(
+                self.view.clone(),
+                self.network.clone(),
+                self.bootnodes.clone(),
+            ))),
+            Some(tokio::spawn(crate::successor::watch(self.view, self.network, self.bootnodes))),
         ];
         handles.into_iter().flatten().collect()
+    }
+}
+
+/// Maintains the notice `bootnode_unreachable`. A node with peers reports only `chosen` bootnodes.
+async fn watch_bootnodes(view: View, network: p2p::Handle, chosen: BTreeSet<Hotkey>) {
+    while network.peers_changed().await {
+        let mut failures = p2p::internal::bootnode_failures(&network);
+        let has_peers = !failures.is_empty() && network.peers().iter().any(|peer| peer.subscribed);
+        failures.retain(|one| !has_peers || chosen.contains(&one.hotkey));
+        ganglion_services::internal::report_bootnodes(view.notices(), &failures, has_peers);
     }
 }
 

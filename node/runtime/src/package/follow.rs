@@ -109,10 +109,10 @@ impl Packages {
     }
 
     /// Returns whether the state is too old to act on. A peer's claim to be ahead is not enough:
-    /// the ledger's time must also lag behind the clock.
+    /// the ledger's time must also differ from the clock.
     fn is_syncing(&self) -> bool {
         self.0.view.read(|now| {
-            let lag = now_ms().saturating_sub(now.state.chain().time);
+            let lag = now_ms().abs_diff(now.state.chain().time);
             now.behind.is_some() && lag > LAG_EPOCHS * now.state.timing().epoch_ms
         })
     }

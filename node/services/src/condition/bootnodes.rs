@@ -42,7 +42,11 @@ mod tests {
         let notices = Notices::default();
         let report = |duration, has_peers| {
             let (address, cause) = ("/dns/a/tcp/1".into(), "refused".into());
-            report_bootnodes(&notices, &[BootnodeFailure { address, cause, duration }], has_peers);
+            report_bootnodes(
+                &notices,
+                &[BootnodeFailure { hotkey: crate::fixture::hotkey(1), address, cause, duration }],
+                has_peers,
+            );
             notices.list().pop()
         };
         let alone = report(GRACE, false).unwrap();

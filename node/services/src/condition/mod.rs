@@ -8,7 +8,7 @@ mod mismatches;
 mod presence;
 mod revisions;
 mod seat;
-mod votes;
+pub(crate) mod votes;
 
 use std::sync::Arc;
 

@@ -299,6 +299,7 @@ fn only_a_validator_that_has_not_approved_is_asked_to_vote() {
     {
         assert!(text.contains(part), "{part} in {text}");
     }
+    assert_eq!(votes::newest(&state, &hotkey(2)).map(|(_, id)| id), [Some(revision), None]);
     assert_eq!([1, 3, OBSERVER].map(|me| notice(&state, me)), [None, None, None]);
     let state = close(&state, signed(&state, 2, Operation::Approve { revision })).state;
     assert_eq!(notice(&state, 2), None);

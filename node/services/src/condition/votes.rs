@@ -1,7 +1,7 @@
 //! The notices about decisions that await this validator's vote.
 
-use ganglion_consensus::ledger::{Revision, State};
-use ganglion_types::{Coldkey, Hotkey, Rao, Role};
+use ganglion_consensus::ledger::{Participant, Revision, State};
+use ganglion_types::{Coldkey, Hotkey, Rao, Role, Uid};
 
 use super::revisions::{first, summary, when};
 
@@ -13,16 +13,43 @@ fn voter(state: &State, me: &Hotkey) -> Option<Coldkey> {
     state.participant(state.uid_of(me)?).filter(|one| one.is_member()).map(|one| one.coldkey)
 }
 
+/// The newest comes first, because the operator may have decided against the others.
+fn open_proposals(state: &State, voter: Coldkey) -> impl Iterator<Item = (&u64, &Revision)> {
+    let all = state.revisions().iter().rev();
+    all.filter(move |(_, one)| one.approved_at.is_none() && !one.approvals.contains(&voter))
+}
+
+fn candidates(state: &State, voter: Coldkey) -> impl Iterator<Item = (Uid, &Participant)> {
+    state.participants().filter(move |(uid, one)| {
+        let is_approved = state.seat_of(*uid).is_some_and(|seat| seat.approvals.contains(&voter));
+        one.role == Role::Validator && !is_approved && !state.is_admitted(*uid)
+    })
+}
+
+fn newest_candidate(state: &State, voter: Coldkey) -> Option<(Uid, &Participant)> {
+    candidates(state, voter).max_by_key(|(_, one)| one.registered_at)
+}
+
+/// The id of the newest proposal and the uid of the newest candidate that await this node's vote,
+/// each with the code of its notice.
+pub(crate) fn newest(state: &State, me: &Hotkey) -> [(&'static str, Option<u64>); 2] {
+    let voter = voter(state, me);
+    let proposal = voter.and_then(|voter| open_proposals(state, voter).next());
+    let candidate = voter.and_then(|voter| newest_candidate(state, voter));
+    [
+        ("vote_wanted", proposal.map(|(id, _)| *id)),
+        ("admission_wanted", candidate.map(|(uid, _)| uid.get().into())),
+    ]
+}
+
 fn percent(state: &State, support: Rao) -> u128 {
     u128::from(support.get()) * 100 / u128::from(state.committee_stake().get().max(1))
 }
 
-/// The ids of the open proposals that this validator has not approved, and their notice. The newest
-/// comes first, because the operator may have decided against the others.
+/// The ids of the open proposals that this validator has not approved, and their notice.
 pub(super) fn proposals(state: &State, me: &Hotkey, wall: u64) -> Option<(Vec<u64>, String)> {
     let coldkey = voter(state, me)?;
-    let is_open = |one: &Revision| one.approved_at.is_none() && !one.approvals.contains(&coldkey);
-    let open = state.revisions().iter().rev().filter(|(_, one)| is_open(one));
+    let open = open_proposals(state, coldkey);
     let described = open.map(|(id, one)| {
         let (changes, support) = (summary(state, one), percent(state, state.support(one)));
         let lapses = when(state, state.revision_gone_from(one), wall);
@@ -41,12 +68,8 @@ pub(super) fn proposals(state: &State, me: &Hotkey, wall: u64) -> Option<(Vec<u6
 /// The notice of the validators that wait for admission and lack this one's approval.
 pub(super) fn admissions(state: &State, me: &Hotkey) -> Option<String> {
     let coldkey = voter(state, me)?;
-    let mut waiting = state.participants().filter(|(uid, one)| {
-        let is_approved = state.seat_of(*uid).is_some_and(|seat| seat.approvals.contains(&coldkey));
-        one.role == Role::Validator && !is_approved && !state.is_admitted(*uid)
-    });
-    let (uid, candidate) = waiting.next()?;
-    let more = match waiting.count() {
+    let (uid, candidate) = newest_candidate(state, coldkey)?;
+    let more = match candidates(state, coldkey).count() - 1 {
         0 => String::new(),
         count => format!(", and so do {count} more"),
     };

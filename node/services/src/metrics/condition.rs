@@ -29,6 +29,9 @@ pub(super) fn write(text: &mut Text, view: &View) {
             worker.fault().is_none() && matches!(*worker.state().borrow(), WorkerState::Ready(_));
         text.sample("ganglion_worker_up", "", is_up.into());
     }
+    for (code, id) in view.read(|now| crate::condition::votes::newest(&now.state, &now.hotkey)) {
+        text.sample("ganglion_vote_newest", &format!("code=\"{code}\""), id.map_or(-1.0, float64));
+    }
     let notices = view.notices().list();
     let set: BTreeSet<&str> = notices.iter().map(|notice| notice.code.as_str()).collect();
     let all: BTreeSet<&str> = CODES.iter().chain(&set).copied().collect();

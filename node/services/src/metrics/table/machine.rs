@@ -46,6 +46,8 @@ pub(super) const NODE: Section = Section {
             "1 while a notice applies; `ganglion status` shows its text",
         )
         .by(&[words("code", crate::notices::CODES)]),
+        gauge("ganglion_vote_newest", Unit::Of("id"), "The newest proposal's id, or candidate's uid, that awaits this validator's vote; -1 if none")
+        .by(&[words("code", &["vote_wanted", "admission_wanted"])]),
         gauge("ganglion_role", Unit::Flag, "1 for the role of this node, 0 for the others")
             .by(&[words("role", &["validator", "miner", "observer"])]),
         counter(
