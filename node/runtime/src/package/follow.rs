@@ -109,11 +109,12 @@ impl Packages {
     }
 
     /// Returns whether the state is too old to act on. A peer's claim to be ahead is not enough:
-    /// the ledger's time must also differ from the clock.
+    /// the ledger's time must also differ from the clock, and the node must have fetched its epoch.
     fn is_syncing(&self) -> bool {
         self.0.view.read(|now| {
             let lag = now_ms().abs_diff(now.state.chain().time);
-            now.behind.is_some() && lag > LAG_EPOCHS * now.state.timing().epoch_ms
+            let has_decided = now.latencies.contains_key(&now.state.epoch());
+            now.behind.is_some() && !has_decided && lag > LAG_EPOCHS * now.state.timing().epoch_ms
         })
     }
 
