@@ -10,6 +10,7 @@ pub mod files;
 pub mod footprint;
 #[doc(hidden)]
 pub mod internal;
+mod publishing;
 mod settings_lock;
 pub mod text;
 pub mod units;

@@ -12,6 +12,8 @@ pub mod archive;
 mod bubblewrap;
 mod error;
 mod instance;
+#[doc(hidden)]
+pub mod internal;
 mod pipes;
 mod process;
 mod sandbox;

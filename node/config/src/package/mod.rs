@@ -2,6 +2,7 @@
 
 mod consent;
 mod project;
+mod requirements;
 mod selection;
 
 use std::path::{Path, PathBuf};

@@ -1,40 +1,15 @@
 //! Chooses the files of a project that go into its package.
-//!
-//! A package is public and cannot be taken back. So only what `ganglion.toml` asks for goes in, some
-//! directories never do, and a file that looks like a secret is an error.
 
-use std::fs::{self, File};
-use std::io::Read as _;
 use std::path::Path;
 
 use ganglion_base::files::FileError;
+use ganglion_base::internal::{SelectError, matches_pattern, select_files};
 
 use super::project::{self, FILE_NAME};
-use super::{PackageError, Project};
+use super::{PackageError, Project, requirements};
 
-/// Directories that are never entered: by their own name, and by a file or directory in them.
-const CLUTTER: [&str; 5] = ["__pycache__", "node_modules", "testnet", "hotkeys", "coldkeys"];
-const MARKERS: [&str; 5] =
-    ["pyvenv.cfg", "conda-meta", "node.toml", "keys/hotkeys", "coldkeypub.txt"];
-const SECRET_NAMES: [&str; 9] = [
-    "*.env",
-    "*.key",
-    "*.token",
-    "*.p12",
-    "id_rsa*",
-    "id_ed25519*",
-    "*password*.txt",
-    "credentials.json",
-    "secrets.*",
-];
-/// A file whose beginning contains all texts of one entry is a key.
-const SECRET_TEXTS: [&[&str]; 4] = [
-    &["-----BEGIN", "PRIVATE KEY-----"],
-    &["\"secretPhrase\": \""],
-    &["\"type\": \"hotkey\"", "\"kdf\""],
-    &["\"type\": \"coldkey\"", "\"kdf\""],
-];
-const SNIFFED_BYTES: u64 = 64 * 1024;
+/// Directories that a package never has, besides hidden ones and those that nothing publishes.
+const SKIPPED: [&str; 2] = ["node_modules", "testnet"];
 
 /// The files of a project, as paths relative to it, sorted.
 #[derive(Clone, Debug, Default)]
@@ -52,26 +27,44 @@ impl Project {
     /// # Errors
     /// If a chosen file looks like a secret, or one that `ganglion.toml` names would be missing.
     pub fn select(&self, dir: &Path) -> Result<Selection, PackageError> {
+        self.check_excludes(dir)?;
+        let needed = self.requirements.as_ref().map(|file| requirements::local_paths(dir, file));
+        let needed = needed.transpose()?.unwrap_or_default();
         let named = self.named_files(dir);
-        let mut selection = Selection::default();
-        self.walk(dir, "", &named, &mut selection)?;
-        selection.files.sort();
-        selection.left_out.sort();
-        let is_packed = |path: &String| selection.files.iter().any(|file| is_within(file, path));
-        if let Some(missing) = named.iter().find(|path| !is_packed(path)) {
+        let is_wanted = |path: &str, is_dir: bool| {
+            let name = path.rsplit('/').next().unwrap_or_default();
+            let any = |patterns: &[String]| patterns.iter().any(|one| matches_pattern(one, path));
+            match is_dir {
+                _ if name.starts_with('.') || any(&self.exclude) => false,
+                true => !SKIPPED.contains(&name),
+                false => {
+                    any(&self.include)
+                        || named.iter().any(|one| is_within(path, one))
+                        || needed.iter().any(|one| one == path)
+                }
+            }
+        };
+        let listing = select_files(dir, usize::MAX, &is_wanted).map_err(refusal)?;
+        let is_packed = |path: &String| listing.files.iter().any(|file| is_within(file, path));
+        for (by, paths) in [(FILE_NAME, &named), ("a requirements file", &needed)] {
+            let Some(missing) = paths.iter().find(|path| !is_packed(path)) else { continue };
             let why = match dir.join(missing).exists() {
-                true => "it is excluded, hidden, empty or in a directory that is never packed",
+                true => "it is excluded, hidden, empty or in a directory that is not packed",
                 false => "it does not exist",
             };
-            return Err(PackageError::Content(format!("{FILE_NAME} names {missing}, but {why}")));
+            return Err(PackageError::Content(format!("{by} names {missing}, but {why}")));
         }
-        for file in &selection.files {
-            if is_secret(&dir.join(file))? {
-                let why = "looks like a key or another secret, and a package is public";
-                return Err(PackageError::Content(format!("cannot pack {file}: it {why}")));
-            }
-        }
-        Ok(selection)
+        Ok(Selection { files: listing.files, left_out: listing.left_out })
+    }
+
+    /// A pattern in the syntax of another tool would match nothing, and its files would be published.
+    fn check_excludes(&self, dir: &Path) -> Result<(), PackageError> {
+        let is_foreign =
+            |one: &&String| one.contains(['?', '[', '{', '!']) && !dir.join(one).exists();
+        let Some(pattern) = self.exclude.iter().find(is_foreign) else { return Ok(()) };
+        Err(PackageError::Content(format!(
+            "cannot exclude {pattern}: only `*` and `**` are understood"
+        )))
     }
 
     /// What goes in whatever `include` says.
@@ -83,90 +76,29 @@ impl Project {
         let listed = self.requirements.iter().chain(&self.runner_paths).cloned();
         [FILE_NAME.to_owned()].into_iter().chain(scripts).chain(listed).collect()
     }
-
-    /// Links are not followed, so the recursion ends with the system's limit on a path.
-    fn walk(
-        &self,
-        dir: &Path,
-        prefix: &str,
-        named: &[String],
-        selection: &mut Selection,
-    ) -> Result<(), FileError> {
-        let unread = |source| FileError::Io { verb: "read", path: dir.into(), source };
-        for found in fs::read_dir(dir).map_err(unread)? {
-            let found = found.map_err(unread)?;
-            let name = found.file_name().to_string_lossy().into_owned();
-            let path = format!("{prefix}{name}");
-            let any = |patterns: &[String]| patterns.iter().any(|one| matches(one, &path));
-            let is_barred = name.starts_with('.') || any(&self.exclude);
-            if !found.file_type().map_err(unread)?.is_dir() {
-                let is_wanted = any(&self.include) || named.iter().any(|one| is_within(&path, one));
-                match is_wanted && !is_barred {
-                    true => selection.files.push(path),
-                    false => selection.left_out.push(path),
-                }
-                continue;
-            }
-            let (before, prefix) = (selection.files.len(), format!("{path}/"));
-            let others = selection.left_out.len();
-            if !is_barred && !is_clutter(&found.path(), &name) {
-                self.walk(&found.path(), &prefix, named, selection)?;
-            }
-            if selection.files.len() == before {
-                selection.left_out.truncate(others);
-                selection.left_out.push(prefix);
-            }
-        }
-        Ok(())
-    }
-}
-
-fn is_clutter(dir: &Path, name: &str) -> bool {
-    CLUTTER.contains(&name) || MARKERS.iter().any(|marker| dir.join(marker).exists())
 }
 
 fn is_within(path: &str, above: &str) -> bool {
     Path::new(path).starts_with(above)
 }
 
-fn is_secret(path: &Path) -> Result<bool, FileError> {
-    let name = path.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
-    if SECRET_NAMES.iter().any(|pattern| matches_name(pattern, &name)) {
-        return Ok(true);
-    }
-    // Packing refuses links and pipes.
-    if !path.symlink_metadata().is_ok_and(|found| found.is_file()) {
-        return Ok(false);
-    }
-    let mut head = Vec::new();
-    let read = File::open(path).and_then(|file| file.take(SNIFFED_BYTES).read_to_end(&mut head));
-    read.map_err(|source| FileError::Io { verb: "read", path: path.into(), source })?;
-    let head = String::from_utf8_lossy(&head);
-    Ok(SECRET_TEXTS.iter().any(|texts| texts.iter().all(|text| head.contains(text))))
-}
-
-/// A pattern without `/` matches a name at any depth, and any other from the top. A directory that
-/// matches brings everything in it.
-fn matches(pattern: &str, path: &str) -> bool {
-    let mut names = path.split('/');
-    match pattern.contains('/') {
-        true => pattern.split('/').all(|one| names.next().is_some_and(|at| matches_name(one, at))),
-        false => names.any(|name| matches_name(pattern, name)),
-    }
-}
-
-/// `*` stands for any characters.
-fn matches_name(pattern: &str, name: &str) -> bool {
-    let Some((first, others)) = pattern.split_once('*') else { return pattern == name };
-    let (middle, last) = others.rsplit_once('*').unwrap_or(("", others));
-    let Some(rest) = name.strip_prefix(first).and_then(|rest| rest.strip_suffix(last)) else {
-        return false;
-    };
-    middle.split('*').try_fold(rest, |rest, part| Some(rest.split_once(part)?.1)).is_some()
+fn refusal(error: SelectError) -> PackageError {
+    PackageError::Content(match error {
+        SelectError::Io(path, source) => {
+            return FileError::Io { verb: "read", path, source }.into();
+        }
+        SelectError::Secret(file) => format!(
+            "cannot pack {file}: it looks like a key or another secret, and a package is public"
+        ),
+        SelectError::Name(file) => format!("cannot pack {file}: its name is not UTF-8"),
+        SelectError::TooMany => "the project has too many files".into(),
+    })
 }
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
     use crate::keys::{KeyFile, KeyKind, KeyPair, Password};
 
@@ -221,17 +153,44 @@ mod tests {
     }
 
     #[test]
-    fn patterns_match_names_anywhere_and_paths_from_the_top() {
-        for (pattern, path, expected) in [
-            ("*.py", "a/b.py", true),
-            ("*.py", "a.pyc", false),
-            ("data", "x/data/y", true),
-            ("data/*.csv", "data/a.csv", true),
-            ("data/*.csv", "x/data/a.csv", false),
-            ("a*b*c", "abbc", true),
-            ("ab*ba", "aba", false),
+    fn an_exclusion_that_would_not_work_is_refused() {
+        let error = select("exclude = ['*.{csv,tsv}']", &[]).unwrap_err().to_string();
+        assert!(error.contains("only `*` and `**`"), "{error}");
+    }
+
+    #[test]
+    fn the_files_that_requirements_name_are_packed() {
+        let text = "\u{feff}# pinned\r\n-r base.txt\r\n./w/a-1-py3-none-any.whl ; os_name == 'posix'\r\n\
+                    numpy==2.0 \\\r\n  --hash=sha256:00 # via /a\r\n-e ./lib[extra]\r\nb @ https://example.org/b.whl#sha256=0\r\n\
+                    torch==2.5+cpu\r\n";
+        let files = [
+            ("deps/base.txt", "--constraint=../pins.txt\n--extra-index-url https://example.org"),
+            ("deps/r.txt", text),
+            ("lib/pyproject.toml", ""),
+            ("pins.txt", ""),
+            ("w/a-1-py3-none-any.whl", ""),
+        ];
+        assert_eq!(select("requirements = 'deps/r.txt'", &files).unwrap().left_out, [""; 0]);
+    }
+
+    #[test]
+    fn requirements_that_fail_on_other_machines_are_refused() {
+        for (line, cause) in [
+            ("ganglion-node @ file:///dist/g.whl", "provides the SDK"),
+            ("Ganglion_SDK==0.2.0", "provides the SDK"),
+            ("numpy @ file:///build/work", "outside the project"),
+            ("-e ../lib", "outside the project"),
+            ("--find-links=/wheels", "outside the project"),
+            ("numpy=1.26.4=py312_0", "conda"),
+            ("numpy    1.26.4", "pip freeze"),
+            ("torch==2.5.1+cpu", "--extra-index-url"),
+            ("-i https://user:secret@example.org", "credentials"),
+            ("a @ git+ssh://git@example.org/a", "credentials"),
         ] {
-            assert_eq!(matches(pattern, path), expected, "{pattern} {path}");
+            let error = select("requirements = 'r.txt'", &[("r.txt", &format!("a\n{line}"))]);
+            let error = error.unwrap_err().to_string();
+            assert!(error.starts_with("r.txt, line 2") && error.contains(cause), "{error}");
+            assert!(!error.contains("secret"), "{error}");
         }
     }
 }

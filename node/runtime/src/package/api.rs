@@ -15,7 +15,7 @@ use ganglion_types::submission::SubmissionIndex;
 use super::policy::Progress;
 use super::schedule::{Schedule, Upgrade};
 use super::{LocalState, Packages};
-use crate::submissions::{AppendError, Entry, blocking, lock};
+use crate::submissions::{blocking, lock};
 
 /// Copies the fields of `ganglion.toml` into `status`.
 pub(super) fn describe(status: &mut PackageStatus, project: &Project) {
@@ -49,17 +49,6 @@ fn status(local: &LocalState, id: PackageId) -> PackageStatus {
     status
 }
 
-fn holding(entry: &Entry) -> Holding {
-    Holding::new(&entry.commitment, entry.index.size(), entry.held(), None)
-}
-
-fn refused(error: AppendError) -> UploadError {
-    match error {
-        AppendError::Disk(error) => UploadError::Disk(format!("cannot store the package: {error}")),
-        error => UploadError::Part(error.to_string()),
-    }
-}
-
 impl PackageStore for Packages {
     fn status(&self) -> SubnetPackages {
         let (schedule, local) = (Schedule::of(&self.0.view.state()), lock(&self.0.local));
@@ -83,9 +72,7 @@ impl PackageStore for Packages {
         let (this, digest) = (self.clone(), index.digest());
         Box::pin(blocking(move || {
             this.update_persisted(|persisted| persisted.add_upload(&digest));
-            let entry =
-                this.0.store.insert(digest, index).map_err(|error| refused(error.into()))?;
-            Ok(holding(&entry))
+            this.0.store.begin_upload(digest, index)
         }))
     }
 
@@ -96,11 +83,6 @@ impl PackageStore for Packages {
         bytes: Vec<u8>,
     ) -> BoxFuture<'_, Result<Holding, UploadError>> {
         let this = self.clone();
-        Box::pin(blocking(move || {
-            let entry = this.entry(&digest).ok_or(UploadError::Unknown)?;
-            entry.verify();
-            entry.append(number, &bytes).map_err(refused)?;
-            Ok(holding(&entry))
-        }))
+        Box::pin(blocking(move || this.0.store.upload_part(&digest, number, &bytes)))
     }
 }

@@ -8,12 +8,7 @@ use ganglion_types::Digest;
 use ganglion_types::submission::{SubmissionIndex, commitment};
 use tokio::time::Instant;
 
-use super::entry::{AppendError, Entry, require_space};
 use super::{Submissions, blocking, lock, reports};
-
-fn holding(entry: &Entry) -> Holding {
-    Holding::new(&entry.commitment, entry.index.size(), entry.held(), None)
-}
 
 impl Submissions {
     /// Returns this node's submission as recorded in the ledger. After a hotkey rotation, its
@@ -35,13 +30,7 @@ impl SubmissionStore for Submissions {
                 recorded.filter(|row| index.matches(&row.author, &row.commitment, row.size));
             let name = recorded
                 .map_or_else(|| commitment(&this.0.me, &index.digest()), |row| row.commitment);
-            let disk = |error| UploadError::Disk(AppendError::Disk(error).to_string());
-            let entry = this.0.store.insert(name, index).map_err(disk)?;
-            if !entry.is_complete() {
-                require_space(this.0.store.dir(), entry.index.size() - entry.held())
-                    .map_err(disk)?;
-            }
-            Ok(holding(&entry))
+            this.0.store.begin_upload(name, index)
         }))
     }
 
@@ -52,15 +41,7 @@ impl SubmissionStore for Submissions {
         bytes: Vec<u8>,
     ) -> BoxFuture<'_, Result<Holding, UploadError>> {
         let this = self.clone();
-        Box::pin(blocking(move || {
-            let entry = this.0.store.get(&commitment).ok_or(UploadError::Unknown)?;
-            entry.verify();
-            entry.append(number, &bytes).map_err(|error| match error {
-                AppendError::Disk(_) => UploadError::Disk(error.to_string()),
-                error => UploadError::Part(error.to_string()),
-            })?;
-            Ok(holding(&entry))
-        }))
+        Box::pin(blocking(move || this.0.store.upload_part(&commitment, number, &bytes)))
     }
 
     fn holding(&self, row: &Submission) -> Holding {

@@ -13,6 +13,7 @@ mod reports;
 mod store;
 #[cfg(test)]
 mod tests;
+mod upload;
 
 use std::collections::BTreeMap;
 use std::path::Path;

@@ -4,7 +4,7 @@
 //! the executable bit. Contents are streamed, so only the names are held in memory. All functions
 //! block.
 
-mod pack;
+pub(crate) mod pack;
 #[cfg(all(test, unix))]
 mod tests;
 mod unpack;

@@ -5,6 +5,7 @@ use std::fs::{self, File, Metadata};
 use std::io::{self, Read as _, Write};
 use std::path::{Path, PathBuf};
 
+use ganglion_base::internal::{Listing, SelectError, is_secret, select_files, source_of};
 use tar::{EntryType, Header};
 
 use super::{
@@ -12,7 +13,6 @@ use super::{
     refuse, too_many,
 };
 
-const SKIPPED: [&str; 2] = ["__pycache__", ".git"];
 /// A longer path goes into an entry of its own, before the header.
 const HEADER_NAME_BYTES: usize = 100;
 const END: [u8; 2 * BLOCK_BYTES as usize] = [0; _];
@@ -25,7 +25,7 @@ struct Entry {
     executable: bool,
 }
 
-/// The number of bytes that [`pack`] would write. Reads no contents.
+/// The number of bytes that [`pack`] would write.
 ///
 /// # Errors
 /// As for [`pack`], except that any size is accepted.
@@ -33,8 +33,8 @@ pub fn packed_size(path: &Path) -> Result<u64, ArchiveError> {
     Ok(size(&list(path)?))
 }
 
-/// Writes the archive of a file or directory and returns its size. `__pycache__` and `.git` are left
-/// out. `path` itself may be a symbolic link.
+/// Writes the archive of a file or directory and returns its size. What tools and editors leave
+/// behind is left out, and a secret is refused. `path` itself may be a symbolic link.
 ///
 /// # Errors
 /// If the submission breaks a rule or its archive would exceed `max_bytes`, nothing is written.
@@ -58,11 +58,7 @@ pub fn pack_files(
     if paths.len() > ENTRIES_MAX + 1 {
         return Err(too_many());
     }
-    let entry = |name: &String| {
-        let source = dir.join(name);
-        let metadata = fs::symlink_metadata(&source).map_err(failed("read", &source))?;
-        Entry::new(name.as_bytes(), source, &metadata)
-    };
+    let entry = |name: &String| Entry::below(dir, name);
     write(dir, &names.iter().map(entry).collect::<Result<Vec<_>, _>>()?, writer, max_bytes)
 }
 
@@ -94,46 +90,48 @@ fn size(entries: &[Entry]) -> u64 {
     })
 }
 
-fn list(path: &Path) -> Result<Vec<Entry>, ArchiveError> {
-    let metadata = fs::metadata(path).map_err(failed("read", path))?;
-    let mut entries = Vec::new();
-    if metadata.is_dir() {
-        walk(path, "", &mut entries)?;
-    } else {
-        let name = path.file_name().unwrap_or_default().as_encoded_bytes();
-        entries.push(Entry::new(name, path.to_owned(), &metadata)?);
+/// The files and directories of the submission at `path`, which may be one file.
+///
+/// # Errors
+/// As for [`pack`], except that links, names and sizes are not checked.
+pub fn list_submission(path: &Path) -> Result<Listing, ArchiveError> {
+    let secret = |name: &str| {
+        refuse("what looks like a key or another secret, and would be public", name.as_bytes())
+    };
+    let real = path.canonicalize().map_err(failed("read", path))?;
+    if !real.is_dir() {
+        let name = checked_name(path.file_name().unwrap_or_default().as_encoded_bytes())?;
+        if is_secret(name, &real).map_err(failed("read", path))? {
+            return Err(secret(name));
+        }
+        return Ok(Listing { files: vec![name.into()], ..Listing::default() });
     }
-    entries.sort_unstable_by(|one, other| one.name.cmp(&other.name));
-    if entries.iter().all(|entry| entry.bytes.is_none()) {
-        return Err(no_file());
-    }
-    Ok(entries)
+    select_files(path, ENTRIES_MAX, &|_, _| true).map_err(|error| match error {
+        SelectError::Secret(name) => secret(&name),
+        SelectError::Name(name) => refuse("a name that is not UTF-8", name.as_bytes()),
+        SelectError::TooMany => too_many(),
+        SelectError::Io(path, error) => failed("read", &path)(error),
+    })
 }
 
-/// The recursion is bounded by the depth that [`checked_name`] allows.
-fn walk(dir: &Path, prefix: &str, entries: &mut Vec<Entry>) -> Result<(), ArchiveError> {
-    for found in fs::read_dir(dir).map_err(failed("read", dir))? {
-        let found = found.map_err(failed("read", dir))?;
-        let (name, source) = (found.file_name(), found.path());
-        if SKIPPED.iter().any(|skipped| name == *skipped) {
-            continue;
-        }
-        if entries.len() == ENTRIES_MAX {
-            return Err(too_many());
-        }
-        let metadata = found.metadata().map_err(failed("read", &source))?;
-        let name = [prefix.as_bytes(), name.as_encoded_bytes()].concat();
-        let entry = Entry::new(&name, source.clone(), &metadata)?;
-        let prefix = format!("{}/", entry.name);
-        entries.push(entry);
-        if metadata.is_dir() {
-            walk(&source, &prefix, entries)?;
-        }
+fn list(path: &Path) -> Result<Vec<Entry>, ArchiveError> {
+    let Listing { files, directories, .. } = list_submission(path)?;
+    let metadata = fs::metadata(path).map_err(failed("read", path))?;
+    let first = files.first().ok_or_else(no_file)?;
+    if !metadata.is_dir() {
+        return Ok(vec![Entry::new(first.as_bytes(), path.to_owned(), &metadata)?]);
     }
-    Ok(())
+    let names: BTreeSet<&String> = files.iter().chain(&directories).collect();
+    names.into_iter().map(|name| Entry::below(path, name)).collect()
 }
 
 impl Entry {
+    fn below(dir: &Path, name: &str) -> Result<Self, ArchiveError> {
+        let source = source_of(dir.join(name));
+        let metadata = fs::symlink_metadata(&source).map_err(failed("read", &source))?;
+        Self::new(name.as_bytes(), source, &metadata)
+    }
+
     fn new(name: &[u8], source: PathBuf, metadata: &Metadata) -> Result<Self, ArchiveError> {
         if metadata.is_symlink() {
             return Err(refuse("a link, where the file itself is needed", name));

@@ -123,3 +123,48 @@ fn failures_of_the_disk_are_the_machines_fault() {
     let occupied = unpack(&packed(dir.path())[..], dir.path(), MAX).expect_err("not empty");
     assert!(occupied.is_machine_fault() && dir.path().join("model").exists());
 }
+
+#[test]
+fn leftovers_change_nothing_and_secrets_are_refused() {
+    let dir = tempfile::tempdir().expect("dir");
+    let kept = [".gitattributes", "model.py", "node_modules/a.js"];
+    kept.iter()
+        .for_each(|name| write(dir.path(), name, b"hf_xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx", 0o644));
+    assert_eq!(pack::list_submission(dir.path()).expect("lists").files, kept);
+    let clean = packed(dir.path());
+    for name in
+        [".DS_Store", "._model.py", "model.py~", "env/pyvenv.cfg", "home/keys/coldkeys/a.json"]
+    {
+        write(dir.path(), name, b"", 0o644);
+    }
+    assert_eq!(packed(dir.path()), clean);
+    let token = format!("login('hf_{}')", "aB".repeat(17));
+    for (name, text) in
+        [(".env", ""), ("w.json", r#"{"type":"coldkey","kdf":null}"#), ("a.py", &token)]
+    {
+        write(dir.path(), name, text.as_bytes(), 0o644);
+        for path in [dir.path(), &dir.path().join(name)] {
+            let error = packed_size(path).expect_err("refused").to_string();
+            assert!(error.contains("secret") && error.ends_with(name), "{error}");
+        }
+        fs::remove_file(dir.path().join(name)).expect("removes");
+    }
+}
+
+#[test]
+fn a_snapshot_may_link_only_to_files_in_the_blobs_of_its_model() {
+    let hub = tempfile::tempdir().expect("dir");
+    for name in ["a/blobs/1", "a/blobs/dir/2", "b/blobs/1", "plain/onnx/model"] {
+        write(hub.path(), name, b"weights", 0o644);
+    }
+    let snapshot = hub.path().join("a/snapshots/0");
+    fs::create_dir_all(snapshot.join("onnx")).expect("creates");
+    symlink("../../../blobs/1", snapshot.join("onnx/model")).expect("links");
+    assert_eq!(packed(&snapshot), packed(&hub.path().join("plain")));
+    symlink("../../plain/onnx/model", hub.path().join("a/blobs/link")).expect("links");
+    for target in ["../../../b/blobs/1", "../../blobs/dir", "../../blobs/link"] {
+        symlink(target, snapshot.join("other")).expect("links");
+        assert!(packed_size(&snapshot).expect_err(target).to_string().contains("a link"));
+        fs::remove_file(snapshot.join("other")).expect("removes");
+    }
+}

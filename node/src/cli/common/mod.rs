@@ -2,6 +2,7 @@
 
 pub(crate) mod address;
 pub(crate) mod api;
+pub(crate) mod archive;
 pub(crate) mod freshness;
 pub(crate) mod meter;
 pub(crate) mod pace;

@@ -7,18 +7,21 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use ganglion_api::submissions::{SubmissionDetail, SubmissionReports};
 use ganglion_base::exit::Failure;
+use ganglion_base::internal::Listing;
 use ganglion_base::text::line;
 use ganglion_consensus::ledger::ExtensionRefusal;
+use ganglion_sandbox::internal::list_submission;
 use ganglion_services::quorum::stake_to_certify;
 use ganglion_types::Hotkey;
 use ganglion_types::submission::{SubmissionIndex, commitment};
 use serde_json::json;
 
 use super::recording::Recorder;
-use super::{absent, is_recorded, status, terms, upload};
+use super::{absent, archive_failure, is_recorded, status, terms, upload};
 use crate::api::Client;
 use crate::cli::common::address::{local_key, local_name};
 use crate::cli::common::api::ApiArgs;
+use crate::cli::common::archive::{LISTED_MAX, listing};
 use crate::cli::common::pace::Pace;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::keys::PasswordArgs;
@@ -65,7 +68,7 @@ pub(crate) struct SubmitArgs {
     /// Threads for the proof of work [default: all cores]
     #[arg(long, value_name = "COUNT")]
     threads: Option<NonZeroUsize>,
-    /// Check the submission and show its size and cost, without sending or signing anything
+    /// Check the submission and show its files and cost, without sending or signing anything
     #[arg(long)]
     dry_run: bool,
     /// Return once the record is certified; the node must stay online until validators have fetched it
@@ -101,8 +104,11 @@ pub(crate) fn run(global: &Global, args: &SubmitArgs) -> Result<(), Failure> {
     }
     let index = upload::index_of(&args.path, terms.max_bytes)?;
     let current = current(&sender, &index)?;
+    let listed = list_submission(&args.path).map_err(|error| archive_failure(&error))?;
+    let most = if args.dry_run { usize::MAX } else { LISTED_MAX };
+    output::note(listing(&listed.files, &listed.left_out, most, "--dry-run").trim_end());
     if args.dry_run {
-        return show_plan(global, &sender, (&index, current.is_some()), terms.difficulty);
+        return show_plan(global, &sender, (&index, current.is_some()), terms.difficulty, &listed);
     }
     let row = match current {
         Some(row) => {
@@ -245,6 +251,7 @@ fn show_plan(
     sender: &Sender<'_>,
     (index, is_recorded): (&SubmissionIndex, bool),
     difficulty: u64,
+    listed: &Listing,
 ) -> Result<(), Failure> {
     let (hotkey, is_registered) = (own_hotkey(sender)?, sender.status.uid.is_some());
     let operation = match (is_recorded, is_registered) {
@@ -260,6 +267,8 @@ fn show_plan(
             "size": index.size(),
             "content_digest": index.digest().to_hex(),
             "difficulty": difficulty,
+            "files": listed.files,
+            "left_out": listed.left_out,
         }));
     }
     output::print(&format!(

@@ -6,17 +6,16 @@ use clap::Args;
 use ganglion_api::package::{PackageState, PackageStatus, SubnetPackages};
 use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
-use ganglion_sandbox::archive;
 use ganglion_types::package::BYTES_MAX;
-use ganglion_types::submission::{INDEX_BYTES_MAX, PART_BYTES, SubmissionIndex};
+use ganglion_types::submission::{INDEX_BYTES_MAX, SubmissionIndex};
 use serde_json::json;
 
 use crate::api::Client;
 use crate::cli::common::api::ApiArgs;
+use crate::cli::common::archive::{Parts, exists, save};
 use crate::cli::wallet::operation::unless_busy;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
-use crate::files::FileError;
 
 /// Download a package to read it. Nothing in it is run.
 #[derive(Debug, Args)]
@@ -42,13 +41,13 @@ pub(super) fn run(global: &Global, args: &DownloadArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
     let packages = super::packages(&client)?;
     let package = choose(&packages, args.digest.as_deref())?;
-    let (bytes, digest) = (archive_of(&client, package)?, &package.digest);
+    let (digest, route) = (&package.digest, format!("/v1/package/{}", package.digest));
+    let index = index_of(&client, &route, package)?;
     let output = args.output.clone().unwrap_or_else(|| format!("package-{digest:.12}").into());
     if output.symlink_metadata().is_ok() {
-        return Err(Failure::from(FileError::Exists { path: output })
-            .with_hint("Choose another directory with --output."));
+        return Err(exists(&output));
     }
-    archive::unpack(bytes.as_slice(), &output, package.size).map_err(|error| {
+    save(Parts::new(&client, &route, &index, mismatch), &output, |error| {
         let sentence = error.about("the package");
         match error.is_machine_fault() {
             true => Failure::environment(Code::FILE_UNUSABLE, sentence),
@@ -78,30 +77,25 @@ fn choose<'a>(all: &'a SubnetPackages, start: Option<&str>) -> Result<&'a Packag
     }
 }
 
-/// The verified archive.
-fn archive_of(client: &Client, package: &PackageStatus) -> Result<Vec<u8>, Failure> {
+/// The verified index of the archive.
+fn index_of(
+    client: &Client,
+    route: &str,
+    package: &PackageStatus,
+) -> Result<SubmissionIndex, Failure> {
     if package.state == PackageState::Fetching {
         let why = package.problem.as_ref().map(|why| format!(": {why}")).unwrap_or_default();
         let sentence = format!("the node is still fetching the package{why}");
         return Err(Failure::check(Code::PACKAGE_TRANSFER, sentence));
     }
-    let mismatch = || {
-        Failure::check(Code::PACKAGE_TRANSFER, "the node sent bytes that do not match the digest")
-    };
-    let get = |what: String, limit| {
-        unless_busy(|| client.get_bytes(&format!("/v1/package/{}/{what}", package.digest), limit))
-    };
-    let index = SubmissionIndex::from_bytes(&get("index".into(), INDEX_BYTES_MAX as u64)?).ok();
+    let index =
+        unless_busy(|| client.get_bytes(&format!("{route}/index"), INDEX_BYTES_MAX as u64))?;
     let is_right = |index: &SubmissionIndex| {
         index.digest().to_hex() == package.digest && index.size() <= BYTES_MAX
     };
-    let (index, mut bytes) = (index.filter(is_right).ok_or_else(mismatch)?, Vec::new());
-    for number in 0..index.parts() {
-        let part = get(format!("parts/{number}"), PART_BYTES)?;
-        if !index.verifies(number, &part) {
-            return Err(mismatch());
-        }
-        bytes.extend(part);
-    }
-    Ok(bytes)
+    SubmissionIndex::from_bytes(&index).ok().filter(is_right).ok_or_else(mismatch)
+}
+
+fn mismatch() -> Failure {
+    Failure::check(Code::PACKAGE_TRANSFER, "the node sent bytes that do not match the digest")
 }

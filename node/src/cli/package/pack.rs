@@ -1,6 +1,5 @@
 //! `ganglion package pack`, and the packing behind `subnet new --package` and `subnet revise --package`.
 
-use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
@@ -13,12 +12,10 @@ use ganglion_types::package::PARAM;
 use serde_json::json;
 
 use crate::api::Client;
+use crate::cli::common::archive::{LISTED_MAX, listing};
 use crate::cli::wallet::operation::unless_busy;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
-
-/// Names of each kind that `subnet new` and `subnet revise` list.
-const LISTED_MAX: usize = 30;
 
 /// Show what a project's package contains, and its digest.
 #[derive(Debug, Args)]
@@ -57,23 +54,9 @@ pub(super) fn run(global: &Global, args: &PackArgs) -> Result<(), Failure> {
 }
 
 fn summary(packed: &Packed, listed_max: usize) -> String {
-    let mut text = format!("Package\n{}", super::show::contents(&packed.status()));
-    for (heading, names) in [
-        ("Files, which anyone can download:", &packed.selection.files),
-        ("Left out:", &packed.selection.left_out),
-    ] {
-        if !names.is_empty() {
-            let _ = writeln!(text, "{heading}");
-        }
-        for name in names.iter().take(listed_max) {
-            let _ = writeln!(text, "  {}", line(name));
-        }
-        if names.len() > listed_max {
-            let more = names.len() - listed_max;
-            let _ = writeln!(text, "  and {more} more, which `ganglion package pack` lists");
-        }
-    }
-    text
+    let (files, left_out) = (&packed.selection.files, &packed.selection.left_out);
+    let listed = listing(files, left_out, listed_max, "ganglion package pack");
+    format!("Package\n{}{listed}", super::show::contents(&packed.status()))
 }
 
 /// Packs a project, and shows what goes in.

@@ -1,0 +1,148 @@
+//! Chooses the files of a package or a submission.
+//!
+//! Both are public and cannot be taken back. So some files never go in, and one that looks like a
+//! secret is an error.
+
+mod pattern;
+mod secrets;
+
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use self::pattern::matches_name;
+pub use self::pattern::matches_pattern;
+pub use self::secrets::is_secret;
+
+/// What tools, editors and operating systems leave behind, and directories of keys.
+const SKIPPED: [&str; 28] = [
+    "__pycache__",
+    ".git",
+    ".hg",
+    ".svn",
+    ".cache",
+    ".*_cache",
+    ".ipynb_checkpoints",
+    ".idea",
+    ".vscode",
+    ".*.swp",
+    ".*.swo",
+    "*~",
+    "#*#",
+    ".#*",
+    ".DS_Store",
+    "._*",
+    "__MACOSX",
+    "Icon\r",
+    "Thumbs.db",
+    "desktop.ini",
+    "*:Zone.Identifier",
+    ".nfs*",
+    ".ssh",
+    ".gnupg",
+    ".aws",
+    ".bittensor",
+    "hotkeys",
+    "coldkeys",
+];
+/// A directory that has one of these is a Python environment, a node's data or a store of keys.
+const MARKERS: [&str; 6] =
+    ["pyvenv.cfg", "conda-meta", "node.toml", "keys/hotkeys", "keys/coldkeys", "coldkeypub.txt"];
+
+/// The contents of a directory, as sorted paths relative to it.
+#[derive(Clone, Debug, Default)]
+pub struct Listing {
+    /// The files that are published.
+    pub files: Vec<String>,
+    /// The directories that were entered.
+    pub directories: Vec<String>,
+    /// The other files, and with a trailing `/` the directories of which no file is published.
+    pub left_out: Vec<String>,
+}
+
+/// Why a directory cannot be published.
+#[derive(Debug)]
+pub enum SelectError {
+    /// This file looks like a secret.
+    Secret(String),
+    /// This name is not UTF-8.
+    Name(String),
+    /// It has more files and directories than the limit.
+    TooMany,
+    /// This path cannot be read.
+    Io(PathBuf, io::Error),
+}
+
+/// Lists `dir`. `is_wanted` gets each path that may be published, and whether it is a directory.
+///
+/// # Errors
+/// See [`SelectError`].
+pub fn select_files(
+    dir: &Path,
+    entries_max: usize,
+    is_wanted: &dyn Fn(&str, bool) -> bool,
+) -> Result<Listing, SelectError> {
+    let mut walk = Walk { entries_max, is_wanted, listing: Listing::default() };
+    walk.enter(dir, "")?;
+    let mut listing = walk.listing;
+    for paths in [&mut listing.files, &mut listing.directories, &mut listing.left_out] {
+        paths.sort();
+    }
+    for name in &listing.files {
+        let source = source_of(dir.join(name));
+        if is_secret(name, &source).map_err(|error| SelectError::Io(source, error))? {
+            return Err(SelectError::Secret(name.clone()));
+        }
+    }
+    Ok(listing)
+}
+
+struct Walk<'a> {
+    entries_max: usize,
+    is_wanted: &'a dyn Fn(&str, bool) -> bool,
+    listing: Listing,
+}
+
+impl Walk<'_> {
+    /// Links are not followed, so the recursion ends with the system's limit on a path.
+    fn enter(&mut self, dir: &Path, prefix: &str) -> Result<(), SelectError> {
+        let unread = |error| SelectError::Io(dir.into(), error);
+        for found in fs::read_dir(dir).map_err(unread)? {
+            let found = found.map_err(unread)?;
+            let (name, is_dir) = (found.file_name(), found.file_type().map_err(unread)?.is_dir());
+            let path = format!("{prefix}{}", name.display());
+            let is_skipped = SKIPPED.iter().any(|one| matches_name(one, &name.to_string_lossy()))
+                || (is_dir && MARKERS.iter().any(|marker| found.path().join(marker).exists()));
+            let Listing { files, directories, left_out } = &mut self.listing;
+            if is_skipped || !(self.is_wanted)(&path, is_dir) {
+                left_out.push(if is_dir { path + "/" } else { path });
+            } else if files.len() + directories.len() == self.entries_max {
+                return Err(SelectError::TooMany);
+            } else if is_dir {
+                let (before, others, prefix) = (files.len(), left_out.len(), format!("{path}/"));
+                directories.push(path);
+                self.enter(&found.path(), &prefix)?;
+                if self.listing.files.len() == before {
+                    self.listing.left_out.truncate(others);
+                    self.listing.left_out.push(prefix);
+                }
+            } else if found.path().ends_with(&path) {
+                files.push(path);
+            } else {
+                return Err(SelectError::Name(path));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The file that holds the contents of `path`. In a snapshot of Hugging Face's cache, that is the
+/// blob of the same model that it links to. No other link is followed.
+#[must_use]
+pub fn source_of(path: PathBuf) -> PathBuf {
+    let blob = || {
+        let (dir, target) = (path.parent()?.canonicalize().ok()?, path.canonicalize().ok()?);
+        let model = target.parent().filter(|blobs| blobs.ends_with("blobs"))?.parent()?;
+        (dir.starts_with(model.join("snapshots")) && target.is_file()).then_some(target)
+    };
+    path.is_symlink().then(blob).flatten().unwrap_or(path)
+}

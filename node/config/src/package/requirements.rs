@@ -1,0 +1,146 @@
+//! Checks that a requirements file can be installed on other machines than its author's.
+
+use std::path::{Component, Path};
+
+use ganglion_base::files::{self, FileError};
+
+use super::PackageError;
+
+const FILE_BYTES_MAX: u64 = 4 << 20;
+const OTHER_FORMATS: [&str; 5] = [".toml", ".yml", ".yaml", "uv.lock", "poetry.lock"];
+const ARCHIVES: [&str; 3] = [".whl", ".tar.gz", ".zip"];
+/// The files from which an installer builds a directory.
+const BUILD_FILES: [&str; 3] = ["pyproject.toml", "setup.py", "setup.cfg"];
+const OWN_PACKAGES: [&str; 2] = ["ganglion-sdk", "ganglion-node"];
+const OUTSIDE: &str = "it names a path outside the project, which nodes lack. Write NAME==VERSION, or ./PATH in the project";
+
+/// What one line needs.
+enum Need<'a> {
+    Nothing,
+    /// Another requirements file, relative to this one.
+    File(&'a str),
+    /// An archive or a source directory, relative to the project.
+    Source(&'a str),
+    /// A further index: a URL, or a directory relative to this file.
+    Index(&'a str),
+    /// A version such as `2.5+cpu`, which the default index never has.
+    LocalVersion,
+}
+
+/// The paths that the requirements `file` of the project in `dir` needs, beginning with itself.
+pub(super) fn local_paths(dir: &Path, file: &str) -> Result<Vec<String>, PackageError> {
+    if OTHER_FORMATS.iter().any(|end| file.ends_with(end)) {
+        return Err(PackageError::Content(format!(
+            "{file} is not a requirements file for pip; `uv export --no-emit-project` writes one"
+        )));
+    }
+    let (mut paths, mut unread) = (vec![file.to_owned()], vec![file.to_owned()]);
+    let (mut has_index, mut needs_index) = (false, None);
+    while let Some(file) = unread.pop() {
+        let text = match files::read_text(&dir.join(&file), FILE_BYTES_MAX) {
+            // The caller reports it.
+            Err(FileError::Missing { .. }) => continue,
+            text => text?,
+        };
+        let beside = Path::new(&file).parent().unwrap_or(Path::new(""));
+        for (line, number) in text.lines().zip(1..) {
+            let refuse = |why: &str| PackageError::Content(format!("{file}, line {number}: {why}"));
+            let inside = |path: &Path| within_project(path).ok_or_else(|| refuse(OUTSIDE));
+            match need(line).map_err(refuse)? {
+                Need::File(path) => {
+                    let path = inside(&beside.join(path))?;
+                    unread.extend(Some(path.clone()).filter(|path| !paths.contains(path)));
+                    paths.push(path);
+                }
+                Need::Source(path) => {
+                    paths.push(inside(path.as_ref())?);
+                    let build = BUILD_FILES.map(|name| Path::new(path).join(name));
+                    let build = build.iter().filter(|file| dir.join(file).is_file());
+                    paths.extend(build.filter_map(|file| within_project(file)));
+                }
+                Need::Index(place) => {
+                    has_index = true;
+                    paths.extend(
+                        (!place.contains("://"))
+                            .then(|| inside(&beside.join(place)))
+                            .transpose()?,
+                    );
+                }
+                Need::LocalVersion => {
+                    needs_index = Some(refuse(
+                        "PyPI has no version with `+`. Name its index with --extra-index-url",
+                    ));
+                }
+                Need::Nothing => {}
+            }
+        }
+    }
+    needs_index.filter(|_| !has_index).map_or(Ok(paths), Err)
+}
+
+fn need(line: &str) -> Result<Need<'_>, &'static str> {
+    let is_comment = |at: &usize| line[..*at].chars().next_back().is_none_or(char::is_whitespace);
+    let end = line.match_indices('#').map(|(at, _)| at).find(is_comment).unwrap_or(line.len());
+    let line = line[..end].split(';').next().unwrap_or_default();
+    let line = line.split("--hash").next().unwrap_or_default().trim_end_matches('\\').trim();
+    let after_name =
+        line.trim_start_matches(|c: char| c.is_ascii_alphanumeric() || "-_.".contains(c));
+    let (name, rest) = (&line[..line.len() - after_name.len()], after_name.trim_start());
+    let host = line.split_once("://").and_then(|(_, url)| url.split('/').next());
+    if OWN_PACKAGES.contains(&&*name.to_lowercase().replace('_', "-")) && !rest.contains("https://")
+    {
+        return Err("remove Ganglion's own package, since every node provides the SDK");
+    }
+    // Each node's installer fills in `${NAME}` from its own environment.
+    if host.is_some_and(|host| host.contains('@') && !host.contains("${")) {
+        return Err("its URL has or needs credentials, and a package is public");
+    }
+    if line.contains("file:/") {
+        return Err(OUTSIDE);
+    }
+    let value = rest.trim_start_matches('=').trim_start().trim_matches(['"', '\'']);
+    Ok(match name {
+        "-i" | "-f" | "--index-url" | "--extra-index-url" | "--find-links" => Need::Index(value),
+        _ if host.is_some() => Need::Nothing,
+        "-r" | "-c" | "--requirement" | "--constraint" => Need::File(value),
+        "-e" | "--editable" => source(value),
+        _ if name.starts_with('-') => Need::Nothing,
+        _ if rest.starts_with('@') => {
+            return Err("pip needs a URL after `@`. For a file in the project, write only ./PATH");
+        }
+        _ if is_path(line) => source(line),
+        _ if rest.starts_with('=') && !rest.starts_with("==") => {
+            return Err("a single `=` is the form of conda. Write NAME==VERSION");
+        }
+        _ if rest.starts_with(char::is_alphanumeric) => {
+            return Err("expected NAME==VERSION, as `pip freeze` writes it");
+        }
+        _ if rest.contains('+') => Need::LocalVersion,
+        _ => Need::Nothing,
+    })
+}
+
+fn is_path(line: &str) -> bool {
+    line.starts_with('.')
+        || line.contains(['/', '\\'])
+        || ARCHIVES.iter().any(|end| line.ends_with(end))
+}
+
+/// Drops the extras, as in `./lib[fast]`.
+fn source(text: &str) -> Need<'_> {
+    Need::Source(text.split('[').next().unwrap_or_default())
+}
+
+/// The path without `.` and `..`, unless it leaves the project.
+fn within_project(path: &Path) -> Option<String> {
+    let mut names = Vec::new();
+    for part in path.components() {
+        match part {
+            Component::Normal(name) if name != "~" => names.push(name.to_str()?),
+            Component::ParentDir => names.truncate(names.len().checked_sub(1)?),
+            Component::CurDir => {}
+            _ => return None,
+        }
+    }
+    Some(names.join("/"))
+}

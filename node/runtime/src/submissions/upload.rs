@@ -1,0 +1,48 @@
+//! Receives a package or a submission through the API. Both steps block on disk I/O.
+
+use ganglion_api::submissions::Holding;
+use ganglion_http::UploadError;
+use ganglion_types::Digest;
+use ganglion_types::submission::SubmissionIndex;
+
+use super::Store;
+use super::entry::{AppendError, Entry, require_space};
+
+impl Store {
+    /// Creates or resumes the entry, if the disk has space for the rest of it.
+    pub(crate) fn begin_upload(
+        &self,
+        name: Digest,
+        index: SubmissionIndex,
+    ) -> Result<Holding, UploadError> {
+        let disk = |error| refused(&AppendError::Disk(error));
+        let entry = self.insert(name, index).map_err(disk)?;
+        if !entry.is_complete() {
+            require_space(self.dir(), entry.index.size() - entry.held()).map_err(disk)?;
+        }
+        Ok(holding(&entry))
+    }
+
+    pub(crate) fn upload_part(
+        &self,
+        name: &Digest,
+        number: u32,
+        bytes: &[u8],
+    ) -> Result<Holding, UploadError> {
+        let entry = self.get(name).ok_or(UploadError::Unknown)?;
+        entry.verify();
+        entry.append(number, bytes).map_err(|error| refused(&error))?;
+        Ok(holding(&entry))
+    }
+}
+
+fn holding(entry: &Entry) -> Holding {
+    Holding::new(&entry.commitment, entry.index.size(), entry.held(), None)
+}
+
+fn refused(error: &AppendError) -> UploadError {
+    match error {
+        AppendError::Disk(_) => UploadError::Disk(error.to_string()),
+        _ => UploadError::Part(error.to_string()),
+    }
+}

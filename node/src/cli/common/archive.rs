@@ -1,0 +1,133 @@
+//! Lists and downloads the files of a package or a submission.
+
+use std::fmt::Write as _;
+use std::fs::{self, File};
+use std::io::{self, Read};
+use std::path::Path;
+
+use ganglion_base::exit::Failure;
+use ganglion_base::text::line;
+use ganglion_sandbox::archive::{self, ArchiveError};
+use ganglion_types::submission::{PART_BYTES, SubmissionIndex};
+
+use super::progress::ProgressLine;
+use crate::api::Client;
+use crate::cli::wallet::operation::unless_busy;
+use crate::files::FileError;
+use crate::units::show_bytes;
+
+/// Names of each kind that a command lists before it publishes them.
+pub(crate) const LISTED_MAX: usize = 30;
+
+/// Shows what is published and what is not. `command` lists all of it.
+pub(crate) fn listing(files: &[String], left_out: &[String], most: usize, command: &str) -> String {
+    let mut text = String::new();
+    for (heading, names) in [("Files, which anyone can download:", files), ("Left out:", left_out)]
+    {
+        if !names.is_empty() {
+            let _ = writeln!(text, "{heading}");
+        }
+        for name in names.iter().take(most) {
+            let _ = writeln!(text, "  {}", line(name));
+        }
+        if names.len() > most {
+            let _ = writeln!(text, "  and {} more, which `{command}` lists", names.len() - most);
+        }
+    }
+    text
+}
+
+pub(crate) fn exists(path: &Path) -> Failure {
+    Failure::from(FileError::Exists { path: path.into() })
+        .with_hint("Choose another path with --output.")
+}
+
+/// Unpacks beside `output` and then renames, so that `output` is never incomplete.
+pub(crate) fn save(
+    mut parts: Parts<'_>,
+    output: &Path,
+    failure: fn(&ArchiveError) -> Failure,
+) -> Result<(), Failure> {
+    let name = output.file_name().unwrap_or_default().to_string_lossy();
+    let partial = output.with_file_name(format!("{name}.{}.partial", std::process::id()));
+    let size = parts.index.size();
+    archive::unpack(&mut parts, &partial, size)
+        .map_err(|error| parts.failure.take().unwrap_or_else(|| failure(&error)))?;
+    let placed = put_in_place(&partial, output);
+    let _ = fs::remove_dir_all(&partial);
+    placed.map_err(|source| match source.kind() {
+        io::ErrorKind::AlreadyExists => exists(output),
+        _ => FileError::Io { verb: "write", path: output.into(), source }.into(),
+    })
+}
+
+/// Creating `output` first claims the name, so the rename replaces nothing of the user's.
+fn put_in_place(dir: &Path, output: &Path) -> io::Result<()> {
+    let found = fs::read_dir(dir)?.take(2).map(|entry| entry.map(|entry| entry.path()));
+    match &found.collect::<io::Result<Vec<_>>>()?[..] {
+        [only]
+            if only.is_file()
+                && only.extension().is_some_and(|kind| output.extension() == Some(kind)) =>
+        {
+            File::create_new(output)?;
+            fs::rename(only, output)
+        }
+        _ => {
+            fs::create_dir(output)?;
+            fs::rename(dir, output)
+        }
+    }
+}
+
+/// The archive as a stream of verified parts.
+pub(crate) struct Parts<'a> {
+    client: &'a Client,
+    route: &'a str,
+    index: &'a SubmissionIndex,
+    mismatch: fn() -> Failure,
+    next: u32,
+    current: io::Cursor<Vec<u8>>,
+    line: ProgressLine,
+    failure: Option<Failure>,
+}
+
+impl<'a> Parts<'a> {
+    pub(crate) fn new(
+        client: &'a Client,
+        route: &'a str,
+        index: &'a SubmissionIndex,
+        mismatch: fn() -> Failure,
+    ) -> Self {
+        let (current, line) = (io::Cursor::default(), ProgressLine::new());
+        Self { client, route, index, mismatch, next: 0, current, line, failure: None }
+    }
+
+    fn advance(&mut self) -> Result<(), Failure> {
+        let (done, size) = (u64::from(self.next) * PART_BYTES, self.index.size());
+        self.line.show(&format!(
+            "verifying and unpacking: {} of {}",
+            show_bytes(done),
+            show_bytes(size)
+        ));
+        let route = format!("{}/parts/{}", self.route, self.next);
+        let part = unless_busy(|| self.client.get_bytes(&route, PART_BYTES))?;
+        if !self.index.verifies(self.next, &part) {
+            return Err((self.mismatch)());
+        }
+        (self.current, self.next) = (io::Cursor::new(part), self.next + 1);
+        Ok(())
+    }
+}
+
+impl Read for Parts<'_> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let is_drained = self.current.position() == self.current.get_ref().len() as u64;
+        if is_drained && self.next < self.index.parts() && self.failure.is_none() {
+            self.failure = self.advance().err();
+        }
+        match self.failure {
+            Some(_) => Err(io::ErrorKind::Other.into()),
+            None => self.current.read(buffer),
+        }
+    }
+}
