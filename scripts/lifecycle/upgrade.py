@@ -105,7 +105,8 @@ def scores(one: Operator, number: int) -> list[Any]:
 
 
 def held(one: Operator) -> set[str]:
-    return {path.name for path in (one.home / "nodes/default/packages").glob("*/*")}
+    packages = one.home / "nodes/default/packages"
+    return {path.name for kind in ("archives", "installed") for path in packages.glob(f"{kind}/*")}
 
 
 def init(one: Operator, root: Path, first: Operator, *worker: str) -> None:

@@ -81,6 +81,10 @@ pub struct PackageStatus {
     pub runner: Option<String>,
     /// The file that lists its Python requirements.
     pub requirements: Option<String>,
+    /// The version of Python that it needs, such as `3.12` or `>=3.11`.
+    pub python: Option<String>,
+    /// How its code runs on this node: `confined`, `partly` or `unconfined`.
+    pub confinement: Option<String>,
 }
 
 impl PackageStatus {
@@ -99,6 +103,8 @@ impl PackageStatus {
             miner: None,
             runner: None,
             requirements: None,
+            python: None,
+            confinement: None,
         }
     }
 }

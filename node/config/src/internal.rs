@@ -1,5 +1,7 @@
 //! Unsupported: these items serve Ganglion's own crates and may change in any release.
 
 pub use crate::manifest::declared::{declared_in, duration_ms, field_of, table_values};
+pub use crate::package::project::PythonVersion;
 pub use crate::settings::bootnodes::bootnode_hotkeys;
 pub use crate::settings::history::requires_checkpoint;
+pub use crate::settings::package::{PackageSettings, package_settings};

@@ -19,6 +19,9 @@ pub struct Settings {
     pub private: Vec<PathBuf>,
     /// The scorer's command. The files that it names stay hidden too.
     pub scorer: Vec<String>,
+    /// For the runner of a confined package, which sees nothing that the package could not read.
+    #[doc(hidden)]
+    pub confinement: Option<ganglion_worker::internal::Confinement>,
 }
 
 /// What a runner and all its child processes may use.

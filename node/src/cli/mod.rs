@@ -202,12 +202,18 @@ enum Command {
 /// Runs the command of this process. Prints its failure and gives its exit code.
 #[must_use]
 pub fn main() -> Exit {
+    if let Err(cause) = ganglion_worker::internal::launch_if_asked() {
+        // One line, since the node quotes only a worker's last.
+        output::note(&cause);
+        return Exit::Environment;
+    }
     let cli = match parse() {
         Ok(cli) => cli,
         Err(usage) => return misused(&usage),
     };
     let json = cli.global.json;
     explain_exhaustion(json);
+    ganglion_worker::internal::provide_sdk(cli.global.home().path());
     // Without the handlers, signals still end the process.
     let _ = signals::install();
     let outcome = run(cli);

@@ -9,6 +9,7 @@
 mod files;
 mod machine;
 mod network;
+pub(crate) mod package;
 mod parts;
 mod running;
 
@@ -178,6 +179,7 @@ pub(crate) async fn examine_config(
     files::data(&mut patient, &mut report);
     machine::clock(&patient, &mut report);
     let answers = running::node(&patient, &mut report);
+    package::confinement(&patient, &mut report);
     parts::sandbox(&patient, &mut report).await;
     network::addresses(&patient, &mut report);
     if !answers {

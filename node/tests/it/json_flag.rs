@@ -93,6 +93,7 @@ const LEDGER: &str = "
     ! gateway authorise h1 --hotkey h0
     ! gateway revoke h1 --hotkey h0
     ! submit transfer.json
+    ! package check missing
     ! package show
     ! package download
     ! submission status

@@ -120,6 +120,7 @@ const LAYERS: &[Layer] = &[
         ours: &["ganglion-base"],
         others: &[
             "hex",
+            "landlock",
             "metrics",
             "rustix",
             "serde",

@@ -14,6 +14,7 @@ use crate::launch::Program;
 use crate::lines::{LineError, LineReader};
 use crate::noise::{LogGate, StderrForward};
 use crate::process::Link;
+use crate::python;
 
 /// The node's variables with one of these words in their name hold or point to secrets.
 const SECRET_WORDS: [&str; 4] = ["KEY", "PASSWORD", "RPC", "TOKEN"];
@@ -150,7 +151,11 @@ fn ended(status: ExitStatus) -> String {
 
 /// A command with a worker's environment: without the node's secrets, and with [`search_path`].
 pub fn child_command(program: impl AsRef<OsStr>) -> Command {
-    let mut command = Command::new(program);
+    let mut command = Command::new(&program);
+    // Built-in workers need no SDK.
+    if !std::env::current_exe().is_ok_and(|own| own == program.as_ref()) {
+        command.envs(python::python_path().map(|path| ("PYTHONPATH", path)));
+    }
     for (name, _) in std::env::vars_os().filter(|(name, _)| is_secret(name)) {
         command.env_remove(name);
     }
@@ -165,11 +170,12 @@ fn is_secret(name: &OsStr) -> bool {
     name == "CREDENTIALS_DIRECTORY" || SECRET_WORDS.iter().any(|word| setting.contains(word))
 }
 
-/// The `PATH` of workers if this binary was installed into a Python virtual environment that is not
-/// activated: `python3` then means that environment's, which has the SDK.
+/// The `PATH` of workers if no Python environment is active, but the node was set up in one or this
+/// binary was installed into one: `python3` then means that environment's.
 pub fn search_path() -> Option<OsString> {
     let binary = std::env::current_exe().ok()?;
-    let bin = binary.parent().filter(|bin| bin.with_file_name("pyvenv.cfg").is_file())?;
+    let own = binary.parent().filter(|bin| bin.with_file_name("pyvenv.cfg").is_file());
+    let bin = python::interpreter_dir().or(own)?;
     if std::env::var_os("VIRTUAL_ENV").is_some() {
         return None;
     }

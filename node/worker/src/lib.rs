@@ -18,12 +18,15 @@
 
 mod child;
 pub mod concurrent;
+mod confinement;
 mod error;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;
 mod group;
 mod handle;
 mod health;
+#[doc(hidden)]
+pub mod internal;
 mod isolation;
 mod launch;
 mod lines;
@@ -31,6 +34,7 @@ mod noise;
 mod probes;
 mod process;
 pub mod protocol;
+mod python;
 mod queue;
 pub mod reasons;
 pub mod serve;

@@ -14,13 +14,14 @@ pub use self::pattern::matches_pattern;
 pub use self::secrets::is_secret;
 
 /// What tools, editors and operating systems leave behind, and directories of keys.
-const SKIPPED: [&str; 28] = [
+const SKIPPED: [&str; 29] = [
     "__pycache__",
     ".git",
     ".hg",
     ".svn",
-    ".cache",
-    ".*_cache",
+    ".mypy_cache",
+    ".pytest_cache",
+    ".ruff_cache",
     ".ipynb_checkpoints",
     ".idea",
     ".vscode",
@@ -44,6 +45,9 @@ const SKIPPED: [&str; 28] = [
     "hotkeys",
     "coldkeys",
 ];
+/// What Hugging Face's client keeps beside a model that it downloads into a directory.
+const DOWNLOAD_RECORDS: [&str; 2] =
+    [".cache/huggingface/download", ".cache/huggingface/.gitignore"];
 /// A directory that has one of these is a Python environment, a node's data or a store of keys.
 const MARKERS: [&str; 6] =
     ["pyvenv.cfg", "conda-meta", "node.toml", "keys/hotkeys", "keys/coldkeys", "coldkeypub.txt"];
@@ -111,6 +115,7 @@ impl Walk<'_> {
             let (name, is_dir) = (found.file_name(), found.file_type().map_err(unread)?.is_dir());
             let path = format!("{prefix}{}", name.display());
             let is_skipped = SKIPPED.iter().any(|one| matches_name(one, &name.to_string_lossy()))
+                || DOWNLOAD_RECORDS.iter().any(|one| path.ends_with(one))
                 || (is_dir && MARKERS.iter().any(|marker| found.path().join(marker).exists()));
             let Listing { files, directories, left_out } = &mut self.listing;
             if is_skipped || !(self.is_wanted)(&path, is_dir) {

@@ -1,7 +1,7 @@
 //! The files that describe a subnet's package and the consent to run it (`docs/spec/packages.md`).
 
 mod consent;
-mod project;
+pub(crate) mod project;
 mod requirements;
 mod selection;
 

@@ -31,6 +31,8 @@ const MINER: Field = field("miner", "a command", "such as \"python3 miner.py\"")
 const RUNNER: Field = field("runner", "a command", "such as \"python3 runner.py\"");
 const RUNNER_PATHS: Field = field("runner_paths", "a list of paths", "such as [\"helpers.py\"]");
 const REQUIREMENTS: Field = field("requirements", "a path", "such as \"requirements.txt\"");
+const PYTHON: Field = field("python", "a version", "such as \"3.12\" or \">=3.11\"");
+const CONFINED: Field = field("confined", "a boolean", "true or false");
 const INCLUDE: Field = field("include", "a list of patterns", "such as [\"*.py\", \"data\"]");
 const EXCLUDE: Field = field("exclude", "a list of patterns", "such as [\"tests\"]");
 
@@ -53,6 +55,12 @@ pub struct Project {
     pub runner_paths: Vec<String>,
     /// A requirements file for pip.
     pub requirements: Option<String>,
+    /// The Python that the package needs.
+    #[doc(hidden)]
+    pub python: Option<PythonVersion>,
+    /// Whether the package declares that it runs confined.
+    #[doc(hidden)]
+    pub confined: bool,
     pub(super) include: Vec<String>,
     pub(super) exclude: Vec<String>,
 }
@@ -86,6 +94,8 @@ impl Project {
             runner: root.read(n, &RUNNER, command).unwrap_or_default(),
             runner_paths: root.read(n, &RUNNER_PATHS, paths).unwrap_or_default(),
             requirements: root.read(n, &REQUIREMENTS, |found| path(&take::text(found)?)),
+            python: root.read(n, &PYTHON, python),
+            confined: root.read(n, &CONFINED, take::boolean).unwrap_or_default(),
             include: root.read(n, &INCLUDE, paths).unwrap_or_else(default_include),
             exclude: root.read(n, &EXCLUDE, paths).unwrap_or_default(),
         };
@@ -101,6 +111,37 @@ impl Project {
             Role::Miner => &self.miner,
         }
     }
+}
+
+/// A required version of Python 3.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PythonVersion {
+    /// The number after `3.`.
+    pub minor: u8,
+    /// Whether later versions will do.
+    pub or_later: bool,
+}
+
+impl PythonVersion {
+    /// Whether Python 3 of this minor version meets the requirement.
+    #[must_use]
+    pub const fn accepts(self, minor: u8) -> bool {
+        minor == self.minor || (self.or_later && minor > self.minor)
+    }
+}
+
+impl std::fmt::Display for PythonVersion {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{}3.{}", if self.or_later { ">=" } else { "" }, self.minor)
+    }
+}
+
+fn python(found: &Found<'_>) -> Result<PythonVersion, String> {
+    let text = found.as_str().unwrap_or_default().trim();
+    let version = text.strip_prefix(">=").or(text.strip_prefix("==")).unwrap_or(text);
+    let minor = version.trim().strip_prefix("3.").and_then(|minor| minor.parse().ok());
+    let minor = minor.ok_or("must be a version in quotes, such as \"3.12\" or \">=3.11\"")?;
+    Ok(PythonVersion { minor, or_later: text.starts_with(">=") })
 }
 
 fn description(found: &Found<'_>) -> Result<String, String> {
@@ -195,6 +236,7 @@ mod tests {
         for (text, rule) in [
             ("valdator = 'x'", "valdator: is not a known field"),
             ("validator = ''", "must name a program"),
+            ("python = 3.10", "a version in quotes"),
             ("validator = 3", "must be a command line"),
             ("miner = \"a 'b\"", "unclosed quote"),
             ("miner = \"a\\u001b[2J\"", "control characters"),

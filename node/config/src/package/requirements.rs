@@ -60,11 +60,11 @@ pub(super) fn local_paths(dir: &Path, file: &str) -> Result<Vec<String>, Package
                 }
                 Need::Index(place) => {
                     has_index = true;
-                    paths.extend(
-                        (!place.contains("://"))
-                            .then(|| inside(&beside.join(place)))
-                            .transpose()?,
-                    );
+                    if !place.contains("://") {
+                        let place = inside(&beside.join(place))?;
+                        paths.extend(archives_in(dir, &place));
+                        paths.push(place);
+                    }
                 }
                 Need::LocalVersion => {
                     needs_index = Some(refuse(
@@ -76,6 +76,12 @@ pub(super) fn local_paths(dir: &Path, file: &str) -> Result<Vec<String>, Package
         }
     }
     needs_index.filter(|_| !has_index).map_or(Ok(paths), Err)
+}
+
+fn archives_in(dir: &Path, place: &str) -> Vec<String> {
+    let found = dir.join(place).read_dir().into_iter().flatten().flatten();
+    let paths = found.filter_map(|one| within_project(&Path::new(place).join(one.file_name())));
+    paths.filter(|path| ARCHIVES.iter().any(|end| path.ends_with(end))).collect()
 }
 
 fn need(line: &str) -> Result<Need<'_>, &'static str> {

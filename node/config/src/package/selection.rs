@@ -164,7 +164,8 @@ mod tests {
                     numpy==2.0 \\\r\n  --hash=sha256:00 # via /a\r\n-e ./lib[extra]\r\nb @ https://example.org/b.whl#sha256=0\r\n\
                     torch==2.5+cpu\r\n";
         let files = [
-            ("deps/base.txt", "--constraint=../pins.txt\n--extra-index-url https://example.org"),
+            ("deps/base.txt", "--constraint=../pins.txt\n-f ../v"),
+            ("v/c-1.tar.gz", ""),
             ("deps/r.txt", text),
             ("lib/pyproject.toml", ""),
             ("pins.txt", ""),

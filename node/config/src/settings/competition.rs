@@ -63,6 +63,13 @@ pub struct CompetitionArgs {
     /// Run this program of the subnet's package as the worker: validator or miner
     #[arg(long, value_name = "ROLE", help_heading = "Settings")]
     pub package_worker: Option<String>,
+    /// Whether to confine also packages that do not declare it [default: false]
+    #[arg(long, value_name = "BOOL", help_heading = "Settings")]
+    #[arg(num_args = 0..=1, default_missing_value = "true")]
+    confine_packages: Option<String>,
+    /// File or directory that a confined package may use; may be repeated
+    #[arg(long = "package-path", value_name = "PATH", help_heading = "Settings")]
+    package_paths: Vec<String>,
     /// Program that loads a submission in a competition, such as 'python3 runner.py'
     #[arg(long, value_name = "COMMAND", help_heading = "Settings")]
     pub runner_command: Option<String>,
@@ -97,6 +104,8 @@ impl CompetitionArgs {
         let one = |value: &Option<String>| value.iter().cloned().collect();
         match key {
             "package_worker" => one(&self.package_worker),
+            "confine_packages" => one(&self.confine_packages),
+            "package_paths" => self.package_paths.clone(),
             "audit_calls" => one(&self.audit_calls),
             "require_checkpoint" => one(&self.require_checkpoint),
             "gateway_hosts" => self.gateway_hosts.clone(),

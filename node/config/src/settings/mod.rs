@@ -8,7 +8,7 @@ pub(crate) mod bootnodes;
 mod competition;
 mod explorer;
 pub(crate) mod history;
-mod package;
+pub(crate) mod package;
 mod reach;
 mod redact;
 mod relaunched;
@@ -181,6 +181,7 @@ pub struct Config {
     gateway_hosts: Vec<String>,
     audit_calls: bool,
     require_checkpoint: bool,
+    packages: package::PackageSettings,
     home: PathBuf,
     shown: Vec<Shown>,
 }

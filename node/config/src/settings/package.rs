@@ -1,11 +1,13 @@
-//! The setting that makes a program of the subnet's package the node's worker.
+//! The settings that run and confine the programs of the subnet's package.
+
+use std::path::PathBuf;
 
 use ganglion_types::Role;
 
-use super::Worker;
 use super::resolve::{Resolver, rank};
 use super::serving::WORKER_URL;
 use super::table::{Setting, WORKER, WORKER_COMMAND, setting};
+use super::{Config, Worker};
 
 pub(super) const PACKAGE_WORKER: Setting = setting!(
     "package_worker",
@@ -18,10 +20,55 @@ pub(super) const PACKAGE_WORKER: Setting = setting!(
      it, and follows upgrades. A registered node runs the program of its role in the ledger."
 );
 
+pub(super) const CONFINE_PACKAGES: Setting = setting!(
+    "confine_packages",
+    "GANGLION_CONFINE_PACKAGES",
+    false,
+    "word",
+    "true or false",
+    "\"false\"",
+    "Whether every package is confined, and none runs where that is impossible. Otherwise only a \
+     package that declares `confined = true` is. Confined code cannot open the node's key files."
+);
+
+pub(super) const PACKAGE_PATHS: Setting = setting!(
+    "package_paths",
+    "GANGLION_PACKAGE_PATHS",
+    true,
+    "paths",
+    "at most 32",
+    "[]",
+    "Further files and directories that a confined package may read and change, such as a cache of \
+     models. A path with this node's keys, data or programs is refused."
+);
+
+/// How the operator wants packages confined.
+#[derive(Clone, Debug, Default)]
+pub struct PackageSettings {
+    /// The setting `confine_packages`.
+    pub confines_all: bool,
+    /// The setting `package_paths`.
+    pub paths: Vec<PathBuf>,
+}
+
+/// The settings for confining packages.
+#[must_use]
+pub const fn package_settings(config: &Config) -> &PackageSettings {
+    &config.packages
+}
+
 /// The rule that a second worker breaks.
 pub(super) const CONFLICT: &str = "cannot be combined with worker, worker_command or worker_url";
 
 impl Resolver<'_> {
+    pub(super) fn packages(&mut self) -> PackageSettings {
+        let boolean = |text: &str| text.parse().map_err(|_| "must be true or false".to_owned());
+        PackageSettings {
+            confines_all: self.one(&CONFINE_PACKAGES, boolean).unwrap_or_default(),
+            paths: self.paths(&PACKAGE_PATHS, 32),
+        }
+    }
+
     /// Of the package's program and another worker, the stronger source wins.
     pub(super) fn package_worker(
         &mut self,

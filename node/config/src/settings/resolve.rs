@@ -62,8 +62,7 @@ pub fn resolve_with(
     let password_file = r.file(&PASSWORD_FILE);
     let listen = r.list(&LISTEN, 1, 8, |text| address(text, false));
     let external = r.list(&EXTERNAL, 0, 8, |text| address(text, false));
-    let nat = r.one(&NAT, reach::nat);
-    let relay = r.one(&RELAY, reach::relay);
+    let (nat, relay) = (r.one(&NAT, reach::nat), r.one(&RELAY, reach::relay));
     let bootnodes = r.list(&BOOTNODES, 0, 32, |text| address(text, true));
     let api =
         r.one(&API, |text| text.parse().map_err(|_| "must be an IP address and a port".to_owned()));
@@ -74,7 +73,7 @@ pub fn resolve_with(
     let mut serving = r.serving();
     let mut worker = worker.map(|worker| r.worker_or_url(worker, &mut serving.worker_url));
     let package_worker = r.package_worker(&mut worker, &mut serving.worker_url);
-    let (gateway_hosts, audit_calls) = r.gateway();
+    let (packages, (gateway_hosts, audit_calls)) = (r.packages(), r.gateway());
     let (competition, require_checkpoint) = (r.competition(), r.require_checkpoint());
     let max_connections = r.one(&MAX_CONNECTIONS, |text| number(text, 4, 4_096));
     let metrics_uids = r.one(&METRICS_UIDS, |text| number(text, 0, 4_096));
@@ -121,6 +120,7 @@ pub fn resolve_with(
         gateway_hosts,
         audit_calls,
         require_checkpoint,
+        packages,
         home: home.path().to_owned(),
         shown,
     })

@@ -395,7 +395,7 @@ pub(super) const ANCHOR_DAILY_BUDGET: Setting = setting!(
 );
 
 /// Every setting, in the order of the file.
-pub const SETTINGS: [Setting; 60] = [
+pub const SETTINGS: [Setting; 62] = [
     MANIFEST,
     HOTKEY,
     PASSWORD_FILE,
@@ -415,6 +415,8 @@ pub const SETTINGS: [Setting; 60] = [
     serving::WORKER_MODEL,
     serving::WORKER_CONCURRENCY,
     package::PACKAGE_WORKER,
+    package::CONFINE_PACKAGES,
+    package::PACKAGE_PATHS,
     competition::RUNNER_COMMAND,
     competition::RUNNER_PATHS,
     competition::SANDBOX_COMMAND,

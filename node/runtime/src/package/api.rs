@@ -12,9 +12,10 @@ use ganglion_types::Digest;
 use ganglion_types::package::PackageId;
 use ganglion_types::submission::SubmissionIndex;
 
-use super::policy::Progress;
-use super::schedule::{Schedule, Upgrade};
-use super::{LocalState, Packages};
+use super::Packages;
+use super::allow_list::AllowList;
+use super::policy::{Progress, Situation};
+use super::schedule::Upgrade;
 use crate::submissions::{blocking, lock};
 
 /// Copies the fields of `ganglion.toml` into `status`.
@@ -30,11 +31,12 @@ pub(super) fn describe(status: &mut PackageStatus, project: &Project) {
     status.miner = line(&project.miner);
     status.runner = line(&project.runner);
     status.requirements.clone_from(&project.requirements);
+    status.python = project.python.map(|version| version.to_string());
 }
 
-fn status(local: &LocalState, id: PackageId) -> PackageStatus {
-    let mut status = PackageStatus::new(id, local.consents.allows(&id.digest));
-    let Some(progress) = local.progress.get(&id.digest) else { return status };
+fn status(situation: &Situation<'_>, allowed: &AllowList, id: PackageId) -> PackageStatus {
+    let mut status = PackageStatus::new(id, situation.allows(&id.digest));
+    let Some(progress) = situation.progress.get(&id.digest) else { return status };
     status.state = match progress {
         Progress { installed: Some(_), .. } if status.allowed => PackageState::Ready,
         Progress { failure: Some(_), .. } => PackageState::Failed,
@@ -45,19 +47,23 @@ fn status(local: &LocalState, id: PackageId) -> PackageStatus {
     status.problem = progress.failure.clone().or_else(|| progress.transfer_problem.clone());
     if let Some(project) = &progress.project {
         describe(&mut status, project);
+        status.confinement = Some(allowed.enforcement(project.confined).name().into());
     }
     status
 }
 
 impl PackageStore for Packages {
     fn status(&self) -> SubnetPackages {
-        let (schedule, local) = (Schedule::of(&self.0.view.state()), lock(&self.0.local));
+        let (state, local) = (self.0.view.state(), lock(&self.0.local));
+        let situation = self.situation(&state, &local, None);
+        let (schedule, status) =
+            (&situation.schedule, |id| status(&situation, &self.0.allowed, id));
         let pending = |one: &Upgrade| {
-            let package = status(&local, one.package);
+            let package = status(one.package);
             PackageUpgrade::new(package, one.from_epoch, one.revision, one.is_decided)
         };
         let mut packages = SubnetPackages::default();
-        packages.current = schedule.current.map(|id| status(&local, id));
+        packages.current = schedule.current.map(status);
         packages.upcoming = schedule.upcoming().map(pending);
         let others = schedule.upgrades.iter().skip(packages.upcoming.iter().len());
         packages.proposed = others.map(pending).collect();

@@ -43,6 +43,8 @@ const PERSISTED_BYTES_MAX: u64 = 4 * 1024;
 #[serde(default)]
 pub(super) struct Persisted {
     last_run: Option<String>,
+    /// Whether the last package that was in force and allowed declared `confined`.
+    pub(super) was_confined: bool,
     /// Hex digests of uploaded packages, oldest first.
     uploads: Vec<String>,
 }
@@ -180,7 +182,9 @@ impl Packages {
         // Unpack only once. An archive damaged on disk is refetched without touching the files of
         // running programs.
         if self.project(id).is_none() {
-            let project = Arc::new(blocking(move || install::unpack(&entry, &dir)).await?);
+            let project = Arc::new(
+                blocking(move || install::unpack(entry.reader(), entry.index.size(), &dir)).await?,
+            );
             tracing::info!(target: LOG, digest = %id.digest, bytes = id.size, "holding a package");
             self.note(&id.digest, |progress| {
                 (progress.project, progress.failure) = (Some(project), None)
@@ -191,8 +195,8 @@ impl Packages {
 
     async fn prepare(&self, id: PackageId) -> Result<(), String> {
         let (Some(project), dir) = (self.project(id), self.dir_of(id)) else { return Ok(()) };
-        install::install_requirements(&project, &dir).await?;
-        let installed = Arc::new(Installed::new(&project, &dir, &self.0.sandbox)?);
+        let settings = (&self.0.allowed, &self.0.sandbox);
+        let installed = Arc::new(install::prepare(&project, &dir, settings, false).await?);
         tracing::info!(target: LOG, digest = %id.digest, "a package is ready to run");
         let state = self.0.view.state();
         let is_validator = self.0.view.read(|now| now.role()) == Role::Validator.name();
@@ -296,12 +300,15 @@ impl Packages {
             matches!(situation.worker, Worker::Package(Role::Miner))
                 && situation.runnable(*id).is_ok_and(has_miner)
         });
+        let allowed = current.filter(|id| situation.allows(&id.digest));
+        let is_confined = allowed.and_then(|id| situation.declares_confined(&id.digest));
         let named = situation.schedule.all().map(|id| id.digest).chain(situation.fallback());
         let wanted: BTreeSet<String> =
             named.chain(local.progress.keys().copied()).map(|digest| digest.to_hex()).collect();
         drop(local);
         self.update_persisted(|persisted| {
             persisted.last_run = mined.map(|id| id.digest.to_hex()).or(persisted.last_run.take());
+            persisted.was_confined = is_confined.unwrap_or(persisted.was_confined);
             persisted.uploads.retain(|one| current.is_none_or(|id| id.digest.to_hex() != *one));
         });
         self.0.store.retain(|entry| {

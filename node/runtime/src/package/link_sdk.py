@@ -1,18 +1,11 @@
-"""Links this interpreter's SDK into the environment of the interpreter given as the argument."""
+"""Links the SDK in the given directory into this environment, unless it has its own."""
 
 import sys
+import sysconfig
+from pathlib import Path
 
-# The working directory is not part of the installation.
-sys.path[:] = [entry for entry in sys.path if entry]
-
-import importlib.util  # noqa: E402
-import subprocess  # noqa: E402
-from pathlib import Path  # noqa: E402
-
-ask = [sys.argv[1], "-I", "-c", "import sysconfig; print(sysconfig.get_path('purelib'))"]
-link = Path(subprocess.check_output(ask, text=True).strip(), "ganglion_sdk")
+link = Path(sysconfig.get_path("purelib"), "ganglion_sdk")
 if link.is_symlink():
     link.unlink()
-sdk = importlib.util.find_spec("ganglion_sdk")
-if sdk and sdk.origin and not link.exists():
-    link.symlink_to(Path(sdk.origin).resolve().parent)
+if sys.argv[1:] and not link.exists():
+    link.symlink_to(sys.argv[1])

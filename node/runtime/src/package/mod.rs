@@ -5,11 +5,15 @@
 //! `install` unpacks it and, with consent, installs its requirements. `policy` decides which
 //! program the worker runs and which notices the operator sees.
 
+pub(crate) mod allow_list;
 mod api;
 mod follow;
 mod install;
+mod installer;
+mod interpreter;
 mod pack;
 mod policy;
+pub(crate) mod rehearsal;
 mod schedule;
 #[cfg(all(test, unix))]
 mod tests;
@@ -32,6 +36,7 @@ use ganglion_worker::{Launch, WorkerHandle, WorkerSpec};
 pub use pack::Packed;
 use tokio::sync::Notify;
 
+use self::allow_list::AllowList;
 use self::follow::Persisted;
 use self::policy::{Progress, Situation, Worker};
 use self::schedule::Schedule;
@@ -52,7 +57,8 @@ pub fn of(state: &State) -> Option<PackageId> {
 /// ```text
 /// packages/
 /// ├── archives/DIGEST/{index,archive.tar}
-/// ├── installed/DIGEST/{files,venv}/
+/// ├── installed/DIGEST/{files,venv,build}/
+/// ├── home/, tmp/, sdk/
 /// └── memory.json
 /// ```
 #[derive(Clone, Debug)]
@@ -73,6 +79,7 @@ struct Shared {
     /// Whether the node hosts a competition's leader and has no runner of its own.
     hosts_leader: bool,
     sandbox: Settings,
+    allowed: AllowList,
     /// The node's worker, with the command from the settings. The command matters only if the
     /// worker is the operator's own.
     worker: OnceLock<(WorkerHandle, Vec<String>)>,
@@ -101,6 +108,8 @@ impl Packages {
         }
         let data_dir = &config.data_dir;
         let data_dir = std::path::absolute(data_dir).unwrap_or_else(|_| data_dir.clone());
+        // Whatever remains is only wasted space.
+        let _ = install::remove_dir(&data_dir.join("packages/tmp"));
         let competition = config.competition();
         let packages = Self(Arc::new(Shared {
             store: Store::open(data_dir.join("packages/archives")),
@@ -112,6 +121,7 @@ impl Packages {
             intended_role: ganglion_config::intended_role::read(&config.data_dir),
             hosts_leader: competition.host_leader && competition.runner_command.is_empty(),
             sandbox: settings_of(config),
+            allowed: AllowList::of(config),
             worker: OnceLock::new(),
             local: Mutex::default(),
             writing: Mutex::default(),
@@ -191,6 +201,8 @@ impl Packages {
             consents: &local.consents,
             progress: &local.progress,
             last_run: local.persisted.last_run(),
+            was_confined: local.persisted.was_confined,
+            confines_all: self.0.allowed.confines_all(),
         }
     }
 

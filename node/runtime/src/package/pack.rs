@@ -18,7 +18,7 @@ pub struct Packed {
     pub selection: Selection,
     /// The index of its archive.
     pub index: SubmissionIndex,
-    bytes: Vec<u8>,
+    pub(super) bytes: Vec<u8>,
 }
 
 impl Packed {

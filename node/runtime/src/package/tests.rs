@@ -219,7 +219,7 @@ async fn code_runs_only_while_it_has_consent() {
 async fn a_failed_installer_is_quoted_by_its_last_lines_as_text() {
     let mut command = tokio::process::Command::new("sh");
     command.args(["-c", r"seq 20000; printf '\033[2Jno https://u:secret@x.test/a\n' >&2; exit 1"]);
-    let error = install::run("cannot install r.txt", command).await.unwrap_err();
+    let error = installer::run("cannot install r.txt", command).await.unwrap_err();
     let lines: Vec<_> = error.lines().collect();
     assert_eq!((lines[0], lines[7], lines.len()), ("cannot install r.txt:", "  20000", 9));
     assert!(lines[8].contains("no https://") && !error.contains('\x1b'), "{error}");

@@ -34,7 +34,7 @@ pub(crate) enum AppendError {
     Mismatch(u32),
     #[error("part {0} is not the next one")]
     OutOfOrder(u32),
-    #[error("cannot store the submission: {0}")]
+    #[error("cannot store the archive: {0}")]
     Disk(#[from] io::Error),
 }
 

@@ -68,7 +68,11 @@ impl Bubblewrap {
         let known = self.runner().clone();
         let runner = match known {
             Some(runner) => runner,
-            None => Arc::new(Runner::find(&settings.runner).await.map_err(MachineFault::Runner)?),
+            None => Arc::new(
+                Runner::find(&settings.runner, settings.confinement.as_ref())
+                    .await
+                    .map_err(MachineFault::Runner)?,
+            ),
         };
         *self.runner() = Some(Arc::clone(&runner));
         // Only bash can close descriptors above 9; another shell fails if it meets one.

@@ -10,6 +10,8 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
 
+use ganglion_worker::internal::{Confinement, bundled_sdk};
+
 use crate::error::quote;
 
 const PROBE: &str = include_str!("probe.py");
@@ -32,7 +34,10 @@ pub(super) struct Runner {
 }
 
 impl Runner {
-    pub(super) async fn find(words: &[String]) -> Result<Self, String> {
+    pub(super) async fn find(
+        words: &[String],
+        confinement: Option<&Confinement>,
+    ) -> Result<Self, String> {
         let mut runner = Self::default();
         let mut words = runner.without_env(words).to_vec();
         runner.program = runner.locate(words.first())?;
@@ -43,7 +48,7 @@ impl Runner {
         }
         let name = runner.program.file_name().unwrap_or_default().as_bytes();
         if name.starts_with(b"python") || name.starts_with(b"pypy") {
-            runner.add_python().await?;
+            runner.add_python(confinement).await?;
         }
         runner.command.push(runner.program.clone().into());
         for word in &words[1..] {
@@ -84,10 +89,28 @@ impl Runner {
             .ok_or_else(|| format!("the program {program} is missing or not executable"))
     }
 
+    /// The interpreter's command. A package chooses it and its libraries, so it is confined too.
+    fn interpreter(&self, confinement: Option<&Confinement>) -> tokio::process::Command {
+        let Some(mut confinement) = confinement.cloned() else {
+            let mut command = tokio::process::Command::new(&self.program);
+            command.envs(&self.environment);
+            return command;
+        };
+        // The probe must find the SDK itself, and not its loader.
+        confinement.env.insert("PYTHONPATH".into(), std::env::var("PYTHONPATH").ok());
+        for (name, value) in &self.environment {
+            confinement.env.insert(name.clone(), Some(value.to_string_lossy().into_owned()));
+        }
+        let launcher = confinement.launcher();
+        let mut command = ganglion_worker::child_command(&launcher[0]);
+        command.args(&launcher[1..]).arg(&self.program);
+        command
+    }
+
     /// Asks the interpreter, outside the sandbox. No code of the runner or a submission is run.
-    async fn add_python(&mut self) -> Result<(), String> {
-        let mut command = tokio::process::Command::new(&self.program);
-        command.args(["-c", PROBE]).envs(&self.environment).stdin(Stdio::null()).kill_on_drop(true);
+    async fn add_python(&mut self, confinement: Option<&Confinement>) -> Result<(), String> {
+        let mut command = self.interpreter(confinement);
+        command.args(["-c", PROBE]).stdin(Stdio::null()).kill_on_drop(true);
         let failed = |why: String| format!("{} does not start: {why}", self.program.display());
         let output = tokio::time::timeout(PROBE_TIME, command.output()).await;
         let output = output.map_err(|_| failed(format!("no answer within {PROBE_TIME:?}")))?;
@@ -107,8 +130,9 @@ impl Runner {
         self.libraries.extend(parts);
         // Any other directory on the path may be a project that also holds the scorer.
         let packages = found("path=").filter(|dir| holds_installed_packages(dir));
-        self.libraries.extend(packages.chain(found("sdk=")).map(Path::to_owned));
-        let search = found("path=").chain(found("sdk=").filter_map(Path::parent));
+        let sdk = found("sdk=").next().map(Path::to_owned).or_else(bundled_sdk);
+        self.libraries.extend(packages.map(Path::to_owned).chain(sdk.clone()));
+        let search = found("path=").chain(sdk.as_deref().and_then(Path::parent));
         let search = std::env::join_paths(search).map_err(|error| error.to_string())?;
         self.environment.insert("PYTHONPATH".into(), search);
         Ok(())

@@ -56,6 +56,18 @@ impl View {
                 return Err(MachineFault::Runner(why));
             }
         }
+        // A package names the runner's files, so it could otherwise name a key.
+        if let Some(confinement) = &settings.confinement {
+            let allowed =
+                || confinement.read.iter().map(PathBuf::as_path).chain(SYSTEM.map(Path::new));
+            // What is mounted as a whole gets no mounts inside, whose sources could be replaced.
+            for whole in settings.runner_paths.iter().filter_map(|path| path.canonicalize().ok()) {
+                view.0.retain(|path, _| *path == whole || !path.starts_with(&whole));
+            }
+            view.0.retain(|path, entry| {
+                *entry != Entry::Shown || allowed().any(|above| path.starts_with(above))
+            });
+        }
         // A file that both commands name, such as shared settings, belongs to the runner too.
         let shared = runner.files.iter().chain([&runner.program]);
         let shared: Vec<_> = shared.filter_map(|file| file.canonicalize().ok()).collect();

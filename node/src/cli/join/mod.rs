@@ -212,6 +212,7 @@ fn prepare(
         files::write_atomic(&dir.join(MANIFEST_NAME), text.as_bytes(), Access::Shared, true)?;
     }
     role.map(|role| intended_role::write(&dir, role)).transpose()?;
+    ganglion_worker::internal::remember_interpreter(&dir)?;
     // After a relaunch, the parent's invitation says nothing about the successor.
     if invitation.subnet == subnet {
         use_invitation(args, &config, invitation);

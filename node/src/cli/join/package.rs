@@ -116,14 +116,17 @@ pub(super) fn obtain_consent(
     rows.extend(package.runner.clone().map(|runner| ("its runner", runner)));
     rows.extend(package.requirements.clone().map(|file| ("it installs", file)));
     let (code, dir) = (summary::columns(&rows), &join.config.data_dir);
-    if Consents::read(dir)?.allows(&digest) {
+    let code = format!(
+        "{code}\nThis code runs {}.",
+        crate::doctor::package::enforcement_of(package, &join.config)
+    );
+    if package.allowed && Consents::read(dir)?.allows(&digest) {
         output::note(&code);
         return Ok(());
     }
     let flags = summary::flags(&join.global, &join.args);
     let context = format!(
-        "{code}\nThis code would run with your user's rights and without a sandbox, so it could read your \
-         key files.\nTo read it first, use `ganglion package download{flags}` while the node runs."
+        "{code}\nTo read it first, use `ganglion package download{flags}` while the node runs."
     );
     let answer = if terminal::is_interactive(&join.global) {
         terminal::ask(&context, "Run it? [y]es, [a]lso every upgrade, [N]o")

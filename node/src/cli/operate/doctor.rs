@@ -43,6 +43,7 @@ pub(crate) fn run(global: &Global, args: &DoctorArgs) -> Result<(), Failure> {
     let env = |name: &str| std::env::var(name).ok();
     let home = global.home();
     let config = crate::config::resolve_with(&args.config, &args.competition, &home, &env);
+    config.iter().for_each(|one| ganglion_worker::internal::recall_interpreter(&one.data_dir));
     let report = runtime.block_on(doctor::examine_config(config, !args.offline));
     runtime.shutdown_background();
     let (errors, warnings) = (report.count(Level::Error), report.count(Level::Warning));

@@ -105,6 +105,7 @@ fn prepare(global: &Global, args: &InitArgs) -> Result<(Prepared, File), Failure
     files::write_atomic(&data_dir.join(MANIFEST_NAME), text.as_bytes(), Access::Shared, true)?;
     files::write_atomic(&file, config::render(&given).as_bytes(), Access::Shared, args.force)?;
     args.role.map(|role| intended_role::write(&data_dir, role.into())).transpose()?;
+    ganglion_worker::internal::remember_interpreter(&data_dir)?;
 
     // What `run` will find, to be sure that it finds it.
     let again = ConfigArgs {
@@ -200,6 +201,10 @@ fn portable(shown: &Shown, config: &Config) -> Result<Vec<String>, Failure> {
         }
         ("runner_command", ..) => absolute(&competition.runner_command),
         ("sandbox_command", ..) => absolute(&competition.sandbox_command),
+        ("package_paths", ..) => {
+            let paths = &ganglion_config::internal::package_settings(config).paths;
+            paths.iter().map(|path| Ok(paths::absolute_text(path)?)).collect()
+        }
         ("runner_paths", ..) => {
             competition.runner_paths.iter().map(|path| Ok(paths::absolute_text(path)?)).collect()
         }

@@ -6,6 +6,7 @@ use clap::Args;
 use ganglion_storage::{OpenError, Store};
 use ganglion_subnet::Behaviour;
 use ganglion_types::Manifest;
+use ganglion_worker::internal::{provide_sdk, recall_interpreter};
 use serde_json::json;
 
 use crate::cli::exit::Failure;
@@ -97,6 +98,8 @@ pub(crate) fn serve(
     if options.init {
         create(&config, &manifest)?;
     }
+    provide_sdk(&config.data_dir);
+    recall_interpreter(&config.data_dir);
     let runtime = runtime()?;
     runtime.spawn(withheld.report());
     if behaviour != Behaviour::Honest {

@@ -16,9 +16,9 @@ use crate::diagnostics::Code;
 /// Let a node install and run a package.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-A package's code runs with the rights of the node's user, so it can read the node's hotkey and every
-other key of that user. Read it first: `ganglion package download DIGEST`. With --all, whoever can
-revise the subnet's task params can run code on this machine.
+Unless `ganglion package show` says that it is confined, a package's code can read every key of the
+node's user. Read it first: `ganglion package download DIGEST`. With --all, whoever can revise the
+subnet's task params can run code on this machine, but cannot drop a package's confinement.
 
 A running node acts on this within a second, and retries an installation that failed. A validator
 with its own worker_command uses the digest to confirm that its worker fits that upgrade; --all does

@@ -11,6 +11,7 @@ use ganglion_base::exit::Failure;
 
 use crate::api::Client;
 use crate::cli::Global;
+use crate::cli::develop::worker::package as check;
 use crate::cli::wallet::operation::unless_busy;
 use crate::diagnostics::Code;
 
@@ -21,6 +22,7 @@ pub(crate) enum PackageCommand {
     Allow(consent::AllowArgs),
     Withdraw(consent::WithdrawArgs),
     Pack(pack::PackArgs),
+    Check(check::CheckArgs),
 }
 
 pub(crate) fn run(global: &Global, command: &PackageCommand) -> Result<(), Failure> {
@@ -30,6 +32,7 @@ pub(crate) fn run(global: &Global, command: &PackageCommand) -> Result<(), Failu
         PackageCommand::Allow(args) => consent::allow(global, args),
         PackageCommand::Withdraw(args) => consent::withdraw(global, args),
         PackageCommand::Pack(args) => pack::run(global, args),
+        PackageCommand::Check(args) => check::run(global, args),
     }
 }
 

@@ -63,6 +63,8 @@ pub(super) fn contents(package: &PackageStatus) -> String {
         ("miner", &package.miner),
         ("runner", &package.runner),
         ("requirements", &package.requirements),
+        ("python", &package.python),
+        ("confinement", &package.confinement),
     ] {
         rows(&mut text, name, value.as_deref());
     }

@@ -50,6 +50,10 @@ pub(super) struct Situation<'a> {
     pub(super) progress: &'a BTreeMap<Digest, Progress>,
     /// The package whose miner program ran last.
     pub(super) last_run: Option<Digest>,
+    /// Whether the last package that was in force and allowed declared `confined`.
+    pub(super) was_confined: bool,
+    /// The setting `confine_packages`.
+    pub(super) confines_all: bool,
 }
 
 type Notice = Option<(Level, String)>;
@@ -61,6 +65,26 @@ impl Situation<'_> {
 
     const fn runs_package(&self) -> bool {
         self.hosts_leader || matches!(self.worker, Worker::Package(_))
+    }
+
+    /// `None` until the package is unpacked.
+    pub(super) fn declares_confined(&self, digest: &Digest) -> Option<bool> {
+        Some(self.progress.get(digest)?.project.as_ref()?.confined)
+    }
+
+    /// Whether a package would run unconfined after one that was confined.
+    fn drops_confinement(&self, digest: &Digest) -> bool {
+        let current = self.schedule.current.and_then(|id| self.declares_confined(&id.digest));
+        (self.was_confined || current == Some(true))
+            && self.declares_confined(digest) == Some(false)
+            && self.last_run != Some(*digest)
+            && !self.confines_all
+    }
+
+    /// Consent to all upgrades does not cover one that drops confinement.
+    pub(super) fn allows(&self, digest: &Digest) -> bool {
+        self.consents.names(digest)
+            || (self.consents.allows(digest) && !self.drops_confinement(digest))
     }
 
     /// Returns the previous package, whose miner program keeps running until that of the current
@@ -75,14 +99,20 @@ impl Situation<'_> {
     pub(super) fn prepares(&self, digest: &Digest) -> bool {
         let is_due = self.schedule.decided().any(|id| id.digest == *digest);
         let is_needed = is_due || self.fallback() == Some(*digest);
-        self.runs_package() && is_needed && self.consents.allows(digest)
+        // Whether it drops confinement is known only once the current package is.
+        let is_known =
+            self.schedule.current.is_none_or(|id| self.declares_confined(&id.digest).is_some())
+                || self.declares_confined(digest) == Some(true)
+                || self.consents.names(digest)
+                || self.last_run == Some(*digest);
+        self.runs_package() && is_needed && is_known && self.allows(digest)
     }
 
     /// Returns the package's programs if it has consent and is installed. Otherwise the error
     /// specifies whether the worker waits or refuses calls.
     pub(super) fn runnable(&self, id: PackageId) -> Result<&Installed, Launch> {
         let digest = id.digest.to_hex();
-        if !self.consents.allows(&id.digest) {
+        if !self.allows(&id.digest) {
             return Err(Launch::Refuse(format!(
                 "this node has no consent to run the subnet's package. Read it with `ganglion \
                  package download {digest:.12}`, then run `ganglion package allow {digest}`"
@@ -195,7 +225,7 @@ impl Situation<'_> {
     pub(super) fn upgrade_needs_consent(&self) -> Notice {
         let lacks = |id: &PackageId| {
             (self.needs_confirmation(*id) && !self.is_arriving(*id))
-                || (self.runs_package() && !self.consents.allows(&id.digest))
+                || (self.runs_package() && !self.allows(&id.digest))
         };
         let id = self.schedule.decided().find(lacks)?;
         let (level, effect) = self.effect(id);
@@ -204,8 +234,10 @@ impl Situation<'_> {
             false => "then run",
         };
         let digest = id.digest.to_hex();
+        let why =
+            if self.drops_confinement(&id.digest) { ", which is no longer confined" } else { "" };
         let text = format!(
-            "{effect} without your consent to the package. Read it with `ganglion package download \
+            "{effect} without your consent to the package{why}. Read it with `ganglion package download \
              {digest:.12}`, {then} `ganglion package allow {digest}`."
         );
         Some((level, text))

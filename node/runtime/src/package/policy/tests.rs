@@ -24,7 +24,12 @@ impl Case {
         let installed = |number| {
             let text = format!("validator = 'v{number}'\nminer = 'm{number}'");
             let project = Arc::new(Project::parse("ganglion.toml", &text).unwrap());
-            let installed = Installed::new(&project, Path::new("/p"), &Settings::default());
+            let installed = Installed::new(
+                &project,
+                Path::new("/p"),
+                &Settings::default(),
+                &Default::default(),
+            );
             let installed = Some(Arc::new(installed.unwrap()));
             (
                 id(number).digest,
@@ -48,6 +53,8 @@ impl Case {
             consents: &self.consents,
             progress: &self.progress,
             last_run: Some(id(1).digest),
+            was_confined: false,
+            confines_all: false,
         }
     }
 }
@@ -125,4 +132,22 @@ fn a_package_without_a_validator_needs_no_confirmation_and_raises_no_alarm_while
     case.progress
         .insert(id(2).digest, Progress { project: Some(Arc::default()), ..Progress::default() });
     assert!(runs(&case.at(10, own)).is_some());
+}
+
+#[test]
+fn an_upgrade_that_drops_confinement_needs_consent_by_its_digest() {
+    for is_named in [false, true] {
+        let named = if is_named { id(2) } else { id(1) };
+        let mut case = Case::new(&[Consent::All, Consent::Package(named.digest)]);
+        let first = case.progress.get_mut(&id(1).digest).unwrap();
+        Arc::make_mut(first.project.as_mut().unwrap()).confined = true;
+        assert_eq!(case.at(5, VALIDATOR).prepares(&id(2).digest), is_named);
+        let notice = case.at(5, VALIDATOR).upgrade_needs_consent();
+        assert_eq!(notice.is_some_and(|(_, text)| text.contains("no longer confined")), !is_named);
+        // After the upgrade or a restart, only the stored flag tells.
+        let later = |worker| Situation { was_confined: true, ..case.at(10, worker) };
+        assert_eq!(runs(&later(VALIDATOR)).is_some(), is_named);
+        assert_eq!(runs(&later(MINER)).unwrap(), if is_named { "m2" } else { "m1" });
+        assert_eq!(runs(&Situation { confines_all: true, ..later(VALIDATOR) }).unwrap(), "v2");
+    }
 }

@@ -1,6 +1,7 @@
 //! `ganglion worker`: checks any worker, and lists and runs the built-in ones.
 
 mod calibrate;
+pub(crate) mod package;
 mod plan;
 mod play;
 mod reasons;
@@ -129,7 +130,7 @@ pub(crate) fn run(global: &Global, args: WorkerArgs) -> Result<(), Failure> {
             Err(Failure::input(Code::USAGE, sentence))
         }
         (Some(WorkerCommand::List), _) => list(global),
-        (Some(WorkerCommand::Check(args)), _) => check_until_stopped(global, &args),
+        (Some(WorkerCommand::Check(args)), _) => until_stopped(Box::pin(check(global, &args))),
         (Some(WorkerCommand::Calibrate(args)), _) => calibrate::run(global, &args),
         (Some(WorkerCommand::SelfTest(args)), _) => self_test::run(global, &args),
         (None, Some(name)) => {
@@ -143,13 +144,13 @@ pub(crate) fn run(global: &Global, args: WorkerArgs) -> Result<(), Failure> {
 }
 
 /// A signal ends the workers first, and then this process.
-fn check_until_stopped(global: &Global, args: &CheckArgs) -> Result<(), Failure> {
+fn until_stopped(check: impl Future<Output = Result<(), Failure>>) -> Result<(), Failure> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(anyhow::Error::new)?;
     let stop = signals::intercept(STOP_GRACE);
     let outcome = runtime.block_on(async {
         tokio::select! {
-            checked = Box::pin(check(global, args)) => Ok(checked),
+            checked = check => Ok(checked),
             signal = stop.requested() => Err(signal),
         }
     });

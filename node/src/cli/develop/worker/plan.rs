@@ -43,6 +43,17 @@ pub(super) struct RoundArgs {
     flags: TaskFlags,
 }
 
+impl RoundArgs {
+    /// Rounds of the subnet that a manifest or a testnet file describes.
+    pub(super) fn of_file(
+        manifest: Option<PathBuf>,
+        testnet: Option<PathBuf>,
+        rounds: u32,
+    ) -> Self {
+        Self { manifest, testnet, rounds: Some(rounds), ..Self::default() }
+    }
+}
+
 /// What to play.
 #[derive(Debug)]
 pub(super) struct Plan {
@@ -65,6 +76,8 @@ pub(super) struct Plan {
     pub(super) competition: Competition,
     /// The runner's command, if a testnet file names it.
     pub(super) runner: Vec<String>,
+    /// The directory below which workers may keep state.
+    pub(super) dir: Option<PathBuf>,
 }
 
 impl Plan {
@@ -84,6 +97,7 @@ impl Plan {
             rules: Hyperparameters::default(),
             competition: Competition::DEFAULT,
             runner: Vec::new(),
+            dir: None,
         };
         let mut schedule = (DEFAULT_EPOCH_MS, Phases::default());
         if let Some(manifest) = plan.read_file(args)? {

@@ -74,6 +74,7 @@ pub(super) fn absent_hotkey() -> String {
 pub(super) fn spawn(plan: &Plan, role: Role, words: &[String]) -> Result<WorkerHandle, Failure> {
     let mut spec = worker_spec(command_of(words)?, role, &plan.subnet, &plan.task);
     spec.hotkey = Some(hotkey(role));
+    spec.dir = plan.dir.as_ref().map(|dir| dir.join(hotkey(role)));
     if let Some(ms) = plan.startup_ms {
         spec.limits.hello = Duration::from_millis(ms);
     }

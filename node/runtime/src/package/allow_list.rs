@@ -1,0 +1,290 @@
+//! Decides what a confined package may use on this machine.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::{env, fs};
+
+use ganglion_base::files;
+use ganglion_config::internal::{PackageSettings, package_settings};
+use ganglion_config::settings::Config;
+use ganglion_worker::internal::{Confinement, Enforcement, enforcement};
+
+use super::install::path_entries;
+use super::interpreter::Interpreter;
+
+/// The private home, below the data directory.
+const HOME: &str = "packages/home";
+const SYSTEM: [&str; 12] = [
+    "/bin",
+    "/sbin",
+    "/lib",
+    "/lib64",
+    "/usr",
+    "/etc",
+    "/opt/cuda",
+    "/opt/rocm",
+    "/nix/store",
+    // These hold the usual targets of `/etc/resolv.conf`, which get replaced.
+    "/run/systemd/resolve",
+    "/run/NetworkManager",
+    "/run/resolvconf",
+];
+/// Variables that name libraries, certificates or wheels.
+const READ_VARIABLES: [&str; 9] = [
+    "LD_LIBRARY_PATH",
+    "CUDA_HOME",
+    "SSL_CERT_FILE",
+    "SSL_CERT_DIR",
+    "REQUESTS_CA_BUNDLE",
+    "CURL_CA_BUNDLE",
+    "PIP_CERT",
+    "PIP_FIND_LINKS",
+    "UV_FIND_LINKS",
+];
+/// The user's settings for pip and uv, which a private home would hide.
+const INSTALLER_SETTINGS: [(&str, &str); 3] = [
+    ("PIP_CONFIG_FILE", ".pip/pip.conf"),
+    ("PIP_CONFIG_FILE", ".config/pip/pip.conf"),
+    ("UV_CONFIG_FILE", ".config/uv/uv.toml"),
+];
+/// Below a base directory of keys and nodes.
+const SECRET_DIRS: [&str; 3] = ["keys", "nodes", "wallets"];
+
+/// The part of a node's settings that confinement depends on.
+#[derive(Clone, Debug, Default)]
+pub struct AllowList {
+    settings: PackageSettings,
+    /// The real paths of keys, passwords and nodes' data.
+    secrets: Vec<PathBuf>,
+    data_dir: PathBuf,
+}
+
+fn real(paths: impl IntoIterator<Item = PathBuf>) -> Vec<PathBuf> {
+    paths.into_iter().filter_map(|path| path.canonicalize().ok()).collect()
+}
+
+fn user_home() -> PathBuf {
+    env::home_dir().unwrap_or_else(|| "/".into())
+}
+
+/// The absolute paths in the value of a variable, or in a file of settings.
+fn paths_in(text: &str) -> Vec<PathBuf> {
+    let text = text.replace("file://", "");
+    let words = text.split(|c: char| c.is_whitespace() || ":,=\"'".contains(c));
+    words
+        .filter(|word| word.starts_with('/') && word.len() > 1 && !word.starts_with("//"))
+        .map(PathBuf::from)
+        .collect()
+}
+
+impl AllowList {
+    /// The list of a node.
+    #[must_use]
+    pub fn of(config: &Config) -> Self {
+        let named = config.private_paths().into_iter().filter(|path| path != config.home());
+        let mut list = Self::without_node(config.home(), &config.data_dir);
+        list.secrets.extend(real(named));
+        Self { settings: package_settings(config).clone(), ..list }
+    }
+
+    /// The list of a node with default settings, this base directory and this data directory.
+    pub(super) fn without_node(home: &Path, data_dir: &Path) -> Self {
+        let homes = [home.to_owned(), user_home().join(".ganglion")];
+        let mut secrets: Vec<_> =
+            homes.iter().flat_map(|home| SECRET_DIRS.map(|dir| home.join(dir))).collect();
+        secrets.extend([".bittensor", ".ssh"].map(|dir| user_home().join(dir)));
+        secrets.extend(["/etc/ganglion".into(), "/etc/credstore".into(), data_dir.into()]);
+        secrets.extend(env::var_os("CREDENTIALS_DIRECTORY").map(PathBuf::from));
+        Self {
+            settings: PackageSettings::default(),
+            secrets: real(secrets),
+            data_dir: data_dir.into(),
+        }
+    }
+
+    /// Whether the operator wants every package confined.
+    #[must_use]
+    pub const fn confines_all(&self) -> bool {
+        self.settings.confines_all
+    }
+
+    /// How a package runs here, which does or does not declare `confined`.
+    #[must_use]
+    pub fn enforcement(&self, is_declared: bool) -> Enforcement {
+        match is_declared || self.confines_all() {
+            true => enforcement(),
+            false => Enforcement::None(
+                "the package does not declare `confined`, and `confine_packages` is off",
+            ),
+        }
+    }
+
+    /// Whether a package is confined. Fails if this node has lost the ability, since the operator
+    /// consented to confined code.
+    pub(super) fn confines(&self, is_declared: bool) -> Result<bool, String> {
+        let Enforcement::None(why) = self.enforcement(is_declared) else { return Ok(true) };
+        let home = self.data_dir.join(HOME);
+        if is_declared && home.exists() {
+            return Err(format!(
+                "it ran confined before, but now {why}. To run it unconfined, remove {}",
+                home.display()
+            ));
+        }
+        Ok(false)
+    }
+
+    /// Refuses `package_paths` through which a package could change what the node runs unconfined.
+    fn check_programs(&self, python: Option<&Interpreter>) -> Result<(), String> {
+        let libraries = python
+            .iter()
+            .flat_map(|one| one.paths.iter().cloned().chain([one.user_base.join("lib")]));
+        let all = path_entries().into_iter().chain(env::current_exe()).chain(libraries);
+        let writable = real(self.settings.paths.clone());
+        for program in all.filter(|path| path.is_absolute()) {
+            let program = program.canonicalize().unwrap_or(program);
+            if let Some(path) =
+                writable.iter().find(|path| program.starts_with(path) || path.starts_with(&program))
+            {
+                let (path, program) = (path.display(), program.display());
+                return Err(format!("{path} of `package_paths` would let it change {program}"));
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks the operator's settings.
+    ///
+    /// # Errors
+    /// If confinement is required and impossible, or one of `package_paths` is missing or has keys.
+    pub fn check(&self) -> Result<(), String> {
+        if let (true, Enforcement::None(why)) = (self.confines_all(), enforcement()) {
+            return Err(format!("`confine_packages` is set, but {why}"));
+        }
+        for given in &self.settings.paths {
+            let refuse = |why: String| format!("{} of `package_paths` {why}", given.display());
+            let path =
+                given.canonicalize().map_err(|error| refuse(format!("is unusable: {error}")))?;
+            let overlaps = |one: &&PathBuf| one.starts_with(&path) || path.starts_with(one);
+            if let Some(secret) = self.secrets.iter().find(overlaps) {
+                return Err(refuse(format!("would expose {}", secret.display())));
+            }
+        }
+        Ok(())
+    }
+
+    /// The rules for the package whose files and environment are in `own`. Blocks on disk I/O.
+    pub(super) fn confinement(
+        &self,
+        own: &[PathBuf],
+        python: Option<&Interpreter>,
+    ) -> Result<Confinement, String> {
+        self.check_programs(python)?;
+        let private = [HOME, "packages/tmp", "worker"].map(|dir| self.data_dir.join(dir));
+        private
+            .iter()
+            .chain(own)
+            .try_for_each(|dir| files::create_private_dir(dir))
+            .map_err(|error| error.to_string())?;
+        let mut wanted = path_entries();
+        wanted.extend(SYSTEM.into_iter().chain(["/etc/resolv.conf"]).map(PathBuf::from));
+        wanted.extend(READ_VARIABLES.iter().flat_map(env::var).flat_map(|text| paths_in(&text)));
+        wanted.extend(python.iter().flat_map(|one| one.paths.iter().chain(&one.sdk)).cloned());
+        let mut read = self.without_secrets(wanted);
+        read.extend(real(own.iter().cloned().chain([self.data_dir.join("packages/sdk")])));
+        let mut write = real(private.iter().chain(&self.settings.paths).cloned());
+        write.extend(self.without_secrets(vec!["/dev/shm".into()]));
+        let mut env = outside_caches(&write);
+        let text = |path: &Path| Some(path.canonicalize().ok()?.to_string_lossy().into_owned());
+        env.extend([("HOME".into(), text(&private[0])), ("TMPDIR".into(), text(&private[1]))]);
+        env.extend(python.map(|one| ("PYTHONUSERBASE".into(), text(&one.user_base))));
+        Ok(Confinement { read, write, env, dir: "/".into() })
+    }
+
+    /// Lets an installer read its program, its settings, and the local paths that those name.
+    pub(super) fn add_installer(&self, rules: &mut Confinement, program: Option<&Path>) {
+        let mut settings = vec!["/etc/pip.conf".into(), "/etc/uv/uv.toml".into()];
+        for (name, usual) in INSTALLER_SETTINGS {
+            let file = env::var_os(name).map_or_else(|| user_home().join(usual), PathBuf::from);
+            if file.is_file() {
+                rules.env.insert(name.into(), Some(file.to_string_lossy().into_owned()));
+                settings.push(file);
+            }
+        }
+        let texts: Vec<String> = settings.iter().filter_map(files::read_system).collect();
+        let lines = texts.iter().flat_map(|text| text.lines());
+        settings.extend(
+            lines.filter(|line| !line.trim_start().starts_with(['#', ';'])).flat_map(paths_in),
+        );
+        settings.extend(program.map(Path::to_owned));
+        rules.read.extend(self.without_secrets(settings));
+    }
+
+    /// Real paths that cover `wanted`, except for the secrets. Rules can only allow, so a directory
+    /// with a secret in it is replaced by its other entries.
+    pub(super) fn without_secrets(&self, wanted: Vec<PathBuf>) -> Vec<PathBuf> {
+        let (mut open, mut allowed) =
+            (real(wanted.into_iter().filter(|one| one.is_absolute())), Vec::new());
+        while let Some(path) = open.pop() {
+            if self.secrets.iter().chain(&allowed).any(|above| path.starts_with(above)) {
+                continue;
+            }
+            if self.secrets.iter().any(|secret| secret.starts_with(&path)) {
+                let entries = fs::read_dir(&path).into_iter().flatten().flatten();
+                open.extend(entries.map(|one| one.path()).filter(|one| !one.is_symlink()));
+            } else if path.to_str().is_some() {
+                allowed.push(path);
+            }
+        }
+        allowed
+    }
+}
+
+/// Removes the variables that name a cache outside `write`, so that programs use the private home.
+fn outside_caches(write: &[PathBuf]) -> BTreeMap<String, Option<String>> {
+    let is_cache = |name: &str| {
+        name.starts_with("XDG_")
+            || name.contains("CACHE")
+            || ["HF_HOME", "TORCH_HOME", "TMP", "TEMP"].contains(&name)
+    };
+    let is_outside = |path: PathBuf| {
+        let existing = path.ancestors().find_map(|above| above.canonicalize().ok());
+        path.is_absolute()
+            && existing.is_none_or(|path| !write.iter().any(|above| path.starts_with(above)))
+    };
+    let all = env::vars_os().filter_map(|(name, value)| Some((name.into_string().ok()?, value)));
+    all.filter(|(name, value)| is_cache(name) && is_outside(value.into()))
+        .map(|(name, _)| (name, None))
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_allowed_path_covers_a_key() {
+        let dir = tempfile::tempdir().unwrap();
+        let top = dir.path().canonicalize().unwrap();
+        for name in ["home/keys/hotkeys", "data", "lib"] {
+            fs::create_dir_all(top.join(name)).unwrap();
+        }
+        std::os::unix::fs::symlink("home/keys", top.join("link")).unwrap();
+        let mut list = AllowList::without_node(&top.join("home"), &top.join("data"));
+        assert_eq!(
+            list.without_secrets(vec![top.clone(), top.join("link"), "".into()]),
+            [top.join("lib")]
+        );
+        for (name, is_allowed) in
+            [("lib", true), ("home", false), ("link/hotkeys", false), ("gone", false)]
+        {
+            list.settings.paths = vec![top.join(name)];
+            assert_eq!(list.check().is_ok(), is_allowed, "{name}");
+        }
+        list.settings.paths = vec![env::current_exe().unwrap()];
+        assert!(list.confinement(&[], None).unwrap_err().contains("would let it change"));
+        // A test has no launcher.
+        assert_eq!(list.confines(true), Ok(false));
+        fs::create_dir_all(top.join("data").join(HOME)).unwrap();
+        assert!(list.confines(true).unwrap_err().contains("ran confined before"));
+    }
+}

@@ -1,0 +1,202 @@
+//! Installs a package's requirements into a virtual environment of its own.
+
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+use std::time::Duration;
+use std::{fs, io};
+
+use ganglion_base::files::{self, Access};
+use ganglion_base::text;
+use ganglion_config::package::Project;
+use ganglion_worker::internal::{Confinement, sync_installation};
+use ganglion_worker::{Group, child_command, printable};
+use tokio::io::{AsyncRead, AsyncReadExt as _};
+use tokio::process::Command;
+
+use super::allow_list::AllowList;
+use super::install::{BUILD, FILES, VENV, path_entries, remove_dir};
+use super::interpreter::Interpreter;
+use crate::submissions::blocking;
+
+/// Marker file that is created in the virtual environment once the requirements are installed.
+const COMPLETE: &str = "ganglion-complete";
+/// Timeout for each installer command. Large frameworks take minutes to download.
+const COMMAND_TIME: Duration = Duration::from_secs(60 * 60);
+/// Bytes kept from the end of a command's output. An error quotes its last `QUOTED_LINES` lines,
+/// each cut to `LINE_CHARS`.
+const OUTPUT_BYTES: usize = 16 * 1024;
+const QUOTED_LINES: usize = 8;
+const LINE_CHARS: usize = 240;
+/// Python script that makes the SDK installed with the node importable in a virtual environment,
+/// unless the environment has its own copy.
+const LINK_SDK: &str = include_str!("link_sdk.py");
+
+/// Creates one package's virtual environment.
+pub(super) struct Installer<'a> {
+    dir: &'a Path,
+    base: &'a Interpreter,
+    uv: Option<PathBuf>,
+    confinement: Option<Confinement>,
+}
+
+impl<'a> Installer<'a> {
+    pub(super) fn new(
+        dir: &'a Path,
+        base: &'a Interpreter,
+        allowed: &AllowList,
+        mut confinement: Option<Confinement>,
+    ) -> Self {
+        let uv = path_entries().into_iter().map(|dir| dir.join("uv")).find(|uv| uv.is_file());
+        if let Some(rules) = &mut confinement {
+            allowed.add_installer(rules, uv.as_deref());
+            rules.write.extend([dir.join(VENV), dir.join(BUILD)]);
+            rules.dir = dir.join(BUILD);
+        }
+        Self { dir, base, uv, confinement }
+    }
+
+    /// A command that may run the package's code, as the environment's Python does at every start.
+    fn command(&self, program: &Path) -> Command {
+        let mut command = match self.confinement.as_ref().map(Confinement::launcher) {
+            Some(launcher) => {
+                let mut command = child_command(&launcher[0]);
+                command.args(&launcher[1..]).arg(program);
+                command
+            }
+            None => {
+                let mut command = child_command(program);
+                command.current_dir(self.dir.join(FILES));
+                command
+            }
+        };
+        // pip would skip a requirement that it finds on `PYTHONPATH`.
+        command
+            .env_remove("PYTHONPATH")
+            .env("NO_COLOR", "1")
+            .env("PIP_DISABLE_PIP_VERSION_CHECK", "1");
+        command
+    }
+
+    /// Does nothing but link the SDK if an earlier run has installed the requirements.
+    pub(super) async fn install(&self, project: &Project) -> Result<(), String> {
+        let venv = self.dir.join(VENV);
+        let python = venv.join("bin/python3");
+        let link_sdk = || {
+            let mut link = self.command(&python);
+            link.args(["-I", "-c", LINK_SDK]).args(&self.base.sdk);
+            run("cannot add the SDK to its environment", link)
+        };
+        // An update of the machine's Python can break an environment, which is then made again.
+        if venv.join(COMPLETE).exists() && link_sdk().await.is_ok() {
+            return Ok(());
+        }
+        match self.create(project, self.uv.as_deref()).await {
+            // uv cannot run confined from a version manager's shim, or with Landlock's first ABI.
+            Err(first) if self.uv.is_some() && self.confinement.is_some() => {
+                self.create(project, None)
+                    .await
+                    .map_err(|second| format!("{first}\nwithout uv, {second}"))?;
+            }
+            created => created?,
+        }
+        link_sdk().await?;
+        blocking(move || mark_complete(&venv)).await.map_err(|error| self.unwritable(&error))
+    }
+
+    fn unwritable(&self, error: &io::Error) -> String {
+        format!("cannot write to {}: {error}", self.dir.display())
+    }
+
+    /// Makes a new environment with the requirements, with `uv` or else with pip.
+    async fn create(&self, project: &Project, uv: Option<&Path>) -> Result<(), String> {
+        let (dir, is_confined) = (self.dir.to_owned(), self.confinement.is_some());
+        blocking(move || reset(&dir, is_confined))
+            .await
+            .map_err(|error| self.unwritable(&error))?;
+        let mut create = child_command(&self.base.executable);
+        create.args(["-I", "-m", "venv"]).arg(self.dir.join(VENV));
+        create.args((uv.is_some() || project.requirements.is_none()).then_some("--without-pip"));
+        run("cannot create a virtual environment; Debian needs python3-venv for that", create)
+            .await?;
+        let Some(requirements) = &project.requirements else { return Ok(()) };
+        let python = self.dir.join(VENV).join("bin/python3");
+        let mut install = self.command(uv.unwrap_or(&python));
+        match uv {
+            Some(_) => {
+                install.args(["pip", "install", "--compile-bytecode", "--python"]).arg(&python)
+            }
+            None => install.args(["-m", "pip", "install", "--no-input"]),
+        };
+        // The cache would be in the private home, where a worker could change it for later packages.
+        install.args(is_confined.then_some(if uv.is_some() {
+            "--no-cache"
+        } else {
+            "--no-cache-dir"
+        }));
+        install.arg("--requirement").arg(Path::new(".").join(requirements));
+        run(&format!("cannot install {requirements}"), install).await
+    }
+}
+
+/// Removes an unfinished installation. A confined installer gets a copy of the files to build in.
+fn reset(dir: &Path, is_confined: bool) -> io::Result<()> {
+    remove_dir(&dir.join(VENV))?;
+    remove_dir(&dir.join(BUILD))?;
+    if is_confined { copy_dir(&dir.join(FILES), &dir.join(BUILD)) } else { Ok(()) }
+}
+
+/// The recursion is bounded by the depth that an archive may have.
+fn copy_dir(from: &Path, to: &Path) -> io::Result<()> {
+    fs::create_dir(to)?;
+    fs::read_dir(from)?.try_for_each(|found| {
+        let found = found?;
+        let (source, target) = (found.path(), to.join(found.file_name()));
+        if found.file_type()?.is_dir() {
+            copy_dir(&source, &target)
+        } else {
+            fs::copy(source, target).map(drop)
+        }
+    })
+}
+
+/// The marker must not reach the disk before the libraries, nor follow a link that the package left.
+fn mark_complete(venv: &Path) -> io::Result<()> {
+    sync_installation(venv)?;
+    files::write_atomic(&venv.join(COMPLETE), b"", Access::Shared, true).map_err(io::Error::other)
+}
+
+/// Runs a command to completion. The error text is `what`, followed by the last lines of the
+/// command's output.
+pub(super) async fn run(what: &str, mut command: Command) -> Result<(), String> {
+    command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    let name = command.as_std().get_program().to_string_lossy().into_owned();
+    let (_group, mut child) = Group::spawn(&mut command)
+        .map_err(|error| format!("{what}: {name} does not start: {error}"))?;
+    let (stdout, stderr) = (tail(child.stdout.take()), tail(child.stderr.take()));
+    let ended = async { tokio::join!(child.wait(), stdout, stderr) };
+    let (status, stdout, stderr) = tokio::time::timeout(COMMAND_TIME, ended)
+        .await
+        .map_err(|_| format!("{what}: it took more than an hour"))?;
+    if status.map_err(|error| format!("{what}: {error}"))?.success() {
+        return Ok(());
+    }
+    let output = [stdout, b"\n".to_vec(), stderr].concat();
+    let lines = output.split(|byte| *byte == b'\n').filter(|line| !line.trim_ascii().is_empty());
+    let quote = |line: &[u8]| {
+        let line = text::redact_urls(&String::from_utf8_lossy(line)).into_owned();
+        format!("\n  {}", printable(line.as_bytes(), LINE_CHARS))
+    };
+    let last: Vec<String> = lines.rev().take(QUOTED_LINES).map(quote).collect();
+    Err(format!("{what}:{}", last.into_iter().rev().collect::<String>()))
+}
+
+/// Reads a pipe to its end, and returns the last `OUTPUT_BYTES` of it.
+async fn tail(pipe: Option<impl AsyncRead + Unpin>) -> Vec<u8> {
+    let (mut kept, mut buffer) = (Vec::new(), vec![0; 4_096]);
+    let Some(mut pipe) = pipe else { return kept };
+    while let Ok(read @ 1..) = pipe.read(&mut buffer).await {
+        kept.extend_from_slice(&buffer[..read]);
+        kept.drain(..kept.len().saturating_sub(OUTPUT_BYTES));
+    }
+    kept
+}

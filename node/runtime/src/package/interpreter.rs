@@ -1,0 +1,61 @@
+//! Finds the machine's Python for a package. No code of the package runs here.
+
+use std::path::PathBuf;
+use std::process::Stdio;
+use std::time::Duration;
+
+use ganglion_config::internal::PythonVersion;
+use ganglion_worker::child_command;
+use serde::Deserialize;
+
+const DESCRIBE: &str = include_str!("describe_python.py");
+const ANSWER_TIME: Duration = Duration::from_secs(60);
+/// Later minor versions that are looked for by name.
+const LATER_VERSIONS: u8 = 12;
+
+/// An installed Python 3.
+#[derive(Clone, Debug, Deserialize)]
+pub(super) struct Interpreter {
+    minor: u8,
+    /// The real program behind a launcher such as pyenv's.
+    pub(super) executable: PathBuf,
+    /// Its installation and its module search path.
+    pub(super) paths: Vec<PathBuf>,
+    /// The `ganglion_sdk` that it imports.
+    pub(super) sdk: Option<PathBuf>,
+    pub(super) user_base: PathBuf,
+}
+
+impl Interpreter {
+    /// The workers' `python3` if it has the required version, or else a `python3.N` that has.
+    pub(super) async fn find(required: Option<PythonVersion>) -> Result<Self, String> {
+        let default = Self::ask("python3").await;
+        let Some(required) = required else { return default };
+        let has = match default {
+            Ok(found) if required.accepts(found.minor) => return Ok(found),
+            Ok(found) => format!("python3 is 3.{}", found.minor),
+            Err(why) => why,
+        };
+        let minors = required.minor..=required.minor.saturating_add(LATER_VERSIONS);
+        for minor in minors.filter(|minor| required.accepts(*minor)) {
+            if let Ok(found) = Self::ask(&format!("python3.{minor}")).await {
+                return Ok(found);
+            }
+        }
+        Err(format!(
+            "it needs Python {required}, but {has}. Put python3.{} on the node's PATH",
+            required.minor
+        ))
+    }
+
+    async fn ask(name: &str) -> Result<Self, String> {
+        let mut command = child_command(name);
+        command.args(["-c", DESCRIBE]).current_dir("/").stdin(Stdio::null()).kill_on_drop(true);
+        let output = tokio::time::timeout(ANSWER_TIME, command.output()).await;
+        let output = output.map_err(|_| format!("{name} does not answer"))?;
+        let output = output.map_err(|error| format!("{name} does not start: {error}"))?;
+        let text = String::from_utf8_lossy(&output.stdout);
+        serde_json::from_str(text.lines().last().unwrap_or_default())
+            .map_err(|_| format!("{name} does not work ({})", output.status))
+    }
+}

@@ -1,0 +1,45 @@
+//! Checks how the code of the subnet's package is confined.
+
+use ganglion_api::package::{PackageStatus, SubnetPackages};
+use ganglion_runtime::internal::AllowList;
+use ganglion_worker::internal::Enforcement;
+
+use super::{Patient, Report};
+use crate::api::{Client, reachable};
+use crate::config::Config;
+use crate::diagnostics::Code;
+
+/// How a package runs in this process's node, with the reason that its status lacks.
+pub(crate) fn enforcement_of(package: &PackageStatus, config: &Config) -> Enforcement {
+    let allowed = AllowList::of(config);
+    match allowed.enforcement(true) {
+        impossible @ Enforcement::None(_) => impossible,
+        possible => allowed.enforcement(package.confinement.as_deref() == Some(possible.name())),
+    }
+}
+
+pub(super) fn confinement(Patient { config, held, .. }: &Patient, report: &mut Report) {
+    if config.package_worker().is_none() {
+        return;
+    }
+    let allowed = AllowList::of(config);
+    if let Err(why) = allowed.check() {
+        return report.error(Code::SETTINGS, format!("no package can run: {why}"));
+    }
+    let running = || {
+        let address = reachable(held.and(crate::http::announced(&config.data_dir))?);
+        Client::new(&address.to_string()).ok()?.get::<SubnetPackages>("/v1/package").ok()?.current
+    };
+    let sentence = match running()
+        .and_then(|one| Some((enforcement_of(&one, config), one.confinement?)))
+    {
+        Some((here, theirs)) if here.name() == theirs => format!("the package runs {here}"),
+        // A service has another user and other limits than this command.
+        Some((_, theirs)) => format!("the running node reports: {theirs}"),
+        None if allowed.confines_all() => {
+            format!("every package runs {}", allowed.enforcement(true))
+        }
+        None => format!("a package that declares `confined` runs {}", allowed.enforcement(true)),
+    };
+    report.note("confinement", sentence);
+}

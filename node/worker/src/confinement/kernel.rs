@@ -1,0 +1,66 @@
+//! Confinement by Landlock, which needs no privileges.
+
+use std::error::Error;
+use std::path::PathBuf;
+
+use landlock::{
+    ABI, Access as _, AccessFs, CompatLevel, Compatible as _, Ruleset, RulesetAttr as _,
+    RulesetCreatedAttr as _, RulesetStatus, Scope, path_beneath_rules,
+};
+use rustix::process::geteuid;
+
+use super::{Confinement, Enforcement};
+
+/// The first version that also covers Unix sockets with a path.
+const COMPLETE: ABI = ABI::V9;
+/// Entries of `/dev` that begin like this are usable: the harmless ones, and accelerators.
+const DEVICES: [&str; 10] =
+    ["null", "zero", "full", "random", "urandom", "nvidia", "dri", "kfd", "dxg", "accel"];
+
+fn supports(abi: ABI) -> bool {
+    let strict = Ruleset::default().set_compatibility(CompatLevel::HardRequirement);
+    strict.handle_access(AccessFs::from_all(abi)).is_ok()
+}
+
+pub(super) fn enforcement() -> Enforcement {
+    if !supports(ABI::V1) {
+        Enforcement::None("Landlock is missing from this kernel, or blocked for this process")
+    } else if geteuid().is_root() {
+        Enforcement::Partial("it runs as root, which has other ways to them")
+    } else if !supports(ABI::V3) {
+        Enforcement::Partial("this kernel lets it empty them, send signals and use Unix sockets")
+    } else if !supports(COMPLETE) {
+        Enforcement::Partial("this kernel lets it use Unix sockets, such as systemd's or Docker's")
+    } else {
+        Enforcement::Full
+    }
+}
+
+/// Restricts the calling thread, as far as the kernel can.
+pub(super) fn restrict(rules: &Confinement) -> Result<(), Box<dyn Error>> {
+    let (all, read) = (AccessFs::from_all(COMPLETE), AccessFs::from_read(COMPLETE));
+    let write = all & !(AccessFs::MakeChar | AccessFs::MakeBlock);
+    let device = read | AccessFs::WriteFile | AccessFs::Truncate | AccessFs::IoctlDev;
+    // CUDA names its threads through this. Root could change the kernel's settings in the rest.
+    let threads = if geteuid().is_root() { "/proc/self/task" } else { "/proc" };
+    let status = Ruleset::default()
+        .handle_access(all)?
+        .scope(Scope::from_all(COMPLETE))?
+        .create()?
+        .add_rules(path_beneath_rules(["/proc", "/sys"], read))?
+        .add_rules(path_beneath_rules(["/dev"], AccessFs::ReadDir))?
+        .add_rules(path_beneath_rules(devices().chain([threads.into()]), device))?
+        .add_rules(path_beneath_rules(&rules.read, read))?
+        .add_rules(path_beneath_rules(&rules.write, write))?
+        .restrict_self()?;
+    match status.ruleset {
+        RulesetStatus::NotEnforced => Err("Landlock is not available".into()),
+        _ => Ok(()),
+    }
+}
+
+fn devices() -> impl Iterator<Item = PathBuf> {
+    let is_usable = |name: &str| DEVICES.iter().any(|start| name.starts_with(start));
+    let all = std::fs::read_dir("/dev").into_iter().flatten().flatten();
+    all.filter(move |one| is_usable(&one.file_name().to_string_lossy())).map(|one| one.path())
+}

@@ -1,0 +1,13 @@
+//! Systems without Landlock.
+
+use super::{Confinement, Enforcement};
+
+const WHY: &str = "confinement needs Linux";
+
+pub(super) const fn enforcement() -> Enforcement {
+    Enforcement::None(WHY)
+}
+
+pub(super) const fn restrict(_: &Confinement) -> Result<(), &'static str> {
+    Err(WHY)
+}
