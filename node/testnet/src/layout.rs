@@ -149,12 +149,20 @@ impl Layout {
             entries => {
                 let mut foreign = false;
                 for entry in entries.map_err(io)? {
-                    foreign |= entry.map_err(io)?.file_name() != "lock";
+                    let entry = entry.map_err(io)?;
+                    foreign |= entry.file_name() != "lock" && !has_only_sdk(&entry.path());
                 }
                 Ok(foreign)
             }
         }
     }
+}
+
+/// Any command that starts a worker writes `packages/sdk` in its base directory.
+fn has_only_sdk(dir: &Path) -> bool {
+    dir.ends_with("packages")
+        && dir.join("sdk/sdk-files").is_dir()
+        && dir.read_dir().is_ok_and(|entries| entries.count() == 1)
 }
 
 fn remove(path: &Path, how: impl Fn(&Path) -> io::Result<()>) -> Result<(), FileError> {
@@ -204,6 +212,16 @@ mod tests {
         assert!(first.is_some() && Lock::take(&layout).unwrap().is_none());
         drop(first);
         assert!(Lock::take(&layout).unwrap().is_some());
+    }
+
+    #[test]
+    fn the_sdk_of_an_earlier_worker_check_is_not_foreign() {
+        let dir = tempfile::tempdir().unwrap();
+        let layout = Layout::new(dir.path()).unwrap();
+        std::fs::create_dir_all(dir.path().join("packages/sdk/sdk-files")).unwrap();
+        assert!(!layout.is_foreign().unwrap());
+        std::fs::write(dir.path().join("packages/saved.tar"), "x").unwrap();
+        assert!(layout.is_foreign().unwrap());
     }
 
     #[test]
