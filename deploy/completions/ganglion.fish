@@ -432,6 +432,8 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand join" -l archive -d 'W
 complete -c ganglion -n "__fish_ganglion_using_subcommand join" -l history-epochs -d 'Epochs whose results are kept: auto, all or a number [default: auto]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand join" -l snapshot-every -d 'Epochs between state snapshots; 0 disables them [default: 128]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand join" -l package-worker -d 'Run this program of the subnet\'s package as the worker: validator or miner' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand join" -l confine-packages -d 'Whether to confine also packages that do not declare it [default: false]' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand join" -l package-path -d 'File or directory that a confined package may use; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand join" -l runner-command -d 'Program that loads a submission in a competition, such as \'python3 runner.py\'' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand join" -l runner-path -d 'File or directory that the runner may read; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand join" -l sandbox-command -d 'Your own sandbox, to which the runner\'s command is appended [default: bubblewrap]' -r
@@ -452,17 +454,18 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand join" -l json -d 'Prin
 complete -c ganglion -n "__fish_ganglion_using_subcommand join" -s v -l verbose -d 'Log more detail; repeat for trace logs'
 complete -c ganglion -n "__fish_ganglion_using_subcommand join" -s q -l quiet -d 'Log errors only'
 complete -c ganglion -n "__fish_ganglion_using_subcommand join" -s h -l help -d 'Print help'
-complete -c ganglion -n "__fish_ganglion_using_subcommand package; and not __fish_seen_subcommand_from show download allow withdraw pack help" -l home -d 'Directory of keys and nodes [default: ~/.ganglion]' -r -F
-complete -c ganglion -n "__fish_ganglion_using_subcommand package; and not __fish_seen_subcommand_from show download allow withdraw pack help" -l json -d 'Print JSON for scripts'
-complete -c ganglion -n "__fish_ganglion_using_subcommand package; and not __fish_seen_subcommand_from show download allow withdraw pack help" -s v -l verbose -d 'Log more detail; repeat for trace logs'
-complete -c ganglion -n "__fish_ganglion_using_subcommand package; and not __fish_seen_subcommand_from show download allow withdraw pack help" -s q -l quiet -d 'Log errors only'
-complete -c ganglion -n "__fish_ganglion_using_subcommand package; and not __fish_seen_subcommand_from show download allow withdraw pack help" -s h -l help -d 'Print help'
-complete -c ganglion -n "__fish_ganglion_using_subcommand package; and not __fish_seen_subcommand_from show download allow withdraw pack help" -f -a "show" -d 'Show the subnet\'s package and its pending upgrades'
-complete -c ganglion -n "__fish_ganglion_using_subcommand package; and not __fish_seen_subcommand_from show download allow withdraw pack help" -f -a "download" -d 'Download a package to read it. Nothing in it is run'
-complete -c ganglion -n "__fish_ganglion_using_subcommand package; and not __fish_seen_subcommand_from show download allow withdraw pack help" -f -a "allow" -d 'Let a node install and run a package'
-complete -c ganglion -n "__fish_ganglion_using_subcommand package; and not __fish_seen_subcommand_from show download allow withdraw pack help" -f -a "withdraw" -d 'Withdraw the consent to a package, and stop its code'
-complete -c ganglion -n "__fish_ganglion_using_subcommand package; and not __fish_seen_subcommand_from show download allow withdraw pack help" -f -a "pack" -d 'Show what a project\'s package contains, and its digest'
-complete -c ganglion -n "__fish_ganglion_using_subcommand package; and not __fish_seen_subcommand_from show download allow withdraw pack help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c ganglion -n "__fish_ganglion_using_subcommand package; and not __fish_seen_subcommand_from show download allow withdraw pack check help" -l home -d 'Directory of keys and nodes [default: ~/.ganglion]' -r -F
+complete -c ganglion -n "__fish_ganglion_using_subcommand package; and not __fish_seen_subcommand_from show download allow withdraw pack check help" -l json -d 'Print JSON for scripts'
+complete -c ganglion -n "__fish_ganglion_using_subcommand package; and not __fish_seen_subcommand_from show download allow withdraw pack check help" -s v -l verbose -d 'Log more detail; repeat for trace logs'
+complete -c ganglion -n "__fish_ganglion_using_subcommand package; and not __fish_seen_subcommand_from show download allow withdraw pack check help" -s q -l quiet -d 'Log errors only'
+complete -c ganglion -n "__fish_ganglion_using_subcommand package; and not __fish_seen_subcommand_from show download allow withdraw pack check help" -s h -l help -d 'Print help'
+complete -c ganglion -n "__fish_ganglion_using_subcommand package; and not __fish_seen_subcommand_from show download allow withdraw pack check help" -f -a "show" -d 'Show the subnet\'s package and its pending upgrades'
+complete -c ganglion -n "__fish_ganglion_using_subcommand package; and not __fish_seen_subcommand_from show download allow withdraw pack check help" -f -a "download" -d 'Download a package to read it. Nothing in it is run'
+complete -c ganglion -n "__fish_ganglion_using_subcommand package; and not __fish_seen_subcommand_from show download allow withdraw pack check help" -f -a "allow" -d 'Let a node install and run a package'
+complete -c ganglion -n "__fish_ganglion_using_subcommand package; and not __fish_seen_subcommand_from show download allow withdraw pack check help" -f -a "withdraw" -d 'Withdraw the consent to a package, and stop its code'
+complete -c ganglion -n "__fish_ganglion_using_subcommand package; and not __fish_seen_subcommand_from show download allow withdraw pack check help" -f -a "pack" -d 'Show what a project\'s package contains, and its digest'
+complete -c ganglion -n "__fish_ganglion_using_subcommand package; and not __fish_seen_subcommand_from show download allow withdraw pack check help" -f -a "check" -d 'Install a project\'s package as a new node would, and try its programs'
+complete -c ganglion -n "__fish_ganglion_using_subcommand package; and not __fish_seen_subcommand_from show download allow withdraw pack check help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c ganglion -n "__fish_ganglion_using_subcommand package; and __fish_seen_subcommand_from show" -l api -d 'API address of the node, such as 127.0.0.1:7880 [default: the address of --node]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand package; and __fish_seen_subcommand_from show" -l node -d 'Name of a local node; the API address is read from its configuration' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand package; and __fish_seen_subcommand_from show" -l api-token-file -d 'File with the API token, required to change the node\'s state [default: the local node\'s token]' -r -F
@@ -502,11 +505,20 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand package; and __fish_se
 complete -c ganglion -n "__fish_ganglion_using_subcommand package; and __fish_seen_subcommand_from pack" -s v -l verbose -d 'Log more detail; repeat for trace logs'
 complete -c ganglion -n "__fish_ganglion_using_subcommand package; and __fish_seen_subcommand_from pack" -s q -l quiet -d 'Log errors only'
 complete -c ganglion -n "__fish_ganglion_using_subcommand package; and __fish_seen_subcommand_from pack" -s h -l help -d 'Print help'
+complete -c ganglion -n "__fish_ganglion_using_subcommand package; and __fish_seen_subcommand_from check" -l manifest -d 'Take the task, its parameters and its schedule from a manifest' -r -F
+complete -c ganglion -n "__fish_ganglion_using_subcommand package; and __fish_seen_subcommand_from check" -l testnet -d 'Take them from a testnet file [default: DIR/testnet.toml, if it exists]' -r -F
+complete -c ganglion -n "__fish_ganglion_using_subcommand package; and __fish_seen_subcommand_from check" -l rounds -d 'Rounds to play' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand package; and __fish_seen_subcommand_from check" -l home -d 'Directory of keys and nodes [default: ~/.ganglion]' -r -F
+complete -c ganglion -n "__fish_ganglion_using_subcommand package; and __fish_seen_subcommand_from check" -l json -d 'Print JSON for scripts'
+complete -c ganglion -n "__fish_ganglion_using_subcommand package; and __fish_seen_subcommand_from check" -s v -l verbose -d 'Log more detail; repeat for trace logs'
+complete -c ganglion -n "__fish_ganglion_using_subcommand package; and __fish_seen_subcommand_from check" -s q -l quiet -d 'Log errors only'
+complete -c ganglion -n "__fish_ganglion_using_subcommand package; and __fish_seen_subcommand_from check" -s h -l help -d 'Print help'
 complete -c ganglion -n "__fish_ganglion_using_subcommand package; and __fish_seen_subcommand_from help" -f -a "show" -d 'Show the subnet\'s package and its pending upgrades'
 complete -c ganglion -n "__fish_ganglion_using_subcommand package; and __fish_seen_subcommand_from help" -f -a "download" -d 'Download a package to read it. Nothing in it is run'
 complete -c ganglion -n "__fish_ganglion_using_subcommand package; and __fish_seen_subcommand_from help" -f -a "allow" -d 'Let a node install and run a package'
 complete -c ganglion -n "__fish_ganglion_using_subcommand package; and __fish_seen_subcommand_from help" -f -a "withdraw" -d 'Withdraw the consent to a package, and stop its code'
 complete -c ganglion -n "__fish_ganglion_using_subcommand package; and __fish_seen_subcommand_from help" -f -a "pack" -d 'Show what a project\'s package contains, and its digest'
+complete -c ganglion -n "__fish_ganglion_using_subcommand package; and __fish_seen_subcommand_from help" -f -a "check" -d 'Install a project\'s package as a new node would, and try its programs'
 complete -c ganglion -n "__fish_ganglion_using_subcommand package; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l role -d 'Role that the hotkey is going to register in; the worker starts in it [default: miner]' -r -f -a "miner\t'Runs a model and answers tasks'
 validator\t'Creates tasks, scores answers and sets weights; votes if it has stake'"
@@ -548,6 +560,8 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l archive -d 'W
 complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l history-epochs -d 'Epochs whose results are kept: auto, all or a number [default: auto]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l snapshot-every -d 'Epochs between state snapshots; 0 disables them [default: 128]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l package-worker -d 'Run this program of the subnet\'s package as the worker: validator or miner' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l confine-packages -d 'Whether to confine also packages that do not declare it [default: false]' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l package-path -d 'File or directory that a confined package may use; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l runner-command -d 'Program that loads a submission in a competition, such as \'python3 runner.py\'' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l runner-path -d 'File or directory that the runner may read; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l sandbox-command -d 'Your own sandbox, to which the runner\'s command is appended [default: bubblewrap]' -r
@@ -601,6 +615,8 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l archive -d 'Wh
 complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l history-epochs -d 'Epochs whose results are kept: auto, all or a number [default: auto]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l snapshot-every -d 'Epochs between state snapshots; 0 disables them [default: 128]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l package-worker -d 'Run this program of the subnet\'s package as the worker: validator or miner' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l confine-packages -d 'Whether to confine also packages that do not declare it [default: false]' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l package-path -d 'File or directory that a confined package may use; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l runner-command -d 'Program that loads a submission in a competition, such as \'python3 runner.py\'' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l runner-path -d 'File or directory that the runner may read; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l sandbox-command -d 'Your own sandbox, to which the runner\'s command is appended [default: bubblewrap]' -r
@@ -747,7 +763,7 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand submit" -l node -d 'Na
 complete -c ganglion -n "__fish_ganglion_using_subcommand submit" -l api-token-file -d 'File with the API token, required to change the node\'s state [default: the local node\'s token]' -r -F
 complete -c ganglion -n "__fish_ganglion_using_subcommand submit" -l password-file -d 'File with the password in its first line, also `GANGLION_PASSWORD_FILE`' -r -F
 complete -c ganglion -n "__fish_ganglion_using_subcommand submit" -l home -d 'Directory of keys and nodes [default: ~/.ganglion]' -r -F
-complete -c ganglion -n "__fish_ganglion_using_subcommand submit" -l dry-run -d 'Check the submission and show its size and cost, without sending or signing anything'
+complete -c ganglion -n "__fish_ganglion_using_subcommand submit" -l dry-run -d 'Check the submission and show its files and cost, without sending or signing anything'
 complete -c ganglion -n "__fish_ganglion_using_subcommand submit" -l no-wait -d 'Return once the record is certified; the node must stay online until validators have fetched it'
 complete -c ganglion -n "__fish_ganglion_using_subcommand submit" -s y -l yes -d 'Do not ask before naming a coldkey that has no account yet'
 complete -c ganglion -n "__fish_ganglion_using_subcommand submit" -l json -d 'Print JSON for scripts'
@@ -1668,6 +1684,8 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l archive -d 
 complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l history-epochs -d 'Epochs whose results are kept: auto, all or a number [default: auto]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l snapshot-every -d 'Epochs between state snapshots; 0 disables them [default: 128]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l package-worker -d 'Run this program of the subnet\'s package as the worker: validator or miner' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l confine-packages -d 'Whether to confine also packages that do not declare it [default: false]' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l package-path -d 'File or directory that a confined package may use; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l runner-command -d 'Program that loads a submission in a competition, such as \'python3 runner.py\'' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l runner-path -d 'File or directory that the runner may read; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l sandbox-command -d 'Your own sandbox, to which the runner\'s command is appended [default: bubblewrap]' -r
@@ -1760,6 +1778,8 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_see
 complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l history-epochs -d 'Epochs whose results are kept: auto, all or a number [default: auto]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l snapshot-every -d 'Epochs between state snapshots; 0 disables them [default: 128]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l package-worker -d 'Run this program of the subnet\'s package as the worker: validator or miner' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l confine-packages -d 'Whether to confine also packages that do not declare it [default: false]' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l package-path -d 'File or directory that a confined package may use; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l runner-command -d 'Program that loads a submission in a competition, such as \'python3 runner.py\'' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l runner-path -d 'File or directory that the runner may read; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l sandbox-command -d 'Your own sandbox, to which the runner\'s command is appended [default: bubblewrap]' -r
@@ -1969,6 +1989,7 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand help; and __fish_seen_
 complete -c ganglion -n "__fish_ganglion_using_subcommand help; and __fish_seen_subcommand_from package" -f -a "allow" -d 'Let a node install and run a package'
 complete -c ganglion -n "__fish_ganglion_using_subcommand help; and __fish_seen_subcommand_from package" -f -a "withdraw" -d 'Withdraw the consent to a package, and stop its code'
 complete -c ganglion -n "__fish_ganglion_using_subcommand help; and __fish_seen_subcommand_from package" -f -a "pack" -d 'Show what a project\'s package contains, and its digest'
+complete -c ganglion -n "__fish_ganglion_using_subcommand help; and __fish_seen_subcommand_from package" -f -a "check" -d 'Install a project\'s package as a new node would, and try its programs'
 complete -c ganglion -n "__fish_ganglion_using_subcommand help; and __fish_seen_subcommand_from testnet" -f -a "up" -d 'Start a subnet of real nodes and show its progress until Ctrl-C'
 complete -c ganglion -n "__fish_ganglion_using_subcommand help; and __fish_seen_subcommand_from testnet" -f -a "status" -d 'Show the status of a running testnet'
 complete -c ganglion -n "__fish_ganglion_using_subcommand help; and __fish_seen_subcommand_from testnet" -f -a "stop" -d 'Stop a node'

@@ -37,7 +37,7 @@ def run(binary, tmp_path):
         "PATH": f"{tmp_path}/e/bin:{os.defpath}",
         "VIRTUAL_ENV": f"{tmp_path}/e",
         "GANGLION_HOME": f"{tmp_path}/home",
-        "TEST_HOTKEY": f"{tmp_path}/home/keys/hotkeys/default.json",
+        "TEST_HOTKEY": str(tmp_path / "home" / "keys/hotkeys/default.json"),
         "PIP_NO_INDEX": "1",
     }
 

@@ -28,7 +28,7 @@ pub(super) const CONFINE_PACKAGES: Setting = setting!(
     "true or false",
     "\"false\"",
     "Whether every package is confined, and none runs where that is impossible. Otherwise only a \
-     package that declares `confined = true` is. Confined code cannot open the node's key files."
+     package that declares itself `confined` is. Confined code cannot open the node's key files."
 );
 
 pub(super) const PACKAGE_PATHS: Setting = setting!(
