@@ -22,7 +22,7 @@ class Return:
 
 def measure(binary: Path, own: Path, peers: Path, *, archive: bool) -> Return:
     """Times a node from its start until it has its only peer's last epoch."""
-    manifest, flags = own / MANIFEST, [f"--archive={str(archive).lower()}", "--anchor=none"]
+    manifest, flags = own / MANIFEST, [f"--archive={str(archive).lower()}"]
     with copy_of(peers) as source, observer(binary, source, manifest, *flags) as peer:
         wait_for("the peer", lambda: peer.epoch() == LATER.epochs, 300)
         bootnode = f"--bootnode={peer.get('/v1/status')['listen'][0]}"
