@@ -50,7 +50,14 @@ pub(super) fn summary(state: &State, revision: &Revision) -> String {
     if let Some(new) = &revision.task_params {
         let old = state.task_params();
         if old.and_then(|old| old.0.get(PACKAGE)) != new.0.get(PACKAGE) {
-            changes.push("an upgrade of the package".into());
+            changes.push("another package".into());
+        }
+        let replaces = |one: &Revision| {
+            let package = one.task_params.as_ref().map(|params| params.0.get(PACKAGE));
+            one.approved_at.is_some() && package.is_some_and(|own| own != new.0.get(PACKAGE))
+        };
+        if let Some((id, _)) = state.revisions().iter().find(|(_, one)| replaces(one)) {
+            changes.push(format!("not the package of approved revision {id}"));
         }
         changes.extend(task_changes(old, new));
     }

@@ -75,6 +75,14 @@ pub(super) fn describe(from: &TaskParams, to: &TaskParams) -> String {
     }
 }
 
+/// A revision of other params that an upgrade has overtaken differs in both. The ledger keeps no
+/// former package, so it cannot be told from a revision that means to change both.
+fn may_undo_upgrade(current: &TaskParams, proposed: &TaskParams) -> bool {
+    let mut names = current.0.keys().chain(proposed.0.keys());
+    let differs = |name: &str| current.0.get(name) != proposed.0.get(name);
+    differs(PARAM) && names.any(|name| name != PARAM && differs(name))
+}
+
 /// Tells a voter what a revision does to the periods or the task params, before it is approved.
 pub(super) fn show_to_voter(client: &Client, id: u64) -> Result<(), Failure> {
     let waiting: Revisions = client.get("/v1/revisions")?;
@@ -85,6 +93,13 @@ pub(super) fn show_to_voter(client: &Client, id: u64) -> Result<(), Failure> {
     let current = now.in_force.task_params.unwrap_or_default();
     let (current, proposed) = (from_json(&current)?, from_json(proposed)?);
     output::note(format!("Revision {id}: {}", describe(&current, &proposed)).trim_end());
+    if let Some(revision) = revision.filter(|_| may_undo_upgrade(&current, &proposed)) {
+        output::note(&format!(
+            "Warning: revision {id} changes the package as well as other params. If the subnet was \
+             upgraded after this was proposed in epoch {}, it may bring the old package back.",
+            revision.proposed_at
+        ));
+    }
     let package = PackageId::of(&proposed);
     if let Some(other) = others(&waiting, package).find(|one| one.decided_at.is_some()) {
         output::note(&format!(
@@ -135,6 +150,16 @@ mod tests {
         }
         assert!(kept(json!({}), Some(("b", Some(2)))).unwrap_err().contains("old package back"));
         assert!(kept(params("c"), None).unwrap_err().contains("by hand"));
+    }
+
+    #[test]
+    fn a_proposal_that_an_upgrade_overtook_is_suspect() {
+        let mut stale = params("a");
+        stale["top"] = 300.into();
+        let [old, new, stale] =
+            [params("a"), params("b"), stale].map(|one| from_json(&one).unwrap());
+        assert!(may_undo_upgrade(&new, &stale));
+        assert!(!may_undo_upgrade(&old, &stale) && !may_undo_upgrade(&old, &new));
     }
 
     #[test]
