@@ -59,6 +59,11 @@ const PUBLIC: [&str; 10] = [
 
 type Table = BTreeMap<&'static str, (Level, String)>;
 
+/// Most texts change with a countdown. These change only when they name another package or cut.
+fn is_repeated(code: &str, before: &(Level, String), level: Level, text: &str) -> bool {
+    before.0 == level && (before.1 == text || !["upgrade_needs_consent", "jumped"].contains(&code))
+}
+
 /// The notices of one node. Clones share them.
 #[derive(Clone, Debug, Default)]
 pub struct Notices(Arc<Mutex<Table>>);
@@ -73,7 +78,7 @@ impl Notices {
     pub(crate) fn put(&self, code: &'static str, level: Level, text: &str, is_news: bool) {
         let text: String = text::line(text).chars().take(TEXT_MAX).collect();
         let before = self.table().insert(code, (level, text.clone()));
-        if !is_news && before.is_some_and(|(before, _)| before == level) {
+        if !is_news && before.is_some_and(|before| is_repeated(code, &before, level, &text)) {
             return;
         }
         match level {
@@ -143,6 +148,13 @@ mod tests {
         assert_eq!(texts(), ["second", "third"]);
         notices.clear("unseated");
         assert_eq!(texts(), ["third"]);
+    }
+
+    #[test]
+    fn another_package_is_logged_again_and_a_countdown_is_not() {
+        let repeats = |code, text| is_repeated(code, &(Level::Info, "a".into()), Level::Info, text);
+        assert!(repeats("upgrade_pending", "b") && repeats("upgrade_needs_consent", "a"));
+        assert!(!repeats("upgrade_needs_consent", "b"));
     }
 
     #[test]

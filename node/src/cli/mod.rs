@@ -265,9 +265,14 @@ fn misused(usage: &clap::Error) -> Exit {
         return ended(&Failure::input(Code::USAGE, sentence.trim_end()), true);
     }
     let shown = usage.render().ansi().to_string();
-    let shown = if io::stderr().is_terminal() { shown } else { plain };
+    let shown = if io::stderr().is_terminal() { &shown } else { &plain };
     let named = format!("error[{}]:", Code::USAGE.name());
     output::note_usage(shown.replacen("error:", &named, 1).trim_end());
+    let is_stray = sentence.starts_with("unexpected argument") && !sentence.contains("argument '-");
+    if is_stray && std::env::args_os().any(|word| word.as_encoded_bytes().starts_with(b"ganglion:"))
+    {
+        output::note("If the invitation was wrapped, put all of it in quotes.");
+    }
     Exit::Input
 }
 

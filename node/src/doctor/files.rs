@@ -4,6 +4,7 @@ use std::fs;
 use std::io;
 use std::path::Path;
 
+use ganglion_runtime::internal::Obstacle;
 use ganglion_storage::{Contents, Holder, OpenError, SigningStatus, inspect};
 use ganglion_types::{Hotkey, Manifest};
 
@@ -89,7 +90,7 @@ pub(super) fn key(
         manifest.and_then(|one| one.participants.iter().position(|seat| seat.hotkey == hotkey));
     let place = match seat {
         Some(uid) => format!("uid {uid} at genesis"),
-        None => "no uid at genesis: an observer until it is registered".into(),
+        None => "no uid at genesis; `ganglion status` shows its role now".into(),
     };
     report.good("key", format!("hotkey {hotkey}, {place}"));
     Some(Known { hotkey, pair })
@@ -167,6 +168,14 @@ fn contents(patient: &Patient, seen: &Contents, report: &mut Report) {
             Code::FORKED,
             format!("epoch {epoch} has two certified cuts: the node is frozen"),
         );
+    }
+    let (config, epoch) = (&patient.config, patient.certified.unwrap_or_default());
+    // A running node reports this as a notice.
+    if patient.held.is_none()
+        && let Some(obstacle) = Obstacle::read(&config.data_dir, epoch, config.checkpoint)
+    {
+        let cause = ganglion_base::text::line(&obstacle.cause).to_string();
+        report.error_with_hint(Code::NEEDS_CHECKPOINT, cause, Obstacle::REMEDY);
     }
     for path in &seen.set_aside {
         report.note(

@@ -51,6 +51,8 @@ fn a_node_jumps_by_itself_and_serves_both_sides_of_the_gap() {
 
     assert_eq!(node.page("/v1/epochs/30").unwrap().0, 410);
     assert_eq!(epochs(&node.get("/v1/epochs?from=4&limit=4").unwrap()), [4, 5, 65, 66]);
+    let list = |from| home.ok(&["epoch", "list", "--from", from, "--api", &absent.api]);
+    assert!(list("4").contains("left out") && !list("65").contains("left out"));
     let points = node.get("/v1/participants/2/history?from=4&to=66").unwrap();
     assert_eq!(epochs(&points["points"]), [4, 5, 65, 66]);
     assert_eq!(node.get("/v1/history?uids=2").unwrap()["rows"][0]["incentive"][0], Value::Null);
@@ -81,6 +83,8 @@ fn a_node_that_keeps_all_history_waits_for_an_invitation() {
     drop(node);
     let recover = home.run(&["recover", "--node", "h1"]);
     assert!(recover.code == 1 && recover.err.contains("fresh invitation"), "{recover:?}");
+    let doctor = home.run(&["doctor", "--node", "h1", "--json"]);
+    assert!(doctor.code == 1 && doctor.out.contains("needs-checkpoint"), "{doctor:?}");
 
     let invitation = peer.get("/v1/invitation").unwrap();
     home.ok(&["join", invitation["line"].as_str().unwrap(), "--node", "h1", "--no-run"]);

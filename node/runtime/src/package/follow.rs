@@ -12,6 +12,7 @@ use ganglion_base::text;
 use ganglion_base::units::now_ms;
 use ganglion_config::package::{Consents, Project};
 use ganglion_services::notices::Level;
+use ganglion_services::view::Snapshot;
 use ganglion_types::package::PackageId;
 use ganglion_types::{Digest, Role};
 use serde::{Deserialize, Serialize};
@@ -110,14 +111,8 @@ impl Packages {
         }
     }
 
-    /// Returns whether the state is too old to act on. A peer's claim to be ahead is not enough:
-    /// the ledger's time must also differ from the clock, and the node must have fetched its epoch.
     fn is_syncing(&self) -> bool {
-        self.0.view.read(|now| {
-            let lag = now_ms().abs_diff(now.state.chain().time);
-            let has_decided = now.latencies.contains_key(&now.state.epoch());
-            now.behind.is_some() && !has_decided && lag > LAG_EPOCHS * now.state.timing().epoch_ms
-        })
+        self.0.view.read(|now| is_outdated(now, now_ms()))
     }
 
     fn has_failed(&self, digest: &Digest) -> bool {
@@ -323,5 +318,32 @@ impl Packages {
                 let _ = install::remove_dir(&found.path());
             }
         }
+    }
+}
+
+/// Returns whether the state is too old to act on. A peer's claim to be ahead is not enough:
+/// the ledger's time must also differ from the clock, and the node must have fetched its epoch.
+fn is_outdated(now: &Snapshot, wall: u64) -> bool {
+    let lag = wall.abs_diff(now.state.chain().time);
+    let has_decided = now.latencies.contains_key(&now.state.epoch());
+    let is_behind = now.behind.is_some() || now.stranded.is_some();
+    is_behind && !has_decided && lag > LAG_EPOCHS * now.state.timing().epoch_ms
+}
+
+#[cfg(test)]
+mod tests {
+    use ganglion_services::fixture::{genesis, hotkey};
+    use ganglion_services::view::View;
+    use ganglion_subnet::Stranded;
+    use ganglion_types::Epoch;
+
+    use super::*;
+
+    #[test]
+    fn a_node_that_waits_for_a_snapshot_does_not_act_on_its_old_state() {
+        let mut now = View::new(hotkey(1), genesis(true)).now();
+        assert!(!is_outdated(&now, u64::MAX));
+        now.stranded = Some(Stranded { next: Epoch::new(1), oldest: Epoch::new(40) });
+        assert!(is_outdated(&now, u64::MAX) && !is_outdated(&now, now.state.chain().time));
     }
 }

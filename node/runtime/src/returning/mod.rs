@@ -232,8 +232,10 @@ fn is_behind(now: &Snapshot) -> bool {
 fn jumped_text(cut: &Cut) -> String {
     format!(
         "This node continued from the snapshot of cut {}, because its peers had pruned the epochs \
-         that it missed. It has no results for those. Compare the cut with a node that you trust.",
-        Checkpoint::Cut(cut.epoch, cut.id())
+         that it missed. It has no results for those. Compare the cut with `ganglion epoch show {}` \
+         on a node that you trust.",
+        Checkpoint::Cut(cut.epoch, cut.id()),
+        cut.epoch
     )
 }
 

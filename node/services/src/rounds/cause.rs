@@ -105,7 +105,7 @@ pub fn current_problem(view: &View, peers: usize) -> Option<(Cause, String)> {
     }
     if !registered && !behind {
         let message = "this hotkey is not registered, so it takes no part in rounds. Run \
-                       `ganglion register`";
+                       `ganglion register`, unless `ganglion join` is doing that";
         return Some((Cause::NotRegistered, message.into()));
     }
     let is_miner = view.read(|now| {

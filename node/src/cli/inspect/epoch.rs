@@ -136,6 +136,13 @@ fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
     if oldest.max(1) < kept {
         let _ = writeln!(text, "This node keeps no results before epoch {kept}, and lists none.");
     }
+    let first = oldest.max(kept);
+    let listed = epochs.iter().filter(|entry| entry.summary.epoch >= first).count() as u64;
+    if last.is_some_and(|last| last >= first.saturating_add(listed)) {
+        text.push_str(
+            "Epochs without a result on this node are left out, such as those of a jump.\n",
+        );
+    }
     freshness.print(&text)
 }
 

@@ -237,7 +237,7 @@ impl Situation<'_> {
         let why =
             if self.drops_confinement(&id.digest) { ", which is no longer confined" } else { "" };
         let text = format!(
-            "{effect} without your consent to the package{why}. Read it with `ganglion package download \
+            "{effect} until you consent to package {digest:.12}{why}. Read it with `ganglion package download \
              {digest:.12}`, {then} `ganglion package allow {digest}`."
         );
         Some((level, text))

@@ -105,7 +105,11 @@ fn end(global: &Global, verified: &Verified, faults: &[Diagnostic]) -> Result<()
         );
         if verified.committee_unknown > 0 {
             let many = verified.committee_unknown;
-            let _ = writeln!(text, "{many} certificates are from a committee unknown to this node");
+            let _ = writeln!(
+                text,
+                "{many} certificates are from a committee unknown to this node, as is normal after \
+                 a snapshot or pruning"
+            );
         }
         text.push_str(if faults.is_empty() {
             "all checks passed\n"
