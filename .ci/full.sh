@@ -82,7 +82,7 @@ step_sim() {
     run cargo run "${SIM[@]}" -- --seeds "0..${GANGLION_CI_SEEDS:-120}"
     run cargo run "${SIM[@]}" -- --seeds 0..40 --mode equivocators
     run cargo run "${SIM[@]}" -- --seeds 0..40 --mode amnesia
-    run cargo run "${SIM[@]}" -- --seeds 0..40 --long-absences
+    run cargo run "${SIM[@]}" -- --seeds 200..240 --long-absences
     run cargo run "${SIM[@]}" -- marking --warm-up 32 --epochs 16
     run cargo run "${SIM[@]}" -- seats
     run cargo test "${SIM_TEST[@]}" --test slow

@@ -112,6 +112,10 @@ impl Simulation {
             Poll::Ready(Err(error @ JumpError::Conflict(_))) if honest && self.checkers.safety => {
                 self.checkers.report("chain", format!("node {at} refuses to jump: {error}"));
             }
+            // No process outlives a power cut.
+            Poll::Ready(Err(JumpError::Store(error))) if self.nodes[at].disk.is_cut_off() => {
+                self.store_failed(at, &error);
+            }
             Poll::Ready(Err(error)) => self.line(at, || format!("no jump: {error}")),
         }
     }
