@@ -209,7 +209,7 @@ impl Returning {
         Obstacle::store(obstacle.as_ref(), &self.dir);
         for (code, is_conflict) in [("needs_checkpoint", false), ("conflicting_history", true)] {
             let shown = obstacle.as_ref().filter(|obstacle| obstacle.is_conflict == is_conflict);
-            let text = shown.map(|obstacle| format!("{}. {}", obstacle.cause, Obstacle::REMEDY));
+            let text = shown.map(Obstacle::notice);
             self.view.notices().update(code, text.map(|text| (Level::Problem, text)));
         }
         self.obstacle = obstacle;

@@ -24,10 +24,13 @@ pub struct Obstacle {
     pub is_conflict: bool,
     /// The cause, for the operator.
     pub cause: String,
+    /// Whether the node's disk or its access to a chain failed, which the operator can repair.
+    #[serde(skip)]
+    is_local: bool,
 }
 
 impl Obstacle {
-    /// The remedy for every obstacle.
+    /// The remedy for every stored obstacle.
     pub const REMEDY: &str = "Stop the node and run `ganglion join` with a fresh invitation from \
         an operator whom you trust, or set `checkpoint` to the one in it. The node keeps its keys, \
         settings and history.";
@@ -35,18 +38,34 @@ impl Obstacle {
     pub(super) fn new(error: &JumpError, epoch: u64, checkpoint: Option<Checkpoint>) -> Self {
         let checkpoint = checkpoint.map(|checkpoint| checkpoint.to_string());
         let next = epoch.saturating_add(1);
+        let is_local = matches!(error, JumpError::Store(_) | JumpError::AnchorsUnreadable(_));
         if let JumpError::Conflict(Conflict { epoch, cuts: [first, second] }) = error {
             let (first, second) = (first.to_hex(), second.to_hex());
             let cause = format!(
                 "Epoch {epoch} has two certified cuts, {first} and {second}, so this node does not \
                  continue from a snapshot: former validators may have signed a second history"
             );
-            return Self { until: epoch.get().max(next), checkpoint, is_conflict: true, cause };
+            return Self {
+                until: epoch.get().max(next),
+                checkpoint,
+                is_conflict: true,
+                cause,
+                is_local,
+            };
         }
         let cause = format!(
             "Peers have pruned epoch {next}, and this node cannot continue from a snapshot: {error}"
         );
-        Self { until: next, checkpoint, is_conflict: false, cause }
+        Self { until: next, checkpoint, is_conflict: false, cause, is_local }
+    }
+
+    /// The cause and its remedy.
+    pub(super) fn notice(&self) -> String {
+        let remedy = match self.is_local {
+            true => "Repair that; the node tries again by itself.",
+            false => Self::REMEDY,
+        };
+        format!("{}. {remedy}", self.cause)
     }
 
     /// The obstacle recorded in a data directory, if it applies to a node with this last epoch and
@@ -63,7 +82,7 @@ impl Obstacle {
     /// Replaces or removes the record. A failure is only logged, because the notice remains.
     pub(super) fn store(obstacle: Option<&Self>, dir: &Path) {
         let path = dir.join(FILE_NAME);
-        let Some(obstacle) = obstacle else {
+        let Some(obstacle) = obstacle.filter(|one| !one.is_local) else {
             // A record that stays behind no longer applies.
             return drop(std::fs::remove_file(path));
         };
@@ -92,5 +111,12 @@ mod tests {
             applies(10, at(20)) && applies(10, None) && applies(10, at(5)) && applies(49, None)
         );
         assert!(!applies(10, at(60)) && !applies(50, at(20)));
+    }
+
+    #[test]
+    fn a_fault_of_this_machine_asks_for_no_invitation() {
+        let asks = |error| Obstacle::new(&error, 5, None).notice().contains("invitation");
+        assert!(asks(JumpError::NoSnapshot));
+        assert!(!asks(JumpError::AnchorsUnreadable("refused".into())));
     }
 }
