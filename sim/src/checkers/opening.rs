@@ -2,9 +2,9 @@
 //!
 //! Checked for commits that expire after faults have stopped and every honest node has made
 //! progress: in a fault-free epoch, a validator that still has its weights gets the reveal into the
-//! cut.
+//! cut. It also never sends two commitments in one epoch, since it could reveal only the second.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_types::proto;
 use prost::Message as _;
@@ -23,6 +23,10 @@ pub struct Opening {
     open: BTreeSet<(u64, Key)>,
     /// The newest commit that an honest node has sent.
     sent: Option<(u64, Key)>,
+    /// The first commitment that each signer sent in each epoch.
+    commitments: BTreeMap<(u64, Key), Vec<u8>>,
+    /// Epoch and signer of other commitments, until the next cut. Honest nodes relay everyone's.
+    changed: BTreeSet<(u64, Key)>,
     /// The last epoch that was looked at.
     last: u64,
     /// The first epoch whose cut is made without faults from its beginning on.
@@ -36,7 +40,12 @@ impl Opening {
     pub(crate) fn item(&mut self, bytes: &[u8]) {
         let item = proto::Item::decode(bytes).ok().filter(|item| item.kind == COMMIT);
         let commit = item.and_then(|item| proto::WeightCommit::decode(item.body.as_slice()).ok());
-        self.sent = self.sent.max(commit.map(|commit| (commit.epoch, wire::key(&commit.signer))));
+        let Some(proto::WeightCommit { epoch, signer, commitment, .. }) = commit else { return };
+        let place = (epoch, wire::key(&signer));
+        self.sent = self.sent.max(Some(place));
+        if *self.commitments.entry(place).or_insert_with(|| commitment.clone()) != commitment {
+            self.changed.insert(place);
+        }
     }
 
     /// Who has sent a commit that no cut holds yet, and its epoch.
@@ -80,6 +89,11 @@ impl Opening {
         let expired: Vec<(u64, Key)> =
             self.open.iter().copied().filter(|(of, _)| of + 1 + grace <= epoch).collect();
         let mut facts = Vec::new();
+        for (of, signer) in std::mem::take(&mut self.changed) {
+            if honest.contains(&signer) {
+                facts.push(format!("{} sent two commitments in epoch {of}", wire::short(&signer)));
+            }
+        }
         for (of, signer) in expired {
             self.open.remove(&(of, signer));
             // Who left, or is a miner now, has nothing to lose.

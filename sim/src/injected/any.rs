@@ -95,7 +95,9 @@ fn provokes(plan: &Plan, bug: Bug) -> bool {
         Bug::ChunkUnverified => misleads_joiners(plan, Trick::Junk),
         Bug::CutUnbound | Bug::CertificateUnverified => plan.tricks().contains(&Trick::Liar),
         Bug::OmissionUnseen => plan.tricks().contains(&Trick::Censor),
-        Bug::CommitMadeAnew => plan.hidden && plan.working && has(Fault::Kill),
+        Bug::CommitMadeAnew => {
+            plan.hidden && plan.working && (has(Fault::Kill) || has(Fault::AllDown))
+        }
         Bug::ChurnUnbounded | Bug::SelfTransfer | Bug::UnbondedTwice => has(Fault::Operations),
         Bug::TornTailKept => has(Fault::TornWrite),
         Bug::LogEndNotReplayed => has(Fault::Kill) || has(Fault::PowerLoss),
