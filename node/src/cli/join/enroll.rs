@@ -234,10 +234,12 @@ impl Enrollment {
             };
             attempts += 1;
             let may_pass = PASSING.into_iter().any(|code| failure.has_code(code));
-            if may_pass {
+            // The registration of an interrupted run may have come first.
+            if may_pass && self.member(client)?.is_none() {
                 let report = failure.render();
                 let cause = report.lines().next().unwrap_or_default();
-                output::note(&format!("Registering again in the next epoch, after {cause}"));
+                let cause = cause.split_once("]: ").map_or(cause, |(_, sentence)| sentence);
+                output::note(&format!("Registering again in the next epoch: {cause}"));
                 let epoch = client.get::<Status>("/v1/status")?.epoch;
                 poll(client, |report| match report.status.epoch > epoch {
                     true => Ok(Step::Done(())),
