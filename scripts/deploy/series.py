@@ -23,7 +23,7 @@ ROOT = pathlib.Path(__file__).parents[2]
 # A metric, its braces, and nothing else: the rules are written so (lint.py sees to it).
 SELECTOR = re.compile(r"\b(?:ganglion_[a-z0-9_]+|up)\{[^}]*\}")
 # Empty until a gateway has served a call, which the digits testnet never does.
-NEEDS_CALLS = "ganglion_gateway_first_token_seconds"
+NEEDS_CALLS = re.compile("ganglion_gateway_first_token_seconds|ganglion_miner_call_capacity")
 # Absent in a subnet without cross-marking or [payout], such as that testnet.
 NEEDS_RULE = re.compile("_marking_|_payout_")
 
@@ -71,7 +71,7 @@ def look(url):
         data, error = ask(url, "/api/v1/query", query=expr)
         if error:
             wrong.append(f"{at}: {error}")
-        elif not finite(data) and NEEDS_CALLS not in expr and not NEEDS_RULE.search(expr):
+        elif not finite(data) and not NEEDS_CALLS.search(expr) and not NEEDS_RULE.search(expr):
             wrong.append(f"{at}: empty: {expr}")
     for alert, selector in selectors():
         series += 1
