@@ -4,24 +4,21 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::{StreamExt as _, stream};
 use ganglion_base::files;
 use ganglion_config::package::saved_archive;
 use ganglion_p2p::RequestError;
 use ganglion_types::package::PackageId;
-use ganglion_types::submission::{PART_BYTES, SubmissionIndex};
+use ganglion_types::submission::SubmissionIndex;
 use ganglion_types::{Digest, Hotkey, proto};
 use tokio::time::{Instant, sleep};
 
 use super::pack::{index_of, parts};
 use super::{LOG, Packages};
-use crate::submissions::{AppendError, Entry, Store, blocking};
+use crate::submissions::{AppendError, Entry, Store, Turn, blocking};
 
-/// Parts in flight to one peer.
-const WINDOW: usize = 2;
 const REQUEST_TIME: Duration = Duration::from_secs(10);
-/// Time after which the transfer moves on to the next peer, so that a slow peer cannot stall it.
-const TURN_TIME: Duration = Duration::from_secs(10);
+/// The transfer then moves on to the next peer, so that a slow peer cannot stall it.
+const TURN: Turn = Turn { window: 2, parts_max: usize::MAX, time: Duration::from_secs(10) };
 /// Number of validators asked in one pass. `OTHERS_ASKED` other peers are asked too, since they may
 /// include the proposer's node.
 const VALIDATORS_ASKED: usize = 4;
@@ -181,19 +178,7 @@ impl Packages {
                 blocking(move || accept(&this.0.store, id, index)).await?
             }
         };
-        let (first, began) = (entry.held().div_ceil(PART_BYTES) as u32, Instant::now());
-        let mut parts = stream::iter(first..entry.index.parts())
-            .map(|number| async move { (number, self.ask(peer, id, Some(number)).await) })
-            .buffered(WINDOW)
-            .boxed();
-        while let Some((number, bytes)) = parts.next().await {
-            let (entry, bytes) = (Arc::clone(&entry), bytes?);
-            blocking(move || entry.append(number, &bytes)).await?;
-            if began.elapsed() > TURN_TIME {
-                break;
-            }
-        }
-        Ok(())
+        TURN.fetch(&entry, |number| self.ask(peer, id, Some(number)), drop).await
     }
 
     async fn ask(

@@ -8,17 +8,16 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::{StreamExt as _, future, stream};
 use ganglion_consensus::ledger::Submission;
 use ganglion_p2p::RequestError;
 use ganglion_types::Hotkey;
 use ganglion_types::proto::{submission_request::Wanted, submission_response::Content};
-use ganglion_types::submission::{PART_BYTES, SubmissionIndex};
+use ganglion_types::submission::SubmissionIndex;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::entry::{AppendError, Entry};
-use super::{Submissions, blocking};
+use super::{Submissions, Turn, blocking};
 
 /// Maximum number of parts in one run. A run also stops requesting parts after `RUN_TIME`.
 const RUN_PARTS: usize = 16;
@@ -67,6 +66,15 @@ enum RunError {
     Request(#[from] RequestError),
     #[error("{0}")]
     Disk(String),
+}
+
+impl From<AppendError> for RunError {
+    fn from(error: AppendError) -> Self {
+        match error {
+            AppendError::Mismatch(_) => Self::Mismatch,
+            error => Self::Disk(error.to_string()),
+        }
+    }
 }
 
 /// Chooses the peer of each run.
@@ -214,28 +222,20 @@ impl Submissions {
             Some(entry) => entry,
             None => self.fetch_index(row, choice).await?,
         };
-        let began = Instant::now();
-        let first = (entry.held() / PART_BYTES) as u32;
-        let mut parts =
-            stream::iter((first..entry.index.parts()).take(RUN_PARTS))
-                .take_while(|number| future::ready(*number == first || began.elapsed() < RUN_TIME))
-                .map(|number| async move {
-                    (number, self.ask_for(row, choice, Wanted::Part(number)).await)
-                })
-                .buffered(choice.window)
-                .boxed();
-        let mut count = 0;
-        while let Some((number, content)) = parts.next().await {
-            let Content::Part(bytes) = content? else { return Err(RunError::Mismatch) };
-            let (entry, length) = (Arc::clone(&entry), bytes.len() as u64);
-            blocking(move || entry.append(number, &bytes)).await.map_err(|error| match error {
-                AppendError::Mismatch(_) => RunError::Mismatch,
-                error => RunError::Disk(error.to_string()),
-            })?;
+        let (began, mut count) = (Instant::now(), 0);
+        let ask = |number| async move {
+            match self.ask_for(row, choice, Wanted::Part(number)).await? {
+                Content::Part(bytes) => Ok(bytes),
+                _ => Err(RunError::Mismatch),
+            }
+        };
+        let stored = |size| {
             metrics::counter!("ganglion_submission_bytes_total", "direction" => "received")
-                .increment(length);
+                .increment(size);
             count += 1;
-        }
+        };
+        let turn = Turn { window: choice.window, parts_max: RUN_PARTS, time: RUN_TIME };
+        turn.fetch(&entry, ask, stored).await?;
         Ok(began.elapsed() / u32::max(count, 1))
     }
 

@@ -7,6 +7,7 @@
 mod api;
 mod entry;
 mod fetch;
+mod parts;
 mod peers;
 mod plan;
 mod reports;
@@ -28,6 +29,7 @@ use ganglion_types::{Digest, Epoch, Hotkey};
 use tokio::sync::{Notify, Semaphore};
 use tokio::time::Instant;
 
+pub(crate) use self::parts::Turn;
 use self::reports::{Reports, Round};
 pub(crate) use self::store::Store;
 
