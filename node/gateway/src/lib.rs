@@ -11,6 +11,7 @@ pub mod admission;
 pub mod audit;
 pub mod budget;
 mod dispatch;
+mod features;
 mod http;
 pub mod keys;
 pub mod metrics;

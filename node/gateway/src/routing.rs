@@ -15,6 +15,7 @@ use tokio::sync::Notify;
 use tokio::time::Instant;
 
 use crate::audit::{Outcome, Trial};
+use crate::features::Features;
 use crate::wire::Failure;
 use crate::{Miner, Subnet, lock};
 
@@ -70,6 +71,7 @@ struct Stats {
     offended_at: Option<Instant>,
     /// Until when it gets no random calls.
     paused_until: Option<Instant>,
+    features: Features,
 }
 
 /// What a miner's "busy" has shown about its capacity.
@@ -213,6 +215,11 @@ impl Router {
         let prefix = prefix.filter(is_new);
         state.remember(prefix, miner.hotkey);
         Some(lease)
+    }
+
+    /// Reads or changes what is known of a miner's optional features.
+    pub(crate) fn features<T>(&self, miner: &Hotkey, visit: impl FnOnce(&mut Features) -> T) -> T {
+        visit(&mut lock(&self.state).stats.entry(*miner).or_default().features)
     }
 
     /// Makes a miner skip some turns.

@@ -7,6 +7,8 @@
 //! The crate knows nothing about subnets. `docs/spec/gateway.md` has the rules.
 
 pub mod canonical;
+#[doc(hidden)]
+pub mod internal;
 mod output;
 mod reply;
 pub mod request;

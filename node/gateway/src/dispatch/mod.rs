@@ -144,6 +144,7 @@ impl Dispatcher {
         let mut search = Search::new(&self.router, &subnet, plan, |one| {
             named.is_none_or(|key| key == one.hotkey)
         });
+        search.features = request.optional_features();
         let has_cache = || wish.prefix.is_some_and(|prefix| self.router.knows(prefix));
         let mut drawn = (named.is_none() && self.sampler.draws(user, body.len(), has_cache))
             .then(|| self.assign(&mut search, &subnet, (request, body), user))
@@ -161,6 +162,7 @@ impl Dispatcher {
             let failure = match self.attempt(&subnet, &lease, (request, body), deadline).await {
                 Ok(mut answer) => {
                     search.succeeded();
+                    search.served_by(&lease.miner);
                     if let Some((trial, outcome)) = failed.filter(|one| one.0.miner != lease.miner)
                     {
                         trial.record(outcome, None);

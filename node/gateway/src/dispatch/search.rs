@@ -7,6 +7,7 @@ use ganglion_types::Hotkey;
 use tokio::time::{Instant, timeout};
 
 use super::CallError;
+use crate::features::Support;
 use crate::metrics::{Counted, QUEUED};
 use crate::routing::{Lease, RETRY_BUSY, Router, Wish};
 use crate::wire::Failure;
@@ -39,6 +40,10 @@ pub struct Search {
     candidates: Vec<Miner>,
     failures: Vec<(Hotkey, Failure)>,
     waiting_since: Option<Instant>,
+    /// The request's optional features.
+    pub(super) features: Vec<&'static str>,
+    /// Refusals by miners that are not known to serve those. They say nothing about the request.
+    unsupported: usize,
 }
 
 impl Search {
@@ -59,6 +64,8 @@ impl Search {
             candidates,
             failures: Vec::new(),
             waiting_since: None,
+            features: Vec::new(),
+            unsupported: 0,
         }
     }
 
@@ -69,8 +76,16 @@ impl Search {
     pub async fn next(&mut self) -> Result<Lease, CallError> {
         let accepted = self.failures.iter().filter(|(_, failure)| !failure.is_unavailable());
         let refusals = accepted.clone().filter(|(_, failure)| failure.blames_request()).count();
+        let (telling, accepted) =
+            (refusals - self.unsupported, accepted.count() - self.unsupported);
+        let likeliest = (self.unsupported > 0).then(|| self.likeliest());
+        let is_hopeless = refusals >= 2
+            && likeliest.as_ref().is_some_and(|(support, _)| *support == Support::Refused);
         let is_settled =
-            !self.plan.exhaustive && (refusals >= 2 || accepted.count() >= FAILURES_MAX);
+            !self.plan.exhaustive && (telling >= 2 || accepted >= FAILURES_MAX || is_hopeless);
+        // A miner that serves the features is worth the whole wait, and a second opinion is not.
+        let is_promising = telling == 0
+            && likeliest.as_ref().is_none_or(|(support, _)| *support == Support::Served);
         if is_settled || self.candidates.is_empty() || self.failures.len() >= ATTEMPTS_MAX {
             return Err(self.error().unwrap_or(CallError::NoMiner));
         }
@@ -79,11 +94,10 @@ impl Search {
         let mut queued = None;
         loop {
             let waited = self.waiting_since.map_or(Duration::ZERO, |since| since.elapsed());
-            // A refusal of the request needs no more than a quick second opinion.
             if self.waiting_since.is_some()
-                && waited >= self.plan.queue_time / if refusals > 0 { 4 } else { 1 }
+                && waited >= self.plan.queue_time / if is_promising { 1 } else { 4 }
             {
-                let refusal = self.error().filter(|_| refusals > 0);
+                let refusal = self.error().filter(|_| !is_promising);
                 return Err(refusal.unwrap_or(CallError::Miner(Failure::Busy)));
             }
             let near = match (waited > self.plan.queue_time / 2, self.plan.exhaustive) {
@@ -91,7 +105,8 @@ impl Search {
                 (true, false) => NEAR_WHEN_BUSY,
                 (true, true) => 0,
             };
-            if let Some(lease) = router.pick(&self.candidates, Wish { near, ..self.plan.wish }) {
+            let candidates = likeliest.as_ref().map_or(&self.candidates, |(_, miners)| miners);
+            if let Some(lease) = router.pick(candidates, Wish { near, ..self.plan.wish }) {
                 self.candidates.retain(|miner| *miner != lease.miner);
                 return Ok(lease);
             }
@@ -101,6 +116,35 @@ impl Search {
             if timeout(RETRY_BUSY, released.as_mut()).await.is_ok() {
                 released.set(router.released.notified());
             }
+        }
+    }
+
+    fn support(&self, miner: &Miner) -> Support {
+        self.router.features(&miner.hotkey, |known| known.support(&self.features))
+    }
+
+    /// The candidates that are most likely to serve the request's features.
+    fn likeliest(&self) -> (Support, Vec<Miner>) {
+        let all: Vec<_> =
+            self.candidates.iter().map(|miner| (self.support(miner), *miner)).collect();
+        let best = all.iter().map(|(support, _)| *support).max().unwrap_or(Support::Refused);
+        (
+            best,
+            all.into_iter()
+                .filter(|(support, _)| *support == best)
+                .map(|(_, miner)| miner)
+                .collect(),
+        )
+    }
+
+    /// Records that `miner` serves the request's features.
+    pub(super) fn served_by(&self, miner: &Miner) {
+        if self.features.is_empty() {
+            return;
+        }
+        self.router.features(&miner.hotkey, |known| known.served(&self.features));
+        for (other, _) in self.failures.iter().filter(|(_, failure)| *failure == Failure::Invalid) {
+            self.router.features(other, |known| known.doubt(&self.features));
         }
     }
 
@@ -116,6 +160,10 @@ impl Search {
         lease.failed(failure);
         if failure == Failure::Stalled {
             lease.penalize();
+        }
+        if failure == Failure::Invalid && self.support(&lease.miner) != Support::Served {
+            self.unsupported += 1;
+            self.router.features(&lease.miner.hotkey, |known| known.refused(&self.features));
         }
         if failure == Failure::Busy {
             self.candidates.push(lease.miner);

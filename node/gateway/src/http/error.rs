@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use axum::http::{StatusCode, header};
 use axum::response::Response;
+use ganglion_openai::internal::IMAGES;
 use ganglion_openai::{Invalid, Request};
 use serde_json::{Value, json};
 
@@ -78,8 +79,10 @@ impl ApiError {
                 too_long(&format!("{tokens} tokens"))
             }
             (CallError::Miner(Failure::Invalid), _) if !features.is_empty() => format!(
-                "the model rejected the request; its server may not support {}",
-                features.join(", or ")
+                "the model rejected the request; its server may not support {}{}",
+                features.join(", or "),
+                // Agents drop the images from their history when they see these words.
+                if features.contains(&IMAGES) { ". Could not process image" } else { "" }
             ),
             _ => return error.into(),
         };

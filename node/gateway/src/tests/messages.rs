@@ -123,3 +123,33 @@ fn arguments_that_are_not_an_object_become_an_empty_input() {
     assert_eq!(["", r#"{"a":"cut"#, "[1]", r#"{},"x":{}"#].map(input), ["{}"; 4]);
     assert_eq!(input(r#"{"z": 1, "a": 2}"#), r#"{"z": 1, "a": 2}"#);
 }
+
+fn with_block(kind: &str) -> String {
+    let source = json!({"type": "base64", "media_type": "image/png", "data": "AAAA"});
+    let messages = json!([{"role": "user", "content": [{"type": kind, "source": source}]}]);
+    json!({"model": "m", "messages": messages}).to_string()
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_agent_is_told_to_drop_a_block_that_no_miner_serves() {
+    let fixture = Fixture::new(&[(Act::Refuses(Failure::Invalid), 1); 6]);
+    for (kind, words, attempts) in
+        [("image", "image", 6), ("image", "image", 2), ("document", "PDF", 0)]
+    {
+        let (status, body) = fixture.anthropic("POST", "/v1/messages", &with_block(kind)).await;
+        assert!(status == 400 && body.contains(&format!("Could not process {words}")), "{body}");
+        assert_eq!(std::mem::take(&mut *lock(&fixture.node.called)).len(), attempts);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_one_miner_with_a_feature_is_found_and_remembered() {
+    let mut miners = [(Act::Refuses(Failure::Invalid), 10); 6];
+    miners[5] = (Act::Honest, 5);
+    let fixture = Fixture::new(&miners);
+    for attempts in [6, 2, 2] {
+        let (status, body) = fixture.anthropic("POST", "/v1/messages", &with_block("image")).await;
+        assert_eq!(status, 200, "{body}");
+        assert_eq!(std::mem::take(&mut *lock(&fixture.node.called)).len(), attempts);
+    }
+}

@@ -17,6 +17,10 @@ pub(super) const STOPS_MAX: usize = 16;
 const BIASES_MAX: usize = 1_024;
 /// OpenAI's default for legacy completions; servers default to no limit.
 const LEGACY_TOKENS: i64 = 16;
+/// The name of images among a request's optional features.
+pub const IMAGES: &str = "images";
+/// The same for a last message that the model is to continue.
+pub(crate) const PREFILL: &str = "continuing the assistant's message";
 /// The `max_tokens` with which clients of llama.cpp ask for no limit.
 pub(super) const NO_LIMIT: i64 = -1;
 /// Stands in for a `top_p` of 0, which some servers refuse. It too keeps only the likeliest token.
@@ -209,12 +213,13 @@ impl Generation {
         let is_json = self.response_format.as_ref().is_some_and(|one| one.kind != FormatKind::Text);
         let features = [
             (self.tools.is_some(), "`tools`"),
-            (contents.any(|content| matches!(content, Some(Content::Parts(_)))), "images"),
+            (contents.any(|content| matches!(content, Some(Content::Parts(_)))), IMAGES),
             (is_json, "this output format"),
             (self.choices() > 1, "several choices (`n`), above all at temperature 0"),
             (self.logprobs.as_ref().is_some_and(|wanted| *wanted != false), "`logprobs`"),
             (self.logit_bias.is_some(), "this `logit_bias`"),
             (self.reasoning_effort.is_some(), "this reasoning effort"),
+            (self.continue_final_message.is_some(), PREFILL),
         ];
         features.into_iter().filter_map(|(is_used, name)| is_used.then_some(name)).collect()
     }

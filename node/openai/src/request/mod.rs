@@ -6,7 +6,7 @@
 pub mod anthropic;
 #[cfg(test)]
 mod client_tests;
-mod generation;
+pub(crate) mod generation;
 mod ignored;
 mod items;
 mod message;

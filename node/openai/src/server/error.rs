@@ -24,6 +24,13 @@ const TOO_LONG: [&str; 14] = [
     "increase the physical batch size",
     "maximum sequence length",
 ];
+/// How `llama-server` and Ollama refuse a feature with status 500, in lower case.
+const UNSUPPORTED: [&str; 4] = [
+    "input is not supported",
+    "failed to load image",
+    "required for image input",
+    "requires --jinja",
+];
 /// The status that an error's type stands for, where it has no status of its own.
 const TYPES: [(&str, u16); 10] = [
     ("invalid_request", 400),
@@ -127,6 +134,7 @@ impl ServerError {
             400 | 413 | 422 | 424 | 500 if TOO_LONG.iter().any(|words| text.contains(words)) => {
                 ServerErrorKind::ContextLength
             }
+            500 if UNSUPPORTED.iter().any(|words| text.contains(words)) => ServerErrorKind::Invalid,
             400 | 413 | 422 => ServerErrorKind::Invalid,
             401 | 403 => ServerErrorKind::Unauthorized,
             404 | 405 | 501 => ServerErrorKind::NotFound,

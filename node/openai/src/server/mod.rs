@@ -4,6 +4,7 @@ mod body;
 mod describe;
 mod embed;
 mod error;
+mod prefill;
 #[cfg(test)]
 mod tests;
 mod truncation;
@@ -28,6 +29,7 @@ pub use self::describe::Description;
 use self::embed::Batches;
 pub use self::error::{ServerError, ServerErrorKind};
 use self::truncation::{Check, Known, SHORT_BYTES, Software};
+use crate::request::generation::PREFILL;
 use crate::{Delta, Output, OutputError, Request, Route};
 
 const CONNECT_TIME: Duration = Duration::from_secs(5);
@@ -221,6 +223,9 @@ impl Server {
             batches: Some(Box::new(Batches::new(self, (request, model), software, size))),
             ..Streamed::new(Reading::new(None))
         };
+        if request.optional_features().contains(&PREFILL) {
+            Box::pin(self.check_prefill(model)).await?;
+        }
         let mut check = None;
         if body.len() > SHORT_BYTES {
             if !is_embedding {

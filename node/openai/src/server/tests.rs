@@ -93,3 +93,32 @@ fn urls_work_with_and_without_their_paths() {
     }
     assert!(Server::new("http://a", Some("x\r\ny: z")).is_err());
 }
+
+#[tokio::test]
+async fn ollama_serves_a_prefill_only_if_its_template_continues_it() {
+    let messages =
+        json!([{"role": "user", "content": "q"}, {"role": "assistant", "content": "It"}]);
+    let body = json!({"messages": messages, "continue_final_message": true});
+    for (end, refusal) in [("", None), ("<|im_end|>", Some(crate::ServerErrorKind::Invalid))] {
+        let server =
+            serve(move |path, body| match (path, body["messages"][1]["content"].as_str()) {
+                ("/api/version", _) => whole(200, &json!({"version": "0.24.0"})),
+                ("/api/chat", Some(last)) => whole(
+                    200,
+                    &json!({"_debug_info": {"rendered_template": format!("{last}{end}")}}),
+                ),
+                _ => whole(200, &json!({"choices": [{"text": " is", "finish_reason": "stop"}]})),
+            });
+        assert_eq!(
+            ask(&server.await, Route::Chat, &body).await.err().map(|error| error.kind),
+            refusal
+        );
+    }
+}
+
+#[tokio::test]
+async fn an_unsupported_image_is_a_refusal_whatever_its_status() {
+    let response = whole(500, &json!({"error": {"message": "image input is not supported"}}));
+    let error = Replay::new().await.ask(1, response).await.unwrap_err();
+    assert_eq!(error.kind, crate::ServerErrorKind::Invalid);
+}

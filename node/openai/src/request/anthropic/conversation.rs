@@ -226,15 +226,16 @@ impl Conversation {
                     to.extend(text(block.source.as_str().map(str::to_owned)));
                     self.parts(inner(block.content)?, to)?;
                 }
+                // Agents drop the block from their history when they see the last words.
                 ("image", _) => {
                     return Err(
                         "has an image that is not base64; miners fetch no URLs and read no \
-                                files"
+                         files. Could not process image"
                             .into(),
                     );
                 }
                 ("document", _) => {
-                    return Err("has a document that is not text; send its text instead".into());
+                    return Err("has a document that is not text; send its text instead. Could not process PDF".into());
                 }
                 (kind, _) => {
                     return Err(format!("has a block of type {kind}, which is not supported here"));
