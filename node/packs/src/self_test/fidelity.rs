@@ -45,20 +45,28 @@ pub(super) async fn model(subject: &Subject) -> Finding {
             false => Finding::failed(message, wrong_model(params)),
         };
     }
-    let digests = match &params.weights_sha256 {
-        Some(pinned) => pins::weights_sha256(described).await.map(|own| (own, pinned)),
-        None => None,
+    let pinned = params.weights_sha256.as_ref();
+    let digests = match pinned {
+        Some(_) if subject.is_ollama => subject.files_in_ollama().await,
+        Some(_) => Vec::from_iter(pins::weights_sha256(described).await),
+        None => Vec::new(),
     };
-    match (digests, sizes) {
-        (Some((own, pinned)), _) if own.eq_ignore_ascii_case(pinned) => {
+    let level = subject.in_ollama["details"]["quantization_level"].as_str();
+    let level = level
+        .map(|level| format!("; yours are {}", ganglion_worker::printable(level.as_bytes(), 16)));
+    match (pinned, sizes) {
+        (Some(pinned), _) if digests.iter().any(|own| own.eq_ignore_ascii_case(pinned)) => {
             Finding::passed("the weights are the pinned file")
         }
-        (Some(_), _) => Finding::warning(
-            "the weights are not the pinned file",
+        _ if !digests.is_empty() => Finding::warning(
+            format!("the weights are not the pinned file{}", level.unwrap_or_default()),
             "Use that file, or test with --reference that yours stay within the thresholds.",
         ),
+        (Some(_), Some(_)) => Finding::skipped(
+            "the model has the pinned number of parameters, but its file cannot be compared from here",
+        ),
         (None, Some(_)) => Finding::passed("the model has the pinned number of parameters"),
-        (None, None) => Finding::skipped("the server reports nothing that the subnet pins"),
+        (_, None) => Finding::skipped("the server reports nothing that the subnet pins"),
     }
 }
 

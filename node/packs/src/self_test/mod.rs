@@ -5,6 +5,7 @@ mod fidelity;
 mod sampling;
 pub(crate) mod subject;
 pub(crate) mod template;
+mod tools;
 
 use std::hash::{BuildHasher as _, RandomState};
 use std::time::Duration;
@@ -76,7 +77,7 @@ pub enum Outcome {
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Check {
-    /// `server`, `model`, `template`, `penalty`, `min_p`, `context`, `speed` or `fidelity`.
+    /// `server`, `model`, `template`, `penalty`, `min_p`, `tools`, `context`, `speed` or `fidelity`.
     pub name: &'static str,
     /// How it ended.
     pub outcome: Outcome,
@@ -155,6 +156,10 @@ pub async fn run(plan: &Plan, mut progress: impl FnMut(&str)) -> Result<Vec<Chec
         progress("checking the sampling options");
         checks.push(sampling::penalty(&subject).await.named("penalty"));
         checks.push(sampling::min_p(&subject).await.named("min_p"));
+    }
+    if plan.is_chat {
+        progress("checking requests with tools");
+        checks.push(tools::check(&subject, &plan.params).await.named("tools"));
     }
     progress("checking the context length");
     checks.push(capacity::context(&subject, plan.is_quick).await.named("context"));

@@ -142,6 +142,19 @@ impl Subject {
         Ok(Self { model, params, is_chat: plan.is_chat, is_ollama, in_ollama, min_p })
     }
 
+    /// The digests of the files of Ollama's model, which it stores under their SHA-256.
+    pub(super) async fn files_in_ollama(&self) -> Vec<String> {
+        let (server, body) = (&self.model.server, json!({"model": self.model.described.model}));
+        let shown =
+            timeout(LOOKUP_TIME, server.json::<Value>(&server.at_root("/api/show"), Some(&body)))
+                .await;
+        let shown = shown.ok().and_then(Result::ok).unwrap_or_default();
+        let digest = |line: &str| {
+            Some(line.strip_prefix("FROM ")?.rsplit_once("sha256-")?.1.trim().to_owned())
+        };
+        shown["modelfile"].as_str().unwrap_or_default().lines().filter_map(digest).collect()
+    }
+
     pub(super) fn name(&self) -> String {
         printable(self.model.described.model.as_bytes(), 80)
     }
