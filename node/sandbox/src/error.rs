@@ -1,6 +1,7 @@
 //! Why a submission gave no answers, and who is to blame.
 
 use ganglion_base::diagnostics::{Code, Diagnose, Fault};
+use ganglion_base::files::read_system;
 use ganglion_worker::printable;
 
 /// Characters kept of any text that comes from a runner.
@@ -99,6 +100,18 @@ impl Diagnose for MachineFault {
 
     fn fault(&self) -> Fault {
         Fault::Environment
+    }
+
+    fn hint(&self) -> String {
+        let restriction = read_system("/proc/sys/kernel/apparmor_restrict_unprivileged_userns");
+        match self {
+            Self::Sandbox(_) if restriction.is_some_and(|value| value.trim() == "1") => {
+                "Install bubblewrap and the profile deploy/apparmor/ganglion-bwrap, because AppArmor \
+                 restricts user namespaces here; see docs/spec/sandbox.md."
+                    .into()
+            }
+            _ => self.code().hint().into(),
+        }
     }
 }
 

@@ -9,6 +9,7 @@
 
 mod runner;
 mod seccomp;
+mod version;
 mod view;
 mod watcher;
 
@@ -65,6 +66,7 @@ impl Bubblewrap {
     ) -> Result<Process, MachineFault> {
         check_kernel()?;
         let bwrap = tool("bwrap", "bubblewrap")?;
+        let limits_tmpfs = version::limits_tmpfs(&bwrap).await?;
         let known = self.runner().clone();
         let runner = match known {
             Some(runner) => runner,
@@ -79,7 +81,7 @@ impl Bubblewrap {
         let shell = if Path::new("/bin/bash").exists() { "/bin/bash" } else { "/bin/sh" };
         let mut command = Command::new(shell);
         command.env_clear().args(["-c", LAUNCH]).arg(seccomp::printf_format()?).arg(bwrap);
-        command.args(arguments(settings, &runner, submission, limits)?);
+        command.args(arguments(settings, &runner, submission, limits, limits_tmpfs)?);
         let mut process = Process::spawn(&mut command)?;
         let why = match tokio::time::timeout(SETUP_TIME, attach(&mut process, limits)).await {
             Ok(Ok(())) => return Ok(process),
@@ -139,6 +141,7 @@ fn arguments(
     runner: &Runner,
     submission: Option<&Submission>,
     limits: &Limits,
+    limits_tmpfs: bool,
 ) -> Result<Vec<OsString>, MachineFault> {
     let setpriv = geteuid().is_root().then(|| tool("setpriv", "util-linux")).transpose()?;
     let prlimit = tool("prlimit", "util-linux")?;
@@ -153,7 +156,9 @@ fn arguments(
         all.options("--userns-block-fd 4 --cap-add CAP_SETUID --cap-add CAP_SETGID");
     }
     let scratch = limits.scratch_bytes.saturating_add(SPARE_SCRATCH_BYTES);
-    all.options(&format!("--perms 1777 --size {scratch} --tmpfs /tmp --chdir /tmp"));
+    // Without the kernel's limit, the watcher alone bounds the scratch space, as it does the memory.
+    let size = if limits_tmpfs { format!("--size {scratch}") } else { String::new() };
+    all.options(&format!("--perms 1777 {size} --tmpfs /tmp --chdir /tmp"));
     all.options("--proc /proc --remount-ro /proc --dir /dev --symlink /tmp /dev/shm");
     for device in ["null", "full", "random", "urandom"] {
         all.options(&format!("--dev-bind /dev/{device} /dev/{device}"));

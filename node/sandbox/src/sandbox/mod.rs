@@ -137,6 +137,16 @@ impl Sandbox {
     }
 }
 
+/// Tests the built-in sandbox without any runner.
+///
+/// # Errors
+/// If it does not work on this machine.
+pub async fn check_bubblewrap(limits: &Limits) -> Result<(), MachineFault> {
+    let sandbox = Sandbox::new(Settings { runner: vec!["/bin/sh".into()], ..Settings::default() });
+    sandbox.spawn(None, limits, &Subnet::default()).await?.stop().await;
+    Ok(())
+}
+
 impl Evaluation {
     async fn ask_all(
         &mut self,

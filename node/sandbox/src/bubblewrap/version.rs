@@ -1,0 +1,51 @@
+//! Finds out what the installed bubblewrap can do.
+
+use std::path::Path;
+use std::process::Stdio;
+
+use tokio::process::Command;
+
+use super::SETUP_TIME;
+use crate::error::{MachineFault, quote};
+
+/// The first version with `--clearenv` and `--perms`.
+const VERSION_MIN: (u32, u32) = (0, 5);
+/// The first version with `--size`.
+const SIZE_SINCE: (u32, u32) = (0, 7);
+
+/// Whether it can limit the size of a tmpfs. Fails if it is too old for the sandbox.
+pub(super) async fn limits_tmpfs(bwrap: &Path) -> Result<bool, MachineFault> {
+    let mut command = Command::new(bwrap);
+    command.arg("--version").stdin(Stdio::null()).kill_on_drop(true);
+    let output = tokio::time::timeout(SETUP_TIME, command.output()).await.ok().and_then(Result::ok);
+    judge(String::from_utf8_lossy(&output.map(|output| output.stdout).unwrap_or_default()).trim())
+}
+
+/// An unknown version counts as recent, so that no limit is dropped by mistake.
+fn judge(printed: &str) -> Result<bool, MachineFault> {
+    let mut numbers = printed.trim_start_matches("bubblewrap ").split('.').map(str::parse::<u32>);
+    let (Some(Ok(major)), Some(Ok(minor))) = (numbers.next(), numbers.next()) else {
+        return Ok(true);
+    };
+    if (major, minor) < VERSION_MIN {
+        let ((major, minor), found) = (VERSION_MIN, quote(printed));
+        return Err(MachineFault::Sandbox(format!(
+            "it needs version {major}.{minor}, and found {found}"
+        )));
+    }
+    Ok((major, minor) >= SIZE_SINCE)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_known_old_version_runs_without_the_size_limit() {
+        assert_eq!(judge("bubblewrap 0.6.1"), Ok(false));
+        for printed in ["bubblewrap 0.7.0", "bubblewrap 0.12.0", "bubblewrap 1.0", ""] {
+            assert_eq!(judge(printed), Ok(true), "{printed}");
+        }
+        assert!(judge("bubblewrap 0.4.1").unwrap_err().to_string().contains("0.4.1"));
+    }
+}
