@@ -57,7 +57,15 @@ fn life(still: Duration) -> (StatusCode, &'static str) {
     )
 )]
 pub(super) async fn ready(State(app): Shared) -> impl IntoResponse {
-    let ready = readiness(&app, Access::Full);
+    probe_answer(readiness(&app, Access::Full))
+}
+
+/// The readiness probe of the metrics listener, which shows no text from the worker.
+pub(super) async fn ready_in_public(State(app): Shared) -> impl IntoResponse {
+    probe_answer(readiness(&app, Access::Public { playground: false }))
+}
+
+fn probe_answer(ready: Ready) -> (StatusCode, Json<Ready>) {
     let status = if ready.ready { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
     (status, Json(ready))
 }

@@ -235,6 +235,19 @@ fn routes(app: &Arc<App>, extra: Router) -> Router {
         .merge(extra)
 }
 
+/// The routes of the metrics listener. They read no body and change nothing, so they need no guard.
+fn monitoring_routes(app: &Arc<App>) -> Router {
+    Router::new()
+        .route("/healthz", get(health::live))
+        .route("/readyz", get(health::ready_in_public))
+        .route("/metrics", get(metrics))
+        .fallback(async || {
+            ApiError::not_found("this port serves only /metrics, /healthz and /readyz")
+        })
+        .method_not_allowed_fallback(wrong_method)
+        .with_state(Arc::clone(app))
+}
+
 /// All metrics of the process.
 #[utoipa::path(
     get, path = "/metrics", operation_id = "metrics", tag = "health",

@@ -1,4 +1,4 @@
-//! Runs the listeners of the API, the gateway and the published explorer.
+//! Runs the listeners of the API, the gateway, the published explorer and the metrics.
 
 use std::io;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use tokio::net::TcpListener;
 
 use crate::access::Hosts;
 use crate::guard::{self, Guard};
-use crate::{App, Context, PackageStore, SubmissionStore, listen, routes, v1};
+use crate::{App, Context, PackageStore, SubmissionStore, listen, monitoring_routes, routes, v1};
 
 /// Connections at a time, besides those of calls to miners and of event streams.
 const CONNECTIONS_MAX: usize = 256;
@@ -32,6 +32,7 @@ pub struct Server {
     gateway_hosts: Vec<String>,
     explorer: Explorer,
     explorer_listener: Option<TcpListener>,
+    metrics_listener: Option<TcpListener>,
     submissions: Option<Arc<dyn SubmissionStore>>,
     packages: Option<Arc<dyn PackageStore>>,
 }
@@ -48,6 +49,7 @@ impl Server {
             gateway_hosts: Vec::new(),
             explorer: Explorer::default(),
             explorer_listener: None,
+            metrics_listener: None,
             submissions: None,
             packages: None,
         }
@@ -91,6 +93,13 @@ impl Server {
         Self { explorer, explorer_listener: listener, ..self }
     }
 
+    /// Adds a listener for metrics and health alone.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_metrics(self, metrics_listener: Option<TcpListener>) -> Self {
+        Self { metrics_listener, ..self }
+    }
+
     /// Serves until `shutdown` is done; requests that are under way then get two seconds.
     ///
     /// # Errors
@@ -116,6 +125,7 @@ impl Server {
         if let (Some(listener), Some(gateway)) = (self.gateway_listener, self.gateway) {
             sites.push((listener, gateway_only(gateway, gateway_hosts)));
         }
+        sites.extend(self.metrics_listener.map(|listener| (listener, monitoring_routes(&app))));
         let shutdown = shutdown.shared();
         let served =
             sites.into_iter().map(|(socket, router)| run(socket, router, shutdown.clone()));

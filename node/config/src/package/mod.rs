@@ -2,7 +2,7 @@
 
 mod consent;
 pub(crate) mod project;
-mod requirements;
+pub(crate) mod requirements;
 mod selection;
 
 use std::path::{Path, PathBuf};

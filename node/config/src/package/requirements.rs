@@ -28,7 +28,10 @@ enum Need<'a> {
 }
 
 /// The paths that the requirements `file` of the project in `dir` needs, beginning with itself.
-pub(super) fn local_paths(dir: &Path, file: &str) -> Result<Vec<String>, PackageError> {
+///
+/// # Errors
+/// If a line would not work on another machine.
+pub fn local_paths(dir: &Path, file: &str) -> Result<Vec<String>, PackageError> {
     if OTHER_FORMATS.iter().any(|end| file.ends_with(end)) {
         return Err(PackageError::Content(format!(
             "{file} is not a requirements file for pip; `uv export --no-emit-project` writes one"
@@ -76,6 +79,13 @@ pub(super) fn local_paths(dir: &Path, file: &str) -> Result<Vec<String>, Package
         }
     }
     needs_index.filter(|_| !has_index).map_or(Ok(paths), Err)
+}
+
+/// Whether a line asks for the executable or the SDK, by name or as a clone's directory.
+#[must_use]
+pub fn names_own_package(line: &str) -> bool {
+    let line = line.trim().to_lowercase().replace('_', "-");
+    OWN_PACKAGES.iter().any(|name| line.starts_with(name)) || line.ends_with("sdk/python")
 }
 
 fn archives_in(dir: &Path, place: &str) -> Vec<String> {

@@ -96,6 +96,9 @@ pub struct CompetitionArgs {
     #[arg(long, value_name = "BOOL", help_heading = "Settings")]
     #[arg(num_args = 0..=1, default_missing_value = "true")]
     require_checkpoint: Option<String>,
+    /// Address of a listener for metrics and health alone, such as 0.0.0.0:9780
+    #[arg(long, value_name = "ADDR:PORT", help_heading = "Settings")]
+    metrics: Option<String>,
 }
 
 impl CompetitionArgs {
@@ -106,6 +109,7 @@ impl CompetitionArgs {
             "package_worker" => one(&self.package_worker),
             "confine_packages" => one(&self.confine_packages),
             "package_paths" => self.package_paths.clone(),
+            "metrics" => one(&self.metrics),
             "audit_calls" => one(&self.audit_calls),
             "require_checkpoint" => one(&self.require_checkpoint),
             "gateway_hosts" => self.gateway_hosts.clone(),

@@ -8,6 +8,8 @@ pub(crate) mod bootnodes;
 mod competition;
 mod explorer;
 pub(crate) mod history;
+pub(crate) mod metrics;
+pub(crate) mod node_flag;
 pub(crate) mod package;
 mod reach;
 mod redact;
@@ -182,6 +184,7 @@ pub struct Config {
     audit_calls: bool,
     require_checkpoint: bool,
     packages: package::PackageSettings,
+    metrics: Option<SocketAddr>,
     home: PathBuf,
     shown: Vec<Shown>,
 }

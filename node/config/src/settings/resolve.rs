@@ -64,10 +64,8 @@ pub fn resolve_with(
     let external = r.list(&EXTERNAL, 0, 8, |text| address(text, false));
     let (nat, relay) = (r.one(&NAT, reach::nat), r.one(&RELAY, reach::relay));
     let bootnodes = r.list(&BOOTNODES, 0, 32, |text| address(text, true));
-    let api =
-        r.one(&API, |text| text.parse().map_err(|_| "must be an IP address and a port".to_owned()));
-    let log_level = r.one(&LOG_LEVEL, log_filter);
-    let log_format = r.one(&LOG_FORMAT, log_format);
+    let api = r.one(&API, super::serving::address);
+    let (log_level, log_format) = (r.one(&LOG_LEVEL, log_filter), r.one(&LOG_FORMAT, log_format));
     let worker = r.worker();
     let worker_startup_timeout = r.one(&WORKER_STARTUP_TIMEOUT, time);
     let mut serving = r.serving();
@@ -76,6 +74,7 @@ pub fn resolve_with(
     let (packages, (gateway_hosts, audit_calls)) = (r.packages(), r.gateway());
     let (competition, require_checkpoint) = (r.competition(), r.require_checkpoint());
     let max_connections = r.one(&MAX_CONNECTIONS, |text| number(text, 4, 4_096));
+    let metrics = r.one(&super::metrics::METRICS, super::serving::address);
     let metrics_uids = r.one(&METRICS_UIDS, |text| number(text, 0, 4_096));
     let checkpoint =
         r.one(&CHECKPOINT, |text| ganglion_base::text::trim(text).parse().map_err(str::to_owned));
@@ -121,6 +120,7 @@ pub fn resolve_with(
         audit_calls,
         require_checkpoint,
         packages,
+        metrics,
         home: home.path().to_owned(),
         shown,
     })

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use ganglion_base::document::{Field, comment};
 
-use super::{competition, explorer, history, package, serving};
+use super::{competition, explorer, history, metrics, package, serving};
 use crate::home::Home;
 
 /// One setting: its field in the file, and what it is called elsewhere.
@@ -395,7 +395,7 @@ pub(super) const ANCHOR_DAILY_BUDGET: Setting = setting!(
 );
 
 /// Every setting, in the order of the file.
-pub const SETTINGS: [Setting; 62] = [
+pub const SETTINGS: [Setting; 63] = [
     MANIFEST,
     HOTKEY,
     PASSWORD_FILE,
@@ -436,6 +436,7 @@ pub const SETTINGS: [Setting; 62] = [
     explorer::EXPLORER_HOSTS,
     explorer::EXPLORER_PLAYGROUND,
     MAX_CONNECTIONS,
+    metrics::METRICS,
     METRICS_UIDS,
     CHECKPOINT,
     history::REQUIRE_CHECKPOINT,

@@ -5,6 +5,7 @@ use std::net::{SocketAddr, TcpListener};
 use std::path::Path;
 
 use ganglion_api::reachable;
+use ganglion_config::internal::metrics_address;
 use ganglion_config::settings::{Config, Explorer};
 use ganglion_gateway::Gateway;
 use ganglion_http as http;
@@ -20,6 +21,7 @@ pub(super) struct Listeners {
     pub(super) api_address: SocketAddr,
     gateway: Option<TcpListener>,
     explorer: Option<TcpListener>,
+    metrics: Option<TcpListener>,
     api_hosts: Vec<String>,
     gateway_hosts: Vec<String>,
     publishing: Explorer,
@@ -69,10 +71,20 @@ impl Listeners {
         let gateway = bind_optional("gateway", serving.gateway, "serving the OpenAI routes")?;
         let explorer =
             bind_optional("explorer", serving.explorer.listen, "publishing the explorer")?;
+        let metrics = bind_optional("metrics", metrics_address(config), "serving metrics")?;
         announce(&config.data_dir, api_address);
         let (api_hosts, publishing) = (serving.api_hosts.clone(), serving.explorer.clone());
         let gateway_hosts = config.gateway_hosts().to_vec();
-        Ok(Self { api, api_address, gateway, explorer, api_hosts, gateway_hosts, publishing })
+        Ok(Self {
+            api,
+            api_address,
+            gateway,
+            explorer,
+            metrics,
+            api_hosts,
+            gateway_hosts,
+            publishing,
+        })
     }
 
     /// Starts a server on these sockets.
@@ -91,6 +103,7 @@ impl Listeners {
         let explorer = self.explorer.as_ref().map(share).transpose()?;
         let mut server = http::Server::new(context)
             .with_routes(routes)
+            .with_metrics(self.metrics.as_ref().map(share).transpose()?)
             .with_gateway_hosts(self.gateway_hosts.clone())
             .with_explorer(self.publishing.clone(), explorer);
         if let Some(gateway) = gateway {

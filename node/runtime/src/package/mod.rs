@@ -69,6 +69,7 @@ struct Shared {
     /// An absolute path, because a package's programs have their own working directory.
     data_dir: PathBuf,
     home: PathBuf,
+    node_flag: String,
     view: View,
     network: Network,
     store: Store,
@@ -115,6 +116,7 @@ impl Packages {
             store: Store::open(data_dir.join("packages/archives")),
             data_dir,
             home: config.home().into(),
+            node_flag: ganglion_config::internal::node_flag(config),
             view: view.clone(),
             network: network.clone(),
             package_worker: config.package_worker(),
@@ -179,7 +181,7 @@ impl Packages {
     /// Collects the inputs for policy decisions. `command` is the command of the node's worker, if
     /// any.
     fn situation<'a>(
-        &self,
+        &'a self,
         state: &State,
         local: &'a LocalState,
         command: Option<&'a Vec<String>>,
@@ -203,6 +205,7 @@ impl Packages {
             last_run: local.persisted.last_run(),
             was_confined: local.persisted.was_confined,
             confines_all: self.0.allowed.confines_all(),
+            node_flag: &self.0.node_flag,
         }
     }
 

@@ -12,12 +12,16 @@ use crate::notices::CODES;
 use crate::view::View;
 
 pub(super) fn write(text: &mut Text, view: &View) {
+    let state = view.state();
+    let name = ganglion_base::text::line(&state.manifest().name).replace('\\', "\\\\");
+    let (subnet, name) = (state.subnet().to_hex(), name.replace('"', "\\\""));
+    text.sample("ganglion_subnet_info", &format!("subnet=\"{subnet}\",name=\"{name}\""), 1.0);
     let condition = view.condition();
     text.sample("ganglion_current", "", condition.current.into());
     if let Some(presence) = condition.presence {
         let share = |stake: u64| float64(stake) / float64(presence.total_rao.0.max(1));
         text.sample("ganglion_stake_online_ratio", "", share(presence.online_rao.0));
-        for (uid, _) in view.state().participants().filter(|(_, one)| one.is_member()) {
+        for (uid, _) in state.participants().filter(|(_, one)| one.is_member()) {
             let missing = presence.missing.iter().find(|one| one.uid == uid.get());
             let value = missing.map_or(0.0, |one| share(one.stake_rao.0));
             text.sample("ganglion_validator_missing_ratio", &format!("uid=\"{uid}\""), value);

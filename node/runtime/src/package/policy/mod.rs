@@ -54,6 +54,8 @@ pub(super) struct Situation<'a> {
     pub(super) was_confined: bool,
     /// The setting `confine_packages`.
     pub(super) confines_all: bool,
+    /// Selects this node in a suggested command.
+    pub(super) node_flag: &'a str,
 }
 
 type Notice = Option<(Level, String)>;
@@ -115,7 +117,8 @@ impl Situation<'_> {
         if !self.allows(&id.digest) {
             return Err(Launch::Refuse(format!(
                 "this node has no consent to run the subnet's package. Read it with `ganglion \
-                 package download {digest:.12}`, then run `ganglion package allow {digest}`"
+                 package download {digest:.12}{flag}`, then run `ganglion package allow {digest}{flag}`",
+                flag = self.node_flag
             )));
         }
         match self.progress(id) {
@@ -177,8 +180,9 @@ impl Situation<'_> {
                 }
                 Launch::Refuse(format!(
                     "the subnet was upgraded, and this validator runs its own worker. Update the \
-                     worker, then confirm with `ganglion package allow {}`",
-                    id.digest.to_hex()
+                     worker, then confirm with `ganglion package allow {}{}`",
+                    id.digest.to_hex(),
+                    self.node_flag
                 ))
             }
             (Worker::Own { command, is_validator }, current) => {
@@ -238,7 +242,8 @@ impl Situation<'_> {
             if self.drops_confinement(&id.digest) { ", which is no longer confined" } else { "" };
         let text = format!(
             "{effect} until you consent to package {digest:.12}{why}. Read it with `ganglion package download \
-             {digest:.12}`, {then} `ganglion package allow {digest}`."
+             {digest:.12}{flag}`, {then} `ganglion package allow {digest}{flag}`.",
+            flag = self.node_flag
         );
         Some((level, text))
     }

@@ -55,6 +55,7 @@ impl Case {
             last_run: Some(id(1).digest),
             was_confined: false,
             confines_all: false,
+            node_flag: "",
         }
     }
 }

@@ -30,6 +30,10 @@ pub(super) const NODE: Section = Section {
             at_most("version", 1, "the program's version"),
             at_most("commit", 1, "the commit of a release build, else `unknown`"),
         ]),
+        gauge("ganglion_subnet_info", Unit::Flag, "Always 1; the labels identify the subnet").by(&[
+            at_most("subnet", 1, "the subnet id"),
+            at_most("name", 1, "the name in the manifest"),
+        ]),
         gauge(
             "ganglion_ready",
             Unit::Flag,

@@ -1,0 +1,18 @@
+//! Names a node in the commands that messages suggest.
+
+use std::path::Path;
+
+use ganglion_base::files::shell_word;
+
+use super::Config;
+
+/// The flag that selects this node, after a space. Empty for the default node.
+#[must_use]
+pub fn node_flag(config: &Config) -> String {
+    let name = config.data_dir.strip_prefix(config.home.join("nodes")).ok().and_then(Path::to_str);
+    match name.filter(|name| !name.is_empty() && !name.contains('/')) {
+        Some("default") => String::new(),
+        Some(name) => format!(" --node {}", shell_word(name)),
+        None => format!(" --data-dir {}", shell_word(&config.data_dir.to_string_lossy())),
+    }
+}
