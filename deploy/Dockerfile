@@ -28,7 +28,7 @@ LABEL org.opencontainers.image.title="ganglion" \
       org.opencontainers.image.licenses="Apache-2.0"
 COPY --from=binary --chown=0:0 /out/ganglion /usr/local/bin/ganglion
 # Group-writable, so that a container run under another user id can write to a new volume.
-COPY --from=binary --chown=65532:65532 /out/data /var/lib/ganglion
+COPY --from=binary --chown=65532:65532 --chmod=0770 /out/data /var/lib/ganglion
 USER 65532:65532
 # TMPDIR: `recover --dry-run` and `db info` copy the tables, which may not fit in an in-memory /tmp.
 ENV TMPDIR=/var/lib/ganglion \

@@ -1,0 +1,47 @@
+#!/bin/sh
+# Joins a subnet, or resumes the node that is in the volume.
+#
+#   GANGLION_INVITATION   the line that `ganglion subnet invite` printed
+#   GANGLION_ROLE         miner, validator or observer
+#   GANGLION_ALLOW_CODE   consent to run the subnet's package: its digest, or `all`
+#
+# Optional: GANGLION_COLDKEY, GANGLION_NAME, GANGLION_STAKE and GANGLION_SUBMIT stand for those flags of
+# `ganglion join`, and every setting has its usual variable.
+#
+# Arguments that begin with `-` are further flags of `join`. Any other arguments run as a command instead.
+set -eu
+
+# Installers need more space than an in-memory /tmp has.
+export TMPDIR="$GANGLION_HOME/tmp"
+mkdir -p "$HOME" "$TMPDIR"
+[ -n "${GANGLION_ALLOW_CODE:-}" ] || unset GANGLION_ALLOW_CODE
+# Kubernetes may open the files of a volume to its group.
+for secret in "$GANGLION_HOME"/keys/*/*.json "$GANGLION_HOME"/nodes/*/api.token; do
+    chmod go= "$secret" 2>/dev/null || true
+done
+
+case ${1:--} in
+    -*) ;;
+    *) exec "$@" ;;
+esac
+
+fail() {
+    echo "error: $1" >&2
+    exit 2
+}
+
+[ -n "${GANGLION_INVITATION:-}" ] || fail "set GANGLION_INVITATION to the subnet's invitation"
+case ${GANGLION_ROLE:-} in
+    miner) [ -n "${GANGLION_SUBMIT:-}" ] || set -- --mine "$@" ;;
+    validator) set -- --validate "$@" ;;
+    observer) ;;
+    *) fail "set GANGLION_ROLE to miner, validator or observer" ;;
+esac
+[ -n "${GANGLION_PASSWORD_FILE:-}" ] || set -- --no-password "$@"
+
+exec ganglion join --yes "$@" \
+    ${GANGLION_COLDKEY:+"--coldkey=$GANGLION_COLDKEY"} \
+    ${GANGLION_NAME:+"--name=$GANGLION_NAME"} \
+    ${GANGLION_STAKE:+"--stake=$GANGLION_STAKE"} \
+    ${GANGLION_SUBMIT:+"--submit=$GANGLION_SUBMIT"} \
+    -- "$GANGLION_INVITATION"

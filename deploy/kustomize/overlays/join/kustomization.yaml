@@ -1,0 +1,27 @@
+# One node that joins a subnet by invitation, with the image of deploy/join. It creates its keys in its volume.
+# Write net/join.env next to this file, without quotes; deploy/join/entrypoint.sh lists further variables:
+#
+#   GANGLION_INVITATION=ganglion:...
+#   GANGLION_ROLE=miner
+#   GANGLION_ALLOW_CODE=DIGEST
+#
+# The namespace `ganglion` must exist. Peers reach the node through relays, unless you expose port 7800 and set
+# GANGLION_EXTERNAL.
+---
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+namespace: ganglion
+resources:
+  - ../../base
+images:
+  # Add newName with your registry.
+  - {name: ganglion, newTag: python}
+secretGenerator:
+  - name: ganglion-join
+    envs: [net/join.env]
+patches:
+  - path: join.yaml
+# For a competition's validator, and for the Prometheus operator:
+# components:
+#   - ../../components/competition
+#   - ../../components/monitoring
