@@ -77,7 +77,7 @@ class Host:
             "/usr/local/bin": str(self.root),
             "/var/lib/ganglion": str(state.parent),
             "/etc/ganglion": str(etc.parent),
-            "%d": str(etc),
+            "/run/credentials/%n": str(etc),
             "%i": name,
         }
         files = [UNITS / file for file in ("ganglion@.service", *drop_ins)]
