@@ -105,6 +105,7 @@ pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
         | "api-key-usage.json"
         | "package-consent.json"
         | "settings.lock"
+        | "last-run.json"
         | "role"
         | "python"
         | "coldkey"
@@ -115,7 +116,7 @@ pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
         | "successor.rejected" => "settings",
         "service-factors.json" | "jump.json" => "local",
         "anchors" => "anchors",
-        "worker" | "packages" | "submissions" => "worker",
+        "worker" | "home" | "packages" | "submissions" => "worker",
         "log" => "log",
         "certificates.mended" => "unfinished",
         _ => "",

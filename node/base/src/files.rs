@@ -292,8 +292,23 @@ fn write_temporary(path: &Path, bytes: &[u8], access: Access) -> io::Result<()> 
     #[cfg(not(unix))]
     let _ = access;
     let mut file = options.open(path)?;
+    #[cfg(unix)]
+    if access == Access::Shared {
+        give_to_directory_owner(&file, path);
+    }
     file.write_all(bytes)?;
     file.sync_all()
+}
+
+/// A service must be able to read what root writes into its directory, whatever root's umask is.
+#[cfg(unix)]
+fn give_to_directory_owner(file: &fs::File, path: &Path) {
+    use std::os::unix::fs::{MetadataExt as _, fchown};
+    let dir = path.parent().and_then(|dir| dir.metadata().ok()).filter(|dir| dir.uid() != 0);
+    if let Some(dir) = dir.filter(|_| file.metadata().is_ok_and(|own| own.uid() == 0)) {
+        // Some file systems have no owners.
+        let _ = fchown(file, Some(dir.uid()), Some(dir.gid()));
+    }
 }
 
 fn put_in_place(temporary: &Path, path: &Path, replace: bool) -> io::Result<()> {

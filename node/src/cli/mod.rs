@@ -11,10 +11,12 @@ mod help;
 mod inspect;
 mod join;
 mod keys;
+mod model;
 mod operate;
 pub mod output;
 mod package;
 mod paths;
+mod service;
 mod signals;
 mod subnet;
 mod wallet;
@@ -22,6 +24,7 @@ mod wallet;
 use std::io::{self, IsTerminal as _};
 use std::path::PathBuf;
 
+use clap::error::{ContextKind, ErrorKind};
 use clap::{ArgAction, Args, CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use exit::{Exit, Failure};
 use ganglion_base::internal::hint_for_exhaustion;
@@ -89,10 +92,16 @@ enum Command {
     /// Read the subnet's code, and allow a node to run it
     #[command(subcommand)]
     Package(package::PackageCommand),
+    /// Download the subnet's language model
+    #[command(subcommand)]
+    Model(model::ModelCommand),
     /// Create a node's data directory
     Init(operate::init::InitArgs),
     /// Run a node
     Run(Box<operate::run::RunArgs>),
+    /// Run a node as a systemd service
+    #[command(subcommand)]
+    Service(service::ServiceCommand),
     /// Run and control a complete subnet on this machine
     #[cfg(unix)]
     #[command(subcommand)]
@@ -268,7 +277,10 @@ fn misused(usage: &clap::Error) -> Exit {
     let shown = if io::stderr().is_terminal() { &shown } else { &plain };
     let named = format!("error[{}]:", Code::USAGE.name());
     output::note_usage(shown.replacen("error:", &named, 1).trim_end());
-    let is_stray = sentence.starts_with("unexpected argument") && !sentence.contains("argument '-");
+    let is_stray = usage.kind() == ErrorKind::UnknownArgument
+        && usage
+            .get(ContextKind::InvalidArg)
+            .is_some_and(|word| !word.to_string().starts_with('-'));
     if is_stray && std::env::args_os().any(|word| word.as_encoded_bytes().starts_with(b"ganglion:"))
     {
         output::note("If the invitation was wrapped, put all of it in quotes.");
@@ -276,19 +288,26 @@ fn misused(usage: &clap::Error) -> Exit {
     Exit::Input
 }
 
+impl Command {
+    const fn reads_settings(&self) -> bool {
+        matches!(
+            self,
+            Self::Init(_)
+                | Self::Join(_)
+                | Self::Run(_)
+                | Self::Config(_)
+                | Self::Doctor(_)
+                | Self::Service(_)
+        )
+    }
+}
+
 fn run(cli: Cli) -> Result<(), Failure> {
     let Some(command) = cli.command else {
         // Not clap's own check: a set GANGLION_HOME would count as an argument there.
         return output::print(&format!("{}\n", program().render_help()));
     };
-    if matches!(
-        command,
-        Command::Init(_)
-            | Command::Join(_)
-            | Command::Run(_)
-            | Command::Config(_)
-            | Command::Doctor(_)
-    ) {
+    if command.reads_settings() {
         paths::check_environment()?;
     }
     match command {
@@ -297,6 +316,7 @@ fn run(cli: Cli) -> Result<(), Failure> {
         Command::Package(command) => package::run(&cli.global, &command),
         Command::Subnet(command) => subnet::run(&cli.global, command),
         Command::Join(args) => join::run(&cli.global, *args),
+        Command::Model(command) => model::run(&cli.global, &command),
         Command::Init(args) => operate::init::run(&cli.global, args),
         Command::Register(args) => wallet::register::run(&cli.global, &args),
         Command::Submit(args) => compete::submit::run(&cli.global, &args),
@@ -338,6 +358,7 @@ fn run(cli: Cli) -> Result<(), Failure> {
         Command::Admit(args) => wallet::seats::admit(&cli.global, &args),
         Command::Seats(args) => inspect::seats::run(&cli.global, &args),
         Command::Weights(args) => inspect::weights::run(&cli.global, &args),
+        Command::Service(command) => service::run(&cli.global, &command),
         Command::Run(args) => operate::run::run(&cli.global, &args),
         #[cfg(unix)]
         Command::Testnet(command) => develop::testnet::run(&cli.global, command),

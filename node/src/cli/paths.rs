@@ -73,3 +73,9 @@ pub(super) fn check_environment() -> Result<(), Failure> {
         }
     }
 }
+
+/// Whether `PATH` has a program of this name.
+pub(super) fn has_program(name: &str) -> bool {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    std::env::split_paths(&path).any(|dir| dir.join(name).is_file())
+}

@@ -12,6 +12,7 @@ mod network;
 pub(crate) mod package;
 mod parts;
 mod running;
+pub(crate) mod sandbox;
 
 use ed25519_dalek::SigningKey;
 use ganglion_base::text;
@@ -180,7 +181,7 @@ pub(crate) async fn examine_config(
     machine::clock(&patient, &mut report);
     let answers = running::node(&patient, &mut report);
     package::confinement(&patient, &mut report);
-    parts::sandbox(&patient, &mut report).await;
+    sandbox::check(&patient, &mut report).await;
     network::addresses(&patient, &mut report);
     if !answers {
         files::stake(&patient.manifest, &mut report);

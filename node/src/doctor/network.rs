@@ -151,6 +151,8 @@ pub(super) fn ports(patient: &Patient, report: &mut Report) {
     for is_ipv6 in [false, true] {
         let all =
             addresses().filter(|(at, _)| !is_skipped(at)).chain([(patient.config.api, "api")]);
+        let metrics = ganglion_config::internal::metrics_address(&patient.config);
+        let all = all.chain(metrics.map(|address| (address, "metrics")));
         // Held until all are tried, so that two settings with one port are seen.
         let mut held = Vec::new();
         for (address, flag) in all.filter(|(at, _)| at.is_ipv6() == is_ipv6) {

@@ -1,13 +1,26 @@
-//! Checks how the code of the subnet's package is confined.
+//! Checks whether the node runs the subnet's package, and how its code is confined.
 
 use ganglion_api::package::{PackageStatus, SubnetPackages};
 use ganglion_runtime::internal::AllowList;
+use ganglion_types::Manifest;
+use ganglion_types::package::PackageId;
 use ganglion_worker::internal::Enforcement;
 
 use super::{Patient, Report};
 use crate::api::{Client, reachable};
-use crate::config::Config;
+use crate::config::{Config, Worker};
 use crate::diagnostics::Code;
+
+pub(crate) const PACKAGE_REMEDY: &str = "Set package_worker to validator or miner to run the subnet's \
+    package, and consent with `ganglion package allow`. `ganglion join LINE --validate` or `--mine` does both.";
+
+/// Whether the node has no worker at all, although the subnet's package could provide one.
+pub(crate) fn lacks_package_worker(config: &Config, manifest: &Manifest) -> bool {
+    config.worker == Worker::Auto
+        && config.serving.worker_url.is_none()
+        && config.package_worker().is_none()
+        && manifest.task.params.as_ref().and_then(PackageId::of).is_some()
+}
 
 /// How a package runs in this process's node, with the reason that its status lacks.
 pub(crate) fn enforcement_of(package: &PackageStatus, config: &Config) -> Enforcement {

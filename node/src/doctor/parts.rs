@@ -1,18 +1,16 @@
-//! Checks of the worker, the sandbox and the anchor chain.
+//! Checks of the worker and the anchor chain.
 
 use std::path::Path;
 use std::time::Duration;
 
-use ganglion_runtime::sandbox::{limits_of, sandbox_of};
-use ganglion_sandbox::Subnet;
-use ganglion_types::package::PackageId;
 use tokio::time::timeout;
 
 use super::machine::WAIT_MAX;
+use super::package::{PACKAGE_REMEDY, lacks_package_worker};
 use super::{Patient, Report};
 use crate::anchors::chains;
 use crate::config::{AnchorBackend, Worker};
-use crate::diagnostics::{Code, Diagnose as _};
+use crate::diagnostics::Code;
 use crate::models;
 use crate::worker::{Role, WorkerHandle, WorkerState};
 use crate::workers::{server_options, worker_spec};
@@ -58,6 +56,10 @@ pub(super) async fn worker(patient: &Patient, report: &mut Report) {
         ),
         Worker::Auto => match models::builtin(&task.scorer) {
             Ok(_) => report.good("worker", format!("{}, if the node is a validator", task.scorer)),
+            Err(_) if is_meant_to_work(patient) && lacks_package_worker(&patient.config, &patient.manifest) => {
+                let sentence = "this node has no worker, but the subnet has a package";
+                report.warning_with_hint(Code::WORKER_UNKNOWN, sentence, PACKAGE_REMEDY);
+            }
             Err(_) if genesis_role(patient).is_none() => {
                 report.note("worker", "none: set worker_command before this node mines or validates");
             }
@@ -145,34 +147,6 @@ async fn program(patient: &Patient, command: &[String], report: &mut Report) {
     }
 }
 
-/// In a competition, starts the runner in the sandbox without a submission.
-pub(super) async fn sandbox(patient: &Patient, report: &mut Report) {
-    let Patient { config, manifest, .. } = patient;
-    let Some(competition) = &manifest.hyperparameters.extensions.competition else { return };
-    let settings = config.competition();
-    let is_validator = genesis_role(patient) == Some(ganglion_types::Role::Validator);
-    let has_package = manifest.task.params.as_ref().and_then(PackageId::of).is_some();
-    let needs_runner = settings.host_leader && settings.runner_command.is_empty();
-    if config.package_worker().is_some() || (has_package && needs_runner) {
-        return report.note("sandbox", "the node tests the package's runner once it may run it");
-    }
-    if settings.runner_command.is_empty() && !is_validator && !settings.host_leader {
-        let note = "no runner: set runner_command before this node validates or hosts the leader";
-        return report.note("sandbox", note);
-    }
-    let spec = worker_spec(Vec::new(), Role::Miner, &manifest.subnet_id().to_hex(), &manifest.task);
-    match sandbox_of(config).check(&limits_of(competition), &Subnet::from(&spec)).await {
-        Ok(()) if settings.sandbox_command.is_empty() => {
-            report.good("sandbox", "the runner starts in bubblewrap");
-        }
-        Ok(()) => report.note(
-            "sandbox",
-            "the runner starts through sandbox_command, whose isolation is not checked",
-        ),
-        Err(fault) => report.failed(fault.code(), &fault),
-    }
-}
-
 async fn health(handle: &WorkerHandle, report: &mut Report) {
     let is_ready = matches!(*handle.state().borrow(), WorkerState::Ready(_));
     if is_ready && let Some(health) = handle.health().await.ok().filter(|health| !health.ok) {
@@ -185,9 +159,16 @@ async fn health(handle: &WorkerHandle, report: &mut Report) {
     }
 }
 
-fn genesis_role(patient: &Patient) -> Option<ganglion_types::Role> {
+pub(super) fn genesis_role(patient: &Patient) -> Option<ganglion_types::Role> {
     let mut participants = patient.manifest.participants.iter();
     participants.find(|one| Some(one.hotkey) == patient.hotkey()).map(|one| one.role)
+}
+
+fn is_meant_to_work(patient: &Patient) -> bool {
+    let role =
+        genesis_role(patient).or(ganglion_config::intended_role::read(&patient.config.data_dir));
+    let has_rounds = patient.manifest.hyperparameters.extensions.has_live_rounds();
+    role.is_some_and(|role| has_rounds || role == ganglion_types::Role::Validator)
 }
 
 enum Found {

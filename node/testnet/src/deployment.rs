@@ -26,7 +26,7 @@ use super::spec::competition::RUNNER_SETTING;
 use super::spec::{Model, Role, Spec};
 
 /// Where bootnodes listen, as the files in `deploy/` have it.
-const PORT: u16 = 7_800;
+pub(crate) const PORT: u16 = 7_800;
 /// Who runs a node in a container when nobody else is named: `nonroot` of the common base images.
 pub const CONTAINER_UID: u32 = 65_532;
 
@@ -210,7 +210,7 @@ fn write_workers(spec: &Spec, dir: &Path) -> Result<(), FileError> {
 }
 
 /// The name of a node is that of its host: of its service, of its container.
-fn address(name: &str, hotkey: &ganglion_types::Hotkey) -> String {
+pub(crate) fn address(name: &str, hotkey: &ganglion_types::Hotkey) -> String {
     format!("/dns4/{name}/tcp/{PORT}/p2p/{}", peer_id(hotkey))
 }
 
@@ -225,7 +225,7 @@ fn empty_dir(dir: &Path) -> Result<PathBuf, DeploymentError> {
 }
 
 /// The user who shall own the hotkeys; `dir` was made by whoever runs this.
-fn owner(dir: &Path, wanted: Option<u32>) -> Result<u32, DeploymentError> {
+pub(crate) fn owner(dir: &Path, wanted: Option<u32>) -> Result<u32, DeploymentError> {
     use std::os::unix::fs::MetadataExt as _;
     if let Some(uid) = wanted {
         return Ok(uid);
@@ -237,7 +237,7 @@ fn owner(dir: &Path, wanted: Option<u32>) -> Result<u32, DeploymentError> {
     })
 }
 
-fn give(path: &Path, uid: u32) -> Result<(), DeploymentError> {
+pub(crate) fn give(path: &Path, uid: u32) -> Result<(), DeploymentError> {
     use std::os::unix::fs::MetadataExt as _;
     let refused = |source| DeploymentError::Owner { path: path.into(), uid, source };
     if std::fs::metadata(path).map_err(refused)?.uid() == uid {

@@ -21,7 +21,10 @@ pub mod assertions;
 pub mod behaviour;
 pub mod control;
 pub mod deployment;
+mod export;
 pub mod fleet;
+#[doc(hidden)]
+pub mod internal;
 pub mod layout;
 pub mod load;
 pub mod measure;

@@ -91,8 +91,10 @@ impl Service {
             return Err(format!("another program already listens on port {port}"));
         }
         let words = spec.resolve_command(&service.command);
-        let words: Vec<_> =
-            words.iter().map(|word| word.replace("{port}", &port.to_string())).collect();
+        let words: Vec<_> = words
+            .iter()
+            .map(|word| word.replace("{port}", &port.to_string()).replace("{host}", "127.0.0.1"))
+            .collect();
         let (program, arguments) = words.split_first().ok_or("its command is empty")?;
         let output = File::create(&log).and_then(|file| Ok((file.try_clone()?, file)));
         let (stdout, stderr) =

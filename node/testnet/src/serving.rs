@@ -13,7 +13,7 @@ use crate::spec::{Model, Role, Settings};
 const CONDUCT_FILE: &str = "testnet-conduct.json";
 const TOKEN_FILE: &str = "audit.token";
 /// As many as the setting takes.
-const AUDIT_GATEWAYS_MAX: usize = 8;
+pub(crate) const AUDIT_GATEWAYS_MAX: usize = 8;
 
 /// Tells a miner that is to treat users badly how.
 pub(crate) fn write_conduct(dir: &Path, node: &NodeRecord) -> Result<(), FileError> {
@@ -45,6 +45,13 @@ pub(crate) fn audit_gateways<'a>(
     observers.take(AUDIT_GATEWAYS_MAX)
 }
 
+/// A new secret for validators and their audit gateways.
+pub(crate) fn audit_token() -> Result<String, KeyError> {
+    let mut token = [0; 16];
+    getrandom::fill(&mut token).map_err(|error| KeyError::Entropy { reason: error.to_string() })?;
+    Ok(ganglion_types::hex(&token))
+}
+
 /// Makes the observers every validator's audit gateways.
 #[derive(Debug)]
 pub(crate) struct Audit {
@@ -54,11 +61,8 @@ pub(crate) struct Audit {
 
 impl Audit {
     pub(crate) fn new<'a>(nodes: impl Iterator<Item = &'a NodeRecord>) -> Result<Self, SetupError> {
-        let mut token = [0; 16];
-        getrandom::fill(&mut token)
-            .map_err(|error| KeyError::Entropy { reason: error.to_string() })?;
         Ok(Self {
-            token: ganglion_types::hex(&token),
+            token: audit_token()?,
             gateways: audit_gateways(nodes).map(NodeRecord::api).collect(),
         })
     }

@@ -74,3 +74,100 @@ fn the_systemd_unit_may_list_the_addresses_that_it_listens_on() {
         assert!(families.contains(&needed), "{needed} is not in {families:?}");
     }
 }
+
+#[test]
+fn a_node_without_settings_is_maintained_by_its_data_directory_alone() {
+    let home = Ganglion::new();
+    let keys = ["testnet", "keys", "--out", "net", "--validators", "1", "--miners", "0"];
+    let made = home.json(&[&keys[..], &["--epoch-length", "2s", "--genesis-in", "1s"]].concat());
+    let metrics = format!("127.0.0.1:{}", free_port());
+    let node = start(
+        &home,
+        "validator-1",
+        "/ip4/127.0.0.1/tcp/0",
+        &["--metrics", &metrics, "--allow-code", "all"],
+    );
+    node.until_epoch(1);
+    let run = |line: &str| {
+        home.ok(&line.split(' ').chain(["--data-dir", "data/validator-1"]).collect::<Vec<_>>())
+    };
+    assert_eq!(run("status --live"), "live\n");
+    let consents = ganglion_config::package::Consents::read(&home.path("data/validator-1"));
+    assert!(consents.unwrap().allows_all());
+
+    let get = |path: &str| {
+        ureq::get(format!("http://{metrics}{path}")).header("host", "any.example").call()
+    };
+    let scrape = get("/metrics").unwrap().body_mut().read_to_string().unwrap();
+    assert!(scrape.contains(&format!(
+        "ganglion_subnet_info{{subnet={},name=\"testnet\"}} 1",
+        made["subnet"]
+    )));
+    get("/healthz").unwrap();
+    for path in ["/", "/v1/status", "/v1/tasks", "/v1/models"] {
+        assert!(matches!(get(path), Err(ureq::Error::StatusCode(404))), "{path}");
+    }
+
+    drop(node);
+    for line in ["recover", "db info", "db verify", "db export --out backup", "keys history export"]
+    {
+        run(line);
+    }
+    // A setting that is taken out of the service's environment must be gone at its next start.
+    assert!(run("config show").contains(&metrics));
+    assert!(!run("config show --manifest net/subnet.toml").contains(&metrics));
+}
+
+#[test]
+fn a_printed_unit_quotes_paths_and_has_no_secret() {
+    let home = Ganglion::new();
+    crate::process::subnet_of_two(&home, "10s");
+    let (password, dir) = (home.file("password", "s3cret", 0o600), "a \"b\" 100% $c");
+    home.ok(&["keys", "new", "--name", "locked", "--password-file", &password]);
+    home.ok(&["init", "--manifest", "s.toml", "--hotkey", "locked", "--data-dir", dir]);
+    let print = |devices: &str| {
+        let env = [
+            ("CUDA_VISIBLE_DEVICES", devices),
+            ("PIP_INDEX_URL", "https://u:s3cret@index.example"),
+            ("OWN", "s3cret"),
+        ];
+        home.run_with(
+            &["service", "install", "--print", "--data-dir", dir, "--env", "OWN"],
+            &env,
+            "",
+        )
+    };
+    let unit = print("1").out;
+    for part in [
+        "/a \\\"b\\\" 100%% $c\"\n",
+        "\nEnvironment=\"CUDA_VISIBLE_DEVICES=1\"\n",
+        "\nLoadCredential=password:",
+        "\nEnvironmentFile=",
+        "/keys/coldkeys\"\n",
+    ] {
+        assert!(unit.contains(part), "{part} in {unit}");
+    }
+    assert!(!unit.contains("s3cret") && !unit.contains("PrivateDevices"), "{unit}");
+    assert_eq!(print("1\nUser=root").code, 2);
+}
+
+#[test]
+fn a_validator_of_a_package_is_told_about_its_worker_and_its_sandbox() {
+    let home = Ganglion::new();
+    crate::process::subnet_of_two(&home, "10s");
+    let run = |line: &str, env: &[(&str, &str)]| {
+        home.run_with(&line.split(' ').collect::<Vec<_>>(), env, "")
+    };
+    for line in [
+        "new --competition demo",
+        "subnet new --name c --task demo --competition --package demo --participants v.toml",
+        "init --manifest c.toml --hotkey v --listen /ip4/127.0.0.1/tcp/0 --api 127.0.0.1:0",
+    ] {
+        assert_eq!(run(line, &[]).code, 0, "{line}");
+    }
+    assert!(run("run", &[]).err.contains("Set package_worker"));
+    home.file("bwrap", "#!/bin/sh\necho bubblewrap 0.4.1", 0o755);
+    let path = home.path("").display().to_string();
+    let report = run("doctor --offline --package-worker validator", &[("PATH", &path)]);
+    assert!(report.code == 1 && report.out.contains("the sandbox does not work"), "{report:?}");
+}

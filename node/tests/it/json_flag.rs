@@ -32,6 +32,9 @@ const OFFLINE: &str = "
     subnet show s.toml
     subnet id s.toml
     init --manifest s.toml --hotkey v --node v --listen /ip4/127.0.0.1/tcp/0 --api 127.0.0.1:0
+    service install --node v --print
+    ! service uninstall --node v
+    ! model download s.toml
     ! join ganglion:mistyped
     package pack project --save
     package allow --all --node v
@@ -52,6 +55,7 @@ const OFFLINE: &str = "
     worker list
     worker check digits-majority --draws 1
     testnet keys --out bundle --validators 1 --miners 1
+    testnet export project/testnet.toml --kubernetes exported
     explain usage
     completions bash
     reference settings

@@ -40,6 +40,7 @@ mod marking_jobs;
 mod marking_manifest;
 mod metrics;
 mod missing_figures;
+mod model;
 mod openapi;
 mod paths;
 mod payments;

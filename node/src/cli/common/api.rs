@@ -11,9 +11,10 @@ use crate::api::types::Amount;
 use crate::api::{ApiError, Client, reachable};
 use crate::cli::Global;
 use crate::cli::exit::Failure;
+use crate::cli::operate::last_run;
 use crate::config::{self, ConfigArgs};
 use crate::diagnostics::Code;
-use crate::files::shell_word;
+use crate::files::{FileError, shell_word};
 use crate::http::{self, ApiToken};
 
 /// Which node to ask.
@@ -25,6 +26,9 @@ pub(crate) struct ApiArgs {
     /// Name of a local node; the API address is read from its configuration
     #[arg(long, value_name = "NAME", default_value = "default", env = "GANGLION_NODE")]
     node: String,
+    /// Data directory of a local node, instead of --node
+    #[arg(long, value_name = "DIR")]
+    data_dir: Option<PathBuf>,
     /// File with the API token, required to change the node's state [default: the local node's token]
     #[arg(long, value_name = "FILE", env = "GANGLION_API_TOKEN_FILE")]
     api_token_file: Option<PathBuf>,
@@ -45,9 +49,10 @@ impl ApiArgs {
             std::env::var_os("GANGLION_HOME").is_none_or(|inherited| inherited != home.as_os_str())
         });
         let home = home.map(|home| ("--home", home.display().to_string()));
-        let node = match &self.api {
-            Some(api) => Some(("--api", api.clone())),
-            None => (self.node != "default").then(|| ("--node", self.node.clone())),
+        let node = match (&self.api, &self.data_dir) {
+            (Some(api), _) => Some(("--api", api.clone())),
+            (_, Some(dir)) => Some(("--data-dir", dir.display().to_string())),
+            _ => (self.node != "default").then(|| ("--node", self.node.clone())),
         };
         let flags = node.into_iter().chain(home);
         flags.map(|(flag, value)| format!(" {flag} {}", shell_word(&value))).collect()
@@ -55,7 +60,7 @@ impl ApiArgs {
 
     /// Whether a flag or the environment names a node.
     pub(crate) fn is_given(&self) -> bool {
-        self.api.is_some() || self.node != "default"
+        self.api.is_some() || self.data_dir.is_some() || self.node != "default"
     }
 
     /// For a command that also works offline: the client, if a node is named or the default one has
@@ -67,9 +72,17 @@ impl ApiArgs {
 
     /// The settings of that node, unless it is named by its address.
     pub(crate) fn local_config(&self, global: &Global) -> Option<config::Config> {
-        let args = ConfigArgs { node: self.node.clone(), ..ConfigArgs::default() };
-        let config = config::resolve(&args, &global.home(), &|name| std::env::var(name).ok());
-        config.ok().filter(|_| self.api.is_none())
+        self.resolve(global).ok().filter(|_| self.api.is_none())
+    }
+
+    fn resolve(&self, global: &Global) -> Result<config::Config, Failure> {
+        let home = global.home();
+        // Earlier releases ignored the variable here, so a node of the home still comes first.
+        let has_no_node = self.node == "default" && !home.nodes().join(&self.node).exists();
+        let inherited = crate::cli::paths::variable("GANGLION_DATA_DIR").filter(|_| has_no_node);
+        let (node, data_dir) = (self.node.clone(), self.data_dir.clone().or(inherited));
+        let args = ConfigArgs { node, data_dir, ..ConfigArgs::default() };
+        Ok(config::resolve(&args, &home, &last_run::environment(&args, &home))?)
     }
 
     /// The client of that node.
@@ -82,16 +95,19 @@ impl ApiArgs {
             };
             return Ok(client.with_token(token));
         }
-        let args = ConfigArgs { node: self.node.clone(), ..ConfigArgs::default() };
-        let env = |name: &str| std::env::var(name).ok();
-        let config = config::resolve(&args, &global.home(), &env)?;
+        if let Some(path) =
+            self.data_dir.clone().filter(|dir| matches!(dir.try_exists(), Ok(false)))
+        {
+            return Err(FileError::Missing { path }.into());
+        }
+        let config = self.resolve(global)?;
         let address = match config.api.port() {
             // The system chose the port, and the node wrote it down.
             0 => http::announced(&config.data_dir).ok_or_else(|| {
                 let sentence = format!("node {:?} has not been started yet", self.node);
                 Failure::environment(Code::NODE_NOT_STARTED, sentence)
             })?,
-            _ => config.api,
+            _ => self.data_dir.as_deref().and_then(http::announced).unwrap_or(config.api),
         };
         let token = match &self.api_token_file {
             Some(path) => Some(ApiToken::read(path)?),

@@ -14,6 +14,7 @@ const GROUPS: [(&str, &[&str]); 5] = [
             "worker",
             "subnet",
             "package",
+            "model",
             "init",
             "run",
             "register",
@@ -63,6 +64,7 @@ const GROUPS: [(&str, &[&str]); 5] = [
     (
         "Operate",
         &[
+            "service",
             "doctor",
             "explain",
             "config",

@@ -58,6 +58,7 @@ pub(crate) struct JoinArgs {
     pub(super) no_password: bool,
     /// Run the subnet's code without asking: the package with this digest, or `all` versions of it
     #[arg(long, value_name = "DIGEST|all", value_parser = super::package::consent_of)]
+    #[arg(env = "GANGLION_ALLOW_CODE")]
     pub(super) allow_code: Option<Consent>,
     /// Register without asking; this does not allow any code to run
     #[arg(long, short)]

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use ganglion_api::condition::StatusReport;
 use ganglion_api::submissions::Records;
-use ganglion_types::{Coldkey, Hotkey, Rao, Role};
+use ganglion_types::{Coldkey, Hotkey, Manifest, Rao, Role};
 
 use super::args::JoinArgs;
 use super::{keys, package, summary, terminal};
@@ -51,10 +51,7 @@ pub(super) struct Enrollment {
     pub(super) hotkey: Hotkey,
     /// `None` for an observer.
     pub(super) role: Option<Role>,
-    /// Whether another chain registers the participants.
-    pub(super) has_registry: bool,
-    /// The least that opens an account.
-    pub(super) min_balance: Rao,
+    pub(super) manifest: Manifest,
 }
 
 /// What a step is waiting for.
@@ -140,12 +137,13 @@ impl Enrollment {
         let package = package::fetched(self, client)?;
         let registration: Registration = unless_busy(|| client.get("/v1/registration"))?;
         let mut rows = package.as_ref().map(package::description).unwrap_or_default();
-        rows.extend(summary::ledger_rows(client, &registration)?);
+        rows.extend(summary::ledger_rows(client, &self.manifest, &registration)?);
         output::note(&summary::columns(&rows));
         package::obtain_consent(self, package.as_ref())?;
+        self.test_sandbox()?;
         match (self.member(client)?, self.role) {
             (Some(row), _) => self.check_member(&row)?,
-            (None, Some(_)) if self.has_registry => {
+            (None, Some(_)) if self.manifest.registry.is_some() => {
                 output::note(
                     "This subnet's participants register on another chain; see `ganglion link --help`.",
                 );
@@ -156,6 +154,8 @@ impl Enrollment {
                 output::note(
                     "This node observes. To take part, repeat the command with --mine, a worker, --validate or --submit.",
                 );
+                crate::cli::model::Model::of(&self.manifest)
+                    .inspect(|model| output::note(model.next_step()));
                 return Ok(());
             }
         }
@@ -173,7 +173,26 @@ impl Enrollment {
             None => {}
         }
         output::note("Joined. The node runs until Ctrl-C; the same command starts it again.");
+        if crate::cli::service::has_systemd() {
+            let flags = summary::flags(&self.global, &self.args);
+            output::note(&format!(
+                "To keep it running, stop it and run `ganglion service install{flags}`."
+            ));
+        }
         Ok(())
+    }
+
+    /// A competition's validator that cannot run submissions must not register or stake.
+    fn test_sandbox(&self) -> Result<(), Failure> {
+        let competition = self.manifest.hyperparameters.extensions.competition;
+        let Some(competition) = competition.filter(|_| self.role == Some(Role::Validator)) else {
+            return Ok(());
+        };
+        let mut limits = ganglion_runtime::sandbox::limits_of(&competition);
+        // The machine is busy while the node starts.
+        limits.time = limits.time.max(WORKER_FAILING_MAX);
+        let test = crate::doctor::sandbox::test(&self.config, &self.manifest, &limits);
+        Ok(crate::cli::operate::run::runtime()?.block_on(test)?)
     }
 
     fn member(&self, client: &Client) -> Result<Option<MetagraphRow>, Failure> {
@@ -218,7 +237,8 @@ impl Enrollment {
             let stake = self.args.stake.map_or(0, Rao::get);
             let needed = stake.saturating_add(max_price.map_or(0, |max| max.get().min(price)));
             if needed > 0 {
-                wait_for_funds(client, &coldkey, Rao::new(needed).max(self.min_balance))?;
+                let least = self.manifest.hyperparameters.min_balance;
+                wait_for_funds(client, &coldkey, Rao::new(needed).max(least))?;
             }
         }
         poll(client, |report| match report.status.genesis_time {

@@ -30,9 +30,10 @@ use ganglion_types::{Manifest, Role};
 pub(crate) use self::args::JoinArgs;
 use self::enroll::Enrollment;
 use self::nodes::LocalNode;
+pub(crate) use self::package::consent_of;
 use crate::cli::common::{address, progress};
 use crate::cli::exit::{Failure, no_randomness};
-use crate::cli::operate::{self, init, run};
+use crate::cli::operate::{self, init, last_run, run};
 use crate::cli::subnet::relaunch::handover;
 use crate::cli::{Global, output};
 use crate::config::{Config, FILE_NAME, MANIFEST_NAME, Source, Worker};
@@ -76,8 +77,7 @@ pub(crate) fn run(global: &Global, mut args: JoinArgs) -> Result<(), Failure> {
         config: config.clone(),
         hotkey: hotkey.hotkey(),
         role,
-        min_balance: manifest.hyperparameters.min_balance,
-        has_registry: manifest.registry.is_some(),
+        manifest: manifest.clone(),
     };
     progress::share_with_log();
     let start = Start { config, manifest, hotkey, behaviour: Behaviour::Honest };
@@ -94,12 +94,22 @@ pub(crate) fn manifest_of(line: &str) -> Result<Manifest, Failure> {
     fetch_manifest(&mut invitation(line)?)
 }
 
+/// The text of an argument that is an invitation rather than a file.
+pub(crate) fn as_invitation(given: &std::path::Path) -> Option<&str> {
+    given.to_str().filter(|text| text.to_lowercase().contains("ganglion:") && !given.exists())
+}
+
+/// The manifest of an argument that is an invitation or a file.
+pub(crate) fn manifest_in(given: &std::path::Path) -> Result<Manifest, Failure> {
+    as_invitation(given).map_or_else(|| Ok(manifest::load(given)?), manifest_of)
+}
+
 fn resolve(global: &Global, args: &JoinArgs) -> Result<Config, Failure> {
     operate::config::resolve_with(global, &args.config, &args.competition)
 }
 
 /// The manifest that the node is to run: its own if it has joined before, or else the peers'. `None`
-/// if a running node has moved to it.
+/// if a running node, or that of a service, has moved to it.
 fn find_manifest(
     global: &Global,
     args: &mut JoinArgs,
@@ -108,11 +118,18 @@ fn find_manifest(
 ) -> Result<Option<Manifest>, Failure> {
     let given = args.config.manifest.take();
     let config = handover::before_run(|| resolve(global, args))?;
-    let exists = config.data_dir.join(FILE_NAME).exists();
+    // A service or a container gives such a node its settings, and starts it.
+    let names_key = args.config.hotkey.is_some() || std::env::var_os("GANGLION_HOTKEY").is_some();
+    let is_managed = !names_key && last_run::applies(&args.config, &global.home());
+    let exists = is_managed || config.data_dir.join(FILE_NAME).exists();
     let own = exists.then(|| manifest::load(&config.manifest)).transpose()?;
     let own = own.map(|own| LocalNode::new(args.config.node.clone(), config, Some(own)));
     if let Some(node) = own.as_ref().filter(|node| node.has_joined(invitation.subnet)) {
-        return Ok(node.manifest.clone());
+        return if is_managed {
+            Err(managed_elsewhere(invitation))
+        } else {
+            Ok(node.manifest.clone())
+        };
     }
     let manifest = match given {
         Some(path) => read_manifest(&path, invitation)?,
@@ -121,12 +138,28 @@ fn find_manifest(
     if let Some(parent) = successor::parent_node(args, &manifest, own.as_ref(), others)? {
         args.config.node.clone_from(&parent.name);
         let is_running = successor::switch(global, args, parent, (invitation, &manifest))?;
-        return Ok((!is_running).then_some(manifest));
+        let is_service =
+            is_managed || crate::cli::service::of_node(&parent.config.data_dir).is_some();
+        if is_service && !is_running {
+            output::note("The node now belongs to the successor. Start its service again.");
+        }
+        return Ok((!is_running && !is_service).then_some(manifest));
     }
     let Some(own) = own else { return Ok(Some(manifest)) };
     let sentence = format!("{} belongs to another subnet", own.config.data_dir.display());
     Err(Failure::input(Code::JOIN_CONFLICT, sentence)
         .with_hint("Give a new name with --node, or omit the flag."))
+}
+
+fn managed_elsewhere(invitation: &Invitation) -> Failure {
+    let checkpoint = invitation.checkpoint.map(|cut| format!(" and GANGLION_CHECKPOINT={cut}"));
+    let sentence =
+        "the node is already in this subnet, and gets its settings from a service or container";
+    Failure::input(Code::JOIN_CONFLICT, sentence).with_hint(format!(
+        "Set GANGLION_BOOTNODES={}{} there to use this invitation.",
+        invitation.bootnodes().join(","),
+        checkpoint.unwrap_or_default()
+    ))
 }
 
 fn read_manifest(path: &str, invitation: &Invitation) -> Result<Manifest, Failure> {
@@ -139,7 +172,7 @@ fn read_manifest(path: &str, invitation: &Invitation) -> Result<Manifest, Failur
 }
 
 fn fetch_manifest(invitation: &mut Invitation) -> Result<Manifest, Failure> {
-    output::note("Fetching the subnet's manifest from its peers.");
+    output::note("Fetching the subnet's manifest from its peers, which have 20 s to answer.");
     // No key is created for an invitation that leads nowhere.
     let mut seed = [0; 32];
     getrandom::fill(&mut seed).map_err(no_randomness)?;

@@ -13,6 +13,7 @@ use super::enroll::{Enrollment, Step, wait};
 use super::{summary, terminal};
 use crate::api::Client;
 use crate::cli::exit::Failure;
+use crate::cli::model::Model;
 use crate::cli::output;
 use crate::cli::wallet::operation::unless_busy;
 use crate::config::Config;
@@ -22,7 +23,7 @@ use crate::diagnostics::Code;
 const DESCRIPTION_WAIT: Duration = Duration::from_secs(15);
 
 /// The value of `--allow-code`.
-pub(super) fn consent_of(text: &str) -> Result<Consent, &'static str> {
+pub(crate) fn consent_of(text: &str) -> Result<Consent, &'static str> {
     match Digest::from_hex(text) {
         Some(digest) => Ok(Consent::Package(digest)),
         None if text == "all" => Ok(Consent::All),
@@ -106,6 +107,10 @@ pub(super) fn obtain_consent(
     package: Option<&PackageStatus>,
 ) -> Result<(), Failure> {
     let Some(role) = join.config.package_worker() else { return Ok(()) };
+    let no_program = |role| match Model::of(&join.manifest) {
+        Some(model) => no_program(role).with_hint(model.next_step()),
+        None => no_program(role),
+    };
     let package = package.ok_or_else(|| no_program(role))?;
     let command = if role == Role::Validator { &package.validator } else { &package.miner };
     let command =

@@ -13,6 +13,7 @@ use crate::api::Client;
 use crate::api::types::{Metagraph, Registration, Status};
 use crate::cli::common::api::{about, short, units};
 use crate::cli::exit::Failure;
+use crate::cli::model::Model;
 use crate::cli::wallet::operation::unless_busy;
 use crate::cli::{Global, output};
 use crate::config::Config;
@@ -36,6 +37,7 @@ pub(super) fn note_subnet(manifest: &Manifest, checkpoint: Option<Checkpoint>) {
         ("task", manifest.task.task_type.clone()),
         ("genesis", show_time(manifest.genesis_time)),
     ];
+    rows.extend(Model::of(manifest).iter().flat_map(Model::rows));
     if let Some(parent) = manifest.succession() {
         rows.push(("relaunch of", format!("{} at epoch {}", parent.subnet, parent.epoch)));
     }
@@ -54,6 +56,7 @@ pub(super) fn note_subnet(manifest: &Manifest, checkpoint: Option<Checkpoint>) {
 /// What the synced ledger says.
 pub(super) fn ledger_rows(
     client: &Client,
+    manifest: &Manifest,
     registration: &Registration,
 ) -> Result<Vec<(&'static str, String)>, Failure> {
     let status: Status = unless_busy(|| client.get("/v1/status"))?;
@@ -81,6 +84,14 @@ pub(super) fn ledger_rows(
     let (hashes, price) = (registration.difficulty, units(registration.burn_price_rao));
     let cost = format!("proof of work of about {hashes} hashes, or {price} units with --burn");
     rows.push(("registration", if registration.allowed { cost } else { "closed".into() }));
+    let model = Model::new(&report.info.task, report.info.task_params).map(|model| model.rows());
+    if model != Model::of(manifest).map(|model| model.rows()) {
+        rows.push((
+            "revised",
+            "`ganglion model download` without the invitation gets the model in force:".into(),
+        ));
+        rows.extend(model.into_iter().flatten());
+    }
     Ok(rows)
 }
 
@@ -89,7 +100,10 @@ pub(super) fn flags(global: &Global, args: &JoinArgs) -> String {
     let inherited = std::env::var_os("GANGLION_HOME");
     let home = global.home.iter().filter(|home| inherited.as_deref() != Some(home.as_os_str()));
     let home = home.map(|home| format!(" --home {}", shell_word(&home.display().to_string())));
-    let node = (args.config.node != "default").then(|| format!(" --node {}", args.config.node));
+    let node = match &args.config.data_dir {
+        Some(dir) => Some(format!(" --data-dir {}", shell_word(&dir.to_string_lossy()))),
+        None => (args.config.node != "default").then(|| format!(" --node {}", args.config.node)),
+    };
     node.into_iter().chain(home).collect()
 }
 
@@ -115,9 +129,7 @@ pub(super) fn print_node(
     let mut rows =
         vec![("data dir", config.data_dir.display().to_string()), ("hotkey", hotkey.to_string())];
     rows.extend(coldkey.map(|coldkey| ("coldkey", coldkey)));
-    if args.config.data_dir.is_none() {
-        rows.push(("watch it", format!("ganglion status{}", flags(global, args))));
-    }
+    rows.push(("watch it", format!("ganglion status{}", flags(global, args))));
     output::print(&format!("{}\n", columns(&rows)))
 }
 

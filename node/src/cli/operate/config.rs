@@ -57,7 +57,7 @@ pub(crate) fn resolve_with(
         (false, _) => Some("trace"),
     };
     args.log_level = args.log_level.or(level.map(str::to_owned));
-    let env = |name: &str| std::env::var(name).ok();
+    let env = super::last_run::environment(&args, &global.home());
     let mut config = config::resolve_with(&args, competition, &global.home(), &env)?;
     config.follow_relaunch();
     Ok(config)

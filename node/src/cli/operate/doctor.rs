@@ -40,10 +40,16 @@ pub(crate) fn run(global: &Global, args: &DoctorArgs) -> Result<(), Failure> {
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
     let runtime = runtime.map_err(anyhow::Error::new)?;
-    let env = |name: &str| std::env::var(name).ok();
     let home = global.home();
-    let config = crate::config::resolve_with(&args.config, &args.competition, &home, &env);
-    config.iter().for_each(|one| ganglion_worker::internal::recall_interpreter(&one.data_dir));
+    let env = super::last_run::environment(&args.config, &home);
+    let mut config = crate::config::resolve_with(&args.config, &args.competition, &home, &env);
+    if let Ok(config) = &mut config {
+        let bootnodes = config.bootnodes.clone();
+        config.follow_relaunch();
+        // The parent's peers are expected to be gone.
+        config.bootnodes = bootnodes;
+        ganglion_worker::internal::recall_interpreter(&config.data_dir);
+    }
     let report = runtime.block_on(doctor::examine_config(config, !args.offline));
     runtime.shutdown_background();
     let (errors, warnings) = (report.count(Level::Error), report.count(Level::Warning));

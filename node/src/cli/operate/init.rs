@@ -18,13 +18,15 @@ use crate::config::{
     self, CompetitionArgs, Config, ConfigArgs, FILE_NAME, MANIFEST_NAME, Shown, Source, Worker,
 };
 use crate::diagnostics::Code;
+use crate::doctor::package::{PACKAGE_REMEDY, lacks_package_worker};
 use crate::files::{self, Access};
 use crate::keys::{KeyError, KeyFile, KeyKind};
 use crate::node::NodeError;
 use crate::{manifest, units};
 
 /// Settings that exclude each other.
-const WORKER_SETTINGS: [&str; 4] = ["worker", "worker_command", "worker_url", "package_worker"];
+pub(super) const WORKER_SETTINGS: [&str; 4] =
+    ["worker", "worker_command", "worker_url", "package_worker"];
 
 /// Create a node's data directory.
 #[derive(Debug, Args)]
@@ -187,7 +189,7 @@ fn stored_settings(
 }
 
 /// A flag's value in a form that means the same in any working directory.
-fn portable(shown: &Shown, config: &Config) -> Result<Vec<String>, Failure> {
+pub(super) fn portable(shown: &Shown, config: &Config) -> Result<Vec<String>, Failure> {
     let is_key_name = |value: &String| !value.contains('/') && !value.ends_with(".json");
     let competition = config.competition();
     let absolute =
@@ -229,6 +231,9 @@ fn report(global: &Global, prepared: &Prepared) -> Result<(), Failure> {
             "uid": participant,
             "role": role.map(ganglion_types::Role::name),
         }));
+    }
+    if lacks_package_worker(config, manifest) {
+        output::note(&format!("This node has no worker. {PACKAGE_REMEDY}"));
     }
     let part = match (participant, role) {
         (Some(uid), Some(role)) => format!("uid {uid}, {} from genesis", role.name()),

@@ -5,6 +5,7 @@ pub(crate) mod config;
 pub(crate) mod db;
 pub(crate) mod doctor;
 pub(crate) mod init;
+pub(crate) mod last_run;
 pub(crate) mod recover;
 pub(crate) mod run;
 pub(crate) mod set_weights;

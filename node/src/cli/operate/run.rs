@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use clap::Args;
+use ganglion_config::package::{self, Consent};
 use ganglion_storage::{OpenError, Store};
 use ganglion_subnet::Behaviour;
 use ganglion_types::Manifest;
@@ -10,10 +11,12 @@ use ganglion_worker::internal::{provide_sdk, recall_interpreter};
 use serde_json::json;
 
 use crate::cli::exit::Failure;
+use crate::cli::join::consent_of;
 use crate::cli::subnet::relaunch::handover;
 use crate::cli::{Global, output, signals};
 use crate::config::{CompetitionArgs, Conduct, Config, ConfigArgs};
 use crate::diagnostics::Code;
+use crate::doctor::package::{PACKAGE_REMEDY, lacks_package_worker};
 use crate::keys::{KeyFile, KeyKind};
 use crate::node::{self, NodeError, Start};
 use crate::testnet::setup::MARKER;
@@ -40,6 +43,9 @@ pub(crate) struct RunArgs {
     /// Create the data directory if it is missing, for example on a new container volume
     #[arg(long)]
     init: bool,
+    /// Record the consent to run the subnet's package with this digest, or `all` versions of it
+    #[arg(long, value_name = "DIGEST|all", env = "GANGLION_ALLOW_CODE", value_parser = consent_of)]
+    allow_code: Option<Consent>,
     /// Stop when standard input ends, as a child process of a test network does
     #[arg(long, hide = true)]
     exit_with_stdin: bool,
@@ -56,7 +62,14 @@ impl RunArgs {
     /// Runs an existing node with these settings.
     pub(crate) fn of(config: ConfigArgs) -> Self {
         let competition = CompetitionArgs::default();
-        Self { init: false, exit_with_stdin: false, behaviour: None, config, competition }
+        Self {
+            init: false,
+            allow_code: None,
+            exit_with_stdin: false,
+            behaviour: None,
+            config,
+            competition,
+        }
     }
 }
 
@@ -70,14 +83,35 @@ pub(crate) fn run(global: &Global, args: &RunArgs) -> Result<(), Failure> {
     let manifest = manifest::load(&config.manifest)?;
     require_marking(behaviour, &manifest)?;
     let hotkey = KeyFile::load(&config.hotkey, KeyKind::Hotkey, &config.password)?;
-    let options = Options { init: args.init, exit_with_stdin: args.exit_with_stdin };
-    serve(global, Start { config, manifest, hotkey, behaviour }, options, std::future::pending())
+    let options = Options {
+        init: args.init,
+        allow_code: args.allow_code,
+        exit_with_stdin: args.exit_with_stdin,
+    };
+    let start = Start { config: config.clone(), manifest: manifest.clone(), hotkey, behaviour };
+    // Only a node that has started is known to have the right manifest.
+    let record = async {
+        if let Err(failure) = super::last_run::record(&config, &manifest) {
+            tracing::warn!(
+                error = failure.render().trim_end(),
+                "cannot record the settings for other commands"
+            );
+        }
+        std::future::pending().await
+    };
+    serve(global, start, options, record).map_err(|failure| {
+        match failure.has_code(Code::WORKER_UNKNOWN) && lacks_package_worker(&config, &manifest) {
+            true => failure.with_hint(PACKAGE_REMEDY),
+            false => failure,
+        }
+    })
 }
 
 /// The flags of `ganglion run` that are not settings.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Options {
     init: bool,
+    allow_code: Option<Consent>,
     exit_with_stdin: bool,
 }
 
@@ -97,6 +131,9 @@ pub(crate) fn serve(
     let (withheld, _last_lines) = telemetry::log(&config);
     if options.init {
         create(&config, &manifest)?;
+    }
+    if let Some(consent) = options.allow_code.filter(|_| config.data_dir.exists()) {
+        package::allow(&config.data_dir, consent)?;
     }
     provide_sdk(&config.data_dir);
     recall_interpreter(&config.data_dir);
@@ -138,8 +175,7 @@ pub(crate) fn serve(
     Ok(())
 }
 
-/// A data directory that is there stays as it is. Settings are not written into a new one: who starts a
-/// node like this has them in flags and in the environment, and gives them again.
+/// Leaves an existing directory unchanged, and writes no `node.toml`: every start gives the settings.
 fn create(config: &Config, manifest: &Manifest) -> Result<(), Failure> {
     let dir = &config.data_dir;
     files::create_private_dir(dir)?;

@@ -37,6 +37,7 @@ use super::common::api::ApiArgs;
 use super::exit::{Failure, no_randomness};
 use super::keys::PasswordArgs;
 use super::{Global, output};
+use crate::cli::model::Model;
 use crate::diagnostics::Code;
 use crate::files::{Access, write_atomic};
 use crate::keys::{KeyFile, KeyKind};
@@ -164,8 +165,9 @@ pub(crate) struct FileArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct ShowArgs {
-    /// The manifest
-    file: PathBuf,
+    /// The manifest, or an invitation [default: the manifest of the local node]
+    #[arg(value_name = "FILE|LINE")]
+    file: Option<PathBuf>,
     #[command(flatten)]
     api: ApiArgs,
 }
@@ -460,7 +462,13 @@ fn entry(global: &Global, args: &EntryArgs) -> Result<(), Failure> {
 }
 
 fn show(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
-    let manifest = manifest::load(&args.file)?;
+    let own =
+        || args.api.local_config(global).map(|config| config.manifest).filter(|file| file.exists());
+    let given = args.file.clone().or_else(own).ok_or_else(|| {
+        Failure::input(Code::USAGE, "no subnet was named")
+            .with_hint("Give a manifest's file, an invitation, or a local node with --node.")
+    })?;
+    let manifest = super::join::manifest_in(&given)?;
     let committee = Committee::at_genesis(&manifest);
     let current = Current::of(global, &args.api, &manifest);
     if global.json {
@@ -494,6 +502,9 @@ fn show_head(text: &mut String, manifest: &Manifest) {
     if !manifest.hyperparameters.extensions.external_weights {
         let _ = writeln!(text, "task       {}, scored by {}", task.task_type, task.scorer);
         let _ = writeln!(text, "           {} tasks per validator and round", task.batch_size);
+    }
+    for (heading, value) in Model::of(manifest).iter().flat_map(Model::rows) {
+        let _ = writeln!(text, "{heading:10} {value}");
     }
     let owner = manifest.owner.map_or("none".into(), |owner| owner.to_string());
     let _ = writeln!(text, "owner      {owner}");
@@ -566,7 +577,8 @@ fn warnings(manifest: &Manifest, committee: &Committee) -> Vec<String> {
         };
         format!("uid {uid} holds {} of the stake and {power}.", committee.share(*stake))
     };
-    holders.map(warning).chain(genesis_keys::warnings(manifest)).collect()
+    let model = Model::of(manifest).and_then(|model| model.warning());
+    holders.map(warning).chain(genesis_keys::warnings(manifest)).chain(model).collect()
 }
 
 fn show_rules(text: &mut String, manifest: &Manifest) {

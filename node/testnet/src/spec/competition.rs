@@ -9,7 +9,7 @@ use ganglion_config::settings::split_words;
 use ganglion_types::Competition;
 use ganglion_types::internal::{DECLARATIONS, Rules};
 
-use super::service::take_command;
+use super::service::{ServiceImage, take_command};
 use super::{EPOCH_MAX, Model, Override, Role, Settings, field};
 use crate::package::PackageSource;
 
@@ -59,6 +59,8 @@ pub struct Entrants {
     /// The names of the nodes that host the leader.
     pub(crate) hosts: Vec<String>,
     pub(crate) package: Option<PackageSource>,
+    /// In the order of the services.
+    pub(crate) images: Vec<ServiceImage>,
 }
 
 /// A miner's submission.

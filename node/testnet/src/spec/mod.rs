@@ -6,7 +6,7 @@ mod load;
 pub(crate) mod marking;
 mod neuron;
 mod node;
-mod service;
+pub(crate) mod service;
 mod settings;
 mod timing;
 
@@ -258,7 +258,7 @@ impl Spec {
             general.read(&mut notes, &VALIDATORS, take::number::<u64>("nodes", 1, VALIDATORS_MAX));
         let miners = general.read(&mut notes, &MINERS, take::number::<u64>("nodes", 0, MINERS_MAX));
         general.finish(&mut notes);
-        let services = service::read_all(&mut notes, &mut root);
+        let (services, images) = service::read_all(&mut notes, &mut root);
         let weights = Weights::of(&document);
         let (mut overrides, task) = read_manifest(&mut notes, &mut root, weights);
         let marking_line = marking::read(&mut notes, &mut root, &mut overrides);
@@ -266,7 +266,7 @@ impl Spec {
         let tables = (marking_line.is_some(), contest.is_some(), weights);
         let (mut nodes, mut entrants) = node::read_all(&mut notes, &mut root, &services, tables);
         neuron::settle_tables(&mut notes, &document, &mut overrides);
-        entrants.package = PackageSource::read(&mut notes, &mut root);
+        (entrants.package, entrants.images) = (PackageSource::read(&mut notes, &mut root), images);
         entrants.locate(Path::new(file));
         timing.fit(contest, &overrides);
         let schedule = timing.schedule(&mut notes, &with_limits(&task, &overrides), &overrides);

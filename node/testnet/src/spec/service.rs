@@ -20,7 +20,7 @@ const COMMAND: Field = field!(
     "list of texts",
     "a program and its arguments",
     "",
-    "The server's command; {port} stands for its port."
+    "The server's command; {host} and {port} stand for where it must listen."
 );
 const PORT: Field = field!(
     "port",
@@ -38,6 +38,43 @@ const READY: Field = field!(
 );
 const STARTUP_TIMEOUT: Field =
     field!("startup_timeout", "time", "1s to 24h", "\"5m\"", "How long it may take to get ready.");
+
+const IMAGE: Field = field!(
+    "image",
+    "name",
+    "a container image, or \".\" for that of the nodes",
+    "",
+    "The image in which the command runs once the testnet is exported."
+);
+const ENTRYPOINT: Field = field!(
+    "entrypoint",
+    "path",
+    "a program in the image",
+    "the first word of the command",
+    "Where the image has the server."
+);
+
+/// How a service runs in a container.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ServiceImage {
+    pub(crate) image: Option<String>,
+    pub(crate) entrypoint: Option<String>,
+}
+
+/// Checks the form of an image's name, which goes into Dockerfiles and commands unquoted.
+///
+/// # Errors
+/// The rule.
+pub fn image_name(text: &str) -> Result<String, String> {
+    let is_plain = text.chars().all(|c| c.is_ascii_alphanumeric() || "._-/:@".contains(c));
+    (is_plain && text.len() <= 512 && text.starts_with(|c: char| c.is_ascii_alphanumeric()))
+        .then(|| text.into())
+        .ok_or_else(|| "must be an image's name, such as registry.example.org/server:1".into())
+}
+
+fn take_image(found: &Found<'_>) -> Result<String, String> {
+    take::text(found).and_then(|text| if text == "." { Ok(text) } else { image_name(&text) })
+}
 
 /// A server to run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -110,8 +147,11 @@ fn take_timeout(found: &Found<'_>) -> Result<u64, String> {
         .ok_or_else(|| "must be 1s to 24h".into())
 }
 
-pub(super) fn read_all(notes: &mut Notes, root: &mut Section<'_>) -> Vec<ServiceSpec> {
-    let mut services = Vec::<ServiceSpec>::new();
+pub(super) fn read_all(
+    notes: &mut Notes,
+    root: &mut Section<'_>,
+) -> (Vec<ServiceSpec>, Vec<ServiceImage>) {
+    let (mut services, mut images) = (Vec::<ServiceSpec>::new(), Vec::new());
     for (index, (_, mut table)) in root.tables(notes, "service").into_iter().enumerate() {
         let at = |key: &str| format!("service[{index}].{key}");
         let name = table.require(notes, &NAME, take_name);
@@ -119,6 +159,8 @@ pub(super) fn read_all(notes: &mut Notes, root: &mut Section<'_>) -> Vec<Service
         let port = table.read(notes, &PORT, take::number::<u16>("port", 1, 65_535));
         let ready = table.read(notes, &READY, take_path);
         let startup_ms = table.read(notes, &STARTUP_TIMEOUT, take_timeout).unwrap_or(STARTUP_MS);
+        let image = table.read(notes, &IMAGE, take_image);
+        images.push(ServiceImage { image, entrypoint: table.read(notes, &ENTRYPOINT, take::text) });
         table.finish(notes);
         let lacks_port =
             command.as_ref().is_some_and(|words| !words.iter().any(|word| word.contains("{port}")));
@@ -155,5 +197,5 @@ pub(super) fn read_all(notes: &mut Notes, root: &mut Section<'_>) -> Vec<Service
             startup_ms,
         });
     }
-    services
+    (services, images)
 }

@@ -1,4 +1,4 @@
-//! Error codes for invitations and `ganglion join`.
+//! Error codes for invitations, `ganglion join` and the commands that follow it.
 
 use crate::diagnostics::code::{Area, Code, area};
 
@@ -17,4 +17,14 @@ area! { JOINING "Joining"
         "Fix the worker, whose output is in the log above, and repeat the command.";
     JOIN_CONFLICT "join-conflict" "The flags of `join` do not fit the subnet or the existing node."
         "Correct the flag that the message names, or choose another node with --node.";
+    MODEL_SOURCE "model-source" "The subnet does not say where its model is, or which digest it has."
+        "Ask the subnet's operators for the file; they can publish it with the task params weights_url and weights_sha256.";
+    MODEL_DOWNLOAD "model-download" "The model cannot be downloaded."
+        "Repeat the command to resume, or give a mirror with --url. A gated model on Hugging Face needs HF_TOKEN.";
+    MODEL_DIGEST "model-digest" "A file is not the model that the subnet pins."
+        "Ask the subnet's operators for the right file, and give its address with --url.";
+    SERVICE_CONFLICT "service-conflict" "The node cannot get that service, or has none."
+        "Check the node's name and state; `systemctl list-unit-files 'ganglion*'` lists the services.";
+    SERVICE_MANAGER "service-manager" "systemd is missing, or a command for it failed."
+        "Use an account that may run sudo, or give the output of `ganglion service install --print` to an administrator.";
 }

@@ -31,7 +31,7 @@ area! { WORKERS "Workers and tasks"
     WORKER_FAILED "worker-failed" "A call to the worker failed."
         "Read the worker's standard error; docs/spec/worker.md specifies each method's parameters and result.";
     SANDBOX "sandbox" "This machine has no working sandbox for submissions."
-        "Install bubblewrap 0.8 or newer (`apt install bubblewrap`, or from conda-forge) and allow it to create user \
+        "Install bubblewrap 0.5 or newer (`apt install bubblewrap`, or from conda-forge) and allow it to create user \
          namespaces, or set sandbox_command; see docs/spec/sandbox.md.";
     RUNNER "runner" "The runner is not set, or fails in the sandbox even without a submission."
         "Set runner_command, install the packages that it imports, and list other files that it reads in \
@@ -150,4 +150,6 @@ area! { TESTNETS "Testnets"
         "Run this file with `ganglion testnet up`, or remove `behaviour` from it.";
     HANDOUT_OWNER "handout-owner" "The owner of a file cannot be changed."
         "Run the command as root, or omit --uid and run the nodes as your own user.";
+    EXPORT_UNSUPPORTED "export-unsupported" "A part of the testnet file cannot run in containers."
+        "Change the part that the message names, or run the file with `ganglion testnet up`; see docs/DEPLOYING.md.";
 }

@@ -42,8 +42,14 @@ pub(super) fn run(global: &Global, args: KeysArgs) -> Result<(), Failure> {
         epoch_ms: args.epoch_length,
         learner: false,
     };
+    let (spec, parts) = Spec::load_with_entrants(args.file.as_deref(), &flags)?;
+    if ganglion_testnet::internal::needs_export(&spec, &parts) {
+        output::note(
+            "Warning: this leaves out the package, submissions and services. `ganglion testnet export` includes them.",
+        );
+    }
     let handout = DeploymentBundle {
-        spec: Spec::load(args.file.as_deref(), &flags)?,
+        spec,
         dir: args.out,
         genesis_ms: deployment::genesis_in(args.genesis_in),
         uid: args.uid,

@@ -1,5 +1,6 @@
 //! `ganglion testnet`: starts, inspects and controls a local subnet.
 
+mod export;
 mod keys;
 mod logs;
 
@@ -89,9 +90,11 @@ Examples:
     Logs(logs::LogsArgs),
     /// Stop a running testnet from another terminal
     Down(DownArgs),
+    /// Write a testnet as manifests for Docker Compose or Kubernetes
+    Export(export::ExportArgs),
     /// Generate a manifest, keys and addresses for a testnet that other tools start
     #[command(after_help = "\
-For containers, Kubernetes and systemd: see deploy/ and docs/OPERATING.md. DIR receives the
+For containers, Kubernetes and systemd: see deploy/ and docs/DEPLOYING.md. DIR receives the
 manifest, a hotkey and a coldkey for every node, and the address of the bootnode, whose host name is
 its node name. The keys have no password; do not use them outside this testnet.
 
@@ -209,6 +212,7 @@ pub(crate) fn run(global: &Global, command: TestnetCommand) -> Result<(), Failur
             TestnetCommand::Load(args) => load(global, &args),
             TestnetCommand::Logs(args) => logs::run(global, &args).await,
             TestnetCommand::Down(args) => down(global, &args).await,
+            TestnetCommand::Export(args) => export::run(global, args),
             TestnetCommand::Keys(args) => keys::run(global, args),
         }
     });

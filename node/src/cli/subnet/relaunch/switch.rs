@@ -14,8 +14,8 @@ use super::report::Report;
 use crate::api::types::Status;
 use crate::cli::common::stopped::NodeArgs;
 use crate::cli::exit::Failure;
-use crate::cli::operate::run;
-use crate::cli::{Global, output};
+use crate::cli::operate::{last_run, run};
+use crate::cli::{Global, output, service};
 use crate::config::{Config, Relaunched};
 use crate::diagnostics::Code;
 
@@ -33,7 +33,7 @@ keys, worker, API keys, submissions and packages. The parent's data moves to par
 directory, and the node never signs for the parent again.
 
 A running node restarts itself as the successor's, and this command returns. A stopped node is run
-in the foreground. Either way the command prints an invitation for the other operators.
+in the foreground, unless it has a service. A running node gives an invitation for the others.
 
 Examples:
   ganglion subnet switch successor.toml --node v1
@@ -123,9 +123,16 @@ pub(in crate::cli::subnet) fn run(global: &Global, args: &SwitchArgs) -> Result<
         is_running = plan.carry_out()?;
     }
     let parent = successor.succession().map(|one| handover::parent_dir(&dir, &one.subnet));
-    let moved =
-        Moved { id, parent: parent.filter(|dir| dir.exists()), flag: args.node.flag(), dir };
-    if is_running || args.no_run {
+    let is_service = last_run::applies(&args.node.settings(), &global.home())
+        || service::of_node(&dir).is_some();
+    let moved = Moved {
+        id,
+        parent: parent.filter(|dir| dir.exists()),
+        flag: args.node.flag(),
+        is_service,
+        dir,
+    };
+    if is_running || args.no_run || is_service {
         return moved.print(global, is_running);
     }
     std::thread::scope(|scope| {
@@ -151,6 +158,7 @@ struct Moved {
     id: String,
     parent: Option<PathBuf>,
     flag: String,
+    is_service: bool,
 }
 
 impl Moved {
@@ -166,6 +174,7 @@ impl Moved {
             None if is_running => {
                 format!("Get an invitation with `ganglion subnet invite {flag}`.\n")
             }
+            None if self.is_service => "Start its service again.\n".into(),
             None => format!("Start it with `ganglion run {flag}`.\n"),
         };
         let value = json!({

@@ -1,0 +1,245 @@
+//! Downloads one file whose digest is known. It gets its name only once it is verified.
+
+use std::fs::{self, File};
+use std::io::{self, Read, Seek as _, Write as _};
+use std::path::{Path, PathBuf};
+use std::sync::mpsc::{Receiver, sync_channel};
+use std::time::{Duration, Instant};
+
+use sha2::{Digest as _, Sha256};
+use ureq::tls::{RootCerts, TlsConfig};
+
+use crate::cli::common::progress::ProgressLine;
+use crate::cli::exit::Failure;
+use crate::diagnostics::Code;
+use crate::files::FileError;
+use crate::units::{show_bytes, show_ms};
+
+const HUB: &str = "https://huggingface.co/";
+/// How long a server may be silent.
+const SILENCE_MAX: Duration = Duration::from_secs(60);
+/// Attempts in a row that get no further than an earlier one.
+const ATTEMPTS_MAX: u32 = 3;
+const CHUNK_BYTES: usize = 256 << 10;
+/// Disk space that is left to others, such as a node.
+const RESERVE_BYTES: u64 = 256 << 20;
+const SHOW_EVERY: Duration = Duration::from_millis(200);
+
+/// Why an attempt ended early.
+enum Stop {
+    /// Another attempt may get further.
+    Network(String),
+    Fatal(Failure),
+}
+
+struct Download<'a> {
+    url: &'a str,
+    /// The incomplete file.
+    path: PathBuf,
+    file: File,
+    held: u64,
+    line: ProgressLine,
+}
+
+fn unusable(path: &Path) -> impl Fn(io::Error) -> Failure {
+    |source| FileError::Io { verb: "use", path: path.into(), source }.into()
+}
+
+fn failed(why: &str) -> Failure {
+    Failure::environment(Code::MODEL_DOWNLOAD, format!("cannot download the model: {why}"))
+}
+
+fn digest_of(mut file: &File) -> io::Result<String> {
+    let (mut hasher, mut line) = (Sha256::new(), ProgressLine::new());
+    line.show(&format!("checking the digest of {}", show_bytes(file.metadata()?.len())));
+    file.rewind()?;
+    io::copy(&mut io::BufReader::with_capacity(CHUNK_BYTES, file), &mut hasher)?;
+    Ok(hex::encode(hasher.finalize()))
+}
+
+/// Makes `target` the file with this digest. Returns whether it had to be downloaded.
+pub(super) fn fetch(url: &str, digest: &str, target: &Path) -> Result<bool, Failure> {
+    if target.exists() {
+        if File::open(target).and_then(|file| digest_of(&file)).map_err(unusable(target))? == digest
+        {
+            return Ok(false);
+        }
+        let sentence =
+            format!("{} exists, but is not the file that the subnet pins", target.display());
+        return Err(Failure::check(Code::MODEL_DIGEST, sentence)
+            .with_hint("Remove it, or choose another directory with --dir."));
+    }
+    let path = target.with_extension(format!("{digest:.12}.partial"));
+    let file = File::options()
+        .read(true)
+        .append(true)
+        .create(true)
+        .open(&path)
+        .map_err(unusable(&path))?;
+    if matches!(file.try_lock(), Err(fs::TryLockError::WouldBlock)) {
+        return Err(failed("another command is downloading it").with_hint("Wait for that command."));
+    }
+    let held = file.metadata().map_err(unusable(&path))?.len();
+    let mut download = Download { url, path, file, held, line: ProgressLine::new() };
+    let result = download.verified(digest);
+    if result.is_err() && download.held == 0 {
+        // There is nothing to resume.
+        let _ = fs::remove_file(&download.path);
+    }
+    result?;
+    download
+        .file
+        .sync_all()
+        .and_then(|()| fs::rename(&download.path, target))
+        .map_err(unusable(target))?;
+    Ok(true)
+}
+
+impl Download<'_> {
+    fn verified(&mut self, digest: &str) -> Result<(), Failure> {
+        loop {
+            let is_resumed = self.held > 0;
+            self.complete()?;
+            self.line.clear();
+            let found = digest_of(&self.file).map_err(unusable(&self.path))?;
+            if found == digest {
+                return Ok(());
+            }
+            self.discard()?;
+            // What an earlier run left may have been damaged.
+            if !is_resumed {
+                let sentence = format!(
+                    "the download has the SHA-256 {found}, but the subnet pins {digest}; it was deleted"
+                );
+                return Err(Failure::check(Code::MODEL_DIGEST, sentence));
+            }
+        }
+    }
+
+    fn discard(&mut self) -> Result<(), Failure> {
+        self.held = 0;
+        self.file.set_len(0).map_err(unusable(&self.path))
+    }
+
+    fn complete(&mut self) -> Result<(), Failure> {
+        let (mut furthest, mut attempts) = (self.held, 0);
+        loop {
+            let why = match self.attempt() {
+                Ok(()) => return Ok(()),
+                Err(Stop::Fatal(failure)) => return Err(failure),
+                Err(Stop::Network(why)) => why,
+            };
+            attempts = if self.held > furthest { 0 } else { attempts + 1 };
+            furthest = furthest.max(self.held);
+            if attempts == ATTEMPTS_MAX {
+                return Err(failed(&why));
+            }
+            std::thread::park_timeout(Duration::from_millis(500) * attempts);
+        }
+    }
+
+    fn attempt(&mut self) -> Result<(), Stop> {
+        let response =
+            request(self.url, self.held).map_err(|error| Stop::Network(error.to_string()))?;
+        let answer = format!("the server answered {}", response.status());
+        match response.status().as_u16() {
+            206 => {}
+            // This server cannot resume.
+            200 => self.discard().map_err(Stop::Fatal)?,
+            416 if self.held > 0 => return Ok(()),
+            429 | 500.. => return Err(Stop::Network(answer)),
+            _ => return Err(Stop::Fatal(failed(&answer))),
+        }
+        let (start, coming) = (self.held, response.body().content_length());
+        self.require_space(coming.unwrap_or(0)).map_err(Stop::Fatal)?;
+        let chunks = read_ahead(response.into_body().into_reader());
+        let (began, mut shown) = (Instant::now(), Instant::now());
+        loop {
+            let chunk = chunks
+                .recv_timeout(SILENCE_MAX)
+                .unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()));
+            let chunk = chunk.map_err(|error| Stop::Network(error.to_string()))?;
+            if chunk.is_empty() {
+                return Ok(());
+            }
+            self.append(&chunk).map_err(Stop::Fatal)?;
+            if shown.elapsed() >= SHOW_EVERY {
+                shown = Instant::now();
+                self.line.show(&progress((start, self.held), coming, began.elapsed()));
+            }
+        }
+    }
+
+    /// A download that fills the disk is deleted.
+    fn append(&mut self, chunk: &[u8]) -> Result<(), Failure> {
+        self.held += chunk.len() as u64;
+        let written = self
+            .require_space(chunk.len() as u64)
+            .and_then(|()| self.file.write_all(chunk).map_err(unusable(&self.path)));
+        written.or_else(|failure| self.discard().and(Err(failure)))
+    }
+
+    fn require_space(&self, bytes: u64) -> Result<(), Failure> {
+        let free = fs4::available_space(&self.path).unwrap_or(u64::MAX);
+        if free >= bytes.saturating_add(RESERVE_BYTES) {
+            return Ok(());
+        }
+        let [free, bytes, reserve] = [free, bytes, RESERVE_BYTES].map(show_bytes);
+        let sentence = format!(
+            "the model does not fit: the disk has {free} free, but needs {bytes} and {reserve} to spare"
+        );
+        Err(Failure::environment(Code::DISK_FULL, sentence)
+            .with_hint("Free some space, or choose another disk with --dir."))
+    }
+}
+
+/// Only Hugging Face gets `HF_TOKEN`, and no redirect carries it on.
+fn request(url: &str, from: u64) -> Result<ureq::http::Response<ureq::Body>, ureq::Error> {
+    let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
+    let on_hub = url.strip_prefix(HUB).map(|path| {
+        let hub = variable("HF_ENDPOINT").unwrap_or_else(|| HUB.into());
+        // A browser's address names the file's page.
+        format!("{}/{}", hub.trim_end_matches('/'), path.replacen("/blob/", "/resolve/", 1))
+    });
+    let agent: ureq::Agent = ureq::Agent::config_builder()
+        .tls_config(TlsConfig::builder().root_certs(RootCerts::PlatformVerifier).build())
+        .timeout_connect(Some(SILENCE_MAX))
+        .http_status_as_error(false)
+        .build()
+        .into();
+    let mut request = agent.get(on_hub.as_deref().unwrap_or(url));
+    if let Some(token) = on_hub.and(variable("HF_TOKEN")) {
+        request = request.header("authorization", format!("Bearer {}", token.trim()));
+    }
+    if from > 0 {
+        request = request.header("range", format!("bytes={from}-"));
+    }
+    let (sender, response) = sync_channel(1);
+    std::thread::spawn(move || sender.send(request.call()).is_ok());
+    response
+        .recv_timeout(SILENCE_MAX)
+        .unwrap_or(Err(ureq::Error::Timeout(ureq::Timeout::RecvResponse)))
+}
+
+/// Reads on a thread, because the client's own time limits cover a whole body. The last chunk is empty.
+fn read_ahead(mut body: impl Read + Send + 'static) -> Receiver<io::Result<Vec<u8>>> {
+    let (sender, chunks) = sync_channel(4);
+    std::thread::spawn(move || {
+        let mut buffer = vec![0; CHUNK_BYTES];
+        while sender.send(body.read(&mut buffer).map(|count| buffer[..count].to_vec())).is_ok() {}
+    });
+    chunks
+}
+
+fn progress((start, held): (u64, u64), coming: Option<u64>, time: Duration) -> String {
+    let rate = ((held - start) * 1_000
+        / u64::try_from(time.as_millis()).unwrap_or(u64::MAX).max(1))
+    .max(1);
+    let (done, speed) = (show_bytes(held), show_bytes(rate));
+    let Some(all) = coming.map(|coming| start.saturating_add(coming).max(held)) else {
+        return format!("{done}, {speed}/s");
+    };
+    let bar = "#".repeat(usize::try_from(held * 20 / all).unwrap_or(0));
+    let left = show_ms((all - held).div_ceil(rate).saturating_mul(1_000));
+    format!("[{bar:20}] {done} of {}, {speed}/s, {left} left", show_bytes(all))
+}

@@ -1,0 +1,162 @@
+//! `ganglion model download`: from an invitation to the commands that serve the subnet's model.
+
+mod download;
+mod servers;
+mod source;
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use clap::{Args, Subcommand};
+use ganglion_base::text::line;
+use serde_json::json;
+
+use self::servers::SLOTS;
+pub(crate) use self::source::Model;
+use crate::api::about::SubnetInfo;
+use crate::cli::common::api::ApiArgs;
+use crate::cli::exit::Failure;
+use crate::cli::{Global, join, output, paths};
+use crate::diagnostics::Code;
+use crate::files::{self, Access, FileError, shell_word};
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum ModelCommand {
+    /// Download the model's file, check its digest, and print how to serve it
+    #[command(after_help = "\
+The subnet names the file in its task params weights_url and weights_sha256. An invitation or a
+manifest has their values at genesis; a running node has those in force. Repeat the command to resume.
+For Hugging Face it uses HF_TOKEN and HF_ENDPOINT. It starts no server.
+
+Examples:
+  ganglion model download LINE
+  ganglion model download LINE --ollama
+  ganglion model download --node m1 --dir /srv/llm")]
+    Download(DownloadArgs),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct DownloadArgs {
+    /// An invitation, or the file of a manifest [default: the subnet of the running node]
+    #[arg(value_name = "LINE|FILE")]
+    subnet: Option<PathBuf>,
+    /// Directory for the file [default: HOME/models/DIGEST]
+    #[arg(long, value_name = "DIR")]
+    dir: Option<PathBuf>,
+    /// Download the same file from here instead
+    #[arg(long, value_name = "URL")]
+    url: Option<String>,
+    /// Write and print a Modelfile for Ollama, instead of the command for llama-server
+    #[arg(long)]
+    ollama: bool,
+    #[command(flatten)]
+    api: ApiArgs,
+}
+
+fn find(global: &Global, args: &DownloadArgs) -> Result<Model, Failure> {
+    let model = if let Some(subnet) = &args.subnet {
+        Model::of(&join::manifest_in(subnet)?)
+    } else {
+        let asked =
+            args.api.client(global).and_then(|client| Ok(client.get::<SubnetInfo>("/v1/subnet")?));
+        let info = asked
+            .map_err(|failure| failure.with_hint("Give the invitation, or start the node."))?;
+        Model::new(&info.task, info.task_params)
+    };
+    model.ok_or_else(|| {
+        Failure::input(
+            Code::MODEL_SOURCE,
+            "the subnet has no language model: its task is neither chat nor embeddings",
+        )
+        .with_hint("Run `ganglion join LINE` to see what it needs.")
+    })
+}
+
+pub(crate) fn run(
+    global: &Global,
+    ModelCommand::Download(args): &ModelCommand,
+) -> Result<(), Failure> {
+    let model = find(global, args)?;
+    let (url, digest) = model.source(args.url.as_deref())?;
+    let modelfile = servers::modelfile(&model);
+    if args.ollama && modelfile.is_none() {
+        let sentence =
+            "cannot write a Modelfile: the system prompt has three quotes or a control character";
+        return Err(Failure::check(Code::MODEL_SOURCE, sentence)
+            .with_hint("Omit --ollama, and use llama-server."));
+    }
+    let dir = args
+        .dir
+        .clone()
+        .unwrap_or_else(|| global.home().path().join(format!("models/{digest:.12}")));
+    let dir = PathBuf::from(ganglion_config::paths::absolute_text(&dir)?);
+    let file = dir.join(format!("{}.gguf", model.plain_name()));
+    output::note(&line(&format!("Getting {} from {url}", model.name)));
+    let downloaded = in_directory(&dir, || download::fetch(&url, &digest, &file))?;
+    let command = servers::llama_server(&model, &file);
+    let recipe = file.with_extension("Modelfile");
+    if let Some(text) = modelfile.as_ref().filter(|_| args.ollama) {
+        write_modelfile(&recipe, text)?;
+    }
+    let (program, origin) =
+        if args.ollama { ("ollama", "ollama.com") } else { ("llama-server", "llama.cpp") };
+    if !paths::has_program(program) {
+        output::note(&format!(
+            "Warning: {program} is not on the PATH. Install it from {origin} or conda-forge."
+        ));
+    }
+    if global.json {
+        return output::print_json(&json!({
+            "schema": "ganglion/model/1",
+            "model": model.name,
+            "file": file,
+            "sha256": digest,
+            "downloaded": downloaded,
+            "llama_server": command,
+            "modelfile": modelfile,
+        }));
+    }
+    let invitation = args
+        .subnet
+        .as_deref()
+        .and_then(join::as_invitation)
+        .map_or_else(|| "LINE".into(), shell_word);
+    let (name, recipe) = (model.plain_name(), shell_word(&recipe.to_string_lossy()));
+    let steps = match modelfile.filter(|_| args.ollama) {
+        Some(text) => format!(
+            "Its Modelfile:\n  {}\n\nServe it, and join from another terminal:\n  \
+             OLLAMA_NUM_PARALLEL={SLOTS} OLLAMA_KEEP_ALIVE=-1 ollama serve\n  ollama create {name} -f {recipe}\n  \
+             ganglion join {invitation} --worker-url http://127.0.0.1:11434 --worker-model {name} --worker-concurrency {SLOTS}",
+            text.trim_end().replace('\n', "\n  ")
+        ),
+        None => format!(
+            "Serve it, and join from another terminal:\n  {}\n  ganglion join {invitation} --worker-url http://127.0.0.1:8080",
+            command.iter().map(|word| shell_word(word)).collect::<Vec<_>>().join(" ")
+        ),
+    };
+    output::print(&format!("{} has the pinned digest.\n\n{steps}\n", file.display()))
+}
+
+/// Creates `dir` for `work`, and removes what stays empty after a failure.
+fn in_directory<T>(dir: &Path, work: impl FnOnce() -> Result<T, Failure>) -> Result<T, Failure> {
+    let new: Vec<&Path> = dir.ancestors().take_while(|above| !above.exists()).collect();
+    fs::create_dir_all(dir).map_err(|source| FileError::Io {
+        verb: "create",
+        path: dir.into(),
+        source,
+    })?;
+    work().inspect_err(|_| drop(new.iter().try_for_each(fs::remove_dir)))
+}
+
+/// The operator may have added a template to an earlier one.
+fn write_modelfile(path: &Path, text: &str) -> Result<(), Failure> {
+    match files::read_system(path) {
+        None => files::write_atomic(path, text.as_bytes(), Access::Shared, false)?,
+        Some(own) if own != text => output::note(&format!(
+            "Warning: {} differs from this Modelfile, and was kept.",
+            path.display()
+        )),
+        Some(_) => {}
+    }
+    Ok(())
+}

@@ -1,0 +1,100 @@
+//! What a subnet's task params say about its language model. All of it is untrusted text.
+
+use ganglion_api::params_json;
+use ganglion_base::text::line;
+use ganglion_openai::{CHAT, EMBEDDINGS};
+use ganglion_types::Manifest;
+use serde_json::Value;
+
+use crate::cli::exit::Failure;
+use crate::diagnostics::Code;
+
+const NAME_CHARS_MAX: usize = 64;
+
+/// The model of a `chat` or `embeddings` subnet.
+#[derive(Debug)]
+pub(crate) struct Model {
+    pub(super) is_chat: bool,
+    pub(super) name: String,
+    pub(super) params: Value,
+}
+
+impl Model {
+    /// `None` for another task.
+    pub(crate) fn new(task: &str, params: Option<Value>) -> Option<Self> {
+        let params = params.unwrap_or_default();
+        let name = ganglion_packs::model_name(task, &params).into();
+        [CHAT, EMBEDDINGS].contains(&task).then_some(Self { is_chat: task == CHAT, name, params })
+    }
+
+    /// The model at genesis.
+    pub(crate) fn of(manifest: &Manifest) -> Option<Self> {
+        Self::new(&manifest.task.task_type, manifest.task.params.as_ref().map(params_json))
+    }
+
+    /// Its name, source and digest, as far as they are given, each on one line.
+    pub(crate) fn rows(&self) -> Vec<(&'static str, String)> {
+        let given = [("source", "weights_url"), ("sha256", "weights_sha256")];
+        let given = given
+            .into_iter()
+            .filter_map(|(heading, key)| Some((heading, self.params[key].as_str()?)));
+        [("model", self.name.as_str())]
+            .into_iter()
+            .chain(given)
+            .map(|(heading, text)| (heading, line(text).into()))
+            .collect()
+    }
+
+    /// What a newcomer without a model server should do.
+    pub(crate) fn next_step(&self) -> &'static str {
+        match self.source(None) {
+            Ok(_) => {
+                "Run `ganglion model download LINE`, which prints how to serve the model and join with --worker-url."
+            }
+            Err(_) => "Start a server with that model, and give its address with --worker-url.",
+        }
+    }
+
+    /// For the subnet's authors: why newcomers cannot download the model that they pin or name.
+    pub(crate) fn warning(&self) -> Option<String> {
+        let is_meant =
+            !self.params["weights_url"].is_null() || !self.params["weights_sha256"].is_null();
+        let why = self.checked_source(None).err().filter(|_| is_meant)?;
+        Some(format!("newcomers cannot download the model: {why}."))
+    }
+
+    /// The URL of the file, or of its `mirror`, and its digest in lower case.
+    pub(super) fn source(&self, mirror: Option<&str>) -> Result<(String, String), Failure> {
+        self.checked_source(mirror).map_err(|why| {
+            Failure::input(Code::MODEL_SOURCE, format!("cannot download {}: {why}", self.name))
+        })
+    }
+
+    fn checked_source(&self, mirror: Option<&str>) -> Result<(String, String), &'static str> {
+        let url = mirror
+            .or(self.params["weights_url"].as_str())
+            .ok_or("the task params have no weights_url")?
+            .trim();
+        ganglion_openai::check_url(url)
+            .map_err(|_| "its URL must be http:// or https://, without spaces or a password")?;
+        let digest = self.params["weights_sha256"].as_str().map(str::to_ascii_lowercase);
+        let digest = digest
+            .filter(|hex| hex.len() == 64 && hex.bytes().all(|byte| byte.is_ascii_hexdigit()));
+        Ok((
+            url.into(),
+            digest.ok_or("the task params have no weights_sha256 of 64 hexadecimal digits")?,
+        ))
+    }
+
+    /// A form of its name that is safe as a file's name, in a command and in Ollama.
+    pub(super) fn plain_name(&self) -> String {
+        let last = self.name.rsplit('/').next().unwrap_or_default().to_lowercase();
+        let plain = |c: char| if c.is_ascii_alphanumeric() || "._".contains(c) { c } else { '-' };
+        let name: String =
+            last.trim_end_matches(".gguf").chars().map(plain).take(NAME_CHARS_MAX).collect();
+        Some(name.trim_matches(['-', '.', '_']))
+            .filter(|name| !name.is_empty())
+            .unwrap_or("model")
+            .into()
+    }
+}

@@ -1,0 +1,108 @@
+//! Lets commands work with `--data-dir` alone on a node that has no `node.toml`.
+//!
+//! A service or a container gives such a node its settings at every start, and the node records them.
+//! The record serves only commands that name no manifest, so it never changes the service's next start.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use super::init;
+use crate::cli::exit::Failure;
+use crate::config::{Config, ConfigArgs, FILE_NAME, MANIFEST_NAME, SETTINGS, Shown, Source};
+use crate::files::{self, Access};
+use crate::home::Home;
+use crate::manifest;
+
+const RECORD: &str = "last-run.json";
+const BYTES_MAX: u64 = 256 << 10;
+const MANIFEST_VARIABLE: &str = "GANGLION_MANIFEST";
+
+/// Settings by their environment variables.
+pub(crate) type Variables = BTreeMap<String, String>;
+
+/// The settings that came from flags or the environment, in a form for any working directory.
+pub(crate) fn given(config: &Config) -> Result<Variables, Failure> {
+    let is_worker = |shown: &Shown| init::WORKER_SETTINGS.contains(&shown.key);
+    let has_worker_flag =
+        config.shown().iter().any(|one| is_worker(one) && matches!(one.source, Source::Flag(_)));
+    let mut variables = Variables::new();
+    for shown in config.shown() {
+        let counts = match shown.source {
+            Source::Flag(_) => true,
+            Source::Environment(_) => !(has_worker_flag && is_worker(shown)),
+            Source::File { .. } | Source::Default => false,
+        };
+        if let Some(setting) = SETTINGS.iter().find(|one| counts && one.field.key == shown.key) {
+            variables.insert(setting.env.into(), init::portable(shown, config)?.join(","));
+        }
+    }
+    Ok(variables)
+}
+
+/// Records the settings and the manifest of a node that has started.
+pub(super) fn record(config: &Config, running: &ganglion_types::Manifest) -> Result<(), Failure> {
+    let dir = &config.data_dir;
+    if dir.join(FILE_NAME).exists() {
+        return Ok(());
+    }
+    let (mut variables, copy) = (given(config)?, dir.join(MANIFEST_NAME));
+    if variables.remove(MANIFEST_VARIABLE).is_none() {
+        return Ok(());
+    }
+    if !copy.exists() {
+        files::write_atomic(&copy, manifest::render(running).as_bytes(), Access::Shared, true)?;
+    }
+    // Another user's command has another home, in which the key's name means nothing.
+    variables
+        .insert("GANGLION_HOTKEY".into(), ganglion_config::paths::absolute_text(&config.hotkey)?);
+    variables.remove("GANGLION_LOG_FORMAT");
+    let text = format!("{:#}\n", serde_json::json!(variables));
+    Ok(files::write_atomic(&dir.join(RECORD), text.as_bytes(), Access::Private, true)?)
+}
+
+/// Whether a command with these flags takes settings from the record.
+pub(crate) fn applies(args: &ConfigArgs, home: &Home) -> bool {
+    !recalled(args, home).is_empty()
+}
+
+/// Reads a variable of this process, or else from the record.
+pub(crate) fn environment(
+    args: &ConfigArgs,
+    home: &Home,
+) -> impl Fn(&str) -> Option<String> + use<> {
+    let recalled = recalled(args, home);
+    move |name| std::env::var(name).ok().or_else(|| recalled.get(name).cloned())
+}
+
+fn recalled(args: &ConfigArgs, home: &Home) -> Variables {
+    let names_manifest = args.manifest.is_some() || std::env::var_os(MANIFEST_VARIABLE).is_some();
+    let dir =
+        args.data_dir(home).ok().filter(|dir| !names_manifest && !dir.join(FILE_NAME).exists());
+    let Some(dir) = dir else { return Variables::new() };
+    let text = files::read_text(&dir.join(RECORD), BYTES_MAX).unwrap_or_default();
+    let mut variables: Variables = serde_json::from_str(&text).unwrap_or_default();
+    if let Some(etc) = unit_directory(&dir) {
+        use_unit_files(&mut variables, &etc);
+    }
+    variables
+}
+
+/// Where `ganglion@.service` has the files of the instance with this data directory.
+fn unit_directory(data_dir: &Path) -> Option<PathBuf> {
+    let dir = data_dir.canonicalize().ok()?;
+    let states = ["/var/lib/ganglion", "/var/lib/private/ganglion"];
+    let instance = states.iter().find_map(|state| dir.strip_prefix(state).ok())?;
+    Some(Path::new("/etc/ganglion").join(instance)).filter(|etc| etc.join(MANIFEST_NAME).exists())
+}
+
+/// The unit's credentials exist only while it runs, and release 0.2.0 kept no record.
+fn use_unit_files(variables: &mut Variables, etc: &Path) {
+    let file = |name: &str| etc.join(name).display().to_string();
+    if variables.is_empty() {
+        variables.insert(MANIFEST_VARIABLE.into(), file(MANIFEST_NAME));
+        variables.insert("GANGLION_HOTKEY".into(), file("hotkey.json"));
+    }
+    for value in variables.values_mut().filter(|value| value.starts_with("/run/credentials/")) {
+        *value = file(value.rsplit('/').next().unwrap_or_default());
+    }
+}

@@ -1,0 +1,49 @@
+//! Looks up the user that a service runs as.
+
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use crate::cli::exit::Failure;
+use crate::files::FileError;
+
+/// A user of this machine.
+#[derive(Debug)]
+pub(super) struct Account {
+    pub(super) uid: u32,
+    pub(super) gid: u32,
+    /// The uid, if the user has no name that is valid in a unit.
+    pub(super) name: String,
+    pub(super) home: PathBuf,
+}
+
+impl Account {
+    pub(super) fn owner_of(dir: &Path) -> Result<Self, Failure> {
+        let unread = |source| FileError::Io { verb: "read", path: dir.into(), source };
+        let (uid, gid) = dir.metadata().map(|meta| (meta.uid(), meta.gid())).map_err(unread)?;
+        let (name, home) = look_up(uid).unzip();
+        let name = name.filter(|name| name.chars().all(super::is_name_char));
+        let (name, home) =
+            (name.unwrap_or_else(|| uid.to_string()), home.or_else(std::env::home_dir));
+        Ok(Self { uid, gid, name, home: home.unwrap_or_else(|| "/".into()) })
+    }
+}
+
+/// A user's name and home directory. `getent` also knows the users of a directory service.
+fn look_up(uid: u32) -> Option<(String, PathBuf)> {
+    let output = Command::new("getent").args(["passwd", &uid.to_string()]).output().ok()?;
+    let line = String::from_utf8(output.stdout).ok()?;
+    let mut fields = line.split(':');
+    Some((fields.next()?.into(), fields.nth(4)?.into()))
+}
+
+pub(super) fn is_root() -> bool {
+    rustix::process::geteuid().is_root()
+}
+
+/// Under `sudo`, the base directory of the user who called it, unless root has nodes of its own.
+pub(super) fn home_before_sudo() -> Option<PathBuf> {
+    let uid = std::env::var("SUDO_UID").ok()?.parse().ok()?;
+    let is_meant = is_root() && !crate::home::Home::new(None).nodes().exists();
+    Some(look_up(uid)?.1.join(".ganglion")).filter(|_| is_meant)
+}

@@ -1,0 +1,77 @@
+//! Chooses the variables of the user's shell that a service keeps.
+
+use ganglion_base::text::redact_command;
+
+use crate::cli::exit::Failure;
+use crate::cli::operate::last_run::{self, Variables};
+use crate::config::{Config, SETTINGS};
+use crate::diagnostics::Code;
+
+/// Variables that decide which programs, devices, models and servers a worker finds.
+const NAMES: &str = "PATH LANG LD_LIBRARY_PATH PYTHONPATH VIRTUAL_ENV CONDA_PREFIX CONDA_DEFAULT_ENV \
+    XDG_CACHE_HOME TORCH_HOME HF_HOME HF_ENDPOINT OMP_NUM_THREADS SSL_CERT_FILE SSL_CERT_DIR \
+    REQUESTS_CA_BUNDLE CURL_CA_BUNDLE HTTP_PROXY HTTPS_PROXY ALL_PROXY NO_PROXY";
+const PREFIXES: [&str; 9] =
+    ["CUDA_", "HIP_", "ROCR_", "HSA_", "NCCL_", "PYTORCH_", "HF_HUB_", "PIP_", "UV_"];
+
+/// The environment of a service.
+#[derive(Debug, Default)]
+pub(super) struct Environment {
+    /// For the unit, which every user can read.
+    pub(super) public: Variables,
+    /// Those that may be secrets.
+    pub(super) private: Variables,
+}
+
+impl Environment {
+    /// `named` are the variables that the user asked for.
+    pub(super) fn of(config: &Config, named: &[String]) -> Result<Self, Failure> {
+        let is_kept = |name: &str| {
+            NAMES.split(' ').any(|one| one.eq_ignore_ascii_case(name))
+                || (is_name(name) && PREFIXES.iter().any(|prefix| name.starts_with(prefix)))
+        };
+        let shell = std::env::vars_os()
+            .filter_map(|(name, value)| name.into_string().ok().zip(value.into_string().ok()));
+        let mut all = last_run::given(config)?;
+        all.remove("GANGLION_PASSWORD_FILE");
+        all.extend(shell.filter(|(name, _)| is_kept(name)));
+        let (private, public) =
+            all.into_iter().partition(|(name, value)| may_be_secret(name, value));
+        let mut environment = Self { public, private };
+        for name in named {
+            let value = is_name(name).then(|| std::env::var(name).ok()).flatten().ok_or_else(|| {
+                let name = name.split('=').next().unwrap_or_default();
+                Failure::input(Code::USAGE, format!("--env {name}: expected the name of a variable that is set"))
+                    .with_hint("Export the variable, give only its name, and run this command without sudo.")
+            })?;
+            environment.public.remove(name);
+            environment.private.insert(name.clone(), value);
+        }
+        Ok(environment)
+    }
+
+    /// The contents of the `EnvironmentFile`, if one is needed.
+    pub(super) fn private_file(&self) -> Option<String> {
+        let escape = |text: String, c: char| text.replace(c, &format!("\\{c}"));
+        let line = |(name, value): (&String, &String)| {
+            format!(
+                "{name}=\"{}\"\n",
+                ['\\', '"', '$', '`'].into_iter().fold(value.clone(), escape)
+            )
+        };
+        (!self.private.is_empty()).then(|| self.private.iter().map(line).collect())
+    }
+}
+
+fn is_name(text: &str) -> bool {
+    !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
+}
+
+fn may_be_secret(name: &str, value: &str) -> bool {
+    let (values, assignment) = ([value.to_owned()], [format!("{name}={value}")]);
+    match SETTINGS.iter().find(|setting| setting.env == name) {
+        Some(setting) => setting.redact(&values) != values,
+        // A proxy may be written without a scheme.
+        None => value.contains('@') || redact_command(&assignment) != assignment,
+    }
+}

@@ -1,0 +1,222 @@
+//! `ganglion service`: runs an existing node under systemd, as its own user and with its data in place.
+
+mod account;
+mod environment;
+mod systemd;
+mod unit;
+
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use clap::{Args, Subcommand};
+use ganglion_config::internal::node_flag;
+use ganglion_storage::{DirectoryLock, Holder};
+use serde_json::json;
+
+use self::systemd::Service;
+pub(crate) use self::systemd::{has_systemd, of_node};
+use self::unit::Unit;
+use crate::api::types::Status;
+use crate::api::{Client, reachable};
+use crate::cli::common::progress::ProgressLine;
+use crate::cli::common::stopped::NodeArgs;
+use crate::cli::exit::Failure;
+use crate::cli::{Global, operate, output};
+use crate::config::{Config, ConfigArgs, FILE_NAME};
+use crate::diagnostics::Code;
+use crate::keys::{KeyFile, Password};
+
+/// How long the command watches a service that is starting.
+const START_WAIT: Duration = Duration::from_secs(30);
+const POLL: Duration = Duration::from_millis(250);
+const NAME_BYTES_MAX: usize = 64;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum ServiceCommand {
+    /// Turn a stopped node into a service that starts now and at every boot
+    #[command(after_help = "\
+Run it as the user, and in the shell, that ran `ganglion join`; it calls sudo where it must. The
+service runs as that user, with the node's data, worker and consent. It can use GPUs, and cannot open
+the coldkeys in HOME/keys. The password of an encrypted hotkey becomes a systemd credential.
+
+PATH and the variables for settings, Python, GPUs, models and proxies keep their present values.
+
+Examples:
+  ganglion service install
+  ganglion service install --node v1 --env HF_TOKEN
+  ganglion service install --print")]
+    Install(InstallArgs),
+    /// Stop and remove a node's service; its data and keys stay
+    #[command(after_help = "Example:\n  ganglion service uninstall --node v1")]
+    Uninstall(NodeArgs),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct InstallArgs {
+    /// Print the unit, and change nothing
+    #[arg(long)]
+    print: bool,
+    /// The service is called ganglion-NAME [default: the node's name]
+    #[arg(long, value_name = "NAME", value_parser = checked_name)]
+    name: Option<String>,
+    /// Further variable of this shell that the service gets, through a private file; may be repeated
+    #[arg(long = "env", value_name = "VARIABLE")]
+    variables: Vec<String>,
+    /// File with the hotkey's password [default: the node's setting, or a prompt]
+    #[arg(long, value_name = "FILE")]
+    password_file: Option<String>,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+fn is_name_char(c: char) -> bool {
+    c.is_ascii_alphanumeric() || "._-".contains(c)
+}
+
+fn checked_name(text: &str) -> Result<String, String> {
+    let fits = (1..=NAME_BYTES_MAX).contains(&text.len()) && text.chars().all(is_name_char);
+    fits.then(|| text.into())
+        .ok_or_else(|| format!("must be 1 to {NAME_BYTES_MAX} letters, digits, dots, - and _"))
+}
+
+fn default_name(data_dir: &Path) -> String {
+    let name = data_dir.file_name().unwrap_or_default().to_string_lossy();
+    name.chars().map(|c| if is_name_char(c) { c } else { '-' }).take(NAME_BYTES_MAX).collect()
+}
+
+pub(crate) fn run(global: &Global, command: &ServiceCommand) -> Result<(), Failure> {
+    let global = &Global {
+        home: global.home.clone().or_else(account::home_before_sudo),
+        verbose: 0,
+        quiet: false,
+        json: global.json,
+    };
+    match command {
+        ServiceCommand::Install(args) => install(global, args),
+        ServiceCommand::Uninstall(node) => uninstall(global, node),
+    }
+}
+
+fn install(global: &Global, args: &InstallArgs) -> Result<(), Failure> {
+    let settings = ConfigArgs { password_file: args.password_file.clone(), ..args.node.settings() };
+    let config = operate::config::resolve(global, &settings)?;
+    if !config.data_dir.join(FILE_NAME).exists() {
+        let sentence = format!("there is no {FILE_NAME} in {}", config.data_dir.display());
+        return Err(Failure::input(Code::NOT_INITIALISED, sentence).with_hint(
+            "Run `ganglion join` or `ganglion init` first, or select the node with --node.",
+        ));
+    }
+    let (manifest, key) =
+        (crate::manifest::load(&config.manifest)?, KeyFile::read(&config.hotkey)?);
+    let service =
+        Service::named(&args.name.clone().unwrap_or_else(|| default_name(&config.data_dir)));
+    let unit = Unit::new(&service, (&config, &manifest), &args.variables, key.is_encrypted())?;
+    let text = unit.render()?;
+    unit.warnings().for_each(|warning| output::note(&format!("Warning: {warning}.")));
+    let mut report = report(&service, !args.print);
+    report["unit"] = text.as_str().into();
+    if args.print {
+        unit.private_files().for_each(|what| output::note(&format!("The unit expects {what}.")));
+        return if global.json { output::print_json(&report) } else { output::print(&text) };
+    }
+    require_free(&service, &config)?;
+    let password = if key.is_encrypted() {
+        config.password.existing(&config.hotkey)?
+    } else {
+        Password::none()
+    };
+    key.open(&config.hotkey, &password)?;
+    systemd::require_access()?;
+    unit.create_directories();
+    let installed =
+        service.install(&text, unit.variables.private_file().as_deref(), password.bytes());
+    let status = installed.and_then(|()| wait_for_start(&service, &config)).inspect_err(|_| {
+        // The first failure is the one to report.
+        let _ = service.remove();
+    })?;
+    if global.json {
+        return output::print_json(&report);
+    }
+    let state = status.map_or_else(
+        || "is still starting".into(),
+        |one| format!("runs, with the role {}", one.role),
+    );
+    output::print(&format!(
+        "The service {service} {state}. It starts at every boot.\n  \
+         status  ganglion status{}\n  log     sudo journalctl -fu {service}\n  stop    sudo systemctl stop {service}\n",
+        node_flag(&config)
+    ))
+}
+
+fn report(service: &Service, installed: bool) -> serde_json::Value {
+    json!({
+        "schema": "ganglion/service/1",
+        "service": service.to_string(),
+        "file": service.unit_file(),
+        "installed": installed,
+    })
+}
+
+fn require_free(service: &Service, config: &Config) -> Result<(), Failure> {
+    let (sentence, hint) = if let Some(own) = of_node(&config.data_dir) {
+        let hint =
+            format!("Run `ganglion service uninstall{}` first to replace it.", node_flag(config));
+        (format!("this node already has the service {own}"), hint)
+    } else if service.exists() {
+        (format!("the service {service} already exists"), "Choose another name with --name.".into())
+    } else if matches!(DirectoryLock::holder(&config.data_dir), Ok(Holder::Process(_))) {
+        (
+            "the node is running".into(),
+            "Stop it with Ctrl-C once it has joined, and repeat this command.".into(),
+        )
+    } else {
+        return Ok(());
+    };
+    Err(Failure::check(Code::SERVICE_CONFLICT, sentence).with_hint(hint))
+}
+
+/// The node's status once it answers; `None` if it takes long, as in a migration.
+fn wait_for_start(service: &Service, config: &Config) -> Result<Option<Status>, Failure> {
+    let (began, mut line) = (Instant::now(), ProgressLine::new());
+    let key = KeyFile::read(&config.hotkey)?;
+    let status = || {
+        let address = reachable(crate::http::announced(&config.data_dir)?);
+        let status: Status = Client::new(&address.to_string()).ok()?.get("/v1/status").ok()?;
+        // Another node may have taken the port.
+        (status.hotkey == key.address()).then_some(status)
+    };
+    while began.elapsed() < START_WAIT {
+        line.show("starting the service");
+        std::thread::park_timeout(POLL);
+        if !service.is_active() {
+            drop(line);
+            output::note(service.last_lines().trim_end());
+            let sentence = "the node stopped at once, so its service was removed again";
+            return Err(Failure::check(Code::SERVICE_MANAGER, sentence)
+                .with_hint("Correct what its log above says, and repeat this command."));
+        }
+        if let Some(status) = status() {
+            return Ok(Some(status));
+        }
+    }
+    Ok(None)
+}
+
+fn uninstall(global: &Global, node: &NodeArgs) -> Result<(), Failure> {
+    let dir = node.settings().data_dir(&global.home())?;
+    let service = of_node(&dir).ok_or_else(|| {
+        Failure::input(
+            Code::SERVICE_CONFLICT,
+            format!("no service was installed for {}", dir.display()),
+        )
+    })?;
+    systemd::require_access()?;
+    service.remove()?;
+    if global.json {
+        return output::print_json(&report(&service, false));
+    }
+    output::print(&format!(
+        "Removed the service {service}. The node's data stays in {}.\n",
+        dir.display()
+    ))
+}

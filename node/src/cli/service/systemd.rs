@@ -1,0 +1,152 @@
+//! Installs, inspects and removes a service. Only these steps run as root.
+
+use std::io::Write as _;
+use std::path::Path;
+use std::process::{Command, Stdio};
+use std::{fmt, fs};
+
+use super::{account, unit};
+use crate::cli::exit::Failure;
+use crate::diagnostics::Code;
+use crate::files;
+
+const UNITS: &str = "/etc/systemd/system";
+const SECRETS: &str = "/etc/credstore";
+const PREFIX: &str = "ganglion-";
+
+/// Whether systemd manages this machine.
+pub(crate) fn has_systemd() -> bool {
+    Path::new("/run/systemd/system").is_dir()
+}
+
+/// The service that was installed for this data directory, if any.
+pub(crate) fn of_node(data_dir: &Path) -> Option<Service> {
+    let marker = unit::marker(data_dir);
+    fs::read_dir(UNITS).ok()?.flatten().find_map(|entry| {
+        let name = entry.file_name().into_string().ok()?;
+        let service = Service::named(name.strip_prefix(PREFIX)?.strip_suffix(".service")?);
+        files::read_system(entry.path())?.lines().any(|line| line == marker).then_some(service)
+    })
+}
+
+/// Fails, before anything is changed, if there is no systemd or the user cannot become root.
+pub(super) fn require_access() -> Result<(), Failure> {
+    if !has_systemd() {
+        return Err(Failure::environment(Code::SERVICE_MANAGER, "this machine does not run systemd")
+            .with_hint("Start `ganglion run` from its own service manager, or use a container; see docs/DEPLOYING.md."));
+    }
+    as_root(&["systemctl", "--version"], &[]).map(drop)
+}
+
+/// Runs a command with this input, and returns its output. `sudo` asks on the terminal itself.
+fn as_root(words: &[&str], input: &[u8]) -> Result<String, Failure> {
+    let words = [if account::is_root() { &[][..] } else { &["sudo"] }, words].concat();
+    let run = || {
+        let mut command = Command::new(words[0]);
+        command
+            .args(&words[1..])
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped());
+        let mut child = command.spawn()?;
+        // A command that ends early says why.
+        let _ = child.stdin.take().map(|mut stdin| stdin.write_all(input));
+        child.wait_with_output()
+    };
+    let why = match run() {
+        Ok(output) if output.status.success() => {
+            return Ok(String::from_utf8_lossy(&output.stdout).into());
+        }
+        Ok(output) => String::from_utf8_lossy(&output.stderr).trim().replace('\n', "; "),
+        Err(error) => error.to_string(),
+    };
+    Err(Failure::environment(Code::SERVICE_MANAGER, format!("`{}` failed: {why}", words.join(" "))))
+}
+
+/// The name of a unit, without its suffix.
+#[derive(Debug)]
+pub(crate) struct Service(String);
+
+impl fmt::Display for Service {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl Service {
+    pub(super) fn named(name: &str) -> Self {
+        Self(format!("{PREFIX}{name}"))
+    }
+
+    fn unit(&self) -> String {
+        format!("{self}.service")
+    }
+
+    pub(super) fn unit_file(&self) -> String {
+        format!("{UNITS}/{}", self.unit())
+    }
+
+    pub(super) fn password_file(&self) -> String {
+        format!("{SECRETS}/{self}.password")
+    }
+
+    pub(super) fn environment_file(&self) -> String {
+        format!("{SECRETS}/{self}.env")
+    }
+
+    pub(super) fn exists(&self) -> bool {
+        let dirs =
+            [UNITS, "/run/systemd/system", "/usr/local/lib/systemd/system", "/lib/systemd/system"];
+        dirs.iter().any(|dir| Path::new(dir).join(self.unit()).symlink_metadata().is_ok())
+    }
+
+    pub(super) fn is_active(&self) -> bool {
+        let words = ["systemctl", "is-active", &self.unit()];
+        let asked = Command::new(words[0]).args(&words[1..]).output();
+        // Without D-Bus, only root can ask.
+        asked.is_ok_and(|output| output.status.success()) || as_root(&words, &[]).is_ok()
+    }
+
+    pub(super) fn last_lines(&self) -> String {
+        let words =
+            ["journalctl", "--lines=12", "--output=cat", "--since=-1min", "--unit", &self.unit()];
+        as_root(&words, &[]).unwrap_or_default()
+    }
+
+    /// The password is copied, since systemd would follow a link in a user's directory as root.
+    pub(super) fn install(
+        &self,
+        unit: &str,
+        environment: Option<&str>,
+        password: Option<&[u8]>,
+    ) -> Result<(), Failure> {
+        for (file, mode, content) in [
+            (self.unit_file(), "0644", Some(unit.as_bytes())),
+            (self.environment_file(), "0600", environment.map(str::as_bytes)),
+            (self.password_file(), "0600", password),
+        ] {
+            if let Some(content) = content {
+                as_root(&["install", "-D", "-m", mode, "/dev/null", &file], &[])?;
+                as_root(&["dd", "status=none", "conv=fsync", &format!("of={file}")], content)?;
+            }
+        }
+        as_root(&["systemctl", "daemon-reload"], &[])?;
+        as_root(&["systemctl", "enable", &self.unit()], &[])?;
+        as_root(&["systemctl", "start", &self.unit()], &[]).map(drop)
+    }
+
+    pub(super) fn remove(&self) -> Result<(), Failure> {
+        // These fail for a unit that was never complete.
+        let stopped = as_root(&["systemctl", "stop", &self.unit()], &[]);
+        if self.is_active() {
+            stopped?;
+        }
+        let _ = as_root(&["systemctl", "reset-failed", &self.unit()], &[]);
+        let _ = as_root(&["systemctl", "disable", &self.unit()], &[]);
+        as_root(
+            &["rm", "-f", &self.password_file(), &self.environment_file(), &self.unit_file()],
+            &[],
+        )?;
+        as_root(&["systemctl", "daemon-reload"], &[]).map(drop)
+    }
+}

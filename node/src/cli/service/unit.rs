@@ -1,0 +1,255 @@
+//! Writes the systemd unit of a node.
+
+use std::os::unix::process::CommandExt as _;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use ganglion_base::text::is_unsafe;
+use ganglion_config::internal::package_settings;
+use ganglion_config::paths::absolute_text;
+use ganglion_types::Manifest;
+
+use super::account::{self, Account};
+use super::environment::Environment;
+use super::systemd::Service;
+use crate::cli::exit::Failure;
+use crate::config::{Config, Worker};
+use crate::diagnostics::Code;
+use crate::keys::PasswordSource;
+
+const LIFE_CYCLE: &str = "\
+Restart=on-failure
+RestartSec=5s
+# A restart cannot fix invalid input (2) or a result that the node cannot reproduce (4).
+RestartPreventExitStatus=2 4
+TimeoutStopSec=10s
+KillMode=mixed
+# A worker or submission that the kernel kills must not stop the node.
+OOMPolicy=continue
+LimitNOFILE=16384
+LimitCORE=0
+NoNewPrivileges=yes
+ProtectControlGroups=yes
+RestrictRealtime=yes";
+/// Creates the devices that CUDA needs. A worker cannot, since it gains no privileges.
+const NVIDIA_SETUP: &str = "/usr/bin/nvidia-modprobe";
+const TEMPORARY: [&str; 2] = ["/tmp", "/var/tmp"];
+const CACHE_VARIABLES: [&str; 6] =
+    ["XDG_CACHE_HOME", "HF_HOME", "HF_HUB_CACHE", "TORCH_HOME", "PIP_CACHE_DIR", "UV_CACHE_DIR"];
+
+/// What the unit of a node depends on.
+#[derive(Debug)]
+pub(super) struct Unit<'a> {
+    service: &'a Service,
+    config: &'a Config,
+    account: Account,
+    program: PathBuf,
+    pub(super) variables: Environment,
+    has_password: bool,
+    is_competition: bool,
+}
+
+/// The line by which the unit of a data directory is found again.
+pub(super) fn marker(data_dir: &Path) -> String {
+    assignment("GANGLION_DATA_DIR", &real(data_dir).to_string_lossy())
+}
+
+fn real(path: &Path) -> PathBuf {
+    path.canonicalize().or_else(|_| std::path::absolute(path)).unwrap_or_else(|_| path.into())
+}
+
+/// One word of a setting, in which systemd expands no specifier.
+fn quoted(text: &str) -> String {
+    format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\"").replace('%', "%%"))
+}
+
+fn assignment(name: &str, value: &str) -> String {
+    format!("Environment={}", quoted(&format!("{name}={value}")))
+}
+
+/// systemd refuses quotes and backslashes in the name of a program, but not in its arguments.
+fn command(program: &str) -> String {
+    match program.chars().all(|c| super::is_name_char(c) || c == '/') {
+        true => format!("{program} run"),
+        false => format!("/bin/sh -c 'exec \"$$0\" run' {}", quoted(program).replace('$', "$$")),
+    }
+}
+
+impl<'a> Unit<'a> {
+    pub(super) fn new(
+        service: &'a Service,
+        (config, manifest): (&'a Config, &Manifest),
+        variables: &[String],
+        has_password: bool,
+    ) -> Result<Self, Failure> {
+        Ok(Self {
+            service,
+            config,
+            account: Account::owner_of(&config.data_dir)?,
+            program: std::env::current_exe().map_err(anyhow::Error::new)?,
+            variables: Environment::of(config, variables)?,
+            has_password,
+            is_competition: manifest.hyperparameters.extensions.competition.is_some(),
+        })
+    }
+
+    pub(super) fn render(&self) -> Result<String, Failure> {
+        let (service, dir) = (self.service, real(&self.config.data_dir));
+        let mut lines = vec![
+            format!(
+                "# Written by `ganglion service install`. Change it with `systemctl edit {service}`."
+            ),
+            "[Unit]".into(),
+            format!("Description=Ganglion node ({service})"),
+            "Wants=network-online.target".into(),
+            "After=network-online.target nss-user-lookup.target".into(),
+            format!("RequiresMountsFor={}", quoted(&absolute_text(&dir)?)),
+            String::new(),
+            "[Service]".into(),
+            "Type=exec".into(),
+            format!("User={}", self.account.name),
+            "WorkingDirectory=-~".into(),
+        ];
+        if Path::new(NVIDIA_SETUP).exists() {
+            lines.push(format!("ExecStartPre=-+{NVIDIA_SETUP} -u -c=0"));
+        }
+        lines.push(format!("ExecStart={}", command(&absolute_text(&self.program)?)));
+        lines.push(assignment("GANGLION_HOME", &absolute_text(&real(self.config.home()))?));
+        lines.push(marker(&dir));
+        lines.extend(self.variables.public.iter().map(|(name, value)| assignment(name, value)));
+        if !self.variables.private.is_empty() {
+            lines.push(format!("EnvironmentFile={}", service.environment_file()));
+        }
+        if self.has_password {
+            lines.push(format!("LoadCredential=password:{}", service.password_file()));
+            // Ubuntu 22.04 lacks the specifier %d for this directory.
+            lines.push("Environment=GANGLION_PASSWORD_FILE=/run/credentials/%n/password".into());
+        }
+        lines.extend(LIFE_CYCLE.lines().map(String::from));
+        lines.extend(self.isolation()?);
+        lines.extend(["", "[Install]", "WantedBy=multi-user.target", ""].map(String::from));
+        if let Some(line) = lines.iter().find(|line| line.contains(is_unsafe)) {
+            let sentence = format!("cannot write a control character into the unit: {line}");
+            return Err(Failure::input(Code::SERVICE_CONFLICT, sentence)
+                .with_hint("Rename the path, or change the variable."));
+        }
+        Ok(lines.join("\n"))
+    }
+
+    fn isolation(&self) -> Result<Vec<String>, Failure> {
+        let mut fixed = Vec::new();
+        if self.account.uid != 0 {
+            // In its own user namespace, it cannot see hidden files through the user's other processes.
+            fixed.extend(["PrivateUsers=yes", "CapabilityBoundingSet="]);
+        }
+        if !self.is_competition {
+            // Bubblewrap cannot mount a new /proc while these cover parts of the old one.
+            fixed.extend(["ProtectKernelTunables=yes", "ProtectKernelLogs=yes"]);
+        }
+        fixed.push(if self.needs_temporary_files() {
+            "ReadWritePaths=/tmp -/var/tmp"
+        } else {
+            "PrivateTmp=yes"
+        });
+        // The operator's own program may write wherever it did in the terminal.
+        match self.config.worker {
+            Worker::Command(_) => fixed.push("ProtectSystem=full"),
+            _ => fixed.extend(["ProtectSystem=strict", "ProtectHome=read-only"]),
+        }
+        let mut lines: Vec<String> = fixed.into_iter().map(String::from).collect();
+        for (key, paths) in
+            [("ReadWritePaths", self.writable()), ("InaccessiblePaths", self.hidden())]
+        {
+            for path in paths {
+                lines.push(format!(
+                    "{key}={}",
+                    quoted(&format!("-{}", absolute_text(&real(&path))?))
+                ));
+            }
+        }
+        lines.dedup();
+        Ok(lines)
+    }
+
+    /// Where a package that is not confined keeps its downloads.
+    fn caches(&self) -> Vec<PathBuf> {
+        let named = CACHE_VARIABLES.iter().filter_map(|name| self.variables.public.get(*name));
+        let all = named
+            .map(PathBuf::from)
+            .chain([".cache", ".triton"].map(|name| self.account.home.join(name)));
+        let runs_package =
+            self.config.package_worker().is_some() || self.config.competition().host_leader;
+        let is_needed = runs_package && !package_settings(self.config).confines_all;
+        all.filter(|path| is_needed && path.is_absolute()).collect()
+    }
+
+    fn writable(&self) -> Vec<PathBuf> {
+        let named = package_settings(self.config).paths.clone();
+        [vec![self.config.data_dir.clone()], named, self.caches()].concat()
+    }
+
+    /// Coldkeys, and the ways in which a process could become the user outside the service.
+    fn hidden(&self) -> Vec<PathBuf> {
+        let in_home = [".ganglion/keys/coldkeys", ".bittensor", ".ssh", ".gnupg"];
+        let mut all = vec![self.coldkeys()];
+        all.extend(in_home.map(|name| self.account.home.join(name)));
+        all.push("/run/user".into());
+        if let PasswordSource::File(path) = &self.config.password {
+            all.extend(Some(path.clone()).filter(|path| path.is_file()));
+        }
+        all
+    }
+
+    fn coldkeys(&self) -> PathBuf {
+        self.config.home().join("keys/coldkeys")
+    }
+
+    fn needs_temporary_files(&self) -> bool {
+        let settings = self.config.shown().iter().flat_map(|shown| &shown.values);
+        let words = settings
+            .chain(self.variables.public.values())
+            .flat_map(|text| text.split([' ', ':', '=', '\'']));
+        let paths = self
+            .config
+            .private_paths()
+            .into_iter()
+            .chain([self.program.clone()])
+            .map(|path| real(&path));
+        paths
+            .chain(words.map(PathBuf::from))
+            .any(|path| TEMPORARY.iter().any(|dir| path.starts_with(dir)))
+    }
+
+    /// systemd skips paths that are missing when the service starts, so they are created as its user.
+    pub(super) fn create_directories(&self) {
+        let mut command = Command::new("mkdir");
+        command.args(["-p", "-m", "0700", "--"]).arg(self.coldkeys()).args(self.caches());
+        if account::is_root() {
+            command.uid(self.account.uid).gid(self.account.gid);
+        }
+        // What the user cannot create holds neither keys nor downloads.
+        let _ = command.output();
+    }
+
+    pub(super) fn warnings(&self) -> impl Iterator<Item = &'static str> {
+        let as_root = "the node belongs to root, from whom no file can be hidden; better join as an ordinary user";
+        let temporary =
+            "the node uses a path in /tmp or /var/tmp, which may be gone after a reboot";
+        let all = [(self.account.uid == 0, as_root), (self.needs_temporary_files(), temporary)];
+        all.into_iter().filter_map(|(applies, text)| applies.then_some(text))
+    }
+
+    /// What an administrator must add to the printed unit.
+    pub(super) fn private_files(&self) -> impl Iterator<Item = String> {
+        let names: Vec<&str> = self.variables.private.keys().map(String::as_str).collect();
+        let variables =
+            (!names.is_empty()).then(|| (names.join(", "), self.service.environment_file()));
+        let password = self
+            .has_password
+            .then(|| ("the hotkey's password".into(), self.service.password_file()));
+        variables
+            .into_iter()
+            .chain(password)
+            .map(|(what, file)| format!("{what} in {file}, with mode 0600"))
+    }
+}

@@ -1,0 +1,72 @@
+//! Tests the sandbox in which a competition's submissions run.
+
+use ganglion_config::intended_role;
+use ganglion_runtime::sandbox::{limits_of, sandbox_of};
+use ganglion_sandbox::internal::check_bubblewrap;
+use ganglion_sandbox::{Limits, MachineFault, Subnet};
+use ganglion_types::package::PackageId;
+use ganglion_types::{Manifest, Role};
+
+use super::{Patient, Report, parts};
+use crate::config::Config;
+use crate::diagnostics::Diagnose as _;
+use crate::worker;
+use crate::workers::worker_spec;
+
+fn uses_package_runner(config: &Config, manifest: &Manifest) -> bool {
+    let has_package = manifest.task.params.as_ref().and_then(PackageId::of).is_some();
+    let settings = config.competition();
+    config.package_worker().is_some()
+        || (has_package && settings.host_leader && settings.runner_command.is_empty())
+}
+
+/// Starts the runner without a submission. Only the node may run a package's runner, so the sandbox
+/// is then tested alone.
+pub(crate) async fn test(
+    config: &Config,
+    manifest: &Manifest,
+    limits: &Limits,
+) -> Result<(), MachineFault> {
+    if !uses_package_runner(config, manifest) {
+        let id = manifest.subnet_id().to_hex();
+        let spec = worker_spec(Vec::new(), worker::Role::Miner, &id, &manifest.task);
+        Box::pin(sandbox_of(config).check(limits, &Subnet::from(&spec))).await?;
+    } else if config.competition().sandbox_command.is_empty() {
+        Box::pin(check_bubblewrap(limits)).await?;
+    }
+    Ok(())
+}
+
+pub(super) async fn check(patient: &Patient, report: &mut Report) {
+    let Patient { config, manifest, .. } = patient;
+    let Some(competition) = &manifest.hyperparameters.extensions.competition else { return };
+    let settings = config.competition();
+    let roles = [
+        parts::genesis_role(patient),
+        intended_role::read(&config.data_dir),
+        config.package_worker(),
+    ];
+    if settings.runner_command.is_empty()
+        && !roles.contains(&Some(Role::Validator))
+        && !settings.host_leader
+    {
+        let note = "no runner: set runner_command before this node validates or hosts the leader";
+        return report.note("sandbox", note);
+    }
+    if let Err(fault) = test(config, manifest, &limits_of(competition)).await {
+        return report.failed(fault.code(), &fault);
+    }
+    match (settings.sandbox_command.is_empty(), uses_package_runner(config, manifest)) {
+        (true, false) => report.good("sandbox", "the runner starts in bubblewrap"),
+        (true, true) => {
+            report.good("sandbox", "bubblewrap works; the node tests the package's runner")
+        }
+        (false, true) => {
+            report.note("sandbox", "the node tests the package's runner once it may run it")
+        }
+        (false, false) => report.note(
+            "sandbox",
+            "the runner starts through sandbox_command, whose isolation is not checked",
+        ),
+    }
+}

@@ -1,0 +1,67 @@
+//! Renders containers as a Compose file. Its paths are relative, so the directory can be moved.
+
+use ganglion_base::exit::Failure;
+use serde_json::{Map, Value, json};
+
+use super::container::{Container, Profile, SECRETS_DIR, literal, literals};
+use super::output::Output;
+use super::yaml;
+use crate::deployment::CONTAINER_UID;
+
+/// Docker's default profiles forbid the namespaces and mounts of bubblewrap.
+const SANDBOX_OPTIONS: [&str; 3] =
+    ["seccomp=unconfined", "apparmor=unconfined", "systempaths=unconfined"];
+
+pub(super) fn write(out: &Output, name: &str, containers: &[Container]) -> Result<(), Failure> {
+    let uid = out.uid.unwrap_or(CONTAINER_UID);
+    let services: Map<_, _> =
+        containers.iter().map(|one| (one.host.clone(), service(one, uid))).collect();
+    let with_data = containers.iter().filter(|one| one.data.is_some());
+    let volumes: Map<_, _> = with_data.map(|one| (volume(one), json!({}))).collect();
+    let file =
+        json!({"services": services, "volumes": volumes, "networks": {"default": {"name": name}}});
+    // With the directory's name, a later export would find this subnet's volumes.
+    out.public(".env", &format!("COMPOSE_PROJECT_NAME={name}\n"))?;
+    out.public("compose.yaml", &yaml::document(&file))
+}
+
+/// Compose would take a name of one letter for a Windows drive.
+fn volume(one: &Container) -> String {
+    format!("{}-data", one.host)
+}
+
+fn service(one: &Container, uid: u32) -> Value {
+    let (host, is_known) = (&one.host, one.profile != Profile::Foreign);
+    let mut mounts: Vec<_> =
+        one.configs.iter().map(|(group, at)| format!("./config/{group}:{at}:ro,z")).collect();
+    mounts.extend(one.is_node().then(|| format!("./secrets/{host}:{SECRETS_DIR}:ro,z")));
+    mounts.extend(one.data.map(|at| format!("{}:{at}", volume(one))));
+    let mut options = vec!["no-new-privileges:true"];
+    options.extend(SANDBOX_OPTIONS.iter().filter(|_| one.profile == Profile::SandboxHost));
+    let environment: Map<_, _> =
+        one.env.iter().map(|(name, value)| (name.clone(), literal(value).into())).collect();
+    let image = match one.profile {
+        Profile::User(_) => format!("${{{}_IMAGE:-{}}}", host.to_uppercase(), one.image),
+        _ => one.image.clone(),
+    };
+    let published =
+        one.published.map(|(variable, port)| [format!("127.0.0.1:${{{variable}:-{port}}}:{port}")]);
+    json!({
+        "image": image,
+        "build": one.dockerfile.as_ref().map(|file| json!({"context": "image", "dockerfile": file})),
+        "entrypoint": literals(&one.entrypoint),
+        "command": literals(&one.args),
+        "environment": environment,
+        "user": one.is_node().then(|| format!("{uid}:{CONTAINER_UID}")),
+        "ports": published,
+        "volumes": mounts,
+        // An image's own check knows neither a service's program nor its port.
+        "healthcheck": (!is_known).then(|| json!({"disable": true})),
+        "read_only": is_known,
+        "tmpfs": is_known.then_some(["/tmp:size=256m,mode=1777"]),
+        "cap_drop": is_known.then_some(["ALL"]),
+        "security_opt": options,
+        "restart": "unless-stopped",
+        "logging": {"driver": "json-file", "options": {"max-size": "10m", "max-file": "3"}},
+    })
+}

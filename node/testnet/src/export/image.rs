@@ -1,0 +1,102 @@
+//! Writes the build context of the nodes' image: that of `deploy/join`, with the project and its package.
+
+use std::path::Path;
+
+use ganglion_base::exit::Failure;
+use ganglion_base::files;
+use ganglion_base::internal::source_of;
+use ganglion_config::internal::{local_paths, names_own_package};
+use ganglion_runtime::package::Packed;
+use serde_json::json;
+
+use super::output::Output;
+use super::project::{PROJECT_DIR, Project};
+use super::{Export, refusal};
+
+const DOCKERFILE: &str = include_str!("../../../../deploy/join/Dockerfile");
+const ENTRYPOINT: &str = include_str!("../../../../deploy/join/entrypoint.sh");
+const START: &str = include_str!("start.sh");
+/// The Python of [`DOCKERFILE`].
+const PYTHON_MINOR: u8 = 12;
+const REQUIREMENTS_BYTES_MAX: u64 = 4 << 20;
+
+pub(super) fn write(
+    export: &Export,
+    out: &Output,
+    project: &Project,
+    package: Option<&Packed>,
+) -> Result<(), Failure> {
+    for file in &project.listing.files {
+        out.copy(&source_of(project.dir.join(file)), &format!("image/project/{file}"))?;
+    }
+    let python =
+        package.and_then(|one| one.project.python).filter(|one| !one.accepts(PYTHON_MINOR));
+    let minor = python.map_or(PYTHON_MINOR, |one| one.minor);
+    let base = export
+        .base_image
+        .clone()
+        .unwrap_or_else(|| format!("docker.io/library/python:3.{minor}-slim-trixie"));
+    let common = DOCKERFILE.find("\nFROM ").map_or(DOCKERFILE, |at| &DOCKERFILE[at..]);
+    let mut text = format!("ARG RUNTIME={base}\n{common}\nCOPY testnet /opt/testnet\n");
+    if project.is_used_by_nodes && !project.listing.files.is_empty() {
+        text += &format!("COPY project {PROJECT_DIR}\nWORKDIR {PROJECT_DIR}\n");
+        text += &installation(export, out, project, package)?;
+    }
+    if let Some(package) = package {
+        let archive = package.parts().map(|(_, part)| part).collect::<Vec<_>>().concat();
+        out.public(
+            &format!("image/testnet/packages/{}.tar", package.id().digest.to_hex()),
+            &archive,
+        )?;
+    }
+    out.public("image/Dockerfile", &text)?;
+    out.public("image/entrypoint.sh", ENTRYPOINT)?;
+    out.public("image/testnet/start.sh", START)?;
+    out.copy(&export.program, "image/ganglion")
+}
+
+/// The instructions that install the package's requirements, and those beside the testnet file.
+fn installation(
+    export: &Export,
+    out: &Output,
+    project: &Project,
+    package: Option<&Packed>,
+) -> Result<String, Failure> {
+    let of_package = export
+        .parts
+        .package
+        .as_ref()
+        .zip(package.and_then(|one| one.project.requirements.as_deref()));
+    let beside =
+        project.dir.join("requirements.txt").exists().then_some((&project.dir, "requirements.txt"));
+    let mut steps = Vec::new();
+    for (dir, file) in
+        of_package.map(|(source, file)| (&source.dir, file)).into_iter().chain(beside)
+    {
+        let (name, base) = (project.relative(&dir.join(file), file)?, project.relative(dir, file)?);
+        let text = files::read_text(&dir.join(file), REQUIREMENTS_BYTES_MAX)?;
+        // The executable provides the SDK.
+        let lines: Vec<&str> =
+            text.lines().map(|line| if names_own_package(line) { "" } else { line }).collect();
+        out.public(&format!("image/project/{name}"), &(lines.join("\n") + "\n"))?;
+        let copy = out.path().join("image/project").join(&base);
+        for path in local_paths(&copy, file)
+            .map_err(|error| refusal("the requirements", &error.to_string()))?
+        {
+            project.relative(&dir.join(path), file)?;
+        }
+        let dir = Path::new(PROJECT_DIR).join(base);
+        let pip =
+            json!(["env", "-C", dir, "/opt/venv/bin/pip", "install", "--no-cache-dir", "-r", file]);
+        steps.push(format!("RUN {pip}\n"));
+    }
+    steps.dedup();
+    if steps.is_empty() {
+        return Ok(String::new());
+    }
+    Ok(format!(
+        "USER 0:0\nRUN python3 -m venv --system-site-packages /opt/venv\n{}\
+         RUN find /var/lib/ganglion -mindepth 1 -delete\nUSER 65532:65532\nENV PATH=/opt/venv/bin:$PATH\n",
+        steps.concat()
+    ))
+}

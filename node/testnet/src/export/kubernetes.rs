@@ -1,0 +1,182 @@
+//! Renders containers for kustomize: in a namespace of its own, each gets a `StatefulSet` and a `Service`.
+
+use std::collections::BTreeSet;
+
+use ganglion_base::exit::Failure;
+use serde_json::{Value, json};
+
+use super::container::{Container, Profile, SECRETS_DIR, literal, literals};
+use super::output::Output;
+use super::yaml;
+use crate::deployment::{CONTAINER_UID, PORT};
+
+pub(super) fn write(out: &Output, name: &str, containers: &[Container]) -> Result<(), Failure> {
+    let mut resources = vec![namespace(name, containers), network_policy()];
+    resources.extend(containers.iter().flat_map(|one| [service(one), stateful_set(one)]));
+    out.public("resources.yaml", &resources.iter().map(yaml::document).collect::<String>())?;
+    let generator = |dir: &str, name: &str| json!({"name": name, "files": out.files_in(&format!("{dir}/{name}"))});
+    let groups: BTreeSet<_> =
+        containers.iter().flat_map(|one| &one.configs).map(|(group, _)| *group).collect();
+    let configs: Vec<_> = groups.iter().map(|group| generator("config", group)).collect();
+    let secrets: Vec<_> = containers
+        .iter()
+        .filter(|one| one.is_node())
+        .map(|one| generator("secrets", &one.host))
+        .collect();
+    let file = json!({
+        "apiVersion": "kustomize.config.k8s.io/v1beta1",
+        "kind": "Kustomization",
+        "namespace": name,
+        "resources": ["resources.yaml"],
+        "configMapGenerator": configs,
+        "secretGenerator": secrets,
+    });
+    out.public("kustomization.yaml", &yaml::document(&file))
+}
+
+/// Enforces the strictest Pod Security level that all containers meet.
+fn namespace(name: &str, containers: &[Container]) -> Value {
+    let has = |profile| containers.iter().any(|one| one.profile == profile);
+    let level = match (has(Profile::SandboxHost), has(Profile::Foreign)) {
+        (true, _) => "privileged",
+        (_, true) => "baseline",
+        _ => "restricted",
+    };
+    let labels = json!({"pod-security.kubernetes.io/enforce": level});
+    json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": labels}})
+}
+
+/// Other namespaces reach only the peer port.
+fn network_policy() -> Value {
+    json!({
+        "apiVersion": "networking.k8s.io/v1",
+        "kind": "NetworkPolicy",
+        "metadata": {"name": "testnet"},
+        "spec": {
+            "podSelector": {},
+            "ingress": [{"from": [{"podSelector": {}}]}, {"ports": [{"port": PORT}]}],
+        },
+    })
+}
+
+fn labels(one: &Container) -> Value {
+    json!({"app.kubernetes.io/part-of": "ganglion-testnet", "app.kubernetes.io/instance": one.host})
+}
+
+fn service(one: &Container) -> Value {
+    let ports: Vec<_> =
+        one.ports.iter().map(|(name, port)| json!({"name": name, "port": port})).collect();
+    json!({
+        "apiVersion": "v1",
+        "kind": "Service",
+        "metadata": {"name": one.host},
+        "spec": {
+            "clusterIP": "None",
+            // A node needs peers to become ready.
+            "publishNotReadyAddresses": one.is_node(),
+            "selector": labels(one),
+            "ports": ports,
+        },
+    })
+}
+
+fn stateful_set(one: &Container) -> Value {
+    let claim = json!({
+        "metadata": {"name": "data"},
+        "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "10Gi"}}},
+    });
+    json!({
+        "apiVersion": "apps/v1",
+        "kind": "StatefulSet",
+        "metadata": {"name": one.host},
+        "spec": {
+            "replicas": 1,
+            "serviceName": one.host,
+            "selector": {"matchLabels": labels(one)},
+            "template": {"metadata": {"labels": labels(one)}, "spec": pod(one)},
+            "volumeClaimTemplates": one.data.map(|_| [claim]),
+        },
+    })
+}
+
+fn pod(one: &Container) -> Value {
+    let uid = match one.profile {
+        Profile::Node | Profile::SandboxHost => Some(CONTAINER_UID),
+        Profile::User(uid) => Some(uid),
+        Profile::Foreign => None,
+    };
+    let (mut volumes, mut mounts) = (Vec::new(), Vec::new());
+    for (group, at) in &one.configs {
+        volumes.push(json!({"name": group, "configMap": {"name": group}}));
+        mounts.push(json!({"name": group, "mountPath": at, "readOnly": true}));
+    }
+    if one.is_node() {
+        let secret = json!({"secretName": one.host, "defaultMode": 0o440});
+        volumes.push(json!({"name": "secrets", "secret": secret}));
+        mounts.push(json!({"name": "secrets", "mountPath": SECRETS_DIR, "readOnly": true}));
+    }
+    if let Some(at) = one.data {
+        volumes.push(json!({"name": "tmp", "emptyDir": {"sizeLimit": "256Mi"}}));
+        mounts.extend(
+            [("data", at), ("tmp", "/tmp")]
+                .map(|(name, at)| json!({"name": name, "mountPath": at})),
+        );
+    }
+    json!({
+        "automountServiceAccountToken": false,
+        "enableServiceLinks": false,
+        "terminationGracePeriodSeconds": 30,
+        // Kubernetes unmasks /proc only in a pod with a user namespace.
+        "hostUsers": (one.profile == Profile::SandboxHost).then_some(false),
+        "securityContext": {
+            "runAsNonRoot": uid.map(|_| true),
+            "runAsUser": uid,
+            "runAsGroup": uid,
+            "fsGroup": uid,
+            "fsGroupChangePolicy": uid.map(|_| "OnRootMismatch"),
+            "seccompProfile": {"type": "RuntimeDefault"},
+        },
+        "containers": [container(one, &mounts)],
+        "volumes": volumes,
+    })
+}
+
+fn container(one: &Container, mounts: &[Value]) -> Value {
+    let env: Vec<_> = one
+        .env
+        .iter()
+        .map(|(name, value)| json!({"name": name, "value": literal(value)}))
+        .collect();
+    let ports: Vec<_> =
+        one.ports.iter().map(|(name, port)| json!({"name": name, "containerPort": port})).collect();
+    let probe = |path: &str, failures: u32| {
+        let get = json!({"path": path, "port": one.ports.last().map(|(name, _)| name)});
+        json!({"httpGet": get, "periodSeconds": 5, "timeoutSeconds": 5, "failureThreshold": failures})
+    };
+    let (is_known, has_sandbox) =
+        (one.profile != Profile::Foreign, one.profile == Profile::SandboxHost);
+    let unconfined = has_sandbox.then(|| json!({"type": "Unconfined"}));
+    json!({
+        "name": "main",
+        "image": one.image,
+        "imagePullPolicy": "IfNotPresent",
+        "command": literals(&one.entrypoint),
+        "args": literals(&one.args),
+        "env": env,
+        "ports": ports,
+        // No limits: what a worker needs is not known.
+        "resources": {"requests": {"cpu": "100m", "memory": "128Mi"}},
+        "securityContext": {
+            "allowPrivilegeEscalation": false,
+            "readOnlyRootFilesystem": is_known,
+            "capabilities": is_known.then(|| json!({"drop": ["ALL"]})),
+            "procMount": has_sandbox.then_some("Unmasked"),
+            "seccompProfile": unconfined,
+            "appArmorProfile": unconfined,
+        },
+        "startupProbe": one.is_node().then(|| probe("/healthz", 360)),
+        "livenessProbe": one.is_node().then(|| probe("/healthz", 12)),
+        "readinessProbe": one.ready.as_deref().map(|path| probe(path, 3)),
+        "volumeMounts": mounts,
+    })
+}

@@ -1,0 +1,188 @@
+//! `ganglion testnet export`: turns a testnet file into manifests for Compose or Kubernetes.
+//!
+//! ```text
+//! DIR/
+//! ├── compose.yaml, or kustomization.yaml and resources.yaml
+//! ├── image/          the build context: executable, project and package; no secrets
+//! ├── config/NAME/    public files, each directory a bind mount or a ConfigMap
+//! ├── secrets/HOST/   one node's hotkey and tokens
+//! └── keys/           all keys, as in a home directory
+//! ```
+//! `nodes`, `services` and `monitoring` describe containers, which `compose` or `kubernetes` renders.
+
+mod compose;
+mod container;
+mod image;
+mod kubernetes;
+mod monitoring;
+mod nodes;
+mod output;
+mod project;
+mod services;
+#[cfg(test)]
+mod tests;
+mod yaml;
+
+use std::path::PathBuf;
+
+use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
+use ganglion_config::manifest;
+use ganglion_runtime::package::Packed;
+
+use self::container::host_name;
+use self::nodes::Nodes;
+use self::output::Output;
+use self::project::Project;
+use crate::behaviour::Behaviour;
+use crate::setup;
+use crate::spec::{Entrants, Spec};
+
+/// What runs the containers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Target {
+    /// Docker Compose.
+    Compose,
+    /// Kubernetes, through kustomize.
+    Kubernetes,
+}
+
+/// What to export.
+#[derive(Debug)]
+pub struct Export {
+    /// The nodes and the rules.
+    pub spec: Spec,
+    /// The submissions, the package and the services' images.
+    pub parts: Entrants,
+    /// The kind of manifests.
+    pub target: Target,
+    /// A directory that does not exist yet.
+    pub dir: PathBuf,
+    /// When the first epoch begins, in unix milliseconds.
+    pub genesis_ms: u64,
+    /// The executable that goes into the image.
+    pub program: PathBuf,
+    /// The name of the images to build, without a tag.
+    pub repository: String,
+    /// The image with Python to build on, in place of the default.
+    pub base_image: Option<String>,
+}
+
+/// What was exported.
+#[derive(Debug, Default, serde::Serialize)]
+pub struct Exported {
+    /// The subnet id.
+    pub subnet: String,
+    /// The Compose project and its network, or the Kubernetes namespace.
+    pub name: String,
+    /// The line with which another container of that network or namespace joins.
+    pub invitation: String,
+    /// The name of each image to build, and its Dockerfile in `image/`. The nodes' comes first.
+    pub images: Vec<(String, String)>,
+    /// The host name of each container.
+    pub containers: Vec<String>,
+    /// The node whose explorer is published.
+    pub explorer: String,
+    /// The project's files in the images.
+    pub files: Vec<String>,
+    /// Its other files.
+    pub left_out: Vec<String>,
+    /// What may not work as it does in `testnet up`.
+    pub warnings: Vec<String>,
+}
+
+fn refusal(what: &str, why: &str) -> Failure {
+    Failure::input(Code::EXPORT_UNSUPPORTED, format!("cannot export {what}: {why}"))
+}
+
+impl Export {
+    /// Creates keys and writes the directory, completely or not at all.
+    ///
+    /// # Errors
+    /// If the directory exists or cannot be written, or a part of the file cannot be exported.
+    pub fn write(&self) -> Result<Exported, Failure> {
+        self.check()?;
+        let mut manifest = setup::base_manifest(&self.spec)?;
+        let package =
+            self.parts.package.as_ref().map(|source| Packed::of(&source.dir)).transpose()?;
+        package
+            .iter()
+            .for_each(|one| one.id().put_into(manifest.task.params.get_or_insert_default()));
+        let mut project = Project::read(self)?;
+        let out = Output::begin(&self.dir, self.target)?;
+        let nodes = Nodes::with_new_keys(self, &out)?;
+        (manifest.participants, manifest.genesis_time) = (nodes.participants(), self.genesis_ms);
+        out.config("subnet", "subnet.toml", &manifest::render(&manifest))?;
+        let subnet = manifest.subnet_id().to_hex();
+        let (name, tag) =
+            (format!("ganglion-{subnet:.8}"), format!("{}:{subnet:.8}", self.repository));
+        let mut containers = nodes.containers(&manifest, &tag, &mut project)?;
+        let watchers = monitoring::containers(&out, &containers)?;
+        let explorer =
+            containers.iter().find(|one| one.published.is_some()).map(|one| one.host.clone());
+        containers.extend(services::containers(self, &out, &tag, &mut project)?);
+        containers.extend(watchers);
+        image::write(self, &out, &project, package.as_ref())?;
+        match self.target {
+            Target::Compose => compose::write(&out, &name, &containers)?,
+            Target::Kubernetes => kubernetes::write(&out, &name, &containers)?,
+        }
+        let invitation = nodes.invitation(&manifest)?;
+        out.public("invitation.txt", &format!("{invitation}\n"))?;
+        out.finish()?;
+        let Project { listing, mut warnings, .. } = project;
+        if !self.spec.assertions.is_empty()
+            || self.parts.entries.iter().any(|one| one.expect.is_some())
+        {
+            warnings.insert("only `testnet up --epochs` checks [[assert]] and `expect`".into());
+        }
+        let images =
+            containers.iter().filter_map(|one| Some((one.image.clone(), one.dockerfile.clone()?)));
+        Ok(Exported {
+            subnet,
+            name,
+            invitation,
+            images: images.collect(),
+            containers: containers.into_iter().map(|one| one.host).collect(),
+            explorer: explorer.unwrap_or_default(),
+            files: listing.files,
+            left_out: listing.left_out,
+            warnings: warnings.into_iter().collect(),
+        })
+    }
+
+    /// Refuses what needs the process of `testnet up`, and names that give no distinct host.
+    fn check(&self) -> Result<(), Failure> {
+        let (spec, only_up) = (&self.spec, "only `testnet up` can run it");
+        for node in &spec.nodes {
+            if node.behaviour != Behaviour::Honest {
+                let what = format!("the behaviour {} of node {}", node.behaviour.name(), node.name);
+                return Err(refusal(&what, only_up));
+            }
+            if spec.neuron(node).is_some() {
+                return Err(refusal(&format!("the neuron of node {}", node.name), only_up));
+            }
+        }
+        if let Some(entry) = self.parts.entries.iter().find(|entry| entry.stop_when_fetched) {
+            return Err(refusal(&format!("stop_when_fetched of node {}", entry.node), only_up));
+        }
+        if spec.load.is_some() {
+            return Err(refusal("[load]", only_up));
+        }
+        let mut hosts: Vec<String> =
+            ["prometheus", "grafana", "localhost"].map(String::from).into();
+        let services = spec.services.iter().map(|service| (&service.name, services::host(service)));
+        for (name, host) in
+            spec.nodes.iter().map(|node| (&node.name, host_name(&node.name))).chain(services)
+        {
+            if hosts.contains(&host) {
+                return Err(refusal(
+                    &format!("the name {name}"),
+                    &format!("its host name {host} is taken"),
+                ));
+            }
+            hosts.push(host);
+        }
+        Ok(spec.check_workers()?)
+    }
+}

@@ -1,0 +1,86 @@
+//! Describes Prometheus and Grafana, with the rules and dashboards of `deploy/`.
+
+use ganglion_base::exit::Failure;
+use serde_json::{Value, json};
+
+use super::container::{Container, METRICS_PORT, Profile};
+use super::output::Output;
+use super::yaml;
+
+macro_rules! shipped {
+    ($path:literal) => {
+        include_str!(concat!("../../../../deploy/", $path))
+    };
+}
+
+/// Each file's directory in `config/`, its name and its contents.
+const FILES: [(&str, &str, &str); 6] = [
+    ("prometheus", "rules.yml", shipped!("prometheus/rules/ganglion.yml")),
+    ("datasources", "prometheus.yml", shipped!("grafana/provisioning/datasources/prometheus.yml")),
+    ("providers", "ganglion.yml", shipped!("grafana/provisioning/dashboards/ganglion.yml")),
+    ("dashboards", "network.json", shipped!("grafana/dashboards/network.json")),
+    ("dashboards", "node.json", shipped!("grafana/dashboards/node.json")),
+    ("dashboards", "subnet.json", shipped!("grafana/dashboards/subnet.json")),
+];
+
+pub(super) fn containers(out: &Output, nodes: &[Container]) -> Result<[Container; 2], Failure> {
+    for (group, name, text) in FILES {
+        // `kubectl apply` repeats a ConfigMap in an annotation of at most 256 KiB.
+        let compact = serde_json::from_str::<Value>(text).map(|json| json.to_string());
+        out.config(group, name, compact.as_deref().unwrap_or(text))?;
+    }
+    let target = |Container { host, .. }: &Container| json!({"targets": [format!("{host}:{METRICS_PORT}")], "labels": {"instance": host}});
+    let targets: Vec<_> = nodes.iter().map(target).collect();
+    let settings = json!({
+        "global": {"scrape_interval": "5s", "evaluation_interval": "5s"},
+        "rule_files": ["rules.yml"],
+        "scrape_configs": [{"job_name": "ganglion", "static_configs": targets}],
+    });
+    out.config("prometheus", "prometheus.yml", &yaml::document(&settings))?;
+    Ok([prometheus(), grafana()])
+}
+
+fn prometheus() -> Container {
+    let args = [
+        "--config.file=/etc/prometheus/prometheus.yml",
+        "--storage.tsdb.path=/prometheus",
+        "--storage.tsdb.retention.time=7d",
+    ];
+    Container {
+        host: "prometheus".into(),
+        image: "docker.io/prom/prometheus:v2.53.4".into(),
+        args: args.map(String::from).into(),
+        ports: vec![("http", 9_090)],
+        published: Some(("PROMETHEUS_PORT", 9_090)),
+        ready: Some("/-/ready".into()),
+        configs: vec![("prometheus", "/etc/prometheus")],
+        data: Some("/prometheus"),
+        profile: Profile::User(65_534),
+        ..Container::default()
+    }
+}
+
+fn grafana() -> Container {
+    let env = [
+        ("GF_ANALYTICS_REPORTING_ENABLED", "false"),
+        ("GF_ANALYTICS_CHECK_FOR_UPDATES", "false"),
+        ("GF_AUTH_ANONYMOUS_ENABLED", "true"),
+        ("GF_AUTH_ANONYMOUS_ORG_ROLE", "Viewer"),
+    ];
+    Container {
+        host: "grafana".into(),
+        image: "docker.io/grafana/grafana-oss:11.6.0".into(),
+        env: env.map(|(name, value)| (name.into(), value.into())).into(),
+        ports: vec![("http", 3_000)],
+        published: Some(("GRAFANA_PORT", 3_000)),
+        ready: Some("/api/health".into()),
+        configs: vec![
+            ("datasources", "/etc/grafana/provisioning/datasources"),
+            ("providers", "/etc/grafana/provisioning/dashboards"),
+            ("dashboards", "/etc/grafana/dashboards"),
+        ],
+        data: Some("/var/lib/grafana"),
+        profile: Profile::User(472),
+        ..Container::default()
+    }
+}

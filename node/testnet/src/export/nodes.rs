@@ -1,0 +1,291 @@
+//! Describes the container of each node, and writes its secrets.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use ganglion_base::exit::Failure;
+use ganglion_base::files::{self, shell_word};
+use ganglion_config::home::Home;
+use ganglion_config::invitation::{Invitation, PeerAddress};
+use ganglion_config::keys::{KeyKind, peer_id};
+use ganglion_config::settings::{SETTINGS, split_words};
+use ganglion_sandbox::archive;
+use ganglion_types::{GenesisParticipant, Manifest};
+
+use super::container::{API_PORT, Container, METRICS_PORT, Profile, host_name};
+use super::output::Output;
+use super::project::{PROJECT_DIR, Project};
+use super::{Export, refusal};
+use crate::deployment::{PORT, address};
+use crate::serving::{AUDIT_GATEWAYS_MAX, audit_token};
+use crate::setup::{self, NodeKeys};
+use crate::spec::competition::RUNNER_SETTING;
+use crate::spec::{Model, NodeSpec, Role, Spec};
+
+const SECRET_BYTES_MAX: u64 = 64 << 10;
+
+type Settings = BTreeMap<&'static str, String>;
+
+#[derive(Debug)]
+struct Node<'a> {
+    spec: &'a NodeSpec,
+    host: String,
+    keys: NodeKeys,
+}
+
+#[derive(Debug)]
+pub(super) struct Nodes<'a> {
+    export: &'a Export,
+    out: &'a Output,
+    all: Vec<Node<'a>>,
+    audit_token: Option<String>,
+}
+
+fn is_file_setting(key: &str) -> bool {
+    SETTINGS.iter().any(|setting| setting.field.key == key && setting.is_path())
+}
+
+/// The settings of the testnet file that apply to a node.
+fn settings_of(spec: &Spec, node: &NodeSpec) -> Settings {
+    let all = spec
+        .node_settings()
+        .into_iter()
+        .filter(|(key, _)| node.role == Role::Validator || !key.starts_with("anchor"));
+    all.map(|(key, text)| (key, text.replace("{name}", &node.name))).collect()
+}
+
+/// The real paths of the keys that the file's settings name.
+pub(super) fn secret_files(spec: &Spec) -> Vec<PathBuf> {
+    let all = spec
+        .nodes
+        .iter()
+        .flat_map(|node| settings_of(spec, node))
+        .filter(|(key, _)| is_file_setting(key));
+    all.filter_map(|(_, path)| Path::new(&path).canonicalize().ok()).collect()
+}
+
+impl<'a> Nodes<'a> {
+    pub(super) fn with_new_keys(export: &'a Export, out: &'a Output) -> Result<Self, Failure> {
+        let (home, mut all) = (Home::new(Some(out.path().into())), Vec::new());
+        for spec in &export.spec.nodes {
+            all.push(Node {
+                spec,
+                host: host_name(&spec.name),
+                keys: setup::make_keys(&home, spec)?,
+            });
+        }
+        let has_probes = export.spec.pack().is_some_and(ganglion_packs::Pack::has_probes);
+        Ok(Self { export, out, all, audit_token: has_probes.then(audit_token).transpose()? })
+    }
+
+    pub(super) fn participants(&self) -> Vec<GenesisParticipant> {
+        self.all.iter().filter_map(|node| node.keys.participant.clone()).collect()
+    }
+
+    fn of_role(&self, role: Role) -> impl DoubleEndedIterator<Item = &Node<'a>> {
+        self.all.iter().filter(move |node| node.spec.role == role)
+    }
+
+    fn gateways(&self) -> impl Iterator<Item = &Node<'a>> {
+        self.of_role(Role::Observer).take(AUDIT_GATEWAYS_MAX)
+    }
+
+    pub(super) fn invitation(&self, manifest: &Manifest) -> Result<String, Failure> {
+        let at = |node: &Node<'_>| {
+            PeerAddress::at(
+                &format!("{}:{PORT}", node.host),
+                &peer_id(&node.keys.hotkey).to_string(),
+            )
+        };
+        let addresses = self.all.iter().take(2).map(at).collect::<Result<_, _>>();
+        let invitation = addresses.and_then(|all| Invitation::new(manifest.subnet_id(), all, None));
+        invitation
+            .map(|one| one.to_string())
+            .map_err(|error| refusal("an invitation", &error.to_string()))
+    }
+
+    pub(super) fn containers(
+        &self,
+        manifest: &Manifest,
+        image: &str,
+        project: &mut Project,
+    ) -> Result<Vec<Container>, Failure> {
+        let explorer = self.gateways().chain(&self.all).next().map(|node| &node.host);
+        let mut containers = Vec::new();
+        for node in &self.all {
+            let mut settings = self.given_settings(node, project)?;
+            self.add_network_settings(node, &mut settings)?;
+            let mut container = Container {
+                host: node.host.clone(),
+                image: image.into(),
+                dockerfile: containers.is_empty().then(|| "Dockerfile".into()),
+                args: vec!["sh".into(), "/opt/testnet/start.sh".into()],
+                env: self.environment(node, &settings)?,
+                ports: vec![("p2p", PORT), ("api", API_PORT), ("metrics", METRICS_PORT)],
+                published: (explorer == Some(&node.host)).then_some(("GANGLION_PORT", API_PORT)),
+                ready: Some("/readyz".into()),
+                configs: vec![("subnet", "/etc/ganglion")],
+                data: Some("/var/lib/ganglion"),
+                profile: if settings.contains_key(RUNNER_SETTING) {
+                    Profile::SandboxHost
+                } else {
+                    Profile::Node
+                },
+                ..Container::default()
+            };
+            self.add_submission(node, manifest, project, &mut container)?;
+            self.add_authorisation(node, manifest, &mut container);
+            containers.push(container);
+        }
+        Ok(containers)
+    }
+
+    /// The node's worker and `[settings]`, with paths and URLs as its container sees them.
+    fn given_settings(&self, node: &Node<'_>, project: &mut Project) -> Result<Settings, Failure> {
+        let name = &node.spec.name;
+        let hosts_leader = self.export.parts.hosts.contains(name);
+        let mut settings = settings_of(&self.export.spec, node.spec);
+        let has_url = matches!(node.spec.model, Some(Model::Url { .. }));
+        settings
+            .retain(|key, _| *key != RUNNER_SETTING && (has_url || *key != "worker_api_key_file"));
+        for (key, text) in &mut settings {
+            if is_file_setting(key) {
+                *text = self.out.secret(
+                    &node.host,
+                    key,
+                    &files::read_bytes(text.as_ref(), SECRET_BYTES_MAX)?,
+                )?;
+            } else if *key == "anchor_rpc" {
+                *text = project.expand(text, key)?;
+            }
+        }
+        let runner = self.export.spec.settings.iter().find(|(key, _)| *key == RUNNER_SETTING);
+        if let Some((key, line)) =
+            runner.filter(|_| hosts_leader || node.spec.role == Role::Validator)
+        {
+            let words =
+                project.worker_command(&split_words(line).unwrap_or_default(), "the runner")?;
+            settings.insert(key, Model::Command(words).name());
+        }
+        settings.extend(hosts_leader.then(|| ("host_leader", "true".into())));
+        settings.extend(match &node.spec.model {
+            Some(Model::Builtin(worker)) => Some(("worker", worker.clone())),
+            Some(Model::Command(words)) => {
+                let words =
+                    project.worker_command(words, &format!("the command of node {name}"))?;
+                Some(("worker_command", Model::Command(words).name()))
+            }
+            Some(Model::Url { url, .. }) => {
+                Some(("worker_url", project.expand(url, &format!("the url of node {name}"))?))
+            }
+            None => None,
+        });
+        Ok(settings)
+    }
+
+    fn add_network_settings(
+        &self,
+        node: &Node<'_>,
+        settings: &mut Settings,
+    ) -> Result<(), Failure> {
+        let (host, role) = (&node.host, node.spec.role);
+        let key =
+            Home::new(Some(self.out.path().into())).key_file(KeyKind::Hotkey, &node.spec.name)?;
+        let bootnodes = self.of_role(Role::Bootnode).filter(|one| one.host != *host);
+        let bootnodes: Vec<_> = bootnodes.map(|one| address(&one.host, &one.keys.hotkey)).collect();
+        let names = settings.remove("api_hosts").filter(|names| !names.is_empty());
+        settings.extend([
+            ("manifest", "/etc/ganglion/subnet.toml".into()),
+            (
+                "hotkey",
+                self.out.secret(
+                    host,
+                    "hotkey.json",
+                    &files::read_bytes(&key, SECRET_BYTES_MAX)?,
+                )?,
+            ),
+            ("external", format!("/dns4/{host}/tcp/{PORT}")),
+            ("bootnodes", bootnodes.join(",")),
+            ("api", format!("0.0.0.0:{API_PORT}")),
+            ("api_hosts", names.map_or_else(|| host.clone(), |names| format!("{names},{host}"))),
+        ]);
+        let Some(token) =
+            self.audit_token.as_ref().filter(|_| matches!(role, Role::Validator | Role::Observer))
+        else {
+            return Ok(());
+        };
+        settings
+            .insert("audit_token_file", self.out.secret(host, "audit.token", token.as_bytes())?);
+        let gateways: Vec<_> =
+            self.gateways().map(|one| format!("http://{}:{API_PORT}", one.host)).collect();
+        settings.extend((role == Role::Validator).then(|| ("audit_gateways", gateways.join(","))));
+        Ok(())
+    }
+
+    /// The settings as variables. Those that may have credentials go into a secret instead.
+    fn environment(
+        &self,
+        node: &Node<'_>,
+        settings: &Settings,
+    ) -> Result<BTreeMap<String, String>, Failure> {
+        let (mut public, mut private) = (BTreeMap::new(), String::new());
+        for setting in &SETTINGS {
+            let Some(value) = settings.get(setting.field.key).filter(|value| !value.is_empty())
+            else {
+                continue;
+            };
+            let values = std::slice::from_ref(value);
+            if setting.redact(values) == values {
+                public.insert(setting.env.into(), value.clone());
+            } else {
+                private += &format!("export {}={}\n", setting.env, shell_word(value));
+            }
+        }
+        if !private.is_empty() {
+            self.out.secret(&node.host, "settings.env", private.as_bytes())?;
+        }
+        Ok(public)
+    }
+
+    /// Each miner waits for the one before it, so that the queue has the order of the file.
+    fn add_submission(
+        &self,
+        node: &Node<'_>,
+        manifest: &Manifest,
+        project: &Project,
+        container: &mut Container,
+    ) -> Result<(), Failure> {
+        let entries = &self.export.parts.entries;
+        let Some(place) = entries.iter().position(|entry| entry.node == node.spec.name) else {
+            return Ok(());
+        };
+        let (entry, what) = (&entries[place], format!("the submission of node {}", node.spec.name));
+        let path = format!("{PROJECT_DIR}/{}", project.relative(&entry.path, &what)?);
+        let most =
+            manifest.hyperparameters.extensions.competition.map_or(0, |rules| rules.max_bytes);
+        archive::pack(&entry.path, std::io::sink(), most)
+            .map_err(|error| refusal(&what, &error.to_string()))?;
+        container.args.extend(["submit".into(), "--no-wait".into(), path]);
+        container
+            .env
+            .insert("TESTNET_AFTER_EPOCH".into(), (entry.submit_at.max(2) - 1).to_string());
+        let before = entries[..place]
+            .last()
+            .and_then(|entry| self.all.iter().find(|one| one.spec.name == entry.node));
+        container
+            .env
+            .extend(before.map(|one| ("TESTNET_AFTER_MINER".into(), one.keys.hotkey.to_string())));
+        Ok(())
+    }
+
+    /// Under `[serving]`, the largest validator authorises the observers as its gateways.
+    fn add_authorisation(&self, node: &Node<'_>, manifest: &Manifest, container: &mut Container) {
+        let largest = self.of_role(Role::Validator).rev().max_by_key(|one| one.spec.stake);
+        let is_needed =
+            manifest.hyperparameters.extensions.least_stake > 0 && self.gateways().next().is_some();
+        if is_needed && largest.is_some_and(|one| one.host == node.host) {
+            container.args.extend(["gateway".into(), "authorise".into()]);
+            container.args.extend(self.gateways().map(|one| one.keys.hotkey.to_string()));
+        }
+    }
+}

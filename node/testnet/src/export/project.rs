@@ -1,0 +1,158 @@
+//! The files beside the testnet file, and how commands name them inside a container.
+
+use std::collections::BTreeSet;
+use std::net::IpAddr;
+use std::path::{Component, Path, PathBuf};
+
+use ganglion_base::exit::Failure;
+use ganglion_base::files::FileError;
+use ganglion_base::internal::{Listing, SelectError, is_secret, select_files, source_of};
+
+use super::{Export, nodes, refusal, services};
+use crate::spec::Model;
+
+/// Where images have the project.
+pub(super) const PROJECT_DIR: &str = "/project";
+const FILES_MAX: usize = 100_000;
+/// Programs that the default image is known to have.
+const PROGRAMS: [&str; 6] = ["python3", "python", "sh", "bash", "env", "ganglion"];
+/// Paths that mean the same in the image.
+const SYSTEM_PATHS: [&str; 6] = ["/bin/sh", "/bin/bash", "/usr/bin/env", "/dev/null", "/tmp", "/"];
+
+#[derive(Debug)]
+pub(super) struct Project {
+    pub(super) dir: PathBuf,
+    pub(super) listing: Listing,
+    /// Whether the nodes' image needs the files.
+    pub(super) is_used_by_nodes: bool,
+    pub(super) warnings: BTreeSet<String>,
+    /// Each service's placeholder and its URL.
+    urls: Vec<(String, String)>,
+}
+
+impl Project {
+    /// Selects the files as for a submission, but leaves out hidden files and secrets.
+    pub(super) fn read(export: &Export) -> Result<Self, Failure> {
+        let Export { spec, parts, .. } = export;
+        let file = Path::new(spec.file.as_deref().unwrap_or("testnet.toml"));
+        let unread = |path, source| Failure::from(FileError::Io { verb: "read", path, source });
+        let dir =
+            file.with_file_name(".").canonicalize().map_err(|error| unread(file.into(), error))?;
+        let mut private = nodes::secret_files(spec);
+        // Its URLs and commands may have credentials.
+        private.extend(file.canonicalize());
+        let is_wanted = |path: &str, is_dir: bool| {
+            let source = source_of(dir.join(path));
+            let is_public = || {
+                !source.is_symlink()
+                    && source.is_file()
+                    && !private.contains(&source)
+                    && is_secret(path, &source).is_ok_and(|is| !is)
+            };
+            !path.split('/').any(|name| name.starts_with('.')) && (is_dir || is_public())
+        };
+        let is_used_by_nodes = spec.is_competition()
+            || spec.nodes.iter().any(|node| matches!(node.model, Some(Model::Command(_))))
+            || parts.images.iter().any(|one| one.image.as_deref() == Some("."));
+        let names_files = spec
+            .services
+            .iter()
+            .any(|one| crate::paths::resolve(&one.command, &dir) != one.command);
+        let listing =
+            (is_used_by_nodes || names_files).then(|| select_files(&dir, FILES_MAX, &is_wanted));
+        let listing = listing.transpose().map_err(|error| match error {
+            SelectError::Io(path, source) => unread(path, source),
+            SelectError::Secret(name) | SelectError::Name(name) => {
+                refusal(&name, "it is a secret, or its name is not UTF-8")
+            }
+            SelectError::TooMany => {
+                refusal(&dir.to_string_lossy(), &format!("it has more than {FILES_MAX} files"))
+            }
+        })?;
+        let urls = spec
+            .services
+            .iter()
+            .map(|one| (format!("{{{}}}", one.name), services::url(one)))
+            .collect();
+        Ok(Self {
+            dir,
+            listing: listing.unwrap_or_default(),
+            is_used_by_nodes,
+            warnings: BTreeSet::new(),
+            urls,
+        })
+    }
+
+    /// The path of a file or directory within the project. `what` names its use, for the error.
+    pub(super) fn relative(&self, path: &Path, what: &str) -> Result<String, Failure> {
+        // The last part stays, since it may be a link to a blob of Hugging Face's cache.
+        let real = match path.components().next_back() {
+            Some(Component::Normal(name)) => {
+                path.with_file_name(".").canonicalize().map(|dir| dir.join(name))
+            }
+            _ => path.canonicalize(),
+        };
+        let inside = real
+            .ok()
+            .and_then(|real| Some(real.strip_prefix(&self.dir).ok()?.to_str()?.to_owned()));
+        let why = match inside {
+            Some(name)
+                if self.listing.files.iter().any(|file| Path::new(file).starts_with(&name)) =>
+            {
+                return Ok(name);
+            }
+            _ if !path.exists() => "does not exist",
+            Some(_) => {
+                "is hidden, empty, a link, a secret or in a Python environment, so no image gets it"
+            }
+            None => "is outside the directory of the testnet file",
+        };
+        Err(refusal(what, &format!("{} {why}", path.display())))
+    }
+
+    /// Text with the services' URLs. Fails if it names a server on this machine.
+    pub(super) fn expand(&self, text: &str, what: &str) -> Result<String, Failure> {
+        let is_local = |part: &str| {
+            part == "localhost" || part.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
+        };
+        if text.contains("[::1]") || text.split(['/', ':', '=', '@', ' ']).any(is_local) {
+            return Err(refusal(what, "it has a loopback address, which no other container shares")
+                .with_hint("Make the server a [[service]] with an image, let it listen on {host}, and write its URL as {NAME}."));
+        }
+        Ok(self.urls.iter().fold(text.into(), |text, (name, url)| text.replace(name, url)))
+    }
+
+    /// A command as a container runs it.
+    pub(super) fn command(&self, words: &[String], what: &str) -> Result<Vec<String>, Failure> {
+        let inside = |word: &String| {
+            let start = word.find("=/").filter(|_| !word.starts_with('/')).map_or(0, |at| at + 1);
+            let (option, path) = word.split_at(start);
+            if path.starts_with('/') && Path::new(path).exists() && !SYSTEM_PATHS.contains(&path) {
+                return Ok(format!(
+                    "{option}{PROJECT_DIR}/{}",
+                    self.relative(path.as_ref(), what)?
+                ));
+            }
+            self.expand(word, what)
+        };
+        crate::paths::resolve(words, &self.dir).iter().map(inside).collect()
+    }
+
+    /// Like [`Self::command`], for the nodes' image.
+    pub(super) fn worker_command(
+        &mut self,
+        words: &[String],
+        what: &str,
+    ) -> Result<Vec<String>, Failure> {
+        let words = self.command(words, what)?;
+        let program = words.iter().find(|word| *word != "env" && !word.contains('='));
+        if let Some(program) =
+            program.filter(|one| !one.contains('/') && !PROGRAMS.contains(&one.as_str()))
+        {
+            self.warnings.insert(format!(
+                "the image has `{program}` only if the requirements or --base-image provide it"
+            ));
+        }
+        Ok(words)
+    }
+}

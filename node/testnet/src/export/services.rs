@@ -1,0 +1,98 @@
+//! Describes the container of each `[[service]]`.
+
+use ganglion_base::exit::Failure;
+use ganglion_base::text::redact_command;
+
+use super::container::{Container, host_name};
+use super::output::Output;
+use super::project::{PROJECT_DIR, Project};
+use super::{Export, refusal};
+use crate::spec::ServiceSpec;
+
+const DEFAULT_PORT: u16 = 8_000;
+const ANY_ADDRESS: &str = "0.0.0.0";
+
+/// A service may have the name of a node.
+pub(super) fn host(service: &ServiceSpec) -> String {
+    host_name(&format!("service-{}", service.name))
+}
+
+pub(super) fn url(service: &ServiceSpec) -> String {
+    format!("http://{}:{}", host(service), service.port.unwrap_or(DEFAULT_PORT))
+}
+
+/// `tag` names the nodes' image.
+pub(super) fn containers(
+    export: &Export,
+    out: &Output,
+    tag: &str,
+    project: &mut Project,
+) -> Result<Vec<Container>, Failure> {
+    let mut all = Vec::new();
+    for (service, given) in export.spec.services.iter().zip(&export.parts.images) {
+        let (host, port) = (host(service), service.port.unwrap_or(DEFAULT_PORT));
+        let what = format!("the service {}", service.name);
+        let image = given.image.as_deref().ok_or_else(|| {
+            refusal(&what, "it names no image").with_hint("Add image = \"NAME\" to it, or image = \".\" for the nodes' image with Python and the project.")
+        })?;
+        let mut words = service.command.clone();
+        if has_secret(&words) {
+            return Err(refusal(
+                &what,
+                "its command has a password, key or token, which the manifests would show",
+            ));
+        }
+        // The entry point is a path in the image, and is not looked for here.
+        given.entrypoint.iter().zip(&mut words).for_each(|(_, program)| *program = "env".into());
+        let mut words = if image == "." {
+            project.worker_command(&words, &what)?
+        } else {
+            project.command(&words, &what)?
+        };
+        given
+            .entrypoint
+            .iter()
+            .zip(&mut words)
+            .for_each(|(given, program)| program.clone_from(given));
+        for word in &mut words {
+            *word = word.replace("{host}", ANY_ADDRESS).replace("{port}", &port.to_string());
+        }
+        if !words.iter().any(|word| word.contains(ANY_ADDRESS)) {
+            project.warnings.insert(format!(
+                "{what} must listen on all addresses; pass it {{host}} if it does not"
+            ));
+        }
+        let (image, dockerfile) = match image {
+            "." => (tag.into(), None),
+            base if words.iter().any(|word| word.contains(PROJECT_DIR)) => {
+                let file = format!("{host}.Dockerfile");
+                out.public(
+                    &format!("image/{file}"),
+                    &format!("FROM {base}\nCOPY project {PROJECT_DIR}\n"),
+                )?;
+                (format!("{tag}-{host}"), Some(file))
+            }
+            image => (image.into(), None),
+        };
+        let (ports, ready) = (vec![("http", port)], service.ready.clone());
+        all.push(Container {
+            host,
+            image,
+            dockerfile,
+            entrypoint: words,
+            ports,
+            ready,
+            ..Container::default()
+        });
+    }
+    Ok(all)
+}
+
+/// A URL's path alone does not count.
+fn has_secret(words: &[String]) -> bool {
+    let is_plain_url = |word: &str| word.contains("://") && !word.contains(['@', '?', ' ']);
+    words
+        .iter()
+        .zip(redact_command(words))
+        .any(|(word, shown)| *word != shown && !is_plain_url(word))
+}

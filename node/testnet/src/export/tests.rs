@@ -1,0 +1,133 @@
+use std::fs;
+use std::path::Path;
+
+use super::*;
+use crate::spec::Flags;
+
+const NODES: &str = r#"
+[manifest.task]
+type = "demo"
+
+[[node]]
+name = "V_1"
+role = "validator"
+command = ["python3", "it's $HOME 100%.py"]
+
+[[node]]
+name = "no"
+role = "miner"
+"#;
+const TOKEN: &str = "t0ps3cret";
+
+/// Exports a project whose miner's table ends with `rest`.
+fn export(dir: &Path, rest: &str, target: Target) -> Result<Exported, Failure> {
+    let project = dir.join("project");
+    fs::create_dir_all(&project).unwrap();
+    for (name, text) in [
+        ("testnet.toml", format!("{NODES}{rest}").as_str()),
+        ("it's $HOME 100%.py", "pass"),
+        ("../outside.py", "pass"),
+        ("requirements.txt", "./sdk/python\nnumpy\n"),
+        (".env", TOKEN),
+        ("hub.token", TOKEN),
+        ("plain-name", TOKEN),
+    ] {
+        fs::write(project.join(name), text).unwrap();
+    }
+    let (spec, parts) =
+        Spec::load_with_entrants(Some(&project.join("testnet.toml")), &Flags::default())?;
+    let (dir, program) = (dir.join("out"), dir.join("outside.py"));
+    Export {
+        spec,
+        parts,
+        target,
+        dir,
+        genesis_ms: 1,
+        program,
+        repository: "test".into(),
+        base_image: None,
+    }
+    .write()
+}
+
+fn files_with(dir: &Path, text: &str) -> Vec<PathBuf> {
+    let inside = |path: PathBuf| match path.is_dir() {
+        true => files_with(&path, text),
+        false => Vec::from_iter(fs::read_to_string(&path).unwrap().contains(text).then_some(path)),
+    };
+    fs::read_dir(dir).unwrap().flat_map(|entry| inside(entry.unwrap().path())).collect()
+}
+
+#[test]
+fn secrets_reach_only_the_node_that_needs_them() {
+    let rest = format!(
+        "url = \"https://models.example/{TOKEN}\"\n[settings]\nworker_api_key_file = \"plain-name\""
+    );
+    for target in [Target::Compose, Target::Kubernetes] {
+        let dir = tempfile::tempdir().unwrap();
+        let exported = export(dir.path(), &rest, target).unwrap();
+        assert_eq!(exported.files, ["it's $HOME 100%.py", "requirements.txt"]);
+        let out = dir.path().join("out");
+        let found = files_with(&out, TOKEN);
+        assert!(
+            found.len() == 2 && found.iter().all(|path| path.starts_with(out.join("secrets/no"))),
+            "{found:?}"
+        );
+        let keys = files_with(&out, "\"crypto\"");
+        assert_eq!(keys.len(), 4 * 3);
+        assert!(
+            keys.iter()
+                .all(|path| ["keys", "secrets"].iter().any(|dir| path.starts_with(out.join(dir))))
+        );
+    }
+}
+
+#[test]
+fn names_and_commands_stay_text() {
+    let dir = tempfile::tempdir().unwrap();
+    let rest = r#"url = "{m}/v1"
+        [[service]]
+        name = "m"
+        image = "server:1"
+        entrypoint = "/bin/cat"
+        command = ["serve", "{host}:{port}", "a\"\n- $(b)", "requirements.txt"]"#;
+    let exported = export(dir.path(), rest, Target::Compose).unwrap();
+    assert_eq!(exported.images[1].1, "service-m.Dockerfile");
+    let read = |name| fs::read_to_string(dir.path().join("out").join(name)).unwrap();
+    let file = read("compose.yaml");
+    for expected in [
+        "\n  \"no\":\n",
+        "\n  v-1:\n",
+        r#"GANGLION_WORKER_COMMAND: "python3 '/project/it'\\''s $$HOME 100%.py'""#,
+        r#"GANGLION_WORKER_URL: "http://service-m:8000/v1""#,
+        r#"["/bin/cat", "0.0.0.0:8000", "a\"\U0000000a- $$(b)", "/project/requirements.txt"]"#,
+    ] {
+        assert!(file.contains(expected), "{expected} in {file}");
+    }
+    assert_eq!(read("image/project/requirements.txt"), "\nnumpy\n");
+    assert!(export(dir.path(), rest, Target::Compose).unwrap_err().has_code(Code::FILE_EXISTS));
+    assert_eq!(read("compose.yaml"), file);
+}
+
+#[test]
+fn what_cannot_be_exported_is_named_and_nothing_is_left() {
+    let service = "url = \"{m}\"\n[[service]]\nname = \"m\"\nport = 1\n";
+    for (rest, named) in [
+        ("behaviour = \"lazy\"", "behaviour lazy of node no"),
+        ("command = [\"m\"]\n[load]", "[load]"),
+        ("command = [\"python3\", \"../outside.py\"]", "outside.py is outside"),
+        ("command = [\"m\", \"--file=./hub.token\"]", "hub.token is hidden"),
+        ("url = \"http://127.0.0.1:8080\"", "url of node no"),
+        ("command = [\"m\"]\n[[node]]\nname = \"v.1\"\nrole = \"observer\"", "v-1 is taken"),
+        (&format!("{service}command = [\"s\"]"), "service m: it names no image"),
+        (
+            &format!("{service}image = \"s\"\ncommand = [\"s\", \"--api-key\", \"k\"]"),
+            "key or token",
+        ),
+    ] {
+        let dir = tempfile::tempdir().unwrap();
+        let failure = export(dir.path(), rest, Target::Kubernetes).unwrap_err().render();
+        assert!(failure.contains(named), "{failure}");
+        assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 2, "{named}");
+    }
+}

@@ -1,0 +1,103 @@
+//! `ganglion model download` against a server that breaks its connections.
+
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::net::TcpListener;
+use std::sync::{Arc, Mutex};
+
+use sha2::{Digest as _, Sha256};
+
+use crate::process::subnet_of_two;
+use crate::run::Ganglion;
+
+const FILE: &str = "GGUF, in three parts";
+
+/// Returns its URL, and the offsets at which the file was requested.
+fn server() -> (String, Arc<Mutex<Vec<usize>>>) {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let (url, offsets) =
+        (format!("http://{}", listener.local_addr().unwrap()), Arc::<Mutex<Vec<usize>>>::default());
+    let seen = Arc::clone(&offsets);
+    std::thread::spawn(move || {
+        for mut stream in listener.incoming().flatten() {
+            let lines = BufReader::new(&stream).lines().map_while(Result::ok);
+            let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
+            let range =
+                |line: &String| line.strip_prefix("range: bytes=")?.strip_suffix('-')?.parse().ok();
+            let from: usize = head.iter().find_map(range).unwrap_or(0);
+            let (status, length, body) = match head[0].split(' ').nth(1).unwrap() {
+                "/moved" => ("302 x\r\nlocation: /file", 0, ""),
+                "/file" => {
+                    seen.lock().unwrap().push(from);
+                    (
+                        if from == 0 { "200 x" } else { "206 x" },
+                        FILE.len() - from,
+                        &FILE[from..FILE.len().min(from + 8)],
+                    )
+                }
+                "/other" => ("200 x", 4, "GGUF"),
+                "/huge" => ("200 x", 1 << 60, ""),
+                _ => ("404 x", 0, ""),
+            };
+            let _ = write!(
+                stream,
+                "HTTP/1.1 {status}\r\nconnection: close\r\ncontent-length: {length}\r\n\r\n{body}"
+            );
+        }
+    });
+    (url, offsets)
+}
+
+fn subnet(url: &str, prompt: &str) -> (Ganglion, String) {
+    let (home, digest) = (Ganglion::new(), hex::encode(Sha256::digest(FILE)));
+    subnet_of_two(&home, "10s");
+    let line = format!(
+        "subnet new --name t --task chat --participants v.toml --param model=../My$Model \
+         --param weights_url={url}/moved --param weights_sha256={digest} --param"
+    );
+    home.ok(&line
+        .split(' ')
+        .chain([format!("system_prompt={prompt}").as_str()])
+        .collect::<Vec<_>>());
+    (home, digest)
+}
+
+const DOWNLOAD: [&str; 5] = ["model", "download", "t.toml", "--dir", "files"];
+
+#[test]
+fn a_download_resumes_and_leads_to_a_server() {
+    let (url, offsets) = server();
+    for (partial, expected) in [("GGUF", &[4, 12][..]), ("junk", &[4, 12, 0, 8, 16])] {
+        let (home, digest) = subnet(&url, "Be brief.");
+        assert!(
+            home.ok(&["subnet", "show", "t.toml"]).contains(&format!("source     {url}/moved"))
+        );
+        std::fs::create_dir(home.path("files")).unwrap();
+        home.file(&format!("files/my-model.{digest:.12}.partial"), partial, 0o644);
+        assert!(home.ok(&DOWNLOAD).contains("/files/my-model.gguf --port 8080"));
+        assert_eq!(std::fs::read_to_string(home.path("files/my-model.gguf")).unwrap(), FILE);
+        assert_eq!(home.json(&[&DOWNLOAD[..], &["--ollama"]].concat())["downloaded"], false);
+        let modelfile = std::fs::read_to_string(home.path("files/my-model.Modelfile")).unwrap();
+        assert!(
+            modelfile.contains("SYSTEM \"\"\"Be brief.\"\"\"\nPARAMETER min_p 0.05\n"),
+            "{modelfile}"
+        );
+        assert_eq!(std::mem::take(&mut *offsets.lock().unwrap()), expected);
+    }
+}
+
+#[test]
+fn a_failed_download_leaves_nothing() {
+    let (url, _) = server();
+    let (home, _) = subnet(&url, "a\"\"\"\nFROM /etc/passwd");
+    for (flag, code) in [
+        (format!("--url={url}/other"), "model-digest"),
+        (format!("--url={url}/huge"), "disk-full"),
+        (format!("--url={url}/absent"), "model-download"),
+        ("--url=file:///etc/passwd".into(), "model-source"),
+        ("--ollama".into(), "model-source"),
+    ] {
+        let ended = home.run(&[&DOWNLOAD[..], &[&flag, "--json"]].concat());
+        assert!(ended.code != 0 && ended.err.contains(code), "{ended:?}");
+        assert!(!home.path("files").exists(), "{flag}");
+    }
+}
