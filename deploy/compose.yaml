@@ -1,5 +1,5 @@
 # A complete testnet with Prometheus and Grafana. The file works with both docker-compose 1.29 and `docker compose`.
-# See docs/OPERATING.md.
+# See docs/DEPLOYING.md.
 #
 #   docker build -f deploy/Dockerfile -t ganglion:local .
 #   docker run --rm -u "$(id -u)" -v "$PWD:$PWD" -w "$PWD" ganglion:local testnet keys --out net --miners 3
