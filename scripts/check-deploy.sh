@@ -66,10 +66,10 @@ render() {
     kubectl kustomize "$work/kustomize/overlays/$1" >"$work/$1.yaml" && [[ -s $work/$1.yaml ]]
 }
 
-# Only what Kubernetes itself knows: the ServiceMonitor is the Prometheus operator's.
+# Only what Kubernetes itself knows: ServiceMonitor and PrometheusRule are the Prometheus operator's.
 core_only() {
     "$tools/bin/python3" -c 'import sys, yaml
-documents = [one for one in yaml.safe_load_all(open(sys.argv[1])) if one["kind"] != "ServiceMonitor"]
+documents = [one for one in yaml.safe_load_all(open(sys.argv[1])) if one["kind"] not in ("ServiceMonitor", "PrometheusRule")]
 yaml.safe_dump_all(documents, open(sys.argv[2], "w"))' "$work/$1.yaml" "$work/$1-core.yaml"
 }
 
@@ -118,6 +118,7 @@ done
 check 'prometheus.yml' promtool check config deploy/prometheus/prometheus.yml
 check 'hosts.yml' promtool check config deploy/prometheus/hosts.yml
 check 'alert rules' promtool check rules deploy/prometheus/rules/ganglion.yml
+check 'the PrometheusRule is up to date' "$tools/bin/python3" scripts/deploy/kubernetes_rules.py --check
 for file in deploy/prometheus/tests/*.yml; do
     check "alerts of ${file##*/} fire and do not fire" promtool test rules "$file"
 done

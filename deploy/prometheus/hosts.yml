@@ -16,9 +16,10 @@ rule_files:
 scrape_configs:
   - job_name: ganglion
     static_configs:
-      # Use IP addresses: a node rejects every host name except `localhost`. Alerts and dashboards show the
-      # `instance` label.
-      - targets: [127.0.0.1:7880]
+      # Start each node with `--metrics ADDRESS:9780`. That listener serves only metrics and health checks, under
+      # any host name, so the API can stay on loopback. For 0.2.0 and older, scrape the API's IP address and port (7880).
+      # List the nodes of all subnets here. Alerts and dashboards show the `instance` label, so keep it unique.
+      - targets: [127.0.0.1:9780]
         labels: {instance: v1}
-      # - targets: [10.0.0.2:7880]
+      # - targets: [10.0.0.2:9780]
       #   labels: {instance: v2}

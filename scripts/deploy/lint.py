@@ -13,7 +13,9 @@ import yaml
 
 UNITS = {"none", "short", "percentunit", "s", "bytes", "Bps", "ops", "reqps"}
 PANELS = {"stat", "timeseries", "state-timeline"}
-DATASOURCE = {"type": "prometheus", "uid": "ganglion-prometheus"}
+DATASOURCE = {"type": "prometheus", "uid": "${datasource}"}
+PROVISIONED = "ganglion-prometheus"
+IN_SUBNET = 'and on (namespace, instance) (ganglion_subnet_info{job="ganglion",subnet=~"$subnet"}'
 METRIC = re.compile(r"\b(ganglion_[a-z0-9_]+)")
 
 
@@ -38,7 +40,7 @@ def lint_rules(root, known):
     tested = {}
     for path in sorted((root / "deploy/prometheus/tests").glob("*.yml")):
         for test in yaml.safe_load(path.read_text())["tests"]:
-            for case in test["promql_expr_test"]:
+            for case in test.get("promql_expr_test", []):
                 name = re.search(r'alertname="(\w+)"', case["expr"]).group(1)
                 tested.setdefault(name, set()).add(bool(case["exp_samples"]))
     page = root / "docs/ALERTS.md"
@@ -66,6 +68,8 @@ def lint_rules(root, known):
                 yield f"{name} asks for {metric}, which docs/METRICS.md does not have"
         if bare := [one for one in METRIC.findall(rule["expr"]) if one + "{" not in rule["expr"]]:
             yield f"{name} selects {bare} of every job"
+        if "(job, instance" in rule["expr"]:
+            yield f"{name} confuses nodes of the same name: use (job, namespace, subnet, instance)"
     for name in tested:
         yield f"a test is about {name}, and no rule is"
 
@@ -80,6 +84,8 @@ def lint_dashboard(path, known):
             yield f"{name} lacks {key}"
     if board["schemaVersion"] < 36:
         yield f"{name} is of an old schema"
+    if board["templating"]["list"][0].get("current", {}).get("value") != PROVISIONED:
+        yield f"{name} does not select the provisioned data source by default"
     ids, places = set(), set()
     for panel in board["panels"]:
         at = f"{name}, panel {panel.get('title')!r}"
@@ -102,13 +108,15 @@ def lint_dashboard(path, known):
         if panel["fieldConfig"]["defaults"].get("unit") not in UNITS:
             yield f"{at} has no unit, or one that is not listed here"
         if panel["datasource"] != DATASOURCE:
-            yield f"{at} has another data source than the one that is provisioned"
+            yield f"{at} has another data source than the selected one"
         if not panel["targets"]:
             yield f"{at} shows nothing"
         for target in panel["targets"]:
             expr = target["expr"]
             if not target.get("legendFormat") or target["datasource"] != DATASOURCE:
                 yield f"{at} has a target without legend or data source"
+            if expr.count(IN_SUBNET) < max(1, len(re.findall(r"\b(?:sum|min|max|avg|count)\b", expr))):
+                yield f"{at} is not limited to the selected subnet"
             for metric in METRIC.findall(expr):
                 if metric not in known:
                     yield f"{at} asks for {metric}, which docs/METRICS.md does not have"
@@ -121,7 +129,7 @@ def lint_dashboard(path, known):
 def lint_grafana(root, known):
     base = root / "deploy/grafana"
     source = yaml.safe_load((base / "provisioning/datasources/prometheus.yml").read_text())
-    if [one["uid"] for one in source["datasources"]] != [DATASOURCE["uid"]]:
+    if [one["uid"] for one in source["datasources"]] != [PROVISIONED]:
         yield "the provisioned data source has another uid than the dashboards name"
     boards = sorted((base / "dashboards").glob("*.json"))
     if {path.stem for path in boards} != {"subnet", "node", "network"}:

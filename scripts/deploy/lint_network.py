@@ -84,6 +84,8 @@ def lint_workload(workload: Document, policies: list[Document]) -> Iterator[str]
         ("gateway", INTERNET, True),
         ("api", POD, True),
         ("api", INTERNET, False),
+        ("metrics", POD, True),
+        ("metrics", INTERNET, False),
     ]:
         if allows(ingress, "TCP", names[name], address, names) != wanted:
             yield f"ingress to port {name} from {address} must be {STATE[wanted]}"

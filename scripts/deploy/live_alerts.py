@@ -78,13 +78,14 @@ def get(port: int, path: str) -> Any:
 class Lab:
     """The nodes and the Prometheus that watches them."""
 
-    def __init__(self, binary: Path, home: Path) -> None:
+    def __init__(self, binary: Path, home: Path, nodes: tuple[str, ...] = NODES) -> None:
         self.binary, self.home = binary, home
         self.env = {key: value for key, value in os.environ.items() if "GANGLION_" not in key}
         self.env |= {"GANGLION_HOME": str(home), "GANGLION_SNAPSHOT_EVERY": "4"}
-        ports = iter(free_ports(2 * len(NODES) + 1))
-        self.api = {name: next(ports) for name in NODES}
-        self.p2p = {name: next(ports) for name in NODES}
+        ports = iter(free_ports(3 * len(nodes) + 1))
+        self.api = {name: next(ports) for name in nodes}
+        self.p2p = {name: next(ports) for name in nodes}
+        self.metrics = {name: next(ports) for name in nodes}
         self.prometheus = next(ports)
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
         self.began = time.monotonic()
@@ -128,11 +129,11 @@ class Lab:
     def bootnode(self, name: str) -> str:
         return f"--bootnode {self.status(name)['listen'][0]}"
 
-    def start_prometheus(self) -> None:
-        (self.home / "rules.yml").write_text(shortened(RULES.read_text()))
+    def start_prometheus(self, rules: str, ports: dict[str, int]) -> None:
+        (self.home / "rules.yml").write_text(rules)
         targets = [
             {"targets": [f"127.0.0.1:{port}"], "labels": {"instance": name}}
-            for name, port in self.api.items()
+            for name, port in ports.items()
         ]
         config = {
             "global": {"scrape_interval": "2s", "evaluation_interval": "2s"},
@@ -204,7 +205,7 @@ def launch(lab: Lab) -> None:
         bootnode = "" if name == "v0" else lab.bootnode("v0")
         lab.init(name, f"--worker-command {worker} {bootnode}")
         lab.start(name)
-    lab.start_prometheus()
+    lab.start_prometheus(shortened(RULES.read_text()), lab.api)
     lab.until("epoch 5 is certified", lambda: bool(lab.status("v0")["epoch"] >= 5))
     head = lab.status("v0")
     # It joins from a snapshot, so it cannot give the first epochs to anybody.
@@ -268,13 +269,13 @@ def stranded(lab: Lab) -> None:
     lab.expect(HALT + SYNC)
 
 
-def main() -> int:
+def main(usage: str | None, nodes: tuple[str, ...], *scenarios: Callable[[Lab], None]) -> int:
     if len(sys.argv) != 2 or not shutil.which("prometheus"):
-        print(__doc__, file=sys.stderr)
+        print(usage, file=sys.stderr)
         return 2
-    lab = Lab(Path(sys.argv[1]).resolve(), Path(tempfile.mkdtemp(prefix="alerts-")))
+    lab = Lab(Path(sys.argv[1]).resolve(), Path(tempfile.mkdtemp(prefix="alerts-")), nodes)
     try:
-        for scenario in (launch, dead_worker, revision_and_wrong_manifest, halt, stranded):
+        for scenario in scenarios:
             scenario(lab)
     except Failed as error:
         print(f"FAILED: {error}\nThe logs are in {lab.home}.", file=sys.stderr)
@@ -286,4 +287,4 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(main(__doc__, NODES, launch, dead_worker, revision_and_wrong_manifest, halt, stranded))

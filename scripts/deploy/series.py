@@ -45,6 +45,7 @@ def dashboards():
         for panel in board["panels"]:
             for target in panel.get("targets", []):
                 expr = target["expr"].replace("$instance", ".+").replace("$__rate_interval", "1m")
+                expr = expr.replace("$subnet", ".+")
                 yield f"{path.name}, {panel['title']} {target['refId']}", expr
 
 
@@ -56,7 +57,7 @@ def selectors():
                 if not found:
                     yield rule["alert"], None
                 for selector in found:
-                    yield rule["alert"], selector
+                    yield rule["alert"], selector.replace(',subnet!=""', "")
 
 
 def finite(data):

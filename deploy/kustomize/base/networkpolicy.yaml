@@ -1,5 +1,5 @@
 # Peers may connect from anywhere. Most API routes need no token, so only this namespace and the `monitoring`
-# namespace may reach the API.
+# namespace may reach the API and the metrics.
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -13,7 +13,7 @@ spec:
     - ports: [{protocol: TCP, port: p2p}]
     # Applies once an overlay sets GANGLION_GATEWAY and names that container port `gateway`. Calls need an API key.
     - ports: [{protocol: TCP, port: gateway}]
-    - ports: [{protocol: TCP, port: api}]
+    - ports: [{protocol: TCP, port: api}, {protocol: TCP, port: metrics}]
       from:
         - podSelector: {}
         - namespaceSelector:

@@ -11,3 +11,4 @@ spec:
   ports:
     - {name: p2p, port: 7800, targetPort: p2p}
     - {name: api, port: 7880, targetPort: api}
+    - {name: metrics, port: 9780, targetPort: metrics}

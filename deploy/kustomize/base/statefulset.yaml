@@ -49,11 +49,13 @@ spec:
             # The API rejects other host names. These are the Service's, in the namespace `ganglion`.
             - name: GANGLION_API_HOSTS
               value: ganglion,$(POD_NAME).ganglion,ganglion.ganglion,ganglion.ganglion.svc,ganglion.ganglion.svc.cluster.local
+            - {name: GANGLION_METRICS, value: "0.0.0.0:9780"}
           envFrom:
             - configMapRef: {name: ganglion-bootnodes}
           ports:
             - {name: p2p, containerPort: 7800}
             - {name: api, containerPort: 7880}
+            - {name: metrics, containerPort: 9780}
           resources:
             requests: {cpu: 100m, memory: 128Mi}
             limits: {cpu: "2", memory: 512Mi}

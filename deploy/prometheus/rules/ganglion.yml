@@ -1,6 +1,11 @@
 # Alert rules for Ganglion nodes. The thresholds assume epochs of seconds to minutes.
 # docs/ALERTS.md has each runbook under the name of its alert; change both together.
 # `promtool test rules deploy/prometheus/tests/*.yml` tests that each rule fires when it should, and only then.
+# After a change, run scripts/deploy/kubernetes_rules.py.
+#
+# Nodes may share an `instance` if their targets differ in the optional labels `namespace` or `subnet`.
+# Rules that compare nodes group them by the target's `subnet` label, or else by that of ganglion_subnet_info.
+# `topk` keeps that join valid when a relaunched node briefly has two such series.
 ---
 groups:
   - name: ganglion-subnet
@@ -14,17 +19,17 @@ groups:
           summary: >-
             Prometheus scrapes no Ganglion node
           runbook: >-
-            Prometheus scrapes no node. Check its targets page, the firewall and the `api` setting,
-            which defaults to loopback. Other alerts depend on these metrics.
+            Prometheus scrapes no node. Check its targets page, the firewall and the `metrics` setting,
+            which is off by default. Other alerts depend on these metrics.
           runbook_url: docs/ALERTS.md#ganglionnodata
       - alert: GanglionEpochStalled
         expr: >-
           (ganglion_epoch_phase{job="ganglion",phase=~"lists|agreement"} == 1)
-          and on (job, instance)
+          and on (job, namespace, subnet, instance)
           (time() - ganglion_epoch_certified_timestamp_seconds{job="ganglion"}
           > 300 + 2 * ganglion_epoch_length_seconds{job="ganglion"}
           or min_over_time(ganglion_notice{job="ganglion",code="halted"}[5m]) == 1)
-          unless on (job, instance) (ganglion_sync_epochs_left{job="ganglion"} > 0)
+          unless on (job, namespace, subnet, instance) (ganglion_sync_epochs_left{job="ganglion"} > 0)
         for: 2m
         labels:
           severity: critical
@@ -56,7 +61,8 @@ groups:
           summary: >-
             {{ $labels.instance }} sees only {{ $value | humanizePercentage }} of stake online, too
             little to certify epochs. Missing:
-            {{ range query (printf "ganglion_validator_missing_ratio{job=%q,instance=%q} > 0" $labels.job $labels.instance)
+            {{ range query (printf "ganglion_validator_missing_ratio{job=%q,namespace=%q,subnet=%q,instance=%q} > 0"
+            $labels.job $labels.namespace $labels.subnet $labels.instance)
             | sortByLabel "uid" }}uid {{ .Labels.uid }} ({{ .Value | humanizePercentage }}) {{ end }}
           runbook: >-
             At most 2/3 of stake is online, so nothing is certified. The alert names the missing
@@ -72,7 +78,8 @@ groups:
         annotations:
           summary: >-
             {{ $labels.instance }} sees only {{ $value | humanizePercentage }} of stake online. Missing:
-            {{ range query (printf "ganglion_validator_missing_ratio{job=%q,instance=%q} > 0" $labels.job $labels.instance)
+            {{ range query (printf "ganglion_validator_missing_ratio{job=%q,namespace=%q,subnet=%q,instance=%q} > 0"
+            $labels.job $labels.namespace $labels.subnet $labels.instance)
             | sortByLabel "uid" }}uid {{ .Labels.uid }} ({{ .Value | humanizePercentage }}) {{ end }}
           runbook: >-
             Under 80% of stake is online. Losing another validator may halt the subnet. Check
@@ -122,7 +129,8 @@ groups:
           runbook_url: docs/ALERTS.md#ganglionroundstuck
       - alert: GanglionCertifySlow
         expr: >-
-          histogram_quantile(0.95, sum by (job, instance, le) (rate(ganglion_epoch_certify_seconds_bucket{job="ganglion"}[15m]))) > 2
+          histogram_quantile(0.95, sum by (job, namespace, subnet, instance, le)
+          (rate(ganglion_epoch_certify_seconds_bucket{job="ganglion"}[15m]))) > 2
         for: 10m
         labels:
           severity: warning
@@ -137,8 +145,8 @@ groups:
       - alert: GanglionNothingPaid
         expr: >-
           increase(ganglion_emission_rao_total{job="ganglion"}[30m]) == 0
-          and on (job, instance) increase(ganglion_epochs_certified_total{job="ganglion"}[30m]) > 2
-          unless on (job, instance) (ganglion_current{job="ganglion"} == 0)
+          and on (job, namespace, subnet, instance) increase(ganglion_epochs_certified_total{job="ganglion"}[30m]) > 2
+          unless on (job, namespace, subnet, instance) (ganglion_current{job="ganglion"} == 0)
         for: 5m
         labels:
           severity: warning
@@ -152,7 +160,7 @@ groups:
       - alert: GanglionNoMiners
         expr: >-
           ganglion_participants{job="ganglion",role="miner"} == 0
-          unless on (job, instance) (ganglion_current{job="ganglion"} == 0)
+          unless on (job, namespace, subnet, instance) (ganglion_current{job="ganglion"} == 0)
         for: 15m
         labels:
           severity: warning
@@ -216,7 +224,7 @@ groups:
       - alert: GanglionAnchorLag
         expr: >-
           (ganglion_anchor_lag_epochs{job="ganglion"} > 100)
-          and on (job, instance) (increase(ganglion_anchor_epochs_total{job="ganglion"}[1h]) == 0)
+          and on (job, namespace, subnet, instance) (increase(ganglion_anchor_epochs_total{job="ganglion"}[1h]) == 0)
         for: 15m
         labels:
           severity: warning
@@ -261,7 +269,7 @@ groups:
       - alert: GanglionRegistryUnread
         expr: >-
           increase(ganglion_registry_reads_total{job="ganglion",result="failed"}[1h]) > 0
-          unless on (job, instance)
+          unless on (job, namespace, subnet, instance)
           increase(ganglion_registry_reads_total{job="ganglion",result="read"}[1h]) > 0
         for: 30m
         labels:
@@ -289,9 +297,11 @@ groups:
             permission or disk problem. After code 4, read RECOVERY.md before restarting.
           runbook_url: docs/ALERTS.md#gangliondown
       - alert: GanglionGone
+        # The last line excuses a target that has only gained a `subnet` label.
         expr: >-
-          group by (job, instance) (max_over_time(up{job="ganglion"}[1h]))
-          unless on (job, instance) up{job="ganglion"}
+          group by (job, namespace, subnet, instance) (max_over_time(up{job="ganglion"}[1h]))
+          unless on (job, namespace, subnet, instance) up{job="ganglion"}
+          unless group by (job, namespace, instance) (up{job="ganglion"})
         for: 2m
         labels:
           severity: critical
@@ -315,7 +325,21 @@ groups:
             node.
           runbook_url: docs/ALERTS.md#ganglionrestarting
       - alert: GanglionBehind
-        expr: scalar(max(ganglion_epoch_certified{job="ganglion"})) - ganglion_epoch_certified{job="ganglion"} > 3
+        # Second half: while some node's subnet is unknown, a node without a recent epoch is compared with all nodes.
+        expr: >-
+          max by (subnet) (
+            ganglion_epoch_certified{job="ganglion",subnet!=""} or ganglion_epoch_certified{job="ganglion",subnet=""}
+            * on (namespace, instance) group_left (subnet) topk by (namespace, instance) (1, ganglion_subnet_info{job="ganglion"})
+          ) - on (subnet) group_right () (
+            ganglion_epoch_certified{job="ganglion",subnet!=""} or ganglion_epoch_certified{job="ganglion",subnet=""}
+            * on (namespace, instance) group_left (subnet) topk by (namespace, instance) (1, ganglion_subnet_info{job="ganglion"})
+          ) > 3
+          or on (namespace, instance) (
+            scalar(max(ganglion_epoch_certified{job="ganglion"})) - ganglion_epoch_certified{job="ganglion"} > 3
+            and on () (ganglion_epoch_certified{job="ganglion",subnet=""} unless on (namespace, instance) ganglion_subnet_info{job="ganglion"})
+            unless timestamp(ganglion_epoch_certified{job="ganglion"}) - ganglion_epoch_certified_timestamp_seconds{job="ganglion"}
+            < 3 * ganglion_epoch_length_seconds{job="ganglion"}
+          )
         for: 5m
         labels:
           severity: warning
@@ -324,13 +348,12 @@ groups:
             {{ $labels.instance }} is {{ $value }} epochs behind the other nodes
           runbook: >-
             A node lags by over three epochs. It normally catches up; `ganglion status` shows the
-            rate. Otherwise see GanglionSyncStuck. If you monitor several subnets, group this rule
-            by subnet.
+            rate. Otherwise see GanglionSyncStuck.
           runbook_url: docs/ALERTS.md#ganglionbehind
       - alert: GanglionSyncStuck
         expr: >-
           ganglion_sync_epochs_left{job="ganglion"} > 0
-          and on (job, instance) increase(ganglion_sync_epochs_total{job="ganglion"}[10m]) == 0
+          and on (job, namespace, subnet, instance) increase(ganglion_sync_epochs_total{job="ganglion"}[10m]) == 0
         for: 5m
         labels:
           severity: critical
@@ -345,7 +368,7 @@ groups:
       - alert: GanglionPeersNone
         expr: >-
           ganglion_p2p_peers_connected{job="ganglion"} == 0
-          unless on (job, instance) (ganglion_notice{job="ganglion",code="other_subnet"} == 1)
+          unless on (job, namespace, subnet, instance) (ganglion_notice{job="ganglion",code="other_subnet"} == 1)
         for: 2m
         labels:
           severity: critical
@@ -373,7 +396,7 @@ groups:
       - alert: GanglionUnreachable
         expr: >-
           ganglion_p2p_reach{job="ganglion",state="behind_nat"} == 1
-          and on (job, instance) ganglion_p2p_relay_slots{job="ganglion"} == 0
+          and on (job, namespace, subnet, instance) ganglion_p2p_relay_slots{job="ganglion"} == 0
         for: 15m
         labels:
           severity: warning
@@ -385,20 +408,28 @@ groups:
             that a public node has `relay` enabled and free slots.
           runbook_url: docs/ALERTS.md#ganglionunreachable
       - alert: GanglionVersionsDiffer
-        expr: count(count by (version) (ganglion_build_info{job="ganglion"})) > 1
+        # Second half: a node whose subnet is unknown may be the one that an upgrade missed.
+        expr: >-
+          count by (subnet) (count by (subnet, version) (
+            ganglion_build_info{job="ganglion",subnet!=""} or ganglion_build_info{job="ganglion",subnet=""}
+            * on (namespace, instance) group_left (subnet) topk by (namespace, instance) (1, ganglion_subnet_info{job="ganglion"})
+          )) > 1
+          or count(count by (version) (ganglion_build_info{job="ganglion"})) > 1
+          and on () (ganglion_build_info{job="ganglion",subnet=""} unless on (namespace, instance) ganglion_subnet_info{job="ganglion"})
         for: 1h
         labels:
           severity: info
         annotations:
           summary: >-
-            Nodes run {{ $value }} different versions
+            Nodes{{ with $labels.subnet }} in subnet {{ . }}{{ end }} run {{ $value }} different versions
           runbook: >-
             Nodes run different versions. This is expected during an upgrade. Afterwards, find the
             outdated node with `ganglion status`.
           runbook_url: docs/ALERTS.md#ganglionversionsdiffer
       - alert: GanglionHttpErrors
         expr: >-
-          sum by (job, instance, route) (rate(ganglion_http_requests_total{job="ganglion",status=~"5..",route!="/readyz"}[10m])) > 0.1
+          sum by (job, namespace, subnet, instance, route)
+          (rate(ganglion_http_requests_total{job="ganglion",status=~"5..",route!="/readyz"}[10m])) > 0.1
         for: 5m
         labels:
           severity: warning
@@ -426,8 +457,8 @@ groups:
       - alert: GanglionSigningStopped
         expr: >-
           (ganglion_signing{job="ganglion"} == 0)
-          and on (job, instance) (ganglion_role{job="ganglion",role="validator"} == 1)
-          and on (job, instance) (ganglion_own_stake_rao{job="ganglion"} > 0)
+          and on (job, namespace, subnet, instance) (ganglion_role{job="ganglion",role="validator"} == 1)
+          and on (job, namespace, subnet, instance) (ganglion_own_stake_rao{job="ganglion"} > 0)
         for: 10m
         labels:
           severity: critical
@@ -443,12 +474,12 @@ groups:
       - alert: GanglionNotEarning
         expr: >-
           (ganglion_role{job="ganglion",role!="observer"} == 1)
-          and on (job, instance) (increase(ganglion_own_paid_rao_total{job="ganglion"}[1h]) == 0)
-          and on (job, instance) (increase(ganglion_epochs_certified_total{job="ganglion"}[1h]) > 2)
-          and on (job, instance) (increase(ganglion_emission_rao_total{job="ganglion"}[1h]) > 0)
-          unless on (job, instance) ((ganglion_payout_own_leading{job="ganglion"} == 0)
-          and on (job, instance) (ganglion_role{job="ganglion",role="miner"} == 1))
-          unless on (job, instance) (ganglion_current{job="ganglion"} == 0)
+          and on (job, namespace, subnet, instance) (increase(ganglion_own_paid_rao_total{job="ganglion"}[1h]) == 0)
+          and on (job, namespace, subnet, instance) (increase(ganglion_epochs_certified_total{job="ganglion"}[1h]) > 2)
+          and on (job, namespace, subnet, instance) (increase(ganglion_emission_rao_total{job="ganglion"}[1h]) > 0)
+          unless on (job, namespace, subnet, instance) ((ganglion_payout_own_leading{job="ganglion"} == 0)
+          and on (job, namespace, subnet, instance) (ganglion_role{job="ganglion",role="miner"} == 1))
+          unless on (job, namespace, subnet, instance) (ganglion_current{job="ganglion"} == 0)
         for: 15m
         labels:
           severity: warning
@@ -466,7 +497,7 @@ groups:
       - alert: GanglionWeightsOld
         expr: >-
           ganglion_own_weight_age_epochs{job="ganglion"} > 0.5 * ganglion_activity_cutoff_epochs{job="ganglion"}
-          unless on (job, instance) (ganglion_current{job="ganglion"} == 0)
+          unless on (job, namespace, subnet, instance) (ganglion_current{job="ganglion"} == 0)
         for: 5m
         labels:
           severity: warning
@@ -648,7 +679,8 @@ groups:
           runbook_url: docs/ALERTS.md#ganglionstoresuspended
       - alert: GanglionStoreSlow
         expr: >-
-          histogram_quantile(0.95, sum by (job, instance, le) (rate(ganglion_store_sync_seconds_bucket{job="ganglion"}[15m]))) > 0.25
+          histogram_quantile(0.95, sum by (job, namespace, subnet, instance, le)
+          (rate(ganglion_store_sync_seconds_bucket{job="ganglion"}[15m]))) > 0.25
         for: 10m
         labels:
           severity: warning
@@ -661,7 +693,7 @@ groups:
           runbook_url: docs/ALERTS.md#ganglionstoreslow
       - alert: GanglionExecuteSlow
         expr: >-
-          histogram_quantile(0.95, sum by (job, instance, le) (rate(ganglion_execute_seconds_bucket{job="ganglion"}[15m]))) > 1
+          histogram_quantile(0.95, sum by (job, namespace, subnet, instance, le) (rate(ganglion_execute_seconds_bucket{job="ganglion"}[15m]))) > 1
         for: 10m
         labels:
           severity: warning
@@ -736,7 +768,10 @@ groups:
             `ganglion db info`, then free space or grow the volume. No restart is needed.
           runbook_url: docs/ALERTS.md#gangliondisklow
       - alert: GanglionDiskSoonFull
-        expr: predict_linear(ganglion_store_free_bytes{job="ganglion"}[6h], 4 * 86400) < 0
+        # The first minutes of a new target are too few for a forecast.
+        expr: >-
+          predict_linear(ganglion_store_free_bytes{job="ganglion"}[6h], 4 * 86400) < 0
+          and count_over_time(ganglion_store_free_bytes{job="ganglion"}[6h] offset 10m)
         for: 15m
         labels:
           severity: warning
@@ -820,13 +855,18 @@ groups:
             fix.
           runbook_url: docs/ALERTS.md#ganglionmarkingfactorlow
       - alert: GanglionMarkingSuspended
-        expr: max by (job) (ganglion_marking_suspended{job="ganglion"} == 1)
+        expr: >-
+          max by (job, subnet) (
+            ganglion_marking_suspended{job="ganglion",subnet=""}
+            * on (namespace, instance) group_left (subnet) topk by (namespace, instance) (1, ganglion_subnet_info{job="ganglion"})
+            or on (namespace, instance) ganglion_marking_suspended{job="ganglion"}
+          ) == 1
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: >-
-            Cross-marking is suspended, so no factor is applied
+            Cross-marking is suspended{{ with $labels.subnet }} in subnet {{ . }}{{ end }}, so no factor is applied
           runbook: >-
             Half of the active stake or more would have factor 0, so no factor is applied and
             copying weights pays again. `ganglion epoch show` shows which measure fails. Either the
@@ -838,15 +878,24 @@ groups:
     rules:
       - alert: GanglionContestStalled
         expr: >-
-          min by (job) (increase(ganglion_payout_uncounted_epochs_total{job="ganglion"}[30m])
-          / (increase(ganglion_epochs_certified_total{job="ganglion"}[30m]) > 2)) > 0.5
-          unless on (job) (ganglion_payout_queue_length{job="ganglion"} == 0)
+          min by (job, subnet) (
+            increase(ganglion_payout_uncounted_epochs_total{job="ganglion",subnet=""}[30m])
+            / (increase(ganglion_epochs_certified_total{job="ganglion"}[30m]) > 2)
+            * on (namespace, instance) group_left (subnet) topk by (namespace, instance) (1, ganglion_subnet_info{job="ganglion"})
+            or on (namespace, instance) increase(ganglion_payout_uncounted_epochs_total{job="ganglion"}[30m])
+            / (increase(ganglion_epochs_certified_total{job="ganglion"}[30m]) > 2)
+          ) > 0.5
+          unless on (subnet) (
+            ganglion_payout_queue_length{job="ganglion",subnet=""}
+            * on (namespace, instance) group_left (subnet) topk by (namespace, instance) (1, ganglion_subnet_info{job="ganglion"})
+            or on (namespace, instance) ganglion_payout_queue_length{job="ganglion"}
+          ) == 0
         for: 10m
         labels:
           severity: warning
         annotations:
           summary: >-
-            Most epochs do not count, so challengers hardly advance
+            Most epochs{{ with $labels.subnet }} in subnet {{ . }}{{ end }} do not count, so challengers hardly advance
           runbook: >-
             In most epochs, validators with half of the stake or more bring no new evaluation, so
             streaks and trials stand still. Run `ganglion rounds` on the validators to see why
@@ -880,8 +929,8 @@ groups:
           runbook_url: docs/ALERTS.md#ganglionworkerrestarts
       - alert: GanglionWorkerFailing
         expr: >-
-          sum by (job, instance) (rate(ganglion_worker_calls_total{job="ganglion",result!="ok"}[15m]))
-          > 0.2 * sum by (job, instance) (rate(ganglion_worker_calls_total{job="ganglion"}[15m]))
+          sum by (job, namespace, subnet, instance) (rate(ganglion_worker_calls_total{job="ganglion",result!="ok"}[15m]))
+          > 0.2 * sum by (job, namespace, subnet, instance) (rate(ganglion_worker_calls_total{job="ganglion"}[15m]))
         for: 5m
         labels:
           severity: warning
@@ -897,8 +946,10 @@ groups:
     rules:
       - alert: GanglionGatewayFailing
         expr: >-
-          (sum by (job, instance) (increase(ganglion_gateway_requests_total{job="ganglion",route!="models",result="failed"}[10m])) >= 5)
-          > 0.1 * sum by (job, instance) (increase(ganglion_gateway_requests_total{job="ganglion",route!="models",result=~"ok|failed"}[10m]))
+          (sum by (job, namespace, subnet, instance)
+          (increase(ganglion_gateway_requests_total{job="ganglion",route!="models",result="failed"}[10m])) >= 5)
+          > 0.1 * sum by (job, namespace, subnet, instance)
+          (increase(ganglion_gateway_requests_total{job="ganglion",route!="models",result=~"ok|failed"}[10m]))
         for: 5m
         labels:
           severity: critical
@@ -912,8 +963,10 @@ groups:
           runbook_url: docs/ALERTS.md#gangliongatewayfailing
       - alert: GanglionGatewayBusy
         expr: >-
-          (sum by (job, instance) (increase(ganglion_gateway_requests_total{job="ganglion",route!="models",result="busy"}[10m])) >= 5)
-          > 0.1 * sum by (job, instance) (increase(ganglion_gateway_requests_total{job="ganglion",route!="models",result=~"ok|failed|busy"}[10m]))
+          (sum by (job, namespace, subnet, instance)
+          (increase(ganglion_gateway_requests_total{job="ganglion",route!="models",result="busy"}[10m])) >= 5)
+          > 0.1 * sum by (job, namespace, subnet, instance)
+          (increase(ganglion_gateway_requests_total{job="ganglion",route!="models",result=~"ok|failed|busy"}[10m]))
         for: 10m
         labels:
           severity: warning
@@ -926,8 +979,8 @@ groups:
           runbook_url: docs/ALERTS.md#gangliongatewaybusy
       - alert: GanglionMinerCallsFailing
         expr: >-
-          (sum by (job, instance) (increase(ganglion_miner_calls_total{job="ganglion",result="failed"}[10m])) >= 5)
-          > 0.2 * sum by (job, instance) (increase(ganglion_miner_calls_total{job="ganglion",result=~"ok|failed"}[10m]))
+          (sum by (job, namespace, subnet, instance) (increase(ganglion_miner_calls_total{job="ganglion",result="failed"}[10m])) >= 5)
+          > 0.2 * sum by (job, namespace, subnet, instance) (increase(ganglion_miner_calls_total{job="ganglion",result=~"ok|failed"}[10m]))
         for: 5m
         labels:
           severity: warning
@@ -940,8 +993,8 @@ groups:
           runbook_url: docs/ALERTS.md#ganglionminercallsfailing
       - alert: GanglionProbesSkipped
         expr: >-
-          (sum by (job, instance, source) (increase(ganglion_probes_total{job="ganglion",result="skipped"}[1h])) >= 3)
-          > 0.5 * sum by (job, instance, source) (increase(ganglion_probes_total{job="ganglion"}[1h]))
+          (sum by (job, namespace, subnet, instance, source) (increase(ganglion_probes_total{job="ganglion",result="skipped"}[1h])) >= 3)
+          > 0.5 * sum by (job, namespace, subnet, instance, source) (increase(ganglion_probes_total{job="ganglion"}[1h]))
         for: 15m
         labels:
           severity: warning
@@ -957,7 +1010,8 @@ groups:
     rules:
       - alert: GanglionGossipUndelivered
         expr: >-
-          sum by (job, instance) (increase(ganglion_p2p_gossip_published_total{job="ganglion",result=~"no_peers|queues_full|failed"}[10m])) > 3
+          sum by (job, namespace, subnet, instance)
+          (increase(ganglion_p2p_gossip_published_total{job="ganglion",result=~"no_peers|queues_full|failed"}[10m])) > 3
         for: 5m
         labels:
           severity: warning
@@ -971,7 +1025,7 @@ groups:
           runbook_url: docs/ALERTS.md#gangliongossipundelivered
       - alert: GanglionGossipRejected
         expr: >-
-          sum by (job, instance) (increase(ganglion_p2p_gossip_messages_total{job="ganglion",verdict=~"reject|flood"}[10m])) > 20
+          sum by (job, namespace, subnet, instance) (increase(ganglion_p2p_gossip_messages_total{job="ganglion",verdict=~"reject|flood"}[10m])) > 20
         for: 5m
         labels:
           severity: warning
@@ -1006,8 +1060,8 @@ groups:
           runbook_url: docs/ALERTS.md#ganglioneventsdropped
       - alert: GanglionRequestsFailing
         expr: >-
-          sum by (job, instance) (rate(ganglion_p2p_requests_total{job="ganglion",result!="answered"}[15m]))
-          > 0.5 * sum by (job, instance) (rate(ganglion_p2p_requests_total{job="ganglion"}[15m]))
+          sum by (job, namespace, subnet, instance) (rate(ganglion_p2p_requests_total{job="ganglion",result!="answered"}[15m]))
+          > 0.5 * sum by (job, namespace, subnet, instance) (rate(ganglion_p2p_requests_total{job="ganglion"}[15m]))
         for: 10m
         labels:
           severity: warning
@@ -1022,7 +1076,7 @@ groups:
       - alert: GanglionMeshThin
         expr: >-
           (ganglion_p2p_mesh_peers{job="ganglion"} < 2)
-          and on (job, instance) (ganglion_p2p_peers_connected{job="ganglion"} >= 4)
+          and on (job, namespace, subnet, instance) (ganglion_p2p_peers_connected{job="ganglion"} >= 4)
         for: 10m
         labels:
           severity: warning

@@ -227,6 +227,9 @@ tests:
       - series: 'ganglion_store_free_bytes{job="ganglion",instance="v1"}'
         values: '9000000000-60000000x60'
     promql_expr_test:
+      - expr: ALERTS{alertname="GanglionDiskSoonFull"}
+        eval_time: 5m
+        exp_samples: []
       - expr: ALERTS{alertname="GanglionDiskSoonFull", alertstate="firing"}
         eval_time: 30m
         exp_samples:

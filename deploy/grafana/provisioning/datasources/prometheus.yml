@@ -2,7 +2,7 @@
 apiVersion: 1
 datasources:
   - name: Prometheus
-    # The dashboards refer to the data source by this uid.
+    # The dashboards select the data source with this uid by default.
     uid: ganglion-prometheus
     type: prometheus
     access: proxy

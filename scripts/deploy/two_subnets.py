@@ -1,0 +1,167 @@
+#!/usr/bin/env python3
+"""Checks the shipped alert rules and dashboards with two subnets in one Prometheus.
+
+Runs two healthy subnets of the same name and different ages on loopback, and scrapes their metrics
+listeners. No alert may be pending, and the dashboards must show only the selected subnet.
+
+Usage: two_subnets.py PATH_OF_GANGLION    needs prometheus on PATH; takes about two minutes
+"""
+
+import json
+import re
+import shutil
+import sys
+import tempfile
+import urllib.error
+import urllib.parse
+from pathlib import Path
+from typing import Any
+
+from live_alerts import RULES, Failed, Lab, get, main
+
+DASHBOARDS = Path(__file__).parents[2] / "deploy/grafana/dashboards"
+# With fewer than four nodes in a subnet, GanglionPeersLow would be pending.
+ROLES = ("validator", "miner", "observer-1", "observer-2")
+OLD, YOUNG = (tuple(f"{age}-{role}" for role in ROLES) for age in ("old", "young"))
+# The value of the subnet selector's entry "unknown".
+UNKNOWN = "()"
+
+
+def require(condition: object, problem: str) -> None:
+    if not condition:
+        raise Failed(problem)
+
+
+def query(lab: Lab, expr: str, subnet: str = "") -> Any:
+    values = {"$subnet": subnet, "$instance": ".+", "$__rate_interval": "1m", "$__range": "1h"}
+    for variable, value in values.items():
+        expr = expr.replace(variable, value)
+    try:
+        answer = get(lab.prometheus, f"/api/v1/query?query={urllib.parse.quote(expr)}")
+    except urllib.error.HTTPError as error:
+        raise Failed(f"{expr}: {error.read().decode()}") from error
+    return answer["data"]["result"]
+
+
+def boards() -> list[Any]:
+    return [json.loads(path.read_text()) for path in sorted(DASHBOARDS.glob("*.json"))]
+
+
+def panels() -> list[tuple[str, str]]:
+    """The title and expression of every query."""
+    return [
+        (panel["title"], target["expr"])
+        for board in boards()
+        for panel in board["panels"]
+        for target in panel.get("targets", [])
+    ]
+
+
+def shown(lab: Lab, title: str, subnet: str) -> list[float]:
+    return sorted(float(one["value"][1]) for one in query(lab, dict(panels())[title], subnet))
+
+
+def wait_for_epoch(lab: Lab, nodes: tuple[str, ...], epoch: int) -> None:
+    lab.until(
+        f"the subnet of {nodes[0]} is at epoch {epoch}",
+        lambda: all(lab.status(name)["epoch"] >= epoch for name in nodes),
+    )
+
+
+def launch_subnet(lab: Lab, nodes: tuple[str, ...]) -> None:
+    validator, miner = nodes[:2]
+    for name in nodes:
+        lab.ganglion(f"keys new --role hotkey --name {name} --no-password")
+    entries = [
+        lab.ganglion(f"subnet entry --hotkey {name} --coldkey owner --role {role}")
+        for name, role in ((validator, "validator --stake 1000"), (miner, "miner"))
+    ]
+    (lab.home / "entries.toml").write_text("\n".join(entries))
+    lab.ganglion(
+        f"subnet new --name testnet --out {validator}.toml --participants entries.toml "
+        "--owner owner --emission 100 --batch-size 4 --epoch-length 5s --genesis-in 5s"
+    )
+    for index, name in enumerate(nodes):
+        lab.init(name, " ".join(map(lab.bootnode, nodes[:index])), f"{validator}.toml")
+        worker = ("--worker", "digits-knn") if name == miner else ()
+        lab.start(name, "--metrics", f"127.0.0.1:{lab.metrics[name]}", *worker)
+
+
+def launch(lab: Lab) -> None:
+    lab.ganglion("keys new --role coldkey --name owner --no-password")
+    for nodes in (OLD, YOUNG):
+        launch_subnet(lab, nodes)
+        wait_for_epoch(lab, nodes, 5)
+    lab.start_prometheus(RULES.read_text(), lab.metrics)
+    # Ratios per epoch mean little until several epochs are scraped.
+    wait_for_epoch(lab, YOUNG, lab.status(YOUNG[0])["epoch"] + 8)
+
+
+def no_alerts(lab: Lab) -> None:
+    require(len(query(lab, "up == 1")) == len(OLD + YOUNG), "not every node is scraped")
+    gap = lab.status(OLD[0])["epoch"] - lab.status(YOUNG[0])["epoch"]
+    require(gap > 3, f"the subnets are only {gap} epochs apart")
+    groups = get(lab.prometheus, "/api/v1/rules")["data"]["groups"]
+    rules = [rule for group in groups for rule in group["rules"]]
+    broken = {rule["name"]: rule.get("lastError") for rule in rules if rule["health"] != "ok"}
+    require(rules and not broken, f"rules do not evaluate: {broken}")
+    alerts = [one["metric"] for one in query(lab, "ALERTS[10s]")]
+    active = sorted(f"{one['alertname']} on {one.get('instance')}" for one in alerts)
+    require(not active, f"alerts are pending or firing: {', '.join(active)}")
+    print(f"ok         none of {len(rules)} alerts is pending, {gap} epochs apart")
+
+
+def selectors(lab: Lab) -> None:
+    ids = [lab.status(nodes[0])["subnet"] for nodes in (OLD, YOUNG)]
+    wanted = {one: f"testnet {one[:8]}" for one in ids} | {UNKNOWN: "unknown"}
+    for board in boards():
+        [variable] = (one for one in board["templating"]["list"] if one["name"] == "subnet")
+        # Grafana applies the variable's regular expression to each series as text.
+        lines = [
+            ",".join(f'{label}="{value}"' for label, value in one["metric"].items())
+            for one in query(lab, variable["query"]["query"].removeprefix("query_result"))
+        ]
+        pattern = variable["regex"].strip("/").replace("(?<", "(?P<")
+        offered = dict(re.findall(pattern, "\n".join(lines)))
+        require(offered == wanted, f"{board['uid']} offers the subnets {offered}")
+        for annotation in board["annotations"]["list"]:
+            query(lab, annotation["expr"], ids[0])
+
+
+def dashboards(lab: Lab) -> None:
+    queries = panels()
+    for title, expr in queries:
+        require(not query(lab, expr, UNKNOWN), f"{title} ignores the subnet selector")
+    for nodes in (OLD, YOUNG):
+        subnet, filled = lab.status(nodes[0])["subnet"], 0
+        for title, expr in queries:
+            seen = {one["metric"].get("instance") for one in query(lab, expr, subnet)}
+            require(seen <= {None, *nodes}, f"{title} mixes subnets: {seen}")
+            filled += bool(seen)
+        # An epoch may close between two scrapes.
+        epoch = lab.status(nodes[0])["epoch"]
+        for title, allowed in (
+            ("Last certified epoch", ([epoch - 1], [epoch], [epoch + 1])),
+            ("Largest lag", ([0], [1])),
+            ("Nodes up", ([len(nodes)],)),
+        ):
+            value = shown(lab, title, subnet)
+            require(value in allowed, f"{title} is {value} in the subnet of {nodes[0]}")
+        print(f"ok         {len(queries)} queries evaluate at epoch {epoch}, {filled} with data")
+
+
+def node_down(lab: Lab) -> None:
+    old, young = (lab.status(nodes[0])["subnet"] for nodes in (OLD, YOUNG))
+    wanted = {old: [1, 1, 1, 1], young: [0, 1, 1, 1], UNKNOWN: [0]}
+    lab.stop(YOUNG[-1])
+    lab.until(
+        "a stopped node is shown as down in its subnet",
+        lambda: {subnet: shown(lab, "Up", subnet) for subnet in wanted} == wanted,
+    )
+
+
+if __name__ == "__main__":
+    # On a busy disk, GanglionStoreSlow would rightly be pending. GanglionDiskLow needs 1 GiB free.
+    if Path("/dev/shm").is_dir() and shutil.disk_usage("/dev/shm").free > 2 << 30:
+        tempfile.tempdir = "/dev/shm"
+    sys.exit(main(__doc__, OLD + YOUNG, launch, no_alerts, selectors, dashboards, node_down))
