@@ -32,6 +32,8 @@ const TEXT: &str = "é\n\ndata: [DONE]\n\n";
 enum Act {
     Honest,
     CallsTool,
+    /// Refuses every optional feature.
+    Basic,
     Refuses(Failure),
     /// Is busy for the first call, and stalls in later ones.
     BusyThenStalls,
@@ -149,6 +151,9 @@ impl ScriptedLink {
         let first = Reply::Deltas(deltas).encode();
         match self.act {
             Act::Refuses(failure) => vec![Reply::Failure(failure).encode()],
+            Act::Basic if !request.optional_features().is_empty() => {
+                vec![Reply::Failure(Failure::Invalid).encode()]
+            }
             Act::Silent => Vec::new(),
             Act::Dies | Act::Stalls | Act::NeverEnds => vec![first],
             Act::SendsGarbage => vec![first, b"D[{\"index\":7,\"content\":\"x\"}]".to_vec()],

@@ -42,8 +42,8 @@ pub struct Search {
     waiting_since: Option<Instant>,
     /// The request's optional features.
     pub(super) features: Vec<&'static str>,
-    /// Refusals by miners that are not known to serve those. They say nothing about the request.
-    unsupported: usize,
+    /// Miners that refused, and are not known to serve those. That is no fault of theirs or the request.
+    unsupported: Vec<Hotkey>,
 }
 
 impl Search {
@@ -65,7 +65,7 @@ impl Search {
             failures: Vec::new(),
             waiting_since: None,
             features: Vec::new(),
-            unsupported: 0,
+            unsupported: Vec::new(),
         }
     }
 
@@ -77,8 +77,8 @@ impl Search {
         let accepted = self.failures.iter().filter(|(_, failure)| !failure.is_unavailable());
         let refusals = accepted.clone().filter(|(_, failure)| failure.blames_request()).count();
         let (telling, accepted) =
-            (refusals - self.unsupported, accepted.count() - self.unsupported);
-        let likeliest = (self.unsupported > 0).then(|| self.likeliest());
+            (refusals - self.unsupported.len(), accepted.count() - self.unsupported.len());
+        let likeliest = (!self.unsupported.is_empty()).then(|| self.likeliest());
         let is_hopeless = refusals >= 2
             && likeliest.as_ref().is_some_and(|(support, _)| *support == Support::Refused);
         let is_settled =
@@ -105,7 +105,8 @@ impl Search {
                 (true, false) => NEAR_WHEN_BUSY,
                 (true, true) => 0,
             };
-            let candidates = likeliest.as_ref().map_or(&self.candidates, |(_, miners)| miners);
+            let preferred = likeliest.as_ref().filter(|_| waited <= self.plan.queue_time / 2);
+            let candidates = preferred.map_or(&self.candidates, |(_, miners)| miners);
             if let Some(lease) = router.pick(candidates, Wish { near, ..self.plan.wish }) {
                 self.candidates.retain(|miner| *miner != lease.miner);
                 return Ok(lease);
@@ -125,8 +126,12 @@ impl Search {
 
     /// The candidates that are most likely to serve the request's features.
     fn likeliest(&self) -> (Support, Vec<Miner>) {
-        let all: Vec<_> =
+        let mut all: Vec<_> =
             self.candidates.iter().map(|miner| (self.support(miner), *miner)).collect();
+        // Having served them puts no miner before those that earn far more.
+        let untried = all.iter().filter(|(support, _)| *support == Support::Unknown);
+        let floor = untried.map(|(_, miner)| miner.incentive * NEAR_WHEN_BUSY).max().unwrap_or(0);
+        all.retain(|(_, miner)| miner.incentive * 100 >= floor);
         let best = all.iter().map(|(support, _)| *support).max().unwrap_or(Support::Refused);
         (
             best,
@@ -162,7 +167,7 @@ impl Search {
             lease.penalize();
         }
         if failure == Failure::Invalid && self.support(&lease.miner) != Support::Served {
-            self.unsupported += 1;
+            self.unsupported.push(lease.miner.hotkey);
             self.router.features(&lease.miner.hotkey, |known| known.refused(&self.features));
         }
         if failure == Failure::Busy {
@@ -177,7 +182,10 @@ impl Search {
 
     /// Records a success, which shows that the earlier failures were their miners' fault.
     pub fn succeeded(&self) {
-        self.failures.iter().for_each(|(miner, _)| self.router.penalize(miner));
+        self.failures
+            .iter()
+            .filter(|(miner, _)| !self.unsupported.contains(miner))
+            .for_each(|(miner, _)| self.router.penalize(miner));
     }
 
     /// The failure that says most about the request.

@@ -153,3 +153,16 @@ async fn the_one_miner_with_a_feature_is_found_and_remembered() {
         assert_eq!(std::mem::take(&mut *lock(&fixture.node.called)).len(), attempts);
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_miner_without_a_feature_keeps_its_plain_calls() {
+    let (fixture, mut served) = (Fixture::new(&[(Act::Basic, 1), (Act::Honest, 1)]), 0);
+    fixture.anthropic("POST", "/v1/messages", &with_block("image")).await;
+    assert_eq!(*lock(&fixture.node.called), [0, 1]);
+    for number in 0..10 {
+        let body = request(false).replace("\"q\"", &format!("\"{number}\""));
+        fixture.anthropic("POST", "/v1/messages", &body).await;
+        served += usize::from(lock(&fixture.node.called).last() == Some(&0));
+    }
+    assert_eq!(served, 5);
+}
