@@ -45,6 +45,12 @@ fn is_file_setting(key: &str) -> bool {
     SETTINGS.iter().any(|setting| setting.field.key == key && setting.is_path())
 }
 
+/// Whether a command sets a variable to more than a number. A secret's name can be anything.
+fn assigns_text(command: &str) -> bool {
+    let words = command.split(' ').filter(|word| !word.starts_with('-'));
+    words.filter_map(|word| word.split_once('=')).any(|(_, value)| value.parse::<f64>().is_err())
+}
+
 /// The settings of the testnet file that apply to a node.
 fn settings_of(spec: &Spec, node: &NodeSpec) -> Settings {
     let all = spec
@@ -235,7 +241,9 @@ impl<'a> Nodes<'a> {
                 continue;
             };
             let values = std::slice::from_ref(value);
-            if setting.redact(values) == values {
+            if setting.redact(values) == values
+                && !(setting.field.key.ends_with("_command") && assigns_text(value))
+            {
                 public.insert(setting.env.into(), value.clone());
             } else {
                 private += &format!("export {}={}\n", setting.env, shell_word(value));

@@ -5,8 +5,10 @@ use std::net::IpAddr;
 use std::path::{Component, Path, PathBuf};
 
 use ganglion_base::exit::Failure;
-use ganglion_base::files::FileError;
-use ganglion_base::internal::{Listing, SelectError, is_secret, select_files, source_of};
+use ganglion_base::files::{FileError, read_system};
+use ganglion_base::internal::{
+    Listing, SelectError, is_secret, matches_pattern, select_files, source_of,
+};
 
 use super::{Export, nodes, refusal, services};
 use crate::spec::Model;
@@ -30,6 +32,24 @@ pub(super) struct Project {
     urls: Vec<(String, String)>,
 }
 
+fn is_testnet_file(path: &Path) -> bool {
+    path.extension().is_some_and(|kind| kind == "toml")
+        && read_system(path).is_some_and(|text| text.contains("[[node]]"))
+}
+
+/// As in Docker, the last pattern that matches decides, and `!` makes an exception.
+fn is_ignored(patterns: &str, path: &str) -> bool {
+    let matches = |line: &&str| {
+        let pattern = line.trim_start_matches('!').trim_start_matches("./").trim_matches('/');
+        !pattern.is_empty() && matches_pattern(&pattern.replace('?', "*"), path)
+    };
+    patterns
+        .lines()
+        .map(ganglion_base::text::trim)
+        .rfind(matches)
+        .is_some_and(|line| !line.starts_with('!'))
+}
+
 impl Project {
     /// Selects the files as for a submission, but leaves out hidden files and secrets.
     pub(super) fn read(export: &Export) -> Result<Self, Failure> {
@@ -41,15 +61,19 @@ impl Project {
         let mut private = nodes::secret_files(spec);
         // Its URLs and commands may have credentials.
         private.extend(file.canonicalize());
+        let ignored = read_system(dir.join(".dockerignore")).unwrap_or_default();
         let is_wanted = |path: &str, is_dir: bool| {
             let source = source_of(dir.join(path));
             let is_public = || {
                 !source.is_symlink()
                     && source.is_file()
                     && !private.contains(&source)
+                    && !is_testnet_file(&source)
                     && is_secret(path, &source).is_ok_and(|is| !is)
             };
-            !path.split('/').any(|name| name.starts_with('.')) && (is_dir || is_public())
+            !path.split('/').any(|name| name.starts_with('.'))
+                && !is_ignored(&ignored, path)
+                && (is_dir || is_public())
         };
         let is_used_by_nodes = spec.is_competition()
             || spec.nodes.iter().any(|node| matches!(node.model, Some(Model::Command(_))))
@@ -103,7 +127,7 @@ impl Project {
             }
             _ if !path.exists() => "does not exist",
             Some(_) => {
-                "is hidden, empty, a link, a secret or in a Python environment, so no image gets it"
+                "is hidden, ignored, empty, a link, a secret or in a Python environment, so no image gets it"
             }
             None => "is outside the directory of the testnet file",
         };

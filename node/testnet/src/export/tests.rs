@@ -31,6 +31,9 @@ fn export(dir: &Path, rest: &str, target: Target) -> Result<Exported, Failure> {
         (".env", TOKEN),
         ("hub.token", TOKEN),
         ("plain-name", TOKEN),
+        ("notes.txt", TOKEN),
+        (".dockerignore", "*.txt\r\n!requirements.txt"),
+        ("other.toml", "[[node]]"),
     ] {
         fs::write(project.join(name), text).unwrap();
     }
@@ -61,7 +64,8 @@ fn files_with(dir: &Path, text: &str) -> Vec<PathBuf> {
 #[test]
 fn secrets_reach_only_the_node_that_needs_them() {
     let rest = format!(
-        "url = \"https://models.example/{TOKEN}\"\n[settings]\nworker_api_key_file = \"plain-name\""
+        "url = \"https://models.example/{TOKEN}\"\n[[node]]\nname = \"m\"\nrole = \"miner\"\n\
+         command = [\"env\", \"X=unnamed-secret\", \"m\"]\n[settings]\nworker_api_key_file = \"plain-name\""
     );
     for target in [Target::Compose, Target::Kubernetes] {
         let dir = tempfile::tempdir().unwrap();
@@ -74,7 +78,8 @@ fn secrets_reach_only_the_node_that_needs_them() {
             "{found:?}"
         );
         let keys = files_with(&out, "\"crypto\"");
-        assert_eq!(keys.len(), 4 * 3);
+        assert_eq!(keys.len(), 5 * 3);
+        assert_eq!(files_with(&out, "unnamed-secret"), [out.join("secrets/m/settings.env")]);
         assert!(
             keys.iter()
                 .all(|path| ["keys", "secrets"].iter().any(|dir| path.starts_with(out.join(dir))))
