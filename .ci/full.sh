@@ -142,11 +142,37 @@ step_operators() {
     run scripts/operators.sh "$binary" "$OUT/deploy-tools"
 }
 
+# The projects of `ganglion new`, exported for Compose and for Kubernetes.
+step_exports() {
+    local PATH=$PATH
+    need prometheus prometheus
+    need kubectl kubernetes-client
+    need dockerd docker.io
+    need debootstrap debootstrap
+    from_conda docker-compose docker-compose
+    from_conda etcd etcd
+    from_conda kube-apiserver kubernetes-server
+    need_binary
+    limited 1800 scripts/operators.sh "$binary" "$OUT/deploy-tools" tests/export_compose tests/export_kubernetes
+}
+
+# `service install` and the shipped unit on Debian 13, and an upgrade of a service of release 0.2.0.
+step_service() {
+    need debootstrap debootstrap
+    need systemd-nspawn systemd-container
+    need_binary
+    need_release aa083e49 GANGLION_RELEASE_AA083E49
+    run scripts/deploy/debian.sh "$OUT/deploy-tools/debian"
+    limited 1800 env DEBIAN_ROOT="$OUT/deploy-tools/debian" PYTHONPATH=scripts/deploy \
+        python3 scripts/deploy/tests/service.py "$binary" "${GANGLION_RELEASE_AA083E49:-$OUT/ganglion-aa083e49}"
+}
+
 # The alerts on halts, sync and workers fire in a real Prometheus, and resolve.
 step_alerts() {
     need promtool prometheus
     need_binary
     limited 900 python3 scripts/deploy/live_alerts.py "$binary"
+    limited 600 python3 scripts/deploy/two_subnets.py "$binary"
 }
 
 # Sets `sdk_path` to a PATH whose Python has the SDK and nothing else.

@@ -136,7 +136,7 @@ if command -v caddy >/dev/null; then
 else
     echo 'skipped Caddyfile: caddy is not installed'
 fi
-check 'Dockerfile' "$tools/bin/hadolint" --no-color deploy/Dockerfile
+check 'Dockerfile' "$tools/bin/hadolint" --no-color deploy/Dockerfile deploy/join/Dockerfile
 cp -r deploy/kustomize "$work/kustomize"
 for overlay in testnet single; do
     rm -rf "$work/kustomize/overlays/$overlay/net"
@@ -156,7 +156,8 @@ check 'llama-server unit: exposure at most 2.0' unit_security llama-server.servi
 mapfile -t yaml < <(git ls-files --cached --others --exclude-standard 'deploy/*.yml' 'deploy/*.yaml')
 check "yamllint of ${#yaml[@]} files" yamllint -s -d '{extends: default, rules: {line-length: {max: 150},
     document-start: disable, comments-indentation: disable, braces: {max-spaces-inside: 1}}}' "${yaml[@]}"
-check 'shellcheck' shellcheck scripts/*.sh scripts/deploy/*.sh node/worker/src/group/guardian.sh .ci/run
+check 'shellcheck' shellcheck scripts/*.sh scripts/deploy/{,tests/}*.sh deploy/join/*.sh \
+    node/testnet/src/export/start.sh node/worker/src/group/guardian.sh .ci/run
 check 'no key is committed' no_keys_in_git
 
 grep -h 'Overall' "$work"/score-* 2>/dev/null

@@ -6,7 +6,8 @@
 # Usage: scripts/operators.sh [PATH OF ganglion] [FOLDER FOR TOOLS] [CHECK...]
 #
 # CHECKs are the programs of scripts/deploy that need an engine: compose, pods and unit if none is named; stranger takes the time
-# from keys to the first certified epoch, five times.
+# from keys to the first certified epoch, five times. tests/export_compose and tests/export_kubernetes
+# run the projects of `ganglion new`; they take several minutes each, and need debootstrap.
 set -euo pipefail
 
 cd "$(dirname "$0")/.."
@@ -40,6 +41,7 @@ trap finish EXIT
 # An engine of our own, with nothing of it left behind: images and containers are in a folder that goes.
 start_engine() {
     "$docker" info >/dev/null 2>&1 && return
+    command -v dockerd >/dev/null || { echo "no container engine answers, and dockerd is not installed" >&2; return 1; }
     engine=$(mktemp -d)
     export DOCKER_HOST="unix://$engine/socket"
     dockerd --host "$DOCKER_HOST" --data-root "$engine/data" --exec-root "$engine/exec" \
@@ -52,10 +54,16 @@ start_engine() {
     done
 }
 
-scripts/check-deploy.sh "$tools"
-"$tools/bin/python3" "$here/defaults.py" "$ganglion"
+if [[ ${checks[0]} == tests/* ]]; then
+    [[ -x $tools/bin/pip ]] || python3 -m venv "$tools"
+    "$tools/bin/pip" install --quiet pyyaml==6.0.3
+else
+    scripts/check-deploy.sh "$tools"
+    "$tools/bin/python3" "$here/defaults.py" "$ganglion"
+fi
 start_engine
 "$here/images.sh" "$ganglion"
 for check in "${checks[@]}"; do
-    "$tools/bin/python3" "$here/$check.py" "$ganglion"
+    [[ $check != tests/* ]] || "$here/debian.sh" "$tools/debian"
+    DEBIAN_ROOT=$tools/debian PYTHONPATH=$here "$tools/bin/python3" "$here/$check.py" "$ganglion"
 done

@@ -8,6 +8,7 @@ What a cluster does beside that is done here the way kubelet does it: names of s
 Usage: pods.py PATH OF ganglion [OVERLAY]    needs kubectl, root, and the images of images.sh
 """
 
+import base64
 import os
 import pathlib
 import re
@@ -46,7 +47,7 @@ class Pod:
         self.name = f"{workload['metadata']['name']}-{ordinal}"
         self.spec = workload["spec"]["template"]["spec"]
         self.labels = workload["spec"]["template"]["metadata"]["labels"]
-        self.claims = {one["metadata"]["name"] for one in workload["spec"]["volumeClaimTemplates"]}
+        self.claims = {one["metadata"]["name"] for one in workload["spec"].get("volumeClaimTemplates", [])}
         self.governing = workload["spec"]["serviceName"]
         self.documents, self.work, self.network = documents, work / "pods" / self.name, network
         [self.container] = self.spec["containers"]
@@ -61,6 +62,10 @@ class Pod:
     def environment(self):
         env = {}
         for source in self.container.get("envFrom", []):
+            if "secretRef" in source:
+                secret = self.find("Secret", source["secretRef"]["name"])["data"]
+                env |= {name: base64.b64decode(text).decode() for name, text in secret.items()}
+                continue
             env |= self.find("ConfigMap", source["configMapRef"]["name"])["data"]
         for one in self.container.get("env", []):
             if "valueFrom" in one:
@@ -111,8 +116,6 @@ class Pod:
         if "configMap" in volume:
             data, mode = self.find("ConfigMap", volume["configMap"]["name"])["data"], 0o644
         else:
-            import base64
-
             secret = self.find("Secret", volume["secret"]["secretName"])["data"]
             data = {name: base64.b64decode(text).decode() for name, text in secret.items()}
             # kubelet gives the group what the owner may read.
@@ -125,11 +128,16 @@ class Pod:
 
     def start(self):
         user, box = self.spec["securityContext"], self.container["securityContext"]
-        limits, env = self.container["resources"]["limits"], self.environment()
+        limits, env = self.container["resources"].get("limits"), self.environment()
         command = [DOCKER, "run", "--detach", "--name", self.engine_name, "--hostname", self.name,
                    "--network", self.network,
                    "--user", f"{user['runAsUser']}:{user['runAsGroup']}",
-                   "--memory", str(size(limits["memory"])), "--cpus", limits["cpu"], "--no-healthcheck"]
+                   "--no-healthcheck"]
+        if limits:
+            command += ["--memory", str(size(limits["memory"])), "--cpus", limits["cpu"]]
+        for name, field in (("seccomp", "seccompProfile"), ("apparmor", "appArmorProfile")):
+            command += ["--security-opt", f"{name}=unconfined"] * (box.get(field) == {"type": "Unconfined"})
+        command += ["--security-opt", "systempaths=unconfined"] * (box.get("procMount") == "Unmasked")
         command += ["--read-only"] * box["readOnlyRootFilesystem"]
         command += ["--security-opt", "no-new-privileges"] * (not box["allowPrivilegeEscalation"])
         for name in box["capabilities"]["drop"]:
@@ -139,7 +147,8 @@ class Pod:
         for name, value in env.items():
             command += ["--env", f"{name}={value}"]
         command += self.mounts(env)
-        run(*command, IMAGE.get(self.container["image"], self.container["image"]), *self.container["args"])
+        args = [expand(word, env) for word in self.container.get("args", [])]
+        run(*command, IMAGE.get(self.container["image"], self.container["image"]), *args)
 
     def api(self):
         return f"{address(self.engine_name)}:{self.port('api')}"
@@ -177,7 +186,7 @@ def status_of(host, path, timeout):
 
 
 def expand(text, env):
-    return re.sub(r"\$\((\w+)\)", lambda found: env[found.group(1)], text)
+    return re.sub(r"\$\$|\$\((\w+)\)", lambda found: env[found[1]] if found[1] else "$", text)
 
 
 def body():

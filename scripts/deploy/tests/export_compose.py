@@ -1,0 +1,103 @@
+"""Runs the exports of `ganglion new` and `ganglion new --competition` under Compose 2.
+
+The better miner must be paid, and one more container must join each by deploy/join/compose.yaml.
+Grafana is not started. Run it through scripts/operators.sh.
+"""
+
+import json
+import os
+import sys
+import tempfile
+from pathlib import Path
+
+import exported
+from nodes import Broken, address, get, main, run, same_roots, say, wait
+
+PORTS = ("GANGLION_PORT", "GANGLION_PEER_PORT", "GANGLION_METRICS_PORT", "PROMETHEUS_PORT")
+ENV = {
+    **os.environ,
+    **dict.fromkeys(PORTS, "0"),
+    "PROMETHEUS_IMAGE": "ganglion-ci/prometheus",
+    "GANGLION_IMAGE": exported.JOINING,
+    # Debian's engine has no buildx.
+    "DOCKER_BUILDKIT": "0",
+}
+SERVICE = """
+[[service]]
+name = "files"
+image = "."
+command = ["python3", "-m", "http.server", "--bind", "{host}", "{port}"]
+"""
+
+
+class Compose:
+    def __init__(self, directory, *flags, **env):
+        self.words = ["env", "-C", str(directory), "docker-compose", *flags]
+        self.env = ENV | env
+
+    def __call__(self, *words):
+        return run(*self.words, *words, env=self.env)
+
+    def at(self, service, port=7880):
+        return f"{address(self('ps', '-q', service).strip())}:{port}"
+
+
+def newcomer(work, name, report):
+    network = {"networks": {"default": {"name": report["name"], "external": True}}}
+    (work / "join/network.json").write_text(json.dumps(network))
+    files = ["compose.yaml", "network.json"] + ["competition.yaml"] * (name == "contest")
+    return Compose(
+        work / "join",
+        f"--project-name={report['name']}-join",
+        *(f"--file={file}" for file in files),
+        GANGLION_INVITATION=report["invitation"],
+        GANGLION_ROLE="validator" if name == "contest" else "miner",
+        GANGLION_ALLOW_CODE="all",
+    )
+
+
+def check_newcomer(name, joining, observer):
+    joining("up", "-d")
+    api = joining.at("node")
+    if name == "contest":
+        # It registers only if its sandbox works.
+        wait("a validator joined", lambda: (get(api, "/v1/status")[1] or {}).get("uid"), 180)
+        return
+    wait("the container that joined is paid", lambda: exported.paid(observer, api), 240)
+    before = exported.hotkey(api)
+    joining("up", "-d", "--force-recreate")
+    wait("a new container resumes", lambda: exported.hotkey(joining.at("node")) == before, 60)
+
+
+def trial(ganglion, work, name):
+    file = exported.project(ganglion, work, name)
+    file.write_text(file.read_text() + SERVICE)
+    out, report = exported.export(ganglion, file, "compose")
+    compose, joining = Compose(out), newcomer(work, name, report)
+    try:
+        compose("build")
+        compose("up", "-d", *(one for one in report["containers"] if one != "grafana"))
+        apis = {one: compose.at(one) for one in report["containers"][:-3]}
+        exported.check_subnet(name, apis.get, compose.at("prometheus", 9090))
+        fetch = "import urllib.request as web; web.urlopen('http://service-files:8000/README.md')"
+        compose("exec", "-T", "observer", "python3", "-c", fetch)
+        check_newcomer(name, joining, apis["observer"])
+        say(f"{name}: {len(apis)} nodes agree on {same_roots(apis)} epochs")
+    except Broken:
+        exported.show_logs(report["name"])
+        raise
+    finally:
+        joining("down", "-v")
+        compose("down", "-v")
+
+
+def body():
+    with tempfile.TemporaryDirectory(prefix="ganglion-export-") as work:
+        ganglion = exported.prepare(Path(work))
+        for name in ("demo", "contest"):
+            trial(ganglion, Path(work), name)
+    say("export for Compose: passed")
+
+
+if __name__ == "__main__":
+    sys.exit(main(body))

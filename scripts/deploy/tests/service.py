@@ -1,0 +1,300 @@
+"""Boots Debian 13 without a network, and follows docs/DEPLOYING.md and docs/RECOVERY.md there.
+
+Founders run the shipped unit. A miner with numpy and a competition's validator join, and install
+services. They must earn after a reboot, a backup, a move and a relaunch.
+
+Usage: service.py EXECUTABLE_OR_TARBALL EXECUTABLE_OF_0.2.0    needs root; see `.ci/run service`
+"""
+
+import json
+import os
+import shlex
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from nodes import Broken, main, run, say, wait
+
+ROOT = Path(__file__).parents[3]
+UNIT = "deploy/systemd/ganglion@.service"
+# The miner's keys, data and executable are here.
+ODD = 'it\'s 100%n "$HOME"'
+PORTS = {"demo": 7700, "contest": 7710, "old": 7720}
+FOUND = """
+ganglion keys new --name {name} --no-password
+ganglion keys new --role coldkey --name {name} --no-password
+ganglion subnet entry --role validator --hotkey {name} --coldkey {name} --stake 1000 >entry.toml
+printf '[[account]]\\ncoldkey = "{funded}"\\nbalance = "500"\\n' >>entry.toml
+mkdir -p /etc/ganglion/{name}
+ganglion subnet new --name {name} --participants entry.toml --genesis-in 5s {flags} \\
+    --out /etc/ganglion/{name}/subnet.toml
+sed -i 's/^fetch_epochs = .*/fetch_epochs = 1/' /etc/ganglion/{name}/subnet.toml
+install -m 0600 .ganglion/keys/hotkeys/{name}.json /etc/ganglion/{name}/hotkey.json
+printf 'GANGLION_%s\\n' LISTEN=/ip4/127.0.0.1/tcp/{port} API=127.0.0.1:{api} {settings} \\
+    >/etc/ganglion/{name}/env
+"""
+SANDBOX = """
+useradd --system ganglion-{0}
+cd /opt
+install -D -m 0644 -t /etc/systemd/system/ganglion@{0}.service.d deploy/systemd/competition.conf
+systemctl daemon-reload
+"""
+
+
+class Machine:
+    def __init__(self, root):
+        self.root, self.process = root, None
+
+    def boot(self):
+        flags = "--boot --register=no --keep-unit --private-network --resolv-conf=off -q"
+        words = ["systemd-nspawn", "-D", self.root, "--link-journal=no", "--console=read-only"]
+        calls = "landlock_create_ruleset landlock_add_rule landlock_restrict_self"
+        words.append(f"--system-call-filter={calls}")
+        quiet = {"stdin": subprocess.DEVNULL, "stdout": subprocess.DEVNULL}
+        self.process = subprocess.Popen(words + flags.split(), **quiet)
+        wait(
+            "systemd runs",
+            lambda: self.init() and self.holds("systemctl is-active multi-user.target"),
+            90,
+        )
+
+    def init(self):
+        return run("pgrep", "-P", str(self.process.pid), "-x", "systemd", check=False).strip()
+
+    def halt(self):
+        self.process.terminate()
+        self.process.wait(120)
+
+    def sh(self, script, user="root"):
+        words = ["nsenter", "-t", self.init(), "-a", "env", "-i", "/sbin/runuser", "-l", user, "-c"]
+        try:
+            return run(*words, f"set -e\n{script}", stdin=subprocess.DEVNULL).strip()
+        except Broken as error:
+            raise Broken(f"{user}: {script}\n{error}") from None
+
+    def holds(self, script, user="root"):
+        try:
+            return self.sh(script, user) or True
+        except Broken:
+            return False
+
+    def ask(self, command, user="root"):
+        return json.loads(self.holds(f"ganglion {command} --json", user) or "{}")
+
+
+def data(name):
+    return f"--data-dir /var/lib/ganglion/{name}"
+
+
+def install(root):
+    run("cp", "-a", os.environ["DEBIAN_ROOT"], str(root))
+    if sys.argv[1].endswith(".tar.gz"):
+        run("tar", "-xf", sys.argv[1], "--strip-components", "1", "-C", str(root / "opt"))
+    else:
+        (root / "opt/bin").mkdir()
+        run("strip", "-o", str(root / "opt/bin/ganglion"), sys.argv[1])
+        shutil.copytree(ROOT / "deploy/systemd", root / "opt/deploy/systemd")
+    shutil.copy(sys.argv[2], root / "usr/local/bin/ganglion")
+    released = run("git", "-C", str(ROOT), "show", f"aa083e49:{UNIT}")
+    (root / "etc/systemd/system/ganglion@.service").write_text(released)
+    (root / "etc/sudoers.d/test").write_text("Defaults !fqdn\n%sudo ALL=(ALL) NOPASSWD: ALL\n")
+
+
+def found(machine, name, flags, settings=""):
+    funded = machine.ask("keys show default --role coldkey", "validator")["keys"][0]["address"]
+    ports = {"port": PORTS[name], "api": PORTS[name] + 1}
+    machine.sh(FOUND.format(name=name, flags=flags, settings=settings, funded=funded, **ports))
+
+
+def upgrade(machine):
+    """A service of 0.2.0 gets the new unit, and then the fixed user of competition.conf."""
+    found(machine, "old", "--epoch-length 2s")
+    api, last = f"--api 127.0.0.1:{PORTS['old'] + 1}", 0
+    cuts, new_unit = set(), f"cp /opt/{UNIT} /etc/systemd/system; systemctl daemon-reload"
+    for change in ("", new_unit, SANDBOX.format("old")):
+        machine.sh(f"{change}\nsystemctl start ganglion@old")
+        wait(
+            "it certifies",
+            lambda at=last: machine.ask(f"status {api}").get("epoch", 0) > at + 1,
+            90,
+        )
+        cuts.add(machine.ask(f"epoch show 1 {api}")["cut"])
+        machine.sh("systemctl stop ganglion@old; cp /opt/bin/ganglion /usr/local/bin")
+        machine.sh(f"ganglion db verify {data('old')}")
+        watermark = machine.ask(f"db info {data('old')}")["watermark"]
+        say(f"watermark: {watermark}")
+        if watermark["epoch"] <= last or len(cuts) != 1:
+            raise Broken("the service lost its data")
+        last = watermark["epoch"]
+    machine.sh(f"ganglion keys history export {data('old')} >old.history")
+
+
+def launch(machine):
+    machine.sh("""
+        ganglion new demo; ganglion new --competition contest; cp contest/better.py /opt
+        echo numpy >demo/requirements.txt
+        sed -i '1i requirements = "requirements.txt"' demo/ganglion.toml
+        sed -i '1i import numpy' demo/miner.py demo/validator.py
+    """)
+    times = {
+        "demo": "--answer-time 2s --scoring-time 1s",
+        "contest": "--competition --time-limit 2s --hold 2",
+    }
+    for name, flags in times.items():
+        flags += f" --task {name} --package {name} --param noise=10 --batch-size 8 --rules 2"
+        found(machine, name, flags, "PACKAGE_WORKER=validator ALLOW_CODE=all")
+        machine.sh(
+            SANDBOX.format(name) * (name == "contest") + f"systemctl enable --now ganglion@{name}"
+        )
+        wait(f"{name} runs", lambda one=name: machine.holds(f"ganglion status {data(one)}"), 60)
+        machine.sh(f"ganglion package pack {name} --save --home /var/lib/ganglion/{name}")
+
+
+def join(machine, user, subnet, flags):
+    line = machine.sh(f"ganglion subnet invite {data(subnet)}")
+    machine.sh(
+        f"ganglion join {line} --yes --allow-code all {flags} >log 2>&1 & echo $! >pid", user
+    )
+    wait(
+        f"{user} has joined",
+        lambda: machine.holds("grep ^Joined log || ! kill -0 $(cat pid)", user),
+        300,
+    )
+    if machine.holds("ganglion service install", user):
+        raise Broken(f"{user}: the service of a running node was installed")
+    machine.sh("kill $(cat pid); tail --pid $(cat pid) -f /dev/null", user)
+
+
+def has_work(report):
+    if report["miner"]:
+        return report["miner"]["answered"] > 0
+    return any(one["score"] for one in (report["validator"] or {}).get("miners", []))
+
+
+def earns(machine, user, subnet):
+    """Waits for pay from work that was done after now, which lags by two epochs."""
+    wait(f"{user} is ready", lambda: machine.holds("ganglion status --ready", user), 120)
+    own, began = (
+        machine.ask("status", user)["hotkey"],
+        machine.ask(f"status {data(subnet)}")["epoch"],
+    )
+
+    def is_paid():
+        graph = machine.ask("metagraph", user)
+        pay = sum(int(row["paid_rao"]) for row in graph["rows"] if row["hotkey"] == own)
+        rounds = machine.ask("rounds", user)["rounds"]
+        has_worked = any(one["epoch"] > began and has_work(one) for one in rounds)
+        return graph["epoch"] > began + 2 and pay > 0 and has_worked
+
+    wait(f"{user} earns", is_paid, 300)
+
+
+def check_isolation(machine):
+    pid = machine.sh("systemctl show --value -p MainPID ganglion-default")
+    for file, is_readable in (
+        ("keys/hotkeys/default.json", True),
+        ("keys/coldkeys/default.json", False),
+    ):
+        path = "~miner/" + shlex.quote(f"{ODD}/{file}")
+        machine.sh(f"test -f {path}")
+        if (
+            bool(machine.holds(f"nsenter -t {pid} -m setpriv --reuid miner cat {path}"))
+            != is_readable
+        ):
+            raise Broken(f"the service has the wrong access to {file}")
+    if machine.holds("grep -c s3cret /etc/systemd/system/ganglion-default.service"):
+        raise Broken("the unit has a secret")
+    machine.sh(f"grep -zxF {shlex.quote(f'TOKEN=s3cret {ODD}')} /proc/{pid}/environ")
+
+
+def back_up_and_move(machine):
+    maintenance = """
+        ganglion db verify {0}; ganglion recover {0}; ganglion doctor {0}
+        ganglion db export {0} --out v1.archive
+    """
+    machine.sh(f"umask 077; systemctl stop ganglion@demo; {maintenance.format(data('demo'))}")
+    machine.sh("systemctl start ganglion@demo")
+    machine.sh(
+        f"ganglion doctor; sudo systemctl stop ganglion-v; {maintenance.format('')}", "validator"
+    )
+    machine.sh("ganglion service uninstall; ganglion keys history export >v1.history", "validator")
+    if machine.holds("ganglion service install --name v", "validator") or machine.holds(
+        "ls /etc/systemd/system/ganglion-v.*"
+    ):
+        raise Broken("a node that must not run got a service")
+    coldkey = machine.ask("keys show default --role coldkey", "validator")["keys"][0]["address"]
+    machine.sh(
+        "cd ~validator; install -o moved -m 0600 v1.* .ganglion/keys/hotkeys/default.json ../moved"
+    )
+    line = machine.sh(f"ganglion subnet invite {data('contest')}")
+    machine.sh(
+        f"""
+        install -D -m 0600 default.json .ganglion/keys/hotkeys/default.json
+        ganglion join {line} --validate --coldkey {coldkey} --allow-code all --no-run
+        ganglion db import v1.archive; ganglion keys history import v1.history
+        sudo ganglion service install --name moved
+    """,
+        "moved",
+    )
+    earns(machine, "moved", "contest")
+
+
+def relaunch(machine):
+    machine.sh(f"""
+        umask 077; systemctl stop ganglion@demo; ganglion subnet relaunch --force {data("demo")}
+        ganglion subnet switch successor.toml --force {data("demo")}; systemctl start ganglion@demo
+    """)
+    invite = f"ganglion subnet invite {data('demo')}"
+    wait("the successor runs", lambda: machine.holds(invite), 60)
+    follow = f"ganglion join {machine.sh(invite)} --yes"
+    wait("the miner's service follows", lambda: machine.holds(follow, "miner"), 120)
+    earns(machine, "miner", "demo")
+
+
+def trial(machine):
+    machine.sh(
+        "for user in miner validator entrant moved; do useradd -m -s /bin/bash -G sudo $user; done"
+    )
+    machine.sh("ganglion keys new --role coldkey --name default --no-password", "validator")
+    upgrade(machine)
+    launch(machine)
+    odd = shlex.quote(ODD)
+    profile = f'export GANGLION_HOME=~/{odd} PATH=~/{odd}/bin:"$PATH" TOKEN="s3cret "{odd}'
+    machine.sh(
+        f"echo {shlex.quote(profile)} >>.profile; install -D -t {odd}/bin /opt/bin/ganglion",
+        "miner",
+    )
+    machine.sh("umask 077; echo s3cret >password", "miner")
+    join(machine, "entrant", "contest", "--submit /opt/better.py --no-password")
+    join(machine, "miner", "demo", "--mine --password-file password")
+    say(machine.sh("ganglion service install --env TOKEN", "miner"))
+    check_isolation(machine)
+    join(machine, "validator", "contest", "--validate --stake 100")
+    machine.sh("! ganglion service install && ganglion service install --name v", "validator")
+    machine.halt()
+    machine.boot()
+    earns(machine, "miner", "demo")
+    earns(machine, "validator", "contest")
+    back_up_and_move(machine)
+    relaunch(machine)
+
+
+def body():
+    with tempfile.TemporaryDirectory(prefix="ganglion-service-") as work:
+        machine = Machine(Path(work) / "machine")
+        install(machine.root)
+        try:
+            machine.boot()
+            trial(machine)
+        except Broken:
+            print(machine.holds("journalctl -n 30 -u 'ganglion*'; tail ~miner/../*/log || true"))
+            raise
+        finally:
+            machine.halt()
+    say("service: passed")
+
+
+if __name__ == "__main__":
+    sys.exit(main(body))
