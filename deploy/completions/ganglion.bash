@@ -76,6 +76,9 @@ _ganglion() {
             ganglion,metagraph)
                 cmd="ganglion__subcmd__metagraph"
                 ;;
+            ganglion,model)
+                cmd="ganglion__subcmd__model"
+                ;;
             ganglion,new)
                 cmd="ganglion__subcmd__new"
                 ;;
@@ -123,6 +126,9 @@ _ganglion() {
                 ;;
             ganglion,serve)
                 cmd="ganglion__subcmd__serve"
+                ;;
+            ganglion,service)
+                cmd="ganglion__subcmd__service"
                 ;;
             ganglion,set-weights)
                 cmd="ganglion__subcmd__set__subcmd__weights"
@@ -424,6 +430,9 @@ _ganglion() {
             ganglion__subcmd__help,metagraph)
                 cmd="ganglion__subcmd__help__subcmd__metagraph"
                 ;;
+            ganglion__subcmd__help,model)
+                cmd="ganglion__subcmd__help__subcmd__model"
+                ;;
             ganglion__subcmd__help,new)
                 cmd="ganglion__subcmd__help__subcmd__new"
                 ;;
@@ -471,6 +480,9 @@ _ganglion() {
                 ;;
             ganglion__subcmd__help,serve)
                 cmd="ganglion__subcmd__help__subcmd__serve"
+                ;;
+            ganglion__subcmd__help,service)
+                cmd="ganglion__subcmd__help__subcmd__service"
                 ;;
             ganglion__subcmd__help,set-weights)
                 cmd="ganglion__subcmd__help__subcmd__set__subcmd__weights"
@@ -631,6 +643,9 @@ _ganglion() {
             ganglion__subcmd__help__subcmd__keys__subcmd__history,reinstate)
                 cmd="ganglion__subcmd__help__subcmd__keys__subcmd__history__subcmd__reinstate"
                 ;;
+            ganglion__subcmd__help__subcmd__model,download)
+                cmd="ganglion__subcmd__help__subcmd__model__subcmd__download"
+                ;;
             ganglion__subcmd__help__subcmd__package,allow)
                 cmd="ganglion__subcmd__help__subcmd__package__subcmd__allow"
                 ;;
@@ -666,6 +681,12 @@ _ganglion() {
                 ;;
             ganglion__subcmd__help__subcmd__registry,status)
                 cmd="ganglion__subcmd__help__subcmd__registry__subcmd__status"
+                ;;
+            ganglion__subcmd__help__subcmd__service,install)
+                cmd="ganglion__subcmd__help__subcmd__service__subcmd__install"
+                ;;
+            ganglion__subcmd__help__subcmd__service,uninstall)
+                cmd="ganglion__subcmd__help__subcmd__service__subcmd__uninstall"
                 ;;
             ganglion__subcmd__help__subcmd__snapshot,export)
                 cmd="ganglion__subcmd__help__subcmd__snapshot__subcmd__export"
@@ -729,6 +750,9 @@ _ganglion() {
                 ;;
             ganglion__subcmd__help__subcmd__testnet,down)
                 cmd="ganglion__subcmd__help__subcmd__testnet__subcmd__down"
+                ;;
+            ganglion__subcmd__help__subcmd__testnet,export)
+                cmd="ganglion__subcmd__help__subcmd__testnet__subcmd__export"
                 ;;
             ganglion__subcmd__help__subcmd__testnet,keys)
                 cmd="ganglion__subcmd__help__subcmd__testnet__subcmd__keys"
@@ -850,6 +874,18 @@ _ganglion() {
             ganglion__subcmd__keys__subcmd__history__subcmd__help,reinstate)
                 cmd="ganglion__subcmd__keys__subcmd__history__subcmd__help__subcmd__reinstate"
                 ;;
+            ganglion__subcmd__model,download)
+                cmd="ganglion__subcmd__model__subcmd__download"
+                ;;
+            ganglion__subcmd__model,help)
+                cmd="ganglion__subcmd__model__subcmd__help"
+                ;;
+            ganglion__subcmd__model__subcmd__help,download)
+                cmd="ganglion__subcmd__model__subcmd__help__subcmd__download"
+                ;;
+            ganglion__subcmd__model__subcmd__help,help)
+                cmd="ganglion__subcmd__model__subcmd__help__subcmd__help"
+                ;;
             ganglion__subcmd__package,allow)
                 cmd="ganglion__subcmd__package__subcmd__allow"
                 ;;
@@ -945,6 +981,24 @@ _ganglion() {
                 ;;
             ganglion__subcmd__registry__subcmd__help,status)
                 cmd="ganglion__subcmd__registry__subcmd__help__subcmd__status"
+                ;;
+            ganglion__subcmd__service,help)
+                cmd="ganglion__subcmd__service__subcmd__help"
+                ;;
+            ganglion__subcmd__service,install)
+                cmd="ganglion__subcmd__service__subcmd__install"
+                ;;
+            ganglion__subcmd__service,uninstall)
+                cmd="ganglion__subcmd__service__subcmd__uninstall"
+                ;;
+            ganglion__subcmd__service__subcmd__help,help)
+                cmd="ganglion__subcmd__service__subcmd__help__subcmd__help"
+                ;;
+            ganglion__subcmd__service__subcmd__help,install)
+                cmd="ganglion__subcmd__service__subcmd__help__subcmd__install"
+                ;;
+            ganglion__subcmd__service__subcmd__help,uninstall)
+                cmd="ganglion__subcmd__service__subcmd__help__subcmd__uninstall"
                 ;;
             ganglion__subcmd__snapshot,export)
                 cmd="ganglion__subcmd__snapshot__subcmd__export"
@@ -1090,6 +1144,9 @@ _ganglion() {
             ganglion__subcmd__testnet,down)
                 cmd="ganglion__subcmd__testnet__subcmd__down"
                 ;;
+            ganglion__subcmd__testnet,export)
+                cmd="ganglion__subcmd__testnet__subcmd__export"
+                ;;
             ganglion__subcmd__testnet,help)
                 cmd="ganglion__subcmd__testnet__subcmd__help"
                 ;;
@@ -1119,6 +1176,9 @@ _ganglion() {
                 ;;
             ganglion__subcmd__testnet__subcmd__help,down)
                 cmd="ganglion__subcmd__testnet__subcmd__help__subcmd__down"
+                ;;
+            ganglion__subcmd__testnet__subcmd__help,export)
+                cmd="ganglion__subcmd__testnet__subcmd__help__subcmd__export"
                 ;;
             ganglion__subcmd__testnet__subcmd__help,help)
                 cmd="ganglion__subcmd__testnet__subcmd__help__subcmd__help"
@@ -1199,7 +1259,7 @@ _ganglion() {
 
     case "${cmd}" in
         ganglion)
-            opts="-v -q -h -V --home --json --verbose --quiet --help --version new keys subnet join package init run testnet register submit submission record set-weights deregister serve rotate link wallet stake unstake transfer delegate undelegate take restake admit operation task chat api-key gateway receipt status rounds metagraph leaderboard epoch anchor registry verify snapshot db recover doctor explain peers seats weights config yuma worker reference completions help"
+            opts="-v -q -h -V --home --json --verbose --quiet --help --version new keys subnet join package model init run service testnet register submit submission record set-weights deregister serve rotate link wallet stake unstake transfer delegate undelegate take restake admit operation task chat api-key gateway receipt status rounds metagraph leaderboard epoch anchor registry verify snapshot db recover doctor explain peers seats weights config yuma worker reference completions help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 1 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1217,7 +1277,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__admit)
-            opts="-v -q -h --coldkey --api --node --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --coldkey --api --node --data-dir --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1232,6 +1292,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -1277,7 +1341,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__anchor__subcmd__accuse)
-            opts="-v -q -h --api --node --api-token-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --api --node --data-dir --api-token-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1288,6 +1352,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -1345,7 +1413,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__anchor__subcmd__find)
-            opts="-v -q -h --api --node --api-token-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --api --node --data-dir --api-token-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1356,6 +1424,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -1501,7 +1573,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__anchor__subcmd__list)
-            opts="-v -q -h --api --node --api-token-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --api --node --data-dir --api-token-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1512,6 +1584,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -1531,7 +1607,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__anchor__subcmd__retry)
-            opts="-v -q -h --api --node --api-token-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --api --node --data-dir --api-token-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1542,6 +1618,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -1561,7 +1641,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__anchor__subcmd__status)
-            opts="-v -q -h --api --node --api-token-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --api --node --data-dir --api-token-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1572,6 +1652,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -1591,7 +1675,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__anchor__subcmd__witnesses)
-            opts="-v -q -h --api --node --api-token-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --api --node --data-dir --api-token-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1602,6 +1686,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -1803,7 +1891,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__chat)
-            opts="-v -q -h --system --temperature --max-tokens --api-key-file --api --node --api-token-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --system --temperature --max-tokens --api-key-file --api --node --data-dir --api-token-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1830,6 +1918,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -1927,7 +2019,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__config__subcmd__show)
-            opts="-v -q -h --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --explorer --explorer-host --explorer-playground --max-connections --metrics-uids --checkpoint --archive --history-epochs --snapshot-every --package-worker --confine-packages --package-path --runner-command --runner-path --sandbox-command --host-leader --submission-quota --gateway-host --audit-calls --require-checkpoint --home --json --verbose --quiet --help"
+            opts="-v -q -h --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --explorer --explorer-host --explorer-playground --max-connections --metrics-uids --checkpoint --archive --history-epochs --snapshot-every --package-worker --confine-packages --package-path --runner-command --runner-path --sandbox-command --host-leader --submission-quota --gateway-host --audit-calls --require-checkpoint --metrics --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2122,6 +2214,10 @@ _ganglion() {
                     return 0
                     ;;
                 --require-checkpoint)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --metrics)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -2391,7 +2487,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__delegate)
-            opts="-v -q -h --hotkey --coldkey --api --node --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --hotkey --coldkey --api --node --data-dir --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2410,6 +2506,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -2437,7 +2537,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__deregister)
-            opts="-v -q -h --hotkey --api --node --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --hotkey --api --node --data-dir --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2452,6 +2552,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -2479,7 +2583,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__doctor)
-            opts="-v -q -h --offline --strict --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --explorer --explorer-host --explorer-playground --max-connections --metrics-uids --checkpoint --archive --history-epochs --snapshot-every --package-worker --confine-packages --package-path --runner-command --runner-path --sandbox-command --host-leader --submission-quota --gateway-host --audit-calls --require-checkpoint --home --json --verbose --quiet --help"
+            opts="-v -q -h --offline --strict --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --explorer --explorer-host --explorer-playground --max-connections --metrics-uids --checkpoint --archive --history-epochs --snapshot-every --package-worker --confine-packages --package-path --runner-command --runner-path --sandbox-command --host-leader --submission-quota --gateway-host --audit-calls --require-checkpoint --metrics --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2677,6 +2781,10 @@ _ganglion() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --metrics)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --home)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -2707,7 +2815,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__epoch__subcmd__diff)
-            opts="-v -q -h --with --api --node --api-token-file --dir --home --json --verbose --quiet --help"
+            opts="-v -q -h --with --api --node --data-dir --api-token-file --dir --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2722,6 +2830,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -2745,7 +2857,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__epoch__subcmd__export)
-            opts="-v -q -h --api --node --api-token-file --dir --home --json --verbose --quiet --help"
+            opts="-v -q -h --api --node --data-dir --api-token-file --dir --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2756,6 +2868,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -2891,7 +3007,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__epoch__subcmd__list)
-            opts="-v -q -h --api --node --api-token-file --from --limit --home --json --verbose --quiet --help"
+            opts="-v -q -h --api --node --data-dir --api-token-file --from --limit --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2902,6 +3018,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -2929,7 +3049,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__epoch__subcmd__prove)
-            opts="-v -q -h --from-checkpoint --api --node --api-token-file --dir --home --json --verbose --quiet --help"
+            opts="-v -q -h --from-checkpoint --api --node --data-dir --api-token-file --dir --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2944,6 +3064,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -2967,7 +3091,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__epoch__subcmd__replay)
-            opts="-v -q -h --api --node --api-token-file --dir --home --json --verbose --quiet --help"
+            opts="-v -q -h --api --node --data-dir --api-token-file --dir --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2978,6 +3102,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -3001,7 +3129,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__epoch__subcmd__show)
-            opts="-v -q -h --api --node --api-token-file --explain --home --json --verbose --quiet --help"
+            opts="-v -q -h --api --node --data-dir --api-token-file --explain --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3012,6 +3140,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -3031,7 +3163,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__explain)
-            opts="-v -q -h --home --json --verbose --quiet --help usage unexpected output system-refused no-randomness feature-missing file-missing file-exists file-open-to-others file-too-large file-not-text file-unusable file-rules phrase-length phrase-word phrase-checksum soft-step empty-step development-phrase secret-on-command-line seed-form seed-passphrase key-name no-such-key key-form key-version key-kind wrong-password key-damaged key-without-address no-password empty-password passwords-differ no-terminal nothing-to-import no-such-wallet wallet-damaged wallet-encryption wallet-scheme wallet-public-only wallet-memory address-form history-form history-changed history-newer history-subnet history-key history-not-later history-kept reinstate-unsure watermark-unknown settings manifest manifest-no-subnet init-no-manifest behaviour-outside-testnet miner-stake change-form change-unknown change-value change-twice invitation-form invitation-address inviters-unreachable manifest-mismatch join-unconfirmed join-worker join-conflict not-halted no-successor successor-mismatch successor-move relaunched not-initialised already-initialised data-locked other-subnet newer-format damaged no-room disk-failing store-failed restart-failed no-snapshot join-failed retired network-start api-port token-form cannot-reproduce driver-stopped task-ended node-has-epochs node-hindered doctor-warnings key key-password data mute forked disk-full disk-low read-only disk-network disk-memory disk-container not-writable directory-open memory open-files clock clock-free held other-node version not-ready not-well stake-concentrated api-open api-host-open listen-loopback external-private nat hidden port-taken address-foreign port-forbidden no-bootnodes bootnode-unreachable bootnode-other-subnet subnet-halted notice bootnode-stranger api-address api-unreachable api-foreign node-answer node-not-started bad-request unauthorized not-found gone method-not-allowed conflict too-large unsupported-media-type wrong-host forbidden api-key-required rate-limited refused internal unavailable leader-not-hosted gateway-not-authorised timeout operation-expired epoch-stalled outcome-unknown operation-pending already-done signer-busy address-cannot-sign address-role not-confirmed not-done nonces-taken no-submission submission-archive submission-files submission-node submission-storage submission-unfetched submission-unavailable submission-mismatch work-overtaken rule-subnet rule-cannot-sign rule-kind rule-epoch rule-mechanism rule-not-registered rule-not-validator rule-no-permit rule-stake-threshold rule-too-few-weights rule-not-rising rule-uid-out-of-range rule-self-weight rule-not-upscaled rule-max-weight rule-preimage rule-weights-mode rule-rate-limit rule-no-commit rule-committer rule-commitment rule-sheet rule-evidence-epoch rule-not-slashable rule-already-slashed rule-nothing-to-lose rule-expired rule-too-far-ahead rule-no-account rule-nonce rule-min-balance rule-registration-closed rule-full rule-already-registered rule-former-hotkey rule-take rule-change rule-effective rule-no-voice rule-registration-nonce rule-registered-elsewhere rule-no-registry rule-other-registry rule-registry-size rule-old-registry rule-no-seat rule-weak-key rule-seed-tail rule-stale-work rule-little-work rule-no-task-params rule-no-records rule-record-limit rule-record-rate rule-no-competition rule-submission-size rule-not-miner rule-frozen rule-no-links rule-already-linked rule-not-linked rule-link-too-soon rule-link-unregistered rule-not-on-chain rule-key-in-use rule-link-slashed rule-last-link rule-no-heartbeat rule-no-approval rule-not-admitted rule-already-admitted rule-no-restaking rule-old-rules rule-not-proposer rule-revision-final rule-not-owned rule-balance rule-stake rule-receiver rule-rest rule-last-member rule-hotkey-taken rule-too-soon rule-epoch-limit rule-price rule-own rule-small-delegation rule-delegators rule-take-raise rule-rules rule-own-revisions rule-revisions rule-no-revision rule-approved rule-gap rule-unknown epoch-not-here epoch-pruned needs-checkpoint epoch-unreadable epoch-not-executable epoch-unsigned epoch-diverged replay-differs epochs-differ dump-form dump-epoch weights-invalid weights-not-external weights-no-permit weights-pruned checkpoint-form proof-too-far proof-no-row proof-form proof-refused snapshot-missing snapshot-refused snapshot-trust fork-unknown votes-lost archive-file archive-empty archive-no-snapshot archive-form archive-newer archive-subnet archive-damaged archive-untrusted archive-wrong archive-gap archive-signed-later anchor-key anchor-chain anchor-poor anchor-form anchor-refused chain-value chain-unnamed chain-address chain-unreachable chain-other chain-mismatch chain-refused chain-consensus deploy-failed worker-unnamed worker-unknown worker-task worker-missing worker-not-executable worker-silent worker-seed worker-feature worker-score worker-slow worker-zero worker-failed sandbox runner evaluation-files submission-failed model-server calibration self-test api-key-name api-key-file chat-failed receipt-invalid worker-pipe command-form task-timeout task-missing task-form task-other sample-unknown nobody-answered package-project package-content package-unknown package-transfer package-consent upgrade-conflict vectors-open vectors-cut vectors-line vectors-form vectors-step vectors-state vectors-empty vectors-differ testnet-running testnet-foreign testnet-service testnet-model testnet-no-worker testnet-worker testnet-launcher testnet-script testnet-link testnet-node-ended testnet-node-silent testnet-system testnet-flags testnet-short testnet-not-running testnet-refused testnet-broken testnet-state testnet-ports testnet-missing testnet-lingers testnet-node testnet-failed testnet-json handout-not-empty handout-dishonest handout-owner"
+            opts="-v -q -h --home --json --verbose --quiet --help usage unexpected output system-refused no-randomness feature-missing file-missing file-exists file-open-to-others file-too-large file-not-text file-unusable file-rules phrase-length phrase-word phrase-checksum soft-step empty-step development-phrase secret-on-command-line seed-form seed-passphrase key-name no-such-key key-form key-version key-kind wrong-password key-damaged key-without-address no-password empty-password passwords-differ no-terminal nothing-to-import no-such-wallet wallet-damaged wallet-encryption wallet-scheme wallet-public-only wallet-memory address-form history-form history-changed history-newer history-subnet history-key history-not-later history-kept reinstate-unsure watermark-unknown settings manifest manifest-no-subnet init-no-manifest behaviour-outside-testnet miner-stake change-form change-unknown change-value change-twice invitation-form invitation-address inviters-unreachable manifest-mismatch join-unconfirmed join-worker join-conflict model-source model-download model-digest service-conflict service-manager not-halted no-successor successor-mismatch successor-move relaunched not-initialised already-initialised data-locked other-subnet newer-format damaged no-room disk-failing store-failed restart-failed no-snapshot join-failed retired network-start api-port token-form cannot-reproduce driver-stopped task-ended node-has-epochs node-hindered doctor-warnings key key-password data mute forked disk-full disk-low read-only disk-network disk-memory disk-container not-writable directory-open memory open-files clock clock-free held other-node version not-ready not-well stake-concentrated api-open api-host-open listen-loopback external-private nat hidden port-taken address-foreign port-forbidden no-bootnodes bootnode-unreachable bootnode-other-subnet subnet-halted notice bootnode-stranger api-address api-unreachable api-foreign node-answer node-not-started bad-request unauthorized not-found gone method-not-allowed conflict too-large unsupported-media-type wrong-host forbidden api-key-required rate-limited refused internal unavailable leader-not-hosted gateway-not-authorised timeout operation-expired epoch-stalled outcome-unknown operation-pending already-done signer-busy address-cannot-sign address-role not-confirmed not-done nonces-taken no-submission submission-archive submission-files submission-node submission-storage submission-unfetched submission-unavailable submission-mismatch work-overtaken rule-subnet rule-cannot-sign rule-kind rule-epoch rule-mechanism rule-not-registered rule-not-validator rule-no-permit rule-stake-threshold rule-too-few-weights rule-not-rising rule-uid-out-of-range rule-self-weight rule-not-upscaled rule-max-weight rule-preimage rule-weights-mode rule-rate-limit rule-no-commit rule-committer rule-commitment rule-sheet rule-evidence-epoch rule-not-slashable rule-already-slashed rule-nothing-to-lose rule-expired rule-too-far-ahead rule-no-account rule-nonce rule-min-balance rule-registration-closed rule-full rule-already-registered rule-former-hotkey rule-take rule-change rule-effective rule-no-voice rule-registration-nonce rule-registered-elsewhere rule-no-registry rule-other-registry rule-registry-size rule-old-registry rule-no-seat rule-weak-key rule-seed-tail rule-stale-work rule-little-work rule-no-task-params rule-no-records rule-record-limit rule-record-rate rule-no-competition rule-submission-size rule-not-miner rule-frozen rule-no-links rule-already-linked rule-not-linked rule-link-too-soon rule-link-unregistered rule-not-on-chain rule-key-in-use rule-link-slashed rule-last-link rule-no-heartbeat rule-no-approval rule-not-admitted rule-already-admitted rule-no-restaking rule-old-rules rule-not-proposer rule-revision-final rule-not-owned rule-balance rule-stake rule-receiver rule-rest rule-last-member rule-hotkey-taken rule-too-soon rule-epoch-limit rule-price rule-own rule-small-delegation rule-delegators rule-take-raise rule-rules rule-own-revisions rule-revisions rule-no-revision rule-approved rule-gap rule-unknown epoch-not-here epoch-pruned needs-checkpoint epoch-unreadable epoch-not-executable epoch-unsigned epoch-diverged replay-differs epochs-differ dump-form dump-epoch weights-invalid weights-not-external weights-no-permit weights-pruned checkpoint-form proof-too-far proof-no-row proof-form proof-refused snapshot-missing snapshot-refused snapshot-trust fork-unknown votes-lost archive-file archive-empty archive-no-snapshot archive-form archive-newer archive-subnet archive-damaged archive-untrusted archive-wrong archive-gap archive-signed-later anchor-key anchor-chain anchor-poor anchor-form anchor-refused chain-value chain-unnamed chain-address chain-unreachable chain-other chain-mismatch chain-refused chain-consensus deploy-failed worker-unnamed worker-unknown worker-task worker-missing worker-not-executable worker-silent worker-seed worker-feature worker-score worker-slow worker-zero worker-failed sandbox runner evaluation-files submission-failed model-server calibration self-test api-key-name api-key-file chat-failed receipt-invalid worker-pipe command-form task-timeout task-missing task-form task-other sample-unknown nobody-answered package-project package-content package-unknown package-transfer package-consent upgrade-conflict vectors-open vectors-cut vectors-line vectors-form vectors-step vectors-state vectors-empty vectors-differ testnet-running testnet-foreign testnet-service testnet-model testnet-no-worker testnet-worker testnet-launcher testnet-script testnet-link testnet-node-ended testnet-node-silent testnet-system testnet-flags testnet-short testnet-not-running testnet-refused testnet-broken testnet-state testnet-ports testnet-missing testnet-lingers testnet-node testnet-failed testnet-json handout-not-empty handout-dishonest handout-owner export-unsupported"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3067,7 +3199,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__gateway__subcmd__authorise)
-            opts="-v -q -h --hotkey --api --node --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --hotkey --api --node --data-dir --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3082,6 +3214,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -3179,7 +3315,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__gateway__subcmd__list)
-            opts="-v -q -h --api --node --api-token-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --api --node --data-dir --api-token-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3190,6 +3326,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -3209,7 +3349,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__gateway__subcmd__revoke)
-            opts="-v -q -h --hotkey --api --node --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --hotkey --api --node --data-dir --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3224,6 +3364,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -3251,7 +3395,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__help)
-            opts="new keys subnet join package init run testnet register submit submission record set-weights deregister serve rotate link wallet stake unstake transfer delegate undelegate take restake admit operation task chat api-key gateway receipt status rounds metagraph leaderboard epoch anchor registry verify snapshot db recover doctor explain peers seats weights config yuma worker reference completions help"
+            opts="new keys subnet join package model init run service testnet register submit submission record set-weights deregister serve rotate link wallet stake unstake transfer delegate undelegate take restake admit operation task chat api-key gateway receipt status rounds metagraph leaderboard epoch anchor registry verify snapshot db recover doctor explain peers seats weights config yuma worker reference completions help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -4034,6 +4178,34 @@ _ganglion() {
             COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
             return 0
             ;;
+        ganglion__subcmd__help__subcmd__model)
+            opts="download"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__help__subcmd__model__subcmd__download)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
         ganglion__subcmd__help__subcmd__new)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
@@ -4415,6 +4587,48 @@ _ganglion() {
         ganglion__subcmd__help__subcmd__serve)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__help__subcmd__service)
+            opts="install uninstall"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__help__subcmd__service__subcmd__install)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__help__subcmd__service__subcmd__uninstall)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
@@ -4819,7 +5033,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__help__subcmd__testnet)
-            opts="up status stop start add-miner load logs down keys"
+            opts="up status stop start add-miner load logs down export keys"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -4847,6 +5061,20 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__help__subcmd__testnet__subcmd__down)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__help__subcmd__testnet__subcmd__export)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
@@ -5155,7 +5383,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__init)
-            opts="-v -q -h --force --role --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --explorer --explorer-host --explorer-playground --max-connections --metrics-uids --checkpoint --archive --history-epochs --snapshot-every --package-worker --confine-packages --package-path --runner-command --runner-path --sandbox-command --host-leader --submission-quota --gateway-host --audit-calls --require-checkpoint --home --json --verbose --quiet --help"
+            opts="-v -q -h --force --role --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --explorer --explorer-host --explorer-playground --max-connections --metrics-uids --checkpoint --archive --history-epochs --snapshot-every --package-worker --confine-packages --package-path --runner-command --runner-path --sandbox-command --host-leader --submission-quota --gateway-host --audit-calls --require-checkpoint --metrics --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5357,6 +5585,10 @@ _ganglion() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --metrics)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --home)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -5369,7 +5601,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__join)
-            opts="-y -v -q -h --mine --validate --stake --submit --name --coldkey --no-password --allow-code --yes --burn --max-price --threads --skip-self-test --no-run --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --explorer --explorer-host --explorer-playground --max-connections --metrics-uids --checkpoint --archive --history-epochs --snapshot-every --package-worker --confine-packages --package-path --runner-command --runner-path --sandbox-command --host-leader --submission-quota --gateway-host --audit-calls --require-checkpoint --home --json --verbose --quiet --help"
+            opts="-y -v -q -h --mine --validate --stake --submit --name --coldkey --no-password --allow-code --yes --burn --max-price --threads --skip-self-test --once --no-run --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --explorer --explorer-host --explorer-playground --max-connections --metrics-uids --checkpoint --archive --history-epochs --snapshot-every --package-worker --confine-packages --package-path --runner-command --runner-path --sandbox-command --host-leader --submission-quota --gateway-host --audit-calls --require-checkpoint --metrics --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5592,6 +5824,10 @@ _ganglion() {
                     return 0
                     ;;
                 --require-checkpoint)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --metrics)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -6123,7 +6359,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__leaderboard)
-            opts="-v -q -h --api --node --api-token-file --long --home --json --verbose --quiet --help"
+            opts="-v -q -h --api --node --data-dir --api-token-file --long --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6134,6 +6370,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -6153,7 +6393,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__link)
-            opts="-v -q -h --wallet --wallet-hotkey --wallet-path --wallet-password-file --hotkey --revoke --role --seed-index --list --dry-run --no-wait --api --node --api-token-file --password-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --wallet --wallet-hotkey --wallet-path --wallet-password-file --hotkey --revoke --role --seed-index --list --dry-run --no-wait --api --node --data-dir --api-token-file --password-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6195,6 +6435,10 @@ _ganglion() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --data-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --api-token-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -6215,7 +6459,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__metagraph)
-            opts="-v -q -h --api --node --api-token-file --long --home --json --verbose --quiet --help"
+            opts="-v -q -h --api --node --data-dir --api-token-file --long --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6229,6 +6473,10 @@ _ganglion() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --data-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --api-token-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -6237,6 +6485,108 @@ _ganglion() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__model)
+            opts="-v -q -h --home --json --verbose --quiet --help download help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --home)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__model__subcmd__download)
+            opts="-v -q -h --dir --url --ollama --api --node --data-dir --api-token-file --home --json --verbose --quiet --help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --url)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --api)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --api-token-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --home)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__model__subcmd__help)
+            opts="download help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__model__subcmd__help__subcmd__download)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__model__subcmd__help__subcmd__help)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
                 *)
                     COMPREPLY=()
                     ;;
@@ -6263,7 +6613,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__operation)
-            opts="-v -q -h --resend --forget --api --node --api-token-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --resend --forget --api --node --data-dir --api-token-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6274,6 +6624,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -6367,7 +6721,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__package__subcmd__download)
-            opts="-o -v -q -h --out --output --api --node --api-token-file --home --json --verbose --quiet --help"
+            opts="-o -v -q -h --out --output --api --node --data-dir --api-token-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6390,6 +6744,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -6539,7 +6897,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__package__subcmd__show)
-            opts="-v -q -h --api --node --api-token-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --api --node --data-dir --api-token-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6550,6 +6908,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -6595,7 +6957,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__peers)
-            opts="-v -q -h --api --node --api-token-file --long --home --json --verbose --quiet --help"
+            opts="-v -q -h --api --node --data-dir --api-token-file --long --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6606,6 +6968,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -6733,7 +7099,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__record__subcmd__delete)
-            opts="-v -q -h --hotkey --api --node --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --hotkey --api --node --data-dir --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6748,6 +7114,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -6845,7 +7215,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__record__subcmd__list)
-            opts="-v -q -h --api --node --api-token-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --api --node --data-dir --api-token-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6856,6 +7226,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -6875,7 +7249,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__record__subcmd__set)
-            opts="-v -q -h --hotkey --api --node --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --hotkey --api --node --data-dir --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6890,6 +7264,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -6965,7 +7343,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__register)
-            opts="-y -v -q -h --hotkey --coldkey --role --seed-index --burn --max-price --threads --yes --api --node --api-token-file --dry-run --force --no-wait --nonce --password-file --hotkey-password-file --home --json --verbose --quiet --help"
+            opts="-y -v -q -h --hotkey --coldkey --role --seed-index --burn --max-price --threads --yes --api --node --data-dir --api-token-file --dry-run --force --no-wait --nonce --password-file --hotkey-password-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -7000,6 +7378,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -7147,7 +7529,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__registry__subcmd__status)
-            opts="-v -q -h --api --node --api-token-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --api --node --data-dir --api-token-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -7158,6 +7540,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -7177,7 +7563,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__restake)
-            opts="-v -q -h --hotkey --coldkey --api --node --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help on off"
+            opts="-v -q -h --hotkey --coldkey --api --node --data-dir --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help on off"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -7196,6 +7582,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -7223,7 +7613,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__rotate)
-            opts="-v -q -h --from --to --coldkey --api --node --api-token-file --dry-run --force --no-wait --nonce --password-file --hotkey-password-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --from --to --coldkey --api --node --data-dir --api-token-file --dry-run --force --no-wait --nonce --password-file --hotkey-password-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -7246,6 +7636,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -7277,7 +7671,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__rounds)
-            opts="-v -q -h --limit --api --node --api-token-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --limit --api --node --data-dir --api-token-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -7292,6 +7686,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -7311,12 +7709,16 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__run)
-            opts="-v -q -h --init --exit-with-stdin --behaviour --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --explorer --explorer-host --explorer-playground --max-connections --metrics-uids --checkpoint --archive --history-epochs --snapshot-every --package-worker --confine-packages --package-path --runner-command --runner-path --sandbox-command --host-leader --submission-quota --gateway-host --audit-calls --require-checkpoint --home --json --verbose --quiet --help"
+            opts="-v -q -h --init --allow-code --exit-with-stdin --behaviour --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --explorer --explorer-host --explorer-playground --max-connections --metrics-uids --checkpoint --archive --history-epochs --snapshot-every --package-worker --confine-packages --package-path --runner-command --runner-path --sandbox-command --host-leader --submission-quota --gateway-host --audit-calls --require-checkpoint --metrics --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
+                --allow-code)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --behaviour)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -7513,6 +7915,10 @@ _ganglion() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --metrics)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --home)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -7525,7 +7931,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__seats)
-            opts="-v -q -h --api --node --api-token-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --api --node --data-dir --api-token-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -7536,6 +7942,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -7555,7 +7965,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__serve)
-            opts="-v -q -h --hotkey --role --seed-index --api --node --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --hotkey --role --seed-index --api --node --data-dir --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -7578,6 +7988,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -7604,8 +8018,146 @@ _ganglion() {
             COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
             return 0
             ;;
+        ganglion__subcmd__service)
+            opts="-v -q -h --home --json --verbose --quiet --help install uninstall help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --home)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__service__subcmd__help)
+            opts="install uninstall help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__service__subcmd__help__subcmd__help)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__service__subcmd__help__subcmd__install)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__service__subcmd__help__subcmd__uninstall)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__service__subcmd__install)
+            opts="-v -q -h --print --name --env --password-file --node --data-dir --home --json --verbose --quiet --help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --name)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --env)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --password-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --home)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__service__subcmd__uninstall)
+            opts="-v -q -h --node --data-dir --home --json --verbose --quiet --help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --home)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
         ganglion__subcmd__set__subcmd__weights)
-            opts="-v -q -h --file --valid-for --api --node --api-token-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --file --valid-for --api --node --data-dir --api-token-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -7624,6 +8176,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -8237,7 +8793,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__stake)
-            opts="-v -q -h --hotkey --coldkey --api --node --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --hotkey --coldkey --api --node --data-dir --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -8256,6 +8812,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -8283,7 +8843,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__status)
-            opts="-v -q -h --ready --live --api --node --api-token-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --ready --live --api --node --data-dir --api-token-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -8294,6 +8854,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -8331,7 +8895,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__submission__subcmd__download)
-            opts="-o -v -q -h --out --output --timeout --api --node --api-token-file --home --json --verbose --quiet --help"
+            opts="-o -v -q -h --out --output --timeout --api --node --data-dir --api-token-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -8358,6 +8922,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -8433,7 +9001,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__submission__subcmd__status)
-            opts="-v -q -h --api --node --api-token-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --api --node --data-dir --api-token-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -8444,6 +9012,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -8463,7 +9035,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__submit)
-            opts="-y -v -q -h --hotkey --coldkey --threads --dry-run --no-wait --yes --api --node --api-token-file --password-file --home --json --verbose --quiet --help"
+            opts="-y -v -q -h --hotkey --coldkey --threads --dry-run --no-wait --yes --api --node --data-dir --api-token-file --password-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -8486,6 +9058,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -8527,7 +9103,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__subnet__subcmd__approve)
-            opts="-v -q -h --coldkey --api --node --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --coldkey --api --node --data-dir --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -8542,6 +9118,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -8839,7 +9419,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__subnet__subcmd__invite)
-            opts="-v -q -h --address --checkpoint --no-checkpoint --api --node --api-token-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --address --checkpoint --no-checkpoint --api --node --data-dir --api-token-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -8858,6 +9438,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -9039,7 +9623,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__subnet__subcmd__parameters)
-            opts="-v -q -h --changed --api --node --api-token-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --changed --api --node --data-dir --api-token-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -9050,6 +9634,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -9107,7 +9695,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__subnet__subcmd__revise)
-            opts="-v -q -h --params --param --unset-param --package --effective --coldkey --api --node --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --params --param --unset-param --package --effective --coldkey --api --node --data-dir --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -9145,6 +9733,10 @@ _ganglion() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --data-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --api-token-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -9169,7 +9761,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__subnet__subcmd__revisions)
-            opts="-v -q -h --api --node --api-token-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --api --node --data-dir --api-token-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -9180,6 +9772,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -9199,7 +9795,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__subnet__subcmd__show)
-            opts="-v -q -h --api --node --api-token-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --api --node --data-dir --api-token-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -9210,6 +9806,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -9281,7 +9881,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__subnet__subcmd__withdraw)
-            opts="-v -q -h --coldkey --api --node --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --coldkey --api --node --data-dir --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -9296,6 +9896,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -9323,7 +9927,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__take)
-            opts="-v -q -h --hotkey --coldkey --api --node --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --hotkey --coldkey --api --node --data-dir --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -9342,6 +9946,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -9429,7 +10037,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__task__subcmd__submit)
-            opts="-v -q -h --api --node --api-token-file --input --file --sample --miners --timeout --home --json --verbose --quiet --help"
+            opts="-v -q -h --api --node --data-dir --api-token-file --input --file --sample --miners --timeout --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -9440,6 +10048,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -9479,7 +10091,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__testnet)
-            opts="-v -q -h --home --json --verbose --quiet --help up status stop start add-miner load logs down keys help"
+            opts="-v -q -h --home --json --verbose --quiet --help up status stop start add-miner load logs down export keys help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -9548,8 +10160,46 @@ _ganglion() {
             COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
             return 0
             ;;
+        ganglion__subcmd__testnet__subcmd__export)
+            opts="-v -q -h --compose --kubernetes --image --base-image --genesis-in --home --json --verbose --quiet --help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --compose)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --kubernetes)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --image)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --base-image)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --genesis-in)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --home)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
         ganglion__subcmd__testnet__subcmd__help)
-            opts="up status stop start add-miner load logs down keys help"
+            opts="up status stop start add-miner load logs down export keys help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -9577,6 +10227,20 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__testnet__subcmd__help__subcmd__down)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__testnet__subcmd__help__subcmd__export)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
@@ -9913,7 +10577,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__transfer)
-            opts="-y -v -q -h --to --yes --coldkey --api --node --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
+            opts="-y -v -q -h --to --yes --coldkey --api --node --data-dir --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -9932,6 +10596,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -9959,7 +10627,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__undelegate)
-            opts="-v -q -h --hotkey --coldkey --api --node --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --hotkey --coldkey --api --node --data-dir --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -9978,6 +10646,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -10005,7 +10677,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__unstake)
-            opts="-v -q -h --hotkey --coldkey --api --node --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --hotkey --coldkey --api --node --data-dir --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -10024,6 +10696,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -10101,7 +10777,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__wallet)
-            opts="-v -q -h --from --long --api --node --api-token-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --from --long --api --node --data-dir --api-token-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -10116,6 +10792,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -10135,7 +10815,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__weights)
-            opts="-v -q -h --api --node --api-token-file --uid --epoch --home --json --verbose --quiet --help"
+            opts="-v -q -h --api --node --data-dir --api-token-file --uid --epoch --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -10146,6 +10826,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -10461,7 +11145,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__worker__subcmd__self__subcmd__test)
-            opts="-v -q -h --url --api-key-file --model --concurrency --invitation --manifest --reference --reference-model --reference-api-key-file --prompts --quick --api --node --api-token-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --url --api-key-file --model --concurrency --invitation --manifest --reference --reference-model --reference-api-key-file --prompts --quick --api --node --data-dir --api-token-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -10512,6 +11196,10 @@ _ganglion() {
                     return 0
                     ;;
                 --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;

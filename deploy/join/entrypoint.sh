@@ -14,7 +14,6 @@ set -eu
 # Installers need more space than an in-memory /tmp has.
 export TMPDIR="$GANGLION_HOME/tmp"
 mkdir -p "$HOME" "$TMPDIR"
-[ -n "${GANGLION_ALLOW_CODE:-}" ] || unset GANGLION_ALLOW_CODE
 # Kubernetes may open the files of a volume to its group.
 for secret in "$GANGLION_HOME"/keys/*/*.json "$GANGLION_HOME"/nodes/*/api.token; do
     chmod go= "$secret" 2>/dev/null || true
@@ -39,7 +38,7 @@ case ${GANGLION_ROLE:-} in
 esac
 [ -n "${GANGLION_PASSWORD_FILE:-}" ] || set -- --no-password "$@"
 
-exec ganglion join --yes "$@" \
+exec ganglion join --yes --once "$@" \
     ${GANGLION_COLDKEY:+"--coldkey=$GANGLION_COLDKEY"} \
     ${GANGLION_NAME:+"--name=$GANGLION_NAME"} \
     ${GANGLION_STAKE:+"--stake=$GANGLION_STAKE"} \

@@ -106,6 +106,7 @@ pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
         | "package-consent.json"
         | "settings.lock"
         | "last-run.json"
+        | "joined.json"
         | "role"
         | "python"
         | "coldkey"

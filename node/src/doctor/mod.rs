@@ -186,11 +186,25 @@ pub(crate) async fn examine_config(
     if !answers {
         files::stake(&patient.manifest, &mut report);
         network::ports(&patient, &mut report);
-        parts::worker(&patient, &mut report).await;
-        parts::anchor(&patient, &mut report).await;
+        if is_of_another_user(&patient.config.data_dir) {
+            report.note(
+                "worker",
+                "root tests neither the worker nor the anchors of another user's node",
+            );
+        } else {
+            parts::worker(&patient, &mut report).await;
+            parts::anchor(&patient, &mut report).await;
+        }
         network::bootnodes(&patient, &mut report).await;
     }
     report
+}
+
+/// Whether root works on a directory that another user, and so a worker, can change. Root must not run
+/// the programs that its settings name.
+pub(crate) fn is_of_another_user(data_dir: &std::path::Path) -> bool {
+    use std::os::unix::fs::MetadataExt as _;
+    rustix::process::geteuid().is_root() && data_dir.metadata().is_ok_and(|meta| meta.uid() != 0)
 }
 
 impl Patient {

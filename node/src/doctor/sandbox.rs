@@ -13,10 +13,11 @@ use crate::diagnostics::Diagnose as _;
 use crate::worker;
 use crate::workers::worker_spec;
 
-fn uses_package_runner(config: &Config, manifest: &Manifest) -> bool {
+fn leaves_runner_to_node(config: &Config, manifest: &Manifest) -> bool {
     let has_package = manifest.task.params.as_ref().and_then(PackageId::of).is_some();
     let settings = config.competition();
     config.package_worker().is_some()
+        || super::is_of_another_user(&config.data_dir)
         || (has_package && settings.host_leader && settings.runner_command.is_empty())
 }
 
@@ -27,7 +28,7 @@ pub(crate) async fn test(
     manifest: &Manifest,
     limits: &Limits,
 ) -> Result<(), MachineFault> {
-    if !uses_package_runner(config, manifest) {
+    if !leaves_runner_to_node(config, manifest) {
         let id = manifest.subnet_id().to_hex();
         let spec = worker_spec(Vec::new(), worker::Role::Miner, &id, &manifest.task);
         Box::pin(sandbox_of(config).check(limits, &Subnet::from(&spec))).await?;
@@ -56,14 +57,10 @@ pub(super) async fn check(patient: &Patient, report: &mut Report) {
     if let Err(fault) = test(config, manifest, &limits_of(competition)).await {
         return report.failed(fault.code(), &fault);
     }
-    match (settings.sandbox_command.is_empty(), uses_package_runner(config, manifest)) {
+    match (settings.sandbox_command.is_empty(), leaves_runner_to_node(config, manifest)) {
         (true, false) => report.good("sandbox", "the runner starts in bubblewrap"),
-        (true, true) => {
-            report.good("sandbox", "bubblewrap works; the node tests the package's runner")
-        }
-        (false, true) => {
-            report.note("sandbox", "the node tests the package's runner once it may run it")
-        }
+        (true, true) => report.good("sandbox", "bubblewrap works; the node tests the runner"),
+        (false, true) => report.note("sandbox", "the node tests the runner once it may run it"),
         (false, false) => report.note(
             "sandbox",
             "the runner starts through sandbox_command, whose isolation is not checked",

@@ -130,6 +130,11 @@ pub(crate) fn run(global: &Global, args: &SubmitArgs) -> Result<(), Failure> {
     report(global, args, client, &reports)
 }
 
+/// The content digest that these files have as a submission.
+pub(crate) fn digest_of(client: &Client, path: &Path) -> Result<String, Failure> {
+    Ok(upload::index_of(path, terms(client)?.max_bytes)?.digest().to_hex())
+}
+
 /// Whether the hotkey's latest submission has these files, and no longer competes or leads.
 pub(crate) fn was_tried(client: &Client, hotkey: &Hotkey, path: &Path) -> Result<bool, Failure> {
     let route = format!("/v1/submissions/{hotkey}");

@@ -7,6 +7,7 @@ use clap::Args;
 use ganglion_config::package::Consent;
 use ganglion_types::Rao;
 
+use crate::cli::package::declared::consent_of;
 use crate::config::{CompetitionArgs, ConfigArgs};
 
 /// Bytes of a display name.
@@ -57,8 +58,8 @@ pub(crate) struct JoinArgs {
     #[arg(long, conflicts_with = "password_file")]
     pub(super) no_password: bool,
     /// Run the subnet's code without asking: the package with this digest, or `all` versions of it
-    #[arg(long, value_name = "DIGEST|all", value_parser = super::package::consent_of)]
-    #[arg(env = "GANGLION_ALLOW_CODE")]
+    /// [default: `$GANGLION_ALLOW_CODE`]
+    #[arg(long, value_name = "DIGEST|all", value_parser = consent_of)]
     pub(super) allow_code: Option<Consent>,
     /// Register without asking; this does not allow any code to run
     #[arg(long, short)]
@@ -75,6 +76,9 @@ pub(crate) struct JoinArgs {
     /// Register even if the model server fails `ganglion worker self-test --quick`
     #[arg(long)]
     pub(super) skip_self_test: bool,
+    /// Apply --stake and --submit only when they have changed, for a command that runs at every start
+    #[arg(long)]
+    pub(super) once: bool,
     /// Create the keys and the node, and do not start it
     #[arg(long)]
     pub(super) no_run: bool,

@@ -8,7 +8,7 @@ use ganglion_api::submissions::Records;
 use ganglion_types::{Coldkey, Hotkey, Manifest, Rao, Role};
 
 use super::args::JoinArgs;
-use super::{keys, package, summary, terminal};
+use super::{keys, once, package, summary, terminal};
 use crate::api::types::{Metagraph, MetagraphRow, Ready, Registration, Status};
 use crate::api::{Client, reachable};
 use crate::cli::common::api::units;
@@ -120,7 +120,9 @@ impl Enrollment {
         })?;
         // A participant keeps running: others may depend on it.
         match self.take_part(&client) {
-            Err(failure) if status.uid.is_some() && self.args.submit.is_none() => {
+            Err(failure)
+                if status.uid.is_some() && (self.args.submit.is_none() || self.args.once) =>
+            {
                 self.warn(&failure)
             }
             result => result?,
@@ -162,14 +164,20 @@ impl Enrollment {
         if let Some(name) = &self.args.name {
             self.publish_name(client, name).unwrap_or_else(|failure| self.warn(&failure));
         }
-        self.stake(client).unwrap_or_else(|failure| self.warn(&failure));
-        match &self.args.submit {
-            Some(path) if submit::was_tried(client, &self.hotkey, path)? => {
-                output::note(
-                    "These files have had their trial. `ganglion submit` enters them again.",
-                );
+        let dir = &self.config.data_dir;
+        let staked = match self.args.stake.filter(|_| self.args.once) {
+            Some(stake) => {
+                once::if_changed(dir, ("stake", stake.to_string()), || self.stake(client))
             }
-            Some(path) => self.send_submission(client, path)?,
+            None => self.stake(client),
+        };
+        staked.unwrap_or_else(|failure| self.warn(&failure));
+        match &self.args.submit {
+            Some(path) if self.args.once => {
+                let digest = submit::digest_of(client, path)?;
+                once::if_changed(dir, ("submit", digest), || self.submit(client, path))?;
+            }
+            Some(path) => self.submit(client, path)?,
             None => {}
         }
         output::note("Joined. The node runs until Ctrl-C; the same command starts it again.");
@@ -180,6 +188,14 @@ impl Enrollment {
             ));
         }
         Ok(())
+    }
+
+    fn submit(&self, client: &Client, path: &std::path::Path) -> Result<(), Failure> {
+        if submit::was_tried(client, &self.hotkey, path)? {
+            output::note("These files have had their trial. `ganglion submit` enters them again.");
+            return Ok(());
+        }
+        self.send_submission(client, path)
     }
 
     /// A competition's validator that cannot run submissions must not register or stake.

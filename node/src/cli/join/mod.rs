@@ -12,6 +12,7 @@ mod enroll;
 pub(crate) mod invite;
 mod keys;
 mod nodes;
+mod once;
 mod package;
 mod successor;
 mod summary;
@@ -30,7 +31,6 @@ use ganglion_types::{Manifest, Role};
 pub(crate) use self::args::JoinArgs;
 use self::enroll::Enrollment;
 use self::nodes::LocalNode;
-pub(crate) use self::package::consent_of;
 use crate::cli::common::{address, progress};
 use crate::cli::exit::{Failure, no_randomness};
 use crate::cli::operate::{self, init, last_run, run};
@@ -201,6 +201,7 @@ fn prepare(
     others: &[LocalNode],
 ) -> Result<(KeyPair, Option<Role>), Failure> {
     let config = resolve(global, args)?;
+    let consent = crate::cli::package::declared::consent(args.allow_code)?;
     let (dir, subnet) = (config.data_dir.clone(), manifest.subnet_id());
     let is_new = !dir.join(FILE_NAME).exists();
     if is_new && nodes::source(&config, "hotkey") == Source::Default {
@@ -253,7 +254,7 @@ fn prepare(
     nodes::choose_ports(&mut args.config, &config, others, invitation);
     init::store_settings(global, &args.config, &args.competition)?;
     drop(lock);
-    args.allow_code.map(|consent| ganglion_config::package::allow(&dir, consent)).transpose()?;
+    consent.map(|consent| consent.record(&dir)).transpose()?;
     Ok((hotkey, role))
 }
 

@@ -22,15 +22,6 @@ use crate::diagnostics::Code;
 /// How long a node that will not run the package waits for its description.
 const DESCRIPTION_WAIT: Duration = Duration::from_secs(15);
 
-/// The value of `--allow-code`.
-pub(crate) fn consent_of(text: &str) -> Result<Consent, &'static str> {
-    match Digest::from_hex(text) {
-        Some(digest) => Ok(Consent::Package(digest)),
-        None if text == "all" => Ok(Consent::All),
-        None => Err("must be `all`, or a package's digest of 64 hexadecimal digits"),
-    }
-}
-
 /// With `--mine` or `--validate` and no other worker, chooses the package's program.
 pub(super) fn select_worker(
     args: &mut JoinArgs,

@@ -25,8 +25,8 @@ pub(crate) enum ModelCommand {
     /// Download the model's file, check its digest, and print how to serve it
     #[command(after_help = "\
 The subnet names the file in its task params weights_url and weights_sha256. An invitation or a
-manifest has their values at genesis; a running node has those in force. Repeat the command to resume.
-For Hugging Face it uses HF_TOKEN and HF_ENDPOINT. It starts no server.
+manifest has their values at genesis; a running node has those in force. Repeat the command to
+resume. For Hugging Face it uses HF_TOKEN and HF_ENDPOINT. It starts no server.
 
 Examples:
   ganglion model download LINE

@@ -48,7 +48,9 @@ pub(crate) fn run(global: &Global, args: &DoctorArgs) -> Result<(), Failure> {
         config.follow_relaunch();
         // The parent's peers are expected to be gone.
         config.bootnodes = bootnodes;
-        ganglion_worker::internal::recall_interpreter(&config.data_dir);
+        if !doctor::is_of_another_user(&config.data_dir) {
+            ganglion_worker::internal::recall_interpreter(&config.data_dir);
+        }
     }
     let report = runtime.block_on(doctor::examine_config(config, !args.offline));
     runtime.shutdown_background();

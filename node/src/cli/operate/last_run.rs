@@ -81,6 +81,10 @@ fn recalled(args: &ConfigArgs, home: &Home) -> Variables {
     let Some(dir) = dir else { return Variables::new() };
     let text = files::read_text(&dir.join(RECORD), BYTES_MAX).unwrap_or_default();
     let mut variables: Variables = serde_json::from_str(&text).unwrap_or_default();
+    if crate::doctor::is_of_another_user(&dir) {
+        // That user chose the server to which root would send the file.
+        variables.remove("GANGLION_WORKER_API_KEY_FILE");
+    }
     if let Some(etc) = unit_directory(&dir) {
         use_unit_files(&mut variables, &etc);
     }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use clap::Args;
-use ganglion_config::package::{self, Consent};
+use ganglion_config::package::Consent;
 use ganglion_storage::{OpenError, Store};
 use ganglion_subnet::Behaviour;
 use ganglion_types::Manifest;
@@ -11,7 +11,7 @@ use ganglion_worker::internal::{provide_sdk, recall_interpreter};
 use serde_json::json;
 
 use crate::cli::exit::Failure;
-use crate::cli::join::consent_of;
+use crate::cli::package::declared::{self, Declared, consent_of};
 use crate::cli::subnet::relaunch::handover;
 use crate::cli::{Global, output, signals};
 use crate::config::{CompetitionArgs, Conduct, Config, ConfigArgs};
@@ -44,7 +44,8 @@ pub(crate) struct RunArgs {
     #[arg(long)]
     init: bool,
     /// Record the consent to run the subnet's package with this digest, or `all` versions of it
-    #[arg(long, value_name = "DIGEST|all", env = "GANGLION_ALLOW_CODE", value_parser = consent_of)]
+    /// [default: `$GANGLION_ALLOW_CODE`]
+    #[arg(long, value_name = "DIGEST|all", value_parser = consent_of)]
     allow_code: Option<Consent>,
     /// Stop when standard input ends, as a child process of a test network does
     #[arg(long, hide = true)]
@@ -77,6 +78,14 @@ pub(crate) fn run(global: &Global, args: &RunArgs) -> Result<(), Failure> {
     let mut settings = args.config.clone();
     settings.log_format = settings.log_format.or(global.json.then(|| "json".into()));
     let resolve = || super::config::resolve_with(global, &settings, &args.competition);
+    if super::last_run::applies(&settings, &global.home())
+        && crate::doctor::is_of_another_user(&settings.data_dir(&global.home())?)
+    {
+        let sentence =
+            "this node belongs to another user's service, whose worker must not run as root";
+        return Err(Failure::input(Code::SERVICE_CONFLICT, sentence)
+            .with_hint("Start that service instead."));
+    }
     let mut config = handover::before_run(resolve)?;
     config.serving.conduct = crate::testnet::serving::conduct(&config.data_dir);
     let behaviour = behaviour(args.behaviour, &config)?;
@@ -85,7 +94,7 @@ pub(crate) fn run(global: &Global, args: &RunArgs) -> Result<(), Failure> {
     let hotkey = KeyFile::load(&config.hotkey, KeyKind::Hotkey, &config.password)?;
     let options = Options {
         init: args.init,
-        allow_code: args.allow_code,
+        allow_code: declared::consent(args.allow_code)?,
         exit_with_stdin: args.exit_with_stdin,
     };
     let start = Start { config: config.clone(), manifest: manifest.clone(), hotkey, behaviour };
@@ -111,7 +120,7 @@ pub(crate) fn run(global: &Global, args: &RunArgs) -> Result<(), Failure> {
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Options {
     init: bool,
-    allow_code: Option<Consent>,
+    allow_code: Option<Declared>,
     exit_with_stdin: bool,
 }
 
@@ -133,7 +142,7 @@ pub(crate) fn serve(
         create(&config, &manifest)?;
     }
     if let Some(consent) = options.allow_code.filter(|_| config.data_dir.exists()) {
-        package::allow(&config.data_dir, consent)?;
+        consent.record(&config.data_dir)?;
     }
     provide_sdk(&config.data_dir);
     recall_interpreter(&config.data_dir);

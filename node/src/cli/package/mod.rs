@@ -1,6 +1,7 @@
 //! `ganglion package`: makes and reads a subnet's package, and records the consent to run it.
 
 mod consent;
+pub(crate) mod declared;
 mod download;
 pub(crate) mod pack;
 mod show;

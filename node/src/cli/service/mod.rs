@@ -36,8 +36,8 @@ pub(crate) enum ServiceCommand {
     /// Turn a stopped node into a service that starts now and at every boot
     #[command(after_help = "\
 Run it as the user, and in the shell, that ran `ganglion join`; it calls sudo where it must. The
-service runs as that user, with the node's data, worker and consent. It can use GPUs, and cannot open
-the coldkeys in HOME/keys. The password of an encrypted hotkey becomes a systemd credential.
+service runs as that user, with the node's data, worker and consent. It can use GPUs, and cannot
+open the coldkeys in HOME/keys. An encrypted hotkey's password becomes a systemd credential.
 
 PATH and the variables for settings, Python, GPUs, models and proxies keep their present values.
 
@@ -134,6 +134,10 @@ fn install(global: &Global, args: &InstallArgs) -> Result<(), Failure> {
         // The first failure is the one to report.
         let _ = service.remove();
     })?;
+    if status.as_ref().is_some_and(|status| status.worker == "failing") {
+        output::note(service.last_lines().trim_end());
+        output::note("Warning: the service runs, but its worker fails. Its log above says why.");
+    }
     if global.json {
         return output::print_json(&report);
     }
@@ -175,7 +179,7 @@ fn require_free(service: &Service, config: &Config) -> Result<(), Failure> {
     Err(Failure::check(Code::SERVICE_CONFLICT, sentence).with_hint(hint))
 }
 
-/// The node's status once it answers; `None` if it takes long, as in a migration.
+/// The node's status once its worker has started. `None` if it does not answer yet, as in a migration.
 fn wait_for_start(service: &Service, config: &Config) -> Result<Option<Status>, Failure> {
     let (began, mut line) = (Instant::now(), ProgressLine::new());
     let key = KeyFile::read(&config.hotkey)?;
@@ -195,11 +199,11 @@ fn wait_for_start(service: &Service, config: &Config) -> Result<Option<Status>, 
             return Err(Failure::check(Code::SERVICE_MANAGER, sentence)
                 .with_hint("Correct what its log above says, and repeat this command."));
         }
-        if let Some(status) = status() {
+        if let Some(status) = status().filter(|status| status.worker != "starting") {
             return Ok(Some(status));
         }
     }
-    Ok(None)
+    Ok(status())
 }
 
 fn uninstall(global: &Global, node: &NodeArgs) -> Result<(), Failure> {

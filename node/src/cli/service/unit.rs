@@ -18,6 +18,7 @@ use crate::diagnostics::Code;
 use crate::keys::PasswordSource;
 
 const LIFE_CYCLE: &str = "\
+SyslogIdentifier=ganglion
 Restart=on-failure
 RestartSec=5s
 # A restart cannot fix invalid input (2) or a result that the node cannot reproduce (4).
@@ -33,6 +34,8 @@ ProtectControlGroups=yes
 RestrictRealtime=yes";
 /// Creates the devices that CUDA needs. A worker cannot, since it gains no privileges.
 const NVIDIA_SETUP: &str = "/usr/bin/nvidia-modprobe";
+/// Whoever can use a container engine can become root.
+const ENGINES: [&str; 4] = ["/run/docker.sock", "/run/containerd", "/run/podman", "/var/snap/lxd"];
 const TEMPORARY: [&str; 2] = ["/tmp", "/var/tmp"];
 const CACHE_VARIABLES: [&str; 6] =
     ["XDG_CACHE_HOME", "HF_HOME", "HF_HUB_CACHE", "TORCH_HOME", "PIP_CACHE_DIR", "UV_CACHE_DIR"];
@@ -102,7 +105,7 @@ impl<'a> Unit<'a> {
             "[Unit]".into(),
             format!("Description=Ganglion node ({service})"),
             "Wants=network-online.target".into(),
-            "After=network-online.target nss-user-lookup.target".into(),
+            "After=network-online.target nss-user-lookup.target docker.socket".into(),
             format!("RequiresMountsFor={}", quoted(&absolute_text(&dir)?)),
             String::new(),
             "[Service]".into(),
@@ -194,6 +197,9 @@ impl<'a> Unit<'a> {
         let mut all = vec![self.coldkeys()];
         all.extend(in_home.map(|name| self.account.home.join(name)));
         all.push("/run/user".into());
+        let runs_own_command = matches!(self.config.worker, Worker::Command(_))
+            || !self.config.competition().sandbox_command.is_empty();
+        all.extend(ENGINES.iter().filter(|_| !runs_own_command).map(PathBuf::from));
         if let PasswordSource::File(path) = &self.config.password {
             all.extend(Some(path.clone()).filter(|path| path.is_file()));
         }

@@ -25,6 +25,6 @@ area! { JOINING "Joining"
         "Ask the subnet's operators for the right file, and give its address with --url.";
     SERVICE_CONFLICT "service-conflict" "The node cannot get that service, or has none."
         "Check the node's name and state; `systemctl list-unit-files 'ganglion*'` lists the services.";
-    SERVICE_MANAGER "service-manager" "systemd is missing, or a command for it failed."
+    SERVICE_MANAGER "service-manager" "The machine has no systemd, or a command for it failed."
         "Use an account that may run sudo, or give the output of `ganglion service install --print` to an administrator.";
 }

@@ -18,9 +18,9 @@ use crate::units;
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("target").required(true)))]
 #[command(after_help = "\
-Writes new keys, the manifest, Prometheus and Grafana, and the build context of one image. That image
-has this executable, Python, the package, and the files beside FILE without hidden files and secrets.
-It installs their requirements.txt. Each [[service]] needs an `image`. Nothing is built or started.
+Writes new keys, the manifest, Prometheus and Grafana, and the build context of one image. It has
+this executable, Python, the package, and the files beside FILE without hidden files and secrets,
+and installs their requirements.txt. Each [[service]] needs an `image`. Nothing is built or started.
 
 The keys have no password; do not use them outside this testnet.
 

@@ -1,0 +1,66 @@
+//! Consent that comes with `run` or `join`: `--allow-code` and its variable.
+
+use std::path::Path;
+
+use ganglion_config::package::{self, Consent, Consents};
+use ganglion_types::Digest;
+
+use crate::cli::exit::Failure;
+use crate::diagnostics::Code;
+
+const VARIABLE: &str = "GANGLION_ALLOW_CODE";
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Declared {
+    consent: Consent,
+    /// A deployment's variable says all that is allowed, so a digest there ends an earlier `all`.
+    is_exclusive: bool,
+}
+
+/// The value of `--allow-code`.
+pub(crate) fn consent_of(text: &str) -> Result<Consent, &'static str> {
+    match Digest::from_hex(text) {
+        Some(digest) => Ok(Consent::Package(digest)),
+        None if text == "all" => Ok(Consent::All),
+        None => Err("must be `all`, or a package's digest of 64 hexadecimal digits"),
+    }
+}
+
+/// The flag's consent, or else the variable's.
+pub(crate) fn consent(flag: Option<Consent>) -> Result<Option<Declared>, Failure> {
+    let text = std::env::var(VARIABLE).ok().filter(|text| flag.is_none() && !text.is_empty());
+    let inherited = text.map(|text| consent_of(text.trim())).transpose();
+    let inherited =
+        inherited.map_err(|rule| Failure::input(Code::USAGE, format!("{VARIABLE} {rule}")))?;
+    Ok(flag.or(inherited).map(|consent| Declared { consent, is_exclusive: flag.is_none() }))
+}
+
+impl Declared {
+    pub(crate) fn record(self, data_dir: &Path) -> Result<(), Failure> {
+        if self.is_exclusive
+            && self.consent != Consent::All
+            && Consents::read(data_dir)?.allows_all()
+        {
+            package::withdraw(data_dir, Consent::All)?;
+        }
+        Ok(package::allow(data_dir, self.consent)?)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_digest_in_the_variable_ends_the_consent_to_all_upgrades() {
+        let (dir, digest) = (tempfile::tempdir().unwrap(), Digest::new([1; 32]));
+        package::allow(dir.path(), Consent::All).unwrap();
+        for is_exclusive in [false, true] {
+            Declared { consent: Consent::Package(digest), is_exclusive }
+                .record(dir.path())
+                .unwrap();
+            let consents = Consents::read(dir.path()).unwrap();
+            assert!(consents.allows(&digest) && consents.allows_all() != is_exclusive);
+        }
+    }
+}
