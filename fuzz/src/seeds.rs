@@ -427,6 +427,7 @@ checkpoint = "1:abababababababababababababababababababababababababababababababab
     ("http_request", "GET /v1/history?uids=0,3&epochs=4"),
     ("http_request", "GET /v1/participants/3/history?from=1&to=9&points=4"),
     ("http_request", "GET /v1/epochs/2/signers"),
+    ("http_request", "GET /v1/earnings?from_ms=1&pool_rao=1000"),
     ("http_request", "GET /v1/ledger"),
     ("http_request", "GET /v1/registration"),
     ("http_request", "GET /v1/parameters"),

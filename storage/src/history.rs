@@ -10,6 +10,14 @@ use crate::{
 /// Maximum number of epochs or rows that one pruning step handles.
 const PAGE: usize = 256;
 
+/// The first epoch whose results retention has not removed; 0 if it has removed none.
+///
+/// # Errors
+/// Returns any database error.
+pub fn pruned_before(reader: &crate::Reader) -> Result<u64, StoreError> {
+    reader.results_from()
+}
+
 impl Store {
     /// Sets the number of epochs for which results and snapshots are kept; `None`, the default,
     /// keeps all. The store only records the setting, and its caller does the pruning.

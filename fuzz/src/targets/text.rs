@@ -203,6 +203,7 @@ pub(super) fn api_answer(bytes: &[u8]) {
     let _ = serde_json::from_slice::<history::EpochCut>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::account_history::AccountHistory>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::account_history::Earnings>(bytes);
+    let _ = serde_json::from_slice::<ganglion::api::internal::StatementPage>(bytes);
 }
 
 /// A history that is not as its hotkey signed it is refused, and one that is gives what was written.

@@ -37,6 +37,7 @@ mod row_report;
 pub mod seats;
 pub mod shares;
 mod stages;
+mod statement;
 pub mod submissions;
 mod task_params;
 mod token;

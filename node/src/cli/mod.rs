@@ -191,6 +191,7 @@ enum Command {
     Peers(inspect::peers::PeersArgs),
     /// Show the validators' seats, heartbeats and admission
     Seats(inspect::seats::SeatsArgs),
+    Earnings(inspect::earnings::EarningsArgs),
     /// Show the weights that counted in an epoch
     Weights(inspect::weights::WeightsArgs),
     /// Show a node's configuration
@@ -356,6 +357,7 @@ fn run(cli: Cli) -> Result<(), Failure> {
         Command::SetWeights(args) => operate::set_weights::run(&cli.global, &args),
         Command::Restake(args) => wallet::seats::restake(&cli.global, &args),
         Command::Admit(args) => wallet::seats::admit(&cli.global, &args),
+        Command::Earnings(args) => inspect::earnings::run(&cli.global, &args),
         Command::Seats(args) => inspect::seats::run(&cli.global, &args),
         Command::Weights(args) => inspect::weights::run(&cli.global, &args),
         Command::Service(command) => service::run(&cli.global, &command),

@@ -57,7 +57,7 @@ const ROUTES: [(Class, &str, &str); 11] = [
         Class::Private,
         "GET",
         "/extra /metrics /readyz /v1/anchors/entries /v1/anchors/find/{epoch} \
-         /v1/anchors/witnesses /v1/epochs/{epoch}/dump /v1/epochs/{epoch}/replay \
+         /v1/anchors/witnesses /v1/earnings /v1/epochs/{epoch}/dump /v1/epochs/{epoch}/replay \
          /v1/epochs/{epoch}/stages /v1/epochs/{epoch}/stages/{stage} /v1/package/{digest}/index \
          /v1/package/{digest}/parts/{part} /v1/rounds /v1/scores \
          /v1/submissions/{participant}/index /v1/submissions/{participant}/parts/{part} \

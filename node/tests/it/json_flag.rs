@@ -123,6 +123,7 @@ const RUNNING_NODE: &str = "
     leaderboard
     peers
     seats
+    earnings --from genesis --pool 100
     gateway list
     weights
     epoch list

@@ -26,7 +26,7 @@ fn live(change: impl FnOnce(&mut PayoutRules)) -> World {
     })
 }
 
-fn weigh(world: &World, epochs: usize, weights: &[(u16, u16)]) {
+pub(crate) fn weigh(world: &World, epochs: usize, weights: &[(u16, u16)]) {
     for _ in 0..epochs {
         (0..2).for_each(|number| world.weigh(number, weights));
         world.close();
@@ -41,13 +41,17 @@ pub(crate) fn challenged() -> World {
     world
 }
 
-fn send(world: &World, number: u8, extension: ExtensionOp) {
+pub(crate) fn send(world: &World, number: u8, extension: ExtensionOp) {
+    send_operation(world, number, Operation::Extension(extension));
+}
+
+pub(crate) fn send_operation(world: &World, number: u8, operation: Operation) {
     let state = world.view.state();
     let op = RegistryOp {
         signer: *hotkey(number).as_bytes(),
         nonce: world.seat(number).unwrap().nonce,
         valid_until: Epoch::new(state.next_epoch().get() + 5),
-        operation: Operation::Extension(extension),
+        operation,
     };
     world.submit(Item::sign(*state.subnet(), Body::RegistryOp(op), &hot(number)));
 }

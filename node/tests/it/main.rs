@@ -13,6 +13,7 @@ mod deployment;
 mod docs;
 mod doctor;
 mod driver;
+mod earnings;
 mod emission;
 mod errors;
 mod exhaustion;

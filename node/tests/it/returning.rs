@@ -37,6 +37,22 @@ fn epochs(list: &Value) -> Vec<u64> {
     list.as_array().unwrap().iter().map(|entry| entry["epoch"].as_u64().unwrap()).collect()
 }
 
+/// Statements on either side of the gap equal the peer's, and any that touches it is refused.
+fn check_statements(node: &Node, peer: &Node) {
+    let after = |epoch: u64| {
+        peer.get(&format!("/v1/epochs/{epoch}/cut")).unwrap()["time"].as_u64().unwrap() + 1
+    };
+    let path = |(from, to)| format!("/v1/earnings?from_ms={}&to_ms={}", after(from), after(to));
+    for path in [(1, LEFT), (SNAPSHOT, LAST)].map(path) {
+        assert_eq!(node.page(&path).unwrap(), (200, peer.page(&path).unwrap().1));
+    }
+    for path in [(1, LAST), (1, LEFT + 1), (20, 30), (SNAPSHOT - 1, LAST)].map(path) {
+        let (status, body) = node.page(&path).unwrap();
+        let body = body.to_string();
+        assert!(status == 410 && body.contains("6 to 64") && body.contains("jumped"), "{body}");
+    }
+}
+
 #[test]
 fn a_node_jumps_by_itself_and_serves_both_sides_of_the_gap() {
     let (home, manifest, peer, absent) = subnet(&[]);
@@ -62,6 +78,7 @@ fn a_node_jumps_by_itself_and_serves_both_sides_of_the_gap() {
     assert_eq!([&page["from"], &page["next"]], [65, LEFT]);
     assert_eq!(node.get(&format!("{account}/history?to={LEFT}")).unwrap()["from"], 1);
     assert_eq!(node.page(&format!("{account}/history?to=30")).unwrap().0, 410);
+    check_statements(&node, &peer);
     home.ok(&["epoch", "prove", "4", "h2", "--api", &absent.api]);
     let across = home.run(&["epoch", "prove", "70", "h2", "--api", &absent.api]);
     assert!(across.err.contains("snapshot of epoch 64"), "{across:?}");

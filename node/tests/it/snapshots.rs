@@ -59,6 +59,9 @@ fn a_newcomer_joins_by_a_snapshot_from_peers_and_from_a_file_slow() {
     joiner.until_epoch(joined);
     assert_eq!(joiner.cut(joined), validator.cut(joined));
     assert_eq!(joiner.cut(2), None, "it fetched what lies before the snapshot");
+    let (status, body) = joiner.page("/v1/earnings").unwrap();
+    let body = body.to_string();
+    assert!(status == 410 && body.contains("joined from a snapshot"), "{body}");
 
     // It goes on from there after a restart, and without its tables.
     drop(joiner);

@@ -5,6 +5,7 @@ pub(super) mod account_history;
 pub(super) mod accounts;
 pub(super) mod anchors;
 pub(super) mod competition;
+pub(super) mod earnings;
 pub(super) mod epochs;
 pub(super) mod events;
 pub(super) mod explain;
@@ -93,6 +94,7 @@ fn reading() -> Routes {
         .routes(routes!(accounts::get))
         .routes(routes!(account_history::earnings))
         .routes(routes!(account_history::history))
+        .routes(routes!(earnings::get))
         .routes(routes!(ledger::get))
         .routes(routes!(registry::get))
         .routes(routes!(registration::get))

@@ -4,6 +4,7 @@ use axum::Json;
 use axum::extract::State;
 use ganglion_api::shares::{MinerShare, Shares, SharesRegistry};
 use ganglion_consensus::ledger::{EpochResult, State as Ledger, split};
+use ganglion_services::view::Snapshot;
 
 use super::metagraph::last_result;
 use crate::payments::Payments;
@@ -19,15 +20,19 @@ const BILLION: u64 = 1_000_000_000;
 pub(crate) async fn get(State(app): Shared) -> Result<Json<Shares>, ApiError> {
     app.read(|app| {
         let now = app.now();
-        if !now.forks.is_empty() {
-            return Err(ApiError::busy(
-                "the node is frozen, because an epoch has two certified cuts",
-            ));
-        }
+        refuse_if_forked(&now)?;
         let result = last_result(app, &now)?;
         Ok(Json(shares(&now.state, &result)))
     })
     .await
+}
+
+/// Nobody should pay by a history that has a certified rival.
+pub(super) fn refuse_if_forked(now: &Snapshot) -> Result<(), ApiError> {
+    if !now.forks.is_empty() {
+        return Err(ApiError::busy("the node is frozen, because an epoch has two certified cuts"));
+    }
+    Ok(())
 }
 
 fn shares(state: &Ledger, result: &EpochResult) -> Shares {

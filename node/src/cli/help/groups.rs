@@ -51,6 +51,7 @@ const GROUPS: [(&str, &[&str]); 5] = [
             "status",
             "metagraph",
             "leaderboard",
+            "earnings",
             "epoch",
             "seats",
             "weights",

@@ -2,6 +2,7 @@
 
 pub(crate) mod anchored;
 pub(crate) mod audit;
+pub(crate) mod earnings;
 pub(crate) mod epoch;
 pub(crate) mod leaderboard;
 mod marking;

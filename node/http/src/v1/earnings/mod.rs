@@ -1,0 +1,131 @@
+//! `GET /v1/earnings`. `docs/guides/sponsor.md` defines its figures.
+
+mod period;
+
+use std::collections::BTreeMap;
+
+use axum::Json;
+use axum::extract::rejection::QueryRejection;
+use axum::extract::{Query, State};
+use ganglion_api::competition::DisplayName;
+use ganglion_api::internal::{StatementPage, StatementRow, StatementTotals};
+use ganglion_consensus::ledger::{EpochResult, ResultRow, State as Ledger};
+use ganglion_storage::Reader;
+use ganglion_types::{Coldkey, Epoch};
+use serde::Deserialize;
+use utoipa::IntoParams;
+
+use super::account_history::kept;
+use crate::payments::Payments;
+use crate::{ApiError, Shared};
+
+/// Epochs in a page. At the highest emission, their sum is far below 2^64.
+const PAGE_EPOCHS: u64 = 256;
+/// A page ends with the epoch whose result rows reach this number.
+const PAGE_ROWS: usize = 16_384;
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct Selection {
+    /// The start of the period; by default just after genesis.
+    from_ms: Option<u64>,
+    /// Its end, which is excluded; by default just after the last cut.
+    to_ms: Option<u64>,
+    /// A prize for the whole period, in billionths.
+    pool_rao: Option<u64>,
+    /// The previous page's `next`. It requires `to_ms`.
+    page: Option<u64>,
+}
+
+/// A period's certified pay by coldkey, and each coldkey's part of a prize.
+#[utoipa::path(
+    get, path = "/earnings", operation_id = "earnings", tag = "subnet",
+    params(Selection),
+    responses((status = 200, description = "The sums of at most 256 epochs.", body = StatementPage))
+)]
+pub(crate) async fn get(
+    State(app): Shared,
+    selection: Result<Query<Selection>, QueryRejection>,
+) -> Result<Json<StatementPage>, ApiError> {
+    let Query(selection) = selection?;
+    app.read(move |app| {
+        let now = app.now();
+        super::shares::refuse_if_forked(&now)?;
+        read_page(&app.reader()?, &now.state, &selection).map(Json)
+    })
+    .await
+}
+
+fn read_page(
+    reader: &Reader,
+    state: &Ledger,
+    selection: &Selection,
+) -> Result<StatementPage, ApiError> {
+    let period = period::resolve(reader, state, selection.from_ms, selection.to_ms)?;
+    let epochs = period.first_epoch..period.first_epoch + period.epochs;
+    // Without a fixed end, each page could divide the pool by another number of epochs.
+    if selection.page.is_some_and(|page| selection.to_ms.is_none() || !epochs.contains(&page)) {
+        return Err(ApiError::bad_request("page needs to_ms, and must be an epoch of the period"));
+    }
+    let prize = selection.pool_rao.unwrap_or(0).checked_div(period.epochs).unwrap_or(0);
+    let mut next = selection.page.unwrap_or(epochs.start);
+    let end = epochs.end.min(next + PAGE_EPOCHS);
+    let (mut sums, mut rows_read) = (Sums::default(), 0);
+    while next < end && rows_read < PAGE_ROWS {
+        let result = period::certified_result(reader, Epoch::new(next))?;
+        sums.add(&result, prize);
+        (next, rows_read) = (next + 1, rows_read + result.rows.len());
+    }
+    let next = (next < epochs.end).then_some(next);
+    Ok(StatementPage { period, totals: sums.totals, rows: sums.into_rows(state), next })
+}
+
+#[derive(Default)]
+struct Sums {
+    totals: StatementTotals,
+    rows: BTreeMap<Coldkey, StatementRow>,
+}
+
+impl Sums {
+    /// Adds an epoch, whose part of the pool is `prize`.
+    fn add(&mut self, result: &EpochResult, prize: u64) {
+        let (header, totals) = (&result.header, &mut self.totals);
+        let payments = Payments::of_result(result);
+        let for_mining = |row: &ResultRow| payments.for_mining(row).min(kept(row));
+        let burned = header.extensions.burned_pay.get();
+        let miners_part = result.rows.iter().map(for_mining).sum::<u64>() + burned;
+        let prize_for = |pay: u64| {
+            let part = u128::from(prize) * u128::from(pay) / u128::from(miners_part.max(1));
+            u64::try_from(part).unwrap_or(prize)
+        };
+        totals.emitted_rao.0 += header.emitted.get();
+        totals.owner_rao.0 += header.owner_part.get();
+        totals.burned_pay_rao.0 += burned;
+        totals.pool_burned_rao.0 += prize_for(burned);
+        totals.pool_unearned_rao.0 += if miners_part == 0 { prize } else { 0 };
+        totals.epochs_without_leader_rule += u64::from(header.extensions.standings.is_none());
+        for row in result.rows.iter().filter(|row| !row.paid.is_zero()) {
+            let (sum, mining) = (self.rows.entry(row.coldkey).or_default(), for_mining(row));
+            sum.mining_rao.0 += mining;
+            sum.validating_rao.0 += kept(row) - mining;
+            sum.delegators_rao.0 += row.delegated.get();
+            sum.pool_rao.0 += prize_for(mining);
+            totals.estimated_payments += u64::from(0 < mining && mining < row.paid.get());
+        }
+    }
+
+    /// Only a coldkey's oldest participant names it, because anyone can register another one for it.
+    fn into_rows(self, state: &Ledger) -> Vec<StatementRow> {
+        let mut oldest = BTreeMap::new();
+        for (uid, one) in state.participants() {
+            let found = oldest.entry(one.coldkey).or_insert((one.registered_at, uid));
+            *found = (one.registered_at, uid).min(*found);
+        }
+        let named = |(coldkey, row): (Coldkey, StatementRow)| {
+            let name = oldest.get(&coldkey).and_then(|(_, uid)| DisplayName::of(state, *uid));
+            StatementRow { coldkey: coldkey.to_string(), name: name.map(|one| one.name), ..row }
+        };
+        self.rows.into_iter().map(named).collect()
+    }
+}

@@ -1,0 +1,113 @@
+//! Finds the epochs of a period, and names the cause if one is missing.
+//!
+//! The times of cuts are certified and rise strictly, so every node finds the same epochs.
+
+use axum::http::StatusCode;
+use ganglion_api::internal::StatementPeriod;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::units::show_time;
+use ganglion_consensus::ledger::{EpochResult, State};
+use ganglion_storage::Reader;
+use ganglion_storage::internal::{pruned_before, runs};
+use ganglion_types::Epoch;
+
+use crate::ApiError;
+use crate::epochs::{cut, cut_time, first_stored, result};
+
+/// The period between two times, if no further epoch can fall into it.
+pub(super) fn resolve(
+    reader: &Reader,
+    state: &State,
+    from_ms: Option<u64>,
+    to_ms: Option<u64>,
+) -> Result<StatementPeriod, ApiError> {
+    let earliest = state.manifest().genesis_time.saturating_add(1);
+    let latest = state.chain().time.saturating_add(1);
+    let (from_ms, to_ms) = (from_ms.unwrap_or(earliest), to_ms.unwrap_or(latest));
+    if from_ms.max(to_ms) > latest {
+        let message = format!(
+            "the period is not over on this node: its last certified epoch is {}, so a period can \
+             end at {} at the latest",
+            state.epoch(),
+            show_time(latest)
+        );
+        return Err(ApiError::conflict(message).with_cause(&Code::PERIOD_OPEN));
+    }
+    if from_ms > to_ms {
+        let start = show_time(from_ms);
+        return Err(ApiError::bad_request(format!("the period ends before its start, {start}")));
+    }
+    if let Some(parent) = &state.manifest().extensions.succession
+        && from_ms < earliest
+    {
+        let message = format!(
+            "the period starts before a relaunch: epochs before {} belong to the parent subnet {}",
+            show_time(earliest),
+            parent.subnet.to_hex()
+        );
+        return Err(ApiError::refused(message).with_cause(&Code::PERIOD_BEFORE_RELAUNCH));
+    }
+    let (first_epoch, end) = (first_at(reader, state, from_ms)?, first_at(reader, state, to_ms)?);
+    let epochs = end.saturating_sub(first_epoch);
+    let last = if epochs > 0 { cut(reader, Epoch::new(end - 1))? } else { None };
+    let (subnet, last_cut) = (state.subnet().to_hex(), last.map(|cut| cut.id().to_hex()));
+    Ok(StatementPeriod { subnet, from_ms, to_ms, first_epoch, epochs, last_cut })
+}
+
+/// The first epoch whose cut has, or will have, a time of at least `time`.
+fn first_at(reader: &Reader, state: &State, time: u64) -> Result<u64, ApiError> {
+    let time_of =
+        |epoch| cut_time(reader, Epoch::new(epoch))?.ok_or_else(|| missing(reader, epoch));
+    let last = state.epoch().get();
+    let (mut next, mut time_before) = (1, state.manifest().genesis_time);
+    for run in runs(reader).into_iter().filter(|run| *run.start() <= last) {
+        let (start, end) = (next.max(*run.start()), last.min(*run.end()));
+        // No later cut can be before `time`, or else one that this node lacks can be after it.
+        if time <= time_before.saturating_add(1) || (next < start && time < time_of(start)?) {
+            break;
+        }
+        (next, time_before) = (end + 1, time_of(end)?);
+        if time <= time_before {
+            return first_stored(start, end, |epoch| Ok(time <= time_of(epoch)?));
+        }
+    }
+    if time <= time_before.saturating_add(1) { Ok(next) } else { Err(missing(reader, next)) }
+}
+
+/// The result of an epoch, checked against the root in its cut.
+pub(super) fn certified_result(reader: &Reader, epoch: Epoch) -> Result<EpochResult, ApiError> {
+    let damaged = |problem: &str| {
+        let message = format!("the stored result of epoch {epoch} {problem}");
+        ApiError::new(StatusCode::INTERNAL_SERVER_ERROR, message)
+    };
+    let absent = || missing(reader, epoch.get());
+    let root = cut(reader, epoch)?.ok_or_else(absent)?.result_root;
+    let stored = result(reader, epoch).map_err(|_| damaged("is damaged or cannot be read"))?;
+    let stored = stored.ok_or_else(absent)?;
+    if stored.root() == root { Ok(stored) } else { Err(damaged("differs from the certified one")) }
+}
+
+/// The error for a certified epoch whose result is not stored.
+fn missing(reader: &Reader, epoch: u64) -> ApiError {
+    let kept_from = match pruned_before(reader) {
+        Ok(first) => first,
+        Err(error) => return error.into(),
+    };
+    let runs = runs(reader);
+    let before = runs.iter().rfind(|run| *run.end() < epoch).map(|run| *run.end());
+    // A run that begins with a snapshot has that epoch's cut, but not its result.
+    let start = runs.iter().find(|run| epoch <= *run.end()).map(|run| *run.start());
+    let (first, last, cause) = match (before, start.filter(|start| epoch.max(2) <= *start)) {
+        (Some(before), Some(start)) => (before + 1, start, "jumped to a snapshot after an absence"),
+        (None, Some(start)) => (1, start, "joined from a snapshot, or was repaired from one"),
+        _ if epoch < kept_from => (1, kept_from - 1, "pruned results older than history_epochs"),
+        _ => (epoch, epoch, "dropped damaged results in a repair"),
+    };
+    let epochs =
+        if first == last { format!("epoch {first}") } else { format!("epochs {first} to {last}") };
+    let time = cut_time(reader, Epoch::new(last)).ok().flatten();
+    let until = time.map(|time| format!(" (until {})", show_time(time))).unwrap_or_default();
+    ApiError::gone(format!(
+        "the period is incomplete: this node lacks {epochs}{until}, because it {cause}"
+    ))
+}

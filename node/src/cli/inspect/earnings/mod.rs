@@ -1,0 +1,79 @@
+//! `ganglion earnings`: a statement of a period's certified pay, by coldkey.
+
+mod render;
+mod statement;
+mod time;
+
+use clap::Args;
+use ganglion_base::units::show_time;
+use ganglion_types::Rao;
+
+use self::statement::Statement;
+use self::time::Bound;
+use crate::cli::common::api::ApiArgs;
+use crate::cli::common::freshness::Freshness;
+use crate::cli::exit::Failure;
+use crate::cli::{Global, output};
+use crate::diagnostics::Code;
+
+/// Total a period's pay by coldkey, and divide a sponsor's prize.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+An epoch counts if its certified time is at or after --from, and before --to. Start each period at
+the end of the last, and every epoch counts once. The node must have all of the period's results.
+
+TIME is a date, which means 00:00, a date and time, a Unix time, or an age such as 7d or 12h.
+It is in UTC unless it has an offset.
+
+Examples:
+  ganglion earnings --from 24h
+  ganglion earnings --from 2026-01-01 --to 2026-02-01 --pool 5000
+  ganglion earnings --from 2026-01-05T09:00+01:00 --to 2026-01-12T09:00+01:00 --csv")]
+pub(crate) struct EarningsArgs {
+    /// Start of the period, or `genesis`
+    #[arg(long, value_name = "TIME", value_parser = Bound::start)]
+    from: Bound,
+    /// End of the period, which is excluded; `now` is just after the node's last certified epoch
+    #[arg(long, value_name = "TIME", value_parser = Bound::end, default_value = "now")]
+    to: Bound,
+    /// Prize to divide, in any currency: an equal part per epoch, split by the miners' pay
+    #[arg(long, value_name = "AMOUNT")]
+    pool: Option<Rao>,
+    /// Print one line of CSV per coldkey, and the summary on standard error
+    #[arg(long)]
+    csv: bool,
+    /// Leave out display names, the only part of a statement that can change later
+    #[arg(long)]
+    no_names: bool,
+    #[command(flatten)]
+    api: ApiArgs,
+}
+
+pub(crate) fn run(global: &Global, args: &EarningsArgs) -> Result<(), Failure> {
+    if args.csv && global.json {
+        return Err(Failure::input(Code::USAGE, "--csv cannot be used with --json"));
+    }
+    if let Some((from, to)) = args.from.0.zip(args.to.0).filter(|(from, to)| from >= to) {
+        let message = format!("--to {} is not after --from {}", show_time(to), show_time(from));
+        let hint = "Choose a later --to. It is excluded, so one day ends at the next day's date.";
+        return Err(Failure::input(Code::USAGE, message).with_hint(hint));
+    }
+    let client = args.api.client(global)?;
+    // A period with a given end is either complete or refused, however far the node is behind.
+    let freshness = if args.to.0.is_none() { Freshness::of(&client) } else { Freshness::default() };
+    let statement = Statement::fetch(&client, args)?;
+    if global.json {
+        freshness.print_json(render::json(&statement))?;
+    } else if args.csv {
+        freshness.warn();
+        output::print(&render::csv(&statement))?;
+        output::note(&render::summary(&statement));
+    } else {
+        let (summary, table) = (render::summary(&statement), render::table(&statement));
+        freshness.print(&format!("{summary}\n\n{table}"))?;
+    }
+    for warning in render::warnings(&statement) {
+        output::note(&format!("warning: {warning}"));
+    }
+    Ok(())
+}

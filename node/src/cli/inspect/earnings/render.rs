@@ -1,0 +1,121 @@
+//! A statement as text, CSV and JSON. Every form has the exact amounts.
+
+use comfy_table::Cell;
+use ganglion_api::internal::StatementRow;
+use ganglion_base::text;
+use ganglion_base::units::show_time;
+use ganglion_types::Rao;
+use serde_json::{Value, json};
+
+use super::statement::Statement;
+use crate::api::types::Amount;
+use crate::cli::common::api::{Rows, units};
+
+pub(super) fn json(statement: &Statement) -> Value {
+    let mut value = json!(statement);
+    value["schema"] = "ganglion/earnings/1".into();
+    value["warnings"] = warnings(statement).into();
+    value
+}
+
+pub(super) fn summary(Statement { period, totals, pool, .. }: &Statement) -> String {
+    let (from, to) = (show_time(period.from_ms), show_time(period.to_ms));
+    let mut lines = vec![
+        format!("subnet     {}", text::line(&period.subnet)),
+        format!("period     {from} up to, but not including, {to}"),
+    ];
+    if let Some(cut) = &period.last_cut {
+        let (first, count) = (period.first_epoch, period.epochs);
+        let last = first.saturating_add(count).saturating_sub(1);
+        lines.push(format!("epochs     {first} to {last} ({count})"));
+        lines.push(format!("last cut   {}", text::line(cut)));
+    }
+    let [emitted, owner, burned] =
+        [totals.emitted_rao, totals.owner_rao, totals.burned_pay_rao].map(units);
+    lines.push(format!("emitted    {emitted}, of which {owner} to the owner and {burned} burned"));
+    if let Some(pool) = pool {
+        let [amount, paid, left] = [pool.amount_rao, pool.paid_rao, pool.left_over_rao].map(units);
+        let [burned, unearned, rounding] =
+            [totals.pool_burned_rao, totals.pool_unearned_rao, pool.rounding_rao].map(units);
+        lines.push(format!("pool       {amount}, of which {paid} to miners"));
+        lines.push(format!(
+            "left over  {left}: {burned} burned shares, {unearned} unearned, {rounding} rounding"
+        ));
+    }
+    lines.join("\n")
+}
+
+pub(super) fn warnings(Statement { period, totals, .. }: &Statement) -> Vec<String> {
+    let mut warnings = Vec::new();
+    if period.epochs == 0 {
+        warnings.push("the subnet certified no epoch in this period".into());
+    }
+    if totals.epochs_without_leader_rule > 0 {
+        warnings.push(format!(
+            "the leader rule was off in {} of {} epochs, so a miner could multiply its pay with \
+             extra hotkeys",
+            totals.epochs_without_leader_rule, period.epochs
+        ));
+    }
+    if totals.estimated_payments > 0 {
+        warnings.push(format!(
+            "a uid earned for both mining and validating in {} of the payments; their amounts are \
+             certified, but the division between the two is an estimate",
+            totals.estimated_payments
+        ));
+    }
+    warnings
+}
+
+fn columns(statement: &Statement) -> Vec<&'static str> {
+    let pool = statement.pool.as_ref().map(|_| ">POOL");
+    let pay = ["COLDKEY", ">MINING", ">VALIDATING", ">DELEGATORS"];
+    pay.into_iter().chain(pool).chain(["NAME"]).collect()
+}
+
+fn cells(statement: &Statement, row: &StatementRow, show_name: fn(&str) -> String) -> Vec<String> {
+    let pool = statement.pool.as_ref().map(|_| row.pool_rao);
+    let amounts = [row.mining_rao, row.validating_rao, row.delegators_rao].into_iter().chain(pool);
+    let decimal = |Amount(rao)| format!("{}.{:09}", rao / Rao::PER_UNIT, rao % Rao::PER_UNIT);
+    let name = row.name.as_deref().map(show_name).unwrap_or_default();
+    [row.coldkey.clone()].into_iter().chain(amounts.map(decimal)).chain([name]).collect()
+}
+
+pub(super) fn table(statement: &Statement) -> String {
+    let mut table = Rows::new(&columns(statement));
+    for row in &statement.rows {
+        table.add(cells(statement, row, str::to_owned).into_iter().map(Cell::new));
+    }
+    table.render()
+}
+
+pub(super) fn csv(statement: &Statement) -> String {
+    let header = columns(statement).join(",").replace('>', "").to_lowercase();
+    let rows = statement.rows.iter().map(|row| cells(statement, row, csv_text).join(","));
+    std::iter::once(header).chain(rows).map(|line| line + "\n").collect()
+}
+
+/// Quotes a name. Spreadsheets evaluate even quoted fields, so one that does not start with a letter
+/// gets an apostrophe. So does the text after a semicolon, where some locales start a new cell.
+fn csv_text(name: &str) -> String {
+    let guarded = |part: &str| {
+        let guard = if part.starts_with(char::is_alphabetic) { "" } else { "'" };
+        format!("{guard}{}", part.replace('"', "\"\""))
+    };
+    format!("\"{}\"", text::line(name).split(';').map(guarded).collect::<Vec<_>>().join(";"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_is_one_cell_and_never_a_formula() {
+        for name in ["=1+1", "+1", "-1", "@SUM(A1)", " =1", "＝1", "\u{feff}=1", "007"] {
+            assert_eq!(csv_text(name), format!("\"'{name}\""));
+        }
+        assert_eq!(csv_text("Zoë \"Z\", Inc"), r#""Zoë ""Z"", Inc""#);
+        assert_eq!(csv_text("\t=1\r\n=2"), r#""'\t=1\r\n=2""#);
+        assert_eq!(csv_text("a;=1;b"), r#""a;'=1;b""#);
+    }
+}

@@ -1,0 +1,144 @@
+//! Adds up the pages of `GET /v1/earnings`.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use ganglion_api::internal::{StatementPage, StatementPeriod, StatementRow, StatementTotals};
+use ganglion_types::{Coldkey, Rao};
+use serde::Serialize;
+
+use super::EarningsArgs;
+use crate::api::types::Amount;
+use crate::api::{ApiError, Client};
+use crate::cli::common::api::with_hint;
+use crate::cli::common::progress::ProgressLine;
+use crate::cli::exit::Failure;
+use crate::diagnostics::Code;
+
+const COLDKEYS_MAX: usize = 100_000;
+
+#[derive(Debug, Serialize)]
+pub(super) struct Statement {
+    pub(super) period: StatementPeriod,
+    pub(super) totals: StatementTotals,
+    pub(super) pool: Option<Pool>,
+    /// The highest pay first.
+    pub(super) rows: Vec<StatementRow>,
+}
+
+/// The division of a prize, in billionths of its currency.
+#[derive(Debug, Serialize)]
+pub(super) struct Pool {
+    pub(super) amount_rao: Amount,
+    pub(super) paid_rao: Amount,
+    pub(super) left_over_rao: Amount,
+    /// The part of `left_over_rao` that is neither burned nor unearned.
+    pub(super) rounding_rao: Amount,
+}
+
+impl Statement {
+    pub(super) fn fetch(client: &Client, args: &EarningsArgs) -> Result<Self, Failure> {
+        let pool = args.pool.map(Rao::get);
+        let get = |to: Option<u64>, page: Option<u64>| {
+            let query =
+                [("from_ms", args.from.0), ("to_ms", to), ("pool_rao", pool), ("page", page)];
+            let query =
+                query.iter().filter_map(|(name, value)| Some(format!("{name}={}", (*value)?)));
+            let path = format!("/v1/earnings?{}", query.collect::<Vec<_>>().join("&"));
+            client.get::<StatementPage>(&path).map_err(refusal)
+        };
+        let mut page = get(args.to.0, None)?;
+        let period = page.period.clone();
+        let (mut sums, mut progress, mut done) = (Sums::default(), ProgressLine::new(), 0);
+        loop {
+            sums.add(&page, !args.no_names)?;
+            let Some(next) = page.next else { break };
+            let before = std::mem::replace(&mut done, next.saturating_sub(period.first_epoch));
+            progress.show(&format!("Read {done} of {} epochs", period.epochs));
+            page = get(Some(period.to_ms), Some(next))?;
+            if page.period != period || done <= before || done >= period.epochs {
+                return Err(invalid("its pages do not belong to one period"));
+            }
+        }
+        let (mut totals, mut rows) = (sums.totals, Vec::from_iter(sums.rows.into_values()));
+        rows.sort_by_key(|row| Reverse((row.pool_rao, row.mining_rao, row.validating_rao)));
+        if period.epochs == 0 {
+            totals.pool_unearned_rao = Amount(pool.unwrap_or(0));
+        }
+        let divide = |amount| {
+            Pool::of(amount, &totals, &rows).ok_or_else(|| invalid("its parts exceed the pool"))
+        };
+        Ok(Self { pool: pool.map(divide).transpose()?, period, totals, rows })
+    }
+}
+
+impl Pool {
+    fn of(amount: u64, totals: &StatementTotals, rows: &[StatementRow]) -> Option<Self> {
+        let left = rows.iter().map(|row| row.pool_rao.0).try_fold(amount, u64::checked_sub)?;
+        let unpaid = totals.pool_burned_rao.0.checked_add(totals.pool_unearned_rao.0)?;
+        Some(Self {
+            amount_rao: Amount(amount),
+            paid_rao: Amount(amount - left),
+            left_over_rao: Amount(left),
+            rounding_rao: Amount(left.checked_sub(unpaid)?),
+        })
+    }
+}
+
+#[derive(Default)]
+struct Sums {
+    totals: StatementTotals,
+    rows: BTreeMap<Coldkey, StatementRow>,
+}
+
+impl Sums {
+    fn add(&mut self, page: &StatementPage, with_names: bool) -> Result<(), Failure> {
+        let (sum, part) = (&mut self.totals, &page.totals);
+        add(&mut sum.emitted_rao.0, part.emitted_rao.0)?;
+        add(&mut sum.owner_rao.0, part.owner_rao.0)?;
+        add(&mut sum.burned_pay_rao.0, part.burned_pay_rao.0)?;
+        add(&mut sum.pool_burned_rao.0, part.pool_burned_rao.0)?;
+        add(&mut sum.pool_unearned_rao.0, part.pool_unearned_rao.0)?;
+        add(&mut sum.epochs_without_leader_rule, part.epochs_without_leader_rule)?;
+        add(&mut sum.estimated_payments, part.estimated_payments)?;
+        for row in &page.rows {
+            let coldkey: Coldkey =
+                row.coldkey.parse().map_err(|_| invalid("a malformed coldkey"))?;
+            let sum = self.rows.entry(coldkey).or_insert_with(|| StatementRow {
+                coldkey: coldkey.to_string(),
+                name: row.name.clone().filter(|_| with_names),
+                ..StatementRow::default()
+            });
+            add(&mut sum.mining_rao.0, row.mining_rao.0)?;
+            add(&mut sum.validating_rao.0, row.validating_rao.0)?;
+            add(&mut sum.delegators_rao.0, row.delegators_rao.0)?;
+            add(&mut sum.pool_rao.0, row.pool_rao.0)?;
+        }
+        if self.rows.len() > COLDKEYS_MAX {
+            return Err(too_long(&format!("it paid more than {COLDKEYS_MAX} coldkeys")));
+        }
+        Ok(())
+    }
+}
+
+fn add(sum: &mut u64, part: u64) -> Result<(), Failure> {
+    *sum = sum.checked_add(part).ok_or_else(|| too_long("a total reaches 2^64 rao"))?;
+    Ok(())
+}
+
+fn too_long(reason: &str) -> Failure {
+    Failure::input(Code::USAGE, format!("the period is too long for one statement: {reason}"))
+        .with_hint("Use several shorter periods.")
+}
+
+fn invalid(reason: &str) -> Failure {
+    Failure::check(Code::NODE_ANSWER, format!("the node sent an invalid statement: {reason}"))
+}
+
+fn refusal(error: ApiError) -> Failure {
+    match error.status() {
+        Some(409) => Failure::input(Code::PERIOD_OPEN, error.to_string()),
+        Some(422) => Failure::input(Code::PERIOD_BEFORE_RELAUNCH, error.to_string()),
+        _ => with_hint(error, 404, "Use a node of this version; older ones have no statements."),
+    }
+}
