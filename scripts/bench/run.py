@@ -8,7 +8,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
-from bench import disk, histories, migration, profiles, returning, testnets
+from bench import disk, earnings, histories, migration, profiles, returning, testnets
 from bench.nodes import BenchError, Setup, Size
 
 TARGET = Path(__file__).resolve().parents[2] / "target"
@@ -20,6 +20,7 @@ BENCHMARKS = {
     "disk": disk.disk,
     "migration": migration.migration,
     "explorer": histories.explorer,
+    "earnings": earnings.earnings,
     "idle": testnets.idle,
     "profile": profiles.profile,
     "processes": testnets.processes,
