@@ -25,8 +25,8 @@ area! { API "API"
         "Query an archive node, which stores the items of every epoch: find one with `ganglion peers`, and select \
          it with --api.";
     PERIOD_OPEN "period-open" "Epochs that the node does not have yet may fall into the statement's period."
-        "Wait for the first epoch after the period, or use --to now for the epochs so far; `ganglion status` shows \
-         whether the node is behind or the subnet is halted.";
+        "Wait for the first epoch after the period, or use --to now and a --from before the last epoch; \
+         `ganglion status` shows whether the node is behind or the subnet is halted.";
     PERIOD_BEFORE_RELAUNCH "period-before-relaunch" "The statement's period starts before the subnet was relaunched."
         "Use --from genesis, and get a statement of the earlier epochs from a node that still runs the parent.";
     METHOD_NOT_ALLOWED "method-not-allowed" "The route does not support that method."
