@@ -190,6 +190,7 @@ def competition(table):
         size(table.get("max_bytes", "256MiB")), int(table.get("trials", 3)), int(table.get("fetch_epochs", 10)),
         int(table.get("work", 10_000_000)), duration(table.get("time_limit", "10s")),
         size(table.get("memory", "2GiB")), int(table.get("processes", 64)), size(table.get("scratch", "256MiB")),
+        int(table.get("cores", 0)),
     )
 
 

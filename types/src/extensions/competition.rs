@@ -24,6 +24,8 @@ pub struct Competition {
     pub processes: u16,
     /// Maximum total size of a running submission's temporary files in bytes.
     pub scratch_bytes: u64,
+    /// Processor cores that a running submission sees and can use; 0 for no limit.
+    pub cores: u16,
 }
 
 impl Competition {
@@ -37,6 +39,7 @@ impl Competition {
         memory_bytes: declared_default!("competition.memory"),
         processes: declared_default!("competition.processes"),
         scratch_bytes: declared_default!("competition.scratch"),
+        cores: declared_default!("competition.cores"),
     };
 
     /// The upper bound of [`Self::max_bytes`].
@@ -83,6 +86,7 @@ impl Canonical for Competition {
             memory_bytes: self.memory_bytes,
             processes: self.processes.into(),
             scratch_bytes: self.scratch_bytes,
+            cores: self.cores.into(),
         }
     }
 
@@ -96,6 +100,7 @@ impl Canonical for Competition {
             memory_bytes: proto.memory_bytes,
             processes: codec::u16_field("processes", proto.processes)?,
             scratch_bytes: proto.scratch_bytes,
+            cores: codec::u16_field("cores", proto.cores)?,
         })
     }
 }

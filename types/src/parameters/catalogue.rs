@@ -358,6 +358,12 @@ declare! {
         unit: Size, bounds: bounds!("1MiB" to "1TiB"), default: "256MiB",
         about: "Temporary files of a running submission.",
     }
+    148 "competition.cores" Committee Competition => competition!(cores) {
+        unit: Number("cores"), bounds: bounds!("0" to "1024"), default: "0",
+        about: "Processor cores that a running submission sees and can use; 0 is no limit. Another \
+            value needs rules = 2.",
+        since: Rules::V2,
+    }
     150 "payout.burn_uid" Committee Payout => payout!(burn_uid) {
         unit: Uid, bounds: bounds!("a genesis participant's uid, or any uid of a [registry]"),
         default: "none",
