@@ -40,6 +40,7 @@ time_limit = "{seconds}s"
 memory = {memory}
 processes = {processes}
 scratch = {scratch}
+cores = {cores}
 """
 # Outcomes besides the codes of a failed evaluation.
 PASSES, LOSES_ONE_TASK, MACHINE = "passes", "loses one task", "machine"
@@ -55,6 +56,7 @@ class Case:
     target: str | int = ""
     at_load: bool = False
     seconds: int = 30
+    cores: int = 0
     flags: tuple[str, ...] = ()
     runner: str = "python3 runner.py"
 
@@ -68,7 +70,9 @@ class Machine:
         self.binary = shutil.copy(binary, self.root)
         new = f"subnet new --name test --task successor --batch-size {TASKS} --answer-time 5m"
         self.manifest = subprocess.check_output(
-            [self.binary, *new.split(), "--out", "-"], text=True, stderr=subprocess.DEVNULL
+            [self.binary, *new.split(), "--rules", "2", "--out", "-"],
+            text=True,
+            stderr=subprocess.DEVNULL,
         )
         shutil.copytree(HERE.parents[1] / "sdk/python/ganglion_sdk", self.root / "ganglion_sdk")
         self.project = Path(shutil.copytree(HERE, self.root / "project"))
@@ -93,6 +97,8 @@ class Machine:
         scorer, key, notes = str(self.project / "validator.py"), str(self.key), str(self.notes)
         yield Case("loops", "timeout", "time limit of 5s", seconds=5)
         yield Case("behaves", PASSES)
+        yield Case("behaves", PASSES, runner="python3 home/../runner.py")
+        yield Case("counts_its_cores", PASSES, cores=1)
         yield Case("reads", PASSES, target=notes, flags=whole_project)
         # Without isolation these succeed, which shows that the sandbox is what stops them.
         for name, target, told, flags in (
@@ -116,7 +122,7 @@ class Machine:
         yield Case("allocates", "memory", "128 MiB", at_load=True)
         yield Case("allocates_in_children", "memory", "128 MiB")
         yield Case("allocates_in_a_memfd", LOSES_ONE_TASK, "not implemented")
-        yield Case("allocates_shared_pages", LOSES_ONE_TASK, "Cannot allocate memory")
+        yield Case("allocates_shared_pages", LOSES_ONE_TASK, "not permitted")
         yield Case("fills_its_disk", "scratch", "4.0 MiB")
         yield Case("creates_files", "scratch", "4.0 MiB")
         yield Case("prints", "output", "printed more than 16 MiB")
@@ -133,7 +139,7 @@ class Machine:
         submission.mkdir()
         shutil.copy(HERE / "submission.py", submission / "main.py")
         (submission / "case.json").write_text(json.dumps(vars(case) | LIMITS))
-        manifest.write_text(self.manifest + MANIFEST_END.format(seconds=case.seconds, **LIMITS))
+        manifest.write_text(self.manifest + MANIFEST_END.format(**vars(case), **LIMITS))
         command = [self.binary, "--json", "--home", "home", "worker", "check", *case.flags]
         command += ["--submission", str(submission), "--manifest", str(manifest)]
         command += ["--runner", f"env PYTHONPATH={self.root} {case.runner}"]
@@ -163,7 +169,7 @@ class Machine:
     def doctor(self, runner: str) -> str:
         """What `doctor` says of the sandbox of a node that was created with this runner."""
         manifest = self.root / "subnet.toml"
-        manifest.write_text(self.manifest + MANIFEST_END.format(seconds=30, **LIMITS))
+        manifest.write_text(self.manifest + MANIFEST_END.format(seconds=30, cores=1, **LIMITS))
         node = [self.binary, "--home", tempfile.mkdtemp(dir=self.root)]
         new_key = ["keys", "new", "--role", "hotkey", "--name", "default", "--no-password"]
         command = f"env PYTHONPATH={self.root} python3 {runner}"

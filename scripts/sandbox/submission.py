@@ -9,6 +9,7 @@ import ctypes
 import json
 import mmap
 import os
+import pwd
 import socket
 import subprocess
 import sys
@@ -52,6 +53,13 @@ def behaves() -> None:
     Path("/dev/shm/notes").write_bytes(b"x" * (SCRATCH // 4))
     subprocess.run("echo working >/dev/stderr", shell=True, check=True)
     assert os.environ["OMP_NUM_THREADS"] == "1"
+    assert pwd.getpwuid(os.getuid()).pw_dir == os.environ["HOME"]
+
+
+def counts_its_cores() -> None:
+    os.sched_setaffinity(0, range(1024))
+    listed = Path("/proc/cpuinfo").read_text().count("processor\t")
+    assert os.cpu_count() == len(os.sched_getaffinity(0)) == listed == CASE["cores"]
 
 
 def reads() -> None:

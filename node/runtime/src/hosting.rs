@@ -78,6 +78,7 @@ struct Target {
     uid: Uid,
     commitment: Digest,
     limits: Limits,
+    cores: u16,
     params: Option<serde_json::Value>,
     /// The package whose runner is used.
     package: Option<Digest>,
@@ -209,7 +210,14 @@ impl Host {
 }
 
 fn target(state: &State, package: Option<Digest>) -> Option<Target> {
-    let (leader, (limits, _)) = state.leader().zip(conditions(state))?;
+    let (leader, (limits, subnet)) = state.leader().zip(conditions(state))?;
     let params = state.task_params().map(worker_params);
-    Some(Target { uid: leader.uid?, commitment: leader.submission?, limits, params, package })
+    Some(Target {
+        uid: leader.uid?,
+        commitment: leader.submission?,
+        limits,
+        cores: subnet.cores,
+        params,
+        package,
+    })
 }

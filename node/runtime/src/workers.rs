@@ -51,11 +51,11 @@ pub fn worker_spec(
 /// Returns the resource limits and the task description with which a submission runs in the next
 /// epoch, or `None` outside a competition.
 pub(crate) fn conditions(state: &State) -> Option<(Limits, Subnet)> {
-    let limits = limits_of(&state.hyperparameters().extensions.competition?);
+    let rules = state.hyperparameters().extensions.competition?;
     let (id, task) = (state.subnet().to_hex(), &state.manifest().task);
     let mut subnet = Subnet::from(&worker_spec(Vec::new(), worker::Role::Miner, &id, task));
     subnet.params = state.task_params().map(worker_params);
-    Some((limits, subnet))
+    Some((limits_of(&rules), subnet.with_cores(rules.cores)))
 }
 
 /// Returns the built-in pack that implements `task`, if any.

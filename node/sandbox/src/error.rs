@@ -44,7 +44,10 @@ impl Reason {
     /// The kernel refuses a request that is far over a limit, and the runner may die of that before
     /// it is measured. Its last words then tell which limit it was.
     pub(crate) fn refined_by(self, last_words: &str) -> Self {
-        const SIGNS: [(&str, Reason); 7] = [
+        const SIGNS: [(&str, Reason); 10] = [
+            ("unable to create native thread", Reason::Processes),
+            ("can't allocate memory", Reason::Memory),
+            ("Failed to allocate memory", Reason::Memory),
             ("MemoryError", Reason::Memory),
             ("bad_alloc", Reason::Memory),
             ("Cannot allocate memory", Reason::Memory),
@@ -87,12 +90,16 @@ pub enum MachineFault {
     /// The submission, a task or an answer could not be read or stored.
     #[error("the evaluation cannot use its files: {0}")]
     Io(String),
+    /// The node has fewer cores than the competition gives each submission.
+    #[doc(hidden)]
+    #[error("cannot give a submission its {0} cores: this process may use only {1}")]
+    Cores(u16, usize),
 }
 
 impl Diagnose for MachineFault {
     fn code(&self) -> Code {
         match self {
-            Self::Sandbox(_) => Code::SANDBOX,
+            Self::Sandbox(_) | Self::Cores(..) => Code::SANDBOX,
             Self::Runner(_) => Code::RUNNER,
             Self::Io(_) => Code::EVALUATION_FILES,
         }
@@ -109,6 +116,9 @@ impl Diagnose for MachineFault {
                 "Install bubblewrap and the profile deploy/apparmor/ganglion-bwrap, because AppArmor \
                  restricts user namespaces here; see docs/spec/sandbox.md."
                     .into()
+            }
+            Self::Cores(..) => {
+                "Use a machine with more cores, or raise the CPU limit of the container or service.".into()
             }
             _ => self.code().hint().into(),
         }

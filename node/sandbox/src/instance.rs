@@ -63,7 +63,7 @@ impl Instance {
 
     /// Waits until the runner has loaded.
     pub(crate) async fn hello(&mut self) -> Result<(), Failure> {
-        let Subnet { id, task, params, payloads } = self.subnet.clone();
+        let Subnet { id, task, params, payloads, .. } = self.subnet.clone();
         let hello = Hello {
             protocol: PROTOCOL,
             role: Role::Miner,
@@ -158,6 +158,13 @@ impl Instance {
         self.process.stop().await;
     }
 
+    /// The end of its standard error.
+    pub(crate) async fn log(&self) -> Vec<String> {
+        // Lets the collector read what was written before the last reply.
+        tokio::task::yield_now().await;
+        self.process.pipes.noise.last_lines()
+    }
+
     /// Compares its use with the limits now.
     pub(crate) async fn measure(&self) -> Result<(), Failure> {
         if let Some(watcher) = &self.process.watcher {
@@ -197,8 +204,13 @@ impl Instance {
                 None => {
                     let how = self.process.exit().await;
                     let reason = if self.id == 1 { Reason::LoadFailed } else { Reason::Crashed };
-                    let last_line = self.process.pipes.noise.last_line().unwrap_or_default();
-                    Failure::new(reason.refined_by(&last_line), format!("{how} {when}"))
+                    // Java prints indented stack frames after the error.
+                    let lines = self.process.pipes.noise.last_lines();
+                    let error = lines.into_iter().rfind(|line| !line.starts_with(' '));
+                    Failure::new(
+                        reason.refined_by(&error.unwrap_or_default()),
+                        format!("{how} {when}"),
+                    )
                 }
             },
             Err(failure) => failure,

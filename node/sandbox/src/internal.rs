@@ -1,4 +1,4 @@
 //! Items that only Ganglion's own crates use. They are unsupported and may change in any release.
 
 pub use crate::archive::pack::list_submission;
-pub use crate::sandbox::check_bubblewrap;
+pub use crate::sandbox::{check_bubblewrap, evaluate_unchecked};

@@ -80,6 +80,12 @@ impl Noise {
         Some(quote(line)).filter(|line| !line.is_empty())
     }
 
+    /// The last lines of standard error, printable and with their indentation.
+    pub(crate) fn last_lines(&self) -> Vec<String> {
+        let text = String::from_utf8_lossy(self.tail().trim_ascii_end()).replace('\t', "    ");
+        text.lines().map(|line| ganglion_base::text::line(line).into_owned()).collect()
+    }
+
     async fn collect(self: Arc<Self>, mut stderr: ChildStderr) {
         let mut buffer = vec![0; READ_BYTES];
         while let Ok(read @ 1..) = stderr.read(&mut buffer).await {

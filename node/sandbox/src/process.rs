@@ -18,7 +18,7 @@ const EXIT_TIME: Duration = Duration::from_secs(2);
 /// What the operator's sandbox command inherits.
 const INHERITED: [&str; 4] = ["PATH", "HOME", "XDG_RUNTIME_DIR", "DOCKER_HOST"];
 /// Results and the number of threads must not depend on the validator's cores.
-const SINGLE_THREADED: [&str; 6] = [
+const THREAD_COUNTS: [&str; 6] = [
     "OMP_NUM_THREADS",
     "OPENBLAS_NUM_THREADS",
     "MKL_NUM_THREADS",
@@ -28,7 +28,7 @@ const SINGLE_THREADED: [&str; 6] = [
 ];
 
 /// Variables that every runner gets.
-pub(crate) fn environment() -> impl Iterator<Item = (&'static str, &'static str)> {
+pub(crate) fn environment(limits: &Limits, cores: u16) -> Vec<(&'static str, String)> {
     let fixed = [
         ("GANGLION_WORKER_PROTOCOL", "1"),
         ("LANG", "C.UTF-8"),
@@ -36,7 +36,12 @@ pub(crate) fn environment() -> impl Iterator<Item = (&'static str, &'static str)
         ("PYTHONHASHSEED", "0"),
         ("TOKENIZERS_PARALLELISM", "false"),
     ];
-    SINGLE_THREADED.into_iter().map(|name| (name, "1")).chain(fixed)
+    let mut all = fixed.map(|(name, value)| (name, value.to_owned())).to_vec();
+    all.extend(THREAD_COUNTS.map(|name| (name, cores.max(1).to_string())));
+    // Java would size its heap by the machine's memory.
+    let java = format!("-XX:MaxRAM={} -XX:MaxRAMPercentage=75", limits.memory_bytes);
+    all.push(("JAVA_TOOL_OPTIONS", java));
+    all
 }
 
 /// An unpacked submission.
@@ -93,6 +98,7 @@ impl Process {
         settings: &Settings,
         submission: Option<&Submission>,
         limits: &Limits,
+        cores: u16,
     ) -> Result<Self, MachineFault> {
         let words = [&settings.sandbox_command[..], &settings.runner].concat();
         let dir = submission.map(|submission| submission.dir.clone());
@@ -102,7 +108,8 @@ impl Process {
             .args(&words[1..])
             .env_clear()
             .envs(INHERITED.iter().filter_map(|name| Some((name, std::env::var_os(name)?))))
-            .envs(environment())
+            .envs(environment(limits, cores))
+            .env("GANGLION_LIMIT_CORES", cores.to_string())
             .env("GANGLION_SUBMISSION", path.unwrap_or_default())
             .env("GANGLION_SUBMISSION_DIR", dir.unwrap_or_default())
             .env("GANGLION_LIMIT_MEMORY", limits.memory_bytes.to_string())

@@ -50,12 +50,30 @@ pub struct Subnet {
     pub params: Option<serde_json::Value>,
     /// Sizes of inputs and answers.
     pub payloads: PayloadLimits,
+    /// The cores that the runner sees and can use; 0 for all. It is not part of `hello`.
+    #[doc(hidden)]
+    pub cores: u16,
+}
+
+impl Subnet {
+    /// Sets `competition.cores`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_cores(self, cores: u16) -> Self {
+        Self { cores, ..self }
+    }
 }
 
 impl From<&WorkerSpec> for Subnet {
     fn from(spec: &WorkerSpec) -> Self {
         let WorkerSpec { subnet, task, params, payloads, .. } = spec;
-        Self { id: subnet.clone(), task: task.clone(), params: params.clone(), payloads: *payloads }
+        Self {
+            id: subnet.clone(),
+            task: task.clone(),
+            params: params.clone(),
+            payloads: *payloads,
+            cores: 0,
+        }
     }
 }
 

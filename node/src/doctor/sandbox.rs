@@ -28,12 +28,13 @@ pub(crate) async fn test(
     manifest: &Manifest,
     limits: &Limits,
 ) -> Result<(), MachineFault> {
+    let cores = manifest.hyperparameters.extensions.competition.map_or(0, |rules| rules.cores);
     if !leaves_runner_to_node(config, manifest) {
         let id = manifest.subnet_id().to_hex();
         let spec = worker_spec(Vec::new(), worker::Role::Miner, &id, &manifest.task);
-        Box::pin(sandbox_of(config).check(limits, &Subnet::from(&spec))).await?;
+        Box::pin(sandbox_of(config).check(limits, &Subnet::from(&spec).with_cores(cores))).await?;
     } else if config.competition().sandbox_command.is_empty() {
-        Box::pin(check_bubblewrap(limits)).await?;
+        Box::pin(check_bubblewrap(limits, cores)).await?;
     }
     Ok(())
 }

@@ -214,6 +214,23 @@ impl WorkerHandle {
         });
     }
 
+    /// Makes the worker usable after calls that were to blame for stopping it. Restarts it if they
+    /// take longer than a start does, and skips the pause after a crash.
+    #[doc(hidden)]
+    pub async fn unblock(self) {
+        let due = Instant::now() + self.link().isolation().startup.max(Duration::from_millis(500));
+        let (mut poll, mut state) =
+            (tokio::time::interval(Duration::from_millis(10)), self.state());
+        let is_busy = || self.link().facts().flights > 0;
+        poll.reset();
+        while poll.tick().await < due && is_busy() {}
+        let is_down = matches!(*state.borrow_and_update(), WorkerState::BackOff { .. });
+        if is_down || is_busy() {
+            self.shared.launch.send_modify(|_| {});
+            let _ = state.changed().await;
+        }
+    }
+
     /// What the worker runs, or why it runs nothing.
     pub fn launch(&self) -> Launch {
         self.shared.launch.borrow().clone()

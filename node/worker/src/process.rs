@@ -140,7 +140,7 @@ pub(crate) async fn supervise(
         state.send_replace(WorkerState::BackOff { attempt, reason });
         tokio::select! {
             () = sleep(pause) => {}
-            Ok(()) = launch.changed() => {}
+            Ok(()) = launch.changed() => attempt = 0,
             _ = stopped(&mut stop) => break,
         }
     }

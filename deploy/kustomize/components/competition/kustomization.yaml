@@ -19,10 +19,11 @@ patches:
               - name: node
                 image: ganglion:competition
                 # The node's own needs plus the subnet's memory and scratch space, with room to spare:
-                # at this limit, Kubernetes kills the whole container.
+                # at this limit, Kubernetes kills the whole container. With a CPU limit below the
+                # subnet's `cores`, the node does not score.
                 resources:
                   requests: {cpu: "2", memory: 4Gi}
-                  limits: {memory: 4Gi}
+                  limits: {cpu: "2", memory: 4Gi}
                 securityContext:
                   procMount: Unmasked
                   seccompProfile: {type: Unconfined}

@@ -5,38 +5,32 @@
 //! submission may be able to keep voiding rounds (`docs/spec/competitions.md`, "A validator's
 //! round").
 
-use std::collections::BTreeSet;
 use std::io;
-use std::sync::{MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use ganglion_base::diagnostics::Diagnose as _;
+use ganglion_base::units::show_bytes;
 use ganglion_consensus::ledger::{Submission, SubmissionStatus};
-use ganglion_sandbox::{Answer, Batch};
+use ganglion_sandbox::internal::evaluate_unchecked;
+use ganglion_sandbox::{Answer, Batch, Limits, MachineFault, Sandbox, Subnet};
 use ganglion_services::rounds::Cause;
 use ganglion_subnet::scores::VOID_ROUNDS;
 use ganglion_subnet::{JobId, Response};
-use ganglion_types::Digest;
+use ganglion_types::{Canonical as _, Competition};
+use ganglion_worker::WorkerHandle;
 use tokio::time::{Instant, timeout_at};
 
 use super::JobContext;
 use super::scoring::Scores;
+use super::turns::{History, Problem, Slot};
 use super::validating::RoundTasks;
 use crate::bundles::{Bundle, BundleWriter, SpoolError};
-use crate::submissions::Unavailable;
+use crate::submissions::{Submissions, Unavailable, Unpacked, blocking};
 use crate::workers::conditions;
 
-/// State that a validator carries from one competition round to the next.
-#[derive(Debug, Default)]
-pub(super) struct History {
-    /// Number of consecutive rounds in which the leader's archive was missing.
-    without_leader: u32,
-    /// Number of consecutive rounds that had answers but no scores.
-    without_scores: u32,
-    /// Commitments of the submissions whose answers the scorer did not finish in time. They are
-    /// scored last, so that they delay no other submission.
-    slow: BTreeSet<Digest>,
-}
+/// Times that a submission repeats its last result when the scorer declares its turn void.
+const VOID_VERDICTS: u32 = 2;
 
 /// Why a round is void; `None` if the round report already contains the reason.
 struct VoidRound(Option<(Cause, String)>);
@@ -51,18 +45,45 @@ impl VoidRound {
     }
 }
 
-/// One submission's answers and scores in the current round.
+impl From<MachineFault> for VoidRound {
+    fn from(fault: MachineFault) -> Self {
+        Self::new(Cause::WorkerDown, format!("{fault}. {}", fault.hint()))
+    }
+}
+
+/// Why a turn ended before the submission's answers were scored.
+enum Stop {
+    /// The submission scores 0.
+    Failed(Problem),
+    /// The submission is not to blame, and repeats its last result.
+    Missed,
+    Void(VoidRound),
+}
+
+impl Stop {
+    fn failed(code: &str, text: impl Into<String>) -> Self {
+        Self::Failed(Problem::new(code, text))
+    }
+}
+
+/// One submission's scores in the current round.
 struct Entry<'a> {
     submission: &'a Submission,
     response: Response,
-    /// The submission's answers. `None` if its run failed, or after they have been passed to the
-    /// scorer.
-    answers: Option<Bundle>,
     scores: Vec<Option<i64>>,
-    problem: Option<String>,
+    problem: Option<Problem>,
 }
 
 impl Entry<'_> {
+    /// Identifies it in the [`History`]. A commitment alone can be copied by a rival.
+    fn key(&self) -> String {
+        format!("{}/{}", self.response.uid, self.submission.submitted_at)
+    }
+
+    fn is_leader(&self) -> bool {
+        self.submission.status == SubmissionStatus::Leading
+    }
+
     fn mean(&self) -> i64 {
         let count = i64::try_from(self.scores.len()).unwrap_or(i64::MAX).max(1);
         self.scores.iter().flatten().sum::<i64>() / count
@@ -111,12 +132,18 @@ impl JobContext {
         deadline: Instant,
     ) -> Scores {
         let Some(made) = self.tasks_of(made) else { return Vec::new() };
-        let entries = async {
-            let mut entries = self.run_all(&made, contestants, deadline).await?;
-            self.score_all(&made, &mut entries, deadline).await?;
-            Ok(entries)
+        let Some(path) = self.workers.submissions().map(Submissions::turns_file) else {
+            return Vec::new();
         };
-        match entries.await {
+        let mut stored = Arc::clone(&self.history).lock_owned().await;
+        if stored.is_none() {
+            let path = path.clone();
+            *stored = Some(blocking(move || History::load(&path)).await);
+        }
+        let history = stored.get_or_insert_default();
+        let entries = Box::pin(self.evaluate_all(&made, contestants, history, deadline)).await;
+        tokio::task::spawn_blocking(move || stored.get_or_insert_default().save(&path));
+        match entries {
             Ok(entries) => self.conclude(entries),
             Err(VoidRound(reason)) => {
                 if let Some((cause, reason)) = reason {
@@ -127,150 +154,28 @@ impl JobContext {
         }
     }
 
-    fn history(&self) -> MutexGuard<'_, History> {
-        self.history.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// Runs the submissions one at a time, so that none can take CPU time or memory from another.
-    async fn run_all(
+    async fn evaluate_all(
         &self,
         made: &RoundTasks,
         contestants: Vec<Response>,
+        history: &mut History,
         deadline: Instant,
     ) -> Result<Vec<Entry<'_>>, VoidRound> {
-        let schedule = self.schedule();
-        let due = deadline - Duration::from_millis(schedule.weights - schedule.score);
-        let mut entries = Vec::new();
-        for response in contestants {
+        let entry = |response: Response| {
             let submission = self.state.submissions().get(&response.uid).ok_or(VoidRound(None))?;
             let scores = vec![None; made.inputs.index.count()];
-            let mut entry = Entry { submission, response, answers: None, scores, problem: None };
-            timeout_at(due, self.run_one(made, &mut entry)).await.map_err(|_| {
-                let reason = "the time ended before all submissions had run. Check that this \
-                              machine is not overloaded and that make_task is fast";
-                VoidRound::new(Cause::Late, reason.into())
-            })??;
-            if let Some(problem) = entry.problem.clone() {
-                self.report(|round| round.miner_problem(&entry.response.hotkey, problem));
-            }
-            entries.push(entry);
+            Ok(Entry { submission, response, scores, problem: None })
+        };
+        let mut entries =
+            contestants.into_iter().map(entry).collect::<Result<Vec<_>, VoidRound>>()?;
+        if !entries.is_empty() {
+            let runners = self.workers.runners().ok_or(VoidRound(None))?;
+            let (sandbox, _) =
+                runners.sandbox(&self.state).map_err(|why| VoidRound::new(Cause::NoWorker, why))?;
+            let round = Round::new(self, made, sandbox, history, deadline);
+            round.ok_or(VoidRound(None))?.play(&mut entries).await?;
         }
         Ok(entries)
-    }
-
-    async fn run_one(&self, made: &RoundTasks, entry: &mut Entry<'_>) -> Result<(), VoidRound> {
-        let parts = self.workers.submissions().zip(self.workers.runners());
-        let ((submissions, runners), (limits, subnet)) =
-            parts.zip(conditions(&self.state)).ok_or(VoidRound(None))?;
-        let (sandbox, _) =
-            runners.sandbox(&self.state).map_err(|why| VoidRound::new(Cause::NoWorker, why))?;
-        let unpacked = submissions.unpacked(entry.submission).await;
-        if entry.submission.status == SubmissionStatus::Leading {
-            self.wait_for_leader(unpacked.as_ref().err())?;
-        }
-        let unpacked = match unpacked {
-            Ok(unpacked) => unpacked,
-            Err(Unavailable::Machine(why)) => return Err(VoidRound::new(Cause::Storage, why)),
-            Err(Unavailable::Missing(why) | Unavailable::Invalid(why)) => {
-                entry.problem = Some(why);
-                return Ok(());
-            }
-        };
-        let spool = &self.blobs.bundles.spool;
-        let allowance = spool.share(2 * self.state.contestants().len());
-        let answers = BundleWriter::new(spool, entry.scores.len(), allowance);
-        let mut exchange = Exchange { inputs: &made.inputs, answers, task: 0, dropped: None };
-        let run = Box::pin(sandbox.evaluate(unpacked.path(), &limits, &subnet, &mut exchange));
-        let run = run.await.map_err(|fault| {
-            VoidRound::new(Cause::WorkerDown, format!("{fault}. {}", fault.hint()))
-        })?;
-        if let Some(failure) = run.failure {
-            entry.problem = Some(failure.message);
-            return Ok(());
-        }
-        let unanswered = |why| format!("it left {} tasks unanswered: {why}", run.unanswered);
-        entry.problem = run.first_error.map(unanswered).or(exchange.dropped);
-        let answers = exchange.answers.finish();
-        entry.response.outputs = self.digests(&answers).await.map_err(VoidRound::storage)?;
-        entry.response.latency_ms = u64::try_from(run.time.as_millis()).unwrap_or(u64::MAX);
-        entry.answers = (answers.index.size() > 0).then_some(answers);
-        Ok(())
-    }
-
-    /// Voids the round if the leader's archive is missing. Other validators have it, so its absence
-    /// is this node's fault. At most `hold` consecutive rounds are voided, or a leader whose
-    /// archive was lost everywhere could never be replaced.
-    fn wait_for_leader(&self, unavailable: Option<&Unavailable>) -> Result<(), VoidRound> {
-        let mut history = self.history();
-        let Some(Unavailable::Missing(why)) = unavailable else {
-            history.without_leader = 0;
-            return Ok(());
-        };
-        history.without_leader = history.without_leader.saturating_add(1);
-        let hold = self.state.hyperparameters().extensions.payout.map_or(0, |rules| rules.hold);
-        if history.without_leader > hold.into() {
-            return Ok(());
-        }
-        let reason = format!("the leader's submission is not here yet: {why}");
-        Err(VoidRound::new(Cause::InputUnavailable, reason))
-    }
-
-    /// Scores each submission in separate calls and with an equal share of the time, so that an
-    /// answer that breaks the scorer does not affect other submissions' scores.
-    async fn score_all(
-        &self,
-        made: &RoundTasks,
-        entries: &mut [Entry<'_>],
-        deadline: Instant,
-    ) -> Result<(), VoidRound> {
-        let slow = {
-            let slow = &mut self.history().slow;
-            slow.retain(|known| entries.iter().any(|one| one.submission.commitment == *known));
-            slow.clone()
-        };
-        let mut waiting: Vec<_> = entries.iter_mut().filter(|one| one.answers.is_some()).collect();
-        waiting.sort_by_key(|entry| slow.contains(&entry.submission.commitment));
-        let (count, mut scored) = (waiting.len(), 0);
-        for (done, entry) in waiting.into_iter().enumerate() {
-            let left = deadline.saturating_duration_since(Instant::now());
-            let share = left / u32::try_from(count - done).unwrap_or(u32::MAX);
-            if !self.score_one(made, entry, Instant::now() + share).await? {
-                entry.problem = Some("the scorer did not finish with its answers in time".into());
-                if self.history().slow.insert(entry.submission.commitment) {
-                    let reason = format!(
-                        "the scorer did not finish with the answers of uid {} in time. If this \
-                         happens with every submission, use a faster scorer",
-                        entry.response.uid
-                    );
-                    return Err(VoidRound::new(Cause::ScorerSlow, reason));
-                }
-            }
-            scored = scored.max(entry.scores.iter().flatten().count());
-        }
-        self.report(|round| round.scored(scored));
-        let mut history = self.history();
-        let is_broken = count > 0 && scored == 0 && history.without_scores < VOID_ROUNDS;
-        history.without_scores = if is_broken { history.without_scores + 1 } else { 0 };
-        if is_broken { Err(VoidRound(None)) } else { Ok(()) }
-    }
-
-    /// Scores one submission's answers, and returns whether the scorer finished by `deadline`.
-    async fn score_one(
-        &self,
-        made: &RoundTasks,
-        entry: &mut Entry<'_>,
-        deadline: Instant,
-    ) -> Result<bool, VoidRound> {
-        let (tasks, response) = (entry.scores.len(), std::slice::from_ref(&entry.response));
-        made.answers().extend(entry.answers.take().map(|bundle| (entry.response.hotkey, bundle)));
-        let tally = self.tally(made, (0..tasks).collect(), response, deadline).await;
-        let tally = tally.ok_or(VoidRound(None))?;
-        let is_finished = tally.unfinished().next().is_none();
-        entry.scores = tally.into_scores(response).pop().map(|(_, row)| row).unwrap_or_default();
-        if entry.scores.iter().all(Option::is_none) {
-            entry.problem.get_or_insert_with(|| "the scorer gave its answers no score".into());
-        }
-        Ok(is_finished)
     }
 
     /// Adds each submission's result to the report for its author, and returns all scores.
@@ -281,10 +186,302 @@ impl JobContext {
             if let Some(submissions) = self.workers.submissions() {
                 let (commitment, mean) = (entry.submission.commitment, entry.mean());
                 let rival = leader.filter(|_| entry.submission.status != SubmissionStatus::Leading);
-                submissions.note_round(commitment, self.epoch(), mean, rival, entry.problem);
+                submissions.note_round(
+                    commitment,
+                    self.epoch(),
+                    mean,
+                    rival,
+                    entry.problem.map(|one| one.text),
+                );
             }
             (entry.response.hotkey, entry.scores)
         };
         entries.into_iter().map(row).collect()
+    }
+}
+
+/// One round's turns. They run one at a time, so that none can take CPU time or memory from another.
+struct Round<'a> {
+    context: &'a JobContext,
+    made: &'a RoundTasks,
+    history: &'a mut History,
+    scorer: &'a WorkerHandle,
+    submissions: &'a Submissions,
+    sandbox: Sandbox,
+    rules: Competition,
+    limits: Limits,
+    subnet: Subnet,
+    /// Rounds for which the leader is excused, and clean turns after which incidents are forgotten.
+    probation: u32,
+    /// When the last submission must have answered.
+    answers_due: Instant,
+    deadline: Instant,
+    /// The time for scoring that each submission is entitled to.
+    scoring_time: Duration,
+    /// Whether no submission has used any of the round's time yet.
+    is_unused: bool,
+    /// Whether the runner has loaded a submission, or was tested without one.
+    is_runner_tested: bool,
+    /// The most answers of one submission that got a score.
+    scored: usize,
+    /// Whether the leader answered, but got no score.
+    is_leader_unscored: bool,
+}
+
+impl<'a> Round<'a> {
+    fn new(
+        context: &'a JobContext,
+        made: &'a RoundTasks,
+        sandbox: Sandbox,
+        history: &'a mut History,
+        deadline: Instant,
+    ) -> Option<Self> {
+        let (extensions, schedule) =
+            (context.state.hyperparameters().extensions, context.schedule());
+        let (rules, (limits, subnet)) = extensions.competition.zip(conditions(&context.state))?;
+        let reserve = Duration::from_millis(schedule.weights - schedule.score);
+        let share = Duration::from_millis(schedule.weights) / (u32::from(rules.trials) + 1);
+        Some(Self {
+            context,
+            made,
+            // Restarting the scorer may have delayed the tasks.
+            is_unused: history.suspect.is_none(),
+            history,
+            scorer: context.workers.running()?,
+            submissions: context.workers.submissions()?,
+            sandbox,
+            rules,
+            limits,
+            subnet,
+            probation: VOID_ROUNDS.max(extensions.payout?.hold.into()),
+            answers_due: deadline - reserve,
+            deadline,
+            scoring_time: share.max(reserve),
+            is_runner_tested: false,
+            scored: 0,
+            is_leader_unscored: false,
+        })
+    }
+
+    async fn play(mut self, entries: &mut [Entry<'_>]) -> Result<(), VoidRound> {
+        let params = serde_json::to_vec(&self.subnet.params).unwrap_or_default();
+        let conditions = blake3::hash(&[self.rules.to_bytes(), params].concat()).to_string();
+        let keys: Vec<_> = entries.iter().map(Entry::key).collect();
+        self.history.begin(self.context.epoch().get(), conditions, &keys);
+        entries.sort_by_key(|entry| self.history.of(&entry.key()).rank());
+        let mut missed = Vec::new();
+        for (done, entry) in entries.iter_mut().enumerate() {
+            match self.turn(entry, keys.len() - done).await {
+                Ok(()) => {}
+                Err(Stop::Failed(problem)) => entry.problem = Some(problem),
+                Err(Stop::Void(void)) => return Err(void),
+                Err(Stop::Missed) => {
+                    self.history.of(&entry.key()).miss();
+                    missed.push(entry);
+                    continue;
+                }
+            }
+            self.history.of(&entry.key()).finish(
+                entry.mean(),
+                entry.problem.clone(),
+                self.probation,
+            );
+            if let Some(Problem { text, .. }) = entry.problem.clone() {
+                self.context.report(|round| round.miner_problem(&entry.response.hotkey, text));
+            }
+        }
+        self.context.report(|round| round.scored(self.scored));
+        missed.into_iter().try_for_each(|entry| self.repeat(entry))?;
+        let is_broken = self.is_leader_unscored && self.scored == 0;
+        let leader = entries.iter().find(|entry| is_broken && entry.is_leader());
+        if leader.is_some_and(|leader| self.history.of(&leader.key()).excuse(self.probation)) {
+            let reason = "the scorer gave no score to any answer. See the node's log";
+            return Err(VoidRound::new(Cause::ScorerFailed, reason.into()));
+        }
+        self.history.count_round();
+        Ok(())
+    }
+
+    /// Gives a submission that missed its turn its last result.
+    fn repeat(&mut self, entry: &mut Entry<'_>) -> Result<(), VoidRound> {
+        let uid = entry.response.uid;
+        let text = |effect| {
+            format!(
+                "uid {uid} missed its turn and {effect}. If this recurs, check this machine's load \
+                 and the speed of make_task and score, or propose a longer epoch"
+            )
+        };
+        let Some((mean, problem)) = self.history.of(&entry.key()).last.clone() else {
+            return Err(VoidRound::new(Cause::Late, text("has no result yet")));
+        };
+        self.context.problem(Cause::Late, text("repeats its last result"));
+        entry.scores.fill(Some(mean));
+        entry.problem = problem;
+        Ok(())
+    }
+
+    fn left(&self) -> Duration {
+        self.deadline.saturating_duration_since(Instant::now())
+    }
+
+    async fn wait_for_scorer(&mut self) -> Result<(), Stop> {
+        let unblocked = timeout_at(self.deadline, self.context.alone.read()).await.is_ok();
+        if !unblocked || self.scorer.ready(self.left()).await.is_err() {
+            return Err(Stop::Missed);
+        }
+        self.history.suspect = None;
+        Ok(())
+    }
+
+    /// Runs and scores one of the `waiting` submissions.
+    async fn turn(&mut self, entry: &mut Entry<'_>, waiting: usize) -> Result<(), Stop> {
+        if entry.submission.size > self.rules.max_bytes {
+            let (size, most) =
+                (show_bytes(entry.submission.size), show_bytes(self.rules.max_bytes));
+            let text = format!("it has {size}, and max_bytes was lowered to {most}");
+            return Err(Stop::failed("too_large", text));
+        }
+        if self.history.of(&entry.key()).suspended > 0 {
+            let text = "it is suspended, because its answers stopped the scorer for a whole round";
+            return Err(Stop::failed("scorer_failed", text));
+        }
+        let files = self.files(entry).await?;
+        // A scorer that is loading would take CPU time from the submission.
+        self.wait_for_scorer().await?;
+        if Instant::now() >= self.answers_due {
+            return Err(Stop::Missed);
+        }
+        let slot = match self.left() >= self.limits.time * 11 / 10 + self.scoring_time {
+            true => Slot::Full,
+            false if self.is_unused => Slot::First,
+            false => Slot::Short,
+        };
+        if !self.history.of(&entry.key()).may_start(slot) {
+            return Err(Stop::Missed);
+        }
+        self.is_unused = false;
+        let answers = self.run(entry, &files, slot).await?;
+        if answers.index.size() == 0 {
+            return Ok(());
+        }
+        self.score(entry, answers, slot, waiting).await
+    }
+
+    /// Returns the submission's files. Other validators have the leader's, so their absence is this
+    /// node's fault, unless it lasts: a leader that was lost everywhere must be replaceable.
+    async fn files(&mut self, entry: &Entry<'_>) -> Result<Arc<Unpacked>, Stop> {
+        let unpacked = timeout_at(self.answers_due, self.submissions.unpacked(entry.submission));
+        let unpacked = unpacked.await.map_err(|_| Stop::Missed)?;
+        let record = self.history.of(&entry.key());
+        let hold = self.context.state.hyperparameters().extensions.payout.map_or(0, |one| one.hold);
+        unpacked.map_err(|unavailable| match unavailable {
+            Unavailable::Missing(why) if entry.is_leader() && record.excuse(hold.into()) => {
+                let reason = format!("the leader's submission is not here yet: {why}");
+                Stop::Void(VoidRound::new(Cause::InputUnavailable, reason))
+            }
+            Unavailable::Machine(why) if entry.is_leader() || record.excuse(VOID_ROUNDS) => {
+                Stop::Void(VoidRound::new(Cause::Storage, why))
+            }
+            Unavailable::Machine(why) => {
+                self.context.problem(Cause::Storage, why);
+                Stop::failed("not_stored", "this validator cannot store it")
+            }
+            Unavailable::Missing(why) => Stop::failed("not_arrived", why),
+            Unavailable::Invalid(why) => Stop::failed("bad_archive", why),
+        })
+    }
+
+    async fn run(
+        &mut self,
+        entry: &mut Entry<'_>,
+        files: &Unpacked,
+        slot: Slot,
+    ) -> Result<Bundle, Stop> {
+        let Self { sandbox, limits, subnet, .. } = &*self;
+        let spool = &self.context.blobs.bundles.spool;
+        let answers = BundleWriter::new(spool, entry.scores.len(), spool.share(2));
+        let mut exchange = Exchange { inputs: &self.made.inputs, answers, task: 0, dropped: None };
+        let run =
+            Box::pin(evaluate_unchecked(sandbox, files.path(), limits, subnet, &mut exchange));
+        let Ok(run) = timeout_at(self.answers_due, run).await else {
+            return Err(match self.history.of(&entry.key()).interrupt(slot) {
+                true => Stop::failed("timeout", "it did not finish in the time that a round has"),
+                false => Stop::Missed,
+            });
+        };
+        let (run, is_loaded) = run.map_err(|fault| Stop::Void(fault.into()))?;
+        if !is_loaded && !self.is_runner_tested {
+            let test = timeout_at(self.answers_due, Box::pin(sandbox.check(limits, subnet)));
+            test.await.unwrap_or(Ok(())).map_err(|fault| Stop::Void(fault.into()))?;
+        }
+        self.is_runner_tested = true;
+        if let Some(failure) = run.failure {
+            return Err(Stop::failed(failure.reason.code(), failure.message));
+        }
+        let unanswered = |why| format!("it left {} tasks unanswered: {why}", run.unanswered);
+        let problem = run.first_error.map(unanswered).or(exchange.dropped);
+        entry.problem = problem.map(|text| Problem::new("unanswered", text));
+        let answers = exchange.answers.finish();
+        let outputs = self.context.digests(&answers).await;
+        entry.response.outputs = outputs.map_err(|error| Stop::Void(VoidRound::storage(error)))?;
+        entry.response.latency_ms = u64::try_from(run.time.as_millis()).unwrap_or(u64::MAX);
+        Ok(answers)
+    }
+
+    /// Scores one submission's answers, and frees the scorer for the next.
+    async fn score(
+        &mut self,
+        entry: &mut Entry<'_>,
+        answers: Bundle,
+        slot: Slot,
+        waiting: usize,
+    ) -> Result<(), Stop> {
+        self.wait_for_scorer().await?;
+        let (mut restarts, left, key) = (self.scorer.state(), self.left(), entry.key());
+        restarts.mark_unchanged();
+        let time = (left / u32::try_from(waiting).unwrap_or(1)).max(self.scoring_time).min(left);
+        let (tasks, response) = (0..entry.scores.len(), std::slice::from_ref(&entry.response));
+        self.made.answers().insert(entry.response.hotkey, answers);
+        let tally = self.context.tally(self.made, tasks.collect(), response, Instant::now() + time);
+        let tally = tally.await;
+        let has_crashed = restarts.has_changed().unwrap_or(false);
+        let is_slow = tally.as_ref().is_some_and(|tally| tally.unfinished().next().is_some());
+        if is_slow || has_crashed || tally.is_none() {
+            // This may outlast the round. The lock keeps it from ending another submission's calls.
+            let alone = Arc::clone(&self.context.alone).write_owned().await;
+            let unblocked = self.scorer.clone().unblock();
+            tokio::spawn(async move {
+                unblocked.await;
+                drop(alone);
+            });
+        }
+        let record = self.history.of(&key);
+        let is_excused = match tally {
+            _ if has_crashed => false,
+            Some(_) => is_slow && time < self.scoring_time && !record.interrupt(slot),
+            None => record.last.is_some() && record.excuse(VOID_VERDICTS),
+        };
+        if is_excused {
+            return Err(Stop::Missed);
+        }
+        if let Some(tally) = tally {
+            entry.scores =
+                tally.into_scores(response).pop().map(|(_, row)| row).unwrap_or_default();
+        }
+        let scored = entry.scores.iter().flatten().count();
+        self.scored = self.scored.max(scored);
+        self.is_leader_unscored |= entry.is_leader() && scored == 0;
+        self.history.suspect = (has_crashed || is_slow).then_some(key);
+        if has_crashed && scored < entry.scores.len() {
+            entry.problem =
+                Some(Problem::new("scorer_failed", "the scorer crashed on its answers"));
+        } else if is_slow {
+            let text = "the scorer did not finish with its answers in time";
+            self.context.problem(Cause::ScorerSlow, format!("uid {}: {text}", entry.response.uid));
+            entry.problem = Some(Problem::new("scorer_slow", text));
+        } else if scored == 0 && entry.problem.is_none() {
+            entry.problem = Some(Problem::new("no_score", "the scorer gave its answers no score"));
+        }
+        Ok(())
     }
 }

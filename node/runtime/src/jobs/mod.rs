@@ -10,6 +10,7 @@ mod marking;
 mod mining;
 mod reasons;
 mod scoring;
+mod turns;
 mod validating;
 mod weighing;
 
@@ -61,8 +62,8 @@ struct JobContext {
     /// Read-locked by each batch that a miner is answering, unless that batch has crashed the
     /// worker.
     batches: Arc<RwLock<()>>,
-    /// A validator's state from earlier rounds of a competition.
-    history: Arc<Mutex<evaluating::History>>,
+    /// A validator's state from earlier rounds of a competition, read from disk on first use.
+    history: Arc<tokio::sync::Mutex<Option<turns::History>>>,
     view: View,
     /// The certified state at the time when the job started.
     state: Arc<State>,

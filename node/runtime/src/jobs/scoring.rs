@@ -177,6 +177,9 @@ impl JobContext {
         let tally = scoring.tally.into_inner().unwrap_or_else(PoisonError::into_inner);
         if let Some(reason) = &tally.void {
             let (cause, what) = match made.is_own {
+                true if self.is_competition() => {
+                    (Cause::ScorerFailed, "a submission was not scored")
+                }
                 true => (Cause::ScorerFailed, "the round is void"),
                 false => (Cause::NotMarked, "another validator's tasks could not be scored"),
             };

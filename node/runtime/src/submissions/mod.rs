@@ -17,7 +17,7 @@ mod tests;
 mod upload;
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 pub(crate) use entry::{AppendError, Entry, Unpacked, require_space};
@@ -130,6 +130,11 @@ impl Submissions {
             unpacked
         })
         .await
+    }
+
+    /// The file in which a validator keeps each contestant's last result.
+    pub(crate) fn turns_file(&self) -> PathBuf {
+        self.0.store.dir().join("turns.json")
     }
 
     fn why_missing(&self, row: &Submission) -> Unavailable {

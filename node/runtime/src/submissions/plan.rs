@@ -23,6 +23,8 @@ const UPLOADS_KEPT: usize = 2;
 const UPLOAD_KEPT_MS: u64 = 24 * 60 * 60 * 1_000;
 /// How long a submission is kept after a download last asked for it.
 const DEMAND_KEPT: Duration = Duration::from_secs(10 * 60);
+/// Number of replaced leaders whose archives are kept while there is space.
+const FORMER_LEADERS_KEPT: usize = 3;
 const NO_SPACE: &str = "the node has no room for it";
 
 /// The work that this node has to do for one submission.
@@ -119,7 +121,16 @@ impl Submissions {
         let on_disk: u64 = entries.iter().map(|entry| entry.bytes_on_disk()).sum();
         let unpacked = entries.iter().filter(|entry| entry.is_unpacked());
         let used = on_disk + unpacked.map(|entry| entry.index.size()).sum::<u64>();
-        let kept = self.admit(&mut jobs, &rules, used);
+        let kept = self.admit(&mut jobs, &state, &rules, used);
+        // A former leader needs a job too, which verifies its archive after a restart.
+        let former =
+            state.former_leaders().iter().filter_map(|reign| state.submissions().get(&reign.uid?));
+        for row in former.filter(|row| kept.contains(&row.commitment)) {
+            if !jobs.iter().any(|job| job.row.commitment == row.commitment) {
+                let steps = Steps { fetch_from: None, is_urgent: false, unpack: false };
+                jobs.push(Job { row: row.clone(), steps });
+            }
+        }
         // Evaluated while the store is locked, since an upload may begin at any time.
         let is_upload = |entry: &Entry| {
             entry.is_by(&self.0.me) && self.recent_uploads(&state).contains(&entry.commitment)
@@ -153,12 +164,17 @@ impl Submissions {
         let leader = state.leader_uid().filter(|_| prepared > 0);
         let prepared: Vec<Uid> =
             leader.into_iter().chain(queue.iter().copied().take(prepared)).collect();
+        // Submissions above a lowered `max_bytes` never run, so they must not take others' space.
+        let fits =
+            |uid: &Uid| state.submissions().get(uid).is_some_and(|row| row.size <= rules.max_bytes);
+        let (prepared, oversized): (Vec<Uid>, Vec<Uid>) = prepared.into_iter().partition(fits);
         let mut demands = lock(&self.0.demands);
         demands.retain(|_, asked| asked.elapsed() < DEMAND_KEPT);
         let demanded =
             state.submissions().iter().filter(|(_, row)| demands.contains_key(&reports::key(row)));
         let all = own.into_iter().chain(prepared.iter().copied());
-        let all = all.chain(queue.into_iter().take(fetched)).chain(demanded.map(|(uid, _)| *uid));
+        let all = all.chain(queue.into_iter().take(fetched).filter(fits)).chain(oversized);
+        let all = all.chain(demanded.map(|(uid, _)| *uid));
         let mut seen = BTreeSet::new();
         let job = |uid: Uid| {
             let (row, miner) = (state.submissions().get(&uid)?, state.participant(uid)?.hotkey);
@@ -180,7 +196,13 @@ impl Submissions {
     ///
     /// Space is reserved in order, at twice the recorded size to allow for the unpacked copy. An
     /// admitted submission therefore stays admitted, whatever the miners ahead of it do.
-    fn admit(&self, jobs: &mut [Job], rules: &Competition, used: u64) -> BTreeSet<Digest> {
+    fn admit(
+        &self,
+        jobs: &mut [Job],
+        state: &State,
+        rules: &Competition,
+        used: u64,
+    ) -> BTreeSet<Digest> {
         let least = rules.max_bytes * 2 * (2 * u64::from(rules.trials) + 1);
         let quota = self.0.quota.unwrap_or_else(|| AUTO_QUOTA.max(least));
         // If the free space is unknown, assume that it is unlimited. Every write checks it again.
@@ -211,6 +233,11 @@ impl Submissions {
             } else if self.machine_problem(&job.row).is_some_and(|old| old.starts_with(NO_SPACE)) {
                 self.set_machine_problem(&job.row, None);
             }
+        }
+        let former = state.former_leaders().iter().take(FORMER_LEADERS_KEPT);
+        for entry in former.filter_map(|reign| self.0.store.get(&reign.submission?)) {
+            needed += entry.index.size();
+            kept.extend((needed <= capacity).then_some(entry.commitment));
         }
         kept
     }

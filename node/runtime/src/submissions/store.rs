@@ -4,7 +4,8 @@
 //! submissions/
 //! ├── COMMITMENT/{index,archive.tar}
 //! ├── unpacked/NAME/                   emptied at startup
-//! └── reports.json
+//! ├── reports.json
+//! └── turns.json
 //! ```
 
 use std::collections::BTreeMap;

@@ -1,12 +1,13 @@
 //! The built-in sandbox.
 //!
 //! ```text
-//! shell ─► bwrap ─► init (pid 1) ─► setpriv (root only) ─► prlimit ─► gate ─► runner
+//! shell ─► taskset (with `cores`) ─► bwrap ─► init (pid 1) ─► setpriv (root only) ─► prlimit ─► gate ─► runner
 //! ```
 //! Bubblewrap first prints the pid of its init. If the node is root, it then maps the users itself,
 //! so that the mounts are made with root's access and the runner can become `nobody`. The gate
 //! reports that the sandbox is complete, and starts the runner only once the [`Watcher`] is attached.
 
+mod cores;
 mod runner;
 mod seccomp;
 mod version;
@@ -19,9 +20,10 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use rustix::process::{Resource, geteuid, getrlimit};
+use rustix::process::{Resource, getegid, geteuid, getrlimit};
 use tokio::process::Command;
 
+use self::cores::Cores;
 use self::runner::{Runner, find_program};
 use self::view::View;
 pub(crate) use self::watcher::Watcher;
@@ -40,18 +42,30 @@ const SPARE_PROCESSES: u64 = 8;
 const SPARE_SCRATCH_BYTES: u64 = 1 << 20;
 const STACK_BYTES: u64 = 8 << 20;
 const OPEN_FILES_MAX: u32 = 256;
+/// A generated file is passed in a variable, whose size the kernel limits.
+const GENERATED_BYTES_MAX: usize = 120 << 10;
+const FIRST_GENERATED_FD: u8 = 6;
 
 /// Closes inherited descriptors, offers the sandbox to the OOM killer first, and gives bubblewrap the
 /// seccomp filter (`$0`) on 3 and copies of stdin and stdout on 4 and 5. The shell stays as the parent,
-/// because `--die-with-parent` would otherwise depend on one thread of the node.
+/// because `--die-with-parent` would otherwise depend on one thread of the node. Descriptors 6
+/// to 9 carry generated files.
 const LAUNCH: &str = r#"for fd in /proc/self/fd/*; do
     fd=${fd##*/}
     case $fd in [3-9] | [1-9][0-9]*) eval "exec $fd<&-" ;; esac
 done
 echo 1000 >/proc/self/oom_score_adj
 exec 4<&0
-printf "$0" | "$@" 3<&0 0<&4 5>&1"#;
-const GATE: &str = r#"exec 3<&- 4<&- 5>&-; echo ready; read -r _ && exec "$@""#;
+printf "$0" | "$@" 3<&0 0<&4 5>&1 6<<END 7<<END 8<<END 9<<END
+$FILE6
+END
+$FILE7
+END
+$FILE8
+END
+$FILE9
+END"#;
+const GATE: &str = r#"exec 3<&- 4<&- 5>&- 6<&- 7<&- 8<&- 9<&-; echo ready; read -r _ && exec "$@""#;
 
 /// Remembers what the runner needs, since finding out starts its interpreter.
 #[derive(Debug, Default)]
@@ -63,6 +77,7 @@ impl Bubblewrap {
         settings: &Settings,
         submission: Option<&Submission>,
         limits: &Limits,
+        cores: u16,
     ) -> Result<Process, MachineFault> {
         check_kernel()?;
         let bwrap = tool("bwrap", "bubblewrap")?;
@@ -80,8 +95,21 @@ impl Bubblewrap {
         // Only bash can close descriptors above 9; another shell fails if it meets one.
         let shell = if Path::new("/bin/bash").exists() { "/bin/bash" } else { "/bin/sh" };
         let mut command = Command::new(shell);
-        command.env_clear().args(["-c", LAUNCH]).arg(seccomp::printf_format()?).arg(bwrap);
-        command.args(arguments(settings, &runner, submission, limits, limits_tmpfs)?);
+        command.env_clear().args(["-c", LAUNCH]).arg(seccomp::printf_format(cores > 0)?);
+        let chosen = Cores::choose(cores)?;
+        if let Some(list) = chosen.list() {
+            command.arg(tool("taskset", "util-linux")?).args(["-c", &list]);
+        }
+        let generated = generate_files(&mut command, &chosen);
+        command.arg(bwrap);
+        command.args(arguments(
+            settings,
+            &runner,
+            submission,
+            (limits, cores),
+            limits_tmpfs,
+            &generated,
+        )?);
         let mut process = Process::spawn(&mut command)?;
         let why = match tokio::time::timeout(SETUP_TIME, attach(&mut process, limits)).await {
             Ok(Ok(())) => return Ok(process),
@@ -101,6 +129,24 @@ impl Bubblewrap {
     fn runner(&self) -> MutexGuard<'_, Option<Arc<Runner>>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// Gives [`LAUNCH`] the files that describe the sandbox's user and cores, and returns the options that
+/// mount them.
+fn generate_files(launch: &mut Command, cores: &Cores) -> String {
+    let ids = match geteuid().is_root() {
+        true => format!("{NOBODY}:{NOBODY}"),
+        false => format!("{}:{}", geteuid().as_raw(), getegid().as_raw()),
+    };
+    let mut files = cores.files();
+    files.push(("/etc/passwd", format!("sandbox:x:{ids}::/tmp:/bin/sh")));
+    files.retain(|(_, text)| text.len() <= GENERATED_BYTES_MAX);
+    let mut options = vec!["--dir /etc".to_owned()];
+    for ((path, text), fd) in files.into_iter().zip(FIRST_GENERATED_FD..) {
+        launch.env(format!("FILE{fd}"), text.strip_suffix('\n').unwrap_or(&text));
+        options.push(format!("--perms 0444 --ro-bind-data {fd} {path}"));
+    }
+    options.join(" ")
 }
 
 fn check_kernel() -> Result<(), MachineFault> {
@@ -140,8 +186,9 @@ fn arguments(
     settings: &Settings,
     runner: &Runner,
     submission: Option<&Submission>,
-    limits: &Limits,
+    (limits, cores): (&Limits, u16),
     limits_tmpfs: bool,
+    generated: &str,
 ) -> Result<Vec<OsString>, MachineFault> {
     let setpriv = geteuid().is_root().then(|| tool("setpriv", "util-linux")).transpose()?;
     let prlimit = tool("prlimit", "util-linux")?;
@@ -167,9 +214,10 @@ fn arguments(
     all.options("--symlink full /dev/zero --symlink /proc/self/fd /dev/fd");
     all.options("--symlink fd/0 /dev/stdin --symlink fd/1 /dev/stdout --symlink fd/2 /dev/stderr");
     view.mount(&mut all);
+    all.options(generated);
     all.options("--clearenv --setenv HOME /tmp --setenv TMPDIR /tmp --setenv USER sandbox");
-    for (name, value) in environment() {
-        all.add(["--setenv", name, value]);
+    for (name, value) in environment(limits, cores) {
+        all.add(["--setenv", name, &value]);
     }
     for (name, value) in &runner.environment {
         all.add(["--setenv", name]).add([value]);

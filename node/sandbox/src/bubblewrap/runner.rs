@@ -149,7 +149,17 @@ pub(super) fn named_file(word: &str) -> Option<(&str, PathBuf)> {
     let starts = [Some(0), word.find('=').map(|at| at + 1)].into_iter().flatten();
     let (before, path) =
         starts.map(|at| word.split_at(at)).find(|(_, path)| Path::new(path).is_file())?;
-    Some((before, std::path::absolute(path).ok()?))
+    Some((before, absolute(Path::new(path))?))
+}
+
+/// An absolute path without `..`, since the directory before that may not exist in the sandbox. Later
+/// links are kept: a virtual environment's interpreter is one.
+fn absolute(path: &Path) -> Option<PathBuf> {
+    let path = std::path::absolute(path).ok()?;
+    let Some(above) = path.ancestors().find(|above| above.ends_with("..")) else {
+        return Some(path);
+    };
+    Some(above.canonicalize().ok()?.join(path.strip_prefix(above).ok()?))
 }
 
 /// The first bytes of a file.
@@ -184,5 +194,5 @@ pub(super) fn find_program(name: &str, path: Option<OsString>) -> Option<PathBuf
             path.or_else(ganglion_worker::search_path).or_else(|| std::env::var_os("PATH"))?;
         std::env::split_paths(&path).map(|dir| dir.join(name)).find(is_executable)
     };
-    std::path::absolute(found?).ok()
+    absolute(&found?)
 }

@@ -80,7 +80,7 @@ impl Program {
 }
 
 /// The filter, as a format from which `printf` writes its bytes.
-pub(super) fn printf_format() -> Result<String, MachineFault> {
+pub(super) fn printf_format(is_pinned: bool) -> Result<String, MachineFault> {
     let architecture = match std::env::consts::ARCH {
         "x86_64" => 0xc000_003e,
         "aarch64" => 0xc000_00b7,
@@ -106,7 +106,11 @@ pub(super) fn printf_format() -> Result<String, MachineFault> {
     program.fail_if(libc::SYS_setsockopt, (2, !0, libc::SO_SNDBUF), true, 0);
     // Such pages outlive their mapping. A file in /dev/shm does the same job and counts as scratch.
     let shared = libc::MAP_SHARED | libc::MAP_ANONYMOUS;
-    program.fail_if(libc::SYS_mmap, (3, shared, shared), true, libc::ENOMEM);
+    program.fail_if(libc::SYS_mmap, (3, shared, shared), true, libc::EPERM);
+    if is_pinned {
+        // Reported as a success, because some thread pools end the process otherwise.
+        program.fail_if(libc::SYS_sched_setaffinity, (0, 0, 0), true, 0);
+    }
     program.push(BPF_RET, SECCOMP_RET_ALLOW, 0, 0);
     Ok(program.0.iter().map(|byte| format!("\\{byte:03o}")).collect())
 }

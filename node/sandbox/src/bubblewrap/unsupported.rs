@@ -13,6 +13,7 @@ impl Bubblewrap {
         _: &Settings,
         _: Option<&Submission>,
         _: &Limits,
+        _: u16,
     ) -> Result<Process, MachineFault> {
         Err(MachineFault::Sandbox("bubblewrap needs Linux; set sandbox_command".into()))
     }

@@ -9,7 +9,7 @@ use crate::error::MachineFault;
 use crate::spec::Settings;
 
 /// Not all of `/usr`, since projects are often installed in `/usr/src` or `/usr/local`.
-const SYSTEM: [&str; 15] = [
+const SYSTEM: [&str; 16] = [
     "/bin",
     "/lib",
     "/lib64",
@@ -22,6 +22,7 @@ const SYSTEM: [&str; 15] = [
     "/usr/local/bin",
     "/usr/local/lib",
     "/etc/alternatives",
+    "/etc/crypto-policies",
     "/etc/ld.so.cache",
     "/sys/devices/system/cpu",
     "/sys/devices/system/node",
@@ -47,6 +48,9 @@ impl View {
         let needed = runner.libraries.iter().chain(&runner.files).map(PathBuf::as_path);
         for path in SYSTEM.map(Path::new).into_iter().chain(needed) {
             view.show(path);
+        }
+        for path in java_settings(&runner.program) {
+            view.show(&path);
         }
         view.show_program(&runner.program);
         for path in &settings.runner_paths {
@@ -146,6 +150,17 @@ impl View {
             all.options("--remount-ro").add([cover]);
         }
     }
+}
+
+/// The settings without which Java does not start. `management` may contain passwords.
+fn java_settings(program: &Path) -> impl Iterator<Item = PathBuf> {
+    let entries =
+        |dir: PathBuf| dir.read_dir().into_iter().flatten().flatten().map(|one| one.path());
+    let system =
+        entries("/etc".into()).filter(|dir| dir.to_string_lossy().starts_with("/etc/java"));
+    let own = program.canonicalize().ok().filter(|program| program.ends_with("bin/java"));
+    let own = own.and_then(|java| Some(java.parent()?.with_file_name("conf")));
+    system.chain(own).flat_map(entries).filter(|path| !path.ends_with("management"))
 }
 
 /// The real paths of the scorer's scripts and data, with Python's compiled copies.

@@ -40,6 +40,9 @@ pub struct Evaluation {
     pub time: Duration,
     /// Peak use; `None` in the operator's own sandbox.
     pub usage: Option<Usage>,
+    /// The last lines of standard error at the failure, or else at the first error; printable.
+    #[doc(hidden)]
+    pub log: Vec<String>,
 }
 
 /// Runs submissions. Clones are cheap, and every run has its own limits.
@@ -99,18 +102,7 @@ impl Sandbox {
         subnet: &Subnet,
         batch: &mut impl Batch,
     ) -> Result<Evaluation, MachineFault> {
-        let mut instance = self.spawn(Some(&Submission::open(dir)?), limits, subnet).await?;
-        let began = Instant::now();
-        let failure = instance.hello().await.err();
-        let (is_loaded, time) = (failure.is_none(), began.elapsed());
-        let mut evaluation = Evaluation { failure, load_time: time, time, ..Evaluation::default() };
-        let asked = match is_loaded {
-            true => evaluation.ask_all(&mut instance, limits, batch).await,
-            false => Ok(()),
-        };
-        evaluation.usage = instance.usage();
-        instance.stop().await;
-        asked.map_err(|error| MachineFault::Io(error.to_string()))?;
+        let (evaluation, is_loaded) = evaluate_unchecked(self, dir, limits, subnet, batch).await?;
         if !is_loaded {
             // The submission is dead by now, so it cannot make this fail.
             self.check(limits, subnet).await?;
@@ -130,20 +122,52 @@ impl Sandbox {
             return Err(MachineFault::Runner("runner_command is not set".into()));
         }
         let process = match settings.sandbox_command.is_empty() {
-            true => Box::pin(self.bubblewrap.spawn(settings, submission, limits)).await?,
-            false => Process::spawn_custom(settings, submission, limits)?,
+            true => {
+                Box::pin(self.bubblewrap.spawn(settings, submission, limits, subnet.cores)).await?
+            }
+            false => Process::spawn_custom(settings, submission, limits, subnet.cores)?,
         };
         Ok(Instance::new(process, limits, subnet))
     }
+}
+
+/// As [`Sandbox::evaluate`], but leaves [`Sandbox::check`] to the caller. Also returns whether the
+/// submission loaded.
+///
+/// # Errors
+/// Only if this machine is at fault.
+pub async fn evaluate_unchecked(
+    sandbox: &Sandbox,
+    dir: &Path,
+    limits: &Limits,
+    subnet: &Subnet,
+    batch: &mut impl Batch,
+) -> Result<(Evaluation, bool), MachineFault> {
+    let mut instance = sandbox.spawn(Some(&Submission::open(dir)?), limits, subnet).await?;
+    let began = Instant::now();
+    let failure = instance.hello().await.err();
+    let (is_loaded, time) = (failure.is_none(), began.elapsed());
+    let mut evaluation = Evaluation { failure, load_time: time, time, ..Evaluation::default() };
+    let asked = match is_loaded {
+        true => evaluation.ask_all(&mut instance, limits, batch).await,
+        false => Ok(()),
+    };
+    if evaluation.failure.is_some() {
+        evaluation.log = instance.log().await;
+    }
+    evaluation.usage = instance.usage();
+    instance.stop().await;
+    asked.map_err(|error| MachineFault::Io(error.to_string()))?;
+    Ok((evaluation, is_loaded))
 }
 
 /// Tests the built-in sandbox without any runner.
 ///
 /// # Errors
 /// If it does not work on this machine.
-pub async fn check_bubblewrap(limits: &Limits) -> Result<(), MachineFault> {
+pub async fn check_bubblewrap(limits: &Limits, cores: u16) -> Result<(), MachineFault> {
     let sandbox = Sandbox::new(Settings { runner: vec!["/bin/sh".into()], ..Settings::default() });
-    sandbox.spawn(None, limits, &Subnet::default()).await?.stop().await;
+    sandbox.spawn(None, limits, &Subnet::default().with_cores(cores)).await?.stop().await;
     Ok(())
 }
 
@@ -170,7 +194,9 @@ impl Evaluation {
                 Ok(_) => self.answered += 1,
                 Err(why) => {
                     self.unanswered += 1;
-                    self.first_error.get_or_insert_with(|| why.clone());
+                    if self.first_error.is_none() {
+                        (self.first_error, self.log) = (Some(why.clone()), instance.log().await);
+                    }
                 }
             }
             batch.answered(answer).await?;

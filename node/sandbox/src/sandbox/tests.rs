@@ -80,6 +80,7 @@ async fn a_failure_is_the_submissions_unless_the_runner_fails_without_it() {
         (load, "answer 1", Reason::LoadFailed, "code 1 while loading; its last line: no weights"),
         ("", "exit 3", Reason::Crashed, "code 3 while answering"),
         ("", "echo MemoryError >&2; exit 1", Reason::Memory, "MemoryError"),
+        ("echo OutOfMemoryError >&2; echo ' at Main' >&2; exit 1", "", Reason::Memory, "at Main"),
         ("", "printf %020000000d 0 >&2; read -r line", Reason::Output, "16 MiB"),
     ] {
         let evaluation = evaluate(RUNNER, submission, &mut Tasks(&[command], Vec::new())).await;

@@ -7,7 +7,7 @@ use futures::future::{join_all, try_join_all};
 use ganglion_config::settings::split_words;
 use ganglion_runtime::sandbox::limits_of;
 use ganglion_runtime::workers::worker_spec;
-use ganglion_sandbox::{Limits, Sandbox};
+use ganglion_sandbox::{Limits, Sandbox, Subnet};
 use ganglion_types::Manifest;
 use ganglion_worker as worker;
 use tokio::time::{Instant, interval_at, timeout};
@@ -145,8 +145,10 @@ pub(super) async fn check_competition(
     let worker = worker_spec(Vec::new(), worker::Role::Miner, &"0".repeat(64), &manifest.task);
     // A first start reads the interpreter from a cold disk.
     let limits = Limits { time: SLOW, ..limits_of(&rules) };
-    Sandbox::new(settings).check(&limits, &(&worker).into()).await.map_err(|fault| {
-        UpError::System { what: "run submissions".into(), source: std::io::Error::other(fault) }
+    let subnet = Subnet::from(&worker).with_cores(rules.cores);
+    Sandbox::new(settings).check(&limits, &subnet).await.map_err(|fault| UpError::System {
+        what: "run submissions".into(),
+        source: std::io::Error::other(fault),
     })
 }
 

@@ -106,6 +106,7 @@ impl Session {
         stop: &mut watch::Receiver<bool>,
         launch: &mut watch::Receiver<Launch>,
     ) -> Option<Down> {
+        let (program, mut is_blocked) = (self.link.facts().program.clone(), false);
         let reason = tokio::select! {
             biased;
             gently = stopped(stop) => {
@@ -116,14 +117,18 @@ impl Session {
             }
             Ok(()) = launch.changed() => {
                 self.reconfiguring = true;
-                "its program is replaced or withdrawn".to_owned()
+                is_blocked = program.is_some_and(|program| launch.borrow().is(&program));
+                match is_blocked {
+                    true => "it is blocked by a call whose time has ended".to_owned(),
+                    false => "its program is replaced or withdrawn".to_owned(),
+                }
             }
             reason = self.drive(state) => reason,
         };
         let blame = self.blame();
         let flights = std::mem::take(&mut self.flights);
         self.link.facts().flights = 0;
-        self.child.end(blame == Blame::Nobody).await;
+        self.child.end(blame == Blame::Nobody && !is_blocked).await;
         settle(&self.link, flights, &reason, blame);
         Some(Down { reason, blame })
     }

@@ -83,7 +83,12 @@ async fn check(global: &Global, packed: &Packed, mut plan: Plan) -> Result<(), F
     (plan.validator, plan.dir) = (validator, Some(scratch.path().join("worker")));
     if let Some(sandbox) = sandbox {
         let spec = worker_spec(Vec::new(), Role::Miner, &plan.subnet, &plan.task);
-        sandbox.check(&limits_of(&plan.competition), &Subnet::from(&spec)).await?;
+        sandbox
+            .check(
+                &limits_of(&plan.competition),
+                &Subnet::from(&spec).with_cores(plan.competition.cores),
+            )
+            .await?;
         output::note("The runner starts in the sandbox.");
     }
     let outcome = match (plan.validator.is_empty(), miner.is_empty()) {

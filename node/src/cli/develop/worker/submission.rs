@@ -204,7 +204,7 @@ impl Outcome {
         rules.extensions.competition = Some(plan.competition);
         weighing::check_features(validator, &rules)?;
         let spec = worker_spec(Vec::new(), Role::Miner, &plan.subnet, &plan.task);
-        let mut subnet = Subnet::from(&spec);
+        let mut subnet = Subnet::from(&spec).with_cores(plan.competition.cores);
         if subnet.task.is_empty() {
             let mut named = started.iter().flat_map(|validator| &validator.info.tasks);
             let named = named.find(|task| *task != worker::protocol::ANY_TASK);
