@@ -639,6 +639,18 @@ groups:
             `ganglion status` names the address and the cause. Check the network and the name
             servers. If the bootnode is gone for good, replace it in `bootnodes`.
           runbook_url: docs/ALERTS.md#ganglionbootnodeunreachable
+      - alert: GanglionValidatorsNotScoring
+        expr: ganglion_notice{job="ganglion",code="not_scoring"} == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            {{ $labels.instance }} sees validators that do not score
+          runbook: >-
+            `ganglion status` names the validators that vote but do not score. On their nodes,
+            `ganglion rounds` shows the cause, such as missing consent or too few cores.
+          runbook_url: docs/ALERTS.md#ganglionvalidatorsnotscoring
       - alert: GanglionRevisionPending
         expr: ganglion_notice{job="ganglion",code="revision_pending"} == 1
         labels:

@@ -346,6 +346,7 @@ impl Host for NodeHost {
         let start = Instant::now();
         self.tally = Tally::of(commit, &self.view.state());
         self.writer.commit(commit)?;
+        self.monitor.executed(&commit.state, &commit.bundle.items);
         let changes =
             HotkeyChanges::between(&self.view.state(), &commit.state, &commit.bundle.items);
         self.view.update(|view| _ = changes.apply(&mut view.scores));

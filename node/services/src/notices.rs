@@ -41,10 +41,12 @@ pub const CODES: &[&str] = &[
     "admission_wanted",
     "successor",
     "bootnode_unreachable",
+    "not_scoring",
 ];
 
 /// The codes whose text states public facts only. Others may contain paths, addresses or a program's output.
-const PUBLIC: [&str; 10] = [
+const PUBLIC: [&str; 11] = [
+    "not_scoring",
     "vote_wanted",
     "admission_wanted",
     "jumped",

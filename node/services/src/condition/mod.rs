@@ -7,6 +7,7 @@ pub(crate) mod bootnodes;
 mod mismatches;
 mod presence;
 mod revisions;
+mod scoring;
 mod seat;
 pub(crate) mod votes;
 
@@ -18,7 +19,7 @@ use ganglion_consensus::ledger::State;
 use ganglion_p2p::Mismatch;
 use ganglion_subnet::close::progress::ClosingProgress;
 use ganglion_subnet::{Certified, Now};
-use ganglion_types::Hotkey;
+use ganglion_types::{Hotkey, Item};
 
 pub use self::mismatches::{describe as describe_mismatch, report as report_mismatches};
 use self::presence::Attendance;
@@ -55,6 +56,7 @@ pub struct Monitor {
     me: Hotkey,
     state: Arc<State>,
     attendance: Attendance,
+    idleness: scoring::Idleness,
     /// When a peer last answered a request.
     answered_at: Option<u64>,
     /// When the node last could not hear the subnet.
@@ -79,6 +81,7 @@ impl Monitor {
             me,
             state,
             attendance,
+            idleness: scoring::Idleness::default(),
             answered_at: None,
             deaf_at: 0,
             clock_off_epochs: 0,
@@ -102,6 +105,12 @@ impl Monitor {
         for (signer, step) in &progress.steps {
             self.attendance.signed(signer, *step, now.mono);
         }
+    }
+
+    /// A cut with these items was executed, and led to `state`.
+    #[doc(hidden)]
+    pub fn executed(&mut self, state: &State, items: &[Item]) {
+        self.idleness.count(state, items);
     }
 
     /// The open epoch was decided or fetched.
@@ -157,6 +166,9 @@ impl Monitor {
             self.deaf_at = now.mono;
         }
         let current = hears && (decides_alone || self.answered_at.is_some());
+        let idle =
+            presence.as_ref().and_then(|presence| self.idleness.notice(&self.state, presence));
+        self.view.notices().update("not_scoring", idle);
         self.view.set_condition(Condition { current, presence });
         self.view.notices().update("halted", halt);
         seat::report(self.view.notices(), &self.state, &self.me, current);

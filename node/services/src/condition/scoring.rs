@@ -1,0 +1,82 @@
+//! The notice `not_scoring`. The leader rule advances only if most of the stake scores, and a
+//! validator that merely votes keeps its seat.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use ganglion_api::condition::Presence;
+use ganglion_consensus::ledger::State;
+use ganglion_types::marking::Sheet;
+use ganglion_types::weights::score_root;
+use ganglion_types::{Body, Hotkey, Item, Role};
+
+use super::NAMED;
+use crate::notices::Level;
+
+/// Epochs without a new evaluation after which a validator is named.
+const IDLE_EPOCHS: u64 = 6;
+
+/// For each member, the number of consecutive cuts that lacked a new evaluation by it.
+#[derive(Debug, Default)]
+pub(super) struct Idleness(BTreeMap<Hotkey, u64>);
+
+/// The signer of weights that come from a new evaluation, by the ledger's criteria.
+fn evaluator(item: &Item, is_marking: bool) -> Option<Hotkey> {
+    match item.body() {
+        Body::Weights(weights) => Some(weights.signer),
+        Body::WeightReveal(reveal) if !is_marking => {
+            (reveal.score_root != score_root(Vec::new())).then_some(reveal.signer)
+        }
+        Body::WeightReveal(reveal) => {
+            Sheet::decode(&reveal.sheet).unwrap_or_default().own.map(|_| reveal.signer)
+        }
+        _ => None,
+    }
+}
+
+impl Idleness {
+    /// Counts a cut with these items, which led to `state`.
+    pub(super) fn count(&mut self, state: &State, items: &[Item]) {
+        let rules = &state.hyperparameters().extensions;
+        let has_work = match rules.competition {
+            Some(_) => !state.contestants().is_empty(),
+            None => state.participants().any(|(_, one)| one.role == Role::Miner),
+        };
+        if rules.leader_rule().is_none() || !has_work {
+            return self.0.clear();
+        }
+        let is_marking = state.hyperparameters().active_marking().is_some();
+        let scored: BTreeSet<_> =
+            items.iter().filter_map(|item| evaluator(item, is_marking)).collect();
+        let members = state.participants().filter(|(_, one)| one.is_member());
+        let idle = members.map(|(_, one)| one.hotkey).filter(|hotkey| !scored.contains(hotkey));
+        self.0 = idle.map(|hotkey| (hotkey, self.0.get(&hotkey).unwrap_or(&0) + 1)).collect();
+    }
+
+    /// Names the idle members that are online.
+    pub(super) fn notice(&self, state: &State, presence: &Presence) -> Option<(Level, String)> {
+        let rules = state.hyperparameters();
+        let epochs = match rules.extensions.external_weights {
+            true => rules.activity_cutoff,
+            false => IDLE_EPOCHS,
+        };
+        let idle = state.participants().filter(|(uid, one)| {
+            self.0.get(&one.hotkey).is_some_and(|idle| *idle >= epochs)
+                && presence.missing.iter().all(|missing| missing.uid != uid.get())
+        });
+        let mut idle: Vec<_> =
+            idle.map(|(uid, one)| (uid, one.hotkey, u128::from(one.stake.get()))).collect();
+        idle.sort_by_key(|(.., stake)| Reverse(*stake));
+        let total = u128::from(state.committee_stake().get()).max(1);
+        let percent = idle.iter().map(|(.., stake)| stake).sum::<u128>() * 100 / total;
+        let named = idle.iter().take(NAMED).map(|(uid, hotkey, _)| format!("uid {uid} ({hotkey})"));
+        let more = (idle.len() > NAMED).then(|| format!("and {} more", idle.len() - NAMED));
+        let named = named.chain(more).reduce(|all, one| format!("{all}, {one}"))?;
+        let text = format!(
+            "Validators with {percent} % of the stake vote, but have scored nothing for {epochs} \
+             epochs: {named}. The leader can change only while over half of the stake scores; ask \
+             their operators to run `ganglion rounds`."
+        );
+        Some((if percent >= 50 { Level::Warning } else { Level::Info }, text))
+    }
+}
