@@ -1,6 +1,5 @@
 """Loads a submitted Python file that defines `solve(cities) -> tour`."""
 
-import runpy
 from collections.abc import Callable
 from pathlib import Path
 
@@ -11,7 +10,7 @@ Solver = Callable[[list[tuple[int, int]]], list[int]]
 
 @ganglion_sdk.runner
 def load(path: Path) -> Solver:
-    solve: Solver = runpy.run_path(str(path))["solve"]
+    solve: Solver = ganglion_sdk.import_submission(path).solve
     return solve
 
 

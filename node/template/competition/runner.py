@@ -1,18 +1,18 @@
 # The runner of __NAME__: loads one submission, which then answers the validator's tasks.
 # It runs in a sandbox without a network. Submissions can read this file, but not validator.py.
 
-import runpy
 from collections.abc import Callable
 from pathlib import Path
 
 import ganglion_sdk
 
 
+# A submission is a Python file, or a directory with a main.py and whatever that needs.
 # Replace this function to accept another format, such as ONNX models. The type hints validate
 # each task and answer. If it raises an exception, the submission scores 0.
 @ganglion_sdk.runner
 def load(path: Path) -> Callable[[list[float]], float]:
-    forecast: Callable[[list[float]], float] = runpy.run_path(str(path))["forecast"]
+    forecast: Callable[[list[float]], float] = ganglion_sdk.import_submission(path).forecast
     return forecast
 
 

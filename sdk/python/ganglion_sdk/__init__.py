@@ -28,6 +28,7 @@ from .errors import (
 )
 
 if TYPE_CHECKING:
+    from ._program import import_submission
     from .client import Answer, Client, Failure, TaskResult
     from .gateway import verify_gateway_receipt
     from .receipt import Receipt, verify_receipt
@@ -64,6 +65,7 @@ __all__ = [
     "configure",
     "feedback",
     "health",
+    "import_submission",
     "make_task",
     "miner",
     "runner",
@@ -77,6 +79,7 @@ __all__ = [
 
 # Most workers use none of these, so their modules are imported on first use.
 _LAZY = {
+    "import_submission": "_program",
     "Answer": "client",
     "Client": "client",
     "Failure": "client",

@@ -110,3 +110,42 @@ def test_a_runner_cannot_share_a_script_with_a_miner(script: Script, launch: Lau
     worker = launch(script(RUNNER + "@g.miner\ndef answer(x): return x"))
     assert worker.finish() == 1
     assert "a @runner needs its own script" in worker.log()
+
+
+ORDINARY = """
+from __future__ import annotations
+import dataclasses, multiprocessing, pathlib
+
+@dataclasses.dataclass
+class Box:
+    value: int
+
+def scale(box):
+    import sibling
+    return Box(box.value * sibling.FACTOR + int(pathlib.Path("offset").read_text()))
+
+def solve(method):
+    with multiprocessing.get_context(method).Pool(1) as pool:
+        return pool.apply(scale, [Box(2)]).value
+
+if __name__ == "__main__":
+    raise SystemExit("the author's own test")
+"""
+
+
+@pytest.mark.parametrize("main", ["main.py", "__main__.py"])
+def test_an_imported_submission_is_ordinary_python(
+    tmp_path: Path, launch: Launch, main: str
+) -> None:
+    entry, runner = tmp_path / "entry", tmp_path / "runner.py"
+    entry.mkdir()
+    for name, text in {main: ORDINARY, "sibling.py": "FACTOR = 3", "offset": "1"}.items():
+        (entry / name).write_text(text)
+    runner.write_text(
+        "import ganglion_sdk as g\n@g.runner\n"
+        "def load(path): return g.import_submission(path).solve\n"
+        "if __name__ == '__main__': g.serve()\n"
+    )
+    worker = launch(runner, GANGLION_SUBMISSION=str(entry), TMPDIR=str(tmp_path))
+    assert "result" in worker.hello()
+    assert [worker.output(method) for method in ("fork", "spawn")] == [7, 7]
