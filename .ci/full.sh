@@ -270,6 +270,11 @@ step_flood() { workloads flood; }
 step_params() { workloads params; }
 step_transfer() { workloads transfer; }
 
+step_crowd() {
+    need bwrap bubblewrap
+    workloads crowd
+}
+
 # Builds the binary of a released commit as $OUT/ganglion-COMMIT, unless it exists or the variable
 # named by $2 is set.
 need_release() {

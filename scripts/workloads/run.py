@@ -20,13 +20,14 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
-from workloads import causes, flood, mixed, params, sizes, traffic, transfer
+from workloads import causes, crowd, flood, mixed, params, sizes, traffic, transfer
 from workloads.scenario import Context, Json, Scenario, ScenarioError
 
 SCENARIOS = [
     *sizes.SCENARIOS,
     *traffic.SCENARIOS,
     *causes.SCENARIOS,
+    *crowd.SCENARIOS,
     *flood.SCENARIOS,
     *mixed.SCENARIOS,
     *params.SCENARIOS,
