@@ -14,6 +14,10 @@ pub struct ParametersReport {
     /// By topic, in the order of display.
     #[serde(default)]
     pub descriptions: Vec<ParameterDescription>,
+    /// The features of this validator's worker that rule out cross-marking. Null on other nodes, and
+    /// while the worker is not ready.
+    #[serde(default)]
+    pub marking_conflicts: Option<Vec<String>>,
 }
 
 /// The meaning of one parameter.

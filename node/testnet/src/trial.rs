@@ -7,7 +7,8 @@ use std::time::{Duration, Instant};
 use ganglion_config::keys::KeyPair;
 use ganglion_packs as models;
 use ganglion_packs::{Pack, ServerOptions};
-use ganglion_types::TaskSpec;
+use ganglion_runtime::jobs::feature_conflict;
+use ganglion_types::{Hyperparameters, TaskSpec};
 use ganglion_worker::{Role, WorkerError, WorkerHandle, WorkerSpec, WorkerState};
 
 use super::accuracy::{self, Measured};
@@ -105,6 +106,11 @@ impl Trial {
             }
             Ok(WorkerState::Starting | WorkerState::Stopped) | Err(_) => Err(WorkerError::Stopped),
         }
+    }
+
+    /// Why a validator with this worker, which is ready, would make no tasks under `rules`.
+    pub(crate) fn conflict(&self, rules: &Hyperparameters) -> Option<&'static str> {
+        feature_conflict(&self.handle, rules)
     }
 
     /// Waits for a miner, then measures it with the pack's probe.

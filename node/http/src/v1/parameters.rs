@@ -9,6 +9,8 @@ use ganglion_config::internal::duration_ms;
 use ganglion_config::parameters;
 use ganglion_types::internal::{DECLARATIONS, Declaration};
 use ganglion_types::{Parameter, Parameters};
+use ganglion_worker::WorkerState;
+use ganglion_worker::protocol::{LIVE_DATA, WEIGH};
 
 use crate::Shared;
 
@@ -42,7 +44,20 @@ pub(crate) async fn get(State(app): Shared) -> Json<ParametersReport> {
         task_params: state.task_params().map(params_json),
         task_params_genesis: state.manifest().task.params.as_ref().map(params_json),
     };
-    Json(ParametersReport { in_force, descriptions: descriptions(state.parameters(), &genesis) })
+    let own = app.now().uid().and_then(|uid| state.participant(uid));
+    let scorer = app.context.view.worker().filter(|worker| {
+        own.is_some_and(|own| own.role == ganglion_types::Role::Validator)
+            && matches!(*worker.state().borrow(), WorkerState::Ready(_))
+    });
+    let marking_conflicts = scorer.map(|worker| {
+        [WEIGH, LIVE_DATA]
+            .into_iter()
+            .filter(|one| worker.has_feature(one))
+            .map(Into::into)
+            .collect()
+    });
+    let descriptions = descriptions(state.parameters(), &genesis);
+    Json(ParametersReport { in_force, descriptions, marking_conflicts })
 }
 
 fn descriptions(now: &Parameters, genesis: &Parameters) -> Vec<ParameterDescription> {

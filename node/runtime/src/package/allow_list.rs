@@ -102,6 +102,11 @@ impl AllowList {
         }
     }
 
+    /// The same list for a package that keeps its files below `dir`, apart from the node's.
+    pub(super) fn moved_to(self, dir: &Path) -> Self {
+        Self { data_dir: dir.into(), ..self }
+    }
+
     /// Whether the operator wants every package confined.
     #[must_use]
     pub const fn confines_all(&self) -> bool {

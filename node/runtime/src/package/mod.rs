@@ -45,6 +45,8 @@ use crate::submissions::{Store, lock};
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::package";
+/// The store of archives, below the data directory.
+const ARCHIVES: &str = "packages/archives";
 
 /// Returns the package that is in force in the epoch after `state`, if any.
 #[must_use]
@@ -113,7 +115,7 @@ impl Packages {
         let _ = install::remove_dir(&data_dir.join("packages/tmp"));
         let competition = config.competition();
         let packages = Self(Arc::new(Shared {
-            store: Store::open(data_dir.join("packages/archives")),
+            store: Store::open(data_dir.join(ARCHIVES)),
             data_dir,
             home: config.home().into(),
             node_flag: ganglion_config::internal::node_flag(config),

@@ -1,13 +1,16 @@
-//! Installs a packed archive as a new node would, for `ganglion package check`.
+//! Installs a package outside a node, for `ganglion package check` and `worker check`.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
+use ganglion_config::package::Project;
+use ganglion_config::settings::Config;
 use ganglion_sandbox::{Sandbox, Settings};
-use ganglion_types::Role;
+use ganglion_types::{Digest, Role};
 use ganglion_worker::internal::Enforcement;
 
 use super::allow_list::AllowList;
-use super::{Packed, install};
+use super::{ARCHIVES, Packed, install};
+use crate::submissions::Entry;
 
 /// The programs of a package in a clean installation. A command that it lacks is empty.
 #[derive(Debug)]
@@ -32,6 +35,47 @@ pub async fn rehearse(packed: &Packed, home: &Path, scratch: &Path) -> Result<Re
     let mut settings = Settings::default();
     settings.private = vec![home.into()];
     let installed = install::prepare(&project, &dir, (&allowed, &settings), true).await?;
+    Ok(programs(installed, allowed.enforcement(project.confined)))
+}
+
+/// A copy of a package that a node of this machine has fetched.
+#[derive(Debug)]
+pub struct StoredPackage {
+    /// What its `ganglion.toml` says.
+    pub project: Project,
+    /// How it would run.
+    pub enforcement: Enforcement,
+    allowed: AllowList,
+    dir: PathBuf,
+}
+
+impl StoredPackage {
+    /// Verifies the node's archive and unpacks it below `scratch`. This runs no code.
+    ///
+    /// # Errors
+    /// If the node lacks the package, or could not use it.
+    pub fn unpack(config: &Config, digest: &Digest, scratch: &Path) -> Result<Self, String> {
+        let entry = Entry::load(&config.data_dir.join(ARCHIVES).join(digest.to_hex()));
+        let entry = entry.filter(|entry| entry.index.digest() == *digest).inspect(Entry::verify);
+        let entry = entry.filter(Entry::is_complete).ok_or("the node does not have it")?;
+        let (dir, allowed) = (scratch.join("package"), AllowList::of(config));
+        let project = install::unpack(entry.reader(), entry.index.size(), &dir)?;
+        allowed.confines(project.confined)?;
+        let enforcement = allowed.enforcement(project.confined);
+        Ok(Self { project, enforcement, allowed: allowed.moved_to(scratch), dir })
+    }
+
+    /// Installs it under the node's confinement. The caller must have the user's consent.
+    ///
+    /// # Errors
+    /// If the installation fails.
+    pub async fn install(self, sandbox: &Settings) -> Result<Rehearsal, String> {
+        let installed = install::prepare(&self.project, &self.dir, (&self.allowed, sandbox), false);
+        Ok(programs(installed.await?, self.enforcement))
+    }
+}
+
+fn programs(installed: install::Installed, enforcement: Enforcement) -> Rehearsal {
     let command = |role| {
         let Some(program) = installed.worker(role) else { return Vec::new() };
         let Some(dir) = &program.dir else { return program.command.clone() };
@@ -40,10 +84,10 @@ pub async fn rehearse(packed: &Packed, home: &Path, scratch: &Path) -> Result<Re
         let variables = program.env.iter().map(|(name, value)| format!("{name}={value}"));
         enter.into_iter().chain(variables).chain(program.command.clone()).collect()
     };
-    Ok(Rehearsal {
+    Rehearsal {
         validator: command(Role::Validator),
         miner: command(Role::Miner),
-        enforcement: allowed.enforcement(project.confined),
+        enforcement,
         sandbox: installed.sandbox,
-    })
+    }
 }

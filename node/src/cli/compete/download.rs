@@ -1,6 +1,6 @@
 //! `ganglion submission download`: fetches a submission through a node, verifies and unpacks it.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use clap::Args;
@@ -59,19 +59,7 @@ pub(super) fn run(global: &Global, args: &DownloadArgs) -> Result<(), Failure> {
         "leader" => "leader".into(),
         miner => participant(global, miner)?,
     };
-    let row: SubmissionDetail =
-        unless_busy(|| client.get(&format!("/v1/submissions/{miner}"))).map_err(absent)?;
-    let route = format!("/v1/submissions/{}", row.uid);
-    let last = row.size.saturating_sub(1) / PART_BYTES;
-    // A node that holds it needs no token.
-    if client.get_bytes(&format!("{route}/parts/{last}"), PART_BYTES).is_err() {
-        wait_for_node(&client, &route, Duration::from_millis(args.timeout))?;
-    }
-    let index =
-        unless_busy(|| client.get_bytes(&format!("{route}/index"), INDEX_BYTES_MAX as u64))?;
-    let index = SubmissionIndex::from_bytes(&index).ok().filter(|index| is_recorded(index, &row));
-    let index = index.ok_or_else(mismatch)?;
-    save(Parts::new(&client, &route, &index, mismatch), output, archive_failure)?;
+    let (row, index) = download(&client, &miner, output, Duration::from_millis(args.timeout))?;
     let path = output.display().to_string();
     if global.json {
         let (schema, content) = ("ganglion/download/1", index.digest().to_hex());
@@ -86,6 +74,29 @@ pub(super) fn run(global: &Global, args: &DownloadArgs) -> Result<(), Failure> {
         line(&path),
         row.submitted_at
     ))
+}
+
+/// Verifies the submission of `miner`, and unpacks it as `output`.
+pub(crate) fn download(
+    client: &Client,
+    miner: &str,
+    output: &Path,
+    patience: Duration,
+) -> Result<(SubmissionDetail, SubmissionIndex), Failure> {
+    let row: SubmissionDetail =
+        unless_busy(|| client.get(&format!("/v1/submissions/{miner}"))).map_err(absent)?;
+    let route = format!("/v1/submissions/{}", row.uid);
+    let last = row.size.saturating_sub(1) / PART_BYTES;
+    // A node that holds it needs no token.
+    if client.get_bytes(&format!("{route}/parts/{last}"), PART_BYTES).is_err() {
+        wait_for_node(client, &route, patience)?;
+    }
+    let index =
+        unless_busy(|| client.get_bytes(&format!("{route}/index"), INDEX_BYTES_MAX as u64))?;
+    let index = SubmissionIndex::from_bytes(&index).ok().filter(|index| is_recorded(index, &row));
+    let index = index.ok_or_else(mismatch)?;
+    save(Parts::new(client, &route, &index, mismatch), output, archive_failure)?;
+    Ok((row, index))
 }
 
 fn mismatch() -> Failure {

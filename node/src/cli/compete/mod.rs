@@ -1,6 +1,6 @@
 //! Commands for competitions: `submit`, `submission status` and `submission download`.
 
-mod download;
+pub(crate) mod download;
 mod recording;
 mod status;
 pub(crate) mod submit;

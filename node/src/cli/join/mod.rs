@@ -16,7 +16,7 @@ mod once;
 mod package;
 mod successor;
 mod summary;
-mod terminal;
+pub(crate) mod terminal;
 
 use std::time::Duration;
 

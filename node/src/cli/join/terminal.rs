@@ -7,7 +7,7 @@ use crate::cli::{Global, output};
 const ANSWER_BYTES_MAX: u64 = 256;
 
 /// Whether there is a person to ask.
-pub(super) fn is_interactive(global: &Global) -> bool {
+pub(crate) fn is_interactive(global: &Global) -> bool {
     io::stdin().is_terminal() && io::stderr().is_terminal() && !global.json
 }
 
@@ -27,6 +27,6 @@ pub(super) fn ask(context: &str, question: &str) -> String {
 }
 
 /// Asks a question whose default answer is no.
-pub(super) fn agrees(context: &str, question: &str) -> bool {
+pub(crate) fn agrees(context: &str, question: &str) -> bool {
     matches!(ask(context, &format!("{question} [y/N]")).as_str(), "y" | "yes")
 }

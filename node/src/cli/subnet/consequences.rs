@@ -13,6 +13,8 @@ use crate::parameters;
 
 const RULES: &Declaration = Declaration::known("rules");
 const EPOCH_LENGTH: &Declaration = Declaration::known("epoch_length");
+const MARKS: &Declaration = Declaration::known("marking.marks");
+const CORES: &Declaration = Declaration::known("competition.cores");
 
 fn in_force(now: &InForce, one: &Declaration) -> Option<u64> {
     now.parameters.iter().find(|row| row.number == one.number).map(|row| row.value.0)
@@ -40,6 +42,35 @@ pub(super) fn check_rules(now: &InForce, changes: &[Change]) -> Result<(), Failu
         .with_hint(
             "A higher version of the rules needs a newer release of Ganglion on every node.",
         ))
+}
+
+/// Refuses changes after which validators would score nothing, or warns if the node cannot tell.
+pub(super) fn check_validators(now: &ParametersReport, changes: &[Change]) -> Result<(), Failure> {
+    let more = proposed(changes, CORES).filter(|new| Some(*new) > in_force(&now.in_force, CORES));
+    if let Some(cores) = more.filter(|cores| *cores > 1) {
+        output::note(&format!(
+            "Warning: validators with fewer than {cores} cores will stop scoring."
+        ));
+    }
+    if proposed(changes, MARKS).is_none_or(|marks| marks == 0) {
+        return Ok(());
+    }
+    match now.marking_conflicts.as_deref() {
+        Some([feature, ..]) => {
+            let message = format!(
+                "cross-marking would stop all tasks, because the validator's worker has the feature \
+                 `{feature}`"
+            );
+            return Err(Failure::check(Code::WORKER_FEATURE, message)
+                .with_hint("Remove that feature from the validators' worker first."));
+        }
+        None if in_force(&now.in_force, MARKS) == Some(0) => output::note(
+            "Note: cross-marking stops all tasks if the validators' worker has `weigh` or \
+             `live_data`. Only a validator's node can check that.",
+        ),
+        _ => {}
+    }
+    Ok(())
 }
 
 /// Warns of changes that nodes of an earlier release, which can run the subnet so far, do not know.
@@ -102,5 +133,27 @@ pub(super) fn note_durations(now: &ParametersReport, changes: &[Change]) {
             "These periods change, in epochs and time:\n  {}",
             lines.join("\n  ")
         ));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn marking_is_refused_if_the_validators_worker_rules_it_out() {
+        for (conflicts, value, is_allowed) in [
+            (json!(["weigh"]), 2, false),
+            (json!(["weigh"]), 0, true),
+            (json!([]), 2, true),
+            (json!(null), 2, true),
+        ] {
+            let report = json!({"epoch": 1, "parameters": [], "marking_conflicts": conflicts});
+            let changes = [Change { parameter: MARKS.number, value }];
+            let checked = check_validators(&serde_json::from_value(report).unwrap(), &changes);
+            assert_eq!(checked.is_ok(), is_allowed);
+        }
     }
 }

@@ -10,11 +10,11 @@ use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 
 /// A subnet's parameters and participants at one time.
-pub(super) struct Current {
+pub(crate) struct Current {
     /// The epoch in which they are in force; `None` at genesis.
     pub(super) epoch: Option<u64>,
-    /// With that time's hyperparameters and timing.
-    pub(super) manifest: Manifest,
+    /// With that time's hyperparameters, timing and task params.
+    pub(crate) manifest: Manifest,
     pub(super) members: Members,
 }
 
@@ -36,7 +36,7 @@ impl Current {
     }
 
     /// `None` if the node belongs to another subnet.
-    fn in_force(client: &Client, manifest: &Manifest) -> Result<Option<Self>, Failure> {
+    pub(crate) fn in_force(client: &Client, manifest: &Manifest) -> Result<Option<Self>, Failure> {
         if client.get::<Status>("/v1/status")?.subnet != manifest.subnet_id().to_hex() {
             return Ok(None);
         }
@@ -55,7 +55,10 @@ impl Current {
             validators: validators.map(|row| (row.uid.into(), row.stake_rao.0)).collect(),
             miners: rows.iter().filter(|row| row.role == Role::Miner.name()).count(),
         };
+        let mut task = manifest.task.clone();
+        task.params = now.task_params.as_ref().map(super::task_params::from_json).transpose()?;
         let manifest = Manifest {
+            task,
             hyperparameters: values.hyperparameters,
             epoch_ms: values.timing.epoch_ms,
             phases: values.timing.phases,

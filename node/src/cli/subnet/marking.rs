@@ -27,6 +27,12 @@ pub(super) fn switch_on(manifest: &mut Manifest) -> Result<(), Failure> {
         return Err(Failure::input(Code::USAGE, message)
             .with_hint("Omit --marking, or use a scorer that scores every answer."));
     }
+    if pack.is_none() {
+        output::note(
+            "Note: cross-marking rules out a validator with `weigh` or `live_data`. `ganglion package \
+             check` and `worker check` test that with --manifest.",
+        );
+    }
     let service_factors = pack.is_some_and(models::Pack::has_probes);
     let marking = Marking { service_factors, ..Marking::for_batch(task.batch_size) };
     if marking.marks == 0 {

@@ -1,7 +1,7 @@
 //! `ganglion subnet`: writes and checks manifests, and shows and revises a running subnet's parameters.
 
 mod consequences;
-mod current;
+pub(crate) mod current;
 mod fields;
 mod genesis_keys;
 mod json;
@@ -339,6 +339,7 @@ fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
         marking::switch_on(&mut manifest)?;
     }
     args.periods.apply(&mut manifest, args.lifecycle.absence_epochs)?;
+    args.payout.set_cores(&mut manifest.hyperparameters.extensions)?;
     genesis_keys::require_usable(global, &manifest)?;
     let text = manifest::render(&manifest);
     if args.out.as_ref().is_some_and(|out| out.as_os_str() == "-") {

@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use clap::Args;
 use ganglion_api::competition::{CompetitionRule, PayoutRule, describe_payout, show_percent};
 use ganglion_types::extensions::MILLION;
+use ganglion_types::internal::Rules;
 use ganglion_types::{Change, Competition, Extensions, Parameter, PayoutRules, Uid};
 use serde_json::{Value, json};
 
@@ -60,9 +61,25 @@ pub(super) struct PayoutFlags {
     /// Largest packed submission [default: 256MiB]
     #[arg(long, value_name = "SIZE", value_parser = units::parse_size, requires = "competition")]
     max_submission_bytes: Option<u64>,
+    /// Cores that a submission sees and can use, or 0 for all; needs --rules 2 [then by default: 1]
+    #[arg(long, value_name = "N", requires = "competition")]
+    cores: Option<u16>,
 }
 
 impl PayoutFlags {
+    /// Sets `competition.cores`, once the version of the rules is known.
+    pub(super) fn set_cores(&self, extensions: &mut Extensions) -> Result<(), Failure> {
+        let is_known = extensions.rules >= Rules::V2;
+        let Some(table) = &mut extensions.competition else { return Ok(()) };
+        table.cores = self.cores.unwrap_or(is_known.into());
+        if table.cores > 0 && !is_known {
+            return Err(
+                Failure::input(Code::USAGE, "--cores needs rules = 2").with_hint("Use --rules 2.")
+            );
+        }
+        Ok(())
+    }
+
     /// The tables that the flags ask for.
     pub(super) fn extensions(&self) -> Extensions {
         let mut payout = PayoutRules::OFF;

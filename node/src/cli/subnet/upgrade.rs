@@ -88,7 +88,9 @@ pub(super) fn show_to_voter(client: &Client, id: u64) -> Result<(), Failure> {
     let waiting: Revisions = client.get("/v1/revisions")?;
     let revision = waiting.revisions.iter().find(|one| one.id == id);
     let now: ParametersReport = client.get("/v1/parameters")?;
-    consequences::note_durations(&now, &revision.map(consequences::changes_of).unwrap_or_default());
+    let changes = revision.map(consequences::changes_of).unwrap_or_default();
+    consequences::check_validators(&now, &changes)?;
+    consequences::note_durations(&now, &changes);
     let Some(proposed) = revision.and_then(|one| one.task_params.as_ref()) else { return Ok(()) };
     let current = now.in_force.task_params.unwrap_or_default();
     let (current, proposed) = (from_json(&current)?, from_json(proposed)?);

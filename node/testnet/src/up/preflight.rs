@@ -181,8 +181,13 @@ async fn start_all(
         let trial = launcher.start(role, &spec.resolve(model), None);
         trials.push((model.name(), trial.map_err(|error| failed(node, error))?));
     }
+    let rules = &crate::setup::base_manifest(spec)?.hyperparameters;
     let ready = trials.iter().zip(nodes).map(|((_, trial), node)| async move {
-        trial.ready().await.map_err(|error| failed(node, error))
+        let time = trial.ready().await.map_err(|error| failed(node, error))?;
+        match trial.conflict(rules).filter(|_| node.role == Role::Validator) {
+            Some(why) => Err(failed(node, worker::WorkerError::NotReady { reason: why.into() })),
+            None => Ok(time),
+        }
     });
     let ready = with_progress(&trials, timeout(limit, try_join_all(ready)), screen).await;
     join_all(trials.iter().map(|(_, trial)| trial.stop())).await;

@@ -1,6 +1,7 @@
 //! `ganglion worker`: checks any worker, and lists and runs the built-in ones.
 
 mod calibrate;
+mod joined;
 pub(crate) mod package;
 mod plan;
 mod play;
@@ -89,14 +90,16 @@ A validator with the feature live_data need not be deterministic. One with the f
 asked for weights after each round, for up to 16 rounds until it gives some.
 
 With --submission it evaluates a competition's submission as validators will: packed, unpacked,
-and loaded by the runner in the sandbox, for one round unless --rounds is given. The limits are
-those of --manifest or --testnet, or else the defaults; a testnet file also names the validator and
-the runner. The exit code is 1 if the evaluation fails, a task gets no answer, or all score 0.
+and loaded by the runner in the sandbox, for one round unless --rounds is given. After `join`, the
+limits come from your node, and the validator and the runner from the subnet's package, which runs
+only with your consent. Otherwise give --testnet, or --validator and --runner with an optional
+--manifest. The exit code is 1 if the evaluation fails, a task gets no answer, or all score 0.
 
 Examples:
   ganglion worker check --validator 'python3 validator.py' -- python3 miner.py
   ganglion worker check --validator ./validator --testnet testnet.toml -- ./miner
   ganglion worker check --validator ./validator --answer-time 30s --param level=3 -- ./miner
+  ganglion worker check --submission better.py --leader
   ganglion worker check --submission better.py --testnet testnet.toml
   ganglion worker check --submission model.onnx --validator ./validator --runner ./runner
   ganglion worker check digits-knn")]

@@ -11,7 +11,7 @@ use ganglion_worker::internal::provide_sdk;
 use serde_json::json;
 
 use super::plan::{Plan, RoundArgs};
-use super::{play, until_stopped};
+use super::{play, until_stopped, weighing};
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
 use crate::cli::package::pack;
@@ -118,6 +118,9 @@ async fn try_alone(plan: &Plan, role: Role, command: &[String]) -> Result<(), Fa
     let (worker, is_validator) = (play::spawn(plan, role, command)?, role == Role::Validator);
     let name = if is_validator { "validator" } else { "miner" };
     let mut tried = play::start([(name, &worker)], &mut ProgressLine::new()).await.map(drop);
+    if is_validator {
+        tried = tried.and_then(|()| weighing::check_features(&worker, &plan.rules));
+    }
     if is_validator && tried.is_ok() {
         tried = play::make_batch(&worker, plan, 1, 0).await.map(drop);
     }

@@ -44,6 +44,11 @@ pub(super) struct RoundArgs {
 }
 
 impl RoundArgs {
+    /// Whether a flag says which subnet to imitate.
+    pub(super) const fn names_subnet(&self) -> bool {
+        self.manifest.is_some() || self.testnet.is_some() || self.task.is_some()
+    }
+
     /// Rounds of the subnet that a manifest or a testnet file describes.
     pub(super) fn of_file(
         manifest: Option<PathBuf>,
@@ -82,6 +87,14 @@ pub(super) struct Plan {
 
 impl Plan {
     pub(super) fn new(args: &RoundArgs) -> Result<Self, Failure> {
+        Self::with_default(args, None)
+    }
+
+    /// Imitates `joined`, unless the flags name a file.
+    pub(super) fn with_default(
+        args: &RoundArgs,
+        joined: Option<Manifest>,
+    ) -> Result<Self, Failure> {
         let words = args.validator.as_deref().map(|line| command_words("validator", line));
         let mut task = crate::models::default_task(args.task.as_deref().unwrap_or_default());
         let mut plan = Self {
@@ -100,7 +113,7 @@ impl Plan {
             dir: None,
         };
         let mut schedule = (DEFAULT_EPOCH_MS, Phases::default());
-        if let Some(manifest) = plan.read_file(args)? {
+        if let Some(manifest) = plan.read_file(args)?.or(joined) {
             plan.competition =
                 manifest.hyperparameters.extensions.competition.unwrap_or(plan.competition);
             plan.rules = manifest.hyperparameters;

@@ -13,10 +13,13 @@ use ganglion_sandbox::{Answer, Batch, Evaluation, Sandbox, Settings, Subnet};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
+use super::joined::Joined;
 use super::plan::{Plan, command_words};
 use super::reasons;
 use super::{CheckArgs, failed, play, weighing};
+use crate::cli::common::api::ApiArgs;
 use crate::cli::common::progress::ProgressLine;
+use crate::cli::compete::download::download;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
@@ -24,6 +27,9 @@ use crate::units::show_bytes;
 use crate::worker::reasons::Reasons;
 use crate::worker::{self, MadeTask, Role, SCORE_ONE, WorkerHandle};
 use crate::workers::worker_spec;
+
+/// How long the download of the leader may stall.
+const DOWNLOAD_PATIENCE: Duration = Duration::from_secs(60);
 
 /// Flags of a check that evaluates a submission.
 #[derive(Debug, Args)]
@@ -43,6 +49,11 @@ pub(super) struct SubmissionArgs {
     /// Your own sandbox, to which the runner's command is appended [default: bubblewrap]
     #[arg(long, value_name = "COMMAND", requires = "submission")]
     sandbox_command: Option<String>,
+    /// Also evaluate the current leader on the same tasks; needs a running node
+    #[arg(long, requires = "submission")]
+    leader: bool,
+    #[command(flatten)]
+    api: ApiArgs,
 }
 
 /// What the rounds showed.
@@ -60,28 +71,45 @@ struct Outcome {
 }
 
 pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Result<(), Failure> {
-    let plan = Plan::new(&args.rounds)?;
-    let sandbox = Sandbox::new(settings(global, args, &plan)?);
+    let SubmissionArgs { runner, leader, api, .. } = &args.submission;
+    let has_programs =
+        args.rounds.validator.is_some() && (runner.is_some() || !args.command.is_empty());
+    let uses_node = !args.rounds.names_subnet() && (!has_programs || *leader);
+    let mut joined = uses_node.then(|| Joined::find(global, api)).flatten();
+    let mut plan =
+        Plan::with_default(&args.rounds, joined.as_ref().map(|one| one.manifest.clone()))?;
+    let sandbox = sandbox(global, args, &mut plan, joined.as_mut()).await?;
     let mut progress = ProgressLine::new();
-    let mut outcome = Outcome::default();
+    let (mut outcome, mut rival) = (Outcome::default(), None);
     let temporary = tempfile::tempdir().map_err(unusable_temporary)?;
-    let dir = temporary.path().join("submission");
+    let [dir, leader_dir] = ["submission", "leader"].map(|name| temporary.path().join(name));
     progress.show("packing the submission");
     match repack(path, &dir, plan.competition.max_bytes)? {
         Err(refusal) => outcome.failure = Some((refusal.code(), refusal.to_string())),
         Ok(bytes) => {
             outcome.bytes = Some(bytes);
+            let mut all = vec![(&mut outcome, dir.as_path())];
+            if *leader {
+                download(&api.client(global)?, "leader", &leader_dir, DOWNLOAD_PATIENCE)?;
+                all.push((rival.insert(Outcome::default()), &leader_dir));
+            }
             let validator = play::spawn(&plan, Role::Validator, &plan.validator)?;
-            let played = outcome.play(&plan, &validator, &sandbox, &dir, &mut progress).await;
+            let played = play_rounds(&mut all, &plan, &validator, &sandbox, &mut progress).await;
             validator.stop().await;
             played?;
         }
     }
     progress.clear();
     if global.json {
-        output::print_json(&outcome.json(&plan))?;
+        let mut report = outcome.json(&plan);
+        report["leader"] = rival.map(|leader| leader.json(&plan)).into();
+        output::print_json(&report)?;
     } else {
-        output::print(&outcome.text(&plan))?;
+        let comparison = rival.map(|leader| outcome.comparison(&leader)).unwrap_or_default();
+        output::print(&(outcome.text(&plan) + &comparison))?;
+        if !outcome.log().is_empty() {
+            output::note(&format!("The runner's last output:\n  {}", outcome.log().join("\n  ")));
+        }
     }
     outcome.problem().map_or(Ok(()), |why| Err(Failure::check(Code::SUBMISSION_FAILED, why)))
 }
@@ -89,11 +117,16 @@ pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Res
 fn missing(flag: &str) -> Failure {
     Failure::input(Code::USAGE, format!("--submission needs {flag}")).with_hint(
         "Give --validator 'python3 validator.py' --runner 'python3 runner.py', or a --testnet file \
-         that names both.",
+         that names both. After `ganglion join`, a competition's package provides them.",
     )
 }
 
-fn settings(global: &Global, args: &CheckArgs, plan: &Plan) -> Result<Settings, Failure> {
+async fn sandbox(
+    global: &Global,
+    args: &CheckArgs,
+    plan: &mut Plan,
+    joined: Option<&mut Joined>,
+) -> Result<Sandbox, Failure> {
     let SubmissionArgs { runner, runner_paths, sandbox_command, .. } = &args.submission;
     let runner = runner.as_deref().map(|line| command_words("runner", line)).transpose()?;
     let mut settings = Settings::default();
@@ -104,11 +137,15 @@ fn settings(global: &Global, args: &CheckArgs, plan: &Plan) -> Result<Settings, 
         settings.sandbox_command = expand_home(&command_words("sandbox-command", line)?)?;
     }
     settings.private = vec![global.home().path().to_owned()];
+    let packaged = match joined {
+        Some(joined) => joined.complete(global, plan, &mut settings).await?,
+        None => None,
+    };
     settings.scorer = expand_home(&plan.validator)?;
-    match (settings.scorer.is_empty(), settings.runner.is_empty()) {
+    match (settings.scorer.is_empty(), settings.runner.is_empty() && packaged.is_none()) {
         (true, _) => Err(missing("--validator")),
         (_, true) => Err(missing("--runner")),
-        _ => Ok(settings),
+        _ => Ok(packaged.unwrap_or_else(|| Sandbox::new(settings))),
     }
 }
 
@@ -190,43 +227,67 @@ fn ms(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
 
-impl Outcome {
-    async fn play(
-        &mut self,
-        plan: &Plan,
-        validator: &WorkerHandle,
-        sandbox: &Sandbox,
-        dir: &Path,
-        progress: &mut ProgressLine,
-    ) -> Result<(), Failure> {
-        let started = play::start([("validator", validator)], progress).await?;
-        let mut rules = plan.rules;
-        rules.extensions.competition = Some(plan.competition);
-        weighing::check_features(validator, &rules)?;
-        let spec = worker_spec(Vec::new(), Role::Miner, &plan.subnet, &plan.task);
-        let mut subnet = Subnet::from(&spec).with_cores(plan.competition.cores);
-        if subnet.task.is_empty() {
-            let mut named = started.iter().flat_map(|validator| &validator.info.tasks);
-            let named = named.find(|task| *task != worker::protocol::ANY_TASK);
-            subnet.task = named.cloned().unwrap_or_default();
-        }
-        let limits = limits_of(&plan.competition);
-        for number in 1..=plan.rounds.unwrap_or(1) {
-            let tasks = play::make_batch(validator, plan, number, 0).await?;
-            self.tasks += plan.task.batch_size;
+/// Evaluates the submission in each directory on the same tasks.
+async fn play_rounds(
+    all: &mut [(&mut Outcome, &Path)],
+    plan: &Plan,
+    validator: &WorkerHandle,
+    sandbox: &Sandbox,
+    progress: &mut ProgressLine,
+) -> Result<(), Failure> {
+    let started = play::start([("validator", validator)], progress).await?;
+    let mut rules = plan.rules;
+    rules.extensions.competition = Some(plan.competition);
+    weighing::check_features(validator, &rules)?;
+    let spec = worker_spec(Vec::new(), Role::Miner, &plan.subnet, &plan.task);
+    let mut subnet = Subnet::from(&spec).with_cores(plan.competition.cores);
+    if subnet.task.is_empty() {
+        let mut named = started.iter().flat_map(|validator| &validator.info.tasks);
+        let named = named.find(|task| *task != worker::protocol::ANY_TASK);
+        subnet.task = named.cloned().unwrap_or_default();
+    }
+    let limits = limits_of(&plan.competition);
+    for number in 1..=plan.rounds.unwrap_or(1) {
+        let tasks = play::make_batch(validator, plan, number, 0).await?;
+        for (outcome, dir) in all.iter_mut().filter(|(outcome, _)| outcome.failure.is_none()) {
+            outcome.tasks += plan.task.batch_size;
             progress.show(&format!("round {number}: loading the submission"));
-            let mut round = Round { number, tasks, answers: Vec::new(), progress };
+            let mut round = Round { number, tasks: tasks.clone(), answers: Vec::new(), progress };
             let evaluation = sandbox.evaluate(dir, &limits, &subnet, &mut round).await?;
-            let failure = evaluation.failure.clone();
-            self.rounds.push(evaluation);
-            if let Some(failure) = failure {
-                self.failure = Some((failure.reason.code(), failure.message));
-                self.points = 0;
-                break;
+            outcome.failure =
+                evaluation.failure.clone().map(|one| (one.reason.code(), one.message));
+            outcome.rounds.push(evaluation);
+            match outcome.failure {
+                Some(_) => outcome.points = 0,
+                None => {
+                    outcome.points += round.score(plan, validator, &mut outcome.reasons).await?
+                }
             }
-            self.points += round.score(plan, validator, &mut self.reasons).await?;
         }
-        Ok(())
+        if all[0].0.failure.is_some() {
+            break;
+        }
+    }
+    Ok(())
+}
+
+impl Outcome {
+    /// What the runner printed before its last problem, such as a traceback.
+    fn log(&self) -> &[String] {
+        self.rounds
+            .iter()
+            .map(|round| &round.log[..])
+            .rfind(|log| !log.is_empty())
+            .unwrap_or_default()
+    }
+
+    fn comparison(&self, leader: &Self) -> String {
+        let (own, other) = (self.score(), leader.score());
+        let detail = match leader.problem().filter(|_| leader.points == 0) {
+            Some(problem) => problem,
+            None => format!("yours differs by {:+.2} %", (own / other - 1.0) * 100.0),
+        };
+        format!("leader     {other:.4} on the same tasks; {detail}\n")
     }
 
     fn score(&self) -> f64 {
@@ -289,6 +350,7 @@ impl Outcome {
             "tasks": self.tasks,
             "answered": self.answered(),
             "first_error": self.first_error(),
+            "log": self.log(),
             "load_ms": self.most(|round| Some(ms(round.load_time))),
             "used": used,
             "limits": limits,

@@ -1,0 +1,168 @@
+//! The competition of a local node, for `worker check --submission` without further flags.
+
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+
+use ganglion_api::package::SubnetPackages;
+use ganglion_base::files::{FileError, create_private_dir, shell_word};
+use ganglion_base::text::line;
+use ganglion_config::package::{self, Consent, Consents};
+use ganglion_runtime::internal::StoredPackage;
+use ganglion_sandbox::{Sandbox, Settings};
+use ganglion_types::package::PackageId;
+use ganglion_types::{Digest, Manifest};
+use ganglion_worker::internal::provide_sdk;
+
+use super::plan::Plan;
+use crate::api::Client;
+use crate::cli::common::api::ApiArgs;
+use crate::cli::exit::Failure;
+use crate::cli::join::terminal;
+use crate::cli::subnet::current::Current;
+use crate::cli::{Global, output};
+use crate::config::{Config, Worker};
+use crate::diagnostics::Code;
+
+/// A node of this machine whose subnet is a competition.
+pub(super) struct Joined {
+    config: Config,
+    /// The subnet id in hex.
+    subnet: String,
+    /// With the values in force if the node is running, and otherwise those of genesis.
+    pub(super) manifest: Manifest,
+    /// Present if the node is running.
+    client: Option<Client>,
+    /// Keeps other checks from replacing the package's files.
+    lock: Option<File>,
+}
+
+impl Joined {
+    pub(super) fn find(global: &Global, api: &ApiArgs) -> Option<Self> {
+        let config = api.local_config(global)?;
+        let genesis = crate::manifest::load(&config.manifest).ok()?;
+        genesis.hyperparameters.extensions.competition?;
+        let running = api.known_client(global).and_then(Result::ok).and_then(|client| {
+            Some((Current::in_force(&client, &genesis).ok()??.manifest, client))
+        });
+        if running.is_none() {
+            output::note(
+                "Note: the node is not running, so revisions since genesis are not applied.",
+            );
+        }
+        let (subnet, (manifest, client)) = (genesis.subnet_id().to_hex(), running.unzip());
+        Some(Self { config, subnet, manifest: manifest.unwrap_or(genesis), client, lock: None })
+    }
+
+    /// Fills in what the flags left open, from the node's settings and then from the package.
+    /// Returns the package's sandbox, if its runner is needed.
+    pub(super) async fn complete(
+        &mut self,
+        global: &Global,
+        plan: &mut Plan,
+        settings: &mut Settings,
+    ) -> Result<Option<Sandbox>, Failure> {
+        let fill = |open: &mut Vec<String>, with: &[String]| {
+            if open.is_empty() {
+                open.extend_from_slice(with);
+            }
+        };
+        let own = self.config.competition();
+        plan.subnet.clone_from(&self.subnet);
+        fill(&mut settings.runner, &own.runner_command);
+        fill(&mut settings.sandbox_command, &own.sandbox_command);
+        settings.runner_paths.extend_from_slice(&own.runner_paths);
+        settings.private.extend(self.config.private_paths());
+        if let Worker::Command(command) = &self.config.worker {
+            fill(&mut plan.validator, command);
+        }
+        let id = self.manifest.task.params.as_ref().and_then(PackageId::of);
+        let mut sandbox = None;
+        if let Some(id) = id.filter(|_| plan.validator.is_empty() || settings.runner.is_empty()) {
+            let dir = self.directory(global, &id.digest)?;
+            let stored = StoredPackage::unpack(&self.config, &id.digest, &dir).map_err(unusable)?;
+            self.obtain_consent(global, &id.digest, &stored)?;
+            output::note(&format!(
+                "Preparing the subnet's package, which runs {}.",
+                stored.enforcement
+            ));
+            provide_sdk(&dir);
+            let programs = Box::pin(stored.install(settings)).await.map_err(unusable)?;
+            fill(&mut plan.validator, &programs.validator);
+            plan.dir = Some(dir.join("worker"));
+            sandbox = programs.sandbox.filter(|_| settings.runner.is_empty());
+        }
+        if crate::models::builtin(&plan.task.scorer).is_ok() {
+            fill(&mut plan.validator, std::slice::from_ref(&plan.task.scorer));
+        }
+        Ok(sandbox)
+    }
+
+    /// The directory in which a package stays installed between checks. Only one package is kept.
+    fn directory(&mut self, global: &Global, digest: &Digest) -> Result<PathBuf, FileError> {
+        let all = global.home().path().join("packages/check");
+        create_private_dir(&all)?;
+        let failed = |source| FileError::Io { verb: "lock", path: all.clone(), source };
+        let lock = self.lock.insert(File::open(&all).map_err(failed)?);
+        if lock.try_lock().is_err() {
+            output::note("Waiting for another check to finish.");
+            lock.lock().map_err(failed)?;
+        }
+        let all = all.canonicalize().map_err(failed)?;
+        let dir = all.join(digest.to_hex());
+        let found = fs::read_dir(&all).into_iter().flatten().flatten().map(|one| one.path());
+        // The next check retries a removal that fails.
+        found.filter(|old| *old != dir).for_each(|old| drop(fs::remove_dir_all(old)));
+        Ok(dir)
+    }
+
+    fn obtain_consent(
+        &self,
+        global: &Global,
+        digest: &Digest,
+        stored: &StoredPackage,
+    ) -> Result<(), Failure> {
+        let (dir, hex): (&Path, _) = (&self.config.data_dir, digest.to_hex());
+        if crate::doctor::is_of_another_user(dir) {
+            let message = "the subnet's code was not run: the node belongs to another user";
+            return Err(Failure::check(Code::JOIN_UNCONFIRMED, message)
+                .with_hint("Run this command as the node's user."));
+        }
+        // Consent to all upgrades excludes one that drops confinement, which only the node can tell.
+        let is_covered = |client: &Client| {
+            let current =
+                client.get::<SubnetPackages>("/v1/package").ok().and_then(|all| all.current);
+            stored.project.confined || current.is_some_and(|one| one.allowed && one.digest == hex)
+        };
+        let consents = Consents::read(dir)?;
+        if consents.names(digest)
+            || (consents.allows(digest) && self.client.as_ref().is_none_or(is_covered))
+        {
+            return Ok(());
+        }
+        let context = format!(
+            "This check installs the subnet's package and starts `{}`.\nThis code runs {}.\nTo read \
+             it first, use `ganglion package download`.",
+            line(&stored.project.validator.join(" ")),
+            stored.enforcement
+        );
+        if !terminal::is_interactive(global) {
+            output::note(&context);
+        } else if terminal::agrees(&context, "Allow this package on this node?") {
+            return Ok(package::allow(dir, Consent::Package(*digest))?);
+        }
+        let dir = shell_word(&dir.to_string_lossy());
+        Err(Failure::check(
+            Code::JOIN_UNCONFIRMED,
+            "the subnet's code was not run: it needs your consent",
+        )
+        .with_hint(format!("Run `ganglion package allow {hex} --data-dir {dir}`.")))
+    }
+}
+
+fn unusable(why: impl AsRef<str>) -> Failure {
+    let why = why.as_ref();
+    let (first, quoted) = why.split_once(":\n").unwrap_or((why, ""));
+    quoted.lines().for_each(output::note);
+    Failure::check(Code::PACKAGE_CONTENT, format!("cannot use the subnet's package: {first}"))
+        .with_hint("Start the node if it is stopped, and see `ganglion package show`.")
+}
