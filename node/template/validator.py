@@ -6,6 +6,10 @@ import ganglion_sdk
 
 LENGTH = 32
 
+# A competition's leaderboard shows each submission's mean of these.
+ERROR = ganglion_sdk.Metric("error", better="lower")
+ACCURACY = ganglion_sdk.Metric("accuracy", better="higher", unit="%")
+
 
 # Replace this function with your task. It returns the input that miners get and a secret that
 # only score() sees. Take all randomness from rng, so that others can reproduce the task.
@@ -21,9 +25,13 @@ def make_task(rng: random.Random, ctx: ganglion_sdk.Context) -> tuple[list[int],
 # An answer that is missing or does not fit the type hint scores 0 without reaching it.
 # The miner reads the reason that comes with a score, so keep the secret out of it.
 @ganglion_sdk.score
-def score(answer: float, secret: int) -> float | tuple[float, str]:
-    value = 1 / (1 + abs(answer - secret) / 5)
-    return value if value >= 0.5 else (value, "off by more than 5")
+def score(answer: float, secret: int) -> ganglion_sdk.Score:
+    error = abs(answer - secret)
+    return ganglion_sdk.Score(
+        ERROR.score(error, half=5),  # an error of 0 scores 1, and an error of 5 scores 0.5
+        reason="off by more than 5" if error > 5 else None,
+        metrics={ERROR: error, ACCURACY: 100 * (error <= 5)},
+    )
 
 
 if __name__ == "__main__":

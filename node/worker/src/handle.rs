@@ -11,6 +11,7 @@ use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::error::WorkerError;
+use crate::internal::Assessed;
 use crate::isolation::NextRound;
 use crate::launch::{Launch, Program, Standby};
 use crate::lines::printable;
@@ -21,11 +22,11 @@ use crate::protocol::{
     TASK_RANGES, TASKS_PER_CALL_MAX, WorkerInfo,
 };
 use crate::queue::{Call, CallQueue, CallResult, Chunks, Class};
-use crate::reasons;
 use crate::spec::{Limits, PayloadLimits, WorkerSpec};
 use crate::values::{
     ERROR_CHARS_MAX, bytes, line_bytes, millionths, payload, read, response, unknown_method,
 };
+use crate::{measures, reasons};
 
 /// Fixed point of one: scores are whole millionths.
 pub const SCORE_ONE: i64 = 1_000_000;
@@ -453,6 +454,18 @@ impl WorkerHandle {
         answers: Vec<(String, Answer)>,
         deadline: Instant,
     ) -> Result<(Scored, Vec<Option<String>>), WorkerError> {
+        let (scored, reasons, _) = self.assess(task, answers, deadline).await?;
+        Ok((scored, reasons))
+    }
+
+    /// As [`Self::score_with_reasons`], with each answer's metrics.
+    #[doc(hidden)]
+    pub async fn assess(
+        &self,
+        task: MadeTask,
+        answers: Vec<(String, Answer)>,
+        deadline: Instant,
+    ) -> Result<Assessed, WorkerError> {
         let answers = answers.into_iter().map(|(hotkey, answer)| (Some(hotkey), answer)).collect();
         self.score_as(Some(deadline), task, answers).await
     }
@@ -462,13 +475,13 @@ impl WorkerHandle {
         deadline: Option<Instant>,
         task: MadeTask,
         answers: Vec<(Option<String>, Answer)>,
-    ) -> Result<(Scored, Vec<Option<String>>), WorkerError> {
+    ) -> Result<Assessed, WorkerError> {
         let limits = self.payloads();
         let input = payload("the input", task.input, limits.input)?;
         let secret = payload("the secret", task.secret, limits.secret())?;
         // 4 KiB for the frame of the call; the rest always holds one answer.
         let room = limits.line() - 4_096 - input.get().len() - secret.get().len();
-        let (mut all, mut all_reasons) = (Scored::default(), Vec::new());
+        let (mut all, mut all_reasons, mut all_metrics) = Assessed::default();
         let answers = answers.into_iter();
         let mut answers = answers.map(|(key, one)| response(key, one, limits.output)).peekable();
         while answers.peek().is_some() {
@@ -481,20 +494,22 @@ impl WorkerHandle {
             let (input, secret) = (input.clone(), secret.clone());
             let errors: Vec<_> = responses.iter().map(|one| one.error.clone()).collect();
             let call = Score { task: String::new(), input, secret, responses };
-            let (Scored { scores, findings }, reasons) = self.score_once(call, deadline).await?;
+            let (Scored { scores, findings }, reasons, metrics) =
+                self.score_once(call, deadline).await?;
+            all_metrics.extend(metrics);
             all_reasons.extend(errors.into_iter().zip(reasons).map(|(error, why)| error.or(why)));
             all.scores.extend(scores);
             all.findings.rejected.extend(findings.rejected);
             all.findings.void = all.findings.void.or(findings.void);
         }
-        Ok((all, all_reasons))
+        Ok((all, all_reasons, all_metrics))
     }
 
     async fn score_once(
         &self,
         call: Score,
         deadline: Option<Instant>,
-    ) -> Result<(Scored, Vec<Option<String>>), WorkerError> {
+    ) -> Result<Assessed, WorkerError> {
         let asked = call.responses.len();
         let (limit, class) = deadline
             .map_or((self.limits().score, Class::Plain), |deadline| (left(deadline), Class::Round));
@@ -519,7 +534,8 @@ impl WorkerHandle {
             .chain(&mut findings.void)
             .for_each(|text| *text = printable(text.as_bytes(), ERROR_CHARS_MAX));
         let scores = reply.scores.iter().map(|score| millionths(score.get())).collect();
-        Ok((Scored { scores, findings }, reasons::of_reply(&result, asked)))
+        let metrics = measures::of_reply(&result, asked);
+        Ok((Scored { scores, findings }, reasons::of_reply(&result, asked), metrics))
     }
 
     /// Tells the worker how its epoch went. A worker without `feedback` is content not to know.

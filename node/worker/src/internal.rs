@@ -1,6 +1,13 @@
 //! Items that only Ganglion's own crates use. They are unsupported and may change in any release.
 
 pub use crate::confinement::{Confinement, Enforcement, enforcement, launch_if_asked};
+pub use crate::measures::{Better, METRICS_MAX, Means, Measure};
 pub use crate::python::{
     bundled_sdk, provide_sdk, recall_interpreter, remember_interpreter, sync_installation,
 };
+
+/// The feature with which a scorer asks for fixed codes in place of a submission's own error text.
+pub const ERROR_CODES: &str = "error_codes";
+
+/// The scores of some answers, with each answer's reason and metrics.
+pub type Assessed = (crate::Scored, Vec<Option<String>>, Vec<Vec<Measure>>);

@@ -30,6 +30,7 @@ pub mod internal;
 mod isolation;
 mod launch;
 mod lines;
+mod measures;
 mod noise;
 mod probes;
 mod process;

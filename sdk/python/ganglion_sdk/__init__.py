@@ -26,6 +26,7 @@ from .errors import (
     StoreError,
     TestnetError,
 )
+from .scoring import Metric, Score
 
 if TYPE_CHECKING:
     from ._program import import_submission
@@ -48,6 +49,7 @@ __all__ = [
     "Feedback",
     "GanglionError",
     "InvalidInput",
+    "Metric",
     "NoAnswer",
     "Participant",
     "Receipt",
@@ -55,6 +57,7 @@ __all__ = [
     "Refused",
     "RegisteredMiner",
     "RoundScores",
+    "Score",
     "ScoreReason",
     "StoreError",
     "StoredAnswer",

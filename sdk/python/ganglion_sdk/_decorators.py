@@ -24,6 +24,7 @@ class Mark:
     batch_wait: float = 0.0
     cancellable: bool | None = None
     live_data: bool = False
+    error_codes: bool = False
 
 
 Marked = dict[str, tuple[Callable[..., Any], Mark]]
@@ -119,13 +120,22 @@ def make_task(function: F | None = None, /, *, live_data: bool = False) -> F | C
     return (lambda function: _mark(function, mark)) if function is None else _mark(function, mark)
 
 
-def score(function: F, /) -> F:
+@overload
+def score(function: F, /) -> F: ...
+@overload
+def score(*, error_codes: bool = False) -> Callable[[F], F]: ...
+def score(function: F | None = None, /, *, error_codes: bool = False) -> F | Callable[[F], F]:
     """Marks `(answer, secret[, input]) -> float` as the function that scores one answer, 0 to 1.
 
     It may return `(score, reason)` instead. The answer's miner reads the reason, so keep the secret
-    out of it. In a worker with `weigh`, it may return None while the truth is pending.
+    out of it. In a worker with `weigh`, it may return None while the truth is pending. A `Score`
+    also carries metrics.
+
+    With `error_codes`, a competition's reports have fixed codes in place of a submission's own
+    error text, which could quote test inputs.
     """
-    return _mark(function, Mark("score"))
+    mark = Mark("score", error_codes=error_codes)
+    return (lambda function: _mark(function, mark)) if function is None else _mark(function, mark)
 
 
 def weigh(function: F, /) -> F:

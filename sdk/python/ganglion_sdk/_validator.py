@@ -1,8 +1,9 @@
 """The `make_task` and `score` methods."""
 
 import hashlib
+import math
 import random
-from dataclasses import dataclass, replace
+from dataclasses import asdict, dataclass, replace
 from typing import Any, get_args, get_origin
 
 from . import _json
@@ -12,11 +13,16 @@ from ._hints import Mismatch, converter
 from ._text import describe, log, log_traceback, printable
 from .context import Context
 from .errors import CallError, InvalidInput
+from .scoring import METRICS_MAX, Metric, Score
 
 # Single-precision arithmetic can leave a similarity slightly outside 0 to 1.
 _SCORE_TOLERANCE = 1e-4
 # Bytes of a reason that the node keeps.
 _REASON_BYTES = 256
+# The largest value of a metric that the node keeps.
+_METRIC_MAX = 1e30
+# With error codes, this replaces the description of a mismatch, which can quote the answer.
+_MISMATCH = "invalid answer: it does not have the expected type"
 
 
 @dataclass
@@ -60,6 +66,25 @@ def _raised(error: BaseException) -> str:
     return f"the scorer raised {type(error).__name__} on the answer"
 
 
+def _finite_metrics(score: Score) -> dict[Metric, float]:
+    """Returns the metrics as JSON numbers: NaN is left out, and infinity is limited."""
+    values = {metric: float(value) for metric, value in score.metrics.items()}
+    return {
+        metric: min(_METRIC_MAX, max(-_METRIC_MAX, value))
+        for metric, value in values.items()
+        if not math.isnan(value)
+    }
+
+
+def _columns(answers: list[dict[Metric, float]]) -> list[dict[str, Any]]:
+    """Returns the `metrics` of a result, from those of each answer."""
+    metrics = list(dict.fromkeys(metric for answer in answers for metric in answer))
+    return [
+        {**asdict(metric), "values": [answer.get(metric) for answer in answers]}
+        for metric in metrics[:METRICS_MAX]
+    ]
+
+
 class TaskMaker:
     """Answers `make_task` calls."""
 
@@ -92,8 +117,8 @@ class TaskMaker:
 class Scorer:
     """Answers `score` calls."""
 
-    def __init__(self, function: Function, *, may_defer: bool) -> None:
-        self._function, self._may_defer = function, may_defer
+    def __init__(self, function: Function, *, may_defer: bool, error_codes: bool) -> None:
+        self._function, self._may_defer, self._error_codes = function, may_defer, error_codes
         hints = [*function.hints, Any, Any]
         self._read_params = converter(_Answers, "params")
         self._read_answer = function.converter(hints[0], "answer")
@@ -109,6 +134,7 @@ class Scorer:
             raise InvalidInput(f"invalid {mismatch}") from None
         scores: list[float | None] = [0.0] * len(answers.responses)
         reasons: list[str | None] = [None] * len(answers.responses)
+        metrics: list[dict[Metric, float]] = [{} for _ in answers.responses]
         notes: list[str] = []
         first_failure, scored = None, 0
         for position, response in enumerate(answers.responses):
@@ -120,11 +146,12 @@ class Scorer:
                 reraise_interrupt(error)
                 problem = f"invalid {error}" if isinstance(error, Mismatch) else describe(error)
                 notes.append(f"uid {response.uid} scores 0: {problem}")
+                problem = _MISMATCH if self._error_codes else problem
                 reasons[position] = problem if isinstance(error, Mismatch) else _raised(error)
                 continue
             try:
                 outcome = self._score_one(answer, task, response, context)
-                scores[position], reasons[position] = outcome
+                scores[position], reasons[position], metrics[position] = outcome
                 scored += 1
             except BaseException as error:
                 reraise_interrupt(error)
@@ -138,6 +165,8 @@ class Scorer:
         result: dict[str, Any] = {"scores": scores}
         if any(reasons):
             result["reasons"] = [_shortened(reason) if reason else None for reason in reasons]
+        if any(metrics):
+            result["metrics"] = _columns(metrics)
         if notes:
             result["notes"] = printable("; ".join(notes))
             log(result["notes"])
@@ -145,7 +174,7 @@ class Scorer:
 
     def _score_one(
         self, answer: Any, task: tuple[Any, Any], response: _Response, context: Context
-    ) -> tuple[float | None, str | None]:
+    ) -> tuple[float | None, str | None, dict[Metric, float]]:
         context = replace(
             context,
             miner_uid=response.uid,
@@ -153,17 +182,20 @@ class Scorer:
             latency_ms=response.latency_ms,
         )
         result, reason = self._function(context, answer, *task), None
-        if isinstance(result, tuple) and len(result) == 2:
+        metrics: dict[Metric, float] = {}
+        if isinstance(result, Score):
+            reason, metrics, result = result.reason, _finite_metrics(result), result.value
+        elif isinstance(result, tuple) and len(result) == 2:
             result, reason = result
         if not isinstance(reason, str | None):
             kind = type(reason).__name__
             raise TypeError(f"{self._function.name} must return a str as its reason, not {kind}")
         if result is None and self._may_defer:
-            return None, reason
+            return None, reason, metrics
         if not hasattr(result, "__float__"):
             kind = type(result).__name__
             raise TypeError(f"{self._function.name} must return a number, not {kind}")
         value = float(result)
         if not -_SCORE_TOLERANCE <= value <= 1 + _SCORE_TOLERANCE:
             raise ValueError(f"{self._function.name} returned {value}; a score is 0 to 1")
-        return min(1.0, max(0.0, value)), reason
+        return min(1.0, max(0.0, value)), reason, metrics

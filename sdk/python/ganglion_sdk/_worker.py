@@ -80,7 +80,9 @@ class Worker:
         self.miner = Miner(functions["miner"], marked["miner"][1]) if "miner" in marked else None
         self._maker = TaskMaker(functions["make_task"]) if "score" in marked else None
         weighs = "weigh" in marked
-        self._scorer = Scorer(functions["score"], may_defer=weighs) if "score" in marked else None
+        self._error_codes = codes = "score" in marked and marked["score"][1].error_codes
+        score = functions.get("score")
+        self._scorer = Scorer(score, may_defer=weighs, error_codes=codes) if score else None
         self._weigher = Weigher(functions["weigh"]) if weighs else None
         self._live_data = "make_task" in marked and marked["make_task"][1].live_data
         self.runner = functions.get("runner")
@@ -161,6 +163,7 @@ class Worker:
             "task_ranges": self._maker,
             "weigh": hello.role == "validator" and self._weigher,
             "live_data": hello.role == "validator" and self._live_data,
+            "error_codes": hello.role == "validator" and self._error_codes,
             "stream": miner and miner.streams,
             "cancel": miner and miner.cancellable,
         }
