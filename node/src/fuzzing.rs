@@ -12,6 +12,8 @@ use crate::http::Context;
 use crate::keys::{KeyError, KeyFile, PasswordSource};
 pub use crate::models::fuzzing::{digits, learner};
 pub use crate::worker::fuzzing::{payload, worker_line};
+#[doc(hidden)]
+pub use ganglion_runtime::internal::reported_metrics;
 
 /// A key file's text.
 ///

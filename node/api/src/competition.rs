@@ -9,6 +9,7 @@ use utoipa::ToSchema;
 use super::history::{EpochGaps, Payouts};
 use super::links::LinkedUid;
 pub use super::payout_text::{describe_payout, show_lead, show_percent};
+use super::scoreboard::{BestScore, CompetitionTask, EntryScores, ScoreToBeat};
 use super::types::{Amount, EpochDetail, EpochSummary, Metagraph};
 
 /// `GET /v1/competition`: who leads and who challenges, after the last certified epoch.
@@ -44,6 +45,13 @@ pub struct Leaderboard {
     pub decided: Vec<VerdictRow>,
     /// The last 32 former leaders, newest first.
     pub former_leaders: Vec<LeaderRow>,
+    /// The task; null outside a competition.
+    pub task: Option<CompetitionTask>,
+    /// The score that a submission needs; null unless the leader's score is known.
+    pub score_to_beat: Option<ScoreToBeat>,
+    /// The score with which each known leader won, and then the leader's recent one, by epoch.
+    #[serde(default)]
+    pub best_scores: Vec<BestScore>,
 }
 
 /// The table `[payout]`.
@@ -151,6 +159,8 @@ pub struct LeaderRow {
     pub commitment: Option<String>,
     /// Bytes of that submission; null for a live miner, and once its author has submitted again.
     pub size: Option<u64>,
+    /// The scores and metrics of its trial; null if none are known.
+    pub scores: Option<EntryScores>,
 }
 
 /// A live miner or a submission that is compared with the leader.
@@ -178,6 +188,8 @@ pub struct ChallengerRow {
     pub size: Option<u64>,
     /// In a trial, each validator's own comparison, by uid.
     pub validators: Vec<ValidatorLead>,
+    /// The scores and metrics of its trial; null if none are known.
+    pub scores: Option<EntryScores>,
 }
 
 /// One validator's comparison of a submission with the leader.
@@ -240,6 +252,8 @@ pub struct VerdictRow {
     pub lead_ppm: i32,
     /// Counted epochs of its trial. A submission that is clearly behind loses before `hold`.
     pub epochs: u16,
+    /// The scores and metrics of its trial; null if none are known.
+    pub scores: Option<EntryScores>,
 }
 
 /// What `[payout]` adds to the header of an epoch's result. Other subnets omit both fields.

@@ -1,4 +1,7 @@
 //! Items that only Ganglion's own crates use. They are unsupported and may change in any release.
 
 pub use crate::described::{ParameterDescription, ParametersReport};
+#[cfg(feature = "consensus")]
+pub use crate::entry_scores::{EntryId, Medians, Reported, entry_scores};
+pub use crate::score_text::{show_capped_lead, show_metric, show_score, show_true_lead};
 pub use crate::statement::{StatementPage, StatementPeriod, StatementRow, StatementTotals};

@@ -11,6 +11,7 @@ use crate::competition::{
     ChallengerRow, CompetitionRule, Contender, DisplayName, LeaderRow, Leaderboard, PayoutOutcome,
     QueueRow, Standings, ValidatorLead, VerdictRow, describe_payout,
 };
+use crate::entry_scores::{Reported, best_scores, entry_scores, reign_scores, score_to_beat, task};
 use crate::types::Amount;
 
 /// Characters of a display name that are shown.
@@ -50,10 +51,17 @@ impl Leaderboard {
     /// The leaderboard of a state. `result` is that of its last epoch.
     #[must_use]
     pub fn new(state: &State, result: &EpochResult) -> Self {
+        Self::with_reports(state, result, &Reported::new())
+    }
+
+    /// As [`Self::new`], with the figures that validators report.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_reports(state: &State, result: &EpochResult, reported: &Reported) -> Self {
         let extensions = state.hyperparameters().extensions;
         let outcome = result.header.extensions;
         let rules = extensions.leader_rule();
-        let board = Board { state, rules: rules.unwrap_or(PayoutRules::OFF) };
+        let board = Board { state, reported, rules: rules.unwrap_or(PayoutRules::OFF) };
         let (mode, challengers) = match (rules, extensions.competition) {
             (None, _) => ("proportional", Vec::new()),
             (Some(_), None) => ("live", board.streaks(result)),
@@ -76,12 +84,16 @@ impl Leaderboard {
             queue: extensions.competition.map(|table| board.queue(&table)).unwrap_or_default(),
             decided: board.decided(),
             former_leaders,
+            task: extensions.competition.map(|_| task(state)),
+            score_to_beat: score_to_beat(state, reported),
+            best_scores: best_scores(state, reported),
         }
     }
 }
 
 struct Board<'a> {
     state: &'a State,
+    reported: &'a Reported,
     rules: PayoutRules,
 }
 
@@ -121,6 +133,7 @@ impl Board<'_> {
             share_ppm,
             commitment: reign.submission.map(|commitment| commitment.to_hex()),
             size: submission.map(|one| one.size),
+            scores: reign_scores(reign, self.reported),
         }
     }
 
@@ -136,6 +149,7 @@ impl Board<'_> {
             commitment: None,
             size: None,
             validators: Vec::new(),
+            scores: None,
         }
     }
 
@@ -176,6 +190,7 @@ impl Board<'_> {
                 commitment: Some(one.commitment.to_hex()),
                 size: Some(one.size),
                 validators: validators.collect(),
+                scores: entry_scores(uid, one, self.reported),
                 ..self.challenger(uid, one.epochs, one.lead)
             }
         };
@@ -217,6 +232,7 @@ impl Board<'_> {
                 status: one.status.name().into(),
                 lead_ppm: one.lead,
                 epochs: one.epochs,
+                scores: entry_scores(*uid, one, self.reported),
             })
         };
         let mut rows: Vec<_> = self.state.submissions().iter().filter_map(row).collect();

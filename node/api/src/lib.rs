@@ -12,6 +12,8 @@ mod client;
 pub mod competition;
 pub mod condition;
 mod described;
+#[cfg(feature = "consensus")]
+mod entry_scores;
 mod explanation;
 pub mod gateways;
 pub mod history;
@@ -34,6 +36,8 @@ mod revisions;
 pub mod rounds;
 #[cfg(feature = "consensus")]
 mod row_report;
+mod score_text;
+pub mod scoreboard;
 pub mod seats;
 pub mod shares;
 mod stages;

@@ -5,6 +5,7 @@ use ganglion_types::extensions::MILLION;
 use ganglion_types::{Extensions, PayoutRules};
 
 use crate::competition::{Contender, Standings};
+use crate::score_text::show_capped_lead;
 
 /// Millionths as an exact percentage: `2 %`, `0.25 %`.
 #[must_use]
@@ -112,7 +113,8 @@ impl Standings {
                 format!("uid {uid}, for {}", epochs(age))
             }
             Some(Contender { uid, epochs: age, lead_ppm }) => {
-                format!("uid {uid}, for {}, won by {}", epochs(age), show_lead(lead_ppm))
+                let lead = show_capped_lead(lead_ppm, self.margin_ppm);
+                format!("uid {uid}, for {}, won by {lead}", epochs(age))
             }
         }
     }
@@ -128,7 +130,7 @@ impl Standings {
             None => format!("uid {uid}, {progress}"),
             Some(_) => format!(
                 "uid {uid}, lead {} (needs over {}), {progress}",
-                show_lead(lead_ppm),
+                show_capped_lead(lead_ppm, self.margin_ppm),
                 show_percent(self.margin_ppm)
             ),
         }

@@ -10,6 +10,10 @@ use ganglion_types::{Digest, Hotkey, Rao};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+#[cfg(feature = "consensus")]
+use super::entry_scores::{Reported, entry_scores};
+use super::rounds::ScoreReason;
+use super::scoreboard::{EntryScores, MetricValue};
 use super::types::Amount;
 
 /// `GET /v1/submissions`: what a new submission must meet.
@@ -62,6 +66,8 @@ pub struct SubmissionDetail {
     pub margin_ppm: u32,
     /// The epoch in which it won or lost.
     pub decided_at: Option<u64>,
+    /// The scores and metrics of its trial; null if none are known.
+    pub scores: Option<EntryScores>,
 }
 
 /// How much of a submission the asked node holds.
@@ -130,18 +136,28 @@ pub struct ValidatorReport {
     pub held_bytes: u64,
     /// Why fetching or unpacking fails.
     pub transfer_problem: Option<String>,
-    /// Rounds in which it evaluated the submission, and whose weights are revealed.
+    /// Revealed rounds in which it evaluated the submission, since the trial last started.
     pub rounds: u32,
     /// The epoch of the last of them.
     pub last_epoch: Option<u64>,
     /// The submission's mean score in those rounds.
     pub score_ppm: Option<i64>,
-    /// The leader's mean score in those that had one.
+    /// The mean score in that trial of the one leader that the submission was compared with.
     pub leader_score_ppm: Option<i64>,
     /// The last problem in an evaluation.
     pub problem: Option<String>,
     /// Its epoch.
     pub problem_epoch: Option<u64>,
+    /// Its fixed code, such as `timeout`; null from a validator that runs 0.2.0.
+    pub problem_code: Option<String>,
+    /// The subnet's own metrics.
+    #[serde(default)]
+    pub metrics: Vec<MetricValue>,
+    /// The scorer's reasons in the last round that had any. Only the author's node gets them.
+    #[serde(default)]
+    pub reasons: Vec<ScoreReason>,
+    /// That round's epoch.
+    pub reasons_epoch: Option<u64>,
 }
 
 impl ValidatorReport {
@@ -161,6 +177,10 @@ impl ValidatorReport {
             leader_score_ppm: None,
             problem: None,
             problem_epoch: None,
+            problem_code: None,
+            metrics: Vec::new(),
+            reasons: Vec::new(),
+            reasons_epoch: None,
         }
     }
 }
@@ -244,6 +264,7 @@ impl SubmissionDetail {
             lead_ppm: row.lead,
             margin_ppm: state.margin(),
             decided_at: row.decided_at.map(|epoch| epoch.get()),
+            scores: entry_scores(uid, row, &Reported::new()),
         }
     }
 }

@@ -1,6 +1,9 @@
 //! What the routes for a competition's submissions need from the node.
 
+use std::sync::Arc;
+
 use futures::future::BoxFuture;
+use ganglion_api::internal::Reported;
 use ganglion_api::submissions::{Holding, ValidatorReport};
 use ganglion_consensus::ledger::Submission;
 use ganglion_types::Digest;
@@ -45,4 +48,11 @@ pub trait SubmissionStore: Send + Sync + std::fmt::Debug {
 
     /// Asks each member of the committee for its report.
     fn reports<'a>(&'a self, row: &'a Submission) -> BoxFuture<'a, Vec<ValidatorReport>>;
+
+    /// The medians of the validators' reports. Any visitor can cause this call, so the requests that
+    /// it sends must not grow with the number of calls.
+    #[doc(hidden)]
+    fn reported(&self) -> BoxFuture<'_, Arc<Reported>> {
+        Box::pin(async { Arc::default() })
+    }
 }

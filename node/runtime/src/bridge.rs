@@ -237,7 +237,9 @@ fn answer(
         Some(Request::Extension(proto::ExtensionRequest { submission: Some(asked), .. })) => {
             match server.workers.submissions().cloned() {
                 Some(submissions) => {
-                    later(Box::pin(async move { Response::from(submissions.answer(asked).await) }));
+                    later(Box::pin(async move {
+                        Response::from(submissions.answer(from, asked).await)
+                    }));
                 }
                 None => respond(refusal(refused::UNKNOWN, "the subnet is not a competition")),
             }

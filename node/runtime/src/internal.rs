@@ -3,3 +3,4 @@
 pub use crate::package::allow_list::AllowList;
 pub use crate::package::rehearsal::{Rehearsal, StoredPackage, rehearse};
 pub use crate::returning::obstacle::Obstacle;
+pub use crate::submissions::details::reported_metrics;

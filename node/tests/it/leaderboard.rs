@@ -3,6 +3,7 @@
 use ganglion::api::Explanation;
 use ganglion::api::competition::{EpochListEntry, Leaderboard, MetagraphReport, PayoutsReport};
 use ganglion::api::types::Metagraph;
+use ganglion_api::internal::{EntryId, Medians};
 use ganglion_types::{
     Body, Competition, Digest, Epoch, ExtensionOp, Item, Operation, PayoutRules, RegistryOp,
     WeightCommit, WeightReveal, seed,
@@ -280,4 +281,21 @@ fn a_competition_shows_its_queue_its_trials_and_its_verdicts() {
     let decided = advance_until(|board| board.decided.len() == 2).decided;
     let verdicts = decided.iter().map(|one| (one.uid, one.status.as_str()));
     assert_eq!(verdicts.collect::<Vec<_>>(), [(3, "lost"), (2, "leading")]);
+    assert_reported_scores(&world);
+}
+
+/// Under rules 1 a leaderboard has only the scores that validators report.
+fn assert_reported_scores(world: &World) {
+    let (state, plain) = (world.view.state(), board(world));
+    assert_eq!((plain.score_to_beat, plain.task.unwrap().score_power), (None, 2));
+    let medians = Medians { trial: (740_000, 50_000), recent: 500_000, ..Medians::default() };
+    let reported = [(EntryId::Won(state.leader().unwrap().since), medians)].into();
+    let result =
+        ganglion_consensus::ledger::execute(&state, state.chain().time + 1, &[]).unwrap().result;
+    let board = Leaderboard::with_reports(&state, &result, &reported);
+    let scores = board.leader.unwrap().scores.unwrap();
+    assert_eq!((scores.lead_ppm, scores.certified), (Some(13_800_000), false));
+    assert_eq!(board.score_to_beat.unwrap().score_ppm, 504_975);
+    let best: Vec<_> = board.best_scores.iter().map(|one| one.score_ppm).collect();
+    assert_eq!(best, [740_000, 500_000]);
 }

@@ -1,12 +1,16 @@
 //! `/v1/submissions`: a competition's submissions, their bytes, and validators' reports on them.
 
+use std::sync::Arc;
+
 use axum::Json;
 use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, State};
 use axum::http::header;
 use axum::response::IntoResponse;
+use ganglion_api::internal::{Reported, entry_scores};
 use ganglion_api::submissions::{Holding, SubmissionDetail, SubmissionReports, SubmissionTerms};
 use ganglion_consensus::ledger::{ExtensionRefusal, Inadmissible, State as Ledger, Submission};
+use ganglion_types::Uid;
 
 use super::history::find;
 use crate::{ApiError, App, Shared, SubmissionStore};
@@ -42,6 +46,22 @@ fn row_of(app: &App, id: &str) -> Result<(SubmissionDetail, Submission), ApiErro
     Ok((SubmissionDetail::of(&state, uid, row), row.clone()))
 }
 
+pub(super) async fn reported(app: &App) -> Arc<Reported> {
+    let Ok(store) = store(app) else { return Arc::default() };
+    store.reported().await
+}
+
+async fn with_reported(
+    app: &App,
+    mut detail: SubmissionDetail,
+    row: &Submission,
+) -> SubmissionDetail {
+    if row.epochs > 0 {
+        detail.scores = entry_scores(Uid::new(detail.uid), row, &*reported(app).await);
+    }
+    detail
+}
+
 fn binary(bytes: Option<Vec<u8>>) -> Result<impl IntoResponse, ApiError> {
     let absent = || ApiError::not_found("this node does not hold that part of the submission");
     Ok(([(header::CONTENT_TYPE, BINARY)], bytes.ok_or_else(absent)?))
@@ -66,7 +86,8 @@ pub(crate) async fn get(
     State(app): Shared,
     id: Participant,
 ) -> Result<Json<SubmissionDetail>, ApiError> {
-    Ok(Json(row_of(&app, &id?.0)?.0))
+    let (detail, row) = row_of(&app, &id?.0)?;
+    Ok(Json(with_reported(&app, detail, &row).await))
 }
 
 /// Asks each validator how much of a submission it holds, and how it scored.
@@ -81,7 +102,8 @@ pub(crate) async fn reports(
     id: Participant,
 ) -> Result<Json<SubmissionReports>, ApiError> {
     let ((detail, row), store) = (row_of(&app, &id?.0)?, store(&app)?);
-    let validators = store.reports(&row).await;
+    let (detail, validators) =
+        futures::future::join(with_reported(&app, detail, &row), store.reports(&row)).await;
     Ok(Json(SubmissionReports::new(detail, store.holding(&row), validators)))
 }
 

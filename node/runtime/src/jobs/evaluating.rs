@@ -19,6 +19,8 @@ use ganglion_subnet::scores::VOID_ROUNDS;
 use ganglion_subnet::{JobId, Response};
 use ganglion_types::{Canonical as _, Competition};
 use ganglion_worker::WorkerHandle;
+use ganglion_worker::internal::{ERROR_CODES, Means};
+use ganglion_worker::reasons::Reasons;
 use tokio::time::{Instant, timeout_at};
 
 use super::JobContext;
@@ -26,7 +28,7 @@ use super::scoring::Scores;
 use super::turns::{History, Problem, Slot};
 use super::validating::RoundTasks;
 use crate::bundles::{Bundle, BundleWriter, SpoolError};
-use crate::submissions::{Submissions, Unavailable, Unpacked, blocking};
+use crate::submissions::{self, Submissions, Unavailable, Unpacked, blocking};
 use crate::workers::conditions;
 
 /// Times that a submission repeats its last result when the scorer declares its turn void.
@@ -72,6 +74,8 @@ struct Entry<'a> {
     response: Response,
     scores: Vec<Option<i64>>,
     problem: Option<Problem>,
+    reasons: Reasons,
+    metrics: Means,
 }
 
 impl Entry<'_> {
@@ -87,6 +91,12 @@ impl Entry<'_> {
     fn mean(&self) -> i64 {
         let count = i64::try_from(self.scores.len()).unwrap_or(i64::MAX).max(1);
         self.scores.iter().flatten().sum::<i64>() / count
+    }
+
+    fn report(&self, epoch: u64) -> submissions::Round {
+        let (problem, problem_code) = self.problem.clone().map(|one| (one.text, one.code)).unzip();
+        let (reasons, metrics) = (self.reasons.most_frequent(), self.metrics.get());
+        submissions::Round { epoch, score: self.mean(), problem, problem_code, reasons, metrics }
     }
 }
 
@@ -164,7 +174,8 @@ impl JobContext {
         let entry = |response: Response| {
             let submission = self.state.submissions().get(&response.uid).ok_or(VoidRound(None))?;
             let scores = vec![None; made.inputs.index.count()];
-            Ok(Entry { submission, response, scores, problem: None })
+            let (problem, reasons, metrics) = Default::default();
+            Ok(Entry { submission, response, scores, problem, reasons, metrics })
         };
         let mut entries =
             contestants.into_iter().map(entry).collect::<Result<Vec<_>, VoidRound>>()?;
@@ -180,23 +191,12 @@ impl JobContext {
 
     /// Adds each submission's result to the report for its author, and returns all scores.
     fn conclude(&self, entries: Vec<Entry<'_>>) -> Scores {
-        let leader = entries.iter().find(|one| one.submission.status == SubmissionStatus::Leading);
-        let leader = leader.map(Entry::mean);
-        let row = |entry: Entry<'_>| {
-            if let Some(submissions) = self.workers.submissions() {
-                let (commitment, mean) = (entry.submission.commitment, entry.mean());
-                let rival = leader.filter(|_| entry.submission.status != SubmissionStatus::Leading);
-                submissions.note_round(
-                    commitment,
-                    self.epoch(),
-                    mean,
-                    rival,
-                    entry.problem.map(|one| one.text),
-                );
-            }
-            (entry.response.hotkey, entry.scores)
-        };
-        entries.into_iter().map(row).collect()
+        if let Some(submissions) = self.workers.submissions() {
+            let only_codes = self.workers.running().is_none_or(|one| one.has_feature(ERROR_CODES));
+            let rounds = entries.iter().map(|one| (one.submission, one.report(self.epoch().get())));
+            submissions.note_rounds(rounds.collect(), only_codes);
+        }
+        entries.into_iter().map(|entry| (entry.response.hotkey, entry.scores)).collect()
     }
 }
 
@@ -464,7 +464,9 @@ impl<'a> Round<'a> {
         if is_excused {
             return Err(Stop::Missed);
         }
-        if let Some(tally) = tally {
+        if let Some(mut tally) = tally {
+            entry.reasons = tally.submission_reasons(&entry.response);
+            entry.metrics = tally.metrics.pop().unwrap_or_default();
             entry.scores =
                 tally.into_scores(response).pop().map(|(_, row)| row).unwrap_or_default();
         }

@@ -8,12 +8,14 @@ use std::collections::BTreeMap;
 
 use ganglion_subnet::Response;
 use ganglion_types::Digest;
+use ganglion_worker::reasons::Reasons;
 
 use super::JobContext;
 use super::scoring::Tally;
 
 pub(super) const NO_ANSWER: &str =
     "no answer: it was late, too large or failed on the miner's node";
+pub(super) const NO_SUBMITTED_ANSWER: &str = "no answer: it failed or was too large";
 const SCORER_FAILED: &str = "the scorer failed on the answer";
 const NO_SCORE: &str = "the scorer gave the answer no score";
 const UNFINISHED: &str = "the scorer did not finish the task in time, so it counts for no miner";
@@ -56,6 +58,18 @@ impl JobContext {
             let is_unscorable = has_failed && scores.iter().flatten().all(|score| *score == 0);
             self.report(|round| round.miner_reasons(hotkey, &reasons, is_unscorable));
         }
+    }
+}
+
+impl Tally {
+    /// Takes the reasons for the one submission that was scored.
+    pub(super) fn submission_reasons(&mut self, response: &Response) -> Reasons {
+        let mut reasons = self.reasons.pop().unwrap_or_default();
+        let tasks = response.outputs.iter().zip(self.scores.iter().flatten());
+        let unscored = tasks.filter(|(output, score)| !output.is_empty() && score.is_none());
+        let text = if self.failing.is_empty() { NO_SCORE } else { SCORER_FAILED };
+        reasons.add_important(text, unscored.count());
+        reasons
     }
 }
 

@@ -12,12 +12,13 @@ use ganglion_base::units::show_seconds;
 use ganglion_services::rounds::{Cause, Round};
 use ganglion_subnet::{JobId, Response};
 use ganglion_types::{Hotkey, Payload};
+use ganglion_worker::internal::Means;
 use ganglion_worker::protocol::{PROBES, SAMPLING};
 use ganglion_worker::reasons::Reasons;
 use ganglion_worker::{Answer, MadeTask, Scored, WorkerError, WorkerHandle};
 use tokio::time::{Instant, timeout_at};
 
-use super::reasons::NO_ANSWER;
+use super::reasons::{NO_ANSWER, NO_SUBMITTED_ANSWER};
 use super::validating::RoundTasks;
 use super::{JobContext, call_concurrency};
 use crate::bundles::Bundle;
@@ -48,6 +49,8 @@ pub(super) struct Tally {
     pub(super) scores: Vec<Vec<Option<i64>>>,
     /// For each miner, the explanations of its scores that it can request.
     pub(super) reasons: Vec<Reasons>,
+    /// For each miner, the means of the subnet's own metrics.
+    pub(super) metrics: Vec<Means>,
     /// Miners whose answer crashed the scorer. Their remaining answers are not scored.
     excluded: BTreeSet<usize>,
     /// Miners whose answer made a call fail. Their remaining answers are scored in separate calls.
@@ -161,7 +164,8 @@ impl JobContext {
         let time = deadline.saturating_duration_since(Instant::now());
         let bundles = std::mem::take(&mut *made.answers());
         let (reasons, open) = (vec![Reasons::default(); responses.len()], vec![0; count]);
-        let tally = Mutex::new(Tally { scores, reasons, open, time, ..Tally::default() });
+        let metrics = vec![Means::default(); responses.len()];
+        let tally = Mutex::new(Tally { scores, reasons, metrics, open, time, ..Tally::default() });
         let scoring =
             Scoring { context: self, worker, made, responses, bundles, fetched, deadline, tally };
         scoring.report_answers();
@@ -398,11 +402,11 @@ impl Scoring<'_> {
         }
         let (input, secret) =
             (self.made.inputs.read(task).await?, self.made.secrets.read(task).await?);
-        let scored =
-            self.worker.score_with_reasons(MadeTask { input, secret }, answers, self.deadline);
-        let (Scored { scores, findings }, reasons) = scored.await?;
+        let scored = self.worker.assess(MadeTask { input, secret }, answers, self.deadline);
+        let (Scored { scores, findings }, reasons, metrics) = scored.await?;
         let tally = &mut *self.tally();
         tally.void = tally.void.take().or(findings.void);
+        miners.iter().zip(metrics).for_each(|(miner, sample)| tally.metrics[*miner].add(&sample));
         for ((miner, score), mut reason) in miners.into_iter().zip(scores).zip(reasons) {
             tally.scores[miner][task] = score.filter(|_| !self.is_withheld(task, miner));
             let Response { hotkey, uid, outputs, .. } = &self.responses[miner];
@@ -417,7 +421,9 @@ impl Scoring<'_> {
                 self.report(|round| round.miner_rejected(hotkey, rejection.reason.clone()));
             }
             if outputs.get(task).is_none_or(Payload::is_empty) {
-                tally.reasons[miner].add_important(NO_ANSWER, 1);
+                let text =
+                    if self.context.is_competition() { NO_SUBMITTED_ANSWER } else { NO_ANSWER };
+                tally.reasons[miner].add_important(text, 1);
             } else if let Some(reason) = reason {
                 tally.reasons[miner].add(&reason);
             }

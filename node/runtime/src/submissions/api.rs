@@ -1,6 +1,9 @@
 //! Gives the HTTP server access to submissions: uploads, downloads and reports.
 
+use std::sync::Arc;
+
 use futures::future::BoxFuture;
+use ganglion_api::internal::Reported;
 use ganglion_api::submissions::{Holding, ValidatorReport};
 use ganglion_consensus::ledger::Submission;
 use ganglion_http::{SubmissionStore, UploadError};
@@ -69,5 +72,9 @@ impl SubmissionStore for Submissions {
 
     fn reports<'a>(&'a self, row: &'a Submission) -> BoxFuture<'a, Vec<ValidatorReport>> {
         Box::pin(self.validator_reports(row))
+    }
+
+    fn reported(&self) -> BoxFuture<'_, Arc<Reported>> {
+        Box::pin(self.medians())
     }
 }

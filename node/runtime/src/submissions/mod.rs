@@ -2,16 +2,19 @@
 //!
 //! This module bypasses the driver and follows the certified state. [`plan`] decides which
 //! submissions the node needs, [`fetch`] downloads them into the [`store`], and [`peers`] and
-//! [`api`] serve them.
+//! [`api`] serve them. Validators keep [`reports`], which [`survey`] collects for the leaderboard.
 
 mod api;
+pub(crate) mod details;
 mod entry;
 mod fetch;
+mod medians;
 mod parts;
 mod peers;
 mod plan;
 mod reports;
 mod store;
+mod survey;
 #[cfg(test)]
 mod tests;
 mod upload;
@@ -25,18 +28,17 @@ use ganglion_base::units::show_bytes;
 use ganglion_consensus::ledger::Submission;
 use ganglion_p2p::Handle as Network;
 use ganglion_services::view::View;
-use ganglion_types::{Digest, Epoch, Hotkey};
+use ganglion_types::Hotkey;
 use tokio::sync::{Notify, Semaphore};
 use tokio::time::Instant;
 
 pub(crate) use self::parts::Turn;
-use self::reports::{Reports, Round};
+use self::reports::Reports;
+pub(crate) use self::reports::Round;
 pub(crate) use self::store::Store;
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::submissions";
-/// The prefix of every [`Unavailable::Missing`] message.
-const NOT_ARRIVED: &str = "the submission has not arrived";
 
 /// Why the files of a submission are not available.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -73,6 +75,7 @@ struct Shared {
     host_leader: bool,
     store: Store,
     reports: Reports,
+    survey: Mutex<survey::Survey>,
     /// When a download last asked for a row, by [`reports::key`].
     demands: Mutex<BTreeMap<String, Instant>>,
     /// Why this machine cannot store a row's archive, keyed by `reports::key`.
@@ -99,6 +102,7 @@ impl Submissions {
             host_leader: options.host_leader,
             reports: Reports::open(store.dir().join("reports.json")),
             store,
+            survey: Mutex::default(),
             demands: Mutex::default(),
             machine_problems: Mutex::default(),
             wake: Notify::new(),
@@ -144,32 +148,14 @@ impl Submissions {
         let (held, size) = (show_bytes(self.0.store.held(row)), show_bytes(row.size));
         let problem = self.0.reports.transfer_problem(row);
         let reason = problem.map_or_else(String::new, |problem| format!(": {problem}"));
-        Unavailable::Missing(format!("{NOT_ARRIVED} ({held} of {size}){reason}"))
+        Unavailable::Missing(format!("the submission has not arrived ({held} of {size}){reason}"))
     }
 
-    /// Adds an evaluation to the report on a submission. Scores are millionths. The report shows it
-    /// once the weights of `epoch` are revealed.
-    pub(crate) fn note_round(
-        &self,
-        commitment: Digest,
-        epoch: Epoch,
-        score: i64,
-        leader_score: Option<i64>,
-        problem: Option<String>,
-    ) {
-        let (state, epoch) = (self.0.view.state(), epoch.get());
-        // Several rows can share a commitment if a rival copied it, but the rival's archive never
-        // arrives. Use that to pick the row to which this result belongs.
-        let is_missing = problem.as_ref().is_some_and(|problem| problem.contains(NOT_ARRIVED));
-        let rows = state.submissions().values().filter(|row| row.commitment == commitment);
-        let row = rows.min_by_key(|row| {
-            let is_mismatch = self.0.store.of(row).is_some() == is_missing;
-            (!row.status.is_evaluated(), is_mismatch, self.0.reports.has_round(row, epoch))
-        });
-        if let Some(row) = row {
-            self.0.reports.add_round(row, Round { epoch, score, leader_score, problem });
-            self.0.wake.notify_one();
-        }
+    /// Adds evaluations to the reports, which show them once their weights are revealed. With
+    /// `only_codes`, no report keeps a submission's own text.
+    pub(crate) fn note_rounds(&self, rounds: Vec<(&Submission, Round)>, only_codes: bool) {
+        self.0.reports.add_rounds(rounds, only_codes);
+        self.0.wake.notify_one();
     }
 
     fn machine_problem(&self, row: &Submission) -> Option<String> {

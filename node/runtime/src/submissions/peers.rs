@@ -3,36 +3,48 @@
 use std::time::Duration;
 
 use futures::future::join_all;
+use ganglion_api::rounds::ScoreReason;
 use ganglion_api::submissions::ValidatorReport;
 use ganglion_consensus::ledger::Submission;
 use ganglion_p2p::RequestError;
-use ganglion_types::Hotkey;
 use ganglion_types::proto::{self, submission_request::Wanted, submission_response::Content};
+use ganglion_types::{Digest, Hotkey};
 use tokio::time::{Instant, timeout_at};
 
+use super::details::{Details, metric_value};
 use super::reports::bounded;
 use super::{Submissions, blocking};
 
 /// Maximum number of report requests in flight.
 pub(super) const REPORT_REQUESTS: usize = 32;
 /// Timeout for one validator's report. `REPORTS_TIME` is the timeout for collecting all reports.
-const REPORT_TIME: Duration = Duration::from_secs(3);
-const REPORTS_TIME: Duration = Duration::from_secs(7);
+pub(super) const REPORT_TIME: Duration = Duration::from_secs(3);
+pub(super) const REPORTS_TIME: Duration = Duration::from_secs(7);
 
 impl Submissions {
     /// Answers a peer's submission request. The response is empty unless the certified state has a
-    /// matching row.
+    /// matching row or former leader. The connection has authenticated `peer`.
     pub(crate) async fn answer(
         &self,
+        peer: Hotkey,
         asked: proto::SubmissionRequest,
     ) -> proto::SubmissionResponse {
         let state = self.0.view.state();
-        let row = state.submissions().values().find(|row| {
+        let rows = state.submissions().iter().filter(|(_, row)| {
             row.commitment.as_bytes()[..] == asked.commitment
                 && row.author.as_bytes()[..] == asked.author
         });
         let mut response = proto::SubmissionResponse::default();
-        let Some(row) = row else { return response };
+        if asked.won_at > 0 {
+            response.content = self.0.reports.of_winner(asked.won_at).map(Content::Report);
+            return response;
+        }
+        // The author is whoever holds the row's uid now. After a rotation, `row.author` is a key
+        // that may have been stolen.
+        let rows = rows.map(|(uid, row)| (state.uid_of(&peer) == Some(*uid), row));
+        let Some((is_author, row)) = rows.min_by_key(|(is_author, _)| !is_author) else {
+            return response;
+        };
         response.held = self.0.store.held(row);
         response.content = match asked.wanted {
             Some(Wanted::Index(_)) => self.index(row).map(Content::Index),
@@ -41,7 +53,7 @@ impl Submissions {
                     .increment(bytes.len() as u64);
                 Content::Part(bytes)
             }),
-            Some(Wanted::Report(_)) => Some(Content::Report(self.0.reports.of(row))),
+            Some(Wanted::Report(_)) => Some(Content::Report(self.0.reports.of(row, is_author))),
             _ => None,
         };
         response
@@ -63,12 +75,17 @@ impl Submissions {
         wanted: Wanted,
         limit: Duration,
     ) -> Result<proto::SubmissionResponse, RequestError> {
-        let mut asked = proto::SubmissionRequest::default();
-        asked.author = row.author.as_bytes().to_vec();
-        asked.commitment = row.commitment.as_bytes().to_vec();
-        asked.wanted = Some(wanted);
+        self.send(peer, request(&row.author, &row.commitment, wanted), limit).await
+    }
+
+    pub(super) async fn send(
+        &self,
+        peer: Hotkey,
+        asked: proto::SubmissionRequest,
+        limit: Duration,
+    ) -> Result<proto::SubmissionResponse, RequestError> {
         if peer == self.0.me {
-            return Ok(self.answer(asked).await);
+            return Ok(self.answer(peer, asked).await);
         }
         let request = proto::Request { request: Some(asked.into()) };
         match self.0.network.ask(peer, request, limit).await?.response {
@@ -115,6 +132,18 @@ impl Submissions {
     }
 }
 
+pub(super) fn request(
+    author: &Hotkey,
+    commitment: &Digest,
+    wanted: Wanted,
+) -> proto::SubmissionRequest {
+    let mut asked = proto::SubmissionRequest::default();
+    asked.author = author.as_bytes().to_vec();
+    asked.commitment = commitment.as_bytes().to_vec();
+    asked.wanted = Some(wanted);
+    asked
+}
+
 fn fill(report: &mut ValidatorReport, held: u64, sent: &proto::SubmissionReport) {
     let text = |text: &str| Some(bounded(text)).filter(|text| !text.is_empty());
     let was_evaluated = sent.rounds > 0;
@@ -125,4 +154,12 @@ fn fill(report: &mut ValidatorReport, held: u64, sent: &proto::SubmissionReport)
     report.leader_score_ppm = sent.leader_score;
     report.problem = text(&sent.problem);
     report.problem_epoch = report.problem.is_some().then_some(sent.problem_epoch);
+    let details = Details::read(&sent.details).unwrap_or_default();
+    report.problem_code = details.problem_code;
+    report.metrics = details.metrics.into_iter().filter_map(metric_value).collect();
+    if let Some((epoch, reasons)) = details.reasons {
+        report.reasons_epoch = Some(epoch);
+        report.reasons =
+            reasons.into_iter().map(|(text, count)| ScoreReason::new(text, count)).collect();
+    }
 }

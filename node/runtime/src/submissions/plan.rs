@@ -112,7 +112,7 @@ impl Submissions {
     /// Blocks on disk I/O.
     fn plan(&self) -> BTreeMap<String, Job> {
         let state = self.0.view.state();
-        self.0.reports.update(&state);
+        self.0.reports.update(&state, &self.0.me);
         let Some(rules) = state.hyperparameters().extensions.competition else {
             return BTreeMap::new();
         };

@@ -1,30 +1,38 @@
 //! This node's reports to the authors of submissions. A report survives restarts, and is kept as
-//! long as the ledger has the submission's row.
+//! long as the ledger has the submission's row or lists it as a former leader.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Mutex;
 
 use ganglion_base::files::{self, Access};
-use ganglion_consensus::ledger::{State, Submission};
-use ganglion_types::proto;
+use ganglion_consensus::ledger::{State, Submission, SubmissionStatus};
+use ganglion_types::{Epoch, Hotkey, proto};
+use ganglion_worker::internal::{Means, Measure};
 use ganglion_worker::printable;
 use serde::{Deserialize, Serialize};
 
+use super::details::{CountedReasons, Details};
 use super::{LOG, lock};
 
 /// Maximum size of each text in a report, in bytes.
 const TEXT_BYTES: usize = 512;
 /// Size limit of the file: enough for 4,096 reports with every text at its maximum size.
-const FILE_BYTES: u64 = 32 << 20;
+const FILE_BYTES: u64 = 64 << 20;
+/// The window of a leader's moving averages, in rounds.
+const RECENT_ROUNDS: u32 = 16;
 
 /// One evaluation. Scores are millionths.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Round {
-    pub(super) epoch: u64,
-    pub(super) score: i64,
-    pub(super) leader_score: Option<i64>,
-    pub(super) problem: Option<String>,
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Round {
+    pub(crate) epoch: u64,
+    pub(crate) score: i64,
+    /// It may quote the submission.
+    pub(crate) problem: Option<String>,
+    pub(crate) problem_code: Option<String>,
+    pub(crate) reasons: CountedReasons,
+    pub(crate) metrics: Vec<Measure>,
 }
 
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
@@ -44,30 +52,91 @@ impl Mean {
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
 struct Report {
     transfer_problem: Option<String>,
+    /// The trial that the means belong to: its first epoch, and the one in which its leader won.
+    trial: Option<(u64, Option<u64>)>,
+    /// Over the trial and the rounds as leader.
     score: Mean,
+    trial_score: Mean,
+    /// Over the trial.
     leader_score: Mean,
+    recent_score: Option<i64>,
+    metrics: Means,
+    /// The epoch in which the submission took the lead.
+    won_at: Option<u64>,
     last_epoch: u64,
     /// The most recent problem in an evaluation, with its epoch.
     problem: Option<(u64, String)>,
+    problem_code: Option<String>,
+    /// The most recent reasons of the scorer, with their epoch.
+    reasons: Option<(u64, CountedReasons)>,
     /// Rounds whose weights are still secret. Their scores would let others copy the weights.
     unrevealed: Vec<Round>,
 }
 
+/// The leader that the ledger compares a round with: the epoch in which it won, and its score.
+type Rival = (Option<u64>, Option<i64>);
+
 impl Report {
-    /// Publishes the rounds before `epoch`, and returns whether there were any.
-    fn publish_before(&mut self, epoch: u64) -> bool {
-        let due: Vec<Round> = self.unrevealed.extract_if(.., |round| round.epoch < epoch).collect();
-        for round in &due {
-            self.score.add(round.score);
-            round.leader_score.into_iter().for_each(|score| self.leader_score.add(score));
-            self.last_epoch = round.epoch;
-            if let Some(problem) = &round.problem {
-                self.problem = Some((round.epoch, problem.clone()));
+    /// Adds a revealed round. Like the ledger, it restarts the means when the trial restarts.
+    fn publish(&mut self, row: &Submission, round: Round, (leader, leader_score): Rival) {
+        let starts = row.starts.map_or(0, Epoch::get);
+        if (starts..row.decided_at.map_or(u64::MAX, Epoch::get)).contains(&round.epoch) {
+            if self.trial.replace((starts, leader)) != Some((starts, leader)) {
+                (self.score, self.trial_score, self.leader_score, self.metrics) =
+                    Default::default();
             }
+            self.trial_score.add(round.score);
+            leader_score.into_iter().for_each(|score| self.leader_score.add(score));
+            self.count(&round, u32::MAX);
+            self.recent_score = self.trial_score.get();
+        } else if self.won_at.is_some() {
+            let before = self.recent_score.or(self.score.get()).unwrap_or(round.score);
+            self.count(&round, RECENT_ROUNDS);
+            let window = i64::from(self.score.count.min(RECENT_ROUNDS));
+            self.recent_score = Some(before + (round.score - before) / window);
         }
-        !due.is_empty()
+        if let Some(problem) = round.problem {
+            (self.problem, self.problem_code) = (Some((round.epoch, problem)), round.problem_code);
+        }
+        if !round.reasons.is_empty() {
+            self.reasons = Some((round.epoch, round.reasons));
+        }
+    }
+
+    fn count(&mut self, round: &Round, window: u32) {
+        self.score.add(round.score);
+        self.metrics.add_recent(&round.metrics, window);
+        self.last_epoch = round.epoch;
+    }
+
+    /// Replaces the text of every problem in an evaluation with its code. 0.2.0 stored no codes.
+    fn keep_only_codes(&mut self) {
+        let code = |code: &Option<String>| code.clone().unwrap_or_else(|| "failed".into());
+        self.problem.iter_mut().for_each(|(_, text)| *text = code(&self.problem_code));
+        for round in &mut self.unrevealed {
+            round.problem.iter_mut().for_each(|text| *text = code(&round.problem_code));
+        }
+    }
+
+    fn to_proto(&self, is_for_author: bool) -> proto::SubmissionReport {
+        let details = Details {
+            trial_score: self.trial_score.get(),
+            recent_score: self.recent_score,
+            metrics: self.metrics.get(),
+            problem_code: self.problem_code.clone(),
+            reasons: self.reasons.clone().filter(|_| is_for_author),
+        };
+        let mut sent = proto::SubmissionReport::default();
+        sent.transfer_problem = self.transfer_problem.clone().unwrap_or_default();
+        (sent.rounds, sent.last_epoch) = (self.score.count, self.last_epoch);
+        sent.score = self.score.get().unwrap_or(0);
+        sent.leader_score = self.leader_score.get();
+        (sent.problem_epoch, sent.problem) = self.problem.clone().unwrap_or_default();
+        sent.details = serde_json::to_vec(&details).unwrap_or_default();
+        sent
     }
 }
 
@@ -75,6 +144,49 @@ impl Report {
 struct Table {
     reports: BTreeMap<String, Report>,
     is_changed: bool,
+}
+
+impl Table {
+    /// Publishes the rounds whose weights `me` has revealed, and drops the reports that the ledger
+    /// no longer refers to.
+    fn follow(&mut self, state: &State, me: &Hotkey) {
+        let rows: BTreeMap<_, _> =
+            state.submissions().values().map(|row| (key(row), row)).collect();
+        let reigns = || state.leader().into_iter().chain(state.former_leaders());
+        let own = state.uid_of(me);
+        // The weights of epoch `e` are revealed in the cut of `e + 1` at the earliest.
+        let is_revealed = |epoch: u64| {
+            let mut sealed = state.commits().filter(|(commit, _)| Some(commit.uid) == own);
+            epoch < state.epoch().get() && sealed.all(|(commit, _)| commit.epoch.get() != epoch)
+        };
+        let (mut due, mut winners) = (Vec::new(), BTreeMap::new());
+        for (key, report) in &mut self.reports {
+            if let Some(row) = rows.get(key).filter(|row| row.status != SubmissionStatus::Lost) {
+                let won_at = row.decided_at.map(Epoch::get);
+                self.is_changed |= std::mem::replace(&mut report.won_at, won_at) != won_at;
+            }
+            for round in report.unrevealed.extract_if(.., |round| is_revealed(round.epoch)) {
+                winners.extend(report.won_at.map(|won_at| ((won_at, round.epoch), round.score)));
+                due.push((key.clone(), round));
+            }
+        }
+        self.is_changed |= !due.is_empty();
+        for (key, round) in due {
+            let epoch = Epoch::new(round.epoch);
+            let reign = reigns().find(|reign| reign.since <= epoch);
+            let reign = reign.filter(|reign| reign.until.is_none_or(|until| epoch < until));
+            let leader = reign.map(|reign| reign.since.get());
+            let score = leader.and_then(|won_at| winners.get(&(won_at, round.epoch)).copied());
+            if let Some((row, report)) = rows.get(&key).zip(self.reports.get_mut(&key)) {
+                report.publish(row, round, (leader, score));
+            }
+        }
+        let before = self.reports.len();
+        self.reports.retain(|key, report| {
+            rows.contains_key(key) || reigns().any(|one| Some(one.since.get()) == report.won_at)
+        });
+        self.is_changed |= self.reports.len() < before;
+    }
 }
 
 #[derive(Debug)]
@@ -119,49 +231,39 @@ impl Reports {
         }
     }
 
-    pub(super) fn has_round(&self, row: &Submission, epoch: u64) -> bool {
-        let table = lock(&self.table);
-        let report = table.reports.get(&key(row));
-        report.is_some_and(|report| report.unrevealed.iter().any(|round| round.epoch == epoch))
-    }
-
-    /// Adds a round, in place of an earlier one of the same epoch.
-    pub(super) fn add_round(&self, row: &Submission, round: Round) {
+    /// Adds each round in place of an earlier one of the same epoch.
+    pub(super) fn add_rounds(&self, rounds: Vec<(&Submission, Round)>, only_codes: bool) {
         let mut table = lock(&self.table);
-        let rounds = &mut table.reports.entry(key(row)).or_default().unrevealed;
-        rounds.retain(|other| other.epoch != round.epoch);
-        rounds.push(Round { problem: round.problem.as_deref().map(bounded), ..round });
+        for (row, round) in rounds {
+            let rounds = &mut table.reports.entry(key(row)).or_default().unrevealed;
+            rounds.retain(|other| other.epoch != round.epoch);
+            rounds.push(Round { problem: round.problem.as_deref().map(bounded), ..round });
+        }
+        if only_codes {
+            table.reports.values_mut().for_each(Report::keep_only_codes);
+        }
         table.is_changed = true;
     }
 
-    pub(super) fn of(&self, row: &Submission) -> proto::SubmissionReport {
-        let report = lock(&self.table).reports.get(&key(row)).cloned().unwrap_or_default();
-        let mut sent = proto::SubmissionReport::default();
-        sent.transfer_problem = report.transfer_problem.unwrap_or_default();
-        (sent.rounds, sent.last_epoch) = (report.score.count, report.last_epoch);
-        sent.score = report.score.get().unwrap_or(0);
-        sent.leader_score = report.leader_score.get();
-        (sent.problem_epoch, sent.problem) = report.problem.unwrap_or_default();
-        sent
+    pub(super) fn of(&self, row: &Submission, is_for_author: bool) -> proto::SubmissionReport {
+        let table = lock(&self.table);
+        table.reports.get(&key(row)).map(|one| one.to_proto(is_for_author)).unwrap_or_default()
     }
 
-    /// Drops the reports whose rows are gone, publishes the rounds whose weights are revealed, and
-    /// writes the file if anything changed. Blocks.
-    pub(super) fn update(&self, state: &State) {
-        let rows: std::collections::BTreeSet<_> = state.submissions().values().map(key).collect();
+    /// The public report on the submission that took the lead in epoch `won_at`.
+    pub(super) fn of_winner(&self, won_at: u64) -> Option<proto::SubmissionReport> {
+        let table = lock(&self.table);
+        Some(table.reports.values().find(|one| one.won_at == Some(won_at))?.to_proto(false))
+    }
+
+    /// Brings the reports up to `state`, and writes the file if anything changed. Blocks.
+    pub(super) fn update(&self, state: &State, me: &Hotkey) {
         let mut table = lock(&self.table);
-        let Table { reports, is_changed } = &mut *table;
-        let before = reports.len();
-        reports.retain(|key, _| rows.contains(key));
-        *is_changed |= reports.len() < before;
-        for report in reports.values_mut() {
-            // The weights of epoch `e` are revealed in the cut of `e + 1`.
-            *is_changed |= report.publish_before(state.epoch().get());
-        }
-        if !std::mem::take(is_changed) {
+        table.follow(state, me);
+        if !std::mem::take(&mut table.is_changed) {
             return;
         }
-        let bytes = serde_json::to_vec(reports).unwrap_or_default();
+        let bytes = serde_json::to_vec(&table.reports).unwrap_or_default();
         drop(table);
         if let Err(error) = files::write_atomic(&self.path, &bytes, Access::Private, true) {
             tracing::warn!(target: LOG, %error, "cannot save the reports on submissions");

@@ -12,13 +12,15 @@ use ganglion_types::op::PowChallenge;
 use ganglion_types::proto::{self, submission_request::Wanted, submission_response::Content};
 use ganglion_types::submission::{PART_BYTES, SubmissionIndex, commitment};
 use ganglion_types::{
-    Body, Competition, ExtensionOp, GenesisParticipant, Item, Manifest, Operation, PayoutRules,
-    RegistryOp,
+    Body, Competition, Digest, ExtensionOp, GenesisParticipant, Item, Manifest, Operation,
+    PayoutRules, RegistryOp,
 };
 use tempfile::TempDir;
 use tokio::task::JoinSet;
 
 use super::*;
+
+mod reporting;
 
 const PART: usize = PART_BYTES as usize;
 /// Timeout for test conditions, with ample margin for a busy machine.
@@ -43,6 +45,7 @@ enum PeerKind {
 struct Node {
     submissions: Submissions,
     parts_served: Arc<AtomicUsize>,
+    requests: Arc<AtomicUsize>,
     tasks: JoinSet<()>,
 }
 
@@ -56,7 +59,7 @@ impl Subnet {
         let mut rules = Competition::DEFAULT;
         (rules.trials, rules.fetch_epochs, rules.work, rules.time_limit_ms) = (2, 1, 1, 100);
         manifest.hyperparameters.max_validators = 4;
-        manifest.hyperparameters.extensions.payout = Some(PayoutRules::LEADER);
+        manifest.hyperparameters.extensions.payout.insert(PayoutRules::LEADER).hold = 2;
         manifest.hyperparameters.extensions.competition = Some(rules);
         let state = Arc::new(State::genesis(Arc::new(manifest)).unwrap());
         Self { state, views: Vec::new(), addresses: Vec::new() }
@@ -82,10 +85,12 @@ impl Subnet {
         let submissions = Submissions::open(dir.path(), options, view, network.clone());
         let (this, parts_served) = (submissions.clone(), Arc::new(AtomicUsize::new(0)));
         let (served, mut tasks) = (Arc::clone(&parts_served), JoinSet::new());
+        let requests = Arc::new(AtomicUsize::new(0));
+        let received = Arc::clone(&requests);
         tasks.spawn(submissions.clone().follow_ledger());
         tasks.spawn(async move {
             while let Some(event) = events.recv().await {
-                let Event::Request { request, token, .. } = event else { continue };
+                let Event::Request { from, request, token } = event else { continue };
                 let Some(proto::request::Request::Extension(proto::ExtensionRequest {
                     submission: Some(asked),
                     ..
@@ -93,7 +98,8 @@ impl Subnet {
                 else {
                     continue;
                 };
-                let mut answer = this.answer(asked).await;
+                received.fetch_add(1, Ordering::Relaxed);
+                let mut answer = this.answer(from, asked).await;
                 if let Some(Content::Part(bytes)) = &mut answer.content {
                     bytes[0] ^= u8::from(conduct == PeerKind::Corrupting);
                     served.fetch_add(1, Ordering::Relaxed);
@@ -104,7 +110,7 @@ impl Subnet {
                 }
             }
         });
-        Node { submissions, parts_served, tasks }
+        Node { submissions, parts_served, requests, tasks }
     }
 
     async fn honest(&mut self, number: u8, dir: &TempDir) -> Node {
@@ -152,7 +158,8 @@ impl Node {
     }
 
     async fn until_problem(&self, row: &Submission, words: &str) {
-        until(words, || self.submissions.0.reports.of(row).transfer_problem.contains(words)).await;
+        until(words, || self.submissions.0.reports.of(row, false).transfer_problem.contains(words))
+            .await;
     }
 
     async fn stop(mut self) {
@@ -202,7 +209,7 @@ async fn bytes_are_served_once_certified_and_pass_between_validators() {
         (hotkey(3).as_bytes().to_vec(), commitment.as_bytes().to_vec());
     for wanted in [Wanted::Index(true), Wanted::Part(0)] {
         asked.wanted = Some(wanted);
-        assert_eq!(miner.submissions.answer(asked.clone()).await, Default::default());
+        assert_eq!(miner.submissions.answer(hotkey(1), asked.clone()).await, Default::default());
     }
     let first = subnet.honest(1, &b).await;
     let row = subnet.record(3, commitment, bytes.len());
@@ -240,7 +247,7 @@ async fn miners_that_withhold_lie_or_send_no_archive_fail_alone() {
         matches!(unpacked(&forged).await, Err(Unavailable::Missing(why)) if why.contains("(0 B of"))
     );
     let Err(Unavailable::Invalid(why)) = unpacked(&junk).await else { panic!("junk was accepted") };
-    assert_eq!(validator.submissions.0.reports.of(&junk).transfer_problem, why);
+    assert_eq!(validator.submissions.0.reports.of(&junk, false).transfer_problem, why);
 }
 
 #[tokio::test]
@@ -256,19 +263,19 @@ async fn a_rival_that_repeats_a_commitment_has_no_bytes_and_its_own_report() {
         panic!("the copy has bytes")
     };
     let (this, epoch) = (&validator.submissions, subnet.state.next_epoch());
-    this.note_round(copy.commitment, epoch, 0, None, Some(why.clone()));
-    this.note_round(original.commitment, epoch, 900_000, Some(800_000), None);
+    let round = |score, problem| Round { epoch: epoch.get(), score, problem, ..Round::default() };
+    this.note_rounds(
+        vec![(&copy, round(0, Some(why.clone()))), (&original, round(900_000, None))],
+        false,
+    );
     subnet.close(Vec::new());
-    this.0.reports.update(&subnet.state);
-    assert_eq!(this.0.reports.of(&original).rounds, 0, "its weights are not revealed yet");
+    this.0.reports.update(&subnet.state, &hotkey(1));
+    assert_eq!(this.0.reports.of(&original, false).rounds, 0, "its weights are not revealed yet");
     subnet.close(Vec::new());
     let file = b.path().join("submissions/reports.json");
-    until("the saved reports", || Reports::open(file.clone()).of(&copy).rounds == 1).await;
-    let [original, copy] = [original, copy].map(|row| Reports::open(file.clone()).of(&row));
-    assert_eq!(
-        (original.score, original.leader_score, &*original.problem),
-        (900_000, Some(800_000), "")
-    );
+    until("the saved reports", || Reports::open(file.clone()).of(&copy, false).rounds == 1).await;
+    let [original, copy] = [original, copy].map(|row| Reports::open(file.clone()).of(&row, false));
+    assert_eq!((original.score, original.leader_score, &*original.problem), (900_000, None, ""));
     assert_eq!((copy.score, copy.problem, copy.problem_epoch), (0, why, epoch.get()));
 }
 

@@ -2,7 +2,7 @@
 
 pub(crate) mod download;
 mod recording;
-mod status;
+pub(crate) mod status;
 pub(crate) mod submit;
 mod upload;
 

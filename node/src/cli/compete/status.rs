@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 
 use clap::Args;
 use comfy_table::Cell;
+use ganglion_api::internal::{show_capped_lead, show_score, show_true_lead};
 use ganglion_api::submissions::{SubmissionDetail, SubmissionReports, ValidatorReport};
 use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
@@ -15,6 +16,7 @@ use crate::cli::common::address::participant;
 use crate::cli::common::api::{ApiArgs, Rows, short};
 use crate::cli::common::freshness::Freshness;
 use crate::cli::common::pace::Pace;
+use crate::cli::inspect::scoreboard::metrics_text;
 use crate::cli::wallet::operation::unless_busy;
 use crate::cli::{Global, output};
 use crate::units::show_bytes;
@@ -24,6 +26,7 @@ use crate::units::show_bytes;
 #[command(after_help = "\
 Validators keep their reports until the miner submits again, so this also works after the node was
 offline. A round appears once its weights are revealed. Reports are not signed and may be false.
+Only the author's own node gets the scorer's reasons.
 
 Examples:
   ganglion submission status
@@ -66,7 +69,8 @@ fn percent(millionths: i64) -> String {
 
 /// Where a submission stands, in sentences.
 pub(super) fn standing(row: &SubmissionDetail, pace: Pace) -> String {
-    let (lead, margin) = (percent(row.lead_ppm.into()), percent(row.margin_ppm.into()));
+    let lead = show_capped_lead(row.lead_ppm, row.margin_ppm);
+    let margin = percent(row.margin_ppm.into());
     let (place, decided) = (row.place.unwrap_or(0), row.decided_at.unwrap_or(0));
     let (epochs, hold) = (row.epochs, row.hold);
     match row.status.as_str() {
@@ -84,13 +88,13 @@ pub(super) fn standing(row: &SubmissionDetail, pace: Pace) -> String {
         }
         "on_trial" => format!(
             "It is on trial, number {place} to be decided: after {epochs} of {hold} epochs its lead \
-             is {lead}, and must exceed {margin}."
+             in weight is {lead}, and must exceed {margin}."
         ),
         "leading" => format!("It leads, since it won its trial in epoch {decided}."),
         "replaced" => "It led until another submission won.".into(),
         "lost" => format!(
-            "It lost in epoch {decided}: after {epochs} of {hold} epochs its lead was {lead}; the \
-             margin is {margin}."
+            "It lost in epoch {decided}: after {epochs} of {hold} epochs its lead in weight was \
+             {lead}; the margin is {margin}."
         ),
         other => format!("Its status is {other}."),
     }
@@ -105,19 +109,35 @@ pub(super) fn holders(reports: &SubmissionReports) -> String {
     format!("{count} of {} validators hold it, with {share} % of the stake", all.len())
 }
 
-fn render(reports: &SubmissionReports, pace: Pace) -> String {
+/// The lines with the validators' medians; empty before the trial.
+fn scores(row: &SubmissionDetail) -> String {
+    let Some(scores) = &row.scores else { return String::new() };
+    let mut text = format!("score       {} in its trial", show_score(scores.score_ppm));
+    if let Some(leader) = scores.leader_score_ppm {
+        let lead = show_true_lead(Some(scores), row.lead_ppm, row.margin_ppm);
+        let _ = write!(text, ", {lead} against the leader's {}", show_score(leader));
+    }
+    text += if scores.certified { "; certified\n" } else { "; reported\n" };
+    if !scores.metrics.is_empty() {
+        let _ = writeln!(text, "metrics     {}; reported", metrics_text(&scores.metrics));
+    }
+    text
+}
+
+pub(crate) fn render(reports: &SubmissionReports, pace: Pace) -> String {
     let row = &reports.submission;
     let is_needed = !matches!(row.status.as_str(), "lost" | "replaced");
     let held = if is_needed { holders(reports) } else { "validators no longer keep it".into() };
     let mut text = format!(
         "miner       uid {}, {}\ncommitment  {}\nsize        {}; {held}\nrecorded    epoch {}\n\
-         status      {}\n\n",
+         status      {}\n{}\n",
         row.uid,
         line(&row.hotkey),
         line(&row.commitment),
         show_bytes(row.size),
         row.submitted_at,
         line(&standing(row, pace)),
+        scores(row),
     );
     let mut rows = Rows::new(&[">UID", "VALIDATOR", ">HOLDS", ">ROUNDS", ">SCORE", ">LEADER"]);
     let score =
@@ -141,7 +161,21 @@ fn render(reports: &SubmissionReports, pace: Pace) -> String {
     if !problems.is_empty() {
         let _ = write!(text, "\n{problems}");
     }
-    text
+    text + &reasons(&reports.validators)
+}
+
+fn reasons(validators: &[ValidatorReport]) -> String {
+    if validators.iter().all(|one| one.reasons.is_empty()) {
+        return String::new();
+    }
+    let mut rows = Rows::new(&[">UID", ">EPOCH", ">TASKS", "REASON"]);
+    for one in validators {
+        for reason in &one.reasons {
+            let numbers = [one.uid.into(), one.reasons_epoch.unwrap_or(0), reason.count.into()];
+            rows.add(numbers.map(Cell::new).into_iter().chain([Cell::new(line(&reason.text))]));
+        }
+    }
+    format!("\nThe scorer's last reasons, which only the author's node gets:\n{}", rows.render())
 }
 
 fn problems(one: &ValidatorReport) -> String {

@@ -4,11 +4,13 @@ use std::fmt::Write as _;
 
 use clap::Args;
 use comfy_table::Cell;
+use ganglion_api::internal::show_capped_lead;
 
 use super::epoch::wrapped;
 use super::payout::NOT_COUNTED;
+use super::scoreboard;
 use crate::api::competition::{
-    ChallengerRow, LeaderRow, Leaderboard, QueueRow, VerdictRow, show_lead, show_percent,
+    ChallengerRow, LeaderRow, Leaderboard, QueueRow, VerdictRow, show_percent,
 };
 use crate::cli::common::api::{ApiArgs, Rows, short, short_hash, units, with_hint};
 use crate::cli::common::freshness::Freshness;
@@ -22,7 +24,8 @@ const ROWS_SHOWN: usize = 10;
 /// Show the leader, its challengers and the queue of submissions.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-LEAD is how far a miner's weight exceeds the leader's; in a trial it is capped, normally at 25 %.
+SCORE is a submission's mean in its trial, and AGAINST is the leader's in the same rounds. LEAD is
+how far the first exceeds the second. Without scores, and BY VALIDATOR, it compares weights.
 EPOCHS are the counted epochs of its streak or trial. A NAME is the miner's own record `name`;
 anyone can choose any. LONGEST WAIT is in epochs, if every epoch counts and the leader stays.
 
@@ -61,6 +64,7 @@ impl Page<'_> {
     fn text(&self) -> String {
         let board = self.board;
         let mut text = format!("After epoch {}, cut {}\n\n", board.epoch, short_hash(&board.cut));
+        text += &scoreboard::heading(board);
         text.push_str(&wrapped(&board.rule.join(" ")));
         if board.burned_pay_rao.0 > 0 {
             let burned = units(board.burned_pay_rao);
@@ -77,7 +81,8 @@ impl Page<'_> {
             text += &self.challengers();
         }
         let former = self.leaders("Former leaders", &board.former_leaders);
-        [text, self.queue(), self.decided(), former].concat()
+        let scores = scoreboard::scores(board, if self.long { usize::MAX } else { ROWS_SHOWN });
+        [text, scores, self.queue(), self.decided(), former].concat()
     }
 
     /// A titled table that begins with the columns of an [`Entrant`]; empty without rows.
@@ -114,7 +119,8 @@ impl Page<'_> {
 
     fn leaders(&self, title: &str, leaders: &[LeaderRow]) -> String {
         self.table((title, &[">SINCE", ">EPOCHS", ">WON BY", ">SHARE"]), leaders, |one| {
-            let won_by = or_dash((one.lead_ppm != 0).then(|| show_lead(one.lead_ppm)));
+            let lead = scoreboard::lead(self.board, one.scores.as_ref(), one.lead_ppm);
+            let won_by = or_dash((one.lead_ppm != 0).then_some(lead));
             (
                 (one.uid, &one.hotkey, one.name.as_deref(), one.commitment.as_deref(), one.size),
                 vec![
@@ -134,7 +140,7 @@ impl Page<'_> {
         }
         let title = match board.leader {
             Some(_) => {
-                format!("Challengers (they need a lead over {})", show_percent(board.margin_ppm))
+                format!("Challengers (they need a lead over {})", scoreboard::margin(board))
             }
             None => "Challengers (they need a weight above 0)".into(),
         };
@@ -143,10 +149,13 @@ impl Page<'_> {
         heads.extend(has_validators.then_some("BY VALIDATOR"));
         self.table((&title, &heads), &board.challengers, |one: &ChallengerRow| {
             let is_compared = board.leader.is_some() && (one.starts.is_none() || one.epochs > 0);
-            let lead = or_dash(is_compared.then(|| show_lead(one.lead_ppm)));
+            let lead = scoreboard::lead(board, one.scores.as_ref(), one.lead_ppm);
+            let lead = or_dash(is_compared.then_some(lead));
             let mut cells = vec![lead, format!("{} of {}", one.epochs, one.hold)];
             let means = one.validators.iter();
-            let means = means.map(|mean| format!("uid {} {}", mean.uid, show_lead(mean.lead_ppm)));
+            let means = means.map(|mean| {
+                format!("uid {} {}", mean.uid, show_capped_lead(mean.lead_ppm, board.margin_ppm))
+            });
             cells.extend(has_validators.then(|| means.collect::<Vec<_>>().join(", ")));
             let (name, commitment) = (one.name.as_deref(), one.commitment.as_deref());
             ((Some(one.uid), &one.hotkey, name, commitment, one.size), cells)
@@ -173,7 +182,9 @@ impl Page<'_> {
     fn decided(&self) -> String {
         let heads = ["VERDICT", ">IN EPOCH", ">LEAD", ">EPOCHS"];
         self.table(("Decided", &heads), &self.board.decided, |one: &VerdictRow| {
-            let (epoch, lead) = (one.decided_at.to_string(), show_lead(one.lead_ppm));
+            let lead = scoreboard::lead(self.board, one.scores.as_ref(), one.lead_ppm);
+            let is_compared = one.status == "lost" || one.lead_ppm != 0;
+            let (epoch, lead) = (one.decided_at.to_string(), or_dash(is_compared.then_some(lead)));
             (
                 (
                     Some(one.uid),

@@ -11,6 +11,7 @@ mod payout;
 pub(crate) mod peers;
 pub(crate) mod registry;
 pub(crate) mod rounds;
+pub(crate) mod scoreboard;
 pub(crate) mod seats;
 pub(crate) mod status;
 pub(crate) mod verify;

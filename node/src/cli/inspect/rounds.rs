@@ -4,12 +4,17 @@ use std::fmt::Write as _;
 
 use clap::Args;
 use comfy_table::Cell;
+use ganglion_api::Client;
+use ganglion_api::submissions::SubmissionReports;
+use ganglion_api::types::Status;
 
 use crate::api::rounds::{
     LatestScores, MinerReasons, RoundWithScores, RoundsWithScores, ScoreReason, ValidatorRound,
     ValidatorScore,
 };
 use crate::cli::common::api::{ApiArgs, Rows, short};
+use crate::cli::common::pace::Pace;
+use crate::cli::compete::status;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 
@@ -18,7 +23,8 @@ use crate::cli::{Global, output};
 #[command(after_help = "\
 A miner's node shows the outcome of its tasks, and each validator's scores and reasons. These arrive
 two epochs later, once the weights are revealed. A validator's node shows each miner's score.
-The node keeps its last 32 rounds, until it is restarted.
+The node keeps its last 32 rounds, until it is restarted. In a competition, a miner's node shows
+the validators' reports on its submission.
 
 Examples:
   ganglion rounds
@@ -34,11 +40,26 @@ pub(crate) struct RoundsArgs {
 
 pub(crate) fn run(global: &Global, args: &RoundsArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
-    let value = client.get_value(&format!("/v1/rounds?limit={}", args.limit))?;
+    let mut value = client.get_value(&format!("/v1/rounds?limit={}", args.limit))?;
+    let submission = own_submission(&client);
     if global.json {
+        if let Some((fields, (reports, _))) = value.as_object_mut().zip(submission) {
+            fields.insert("submission".into(), serde_json::json!(reports));
+        }
         return output::print_json(&value);
     }
-    output::print(&text(&client.typed(output::escaped(value))?))
+    let rounds: RoundsWithScores = client.typed(output::escaped(value))?;
+    let Some((reports, pace)) = submission else { return output::print(&text(&rounds)) };
+    let now = rounds.problem.map(|one| format!("Now: {}.\n\n", one.message)).unwrap_or_default();
+    let reports = status::render(&reports, pace);
+    output::print(&format!("{now}Validators run this miner's submission themselves.\n\n{reports}"))
+}
+
+/// The reports on the node's own submission; `None` if it has none.
+fn own_submission(client: &Client) -> Option<(SubmissionReports, Pace)> {
+    let status: Status = client.get("/v1/status").ok()?;
+    let reports = client.get(&format!("/v1/submissions/{}/reports", status.uid?)).ok()?;
+    Some((reports, Pace::of(&status)))
 }
 
 fn text(rounds: &RoundsWithScores) -> String {

@@ -6,7 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ganglion_api::Client;
-use ganglion_api::competition::{Leaderboard, show_lead, show_percent};
+use ganglion_api::competition::{Leaderboard, show_percent};
+use ganglion_api::internal::show_true_lead;
 use ganglion_api::types::EpochDetail;
 use ganglion_base::units;
 use tokio::task::JoinSet;
@@ -80,15 +81,16 @@ impl Contest {
         if let Some(leader) = &board.leader
             && self.told.insert((leader.hotkey.clone(), leader.since))
         {
-            let by = format!(", ahead by {}", show_lead(leader.lead_ppm));
+            let lead = show_true_lead(leader.scores.as_ref(), leader.lead_ppm, board.margin_ppm);
+            let by = format!(", ahead by {lead}");
             let by = if leader.lead_ppm > 0 { by.as_str() } else { "" };
             let name = name_of(seen, &leader.hotkey);
             screen.note(&format!("{name} took the lead in epoch {}{by}", leader.since));
         }
         for lost in board.decided.iter().filter(|one| one.status == "lost") {
             if self.told.insert((lost.hotkey.clone(), lost.decided_at)) {
-                let (name, lead) = (name_of(seen, &lost.hotkey), show_lead(lost.lead_ppm));
-                let epoch = lost.decided_at;
+                let lead = show_true_lead(lost.scores.as_ref(), lost.lead_ppm, board.margin_ppm);
+                let (name, epoch) = (name_of(seen, &lost.hotkey), lost.decided_at);
                 screen.note(&format!(
                     "{name} lost its trial in epoch {epoch}, with a lead of {lead}"
                 ));
@@ -109,7 +111,8 @@ impl Contest {
             None => "leader: none yet, so the miners' pay is burned\n".to_owned(),
         };
         for one in board.challengers.iter().take(3) {
-            let lead = format!(", lead {}", show_lead(one.lead_ppm));
+            let lead = show_true_lead(one.scores.as_ref(), one.lead_ppm, board.margin_ppm);
+            let lead = format!(", lead {lead}");
             let lead = if one.epochs > 0 && board.leader.is_some() { lead.as_str() } else { "" };
             let name = name_of(seen, &one.hotkey);
             text += &format!("challenger: {name}, {} of {} epochs{lead}\n", one.epochs, one.hold);

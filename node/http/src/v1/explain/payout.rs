@@ -2,7 +2,8 @@
 //!
 //! Their figures come only from the epoch's result, because the parameters may have been revised since.
 
-use ganglion_api::competition::{PayoutOutcome, Standings, show_lead, show_percent};
+use ganglion_api::competition::{PayoutOutcome, Standings, show_percent};
+use ganglion_api::internal::show_capped_lead;
 use ganglion_consensus::ledger::{EpochResult, ResultRow};
 use ganglion_types::{Extensions, Rao};
 
@@ -100,8 +101,8 @@ impl<'a> Contest<'a> {
                 challenger.epochs, standings.hold
             );
             if standings.leader.is_some() {
-                let (lead, margin) =
-                    (show_lead(challenger.lead_ppm), show_percent(standings.margin_ppm));
+                let lead = show_capped_lead(challenger.lead_ppm, standings.margin_ppm);
+                let margin = show_percent(standings.margin_ppm);
                 text += &format!("; its lead is {lead} and must exceed {margin}");
             }
             text.push('.');

@@ -6,10 +6,12 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
+use ganglion_api::internal::show_metric;
 use ganglion_config::paths::command::expand_home;
 use ganglion_runtime::sandbox::limits_of;
 use ganglion_sandbox::archive::{self, ArchiveError};
 use ganglion_sandbox::{Answer, Batch, Evaluation, Sandbox, Settings, Subnet};
+use ganglion_worker::internal::{Means, Measure};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
@@ -68,6 +70,7 @@ struct Outcome {
     /// Sum of all scores, in millionths.
     points: i64,
     reasons: Reasons,
+    metrics: Means,
 }
 
 pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Result<(), Failure> {
@@ -198,7 +201,7 @@ impl Round<'_> {
         self,
         plan: &Plan,
         validator: &WorkerHandle,
-        all: &mut Reasons,
+        outcome: &mut Outcome,
     ) -> Result<i64, Failure> {
         self.progress.show(&format!("round {}: scoring", self.number));
         let time = play::GENEROUS.max(Duration::from_millis(plan.times.scoring_ms));
@@ -208,11 +211,11 @@ impl Round<'_> {
             let Ok(output) = answer.output else { continue };
             let latency_ms = ms(answer.latency);
             let answer = worker::Answer { uid: 0, output: Some(output), latency_ms, error: None };
-            let scored =
-                validator.score_with_reasons(task, vec![(hotkey.clone(), answer)], deadline);
-            let (scored, given) =
+            let scored = validator.assess(task, vec![(hotkey.clone(), answer)], deadline);
+            let (scored, given, metrics) =
                 scored.await.map_err(|error| failed("the validator's score failed", &error))?;
-            reasons::add_reason(all, &scored, &given);
+            reasons::add_reason(&mut outcome.reasons, &scored, &given);
+            metrics.iter().for_each(|sample| outcome.metrics.add(sample));
             points += scored.scores.into_iter().flatten().sum::<i64>();
         }
         Ok(points)
@@ -259,9 +262,7 @@ async fn play_rounds(
             outcome.rounds.push(evaluation);
             match outcome.failure {
                 Some(_) => outcome.points = 0,
-                None => {
-                    outcome.points += round.score(plan, validator, &mut outcome.reasons).await?
-                }
+                None => outcome.points += round.score(plan, validator, outcome).await?,
             }
         }
         if all[0].0.failure.is_some() {
@@ -287,7 +288,19 @@ impl Outcome {
             Some(problem) => problem,
             None => format!("yours differs by {:+.2} %", (own / other - 1.0) * 100.0),
         };
-        format!("leader     {other:.4} on the same tasks; {detail}\n")
+        format!("leader     {other:.4} on the same tasks; {detail}\n") + &leader.metric_lines()
+    }
+
+    fn metric_lines(&self) -> String {
+        let line = |one: &Measure| {
+            format!(
+                "metric     {} {}, {} is better\n",
+                one.name,
+                show_metric(one.value, &one.unit),
+                one.better.name()
+            )
+        };
+        self.metrics.get().iter().map(line).collect()
     }
 
     fn score(&self) -> f64 {
@@ -344,6 +357,7 @@ impl Outcome {
             "schema": "ganglion/submission-check/1",
             "ok": self.problem().is_none(),
             "score": self.score(),
+            "metrics": self.metrics.get(),
             "reasons": reasons::json(&self.reasons),
             "failure": failure.map(|(code, message)| json!({"code": code, "message": message})),
             "rounds": self.rounds.len(),
@@ -358,7 +372,7 @@ impl Outcome {
     }
 
     fn text(&self, plan: &Plan) -> String {
-        let mut text = format!("score      {:.4}\n", self.score());
+        let mut text = format!("score      {:.4}\n", self.score()) + &self.metric_lines();
         for (name, reason) in reasons::lines(&self.reasons) {
             let _ = writeln!(text, "{name:<10} {reason}");
         }

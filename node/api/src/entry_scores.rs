@@ -1,0 +1,100 @@
+//! Combines the ledger's certified scores with those that validators report.
+
+use std::collections::BTreeMap;
+
+use ganglion_consensus::ledger::{Reign, State, Submission, SubmissionStatus};
+use ganglion_types::{Epoch, Uid};
+
+use crate::scoreboard::{BestScore, CompetitionTask, EntryScores, MetricValue, ScoreToBeat};
+use crate::worker_params;
+
+/// Identifies a submission, also after its uid has changed hands.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum EntryId {
+    /// It has not won. These are its uid and the epoch of its record.
+    Submitted(Uid, Epoch),
+    /// It took the lead in this epoch.
+    Won(Epoch),
+}
+
+impl EntryId {
+    /// The id of `row`, the submission of `uid`.
+    #[must_use]
+    pub fn of(uid: Uid, row: &Submission) -> Self {
+        let won_at = row.decided_at.filter(|_| row.status != SubmissionStatus::Lost);
+        won_at.map_or(Self::Submitted(uid, row.submitted_at), Self::Won)
+    }
+}
+
+/// The medians of the validators' reports on one submission. Scores are millionths.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Medians {
+    /// Its mean score in its trial, and the leader's, which is 0 without one.
+    pub trial: (u32, u32),
+    /// Its recent score as leader.
+    pub recent: u32,
+    /// The subnet's own metrics.
+    pub metrics: Vec<MetricValue>,
+    /// The share of the committee's stake that reported.
+    pub stake_ppm: u32,
+}
+
+/// The medians for each submission on which enough stake has reported.
+pub type Reported = BTreeMap<EntryId, Medians>;
+
+fn combine(certified: Option<(u32, u32)>, reported: Option<&Medians>) -> Option<EntryScores> {
+    let (own, leader) = certified.or(reported.map(|one| one.trial))?;
+    let reported = reported.cloned().unwrap_or_default();
+    Some(EntryScores {
+        score_ppm: own,
+        leader_score_ppm: (leader > 0).then_some(leader),
+        lead_ppm: ((i64::from(own) - i64::from(leader)) * 1_000_000).checked_div(leader.into()),
+        certified: certified.is_some(),
+        metrics: reported.metrics,
+        reporting_stake_ppm: reported.stake_ppm,
+    })
+}
+
+/// The scores of `row`, the submission of `uid`, once an epoch of its trial has counted.
+#[must_use]
+pub fn entry_scores(uid: Uid, row: &Submission, reported: &Reported) -> Option<EntryScores> {
+    combine(None, reported.get(&EntryId::of(uid, row))).filter(|_| row.epochs > 0)
+}
+
+pub(crate) fn reign_scores(reign: &Reign, reported: &Reported) -> Option<EntryScores> {
+    combine(None, reported.get(&EntryId::Won(reign.since)))
+}
+
+pub(crate) fn task(state: &State) -> CompetitionTask {
+    let task = &state.manifest().task;
+    CompetitionTask {
+        name: task.task_type.clone(),
+        params: state.task_params().map(worker_params).unwrap_or_default(),
+        batch_size: task.batch_size,
+        score_power: task.score_power,
+    }
+}
+
+pub(crate) fn score_to_beat(state: &State, reported: &Reported) -> Option<ScoreToBeat> {
+    let medians = reported.get(&EntryId::Won(state.leader()?.since));
+    let leader_score_ppm = medians?.recent;
+    let root = 1.0 / f64::from(state.manifest().task.score_power);
+    let factor = (1.0 + f64::from(state.margin()) / 1e6).powf(root);
+    let score_ppm = (f64::from(leader_score_ppm) * factor).round() as u32;
+    Some(ScoreToBeat { score_ppm, leader_score_ppm, certified: false })
+}
+
+pub(crate) fn best_scores(state: &State, reported: &Reported) -> Vec<BestScore> {
+    let won = state.former_leaders().iter().rev().chain(state.leader()).filter_map(|reign| {
+        let EntryScores { score_ppm, certified, .. } = reign_scores(reign, reported)?;
+        Some(BestScore { epoch: reign.since.get(), score_ppm, certified })
+    });
+    let now = score_to_beat(state, reported).map(|target| BestScore {
+        epoch: state.epoch().get(),
+        score_ppm: target.leader_score_ppm,
+        certified: target.certified,
+    });
+    let mut points: Vec<_> = won.chain(now).collect();
+    points.dedup_by_key(|point| point.epoch);
+    points
+}

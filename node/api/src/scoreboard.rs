@@ -1,0 +1,89 @@
+//! The scores and metrics on a competition's leaderboard.
+//!
+//! Fields that end in `_ppm` are millionths. A figure is either *certified*, that is, part of the
+//! ledger's state, or only *reported* by validators, without a signature. Both kinds are the
+//! validators' median by stake.
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Number, Value};
+use utoipa::ToSchema;
+
+/// The task on which submissions are scored.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct CompetitionTask {
+    /// The task type.
+    pub name: String,
+    /// The task params in force; null if the subnet has none.
+    pub params: Value,
+    /// Tasks per validator and epoch.
+    pub batch_size: u32,
+    /// The margin applies to scores raised to this power.
+    pub score_power: u32,
+}
+
+/// How a submission did in its trial, so far or at the verdict.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct EntryScores {
+    /// Its mean score.
+    pub score_ppm: u32,
+    /// The leader's mean score in the same rounds; null if there was no leader or it scored 0.
+    pub leader_score_ppm: Option<u32>,
+    /// How far the first exceeds the second, relative to the second and without a cap.
+    pub lead_ppm: Option<i64>,
+    /// Whether these three figures are certified. Otherwise they are reported.
+    pub certified: bool,
+    /// The subnet's own metrics, which are always reported. A leader's follow its recent rounds.
+    pub metrics: Vec<MetricValue>,
+    /// The share of the committee's stake that reported on the submission, if over a third; else 0.
+    pub reporting_stake_ppm: u32,
+}
+
+/// The mean of one of the subnet's own metrics, over the answers that have it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct MetricValue {
+    /// Untrusted text of at most 32 characters.
+    pub name: String,
+    /// The same; empty if the metric has no unit.
+    pub unit: String,
+    /// Which values are better: `higher` or `lower`.
+    pub better: String,
+    /// The value.
+    #[schema(value_type = f64)]
+    pub value: Number,
+}
+
+impl MetricValue {
+    /// `None` unless `value` is finite.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn new(name: String, unit: String, better: String, value: f64) -> Option<Self> {
+        Some(Self { name, unit, better, value: Number::from_f64(value)? })
+    }
+}
+
+/// The score that a challenger needs if the leader keeps scoring as it recently did.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct ScoreToBeat {
+    /// The leader's score plus the margin. It exceeds 1 if the leader is within the margin of 1.
+    pub score_ppm: u32,
+    /// The leader's recent score.
+    pub leader_score_ppm: u32,
+    /// Whether the leader's score is certified. Otherwise it is reported.
+    pub certified: bool,
+}
+
+/// The leader's score at one time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct BestScore {
+    /// The epoch.
+    pub epoch: u64,
+    /// The score.
+    pub score_ppm: u32,
+    /// Whether it is certified. Otherwise it is reported.
+    pub certified: bool,
+}

@@ -1,0 +1,113 @@
+//! The median by stake of validators' reports on one submission.
+
+use ganglion_api::internal::Medians;
+use ganglion_types::proto;
+use ganglion_worker::SCORE_ONE;
+use ganglion_worker::internal::{METRICS_MAX, Measure};
+
+use super::details::{Details, metric_value};
+
+/// The public figures of one report. Scores are millionths.
+#[derive(Debug)]
+pub(super) struct Figures {
+    own: f64,
+    leader: f64,
+    recent: f64,
+    /// Whether `own` and `leader` cover exactly one trial. Those of 0.2.0 may cover several leaders.
+    is_one_trial: bool,
+    metrics: Vec<Measure>,
+}
+
+impl Figures {
+    /// `None` if the validator has not evaluated the submission.
+    pub(super) fn of(report: &proto::SubmissionReport) -> Option<Self> {
+        let details = Details::read(&report.details).unwrap_or_default();
+        let score = |score: i64| score.clamp(0, SCORE_ONE) as f64;
+        (report.rounds > 0).then(|| Self {
+            own: score(details.trial_score.unwrap_or(report.score)),
+            leader: score(report.leader_score.unwrap_or(0)),
+            recent: score(details.recent_score.unwrap_or(report.score)),
+            is_one_trial: details.trial_score.is_some(),
+            metrics: details.metrics,
+        })
+    }
+}
+
+/// The highest value that over half of the reporting stake reaches. Returns `None` unless over a
+/// third of `total` reports one, so that a small validator cannot supply a figure alone.
+fn median(values: impl Iterator<Item = (f64, u64)>, total: u64) -> Option<f64> {
+    let mut values: Vec<_> = values.map(|(value, stake)| (value, u128::from(stake))).collect();
+    values.sort_by(|one, other| other.0.total_cmp(&one.0));
+    let (reporting, mut sum) = (values.iter().map(|(_, stake)| stake).sum::<u128>(), 0);
+    let found = values.into_iter().find(|(_, stake)| {
+        sum += stake;
+        sum * 2 > reporting
+    });
+    found.filter(|_| reporting * 3 > total.into()).map(|(value, _)| value)
+}
+
+/// Combines reports, each with its validator's stake. `total` is the committee's stake.
+pub(super) fn medians(reports: &[(&Figures, u64)], total: u64) -> Option<Medians> {
+    let of = |value: &dyn Fn(&Figures) -> Option<f64>| {
+        median(reports.iter().filter_map(|(one, stake)| Some((value(one)?, *stake))), total)
+    };
+    let recent = of(&|one| Some(one.recent))? as u32;
+    let score = |value: fn(&Figures) -> f64| {
+        let exact = of(&|one| one.is_one_trial.then(|| value(one)));
+        exact.or_else(|| of(&|one| Some(value(one)))).unwrap_or_default() as u32
+    };
+    let mut metrics: Vec<Measure> = Vec::new();
+    for metric in reports.iter().flat_map(|(one, _)| &one.metrics) {
+        if metrics.len() < METRICS_MAX && metrics.iter().all(|known| known.name != metric.name) {
+            let is_same = |other: &&Measure| other.is_same_metric(metric);
+            let value = of(&|one| Some(one.metrics.iter().find(is_same)?.value));
+            metrics.extend(value.map(|value| Measure { value, ..metric.clone() }));
+        }
+    }
+    let stake: u128 = reports.iter().map(|(_, stake)| u128::from(*stake)).sum();
+    Some(Medians {
+        trial: (score(|one| one.own), score(|one| one.leader)),
+        recent,
+        metrics: metrics.into_iter().filter_map(metric_value).collect(),
+        stake_ppm: (stake * 1_000_000 / u128::from(total.max(1))) as u32,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    /// Without a metric, the report is one of 0.2.0.
+    fn figures(score: i64, metric: Option<(&str, f64)>) -> Figures {
+        let mut report = proto::SubmissionReport::default();
+        (report.rounds, report.score) = (1, score);
+        if let Some((name, value)) = metric {
+            let metric = json!({"name": name, "unit": "", "better": "lower", "value": value});
+            let details = json!({"trial_score": score, "metrics": [metric, metric]});
+            report.details = details.to_string().into();
+        }
+        Figures::of(&report).unwrap()
+    }
+
+    #[test]
+    fn a_minority_can_neither_move_a_figure_nor_invent_a_metric() {
+        let honest = figures(500_000, Some(("loss", 2.0)));
+        let [low, odd] = ["loss", "visit my site"].map(|name| figures(i64::MAX, Some((name, 0.0))));
+        let found = medians(&[(&odd, 10), (&low, 10), (&low, 10), (&honest, 60)], 100).unwrap();
+        assert_eq!((found.trial, found.stake_ppm), ((500_000, 0), 900_000));
+        let loss = json!({"name": "loss", "unit": "", "better": "lower", "value": 2.0});
+        assert_eq!(json!(found.metrics), json!([loss]));
+        assert_eq!(medians(&[(&low, 33)], 100), None);
+    }
+
+    #[test]
+    fn older_validators_supply_scores_until_enough_have_upgraded() {
+        let (old, new) = (figures(400_000, None), figures(500_000, Some(("loss", 2.0))));
+        for (stake, expected) in [(25, (400_000, 0)), (40, (500_000, 1))] {
+            let found = medians(&[(&old, 100 - stake), (&new, stake)], 100).unwrap();
+            assert_eq!((found.trial.0, found.metrics.len()), expected);
+        }
+    }
+}

@@ -1,0 +1,197 @@
+//! Collects the validators' reports for the leaderboard.
+//!
+//! Readers get cached medians. A reader starts a survey only if the last one is old, so the number
+//! of requests does not depend on the number of readers, and a node that nobody reads sends none.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::{StreamExt as _, stream};
+use ganglion_api::internal::{EntryId, Reported};
+use ganglion_consensus::ledger::{State, SubmissionStatus};
+use ganglion_services::rounds::VALIDATORS_MAX;
+use ganglion_types::proto::{self, submission_request::Wanted, submission_response::Content};
+use ganglion_types::{Epoch, Hotkey};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
+
+use super::medians::{Figures, medians};
+use super::peers::{REPORT_TIME, REPORTS_TIME, request};
+use super::{Submissions, blocking, lock};
+
+/// Maximum number of submissions with reported figures, and of those that one survey asks about.
+const ENTRIES_MAX: usize = 256;
+const ENTRIES_PER_SURVEY: usize = 48;
+/// Validators that are asked at once, and requests in flight to each.
+const VALIDATORS_AT_ONCE: usize = 16;
+const REQUESTS_AT_ONCE: usize = 2;
+/// The bounds of the pause after a survey, which lasts a quarter of an epoch or until the next one.
+const PAUSE_MIN: Duration = Duration::from_secs(1);
+const PAUSE_MAX: Duration = Duration::from_secs(30);
+/// Time for the validators to certify the epoch that this node has just certified.
+const HEAD_START: Duration = Duration::from_millis(100);
+/// How long readers wait for a survey while the cache is recent.
+const SHORT_WAIT: Duration = Duration::from_millis(600);
+/// Epochs after which a report is requested again although its submission is no longer evaluated.
+const FINAL_EPOCHS: u64 = 64;
+
+/// The cached reports.
+#[derive(Debug, Default)]
+pub(super) struct Survey {
+    /// Each validator's answer, with the epoch of the request.
+    answers: BTreeMap<EntryId, BTreeMap<Hotkey, (u64, Option<Figures>)>>,
+    /// `None` if `answers` has changed since they were computed.
+    medians: Option<Arc<Reported>>,
+    /// The epoch of the last survey, and until when readers wait for it.
+    last: Option<(u64, Instant)>,
+    /// When the last survey ended.
+    ended: Option<Instant>,
+    /// Locked while a survey runs.
+    running: Arc<tokio::sync::Mutex<()>>,
+}
+
+/// A submission on the leaderboard.
+struct Subject {
+    id: EntryId,
+    request: proto::SubmissionRequest,
+    /// The last epoch in which it was evaluated; `None` while it still is.
+    ended: Option<Epoch>,
+}
+
+impl Subject {
+    /// Whether a report that was requested in epoch `asked` includes the last round.
+    fn is_final(&self, asked: u64) -> bool {
+        self.ended.is_some_and(|ended| asked > ended.get() + 1)
+    }
+}
+
+/// The submissions that are being evaluated, then former leaders, then the newest losers.
+fn subjects(state: &State) -> Vec<Subject> {
+    let rows = || state.submissions().iter().map(|(uid, row)| (EntryId::of(*uid, row), row));
+    let winners = state.leader().into_iter().chain(state.former_leaders()).filter_map(|reign| {
+        let id = EntryId::Won(reign.since);
+        // Nodes of 0.2.0 ignore `won_at`, and must not answer for a later row with the same bytes.
+        let row = rows().find(|(other, _)| *other == id);
+        let mut request = request(&reign.hotkey, &reign.submission?, Wanted::Report(true));
+        request.author = row.map(|(_, row)| row.author.as_bytes().to_vec()).unwrap_or_default();
+        request.won_at = reign.since.get();
+        Some(Subject { id, request, ended: reign.until })
+    });
+    let others = rows().filter(|(_, row)| {
+        row.epochs > 0 && matches!(row.status, SubmissionStatus::OnTrial | SubmissionStatus::Lost)
+    });
+    let others = others.map(|(id, row)| Subject {
+        id,
+        request: request(&row.author, &row.commitment, Wanted::Report(true)),
+        ended: row.decided_at,
+    });
+    let mut all: Vec<_> = winners.chain(others).collect();
+    all.sort_by_key(|one| (one.ended.is_some(), one.request.won_at == 0, Reverse(one.ended)));
+    all.truncate(ENTRIES_MAX);
+    all
+}
+
+/// The committee members that are asked, with their stake, by falling stake.
+fn validators(state: &State) -> Vec<(Hotkey, u64)> {
+    let mut all: Vec<_> =
+        state.committee().iter().map(|one| (one.hotkey, one.stake.get())).collect();
+    all.sort_by_key(|(_, stake)| Reverse(*stake));
+    all.truncate(VALIDATORS_MAX);
+    all
+}
+
+impl Survey {
+    /// Drops outdated answers, and those on other submissions or of other validators.
+    fn prune(&mut self, subjects: &[Subject], validators: &[(Hotkey, u64)], epoch: u64) {
+        self.medians = None;
+        self.answers.retain(|id, answers| {
+            let Some(subject) = subjects.iter().find(|one| one.id == *id) else { return false };
+            answers.retain(|validator, (asked, _)| {
+                let is_current = *asked + 1 >= subject.ended.map_or(epoch, Epoch::get);
+                is_current && validators.iter().any(|(hotkey, _)| hotkey == validator)
+            });
+            true
+        });
+    }
+
+    fn is_due(&self, subject: &Subject, validator: &Hotkey, epoch: u64) -> bool {
+        let answer = self.answers.get(&subject.id).and_then(|all| all.get(validator));
+        answer.is_none_or(|(asked, _)| !subject.is_final(*asked) || asked + FINAL_EPOCHS <= epoch)
+    }
+
+    fn medians(&mut self, state: &State) -> Arc<Reported> {
+        let compute = || {
+            let validators = validators(state);
+            let total = state.committee_stake().get();
+            let all = self.answers.iter().filter_map(|(id, answers)| {
+                let reports = validators.iter().filter_map(|(validator, stake)| {
+                    Some((answers.get(validator)?.1.as_ref()?, *stake))
+                });
+                Some((*id, medians(&reports.collect::<Vec<_>>(), total)?))
+            });
+            Arc::new(all.collect())
+        };
+        Arc::clone(self.medians.get_or_insert_with(compute))
+    }
+}
+
+impl Submissions {
+    /// Returns the medians of the validators' reports, after a short wait if a survey is running.
+    pub(super) async fn medians(&self) -> Arc<Reported> {
+        let (running, deadline) = self.start_survey_if_due();
+        drop(timeout_at(deadline, running.lock()).await);
+        let this = self.clone();
+        blocking(move || lock(&this.0.survey).medians(&this.0.view.state())).await
+    }
+
+    fn start_survey_if_due(&self) -> (Arc<tokio::sync::Mutex<()>>, Instant) {
+        let (state, now) = (self.0.view.state(), Instant::now());
+        let (epoch, mut survey) = (state.epoch().get(), lock(&self.0.survey));
+        let age = survey.last.map_or(u64::MAX, |(last, _)| epoch.saturating_sub(last));
+        // A syncing node passes many epochs per second, so even a new epoch needs a pause.
+        let pause = if age > 0 { 0 } else { state.timing().epoch_ms / 4 };
+        let pause = Duration::from_millis(pause).clamp(PAUSE_MIN, PAUSE_MAX);
+        if survey.ended.is_none_or(|ended| ended + pause <= now)
+            && let Ok(running) = Arc::clone(&survey.running).try_lock_owned()
+        {
+            survey.last = Some((epoch, now + if age <= 1 { SHORT_WAIT } else { REPORT_TIME }));
+            let this = self.clone();
+            tokio::spawn(async move {
+                // The answers that arrived before a timeout are kept.
+                let _ = timeout(REPORTS_TIME, this.survey(&state)).await;
+                lock(&this.0.survey).ended = Some(Instant::now());
+                drop(running);
+            });
+        }
+        (Arc::clone(&survey.running), survey.last.map_or(now, |(_, deadline)| deadline))
+    }
+
+    async fn survey(&self, state: &State) {
+        let (subjects, validators, epoch) =
+            (subjects(state), validators(state), state.epoch().get());
+        lock(&self.0.survey).prune(&subjects, &validators, epoch);
+        sleep(HEAD_START).await;
+        let ask = |(validator, _)| self.survey_one(validator, &subjects, epoch);
+        stream::iter(validators).for_each_concurrent(VALIDATORS_AT_ONCE, ask).await;
+    }
+
+    /// Requests one validator's reports, until a request fails.
+    async fn survey_one(&self, validator: Hotkey, subjects: &[Subject], epoch: u64) {
+        let due = subjects.iter().filter(|one| lock(&self.0.survey).is_due(one, &validator, epoch));
+        let due: Vec<_> =
+            due.take(ENTRIES_PER_SURVEY).map(|one| (one.id, one.request.clone())).collect();
+        let ask =
+            |(id, request)| async move { (id, self.send(validator, request, REPORT_TIME).await) };
+        let mut answers = stream::iter(due).map(ask).buffered(REQUESTS_AT_ONCE);
+        while let Some((id, Ok(answer))) = answers.next().await {
+            let figures = match &answer.content {
+                Some(Content::Report(report)) => Figures::of(report),
+                _ => None,
+            };
+            let mut survey = lock(&self.0.survey);
+            survey.answers.entry(id).or_default().insert(validator, (epoch, figures));
+            survey.medians = None;
+        }
+    }
+}

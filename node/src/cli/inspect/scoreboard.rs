@@ -1,0 +1,145 @@
+//! The task, scores and metrics in `ganglion leaderboard` and `ganglion submission status`.
+
+use std::fmt::Write as _;
+
+use comfy_table::Cell;
+use ganglion_api::competition::{Leaderboard, show_percent};
+use ganglion_api::internal::{show_metric, show_score, show_true_lead};
+use ganglion_api::scoreboard::{BestScore, EntryScores, MetricValue};
+use ganglion_base::text::line;
+
+use super::epoch::wrapped;
+use crate::cli::common::api::Rows;
+
+/// Columns of the chart's longest bar.
+const BAR_COLUMNS: u64 = 40;
+/// Characters of the task params that are shown.
+const PARAMS_CHARS: usize = 160;
+/// Metrics that get a column.
+const METRICS_SHOWN: usize = 8;
+
+/// Marks a figure that is only reported.
+const fn mark(is_certified: bool) -> &'static str {
+    if is_certified { "" } else { "*" }
+}
+
+fn value(metric: &MetricValue) -> String {
+    show_metric(metric.value.as_f64().unwrap_or_default(), &metric.unit)
+}
+
+/// `loss 2.310 nats (lower is better)` for each metric.
+pub(crate) fn metrics_text(metrics: &[MetricValue]) -> String {
+    let text =
+        |one: &MetricValue| format!("{} {} ({} is better)", one.name, value(one), one.better);
+    line(&metrics.iter().map(text).collect::<Vec<_>>().join(", ")).into()
+}
+
+/// The lead in score if it is known, and otherwise the ledger's.
+pub(super) fn lead(board: &Leaderboard, scores: Option<&EntryScores>, lead_ppm: i32) -> String {
+    let margin = board.payout.as_ref().map_or(0, |rule| rule.margin_ppm);
+    let is_certified = scores.is_none_or(|one| one.certified || one.lead_ppm.is_none());
+    show_true_lead(scores, lead_ppm, margin) + mark(is_certified)
+}
+
+/// The margin, also as a lead in score if that differs.
+pub(super) fn margin(board: &Leaderboard) -> String {
+    let margin = show_percent(board.margin_ppm);
+    let task = board.task.as_ref().filter(|_| board.score_to_beat.is_some());
+    let Some(power @ 2..) = task.map(|task| task.score_power) else { return margin };
+    let factor = (1.0 + f64::from(board.margin_ppm) / 1e6).powf(1.0 / f64::from(power));
+    format!("{:.2} % in score, which is {margin} in weight", (factor - 1.0) * 100.0)
+}
+
+/// The task and the score to beat; empty outside a competition.
+pub(super) fn heading(board: &Leaderboard) -> String {
+    let Some(task) = &board.task else { return String::new() };
+    let mut text = format!("Task: {}, {} per validator and epoch", task.name, task.batch_size);
+    if let Some(params) = task.params.as_object().filter(|params| !params.is_empty()) {
+        let all: Vec<_> = params.iter().map(|(key, value)| format!("{key}={value}")).collect();
+        let all = all.join(", ");
+        let shown: String = all.chars().take(PARAMS_CHARS).collect();
+        let _ = write!(text, "; {}{}", line(&shown), if shown == all { "" } else { "..." });
+    }
+    let mut text = wrapped(&text);
+    if let Some(target) = board.score_to_beat {
+        let [needed, leader] = [target.score_ppm, target.leader_score_ppm]
+            .map(|score| show_score(score) + mark(target.certified));
+        let note = if target.score_ppm < 1_000_000 { "" } else { "; no score exceeds 1" };
+        let _ = writeln!(
+            text,
+            "Score to beat: {needed}, the leader's recent {leader} plus the margin{note}"
+        );
+    } else if board.leader.is_some() {
+        text += "Score to beat: unknown, because too few validators have reported to this node\n";
+    }
+    text + "\n"
+}
+
+/// Every submission that has scores, with its uid, name and status.
+fn entries(board: &Leaderboard) -> Vec<(Option<u16>, &str, &str, &EntryScores)> {
+    let leader = board.leader.iter().map(|one| (one.uid, &one.name, "leading", &one.scores));
+    let trials = board.challengers.iter();
+    let trials = trials.map(|one| (Some(one.uid), &one.name, "on trial", &one.scores));
+    let former =
+        board.former_leaders.iter().map(|one| (one.uid, &one.name, "replaced", &one.scores));
+    let lost = board.decided.iter().filter(|one| one.status == "lost");
+    let lost = lost.map(|one| (Some(one.uid), &one.name, "lost", &one.scores));
+    let mut ended: Vec<_> = former.chain(lost).collect();
+    ended.sort_by_key(|(.., scores)| std::cmp::Reverse(scores.as_ref().map(|one| one.score_ppm)));
+    let all = leader.chain(trials).chain(ended).filter_map(|(uid, name, status, scores)| {
+        Some((uid, name.as_deref().unwrap_or_default(), status, scores.as_ref()?))
+    });
+    all.collect()
+}
+
+/// The table of scores and metrics and the chart, each with at most `limit` rows.
+pub(super) fn scores(board: &Leaderboard, limit: usize) -> String {
+    let all = entries(board);
+    if all.is_empty() {
+        return String::new();
+    }
+    let mut metrics: Vec<&MetricValue> = Vec::new();
+    for metric in all.iter().take(limit).flat_map(|(.., scores)| &scores.metrics) {
+        if metrics.len() < METRICS_SHOWN && metrics.iter().all(|one| one.name != metric.name) {
+            metrics.push(metric);
+        }
+    }
+    let names: Vec<_> = metrics.iter().map(|one| format!(">{}*", one.name)).collect();
+    let heads = [">UID", "NAME", "STATUS", ">SCORE", ">AGAINST"].into_iter();
+    let mut rows = Rows::new(&heads.chain(names.iter().map(String::as_str)).collect::<Vec<_>>());
+    for (uid, name, status, scores) in all.iter().take(limit) {
+        let score = |score| show_score(score) + mark(scores.certified);
+        let cells = [
+            uid.map(|uid| uid.to_string()),
+            Some((*name).into()),
+            Some((*status).into()),
+            Some(score(scores.score_ppm)),
+            scores.leader_score_ppm.map(score),
+        ];
+        let own = |name: &str| scores.metrics.iter().find(|one| one.name == name).map(value);
+        let cells = cells.into_iter().chain(metrics.iter().map(|one| own(&one.name)));
+        rows.add(cells.map(|cell| Cell::new(cell.as_deref().unwrap_or("-"))));
+    }
+    let mut text = format!("\nScores (the validators' median by stake):\n{}", rows.render());
+    if all.len() > limit {
+        let _ = writeln!(text, " and {} more; --long shows all", all.len() - limit);
+    }
+    if !metrics.is_empty() {
+        let all: Vec<_> =
+            metrics.iter().map(|one| format!("{} {}", one.better, one.name)).collect();
+        text += &wrapped(&format!("Better: {}.", all.join(", ")));
+    }
+    text += "Figures with * are only reported by validators. All others are certified.\n";
+    text + &chart(&board.best_scores[board.best_scores.len().saturating_sub(limit)..])
+}
+
+fn chart(points: &[BestScore]) -> String {
+    let Some(top) = points.iter().map(|one| one.score_ppm).max() else { return String::new() };
+    let mut rows = Rows::new(&[">EPOCH", ">SCORE", ""]);
+    for one in points {
+        let columns = u64::from(one.score_ppm) * BAR_COLUMNS / u64::from(top.max(1));
+        let score = show_score(one.score_ppm) + mark(one.certified);
+        rows.add([one.epoch.to_string(), score, "#".repeat(columns as usize)].map(Cell::new));
+    }
+    format!("\nBest score over time (each leader's when it won, and now):\n{}", rows.render())
+}
