@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 
-import { board, challenger, lead, queued, verdict } from "../unit/support/boards.mjs";
+import { board, challenger, lead, queued, scores, verdict } from "../unit/support/boards.mjs";
 import { audit } from "./support/audit.mjs";
 import { assertInert, MARKUP } from "./support/markup.mjs";
 import { card, figure, go, openPage, readTable, readVerdict, visit } from "./support/pages.mjs";
@@ -75,9 +75,14 @@ describe("the leader rule", () => {
   test("a competition is accessible in both themes and widths, and names are text", async (t) => {
     const named = { name: MARKUP.name };
     const validators = [{ uid: 0, epochs: 3, lead_ppm: -12_500 }];
+    const metrics = [{ name: MARKUP.name, unit: MARKUP.name, better: "lower", value: 2.5 }];
+    const won = scores(750_000, { leader_score_ppm: 250_000, lead_ppm: 2_000_000, metrics });
     const json = board("submissions", {
+      task: { name: "forecast", params: { note: MARKUP.name }, batch_size: 32, score_power: 2 },
+      score_to_beat: { score_ppm: 757_463, leader_score_ppm: 750_000, certified: true },
+      best_scores: [{ epoch: 11, score_ppm: 750_000, certified: true }],
       counted: false,
-      leader: lead(1, 11, 10, { ...named, until: null, lead_ppm: 40_000 }),
+      leader: lead(1, 11, 10, { ...named, until: null, lead_ppm: 250_000, scores: won }),
       challengers: [challenger(2, 3, -12_500, { ...named, validators })],
       queue: [queued(3, 2, named)],
       decided: [verdict(4, "lost", -250_000, named)],
@@ -95,8 +100,11 @@ describe("the leader rule", () => {
     assert.equal((await readTable(page, "Verdicts"))[0].status, "lost");
     assert.deepEqual(
       (await readTable(page, "Leaders")).map((row) => row.lead),
-      ["+4.00%", "unopposed"],
+      ["+200.00%", "unopposed"],
     );
+    const [{ score, source }] = await readTable(page, "Scores");
+    assert.deepEqual([score, source], ["0.7500", "certified"]);
+    await page.getByText("0.7575").waitFor();
     await assertInert(page);
     await audit(page);
     await page.setViewportSize({ width: 390, height: 900 });

@@ -1,20 +1,23 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { board, challenger, lead, queued, verdict } from "./support/boards.mjs";
+import { board, challenger, lead, queued, scores, verdict } from "./support/boards.mjs";
 import { load } from "./support/load.mjs";
 
 const {
   assessMiner,
   buildMatrix,
   formatLead,
+  formatMetric,
   formatPpm,
+  formatTrueLead,
   outlook,
   paidOut,
   periods,
   placeOf,
   replacementRisk,
   scaleLimit,
+  scoredEntries,
 } = await load(
   "views/epoch/matrix.ts",
   "views/leaderboard/contest.ts",
@@ -155,4 +158,33 @@ test("replacement spares the contest's uids, and ranks the others by incentive",
     rows.map((row) => replacementRisk({ row, rows, epoch: 20, registration }, COMPETITION).title),
     ["None", "None", "Low", "Low", "Low", "At risk"],
   );
+});
+
+test("a lead is the one in score, and a capped one is shown as a bound", () => {
+  const text = (lead_ppm, scores) => formatTrueLead({ lead_ppm, scores }, 20_000);
+  assert.equal(text(250_000, scores(740_000, { lead_ppm: 13_800_000 })), "+1380.00%");
+  assert.deepEqual(
+    [text(250_000), text(-250_000), text(31_400)],
+    ["+25.00% or more", "−25.00% or less", "+3.14%"],
+  );
+});
+
+test("each scored submission is listed once, and metrics are short", () => {
+  const of = (score) => ({ scores: scores(score) });
+  const state = board("submissions", {
+    leader: lead(1, 11, 10, of(5)),
+    challengers: [challenger(2, 0, 0)],
+    former_leaders: [lead(3, 4, 7, of(2))],
+    decided: [
+      verdict(1, "leading", 0, of(5)),
+      verdict(3, "replaced", 0, of(2)),
+      verdict(4, "lost", 0, of(3)),
+    ],
+  });
+  assert.deepEqual(
+    scoredEntries(state).map(({ uid }) => uid),
+    [1, 4, 3],
+  );
+  const shown = [0, 0.012344, 12345.6].map((value) => formatMetric({ value, unit: "ms" }));
+  assert.deepEqual(shown, ["0 ms", "0.01234 ms", "12346 ms"]);
 });

@@ -1,16 +1,16 @@
 // The live miners or submissions that are being compared with the leader.
 import type { ChallengerRow, Leaderboard, ValidatorLead } from "../../api/types.ts";
 import { Card, Empty, formatCount, Pager, Table, UidLink, usePage, type Column } from "../../ui/index.ts";
-import { isCompetition, outlook, scaleLimit } from "./contest.ts";
+import { formatLead, formatScore, isCompetition, outlook, scaleLimit } from "./contest.ts";
 import { formatProgress, HoldGauge, LeadGauge, LeadLegend } from "./gauges.tsx";
-import { LabelBadge, Lead, Submission, Who } from "./parts.tsx";
+import { LabelBadge, Lead, sourceOf, Submission, Who } from "./parts.tsx";
 
 const PAGE_SIZE = 8;
 
 const VALIDATORS: Column<ValidatorLead>[] = [
   { key: "uid", label: "Validator", render: ({ uid }) => <UidLink uid={uid} bare /> },
   { key: "epochs", label: "Epochs", numeric: true, render: ({ epochs }) => formatCount(epochs) },
-  { key: "lead", label: "Mean lead", numeric: true, render: ({ lead_ppm }) => <Lead ppm={lead_ppm} /> },
+  { key: "lead", label: "Mean lead", numeric: true, render: (row) => <Lead {...row} /> },
 ];
 
 interface ChallengerProps {
@@ -28,6 +28,13 @@ function Challenger({ row, board, limit }: ChallengerProps) {
         <div class="row">
           <Who {...row} /> <LabelBadge label={outlook(row, board)} />
         </div>
+        {row.scores && (
+          <p>
+            Score <strong>{formatScore(row.scores.score_ppm)}</strong>
+            {row.scores.lead_ppm !== null && `, ${formatLead(row.scores.lead_ppm)} against the leader`};{" "}
+            {sourceOf(row.scores)}
+          </p>
+        )}
         {row.commitment !== null && (
           <p class="hint">
             <Submission {...row} />, on trial since epoch {row.starts}
@@ -38,8 +45,8 @@ function Challenger({ row, board, limit }: ChallengerProps) {
         {board.leader && (
           <>
             <p class="challenger-figure">
-              <span class="muted">Lead</span>{" "}
-              <strong>{lead === null ? "unknown" : <Lead ppm={lead} />}</strong>
+              <span class="muted">{row.scores ? "Lead in weight" : "Lead"}</span>{" "}
+              <strong>{lead === null ? "unknown" : <Lead lead_ppm={lead} />}</strong>
             </p>
             <LeadGauge lead={lead} margin={board.margin_ppm} limit={limit} validators={row.validators} />
           </>

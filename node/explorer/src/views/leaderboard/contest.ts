@@ -1,5 +1,12 @@
 // Figures and terms of the leader rule (docs/spec/competitions.md).
-import type { ChallengerRow, Leaderboard, LeaderRow, PayoutOutcome, Rao } from "../../api/types.ts";
+import type {
+  ChallengerRow,
+  EntryScores,
+  Leaderboard,
+  LeaderRow,
+  PayoutOutcome,
+  Rao,
+} from "../../api/types.ts";
 import { formatDuration, plural } from "../../ui/format.ts";
 import type { Tone } from "../../ui/layout.tsx";
 
@@ -21,6 +28,40 @@ export const formatPpm = (ppm: number): string => `${ppm / 10_000}%`;
 /** A lead in millionths as a signed percentage: "+3.14%". */
 export function formatLead(ppm: number): string {
   return ppm === 0 ? "0%" : `${ppm < 0 ? "−" : "+"}${(Math.abs(ppm) / 10_000).toFixed(2)}%`;
+}
+
+/** A lead of the ledger, which is only a bound if it is at a cap: "+25.00% or more". */
+export function formatCappedLead(ppm: number, margin: number): string {
+  const isCapped = [Math.max(250_000, 2 * margin), 1_000_000].includes(Math.abs(ppm));
+  return formatLead(ppm) + (isCapped ? ` or ${ppm > 0 ? "more" : "less"}` : "");
+}
+
+export interface Compared {
+  lead_ppm: number;
+  scores?: EntryScores | null;
+}
+
+/** The uncapped lead in score if it is known, and otherwise the ledger's lead in weight. */
+export const formatTrueLead = ({ lead_ppm, scores }: Compared, margin: number): string =>
+  scores?.lead_ppm == null ? formatCappedLead(lead_ppm, margin) : formatLead(scores.lead_ppm);
+
+export const formatScore = (ppm: number): string => (ppm / 1e6).toFixed(4);
+
+/** At least four significant digits, and the unit. */
+export function formatMetric({ value, unit }: { value: number; unit: string }): string {
+  const isWhole = value === 0 || (Math.abs(value) >= 1_000 && Math.abs(value) < 1e9);
+  return `${isWhole ? value.toFixed(0) : value.toPrecision(4)} ${unit}`.trimEnd();
+}
+
+/** The submissions that have scores: the leader, the trials, and then the others by score. */
+export function scoredEntries({ leader, challengers, former_leaders, decided }: Leaderboard) {
+  type Row = Pick<LeaderRow, "uid" | "hotkey" | "name" | "scores">;
+  const as = (status: string, rows: (Row | null)[]) =>
+    rows.flatMap((row) => (row?.scores ? [{ ...row, status, scores: row.scores }] : []));
+  const lost = decided.filter(({ status }) => status === "lost");
+  const ended = [...as("replaced", former_leaders), ...as("lost", lost)];
+  ended.sort((a, b) => b.scores.score_ppm - a.scores.score_ppm);
+  return [...as("leading", [leader]), ...as("on_trial", challengers), ...ended];
 }
 
 /** "12 epochs, about 24 min". */

@@ -1,7 +1,7 @@
 // A challenger's lead and progress as pictures.
 import type { ValidatorLead } from "../../api/types.ts";
 import { Bar, classes, formatCount, plural } from "../../ui/index.ts";
-import { formatLead, formatPpm } from "./contest.ts";
+import { formatCappedLead, formatPpm } from "./contest.ts";
 
 interface LeadGaugeProps {
   /** Null before the first comparison. */
@@ -15,7 +15,7 @@ interface LeadGaugeProps {
 export function LeadGauge({ lead, margin, limit, validators }: LeadGaugeProps) {
   const at = (ppm: number) => 50 + 50 * Math.max(-1, Math.min(1, ppm / limit));
   const end = at(lead ?? 0);
-  const label = `Lead ${lead === null ? "unknown" : formatLead(lead)}; the margin is ${formatPpm(margin)}`;
+  const label = `Lead ${lead === null ? "unknown" : formatCappedLead(lead, margin)}; the margin is ${formatPpm(margin)}`;
   return (
     <div class="lead-gauge" role="img" aria-label={label}>
       <div class="lead-track">
@@ -31,7 +31,7 @@ export function LeadGauge({ lead, margin, limit, validators }: LeadGaugeProps) {
             key={uid}
             class="lead-validator"
             style={{ left: `${at(lead_ppm)}%` }}
-            title={`uid ${uid}: ${formatLead(lead_ppm)}`}
+            title={`uid ${uid}: ${formatCappedLead(lead_ppm, margin)}`}
           />
         ))}
       </div>

@@ -85,8 +85,7 @@ const FIGURES: Column<LeaderRow>[] = [
     key: "lead",
     label: "Won by",
     numeric: true,
-    render: ({ lead_ppm }) =>
-      lead_ppm === 0 ? <span class="muted">unopposed</span> : <Lead ppm={lead_ppm} />,
+    render: (row) => (row.lead_ppm === 0 ? <span class="muted">unopposed</span> : <Lead {...row} />),
   },
 ];
 

@@ -2,8 +2,8 @@
 import { useNode, useSubnet } from "../../api/hooks.ts";
 import type { Leaderboard, LeaderRow } from "../../api/types.ts";
 import { Amount, EpochLink, Hash, plural, Stat, Text, UidLink } from "../../ui/index.ts";
-import { formatEpochs, formatPpm, isCompetition } from "./contest.ts";
-import { Command, Lead, Submission } from "./parts.tsx";
+import { formatEpochs, formatPpm, formatScore, isCompetition } from "./contest.ts";
+import { Command, Lead, sourceOf, Submission } from "./parts.tsx";
 
 const DOWNLOAD = "ganglion submission download --output leader";
 
@@ -17,21 +17,33 @@ function Burned({ board }: { board: Leaderboard }) {
 
 function Figures({ board, leader }: { board: Leaderboard; leader: LeaderRow }) {
   const { epoch_ms } = useSubnet();
+  const target = board.score_to_beat;
+  const over =
+    leader.scores?.lead_ppm == null ? "Over the last leader" : `In score; ${sourceOf(leader.scores)}`;
   const burns = (board.payout?.burn_ppm ?? 0) > 0;
   return (
     <dl class="leader-figures">
       <Stat label="Leads since" hint={formatEpochs(leader.epochs, epoch_ms)}>
         <EpochLink epoch={leader.since} />
       </Stat>
-      <Stat label="Won by" hint={leader.lead_ppm === 0 ? "It had no leader to beat" : "Over the last leader"}>
-        {leader.lead_ppm === 0 ? "Unopposed" : <Lead ppm={leader.lead_ppm} />}
+      <Stat label="Won by" hint={leader.lead_ppm === 0 ? "It had no leader to beat" : over}>
+        {leader.lead_ppm === 0 ? "Unopposed" : <Lead {...leader} />}
       </Stat>
       <Stat label="Share" hint={`Of the miners’ pay${burns ? ", after the burn" : ""}`}>
         {formatPpm(leader.share_ppm)}
       </Stat>
-      <Stat label="Margin to beat" hint={`Over ${plural(board.payout?.hold ?? 0, "counted epoch")}`}>
-        {formatPpm(board.margin_ppm)}
-      </Stat>
+      {target ? (
+        <Stat
+          label="Score to beat"
+          hint={`${target.score_ppm < 1e6 ? "Includes the margin" : "No score exceeds 1"}; ${sourceOf(target)}`}
+        >
+          {formatScore(target.score_ppm)}
+        </Stat>
+      ) : (
+        <Stat label="Margin to beat" hint={`Over ${plural(board.payout?.hold ?? 0, "counted epoch")}`}>
+          {formatPpm(board.margin_ppm)}
+        </Stat>
+      )}
       {BigInt(board.burned_pay_rao) > 0n && <Burned board={board} />}
     </dl>
   );

@@ -18,6 +18,7 @@ import { ChallengersCard } from "./challengers.tsx";
 import { formatPpm, hasLeaderRule, isCompetition } from "./contest.ts";
 import { HistoryCard } from "./history.tsx";
 import { LeaderCard } from "./leader.tsx";
+import { Progress, ScoresCard } from "./scores.tsx";
 import { NOT_COUNTED } from "./standings.tsx";
 import { QueueCard, VerdictsCard } from "./submissions.tsx";
 
@@ -60,6 +61,12 @@ function Contest({ board }: { board: Board }) {
         <Notice tone="warn" title={`Epoch ${board.epoch} did not count.`}>
           {NOT_COUNTED}
         </Notice>
+      )}
+      {isCompetition(board) && (
+        <>
+          <Progress board={board} />
+          <ScoresCard board={board} />
+        </>
       )}
       <ChallengersCard board={board} />
       {isCompetition(board) && (

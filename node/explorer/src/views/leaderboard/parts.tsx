@@ -1,7 +1,7 @@
 // Small pieces that the leaderboard shares with other views.
 import { useBoard } from "../../api/hooks.ts";
 import { Badge, CopyButton, formatBytes, Hash, Named, None, UidLink } from "../../ui/index.ts";
-import { formatLead, placeOf, type Label } from "./contest.ts";
+import { formatTrueLead, placeOf, type Compared, type Label } from "./contest.ts";
 import "./leaderboard.css";
 
 export interface Entrant {
@@ -28,13 +28,18 @@ export function PlaceBadge({ uid }: { uid: number }) {
   return <LabelBadge label={placeOf(useBoard(), uid)} />;
 }
 
-export function Lead({ ppm }: { ppm: number }) {
+export function Lead({ lead_ppm, scores }: Compared) {
+  const margin = useBoard().payout?.margin_ppm ?? 0;
+  const title = scores?.lead_ppm == null ? "In weight; certified" : `In score; ${sourceOf(scores)}`;
   return (
-    <data class="number" value={ppm}>
-      {formatLead(ppm)}
+    <data class="number" value={scores?.lead_ppm ?? lead_ppm} title={title}>
+      {formatTrueLead({ lead_ppm, scores }, margin)}
     </data>
   );
 }
+
+export const sourceOf = ({ certified }: { certified: boolean }): string =>
+  certified ? "certified" : "reported";
 
 export function Submission({ commitment, size }: { commitment: string | null; size?: number | null }) {
   if (commitment === null) return <None />;

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from "preact";
 import type { Contender, PayoutOutcome, Standings } from "../../api/types.ts";
 import { Amount, Card, Named, plural, Stat, UidLink } from "../../ui/index.ts";
-import { burnedPay, formatLead, formatPpm } from "./contest.ts";
+import { burnedPay, formatCappedLead, formatPpm, formatTrueLead } from "./contest.ts";
 import { formatProgress, HoldGauge } from "./gauges.tsx";
 import "./leaderboard.css";
 
@@ -25,9 +25,9 @@ function Name({ uid, linked = true, identityOf }: Naming & Contender) {
   );
 }
 
-function leaderHint(leader: Contender | null): string {
+function leaderHint({ leader, margin_ppm }: Standings): string {
   if (!leader) return "The miners’ pay is burned";
-  const won = leader.lead_ppm === 0 ? "" : `; won by ${formatLead(leader.lead_ppm)}`;
+  const won = leader.lead_ppm === 0 ? "" : `; won by ${formatTrueLead(leader, margin_ppm)}`;
   return `For ${plural(leader.epochs, "epoch")}${won}`;
 }
 
@@ -35,7 +35,7 @@ function challengerHint({ leader, challenger, margin_ppm }: Standings): string |
   if (!leader) return null;
   const margin = formatPpm(margin_ppm);
   return challenger && (challenger.epochs > 0 || challenger.lead_ppm !== 0)
-    ? `Lead ${formatLead(challenger.lead_ppm)}; needs over ${margin}`
+    ? `Lead ${formatCappedLead(challenger.lead_ppm, margin_ppm)}; needs over ${margin}`
     : `Needs over ${margin}`;
 }
 
@@ -43,7 +43,7 @@ function Contenders({ standings, ...naming }: Naming & { standings: Standings })
   const { leader, challenger, hold } = standings;
   return (
     <>
-      <Stat label="Leader" hint={leaderHint(leader)}>
+      <Stat label="Leader" hint={leaderHint(standings)}>
         {leader ? <Name {...leader} {...naming} /> : "None"}
       </Stat>
       <Stat label="Challenger" hint={challengerHint(standings)}>

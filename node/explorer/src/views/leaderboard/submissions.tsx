@@ -105,8 +105,7 @@ const verdictColumns = (board: Leaderboard): Column<VerdictRow>[] => [
     label: "Lead",
     help: "Over the leader of that time",
     numeric: true,
-    render: (row) =>
-      row.status !== "lost" && wasUnopposed(row, board) ? <None /> : <Lead ppm={row.lead_ppm} />,
+    render: (row) => (row.status !== "lost" && wasUnopposed(row, board) ? <None /> : <Lead {...row} />),
   },
 ];
 

@@ -2,7 +2,7 @@
 import type { Leaderboard, Standings } from "../../api/types.ts";
 import { formatPercent, plural } from "../../ui/format.ts";
 import { formatShare } from "../epoch/matrix.ts";
-import { formatLead, formatPpm } from "../leaderboard/contest.ts";
+import { formatTrueLead, formatPpm } from "../leaderboard/contest.ts";
 import { units, type Finding } from "./finding.ts";
 import type { Standing } from "./load.ts";
 
@@ -36,7 +36,7 @@ const holdOf = (board: Leaderboard) => plural(board.payout?.hold ?? 0, "counted 
 function defend(board: Leaderboard, advice: string): Finding {
   const rival = board.challengers.find(({ epochs }) => epochs > 0);
   const threat = rival
-    ? ` Uid ${rival.uid} has a lead of ${formatLead(rival.lead_ppm)} after ${plural(rival.epochs, "epoch")}.`
+    ? ` Uid ${rival.uid} has a lead of ${formatTrueLead(rival, board.margin_ppm)} after ${plural(rival.epochs, "epoch")}.`
     : "";
   return {
     title: "Keep the lead",
@@ -107,8 +107,11 @@ function pendingEntry(board: Leaderboard, uid: number): Entry | undefined {
   }
   const trial = board.challengers.find((row) => row.uid === uid);
   if (!trial) return undefined;
-  const lead = board.leader && trial.epochs > 0 ? `, with a lead of ${formatLead(trial.lead_ppm)}` : "";
-  const goal = board.leader ? `its mean lead exceeds ${formatPpm(board.margin_ppm)}` : "it scores above 0";
+  const lead =
+    board.leader && trial.epochs > 0 ? `, with a lead of ${formatTrueLead(trial, board.margin_ppm)}` : "";
+  const goal = board.leader
+    ? `its mean lead in weight exceeds ${formatPpm(board.margin_ppm)}`
+    : "it scores above 0";
   return {
     status: {
       title: "Its submission is on trial",
@@ -139,17 +142,14 @@ export function entryOf(board: Leaderboard, uid: number): Entry {
   if (verdict.status === "leading") {
     return {
       status: { title: "Its submission leads", text: `${won}.` },
-      advice: defend(
-        board,
-        "A leading submission cannot be replaced: enter a better one with a second hotkey.",
-      ),
+      advice: defend(board, "To keep the lead meanwhile, enter a better submission with a second hotkey."),
     };
   }
   const status =
     verdict.status === "lost"
       ? {
           title: `Its submission lost in epoch ${verdict.decided_at}`,
-          text: `Its lead was ${formatLead(verdict.lead_ppm)} after ${plural(verdict.epochs, "counted epoch")}.`,
+          text: `Its lead was ${formatTrueLead(verdict, board.margin_ppm)} after ${plural(verdict.epochs, "counted epoch")}.`,
         }
       : { title: "Its submission was replaced", text: `${won}, and no longer leads.` };
   const goal = board.leader ? `beat the leader by more than ${formatPpm(board.margin_ppm)}` : "score above 0";

@@ -12,6 +12,7 @@ import {
   formatPercent,
   None,
   Pager,
+  plural,
   ratio,
   sentence,
   Table,
@@ -20,9 +21,9 @@ import {
   usePage,
   type Column,
 } from "../../ui/index.ts";
-import { formatPpm } from "../leaderboard/contest.ts";
+import { formatLead, formatMetric, formatPpm, formatScore } from "../leaderboard/contest.ts";
 import { formatProgress } from "../leaderboard/gauges.tsx";
-import { Command, Lead, Submission } from "../leaderboard/parts.tsx";
+import { Command, Lead, sourceOf, Submission } from "../leaderboard/parts.tsx";
 import { StatusBadge } from "../leaderboard/submissions.tsx";
 
 const PAGE_SIZE = 16;
@@ -30,11 +31,19 @@ const PAGE_SIZE = 16;
 /** Validators delete a submission that has lost or was replaced. */
 const isKept = ({ status }: SubmissionDetail) => status !== "lost" && status !== "replaced";
 
-const score = (ppm: number | null) => (ppm === null ? <None /> : (ppm / 1e6).toFixed(4));
+const score = (ppm: number | null) => (ppm === null ? <None /> : formatScore(ppm));
 
-function Problems({ error, transfer_problem, problem, problem_epoch }: ValidatorReport) {
+function Problems({
+  error,
+  transfer_problem,
+  problem,
+  problem_epoch,
+  reasons,
+  reasons_epoch,
+}: ValidatorReport) {
+  const given = reasons.map(({ text, count }) => `Epoch ${reasons_epoch}, ${plural(count, "task")}: ${text}`);
   const evaluation = problem === null ? null : `Epoch ${problem_epoch}: ${problem}`;
-  const texts = [error, transfer_problem, evaluation].filter((text) => text !== null);
+  const texts = [error, transfer_problem, evaluation, ...given].filter((text) => text !== null);
   if (texts.length === 0) return <None />;
   return (
     <div class="wrap">
@@ -73,7 +82,7 @@ const columns = (submission: SubmissionDetail): Column<ValidatorReport>[] => [
     hide: "phone",
     render: ({ leader_score_ppm }) => score(leader_score_ppm),
   },
-  { key: "problem", label: "Problem", render: (report) => <Problems {...report} /> },
+  { key: "problem", label: "Problems and reasons", render: (report) => <Problems {...report} /> },
 ];
 
 function Reports({ submission, validators, holding_stake_rao, total_stake_rao }: SubmissionReports) {
@@ -94,7 +103,7 @@ function Reports({ submission, validators, holding_stake_rao, total_stake_rao }:
 }
 
 function Details(submission: SubmissionDetail) {
-  const { uid, status, place, starts, epochs, hold, lead_ppm, margin_ppm, decided_at } = submission;
+  const { uid, status, place, starts, epochs, hold, lead_ppm, margin_ppm, decided_at, scores } = submission;
   return (
     <Facts>
       <Fact label="Status">
@@ -122,9 +131,20 @@ function Details(submission: SubmissionDetail) {
       ) : (
         <Fact label="Trial">{formatProgress(epochs, hold)} counted</Fact>
       )}
+      {scores && (
+        <Fact label="Score" hint={`Its mean in its trial; ${sourceOf(scores)}.`}>
+          {formatScore(scores.score_ppm)}
+          {scores.lead_ppm !== null && `, ${formatLead(scores.lead_ppm)} against the leader`}
+        </Fact>
+      )}
+      {scores?.metrics.map((metric) => (
+        <Fact label={metric.name} hint={`Reported; ${metric.better} is better.`}>
+          <Text>{formatMetric(metric)}</Text>
+        </Fact>
+      ))}
       {status === "on_trial" && epochs > 0 && margin_ppm > 0 && (
-        <Fact label="Lead" hint={`It must exceed ${formatPpm(margin_ppm)}.`}>
-          <Lead ppm={lead_ppm} />
+        <Fact label="Lead in weight" hint={`It must exceed ${formatPpm(margin_ppm)}.`}>
+          <Lead lead_ppm={lead_ppm} />
         </Fact>
       )}
       {isKept(submission) && (

@@ -23,6 +23,15 @@ export const queued = (uid, place, fields) =>
 export const verdict = (uid, status, lead_ppm, fields) =>
   entrant(uid, { status, lead_ppm, submitted_at: 2, decided_at: 9, epochs: 4, ...fields });
 
+export const scores = (score_ppm, fields) => ({
+  score_ppm,
+  leader_score_ppm: null,
+  lead_ppm: null,
+  certified: true,
+  metrics: [],
+  ...fields,
+});
+
 export const board = (mode, fields) => ({
   epoch: 20,
   mode,
@@ -37,5 +46,8 @@ export const board = (mode, fields) => ({
   queue: [],
   decided: [],
   former_leaders: [],
+  task: null,
+  score_to_beat: null,
+  best_scores: [],
   ...fields,
 });

@@ -1,0 +1,157 @@
+// A competition's task, its submissions' scores and metrics, and the best score over time.
+import type { Leaderboard, MetricValue } from "../../api/types.ts";
+import {
+  Badge,
+  Card,
+  Empty,
+  Fact,
+  Facts,
+  formatCount,
+  None,
+  Pager,
+  Table,
+  Text,
+  TimeChart,
+  usePage,
+  type Column,
+} from "../../ui/index.ts";
+import { formatLead, formatMetric, formatPpm, formatScore, scoredEntries } from "./contest.ts";
+import { sourceOf, Who } from "./parts.tsx";
+import { StatusBadge } from "./submissions.tsx";
+
+const PAGE_SIZE = 10;
+const METRICS_SHOWN = 8;
+const PARAMS_CHARS = 240;
+
+type Entry = ReturnType<typeof scoredEntries>[number];
+
+const COLUMNS: Column<Entry>[] = [
+  { key: "miner", label: "Miner", render: (row) => <Who {...row} /> },
+  { key: "status", label: "Status", render: ({ status }) => <StatusBadge status={status} /> },
+  {
+    key: "score",
+    label: "Score",
+    help: "Its mean in its trial",
+    numeric: true,
+    render: ({ scores }) => formatScore(scores.score_ppm),
+  },
+  {
+    key: "against",
+    label: "Against",
+    help: "The leader’s mean in the same rounds",
+    numeric: true,
+    hide: "phone",
+    render: ({ scores: { leader_score_ppm: score } }) => (score === null ? <None /> : formatScore(score)),
+  },
+  {
+    key: "lead",
+    label: "Lead",
+    numeric: true,
+    hide: "phone",
+    render: ({ scores: { lead_ppm } }) => (lead_ppm === null ? <None /> : formatLead(lead_ppm)),
+  },
+  {
+    key: "source",
+    label: "Score is",
+    render: ({ scores }) => <Badge tone={scores.certified ? "ok" : "neutral"}>{sourceOf(scores)}</Badge>,
+  },
+];
+
+const metricColumn = ({ name, better }: MetricValue): Column<Entry> => ({
+  key: `metric ${name}`,
+  label: `${name} ${better === "lower" ? "↓" : "↑"}`,
+  help: `Reported; ${better} is better`,
+  numeric: true,
+  render: ({ scores }) => {
+    const metric = scores.metrics.find((one) => one.name === name);
+    return metric ? <Text>{formatMetric(metric)}</Text> : <None />;
+  },
+});
+
+export function ScoresCard({ board }: { board: Leaderboard }) {
+  const [shown, paging] = usePage(scoredEntries(board), PAGE_SIZE, "scores");
+  const metrics = shown
+    .flatMap(({ scores }) => scores.metrics)
+    .filter((one, at, all) => all.findIndex(({ name }) => name === one.name) === at);
+  const arrows =
+    metrics.length > 0 ? " Metrics are always reported, and their arrows point toward better values." : "";
+  return (
+    <Card
+      title="Scores"
+      hint={`The validators’ median by stake. Certified figures are in the ledger; reported ones are not signed.${arrows}`}
+    >
+      {shown.length === 0 ? (
+        <Empty title="No scores yet">
+          They appear once validators have revealed a round of a trial and this node can reach them.
+        </Empty>
+      ) : (
+        <Table
+          label="Scores"
+          columns={[...COLUMNS, ...metrics.slice(0, METRICS_SHOWN).map(metricColumn)]}
+          rows={shown}
+          rowKey={(_, index) => index}
+          highlight={({ status }) => status === "leading"}
+        />
+      )}
+      <Pager {...paging} />
+    </Card>
+  );
+}
+
+function TaskCard({ board: { task, score_to_beat: target, margin_ppm } }: { board: Leaderboard }) {
+  if (!task) return null;
+  const params = Object.entries(task.params ?? {})
+    .map(([key, value]) => `${key} = ${JSON.stringify(value)}`)
+    .join(", ");
+  return (
+    <Card title="Task">
+      <Facts>
+        <Fact label="Name">
+          <Text>{task.name}</Text>
+        </Fact>
+        {params && (
+          <Fact label="Params">
+            <Text>{params.length > PARAMS_CHARS ? `${params.slice(0, PARAMS_CHARS)}…` : params}</Text>
+          </Fact>
+        )}
+        <Fact label="Tasks">{formatCount(task.batch_size)} per validator and epoch</Fact>
+        {target && (
+          <>
+            <Fact label="Leader’s recent score">
+              {formatScore(target.leader_score_ppm)}, {sourceOf(target)}
+            </Fact>
+            <Fact label="Margin" hint={`It applies to weights: scores to the power ${task.score_power}.`}>
+              {formatPpm(margin_ppm)}
+            </Fact>
+          </>
+        )}
+      </Facts>
+    </Card>
+  );
+}
+
+export function Progress({ board }: { board: Leaderboard }) {
+  const points = board.best_scores;
+  const reported = points.findLast(({ certified }) => !certified);
+  const source = reported ? `Up to epoch ${reported.epoch}, scores are only reported.` : "All are certified.";
+  return (
+    <div class="grid-2">
+      <TaskCard board={board} />
+      <Card
+        title="Best score over time"
+        hint={
+          points.length > 0 ? `Each leader’s score when it won, and the leader’s now. ${source}` : undefined
+        }
+      >
+        <TimeChart
+          label="Best score"
+          epochs={points.map(({ epoch }) => epoch)}
+          series={[{ label: "Score", values: points.map(({ score_ppm }) => score_ppm / 1e6), stepped: true }]}
+          unit="Score"
+          format={(score) => score.toFixed(4)}
+          height={180}
+        />
+      </Card>
+    </div>
+  );
+}
