@@ -1,13 +1,14 @@
-"""Misbehaving entries fill every trial slot and the queue, and a better one waits behind them."""
+"""Competitions with misbehaving entries, and with limits that a revision tightens."""
 
 import json
+import shutil
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from functools import partial
 
 from . import contestant
-from .scenario import Context, Figures, Json, Scenario, require, wait_for
+from .scenario import Context, Figures, Json, Scenario, ScenarioError, require, wait_for
 from .spec import Spec, task
 from .testnet import Testnet, running
 
@@ -24,8 +25,10 @@ def command(load_seconds: float) -> list[str]:
 
 @dataclass(frozen=True)
 class CrowdSpec(Spec):
+    head: str = ""
+
     def toml(self) -> str:
-        return f"rules = 2\nrunner = {json.dumps(command(0))}\n\n{super().toml()}"
+        return f"rules = 2\nrunner = {json.dumps(command(0))}\n{self.head}\n{super().toml()}"
 
 
 def submit(net: Testnet, name: str, word: str) -> Json:
@@ -37,6 +40,16 @@ def submit(net: Testnet, name: str, word: str) -> Json:
     return row
 
 
+def wait_for_lead(net: Testnet, entry: Json, seconds: float) -> int:
+    """Returns the first epoch in which the entry led."""
+
+    def since() -> int | None:
+        leader = net.role("validator")[0].get("/v1/competition")["leader"]
+        return leader["since"] if leader and leader["uid"] == entry["uid"] else None
+
+    return wait_for(f"uid {entry['uid']} to lead", since, seconds)
+
+
 def crowded(crowd: list[str], scorer_load: float, void_rounds: int, context: Context) -> Figures:
     """`void_rounds` is the number that the specification allows for this crowd."""
     names = [f"entry-{number}" for number in range(len(crowd))]
@@ -44,16 +57,11 @@ def crowded(crowd: list[str], scorer_load: float, void_rounds: int, context: Con
     nodes.append({"name": "v", "role": "validator", "count": 4, "command": command(scorer_load)})
     limits = {"trials": TRIALS, "fetch_epochs": FETCH_EPOCHS, "work": 10, "time_limit": "1500ms"}
     tables: dict[str, Json] = {"payout": {"leader": True, "hold": HOLD}, "competition": limits}
-    with running(context, CrowdSpec({}, nodes, task(4), extensions=tables)) as net:
+    with running(context, CrowdSpec({}, nodes, task(4), genesis_in=20, extensions=tables)) as net:
         judge = net.nodes["v-1"]
         net.first_round(net.role("validator"))
-
-        def reign(entry: Json) -> Json | None:
-            leader: Json | None = judge.get("/v1/competition")["leader"]
-            return leader if leader and leader["uid"] == entry["uid"] else None
-
         first = submit(net, "leader", LEADER)
-        since = wait_for("the first leader", lambda: reign(first), 150)["since"]
+        since = wait_for_lead(net, first, 150)
         with ThreadPoolExecutor(len(crowd)) as pool:
             list(pool.map(partial(submit, net), names, crowd))
         better = submit(net, "better", BETTER)
@@ -61,7 +69,7 @@ def crowded(crowd: list[str], scorer_load: float, void_rounds: int, context: Con
         turns = len(crowd) // TRIALS + 1
         bound = FETCH_EPOCHS + 1 + turns * (max(HOLD, FETCH_EPOCHS) + 1) + void_rounds
         seconds = (bound + 3) * net.epoch_seconds
-        until = wait_for("the better entry to lead", lambda: reign(better), seconds)["since"]
+        until = wait_for_lead(net, better, seconds)
         waited = until - better["submitted_at"]
         require(waited <= bound, f"the better entry led after {waited} epochs, not {bound}")
         for epoch in range(since, until):
@@ -71,7 +79,64 @@ def crowded(crowd: list[str], scorer_load: float, void_rounds: int, context: Con
         return {"entries": len(crowd), "waited": waited, "bound": bound, "paid": until - since}
 
 
+def check_as_entrant(net: Testnet) -> None:
+    """The former leader compares its entry with the leader's, using only its node."""
+    node, file = net.nodes["first"], str(net.file.with_name("first.txt"))
+    check = partial(node.cli, "worker", "check", "--submission", file, "--leader", "--json")
+    node.cli("package", "withdraw", "--all")
+    try:
+        said = check()
+    except ScenarioError as error:
+        said = str(error)
+    require("join-unconfirmed" in said, f"without consent: {said}")
+    node.cli("package", "allow", node.get("/v1/package")["current"]["digest"])
+    report = json.loads(check())
+    scores = [str(report["score"]), str(report["leader"]["score"])]
+    require(scores == [LEADER, BETTER], f"the check gave {scores}")
+
+
+def tighter_limits(context: Context) -> Figures:
+    (project := context.directory / "project").mkdir()
+    shutil.copy(contestant.__file__, project)
+    programs = (f'{role} = "python3 contestant.py 0"\n' for role in ("validator", "runner"))
+    (project / "ganglion.toml").write_text('description = "test"\n' + "".join(programs))
+    nodes: list[Json] = [{"name": name, "role": "miner"} for name in ("first", "second")]
+    nodes.append({"name": "v", "role": "validator", "command": command(0)})
+    limits = {"trials": 1, "fetch_epochs": 1, "work": 10, "time_limit": "2s", "cores": 1}
+    tables: dict[str, Json] = {"payout": {"leader": True, "hold": 1}, "competition": limits}
+    head, delay = 'package = "project"', {"revision_delay": 2}
+    spec = CrowdSpec({}, nodes, task(4), hyperparameters=delay, extensions=tables, head=head)
+    with running(context, spec) as net:
+        judge = net.nodes["v"]
+        net.first_round([judge])
+        first = submit(net, "first", LEADER)
+        wait_for_lead(net, first, 120)
+        wait_for_lead(net, submit(net, "second", BETTER.ljust(8_000)), 120)
+        check_as_entrant(net)
+        net.control("stop", "first")
+
+        def wait_for_text(route: str, text: str) -> None:
+            wait_for(repr(text), lambda: text in judge.text(route), 120, "v")
+
+        revise = partial(judge.cli, "subnet", "revise", "--coldkey", "v")
+        revise("competition.cores=1024")
+        wait_for_text("/v1/rounds", "its 1024 cores")
+        wait_for_text("/v1/status", "not_scoring")
+        revise("competition.cores=1", "competition.max_bytes=4KiB")
+        wait_for_text("/v1/rounds", "max_bytes was lowered")
+        output = str(context.directory / "former")
+        judge.cli("submission", "download", str(first["uid"]), "--output", output)
+        return {"epochs": judge.status()["epoch"]}
+
+
 SCENARIOS = [
+    Scenario(
+        "tighter-limits",
+        "crowd",
+        "an entrant's check, too few cores, an oversized leader and a former leader's file",
+        tighter_limits,
+        600,
+    ),
     Scenario(
         "bad-entries",
         "crowd",
