@@ -351,11 +351,9 @@ impl<'a> Round<'a> {
         if Instant::now() >= self.answers_due {
             return Err(Stop::Missed);
         }
-        let slot = match self.left() >= self.limits.time * 11 / 10 + self.scoring_time {
-            true => Slot::Full,
-            false if self.is_unused => Slot::First,
-            false => Slot::Short,
-        };
+        let entitlement = self.limits.time * 11 / 10 + self.scoring_time;
+        let slot =
+            if self.is_unused || self.left() >= entitlement { Slot::Full } else { Slot::Short };
         if !self.history.of(&entry.key()).may_start(slot) {
             return Err(Stop::Missed);
         }

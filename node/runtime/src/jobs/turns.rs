@@ -52,7 +52,7 @@ pub(super) struct Record {
 #[serde(default)]
 struct Incidents {
     was_interrupted: bool,
-    was_interrupted_first: bool,
+    overran_full_slot: bool,
     excuses: u32,
     outages: usize,
 }
@@ -60,10 +60,8 @@ struct Incidents {
 /// The time that is left for a turn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Slot {
-    /// All that a submission is entitled to.
+    /// All that a submission is entitled to, or all that the round has.
     Full,
-    /// Less, although no other submission has used any.
-    First,
     /// Less, because of other submissions.
     Short,
 }
@@ -79,8 +77,8 @@ impl Record {
     pub(super) const fn interrupt(&mut self, slot: Slot) -> bool {
         (self.incidents.was_interrupted, self.clean) = (true, 0);
         match slot {
-            Slot::Full => true,
-            Slot::First => std::mem::replace(&mut self.incidents.was_interrupted_first, true),
+            // The first time, this machine may have been overloaded.
+            Slot::Full => std::mem::replace(&mut self.incidents.overran_full_slot, true),
             Slot::Short => false,
         }
     }
@@ -189,8 +187,8 @@ mod tests {
         let (mut order, mut left, mut finished) = (all.to_vec(), time, Vec::new());
         order.sort_by_key(|(key, _)| history.of(key).rank());
         for (key, needs) in order {
-            let short = if left == time { Slot::First } else { Slot::Short };
-            let (slot, record) = (if left >= LIMIT { Slot::Full } else { short }, history.of(&key));
+            let (slot, record) =
+                (if left >= LIMIT.min(time) { Slot::Full } else { Slot::Short }, history.of(&key));
             let (starts, used) = (left > 0 && record.may_start(slot), needs.min(LIMIT));
             if starts && (used <= left || record.interrupt(slot)) {
                 record.finish((needs <= left.min(LIMIT)).into(), None, 48);
@@ -223,7 +221,7 @@ mod tests {
     fn waiting_for_the_round_to_end_works_at_most_twice() {
         let mut record = Record::default();
         assert!(!record.interrupt(Slot::Short) && !record.may_start(Slot::Short));
-        assert!(!record.interrupt(Slot::First) && record.interrupt(Slot::First));
+        assert!(!record.interrupt(Slot::Full) && record.interrupt(Slot::Full));
     }
 
     #[test]
