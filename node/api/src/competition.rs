@@ -114,6 +114,9 @@ pub struct CompetitionRule {
     pub processes: u16,
     /// Its temporary files.
     pub scratch_bytes: u64,
+    /// The cores that it sees and can use; 0 is no limit.
+    #[serde(default)]
+    pub cores: u16,
 }
 
 impl CompetitionRule {
@@ -130,6 +133,7 @@ impl CompetitionRule {
             memory_bytes: table.memory_bytes,
             processes: table.processes,
             scratch_bytes: table.scratch_bytes,
+            cores: table.cores,
         }
     }
 }

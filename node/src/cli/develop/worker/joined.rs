@@ -2,6 +2,7 @@
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use ganglion_api::package::SubnetPackages;
 use ganglion_base::files::{FileError, create_private_dir, shell_word};
@@ -128,11 +129,7 @@ impl Joined {
                 .with_hint("Run this command as the node's user."));
         }
         // Consent to all upgrades excludes one that drops confinement, which only the node can tell.
-        let is_covered = |client: &Client| {
-            let current =
-                client.get::<SubnetPackages>("/v1/package").ok().and_then(|all| all.current);
-            stored.project.confined || current.is_some_and(|one| one.allowed && one.digest == hex)
-        };
+        let is_covered = |client| stored.project.confined || is_allowed_by_node(client, &hex);
         let consents = Consents::read(dir)?;
         if consents.names(digest)
             || (consents.allows(digest) && self.client.as_ref().is_none_or(is_covered))
@@ -157,6 +154,15 @@ impl Joined {
         )
         .with_hint(format!("Run `ganglion package allow {hex} --data-dir {dir}`.")))
     }
+}
+
+/// Asks for up to three seconds, because the node reads a new consent once a second.
+fn is_allowed_by_node(client: &Client, digest: &str) -> bool {
+    (0..4).any(|attempt| {
+        std::thread::park_timeout(Duration::from_secs(attempt.min(1)));
+        let current = client.get::<SubnetPackages>("/v1/package").ok().and_then(|all| all.current);
+        current.is_some_and(|one| one.allowed && one.digest == digest)
+    })
 }
 
 fn unusable(why: impl AsRef<str>) -> Failure {
