@@ -35,8 +35,11 @@ impl Submissions {
                 && row.author.as_bytes()[..] == asked.author
         });
         let mut response = proto::SubmissionResponse::default();
-        if asked.won_at > 0 {
-            response.content = self.0.reports.of_winner(asked.won_at).map(Content::Report);
+        // A node that has not certified the win yet answers for the row.
+        if asked.won_at > 0
+            && let Some(report) = self.0.reports.of_winner(asked.won_at)
+        {
+            response.content = Some(Content::Report(report));
             return response;
         }
         // The author is whoever holds the row's uid now. After a rotation, `row.author` is a key

@@ -14,7 +14,7 @@ use ganglion_consensus::ledger::{State, SubmissionStatus};
 use ganglion_services::rounds::VALIDATORS_MAX;
 use ganglion_types::proto::{self, submission_request::Wanted, submission_response::Content};
 use ganglion_types::{Epoch, Hotkey};
-use tokio::time::{Instant, sleep, timeout, timeout_at};
+use tokio::time::{Instant, sleep_until, timeout, timeout_at};
 
 use super::medians::{Figures, medians};
 use super::peers::{REPORT_TIME, REPORTS_TIME, request};
@@ -115,6 +115,17 @@ impl Survey {
         });
     }
 
+    /// Keeps the answers on the leader's trial under its new id.
+    fn promote_leader(&mut self, state: &State) {
+        if let Some(uid) = state.leader_uid()
+            && let Some(row) = state.submissions().get(&uid)
+            && let Some(answers) = self.answers.remove(&EntryId::Submitted(uid, row.submitted_at))
+        {
+            self.answers.entry(EntryId::of(uid, row)).or_insert(answers);
+            self.medians = None;
+        }
+    }
+
     fn is_due(&self, subject: &Subject, validator: &Hotkey, epoch: u64) -> bool {
         let answer = self.answers.get(&subject.id).and_then(|all| all.get(validator));
         answer.is_none_or(|(asked, _)| !subject.is_final(*asked) || asked + FINAL_EPOCHS <= epoch)
@@ -149,15 +160,21 @@ impl Submissions {
         let (state, now) = (self.0.view.state(), Instant::now());
         let (epoch, mut survey) = (state.epoch().get(), lock(&self.0.survey));
         let age = survey.last.map_or(u64::MAX, |(last, _)| epoch.saturating_sub(last));
-        // A syncing node passes many epochs per second, so even a new epoch needs a pause.
-        let pause = if age > 0 { 0 } else { state.timing().epoch_ms / 4 };
-        let pause = Duration::from_millis(pause).clamp(PAUSE_MIN, PAUSE_MAX);
-        if survey.ended.is_none_or(|ended| ended + pause <= now)
+        survey.promote_leader(&state);
+        let pause = Duration::from_millis(state.timing().epoch_ms / 4).clamp(PAUSE_MIN, PAUSE_MAX);
+        if (age > 0 || survey.ended.is_none_or(|ended| ended + pause <= now))
             && let Ok(running) = Arc::clone(&survey.running).try_lock_owned()
         {
-            survey.last = Some((epoch, now + if age <= 1 { SHORT_WAIT } else { REPORT_TIME }));
+            // A syncing node passes many epochs per second, so even a new epoch needs a pause.
+            let start = survey.ended.map_or(now, |ended| ended + PAUSE_MIN).max(now + HEAD_START);
+            let has_verdict =
+                state.submissions().values().any(|row| row.decided_at == Some(state.epoch()));
+            let is_recent = age == 0 || (age == 1 && !has_verdict);
+            survey.last =
+                Some((epoch, if is_recent { start + SHORT_WAIT } else { now + REPORT_TIME }));
             let this = self.clone();
             tokio::spawn(async move {
+                sleep_until(start).await;
                 // The answers that arrived before a timeout are kept.
                 let _ = timeout(REPORTS_TIME, this.survey(&state)).await;
                 lock(&this.0.survey).ended = Some(Instant::now());
@@ -171,7 +188,6 @@ impl Submissions {
         let (subjects, validators, epoch) =
             (subjects(state), validators(state), state.epoch().get());
         lock(&self.0.survey).prune(&subjects, &validators, epoch);
-        sleep(HEAD_START).await;
         let ask = |(validator, _)| self.survey_one(validator, &subjects, epoch);
         stream::iter(validators).for_each_concurrent(VALIDATORS_AT_ONCE, ask).await;
     }

@@ -13,7 +13,7 @@ use ganglion_types::proto::{self, submission_request::Wanted, submission_respons
 use ganglion_types::submission::{PART_BYTES, SubmissionIndex, commitment};
 use ganglion_types::{
     Body, Competition, Digest, ExtensionOp, GenesisParticipant, Item, Manifest, Operation,
-    PayoutRules, RegistryOp,
+    PayoutRules, Rao, RegistryOp,
 };
 use tempfile::TempDir;
 use tokio::task::JoinSet;
@@ -56,6 +56,7 @@ impl Subnet {
         let more =
             (4..=6).map(|number| GenesisParticipant { hotkey: hotkey(number), ..miner.clone() });
         manifest.participants.extend(more);
+        manifest.accounts.push((miner.coldkey, Rao::new(100 * Rao::PER_UNIT)));
         let mut rules = Competition::DEFAULT;
         (rules.trials, rules.fetch_epochs, rules.work, rules.time_limit_ms) = (2, 1, 1, 100);
         manifest.hyperparameters.max_validators = 4;

@@ -86,6 +86,9 @@ pub(super) fn standing(row: &SubmissionDetail, pace: Pace) -> String {
             };
             format!("It is number {place} in the queue. Its trial {start}.")
         }
+        "on_trial" if epochs == 0 => format!(
+            "It is on trial, number {place} to be decided: none of {hold} epochs has counted yet."
+        ),
         "on_trial" => format!(
             "It is on trial, number {place} to be decided: after {epochs} of {hold} epochs its lead \
              in weight is {lead}, and must exceed {margin}."

@@ -158,6 +158,17 @@ async fn many_readers_share_a_survey_that_includes_former_leaders() {
     assert!(requests <= 3 * (1 + started.elapsed().as_secs()), "{requests}");
 }
 
+#[tokio::test]
+async fn a_validator_that_has_not_certified_a_win_still_reports_on_the_winner() {
+    let mut contest = Contest::new().await;
+    (0..2).for_each(|_| contest.round());
+    let row = contest.row(3);
+    let mut asked = peers::request(&row.author, &row.commitment, Wanted::Report(true));
+    asked.won_at = contest.subnet.state.next_epoch().get();
+    let answer = contest.validator.submissions.answer(hotkey(9), asked).await;
+    assert!(matches!(answer.content, Some(Content::Report(report)) if report.rounds == 1));
+}
+
 #[test]
 fn reports_that_0_2_0_stored_still_open() {
     let (row, [dir]) = (Subnet::new().record(3, Digest::new([3; 32]), 2_048), dirs());
