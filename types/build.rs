@@ -6,6 +6,7 @@ const OPEN_MESSAGES: &str = "
     Extensions PayoutRules Competition ExtensionOp SetRecord Submit Link LinkRow
     CommitteeRules RewardRules Heartbeat Admit Restake SeatRow Withdraw
     LeadRow Reign Streak SubmissionRow Tally RecordRow ResultExtensions Standings Contender
+    Outage TrialScores
     ExtensionRequest ExtensionResponse SubmissionRequest SubmissionResponse SubmissionReport
     ScoresRequest ScoresResponse ScoreRow ScoreReason
     ManifestRequest ManifestResponse PackageRequest PackageResponse

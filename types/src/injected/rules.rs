@@ -124,4 +124,22 @@ bugs! {
     ObservedFactorApplied = "observed-factor-applied",
     /// A miner without a score is excused even as far as the validator's weights claim it.
     ClaimedMinerExcused = "claimed-miner-excused",
+    /// A validator approves a submission whose mean score is not above the leader's.
+    LowerMeanApproved = "lower-mean-approved",
+    /// A validator is sure of a trial's result however much the scores vary.
+    SureDespiteNoise = "sure-despite-noise",
+    /// A trial counts the first epochs in which the leader fails.
+    LeaderFailureCounted = "leader-failure-counted",
+    /// Trials keep their tallies when the task or the limits are revised.
+    RevisionKeepsTallies = "revision-keeps-tallies",
+    /// A leader that submits again is paid as a former leader.
+    ResubmitKeepsShare = "resubmit-keeps-share",
+    /// A former leader that has left still takes up a share.
+    DepartedReignCounted = "departed-reign-counted",
+    /// With marking, a live leader's outage is never excused.
+    OutageNotExcused = "outage-not-excused",
+    /// A hotkey swap on the followed chain ends a miner's lead.
+    SwapEndsLead = "swap-ends-lead",
+    /// An immune uid is pruned although the queue fills most of the subnet.
+    QueueOutlastsImmunity = "queue-outlasts-immunity",
 }
