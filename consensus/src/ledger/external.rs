@@ -3,11 +3,14 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use ganglion_types::injected::{self, RuleBug};
+use ganglion_types::internal::Rules;
 use ganglion_types::{
     Digest, Epoch, ExternalMember, ExternalPoint, ExternalRegistry, Hotkey, Role, Uid, limits,
 };
 
 use super::admission::Inadmissible;
+use super::hotkey_changes::registered_since;
 use super::state::{Newcomer, Participant, State, index};
 use crate::yuma::SparseRow;
 
@@ -121,6 +124,7 @@ impl State {
     pub(super) fn adopt_registry(&mut self, registry: &ExternalRegistry, epoch: Epoch) {
         self.end_absent_links(registry);
         let members = self.acting_members(registry);
+        self.swap_miner_hotkeys(registry, &members);
         let next: BTreeMap<Uid, Participant> = members
             .iter()
             .map(|member| (member.uid, self.participant_for_member(member, epoch)))
@@ -154,6 +158,30 @@ impl State {
                 one.permit = permit;
             }
         }
+    }
+
+    /// Under `rules = 2` and the leader rule, gives each miner whose hotkey the chain has swapped
+    /// its new one, so that it keeps its lead, share and submission.
+    fn swap_miner_hotkeys(&mut self, registry: &ExternalRegistry, members: &[ExternalMember]) {
+        let applies = self.rules() >= Rules::V2
+            && self.hyperparameters().extensions.leader_rule().is_some()
+            && !injected::has(RuleBug::SwapEndsLead);
+        // Genesis uids are unrelated to the chain's, so the first snapshot has no swaps.
+        let since = self.external.as_ref().map(|last| last.point.height);
+        let Some(since) = since.filter(|_| applies) else { return };
+        let remaining: BTreeSet<Hotkey> = members.iter().map(|member| member.hotkey).collect();
+        for member in members {
+            if !self.uids.contains_key(&member.hotkey)
+                && let Some(Some(old)) = self.slots.get_mut(member.uid.index())
+                && old.role == Role::Miner
+                && old.coldkey == member.coldkey
+                && !remaining.contains(&old.hotkey)
+                && !registered_since(registry, member.uid, since)
+            {
+                old.hotkey = member.hotkey;
+            }
+        }
+        self.uids = index(&self.slots);
     }
 
     /// Builds the participant for a snapshot member, keeping the local data of a known hotkey.

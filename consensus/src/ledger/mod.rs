@@ -28,7 +28,7 @@
 mod admission;
 mod commits;
 mod committee;
-mod contest;
+pub(crate) mod contest;
 mod entry_limit;
 mod epoch;
 mod execute;
@@ -62,7 +62,7 @@ pub use commits::{Commit, CommitKey};
 pub use committee::{Member, committee_root};
 pub use contest::{
     Contender, FORMER_LEADERS_MAX, Reign, ResultExtensions, Standings, Streak, Submission,
-    SubmissionStatus, Tally,
+    SubmissionStatus, Tally, TrialScores,
 };
 pub use epoch::{Basis, OWNER_CUT, Payout, Share};
 pub use execute::{

@@ -4,9 +4,12 @@
 //! The tasks are not published. The [`Job::Score`] of such a round lists the contestants as
 //! responses without outputs, and the host runs their submissions before it scores them.
 
+use std::collections::BTreeMap;
+
+use ganglion_consensus::internal::RoundScores;
 use ganglion_consensus::ledger::State;
 use ganglion_types::extensions::MILLION;
-use ganglion_types::weights::score_leaf;
+use ganglion_types::weights::{score_leaf, score_root};
 use ganglion_types::{Digest, Hotkey, ItemId, Uid, average};
 
 use super::event::{RoundEvent, VoidReason};
@@ -16,7 +19,7 @@ use crate::effect::{Effect, MinerScore, Report};
 use crate::input::{Job, JobId, Response};
 
 impl Validator {
-    /// Computes and stores the round's weights. The round is void unless every contestant has
+    /// Computes and stores the round's scores. The round is void unless every contestant has
     /// scores.
     pub(super) fn on_evaluated(
         &mut self,
@@ -31,7 +34,7 @@ impl Validator {
             env.ctx.report_round(RoundEvent::Void(VoidReason::NoScores));
             return env.ctx.report(Report::Scored { miners: Vec::new(), void: true });
         };
-        let (mut miners, mut means) = (Vec::new(), Vec::new());
+        let (mut miners, mut means) = (Vec::new(), BTreeMap::new());
         for (uid, hotkey, row) in rows {
             let each = row.iter().map(|score| score.unwrap_or(0).clamp(0, MILLION.into()));
             let tasks = u32::try_from(row.len()).unwrap_or(u32::MAX);
@@ -43,21 +46,29 @@ impl Validator {
             let leaf = |(task, score)| score_leaf(&ItemId::default(), task, uid, &content, score);
             env.round.scored.extend((0..tasks).zip(each).map(leaf));
             miners.push(MinerScore { hotkey, tasks, score, average });
-            means.push((uid.get(), average));
+            means.insert(uid, u32::try_from(score).unwrap_or(0));
         }
-        let power = env.ctx.manifest().task.score_power;
-        self.current.evaluated = Some(average::weights(means.into_iter(), power, u16::MAX));
+        let leaves = score_root(env.round.scored.clone());
+        self.current.evaluated = Some(RoundScores { leaves, means });
         env.ctx.report(Report::Scored { miners, void: false });
     }
 
     /// The weights of this round; empty if it is void.
     pub(super) fn evaluated_row(&self, ctx: &Context) -> Vec<(u16, u16)> {
-        match &self.current.evaluated {
+        let power = ctx.manifest().task.score_power;
+        match self.current.evaluated.as_ref().map(|scores| scores.weights(power)) {
             Some(row) if row.is_empty() => {
                 placeholder(ctx.state()).map(|uid| (uid, u16::MAX)).into_iter().collect()
             }
-            row => row.clone().unwrap_or_default(),
+            row => row.unwrap_or_default(),
         }
+    }
+
+    /// The scores to reveal with `entries`, if the ledger takes them.
+    pub(super) fn score_sheet(&self, ctx: &Context, entries: &[(u16, u16)]) -> Option<Vec<u8>> {
+        let scores = self.current.evaluated.as_ref().filter(|one| !one.means.is_empty())?;
+        let fits = scores.fits(entries, ctx.manifest().task.score_power);
+        (fits && RoundScores::are_revealed(ctx.state())).then(|| scores.to_bytes())
     }
 }
 

@@ -54,8 +54,8 @@ pub(crate) struct Validator {
 /// The facts of the current round that determine which weights a validator publishes.
 #[derive(Debug, Default)]
 struct RoundWeights {
-    /// In a competition: the weights that this round gives, unless it is void.
-    evaluated: Option<Vec<(u16, u16)>>,
+    /// In a competition: the scores of this round, unless it is void.
+    evaluated: Option<ganglion_consensus::internal::RoundScores>,
     /// Whether the scorer has the method `weigh`.
     is_weighed: bool,
     /// Whether the worker is not allowed to run, so that no weights are set.

@@ -61,7 +61,8 @@ impl Validator {
             return;
         }
         if env.ctx.state().hyperparameters().commit_reveal_weights_enabled {
-            return self.sealed.commit_to(env, entries, task_preimage, None);
+            let sheet = self.score_sheet(env.ctx, &entries);
+            return self.sealed.commit_to(env, entries, task_preimage, sheet);
         }
         let body = Body::Weights(Weights {
             signer,

@@ -3,6 +3,7 @@
 use ganglion_types::{DecodeError, Sheet, WeightReveal, seed};
 
 use super::super::commits::CommitKey;
+use super::super::contest::RoundScores;
 use super::super::state::State;
 use super::Inadmissible;
 use super::weights::{RowRules, wrong_preimage};
@@ -25,6 +26,9 @@ pub(super) fn admit_reveal(state: &State, reveal: &WeightReveal) -> Result<(), I
             .map_err(|reason| Inadmissible::Sheet { reason })?;
     } else if reveal.sheet.is_empty() {
         RowRules::for_reveal(state, uid, epoch).admit(&reveal.entries)?;
+    } else if RoundScores::are_revealed(state) {
+        RowRules::for_reveal(state, uid, epoch).admit(&reveal.entries)?;
+        admit_scores(state, reveal).map_err(|reason| Inadmissible::Sheet { reason })?;
     } else {
         let reason = DecodeError::field("sheet", "must be empty in an epoch without marking");
         return Err(Inadmissible::Sheet { reason });
@@ -36,6 +40,22 @@ pub(super) fn admit_reveal(state: &State, reveal: &WeightReveal) -> Result<(), I
     Ok(())
 }
 
+/// The reveal's sheet, if its commit covers it.
+fn committed_sheet(reveal: &WeightReveal) -> Result<&[u8], DecodeError> {
+    if Sheet::root(&reveal.sheet) != reveal.score_root {
+        return Err(DecodeError::field("score_root", "must be the hash of the sheet"));
+    }
+    Ok(&reveal.sheet)
+}
+
+fn admit_scores(state: &State, reveal: &WeightReveal) -> Result<(), DecodeError> {
+    let scores = RoundScores::decode(committed_sheet(reveal)?)?;
+    if !scores.fits(&reveal.entries, state.manifest().task.score_power) {
+        return Err(DecodeError::field("values", "must be the weights that the scores give"));
+    }
+    Ok(())
+}
+
 fn admit_sheet(state: &State, reveal: &WeightReveal, marks: u16) -> Result<(), DecodeError> {
     if !reveal.entries.is_empty() {
         return Err(DecodeError::field(
@@ -43,10 +63,7 @@ fn admit_sheet(state: &State, reveal: &WeightReveal, marks: u16) -> Result<(), D
             "must be empty, because the sheet gives the weights",
         ));
     }
-    if Sheet::root(&reveal.sheet) != reveal.score_root {
-        return Err(DecodeError::field("score_root", "must be the hash of the sheet"));
-    }
-    let sheet = Sheet::decode(&reveal.sheet)?;
+    let sheet = Sheet::decode(committed_sheet(reveal)?)?;
     let batch_size = usize::try_from(state.manifest().task.batch_size).unwrap_or(usize::MAX);
     if sheet.own.is_some_and(|own| own.iter().len() != batch_size) {
         return Err(DecodeError::field("own", "must have one line per task of a batch"));

@@ -60,7 +60,7 @@ fn prizes(
     let proportional = parts.pop().unwrap_or(0);
     // Validators do not run the submissions of former leaders, so those have no weight.
     let is_competition = state.hyperparameters().extensions.competition.is_some();
-    let former = state.lead.former.iter().map(|reign| reign.uid).chain(std::iter::repeat(None));
+    let former = state.share_holders().chain(std::iter::repeat(None));
     for (uid, part) in std::iter::once(None).chain(former).zip(parts) {
         let uid = uid.filter(|_| !injected::has(RuleBug::FormerLeaderUnpaid)).unwrap_or(leader);
         let has_weight = consensus.get(uid.index()).is_some_and(|weight| *weight > 0);

@@ -7,20 +7,26 @@
 
 mod claims;
 mod queue;
+mod round_scores;
 mod standings;
 mod streaks;
 mod trials;
+mod verdicts;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_types::extensions::MILLION;
 use ganglion_types::injected::{self, RuleBug};
+use ganglion_types::internal::Rules;
 use ganglion_types::{Digest, Epoch, Hotkey, PayoutRules, Role, Uid};
 
 pub(super) use claims::redistribute;
 pub use queue::{Submission, SubmissionStatus, Tally};
+pub use round_scores::RoundScores;
 pub use standings::{Contender, ResultExtensions, Standings};
 pub use streaks::Streak;
+pub use trials::TrialScores;
+pub use verdicts::longest_trial;
 
 use super::external::stake_of;
 use super::state::State;
@@ -29,15 +35,33 @@ use crate::yuma::EpochOutput;
 /// The maximum number of former leaders that the state stores.
 pub const FORMER_LEADERS_MAX: usize = 32;
 
-/// The validators whose weights in this cut come from a new evaluation, with that evaluation's
-/// epoch.
-pub(super) type Evaluations = BTreeMap<Uid, Epoch>;
+/// The validators whose weights in this cut come from a new evaluation.
+pub(super) type Evaluations = BTreeMap<Uid, Evaluation>;
+
+/// A round that a validator has scored.
+#[derive(Debug)]
+pub(super) struct Evaluation {
+    pub(super) epoch: Epoch,
+    /// The contestants' scores; empty except in a competition under `rules = 2`.
+    pub(super) scores: BTreeMap<Uid, u32>,
+}
+
+impl Evaluation {
+    pub(super) const fn new(epoch: Epoch) -> Self {
+        Self { epoch, scores: BTreeMap::new() }
+    }
+
+    fn score(&self, uid: Option<Uid>) -> u32 {
+        uid.and_then(|uid| self.scores.get(&uid).copied()).unwrap_or(0)
+    }
+}
 
 /// One participant's period as leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Reign {
-    /// The leader's uid; `None` once its membership has ended or it is no longer a miner.
+    /// The leader's uid; `None` once its membership has ended, it is no longer a miner, or it gave
+    /// up this lead by submitting again.
     pub uid: Option<Uid>,
     /// The leader's hotkey when it took the lead.
     pub hotkey: Hotkey,
@@ -49,6 +73,8 @@ pub struct Reign {
     pub lead: i32,
     /// The commitment of its submission; `None` for a live miner.
     pub submission: Option<Digest>,
+    /// The scores of the trial that it won; `None` for a live miner, and under `rules = 1`.
+    pub scores: Option<TrialScores>,
 }
 
 /// The state of `[payout]`.
@@ -61,8 +87,10 @@ pub(super) struct Lead {
     pub(super) streaks: BTreeMap<Uid, Streak>,
     /// Yuma's incentives in the last epoch, where above 0.
     pub(super) incentives: BTreeMap<Uid, u16>,
-    /// With external weights, the validators that have set a new vector since the last counted
-    /// epoch.
+    /// The moving average of the leading submission's score, under `rules = 2`.
+    pub(super) score: Option<u32>,
+    /// The validators that have set a new vector since the last counted epoch, where those
+    /// accumulate.
     pub(super) evaluated: BTreeSet<Uid>,
 }
 
@@ -83,6 +111,20 @@ impl State {
     #[must_use]
     pub fn former_leaders(&self) -> &[Reign] {
         &self.lead.former
+    }
+
+    /// The leading submission's recent score, in millionths: a moving average of the validators'
+    /// median by stake. `None` for a live miner, and under `rules = 1`.
+    #[must_use]
+    pub const fn leader_score(&self) -> Option<u32> {
+        self.lead.score
+    }
+
+    /// The uids to which the shares after the leader's belong, in order; `None` where the leader
+    /// gets the share.
+    fn share_holders(&self) -> impl Iterator<Item = Option<Uid>> {
+        let skips = self.rules() >= Rules::V2 && !injected::has(RuleBug::DepartedReignCounted);
+        self.lead.former.iter().map(|reign| reign.uid).filter(move |uid| uid.is_some() || !skips)
     }
 
     /// The margin that a challenger must exceed in the next epoch, in millionths; 0 without a leader.
@@ -106,8 +148,8 @@ impl State {
     /// Whether a uid is a former leader that has a share of the pay.
     pub(super) fn is_paid_former_leader(&self, uid: Uid) -> bool {
         let Some(rules) = self.hyperparameters().extensions.leader_rule() else { return false };
-        let mut paid = self.lead.former.iter().zip(rules.shares.into_iter().skip(1));
-        paid.any(|(reign, share)| share > 0 && reign.uid == Some(uid))
+        let mut paid = self.share_holders().zip(rules.shares.into_iter().skip(1));
+        paid.any(|(holder, share)| share > 0 && holder == Some(uid))
     }
 
     /// Removes a uid's miner state: its lead, former leader's shares, streak, incentive and
@@ -138,6 +180,14 @@ impl State {
     fn end_lead(&mut self) {
         let Some(reign) = self.lead.leader.take() else { return };
         self.lead.former.insert(0, Reign { until: Some(self.next_epoch()), ..reign });
+        self.lead.score = None;
+        // Leaders that come and go must not push out one that is still paid.
+        if self.lead.former.len() > FORMER_LEADERS_MAX
+            && self.rules() >= Rules::V2
+            && let Some(departed) = self.lead.former.iter().rposition(|one| one.uid.is_none())
+        {
+            self.lead.former.remove(departed);
+        }
         self.lead.former.truncate(FORMER_LEADERS_MAX);
         if let Some(submission) = reign.uid.and_then(|uid| self.submissions.get_mut(&uid)) {
             submission.status = SubmissionStatus::Replaced;
@@ -148,6 +198,8 @@ impl State {
     fn take_lead(&mut self, uid: Uid, lead: i32) {
         self.end_lead();
         self.lead.streaks.clear();
+        let scores = self.submissions.get(&uid).and_then(|submission| submission.scores);
+        self.lead.score = scores.map(|scores| scores.own);
         let trials =
             self.submissions.values_mut().filter(|_| !injected::has(RuleBug::TrialsNotRestarted));
         trials.filter(|one| one.status == SubmissionStatus::OnTrial).for_each(Submission::restart);
@@ -158,6 +210,7 @@ impl State {
             until: None,
             lead,
             submission: self.submissions.get(&uid).map(|submission| submission.commitment),
+            scores,
         });
     }
 
@@ -168,10 +221,12 @@ impl State {
     }
 
     /// Returns whether this epoch counts for the leader rule: a majority of the stake has a new
-    /// evaluation. Validators with external weights do not evaluate in the same epochs, so their
-    /// new vectors accumulate until they form a majority.
+    /// evaluation. Validators of live miners need not evaluate in the same epochs, so with external
+    /// weights or under `rules = 2`, their new vectors accumulate until they form a majority.
     fn count_epoch(&mut self, evaluations: &Evaluations) -> bool {
-        if !self.hyperparameters().extensions.external_weights {
+        let extensions = self.hyperparameters().extensions;
+        let is_live = extensions.competition.is_none();
+        if !(extensions.external_weights || (is_live && self.rules() >= Rules::V2)) {
             return self.is_majority(evaluations.keys().copied());
         }
         self.lead.evaluated.extend(evaluations.keys());

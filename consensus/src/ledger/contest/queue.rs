@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 
 use ganglion_types::injected::{self, RuleBug};
+use ganglion_types::internal::Rules;
 use ganglion_types::{Digest, Epoch, Hotkey, Uid};
 
 use super::super::receipt::ExtensionRefusal;
 use super::super::state::State;
+use super::TrialScores;
 
 /// A miner's submission. It is stored until the miner submits again or leaves.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,6 +36,10 @@ pub struct Submission {
     pub decided_at: Option<Epoch>,
     /// Each validator's comparisons with the leader, while the submission is on trial.
     pub tallies: BTreeMap<Uid, Tally>,
+    /// The scores of the trial so far, or at the verdict; `None` under `rules = 1`.
+    pub scores: Option<TrialScores>,
+    /// Under `rules = 2`, the epochs of the trial in which the leader failed, counted up to 4.
+    pub leader_failures: u8,
 }
 
 /// The stage that a submission has reached.
@@ -60,6 +66,12 @@ pub struct Tally {
     pub epochs: u16,
     /// The sum of the leads, in millionths.
     pub sum: i64,
+    /// Under `rules = 2`, the sum of the submission's scores, in millionths.
+    pub own: u64,
+    /// Under `rules = 2`, the sum of the leader's scores.
+    pub leader: u64,
+    /// Under `rules = 2`, the sum of the squared differences between the two.
+    pub squares: u64,
 }
 
 impl Tally {
@@ -88,7 +100,7 @@ impl SubmissionStatus {
         }
     }
 
-    /// Whether validators run a submission with this status. Such a submission cannot be replaced.
+    /// Whether validators run a submission with this status.
     #[must_use]
     pub const fn is_evaluated(self) -> bool {
         matches!(self, Self::OnTrial | Self::Leading)
@@ -104,7 +116,7 @@ impl SubmissionStatus {
 impl Submission {
     /// Discards the comparisons made so far.
     pub(in crate::ledger) fn restart(&mut self) {
-        (self.epochs, self.lead) = (0, 0);
+        (self.epochs, self.lead, self.scores, self.leader_failures) = (0, 0, None, 0);
         self.tallies.clear();
     }
 }
@@ -167,6 +179,13 @@ impl State {
         if !self.is_miner(uid) {
             return Err(ExtensionRefusal::NotMiner);
         }
+        if self.leader_uid() == Some(uid) && self.rules() >= Rules::V2 {
+            self.end_lead();
+            // Otherwise it could fill the former leaders' shares by winning again and again.
+            if let Some(reign) = self.lead.former.first_mut() {
+                reign.uid = reign.uid.filter(|_| injected::has(RuleBug::ResubmitKeepsShare));
+            }
+        }
         let status =
             self.submission_status(uid).filter(|_| !injected::has(RuleBug::FrozenReplaced));
         if let Some(status) = status.filter(|status| status.is_evaluated()) {
@@ -185,6 +204,8 @@ impl State {
             lead: 0,
             decided_at: None,
             tallies: BTreeMap::new(),
+            scores: None,
+            leader_failures: 0,
         };
         self.submissions.insert(uid, submission);
         Ok(())

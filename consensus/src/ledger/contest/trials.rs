@@ -3,16 +3,26 @@
 use std::cmp::Reverse;
 
 use ganglion_types::injected::{self, RuleBug};
+use ganglion_types::internal::Rules;
 use ganglion_types::{PayoutRules, Uid};
 
 use super::super::state::State;
-use super::{Contender, Evaluations, Submission, SubmissionStatus, relative};
+use super::verdicts::{EXCUSED_FAILURES, Terms, verdict};
+use super::{Contender, Evaluations, Submission, SubmissionStatus, Tally, relative, round_scores};
 
 /// The minimum of the cap on one epoch's lead, in millionths.
 const MIN_LEAD_CAP: u32 = 250_000;
-/// A validator considers a submission clearly behind once its leads sum to this many times the
-/// negative cap.
-const BEHIND_EPOCHS: i64 = 4;
+
+/// The mean scores in a trial, in millionths. Each is the highest mean that validators with over
+/// half of the stake reach.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct TrialScores {
+    /// The submission's score.
+    pub own: u32,
+    /// The leader's score on the same tasks; 0 without a leader.
+    pub leader: u32,
+}
 
 /// Adds the new evaluations to every trial, and decides those that are due.
 pub(super) fn advance(state: &mut State, rules: &PayoutRules, evaluations: &Evaluations) {
@@ -21,28 +31,24 @@ pub(super) fn advance(state: &mut State, rules: &PayoutRules, evaluations: &Eval
     for uid in &trials {
         count(state, *uid, evaluations, cap);
     }
-    let (epoch, margin) = (state.next_epoch(), state.margin().cast_signed());
-    let mut is_first = true;
+    update_leader_score(state, evaluations);
+    let hold = rules.hold.saturating_sub(injected::has(RuleBug::TrialDecidedEarly).into());
+    let mut terms = Terms { is_first: true, hold, cap };
     for uid in trials {
-        let Some(trial) = state.submissions.get(&uid) else { continue };
-        let epochs = trial.epochs;
-        let hold = rules.hold.saturating_sub(injected::has(RuleBug::TrialDecidedEarly).into());
-        let is_due = is_first && epochs >= hold;
-        if !is_due && !is_behind(state, trial, cap) {
-            is_first = false;
+        let Some(mut trial) = state.submissions.get(&uid).cloned() else { continue };
+        let Some(has_won) = verdict(state, &trial, terms) else {
+            terms.is_first = false;
             continue;
-        }
-        let has_won = is_due && trial.lead > margin;
-        // Without a previous leader, the winning lead is recorded as 0.
-        let lead = if has_won && state.leader().is_none() { 0 } else { trial.lead };
+        };
         if has_won {
-            state.take_lead(uid, lead);
+            // Without a previous leader, the winning lead is recorded as 0.
+            trial.lead = state.leader().map_or(0, |_| trial.lead);
+            state.take_lead(uid, trial.lead);
         }
-        if let Some(trial) = state.submissions.get_mut(&uid) {
-            trial.status = if has_won { SubmissionStatus::Leading } else { SubmissionStatus::Lost };
-            (trial.epochs, trial.lead, trial.decided_at) = (epochs, lead, Some(epoch));
-            trial.tallies.clear();
-        }
+        trial.status = if has_won { SubmissionStatus::Leading } else { SubmissionStatus::Lost };
+        trial.decided_at = Some(state.next_epoch());
+        trial.tallies.clear();
+        state.submissions.insert(uid, trial);
         if has_won {
             return;
         }
@@ -52,55 +58,96 @@ pub(super) fn advance(state: &mut State, rules: &PayoutRules, evaluations: &Eval
 /// Adds one epoch to a trial, if enough stake has evaluated it.
 fn count(state: &mut State, uid: Uid, evaluations: &Evaluations, cap: i32) {
     let Some(mut trial) = state.submissions.get(&uid).cloned() else { return };
-    let starts = trial.starts;
-    let evaluators = evaluations
-        .iter()
-        .filter(|(_, evaluated_at)| starts.is_some_and(|first| **evaluated_at >= first));
-    let evaluators = evaluators.map(|(validator, _)| *validator);
-    if !state.is_majority(evaluators.clone()) {
+    let (starts, leader) = (trial.starts, state.leader_uid());
+    let evaluators =
+        evaluations.iter().filter(|(_, one)| starts.is_some_and(|first| one.epoch >= first));
+    if !state.is_majority(evaluators.clone().map(|(validator, _)| *validator)) {
         return;
     }
-    for validator in evaluators {
-        let tally = trial.tallies.entry(validator).or_default();
-        tally.epochs = tally.epochs.saturating_add(1);
-        tally.sum = tally.sum.saturating_add(compare(state, validator, uid, cap).into());
+    let has_scores = state.rules() >= Rules::V2;
+    let working = evaluators.clone().filter(|(_, one)| one.score(leader) > 0);
+    if has_scores && leader.is_some() && !state.is_majority(working.map(|(uid, _)| *uid)) {
+        trial.leader_failures = trial.leader_failures.min(EXCUSED_FAILURES).saturating_add(1);
+        if trial.leader_failures <= EXCUSED_FAILURES
+            && !injected::has(RuleBug::LeaderFailureCounted)
+        {
+            state.submissions.insert(uid, trial);
+            return;
+        }
+    }
+    for (validator, evaluation) in evaluators {
+        let scores = (evaluation.score(Some(uid)), evaluation.score(leader));
+        let lead = if has_scores {
+            // Weights of the pair alone, so that a third entry cannot round them away.
+            let pair = [(uid.get(), scores.0)].into_iter();
+            let pair = pair.chain(leader.map(|leader| (leader.get(), scores.1)));
+            compare(&round_scores::weights(pair, state.manifest().task.score_power), uid, leader)
+        } else {
+            compare(state.weights(*validator), uid, leader)
+        };
+        let lead = lead.min(cap).max(cap.saturating_neg());
+        trial.tallies.entry(*validator).or_default().add(lead, scores);
     }
     trial.epochs = trial.epochs.saturating_add(1);
-    trial.lead = majority_lead(state, &trial).unwrap_or(cap.saturating_neg());
+    let leads = trial.tallies.iter().map(|(uid, tally)| (*uid, tally.mean()));
+    trial.lead = median(state, leads).unwrap_or(cap.saturating_neg());
+    trial.scores = has_scores.then(|| mean_scores(state, &trial));
     state.submissions.insert(uid, trial);
 }
 
-/// The lead of `challenger` in the weights that `validator` has just revealed.
-fn compare(state: &State, validator: Uid, challenger: Uid, cap: i32) -> i32 {
+impl Tally {
+    fn add(&mut self, lead: i32, (own, leader): (u32, u32)) {
+        self.epochs = self.epochs.saturating_add(1);
+        self.sum = self.sum.saturating_add(lead.into());
+        self.own = self.own.saturating_add(own.into());
+        self.leader = self.leader.saturating_add(leader.into());
+        let square = u64::from(own.abs_diff(leader)).saturating_pow(2);
+        self.squares = self.squares.saturating_add(square);
+    }
+}
+
+/// The lead of `challenger` in a weight vector, before the cap.
+fn compare(row: &[(u16, u16)], challenger: Uid, leader: Option<Uid>) -> i32 {
     let weight = |uid: Uid| {
-        let row = state.weights(validator);
         let at = row.binary_search_by_key(&uid.get(), |(target, _)| *target).ok();
         at.and_then(|at| row.get(at)).map_or(0, |(_, weight)| *weight)
     };
-    let (challenger, leader) = (weight(challenger), state.leader_uid().map_or(0, weight));
-    if challenger == 0 {
-        return cap.saturating_neg();
+    match (weight(challenger), leader.map_or(0, weight)) {
+        (0, _) => i32::MIN,
+        (challenger, leader) => relative(challenger, leader, challenger.min(leader)),
     }
-    relative(challenger, leader, challenger.min(leader)).min(cap).max(cap.saturating_neg())
 }
 
-/// The highest mean lead that members with over half of the committee's stake reach.
-fn majority_lead(state: &State, trial: &Submission) -> Option<i32> {
-    let mut means: Vec<(Reverse<i32>, Uid)> =
-        trial.tallies.iter().map(|(uid, tally)| (Reverse(tally.mean()), *uid)).collect();
-    means.sort_unstable();
+fn mean_scores(state: &State, trial: &Submission) -> TrialScores {
+    let mean = |sum: fn(&Tally) -> u64| {
+        let means = trial.tallies.iter().filter_map(|(uid, tally)| {
+            Some((*uid, u32::try_from(sum(tally).checked_div(tally.epochs.into())?).ok()?))
+        });
+        median(state, means).unwrap_or(0)
+    };
+    TrialScores { own: mean(|tally| tally.own), leader: mean(|tally| tally.leader) }
+}
+
+/// Moves the leader's recent score an eighth of the way to this epoch's median.
+fn update_leader_score(state: &mut State, evaluations: &Evaluations) {
+    let Some(leader) = state.leader_uid().filter(|_| state.rules() >= Rules::V2) else { return };
+    let scores = evaluations.iter().map(|(uid, one)| (*uid, one.score(Some(leader))));
+    if let Some(new) = median(state, scores) {
+        let old = state.lead.score.unwrap_or(new);
+        state.lead.score = Some(old.saturating_mul(7).saturating_add(new) / 8);
+    }
+}
+
+/// The highest value that members with over half of the committee's stake reach.
+fn median<T: Ord>(state: &State, values: impl Iterator<Item = (Uid, T)>) -> Option<T> {
+    let mut values: Vec<_> = values.map(|(uid, value)| (Reverse(value), uid)).collect();
+    values.sort_unstable();
     let total = u128::from(state.committee_stake().get());
     let mut stake = 0u128;
-    means.into_iter().find_map(|(Reverse(mean), uid)| {
+    values.into_iter().find_map(|(Reverse(value), uid)| {
         stake = stake.saturating_add(state.voting_stake(uid).into());
-        (stake.saturating_mul(2) > total).then_some(mean)
+        (stake.saturating_mul(2) > total).then_some(value)
     })
-}
-
-fn is_behind(state: &State, trial: &Submission, cap: i32) -> bool {
-    let bound = i64::from(cap).saturating_mul(-BEHIND_EPOCHS);
-    let behind = trial.tallies.iter().filter(|(_, tally)| tally.sum <= bound);
-    state.is_majority(behind.map(|(uid, _)| *uid))
 }
 
 /// The trial that is decided next.
@@ -108,4 +155,30 @@ pub(super) fn top_challenger(state: &State) -> Option<Contender> {
     let uid = state.on_trial().into_iter().next()?;
     let trial = state.submissions.get(&uid)?;
     Some(Contender { uid, epochs: trial.epochs.into(), lead: trial.lead })
+}
+
+impl State {
+    /// Under `rules = 2`, discards all comparisons if a revision since `before` has changed what is
+    /// measured. Evaluations of this epoch, which are revealed in the next, do not count either.
+    pub(in crate::ledger) fn restart_revised_trials(&mut self, before: &Self) {
+        let limits = |state: &Self| {
+            let one = state.hyperparameters().extensions.competition?;
+            let sizes = (one.max_bytes, one.memory_bytes, one.scratch_bytes);
+            Some((sizes, one.time_limit_ms, one.processes, one.cores))
+        };
+        let is_same = self.rules() == before.rules()
+            && limits(self) == limits(before)
+            && self.task_params == before.task_params;
+        if is_same || self.rules() < Rules::V2 || injected::has(RuleBug::RevisionKeepsTallies) {
+            return;
+        }
+        self.lead.streaks.clear();
+        self.lead.score = None;
+        let starts = Some(self.next_epoch().next());
+        let trials = self.submissions.values_mut();
+        for trial in trials.filter(|one| one.status == SubmissionStatus::OnTrial) {
+            trial.restart();
+            trial.starts = starts;
+        }
+    }
 }

@@ -176,6 +176,7 @@ pub fn execute(state: &State, time: u64, items: &[Item]) -> Result<Executed, Exe
     run.churn();
     run.halve_emission();
     run.revise();
+    run.state.restart_revised_trials(state);
     run.state.advance_queue();
     run.state.chain.epoch = run.epoch;
 

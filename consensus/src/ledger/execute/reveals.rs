@@ -6,6 +6,7 @@ use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::{Epoch, Sheet, Uid, WeightReveal, weights};
 
 use super::super::commits::CommitKey;
+use super::super::contest::{Evaluation, RoundScores};
 use super::super::marking::Revealed;
 use super::super::receipt::Outcome;
 use super::{Execution, Statements};
@@ -43,7 +44,13 @@ impl Execution {
         if key.epoch < row {
             return Outcome::Outdated { row };
         }
-        self.record_evaluation(key, reveal.score_root != weights::score_root(Vec::new()));
+        if !RoundScores::are_revealed(&self.state) {
+            self.record_evaluation(key, reveal.score_root != weights::score_root(Vec::new()));
+        } else if let Ok(RoundScores { means, .. }) = RoundScores::decode(&reveal.sheet) {
+            self.evaluations.insert(key.uid, Evaluation { epoch: key.epoch, scores: means });
+        } else {
+            self.record_evaluation(key, false);
+        }
         let derived = (commit.marks > 0).then(|| self.reveal_sheet(key, reveal, commit.marks));
         let (entries, preimage) =
             (derived.as_ref().unwrap_or(&reveal.entries), reveal.task_preimage);
@@ -57,7 +64,7 @@ impl Execution {
     /// Records whether a validator's latest revealed weights come from a round that it scored.
     fn record_evaluation(&mut self, key: CommitKey, is_new: bool) {
         if is_new || injected::has(RuleBug::StaleWeightsCount) {
-            self.evaluations.insert(key.uid, key.epoch);
+            self.evaluations.insert(key.uid, Evaluation::new(key.epoch));
         } else {
             self.evaluations.remove(&key.uid);
         }

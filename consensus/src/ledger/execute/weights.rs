@@ -3,6 +3,7 @@
 use ganglion_types::{Digest, Epoch, Hotkey, ItemId, Uid, WeightCommit, Weights};
 
 use super::super::commits::{Commit, CommitKey};
+use super::super::contest::Evaluation;
 use super::super::receipt::Outcome;
 use super::{ByUid, Execution, Statements};
 
@@ -23,7 +24,7 @@ impl Execution {
                 &registrations,
                 |_| true,
             );
-            self.evaluations.insert(*uid, epoch);
+            self.evaluations.insert(*uid, Evaluation::new(epoch));
             self.receipts.insert(id, Outcome::Applied);
         }
     }

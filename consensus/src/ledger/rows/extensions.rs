@@ -3,11 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_types::extensions::{RECORD_VALUE_BYTES, is_record_name};
+use ganglion_types::extensions::{MILLION, RECORD_VALUE_BYTES, is_record_name};
 use ganglion_types::{Coldkey, Digest, Epoch, Extensions, Hotkey, Role, Uid, limits, proto};
 
 use super::super::contest::{
-    FORMER_LEADERS_MAX, Lead, Reign, Streak, Submission, SubmissionStatus, Tally,
+    FORMER_LEADERS_MAX, Lead, Reign, Streak, Submission, SubmissionStatus, Tally, TrialScores,
 };
 use super::super::links::Link;
 use super::super::message;
@@ -178,6 +178,18 @@ fn epoch(number: u64) -> Option<Epoch> {
 // The decoders below need not reject entries that are repeated, out of order or dropped as invalid.
 // Such a value re-encodes to different bytes, so `Value::from_bytes` refuses it.
 
+impl Value for TrialScores {
+    type Proto = proto::TrialScores;
+
+    fn to_proto(&self) -> proto::TrialScores {
+        message!(TrialScores { own: self.own, leader: self.leader })
+    }
+
+    fn from_proto(proto: proto::TrialScores) -> Option<Self> {
+        Some(Self { own: proto.own.min(MILLION), leader: proto.leader.min(MILLION) })
+    }
+}
+
 impl Value for Reign {
     type Proto = proto::Reign;
 
@@ -189,6 +201,7 @@ impl Value for Reign {
             until: self.until.map_or(0, Epoch::get),
             lead: self.lead,
             submission: self.submission.map(|one| one.as_bytes().to_vec()).unwrap_or_default(),
+            scores: self.scores.as_ref().map(Value::to_proto),
         })
     }
 
@@ -200,6 +213,7 @@ impl Value for Reign {
             until: epoch(proto.until),
             lead: proto.lead,
             submission: Digest::from_slice(&proto.submission),
+            scores: proto.scores.and_then(Value::from_proto),
         })
     }
 }
@@ -218,6 +232,7 @@ impl Value for Lead {
         message!(LeadRow {
             leader: self.leader.as_ref().map(Reign::to_proto),
             former: self.former.iter().map(Reign::to_proto).collect(),
+            score: self.score,
             streaks: streaks.collect(),
             incentives: sparse,
             evaluated: self.evaluated.iter().map(|uid| uid.get().into()).collect(),
@@ -235,6 +250,7 @@ impl Value for Lead {
         Some(Self {
             leader: proto.leader.and_then(Reign::from_proto).filter(|one| one.uid.is_some()),
             former: former.collect::<Option<_>>()?,
+            score: proto.score.filter(|score| *score <= MILLION),
             streaks: streaks.collect::<Option<_>>()?,
             incentives: incentives.collect::<Option<_>>()?,
             evaluated: proto.evaluated.into_iter().map(uid).collect::<Option<_>>()?,
@@ -251,7 +267,14 @@ impl Value for Submission {
 
     fn to_proto(&self) -> proto::SubmissionRow {
         let tallies = self.tallies.iter().map(|(uid, one)| {
-            message!(Tally { validator: uid.get().into(), epochs: one.epochs.into(), sum: one.sum })
+            message!(Tally {
+                validator: uid.get().into(),
+                epochs: one.epochs.into(),
+                sum: one.sum,
+                own: one.own,
+                leader: one.leader,
+                squares: one.squares
+            })
         });
         message!(SubmissionRow {
             author: self.author.as_bytes().to_vec(),
@@ -264,12 +287,16 @@ impl Value for Submission {
             lead: self.lead,
             decided_at: self.decided_at.map_or(0, Epoch::get),
             tallies: tallies.collect(),
+            scores: self.scores.as_ref().map(Value::to_proto),
+            leader_failures: self.leader_failures.into(),
         })
     }
 
     fn from_proto(proto: proto::SubmissionRow) -> Option<Self> {
         let tallies = proto.tallies.into_iter().filter(|one| one.epochs > 0).map(|one| {
-            Some((uid(one.validator)?, Tally { epochs: one.epochs.try_into().ok()?, sum: one.sum }))
+            let proto::Tally { sum, own, leader, squares, .. } = one;
+            let epochs = one.epochs.try_into().ok()?;
+            Some((uid(one.validator)?, Tally { epochs, sum, own, leader, squares }))
         });
         Some(Self {
             author: Hotkey::from_slice(&proto.author)?,
@@ -282,6 +309,8 @@ impl Value for Submission {
             lead: proto.lead,
             decided_at: epoch(proto.decided_at),
             tallies: tallies.collect::<Option<_>>()?,
+            scores: proto.scores.and_then(Value::from_proto),
+            leader_failures: proto.leader_failures.try_into().ok()?,
         })
     }
 }

@@ -1,0 +1,80 @@
+//! The scores that a competition's reveal carries under `rules = 2` (`docs/spec/competitions.md`,
+//! "Trials").
+//!
+//! ```text
+//! bytes = leaves 32 ‖ (uid u16 ‖ score u32)*        big-endian, strictly ascending by uid
+//! ```
+
+use std::collections::BTreeMap;
+
+use ganglion_types::extensions::MILLION;
+use ganglion_types::internal::Rules;
+use ganglion_types::{Competition, DecodeError, Digest, Uid, average};
+
+use super::super::state::State;
+
+const ROW_BYTES: usize = 6;
+
+/// One validator's scores of one round.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RoundScores {
+    /// The Merkle root of the scores of the single tasks.
+    pub leaves: Digest,
+    /// Each contestant's mean score, in millionths.
+    pub means: BTreeMap<Uid, u32>,
+}
+
+impl RoundScores {
+    /// Whether the subnet's reveals carry scores.
+    #[must_use]
+    pub fn are_revealed(state: &State) -> bool {
+        state.rules() >= Rules::V2 && state.hyperparameters().extensions.competition.is_some()
+    }
+
+    /// The bytes for a reveal's `sheet`.
+    #[must_use]
+    pub fn to_bytes(&self) -> Vec<u8> {
+        let mut bytes = self.leaves.as_bytes().to_vec();
+        for (uid, score) in &self.means {
+            bytes.extend(uid.get().to_be_bytes());
+            bytes.extend(score.to_be_bytes());
+        }
+        bytes
+    }
+
+    /// Decodes a reveal's `sheet`.
+    ///
+    /// # Errors
+    /// If the bytes are not canonical, name more uids than can compete at once, or have a score
+    /// above 1.
+    pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
+        let invalid = || DecodeError::field("sheet", "must list the contestants' scores by uid");
+        let (leaves, rows) = bytes.split_first_chunk().ok_or_else(invalid)?;
+        let rows = rows.as_chunks::<ROW_BYTES>().0.iter();
+        let rows = rows.take(usize::from(Competition::TRIALS_MAX).saturating_add(1));
+        let means = rows.map(|&[high, low, ref score @ ..]| {
+            (Uid::new(u16::from_be_bytes([high, low])), u32::from_be_bytes(*score).min(MILLION))
+        });
+        let scores = Self { leaves: Digest::new(*leaves), means: means.collect() };
+        if scores.to_bytes() == bytes { Ok(scores) } else { Err(invalid()) }
+    }
+
+    /// The weights above 0 that these scores give.
+    #[must_use]
+    pub fn weights(&self, score_power: u32) -> Vec<(u16, u16)> {
+        weights(self.means.iter().map(|(uid, score)| (uid.get(), *score)), score_power)
+    }
+
+    /// Whether a reveal may carry these scores beside `entries`. Scores that give no weight fit any
+    /// vector, because a vector cannot be empty.
+    #[must_use]
+    pub fn fits(&self, entries: &[(u16, u16)], score_power: u32) -> bool {
+        let weights = self.weights(score_power);
+        weights.is_empty() || entries.iter().filter(|entry| entry.1 > 0).eq(&weights)
+    }
+}
+
+pub(super) fn weights(scores: impl Iterator<Item = (u16, u32)>, power: u32) -> Vec<(u16, u16)> {
+    let averages = scores.map(|(uid, score)| (uid, average::fold(0, score.into(), MILLION)));
+    average::weights(averages, power, u16::MAX)
+}

@@ -1,0 +1,110 @@
+//! When a trial is won or lost (`docs/spec/competitions.md`, "Trials").
+
+use ganglion_types::extensions::MILLION;
+use ganglion_types::injected::{self, RuleBug};
+use ganglion_types::internal::Rules;
+
+use super::super::external::stake_of;
+use super::super::state::State;
+use super::{Submission, Tally};
+
+/// A submission is clearly behind once it has lost as much as this many failed epochs.
+const BEHIND_EPOCHS: i64 = 4;
+/// The epochs that a validator needs to be sure. It is also the least ratio of the squared sum of
+/// the deviations from the margin to the sum of their squares, which no fewer epochs can reach.
+const SURE_EPOCHS: u16 = 12;
+/// Under `rules = 2`, a trial skips this many epochs in which the leader fails.
+pub(in crate::ledger) const EXCUSED_FAILURES: u8 = 3;
+
+/// The most counted epochs that a trial can take once it is first in the queue.
+#[must_use]
+pub fn longest_trial(state: &State) -> u16 {
+    let hold = state.hyperparameters().extensions.leader_rule().map_or(0, |rules| rules.hold);
+    if state.rules() >= Rules::V2 { hold.saturating_add(EXCUSED_FAILURES.into()) } else { hold }
+}
+
+/// What a verdict depends on, besides the state.
+#[derive(Clone, Copy)]
+pub(super) struct Terms {
+    /// Only the first trial may win.
+    pub(super) is_first: bool,
+    pub(super) hold: u16,
+    /// The bound on one epoch's lead.
+    pub(super) cap: i32,
+}
+
+/// Whether the submission has won; `None` while its trial goes on.
+pub(super) fn verdict(state: &State, trial: &Submission, terms: Terms) -> Option<bool> {
+    let is_due = terms.is_first && trial.epochs >= terms.hold;
+    let total = u128::from(state.committee_stake().get());
+    let stake = |holds: &dyn Fn(&Tally) -> bool| {
+        let members = trial.tallies.iter().filter(|(_, tally)| holds(tally));
+        stake_of(members.map(|(uid, _)| state.voting_stake(*uid)))
+    };
+    let half = |holds: &dyn Fn(&Tally) -> bool| stake(holds).saturating_mul(2) > total;
+    let (margin, bound) = (state.margin(), i64::from(terms.cap).saturating_mul(-BEHIND_EPOCHS));
+    if state.rules() < Rules::V2 {
+        let has_won = is_due && trial.lead > margin.cast_signed();
+        return (is_due || half(&|tally| tally.sum <= bound)).then_some(has_won);
+    }
+    if is_due {
+        return Some(half(&|tally| tally.approves(margin)));
+    }
+    let power = state.manifest().task.score_power;
+    let is_clear = |has_won: bool| {
+        let sure = stake(&|tally| tally.sure_verdict(margin, power) == Some(has_won));
+        sure.saturating_mul(3) > total.saturating_mul(2)
+    };
+    // A leader that is impaired for a while must not lose early to an entry that is worse than it
+    // was in its own trial.
+    let proven = state.leader().and_then(|reign| reign.scores).map(|scores| scores.own);
+    let may_win = terms.is_first
+        && trial.leader_failures <= EXCUSED_FAILURES
+        && trial.scores.map(|scores| scores.own) > proven;
+    if may_win && is_clear(true) {
+        return Some(true);
+    }
+    (is_clear(false) || half(&|tally| tally.is_behind(bound))).then_some(false)
+}
+
+fn square(value: i128) -> i128 {
+    value.saturating_mul(value)
+}
+
+impl Tally {
+    /// The sum of the submission's scores less that of the leader's.
+    fn difference(&self) -> i128 {
+        i128::from(self.own).saturating_sub(self.leader.into())
+    }
+
+    fn approves(&self, margin: u32) -> bool {
+        self.mean() > margin.cast_signed()
+            && (self.difference() > 0 || injected::has(RuleBug::LowerMeanApproved))
+    }
+
+    /// This validator's verdict, if its scores are too far from the margin for sampling error.
+    fn sure_verdict(&self, margin: u32, power: u32) -> Option<bool> {
+        let (epochs, difference) = (i128::from(self.epochs), self.difference());
+        let divisor = epochs.saturating_mul(power.into()).saturating_mul(MILLION.into());
+        // The margin as a difference in one epoch's scores.
+        let needed = i128::from(self.leader).saturating_mul(margin.into()).checked_div(divisor)?;
+        let excess = difference.saturating_sub(epochs.saturating_mul(needed));
+        let spread = i128::from(self.squares)
+            .saturating_sub(needed.saturating_mul(difference).saturating_mul(2))
+            .saturating_add(epochs.saturating_mul(square(needed)));
+        let is_sure = square(excess) >= spread.saturating_mul(SURE_EPOCHS.into())
+            || injected::has(RuleBug::SureDespiteNoise);
+        let approves = self.approves(margin);
+        (self.epochs >= SURE_EPOCHS && is_sure && approves == (excess > 0)).then_some(approves)
+    }
+
+    /// Whether the submission is far behind, in its capped leads or in its scores.
+    fn is_behind(&self, bound: i64) -> bool {
+        let difference = self.difference();
+        let deficit = i128::from(self.leader).saturating_mul((-BEHIND_EPOCHS).into());
+        let in_scores = self.leader > 0
+            && difference.saturating_mul(self.epochs.into()) <= deficit
+            && square(difference) >= i128::from(self.squares).saturating_mul(2);
+        in_scores || (self.sum <= bound && difference <= 0)
+    }
+}
