@@ -181,7 +181,8 @@ impl Dispatcher {
             if let Some(trial) = trial {
                 failed = trial.outcome_of(&lease, failure).map(|outcome| (trial, outcome));
             }
-            match is_far {
+            let may_retry = failure == Failure::Busy && lease.miner.incentive > 0;
+            match is_far && !may_retry {
                 // Routing would not have chosen this miner, so its word must not end the search.
                 true => lease.failed(failure),
                 false => search.failed(lease, failure),

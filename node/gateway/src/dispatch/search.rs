@@ -83,9 +83,9 @@ impl Search {
             && likeliest.as_ref().is_some_and(|(support, _)| *support == Support::Refused);
         let is_settled =
             !self.plan.exhaustive && (telling >= 2 || accepted >= FAILURES_MAX || is_hopeless);
-        // A miner that serves the features is worth the whole wait, and a second opinion is not.
+        // A miner that may serve the features is worth the whole wait, and a second opinion is not.
         let is_promising = telling == 0
-            && likeliest.as_ref().is_none_or(|(support, _)| *support == Support::Served);
+            && likeliest.as_ref().is_none_or(|(support, _)| *support != Support::Refused);
         if is_settled || self.candidates.is_empty() || self.failures.len() >= ATTEMPTS_MAX {
             return Err(self.error().unwrap_or(CallError::NoMiner));
         }
@@ -97,7 +97,7 @@ impl Search {
             if self.waiting_since.is_some()
                 && waited >= self.plan.queue_time / if is_promising { 1 } else { 4 }
             {
-                let refusal = self.error().filter(|_| !is_promising);
+                let refusal = self.error().filter(|_| telling > 0);
                 return Err(refusal.unwrap_or(CallError::Miner(Failure::Busy)));
             }
             let near = match (waited > self.plan.queue_time / 2, self.plan.exhaustive) {

@@ -166,3 +166,12 @@ async fn a_miner_without_a_feature_keeps_its_plain_calls() {
     }
     assert_eq!(served, 5);
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_missing_feature_is_not_final_while_another_miner_is_busy() {
+    let fixture = Fixture::new(&[(Act::Basic, 1), (Act::Refuses(Failure::Busy), 1)]);
+    let body = request(false).replace("\"prompt\":null", "\"logprobs\":true");
+    let began = tokio::time::Instant::now();
+    let (status, text) = fixture.post(Route::Chat, &body).await;
+    assert_eq!((status, began.elapsed().as_secs()), (429, 10), "{text}");
+}
