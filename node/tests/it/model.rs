@@ -35,6 +35,8 @@ fn server() -> (String, Arc<Mutex<Vec<usize>>>) {
                     )
                 }
                 "/other" => ("200 x", 4, "GGUF"),
+                "/page" => ("200 x\r\ncontent-type: text/html; charset=utf-8", 3, "<p>"),
+                "/ranged" => ("206 x", 4, "junk"),
                 "/huge" => ("200 x", 1 << 60, ""),
                 _ => ("404 x", 0, ""),
             };
@@ -100,4 +102,23 @@ fn a_failed_download_leaves_nothing() {
         assert!(ended.code != 0 && ended.err.contains(code), "{ended:?}");
         assert!(!home.path("files").exists(), "{flag}");
     }
+}
+
+#[test]
+fn a_wrong_url_keeps_an_earlier_download() {
+    let (url, _) = server();
+    let (home, digest) = subnet(&url, "Be brief.");
+    std::fs::create_dir(home.path("files")).unwrap();
+    let partial = format!("files/my-model.{digest:.12}.partial");
+    home.file(&partial, &FILE[..9], 0o644);
+    for (path, why, checks) in
+        [("page", "web page", 0), ("other", "SHA-256", 1), ("ranged", "SHA-256", 2)]
+    {
+        let err = home.run(&[&DOWNLOAD[..], &[&format!("--url={url}/{path}")]].concat()).err;
+        assert!(err.contains(why) && err.matches("checking the").count() == checks, "{err}");
+        assert_eq!(std::fs::read_to_string(home.path(&partial)).unwrap(), FILE[..9]);
+        assert_eq!(std::fs::read_dir(home.path("files")).unwrap().count(), 1);
+    }
+    home.ok(&DOWNLOAD);
+    assert!(!home.run(&DOWNLOAD).err.contains("Getting"));
 }

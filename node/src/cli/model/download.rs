@@ -24,6 +24,8 @@ const CHUNK_BYTES: usize = 256 << 10;
 /// Disk space that is left to others, such as a node.
 const RESERVE_BYTES: u64 = 256 << 20;
 const SHOW_EVERY: Duration = Duration::from_millis(200);
+/// The extension of a download that began again beside an incomplete one.
+const RESTARTED: &str = "restarted";
 
 /// Why an attempt ended early.
 enum Stop {
@@ -38,11 +40,19 @@ struct Download<'a> {
     path: PathBuf,
     file: File,
     held: u64,
+    /// The bytes of `file` that an earlier run left.
+    inherited: u64,
+    /// That run's file after a restart, which keeps it locked.
+    earlier: Option<File>,
     line: ProgressLine,
 }
 
 fn unusable(path: &Path) -> impl Fn(io::Error) -> Failure {
     |source| FileError::Io { verb: "use", path: path.into(), source }.into()
+}
+
+fn open(path: &Path) -> Result<File, Failure> {
+    File::options().read(true).append(true).create(true).open(path).map_err(unusable(path))
 }
 
 fn failed(why: &str) -> Failure {
@@ -70,20 +80,23 @@ pub(super) fn fetch(url: &str, digest: &str, target: &Path) -> Result<bool, Fail
             .with_hint("Remove it, or choose another directory with --dir."));
     }
     let path = target.with_extension(format!("{digest:.12}.partial"));
-    let file = File::options()
-        .read(true)
-        .append(true)
-        .create(true)
-        .open(&path)
-        .map_err(unusable(&path))?;
+    let file = open(&path)?;
     if matches!(file.try_lock(), Err(fs::TryLockError::WouldBlock)) {
         return Err(failed("another command is downloading it").with_hint("Wait for that command."));
     }
     let held = file.metadata().map_err(unusable(&path))?.len();
-    let mut download = Download { url, path, file, held, line: ProgressLine::new() };
+    let mut download = Download {
+        url,
+        path: path.clone(),
+        file,
+        held,
+        inherited: held,
+        earlier: None,
+        line: ProgressLine::new(),
+    };
     let result = download.verified(digest);
-    if result.is_err() && download.held == 0 {
-        // There is nothing to resume.
+    if result.is_err() && (download.held == 0 || download.earlier.is_some()) {
+        // The next run does not resume this file.
         let _ = fs::remove_file(&download.path);
     }
     result?;
@@ -92,20 +105,23 @@ pub(super) fn fetch(url: &str, digest: &str, target: &Path) -> Result<bool, Fail
         .sync_all()
         .and_then(|()| fs::rename(&download.path, target))
         .map_err(unusable(target))?;
+    for leftover in [path.with_extension(RESTARTED), path] {
+        let _ = fs::remove_file(leftover);
+    }
     Ok(true)
 }
 
 impl Download<'_> {
     fn verified(&mut self, digest: &str) -> Result<(), Failure> {
         loop {
-            let is_resumed = self.held > 0;
             self.complete()?;
             self.line.clear();
             let found = digest_of(&self.file).map_err(unusable(&self.path))?;
             if found == digest {
                 return Ok(());
             }
-            self.discard()?;
+            let is_resumed = self.inherited > 0;
+            self.restart()?;
             // What an earlier run left may have been damaged.
             if !is_resumed {
                 let sentence = format!(
@@ -114,6 +130,21 @@ impl Download<'_> {
                 return Err(Failure::check(Code::MODEL_DIGEST, sentence));
             }
         }
+    }
+
+    /// Starts from the first byte. The URL may be wrong, so an earlier run's bytes stay.
+    fn restart(&mut self) -> Result<(), Failure> {
+        if self.inherited > 0 {
+            self.line.clear();
+            crate::cli::output::note(
+                "Cannot continue the earlier download from this URL; starting again.",
+            );
+            self.file.set_len(self.inherited).map_err(unusable(&self.path))?;
+            let path = self.path.with_extension(RESTARTED);
+            self.earlier = Some(std::mem::replace(&mut self.file, open(&path)?));
+            (self.path, self.inherited) = (path, 0);
+        }
+        self.discard()
     }
 
     fn discard(&mut self) -> Result<(), Failure> {
@@ -143,9 +174,15 @@ impl Download<'_> {
             request(self.url, self.held).map_err(|error| Stop::Network(error.to_string()))?;
         let answer = format!("the server answered {}", response.status());
         match response.status().as_u16() {
+            200 | 206 if response.body().mime_type() == Some("text/html") => {
+                let failure = failed("the server sent a web page");
+                return Err(Stop::Fatal(
+                    failure.with_hint("Give the file's own address with --url."),
+                ));
+            }
             206 => {}
             // This server cannot resume.
-            200 => self.discard().map_err(Stop::Fatal)?,
+            200 => self.restart().map_err(Stop::Fatal)?,
             416 if self.held > 0 => return Ok(()),
             429 | 500.. => return Err(Stop::Network(answer)),
             _ => return Err(Stop::Fatal(failed(&answer))),

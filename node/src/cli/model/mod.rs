@@ -91,7 +91,9 @@ pub(crate) fn run(
         .unwrap_or_else(|| global.home().path().join(format!("models/{digest:.12}")));
     let dir = PathBuf::from(ganglion_config::paths::absolute_text(&dir)?);
     let file = dir.join(format!("{}.gguf", model.plain_name()));
-    output::note(&line(&format!("Getting {} from {url}", model.name)));
+    if !file.exists() {
+        output::note(&line(&format!("Getting {} from {url}", model.name)));
+    }
     let downloaded = in_directory(&dir, || download::fetch(&url, &digest, &file))?;
     let command = servers::llama_server(&model, &file);
     let recipe = file.with_extension("Modelfile");
