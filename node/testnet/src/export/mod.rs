@@ -136,6 +136,10 @@ impl Export {
         {
             warnings.insert("only `testnet up --epochs` checks [[assert]] and `expect`".into());
         }
+        for entry in self.parts.entries.iter().filter(|entry| entry.stop_when_fetched) {
+            warnings
+                .insert(format!("stop_when_fetched is ignored: node {} keeps running", entry.node));
+        }
         let images =
             containers.iter().filter_map(|one| Some((one.image.clone(), one.dockerfile.clone()?)));
         Ok(Exported {
@@ -162,9 +166,6 @@ impl Export {
             if spec.neuron(node).is_some() {
                 return Err(refusal(&format!("the neuron of node {}", node.name), only_up));
             }
-        }
-        if let Some(entry) = self.parts.entries.iter().find(|entry| entry.stop_when_fetched) {
-            return Err(refusal(&format!("stop_when_fetched of node {}", entry.node), only_up));
         }
         if spec.load.is_some() {
             return Err(refusal("[load]", only_up));

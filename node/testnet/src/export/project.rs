@@ -37,6 +37,16 @@ fn is_testnet_file(path: &Path) -> bool {
         && read_system(path).is_some_and(|text| text.contains("[[node]]"))
 }
 
+/// A slash is not enough, since the name of a model has one too.
+fn is_relative_file(word: &str) -> bool {
+    let kinds =
+        ["gguf", "safetensors", "onnx", "pt", "bin", "npz", "csv", "json", "py", "js", "sh"];
+    let has_kind = word.rsplit_once('.').is_some_and(|(_, kind)| kinds.contains(&kind));
+    (has_kind || word.starts_with("./"))
+        && !word.starts_with('/')
+        && !word.contains([':', '{', ' '])
+}
+
 /// As in Docker, the last pattern that matches decides, and `!` makes an exception.
 fn is_ignored(patterns: &str, path: &str) -> bool {
     let matches = |line: &&str| {
@@ -147,7 +157,14 @@ impl Project {
     }
 
     /// A command as a container runs it.
-    pub(super) fn command(&self, words: &[String], what: &str) -> Result<Vec<String>, Failure> {
+    pub(super) fn command(&mut self, words: &[String], what: &str) -> Result<Vec<String>, Failure> {
+        let values = words.iter().filter_map(|word| word.rsplit('=').next());
+        for path in values.filter(|one| is_relative_file(one) && !self.dir.join(one).exists()) {
+            self.warnings.insert(format!(
+                "{what} may not start: {path} does not exist in {}",
+                self.dir.display()
+            ));
+        }
         let inside = |word: &String| {
             let start = word.find("=/").filter(|_| !word.starts_with('/')).map_or(0, |at| at + 1);
             let (option, path) = word.split_at(start);

@@ -136,3 +136,13 @@ fn what_cannot_be_exported_is_named_and_nothing_is_left() {
         assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 2, "{named}");
     }
 }
+
+#[test]
+fn a_missing_file_gets_a_warning() {
+    let dir = tempfile::tempdir().unwrap();
+    let rest =
+        r#"command = ["sh", "--model=models/m.gguf", "org/model-0.5B", "./requirements.txt"]"#;
+    let mut warnings = export(dir.path(), rest, Target::Compose).unwrap().warnings;
+    warnings.retain(|one| one.contains("does not exist"));
+    assert!(warnings.len() == 1 && warnings[0].contains("models/m.gguf"), "{warnings:?}");
+}

@@ -67,6 +67,11 @@ pub(super) fn run(global: &Global, args: ExportArgs) -> Result<(), Failure> {
         base_image: args.base_image,
     };
     let mut exported = export.write()?;
+    if args.file.is_none() && std::path::Path::new("testnet.toml").exists() {
+        exported
+            .warnings
+            .push("this is the default testnet; name testnet.toml to export that file".into());
+    }
     if !["docker", "podman"].into_iter().any(crate::cli::paths::has_program) {
         exported.warnings.push("this machine has no container engine: install Docker, or copy the directory to a machine with one".into());
     }
