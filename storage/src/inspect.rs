@@ -109,6 +109,7 @@ pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
         | "joined.json"
         | "role"
         | "python"
+        | "working-directory"
         | "coldkey"
         | "relaunched.json"
         | "relaunched-as"

@@ -149,7 +149,8 @@ fn judge(now: &Snapshot, still: Duration, connected: usize, worker: &WorkerHealt
     match worker {
         WorkerHealth::Failing { reason } => reasons.push(format!(
             "{WORKER_FAILING}: {reason}. It is restarted with backoff; run its command \
-             by hand to see its output, and check the log"
+             by hand to see its output, and check the log",
+            reason = reason.trim_end().trim_end_matches('.')
         )),
         WorkerHealth::Starting if now.role() != "observer" => {
             reasons.push("the worker is starting: loading or training takes a while".into());

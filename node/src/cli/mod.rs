@@ -16,7 +16,7 @@ mod operate;
 pub mod output;
 mod package;
 mod paths;
-mod service;
+pub(crate) mod service;
 mod signals;
 mod subnet;
 mod wallet;

@@ -68,7 +68,8 @@ pub(super) fn key(
         }
     };
     let asks = matches!(config.password, PasswordSource::Ask(_)) && file.is_encrypted();
-    if asks {
+    let service = crate::cli::service::of_node(&config.data_dir);
+    if asks && !service.is_some_and(|service| service.supplies_password()) {
         report.warning(
             Code::KEY_PASSWORD,
             "the hotkey is encrypted and no password_file is set: the password must be typed \

@@ -92,6 +92,15 @@ fn a_node_without_settings_is_maintained_by_its_data_directory_alone() {
         home.ok(&line.split(' ').chain(["--data-dir", "data/validator-1"]).collect::<Vec<_>>())
     };
     assert_eq!(run("status --live"), "live\n");
+    for (flag, warning) in [
+        ("--node=typo", Some("there is no node")),
+        ("--data-dir=net", Some("is stopped")),
+        ("--data-dir=data/validator-1", None),
+    ] {
+        let ended = home.run_with(&["status", flag], &[("GANGLION_API", &node.api)], "");
+        let is_told = warning.map_or(ended.err.is_empty(), |text| ended.err.contains(text));
+        assert!(ended.code == 0 && is_told, "{ended:?}");
+    }
     let consents = ganglion_config::package::Consents::read(&home.path("data/validator-1"));
     assert!(consents.unwrap().allows_all());
 
@@ -149,6 +158,22 @@ fn a_printed_unit_quotes_paths_and_has_no_secret() {
     }
     assert!(!unit.contains("s3cret") && !unit.contains("PrivateDevices"), "{unit}");
     assert_eq!(print("1\nUser=root").code, 2);
+}
+
+#[test]
+fn a_service_runs_where_its_worker_command_was_given() {
+    let home = Ganglion::new();
+    crate::process::subnet_of_two(&home, "10s");
+    let init = ["init", "--manifest", "s.toml", "--hotkey", "v", "--data-dir", "d"];
+    home.ok(&[&init[..], &["--worker-command", "sh"]].concat());
+    let here = home.path("").canonicalize().unwrap().display().to_string();
+    assert_eq!(std::fs::read_to_string(home.path("d/working-directory")).unwrap().trim_end(), here);
+    std::fs::create_dir(home.path("a 1%")).unwrap();
+    for (recorded, used) in [("a 1%", "a 1%%/"), ("gone", "")] {
+        home.file("d/working-directory", &format!("{here}/{recorded}\n"), 0o644);
+        let unit = home.ok(&["service", "install", "--print", "--data-dir", "d"]);
+        assert!(unit.contains(&format!("\nWorkingDirectory=-{here}/{used}\n")), "{unit}");
+    }
 }
 
 #[test]

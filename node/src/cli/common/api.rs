@@ -1,9 +1,13 @@
 //! Shared by the commands that query a node: API flags and table formatting.
 
-use std::path::PathBuf;
+use std::net::{SocketAddr, TcpStream};
+use std::path::{Path, PathBuf};
+use std::sync::Once;
+use std::time::Duration;
 
 use clap::Args;
 use comfy_table::{Attribute, Cell, CellAlignment, ContentArrangement, Table, presets};
+use ganglion_storage::{DirectoryLock, Holder};
 use ganglion_types::Rao;
 
 pub(crate) use super::address::{coldkey, hotkey};
@@ -109,12 +113,34 @@ impl ApiArgs {
             })?,
             _ => self.data_dir.as_deref().and_then(http::announced).unwrap_or(config.api),
         };
+        if self.is_given() || config.data_dir.exists() {
+            static CHECKED: Once = Once::new();
+            CHECKED.call_once(|| warn_of_other_node(&config.data_dir, reachable(address)));
+        }
         let token = match &self.api_token_file {
             Some(path) => Some(ApiToken::read(path)?),
             // What only reads needs none, so a file of another user is no hindrance here.
             None => ApiToken::read(&ApiToken::path(&config.data_dir)).ok(),
         };
         Ok(Client::new(&reachable(address).to_string())?.with_token(token))
+    }
+}
+
+/// Warns if something listens at `address` although the node of `dir` does not. That is no error,
+/// since the address may be a tunnel.
+fn warn_of_other_node(dir: &Path, address: SocketAddr) {
+    let has_port = http::announced(dir).is_some_and(|own| own.port() == address.port());
+    let shown = dir.display();
+    let why = match DirectoryLock::holder(dir) {
+        Ok(Holder::Nobody) if !dir.exists() => format!("there is no node in {shown}"),
+        Ok(Holder::Nobody) => format!("the node in {shown} is stopped or still starting"),
+        Ok(_) if !has_port => format!("the node in {shown} is starting or has another address"),
+        _ => return,
+    };
+    if TcpStream::connect_timeout(&address, Duration::from_secs(1)).is_ok() {
+        crate::cli::output::note(&format!(
+            "Warning: {why}. The node at {address} may be another one."
+        ));
     }
 }
 

@@ -9,3 +9,4 @@ pub(crate) mod pace;
 pub(crate) mod progress;
 pub(crate) mod stopped;
 pub(crate) mod syncing;
+pub(crate) mod unlocked;

@@ -24,6 +24,7 @@ use crate::cli::common::api::ApiArgs;
 use crate::cli::common::archive::{LISTED_MAX, listing};
 use crate::cli::common::pace::Pace;
 use crate::cli::common::progress::ProgressLine;
+use crate::cli::common::unlocked;
 use crate::cli::keys::PasswordArgs;
 use crate::cli::wallet::decision::PAUSE;
 use crate::cli::wallet::operation::{SendArgs, Sender, unless_busy};
@@ -32,7 +33,7 @@ use crate::cli::wallet::register::NewMiner;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::files::FileError;
-use crate::keys::{KeyFile, KeyKind};
+use crate::keys::KeyKind;
 use crate::units::show_bytes;
 
 /// How often the operation is signed if the ledger keeps moving on first.
@@ -194,7 +195,7 @@ fn enter(
         NewMiner::check(global, sender, hotkey, &coldkey, args.confirm)
     });
     let newcomer = newcomer.transpose()?;
-    let pair = KeyFile::load(&key_file, KeyKind::Hotkey, &args.password.source())?;
+    let pair = unlocked::load(&key_file, KeyKind::Hotkey, &args.password.source())?;
     match recorded(sender)? {
         Some(old) if old.status == "queued" => {
             output::note(

@@ -56,12 +56,11 @@ impl Enrollment {
         }
     }
 
-    /// Runs a command, with the log paused if it will ask for the password of the hotkey or `payer`.
+    /// Runs a command, with the log paused if it will ask for the password of `payer`.
     fn signing<T>(&self, payer: Option<&Coldkey>, command: impl FnOnce() -> T) -> T {
         let payer = payer.and_then(|key| keys::coldkey_file(&self.global, &self.args, key));
-        let mut files = payer.iter().chain([&self.config.hotkey]);
         let asks = matches!(self.config.password, PasswordSource::Ask(_))
-            && files.any(|path| KeyFile::read(path).is_ok_and(|file| file.is_encrypted()));
+            && payer.is_some_and(|path| KeyFile::read(&path).is_ok_and(|file| file.is_encrypted()));
         let _paused = (asks && terminal::is_interactive(&self.global)).then(terminal::pause_log);
         command()
     }
@@ -89,7 +88,7 @@ impl Enrollment {
         let command = RecordCommand::augment_subcommands(clap::Command::new("join"));
         let found = command.no_binary_name(true).try_get_matches_from(words).map_err(misused)?;
         let command = RecordCommand::from_arg_matches(&found).map_err(misused)?;
-        self.signing(None, || record::run(&self.global, &command))
+        record::run(&self.global, &command)
     }
 
     pub(super) fn send_stake(
@@ -109,6 +108,6 @@ impl Enrollment {
         words.extend(self.args.threads.map(|count| flag("threads", count.to_string())));
         words.extend(["--".into(), path.into()]);
         let args = arguments(words)?;
-        self.signing(None, || submit::run(&self.global, &args))
+        submit::run(&self.global, &args)
     }
 }

@@ -12,7 +12,7 @@ use super::{keys, once, package, summary, terminal};
 use crate::api::types::{Metagraph, MetagraphRow, Ready, Registration, Status};
 use crate::api::{Client, reachable};
 use crate::cli::common::api::units;
-use crate::cli::common::syncing;
+use crate::cli::common::{syncing, unlocked};
 use crate::cli::compete::submit;
 use crate::cli::develop::worker::self_test;
 use crate::cli::exit::Failure;
@@ -23,6 +23,7 @@ use crate::cli::{Global, output};
 use crate::config::Config;
 use crate::diagnostics::Code;
 use crate::http::{self, ApiToken};
+use crate::keys::KeyPair;
 use crate::units::{now_ms, show_time};
 
 /// Pause between two lines of progress.
@@ -90,9 +91,10 @@ fn poll<T>(
 impl Enrollment {
     /// Begins when it is first polled, by which time the node's API listens. Completes only with a
     /// failure that must stop the node.
-    pub(super) async fn failure(self) -> Failure {
+    pub(super) async fn failure(self, hotkey: KeyPair) -> Failure {
         let (failed, failure) = tokio::sync::oneshot::channel();
         let thread = std::thread::Builder::new().name("join".into()).spawn(move || {
+            unlocked::keep(hotkey);
             if let Err(failure) = self.run() {
                 // The node may have stopped by itself.
                 let _ = failed.send(failure);

@@ -80,8 +80,9 @@ pub(crate) fn run(global: &Global, mut args: JoinArgs) -> Result<(), Failure> {
         manifest: manifest.clone(),
     };
     progress::share_with_log();
+    let failure = enrollment.failure(hotkey.clone());
     let start = Start { config, manifest, hotkey, behaviour: Behaviour::Honest };
-    run::serve(global, start, run::Options::default(), enrollment.failure())
+    run::serve(global, start, run::Options::default(), failure)
 }
 
 fn invitation(line: &str) -> Result<Invitation, Failure> {
@@ -247,6 +248,7 @@ fn prepare(
     }
     role.map(|role| intended_role::write(&dir, role)).transpose()?;
     ganglion_worker::internal::remember_interpreter(&dir)?;
+    crate::cli::service::directory::remember(&config)?;
     // After a relaunch, the parent's invitation says nothing about the successor.
     if invitation.subnet == subnet {
         use_invitation(args, &config, invitation);

@@ -137,7 +137,8 @@ pub(super) fn obtain_consent(
             let yes = if join.args.yes { "" } else { " --yes registers without a question." };
             let sentence = "the subnet's code was not run: it needs your consent";
             return Err(Failure::check(Code::JOIN_UNCONFIRMED, sentence).with_hint(format!(
-                "Add --allow-code {digest}, or --allow-code all to include upgrades.{yes}",
+                "Add --allow-code {digest}, or --allow-code all to include upgrades; in a container, \
+                 set GANGLION_ALLOW_CODE.{yes}",
                 digest = digest.to_hex()
             )));
         }

@@ -108,6 +108,7 @@ fn prepare(global: &Global, args: &InitArgs) -> Result<(Prepared, File), Failure
     files::write_atomic(&file, config::render(&given).as_bytes(), Access::Shared, args.force)?;
     args.role.map(|role| intended_role::write(&data_dir, role.into())).transpose()?;
     ganglion_worker::internal::remember_interpreter(&data_dir)?;
+    crate::cli::service::directory::remember(&config)?;
 
     // What `run` will find, to be sure that it finds it.
     let again = ConfigArgs {

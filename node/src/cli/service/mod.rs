@@ -1,6 +1,7 @@
 //! `ganglion service`: runs an existing node under systemd, as its own user and with its data in place.
 
 mod account;
+pub(crate) mod directory;
 mod environment;
 mod systemd;
 mod unit;
@@ -113,6 +114,9 @@ fn install(global: &Global, args: &InstallArgs) -> Result<(), Failure> {
     let unit = Unit::new(&service, (&config, &manifest), &args.variables, key.is_encrypted())?;
     let text = unit.render()?;
     unit.warnings().for_each(|warning| output::note(&format!("Warning: {warning}.")));
+    if let Some(dir) = unit.directory.as_ref().filter(|_| !global.json) {
+        output::note(&format!("The worker will run in {}.", dir.display()));
+    }
     let mut report = report(&service, !args.print);
     report["unit"] = text.as_str().into();
     if args.print {

@@ -94,6 +94,11 @@ impl Service {
         format!("{SECRETS}/{self}.env")
     }
 
+    pub(crate) fn supplies_password(&self) -> bool {
+        files::read_system(self.unit_file())
+            .is_some_and(|unit| unit.contains("\nLoadCredential=password:"))
+    }
+
     pub(super) fn exists(&self) -> bool {
         let dirs =
             [UNITS, "/run/systemd/system", "/usr/local/lib/systemd/system", "/lib/systemd/system"];

@@ -47,6 +47,7 @@ pub(super) struct Unit<'a> {
     config: &'a Config,
     account: Account,
     program: PathBuf,
+    pub(super) directory: Option<PathBuf>,
     pub(super) variables: Environment,
     has_password: bool,
     is_competition: bool,
@@ -90,6 +91,7 @@ impl<'a> Unit<'a> {
             config,
             account: Account::owner_of(&config.data_dir)?,
             program: std::env::current_exe().map_err(anyhow::Error::new)?,
+            directory: super::directory::of_worker(config),
             variables: Environment::of(config, variables)?,
             has_password,
             is_competition: manifest.hyperparameters.extensions.competition.is_some(),
@@ -98,6 +100,11 @@ impl<'a> Unit<'a> {
 
     pub(super) fn render(&self) -> Result<String, Failure> {
         let (service, dir) = (self.service, real(&self.config.data_dir));
+        let directory = match &self.directory {
+            // This setting takes no quotes. The slash protects a final space or backslash.
+            Some(path) => format!("{}/", absolute_text(path)?.replace('%', "%%")),
+            None => "~".into(),
+        };
         let mut lines = vec![
             format!(
                 "# Written by `ganglion service install`. Change it with `systemctl edit {service}`."
@@ -111,7 +118,7 @@ impl<'a> Unit<'a> {
             "[Service]".into(),
             "Type=exec".into(),
             format!("User={}", self.account.name),
-            "WorkingDirectory=-~".into(),
+            format!("WorkingDirectory=-{directory}"),
         ];
         if Path::new(NVIDIA_SETUP).exists() {
             lines.push(format!("ExecStartPre=-+{NVIDIA_SETUP} -u -c=0"));
@@ -220,6 +227,7 @@ impl<'a> Unit<'a> {
             .private_paths()
             .into_iter()
             .chain([self.program.clone()])
+            .chain(self.directory.clone())
             .map(|path| real(&path));
         paths
             .chain(words.map(PathBuf::from))

@@ -36,11 +36,12 @@ use crate::cli::common::api::{ApiArgs, with_hint};
 use crate::cli::common::freshness::Freshness;
 use crate::cli::common::pace::Pace;
 use crate::cli::common::syncing::synced_status;
+use crate::cli::common::unlocked;
 use crate::cli::exit::Failure;
 use crate::cli::keys::PasswordArgs;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
-use crate::keys::{KeyFile, KeyKind, KeyPair};
+use crate::keys::{KeyKind, KeyPair};
 
 /// How often an operation is signed if other operations keep winning its nonce.
 const SIGNINGS_MAX: u32 = 32;
@@ -226,7 +227,7 @@ impl<'a> Sender<'a> {
                  send with this key at the same time may count as one.",
             );
         }
-        let pair = KeyFile::load(&signer.path, signer.kind, &self.args.password.source())?;
+        let pair = unlocked::load(&signer.path, signer.kind, &self.args.password.source())?;
         let operation = seal(&pair, op.operation)?;
         let mut signings = 0;
         loop {

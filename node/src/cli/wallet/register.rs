@@ -27,10 +27,11 @@ use crate::cli::common::address::local_key;
 use crate::cli::common::api::coldkey;
 use crate::cli::common::pace::Pace;
 use crate::cli::common::progress::ProgressLine;
+use crate::cli::common::unlocked;
 use crate::cli::exit::{Failure, no_randomness};
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
-use crate::keys::{KeyFile, KeyKind, KeyPair};
+use crate::keys::{KeyKind, KeyPair};
 use crate::pow::{self, Progress, Search};
 
 /// How often a newer cut is asked for while searching.
@@ -144,7 +145,7 @@ fn work(
     if args.send.dry_run {
         return show(global, &registration, &draft);
     }
-    let pair = KeyFile::load(&path, KeyKind::Hotkey, &args.send.password.source())?;
+    let pair = unlocked::load(&path, KeyKind::Hotkey, &args.send.password.source())?;
     let draft = Draft { seed_tail: args.seed.tail(draft.role, &pair), ..draft };
     let cores = || std::thread::available_parallelism().map_or(1, NonZeroUsize::get);
     let threads = args.threads.map_or_else(cores, NonZeroUsize::get);

@@ -8,7 +8,7 @@ area! { NODE "Node startup and shutdown"
     ALREADY_INITIALISED "already-initialised" "The data directory is already initialised and was not overwritten."
         "Choose another directory with --data-dir.";
     DATA_LOCKED "data-locked" "Another process has locked the data directory."
-        "Stop the process that locked it, or give this node its own data directory.";
+        "Stop the process that locked it (a service with `sudo systemctl stop`), or give this node its own data directory.";
     OTHER_SUBNET "other-subnet" "The data directory belongs to a different subnet than the manifest."
         "Use the manifest that the data directory was created with, or a new data directory.";
     NEWER_FORMAT "newer-format" "The data directory was written by a newer release."
