@@ -3,6 +3,7 @@
 
 use ganglion_consensus::ledger::State;
 use ganglion_subnet::{Channel, Response};
+use ganglion_types::internal::Rules;
 use ganglion_types::op::PowChallenge;
 use ganglion_types::{
     Body, Canonical as _, Change, Digest, ExtensionOp, Hotkey, Item, Operation, Parameter, Payload,
@@ -10,7 +11,7 @@ use ganglion_types::{
 };
 
 use crate::byzantine::ALL;
-use crate::genesis::{hotkey, owner, tail};
+use crate::genesis::{hotkey, is_upgraded, owner, tail};
 use crate::plan::contest::{Feature, draw_leader_rule};
 use crate::simulation::Simulation;
 
@@ -18,6 +19,17 @@ use crate::simulation::Simulation;
 const FRESH_KEYS: std::ops::Range<usize> = 60..100;
 /// More names than any simulated subnet allows for one uid.
 const NAMES: [&str; 4] = ["name", "address", "url", "about"];
+/// The `hold` of long trials.
+const LONG_HOLD: u16 = 18;
+/// Limits of a competition, each with a valid value that revisions multiply.
+const LIMITS: [(&str, u64); 6] = [
+    ("competition.max_bytes", 1 << 20),
+    ("competition.time_limit", 100),
+    ("competition.memory", 1 << 28),
+    ("competition.processes", 8),
+    ("competition.scratch", 1 << 24),
+    ("competition.cores", 1),
+];
 
 /// A miner's key positions and uid.
 #[derive(Clone, Copy, Debug)]
@@ -39,7 +51,13 @@ impl Simulation {
         if self.random.permille(150) {
             self.submit(Self::of_membership);
         }
-        if self.random.permille(if contest.feature == Feature::Switched { 500 } else { 80 }) {
+        if is_upgraded(self.plan.seed) && self.random.permille(500) {
+            self.submit(Self::of_upgrade);
+        }
+        if contest.has_long_trials {
+            self.submit(Self::of_long_hold);
+        } else if self.random.permille(if contest.feature == Feature::Switched { 500 } else { 80 })
+        {
             self.submit(Self::of_optional_rules);
         }
         if contest.feature == Feature::Competition {
@@ -50,6 +68,10 @@ impl Simulation {
             let skill = self.random.between(0, 100);
             self.nodes.get_mut(at).into_iter().for_each(|node| node.skill = skill);
         }
+    }
+
+    fn has_long_trials(&self) -> bool {
+        self.contest.is_some_and(|contest| contest.has_long_trials)
     }
 
     /// One of those that began as miners; the leader more often than the others.
@@ -101,6 +123,13 @@ impl Simulation {
         else {
             return Vec::new();
         };
+        // Under rules 2 a leader that submits gives up its lead. Beside long trials, newcomers stay out
+        // of the queue, so that only their immunity protects them.
+        let hesitates = (has_rules_2(state) && state.leader_uid() == Some(uid))
+            || (self.has_long_trials() && seat.registered_at.get() > 0);
+        if hesitates && !self.random.permille(if self.has_long_trials() { 20 } else { 100 }) {
+            return Vec::new();
+        }
         let quality = (4 * state.epoch().get() + self.random.between(1, 20)).min(95);
         let mut bytes = [self.random.next() as u8; 32];
         bytes[0] = if self.random.permille(200) { 0 } else { quality as u8 };
@@ -114,8 +143,11 @@ impl Simulation {
     }
 
     fn of_membership(&mut self, state: &State) -> Operations {
+        let changes = if self.has_long_trials() { 100 } else { 500 };
         let operation = match self.entrant(state) {
-            Some(entrant) if self.random.permille(500) => self.change_membership(state, entrant),
+            Some(entrant) if self.random.permille(changes) => {
+                self.change_membership(state, entrant)
+            }
             _ => self.register_miner(state),
         };
         operation.into_iter().collect()
@@ -170,16 +202,49 @@ impl Simulation {
             ("payout.share_3", third),
             ("payout.share_4", fourth),
         ];
+        let is_scored = has_rules_2(state) && state.submission_difficulty().is_some();
         let changes = match self.random.below(4) {
             // The rule stays on until it has had a leader.
             _ if switches && is_on && state.leader().is_none() => return Vec::new(),
             kind if switches || kind == 0 => leader_rule.to_vec(),
+            _ if is_scored && self.random.permille(600) => {
+                let (name, unit) = LIMITS[self.random.index(LIMITS.len())];
+                vec![(name, unit * self.random.between(1, 2))]
+            }
             1 => vec![("payout.burn", self.random.below(1_000_000))],
             2 if state.submission_difficulty().is_some() => {
                 vec![("competition.trials", self.random.between(1, 3))]
             }
             _ => vec![("records.per_uid", self.random.below(4))],
         };
+        self.propose_changes(state, changes)
+    }
+
+    /// The revision to rules 2, once a contest has had time to begin.
+    fn of_upgrade(&mut self, state: &State) -> Operations {
+        let is_due = !has_rules_2(state) && state.epoch().get() >= 3;
+        self.pursue_change(state, is_due.then_some(("rules", 2)))
+    }
+
+    /// The revision to long trials, once they have a leader to compare with.
+    fn of_long_hold(&mut self, state: &State) -> Operations {
+        let rules = state.hyperparameters().extensions.leader_rule();
+        let is_due = state.leader().is_some() && rules.is_some_and(|rules| rules.hold < LONG_HOLD);
+        self.pursue_change(state, is_due.then_some(("payout.hold", LONG_HOLD.into())))
+    }
+
+    /// Approves the revisions that wait, then proposes a change, if there is one.
+    fn pursue_change(&mut self, state: &State, change: Option<(&str, u64)>) -> Operations {
+        match change {
+            Some(change) if state.revisions().is_empty() => {
+                self.propose_changes(state, vec![change])
+            }
+            Some(_) => self.approvals(state).unwrap_or_default(),
+            None => Vec::new(),
+        }
+    }
+
+    fn propose_changes(&mut self, state: &State, changes: Vec<(&str, u64)>) -> Operations {
         let changes = changes.into_iter().filter_map(|(name, value)| {
             Some(Change { parameter: Parameter::named(name)?.number, value })
         });
@@ -217,11 +282,36 @@ impl Simulation {
         let Some(state) = runner.map(|runner| runner.participant().state()) else {
             return Vec::new();
         };
+        let is_uneven = !self.has_long_trials();
         let rows = contestants.iter().filter_map(|one| {
-            let quality = state.submissions().get(&one.uid)?.commitment.as_bytes()[0];
-            let score = |_| Some(i64::from(quality) * self.random.between(9_500, 10_500) as i64);
+            let commitment = &state.submissions().get(&one.uid)?.commitment;
+            let permille = performance(state, commitment, is_uneven);
+            let score = |_| Some(permille * self.random.between(9_500, 10_500) as i64 / 10);
             Some((one.hotkey, (0..self.manifest.task.batch_size).map(score).collect()))
         });
         rows.collect()
+    }
+}
+
+pub(crate) fn has_rules_2(state: &State) -> bool {
+    state.hyperparameters().extensions.rules >= Rules::V2
+}
+
+/// A submission's expected score in this round, in thousandths.
+///
+/// Under rules 2, a third of the submissions fail in every third round and excel in the others. With
+/// `is_uneven` those others are harder, so an entry can win most rounds and still have the lower mean.
+fn performance(state: &State, commitment: &Digest, is_uneven: bool) -> i64 {
+    let [quality, kind, ..] = *commitment.as_bytes();
+    let usual = 10 * i64::from(quality);
+    if !has_rules_2(state) {
+        return usual;
+    }
+    let difficulty = if is_uneven { 10 } else { 1 };
+    match (kind.is_multiple_of(3), state.epoch().get().is_multiple_of(3)) {
+        (true, true) => 0,
+        (true, false) => (2 * usual / difficulty).min(950),
+        (false, true) => usual,
+        (false, false) => usual / difficulty,
     }
 }

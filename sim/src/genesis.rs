@@ -66,6 +66,11 @@ pub(crate) const fn rules(seed: u64) -> Rules {
     if matches!(seed % 500, 160..250 | 380..490) { Rules::V2 } else { Rules::V1 }
 }
 
+/// Whether a run with optional rules begins with `rules = 1` and is revised to 2.
+pub(crate) const fn is_upgraded(seed: u64) -> bool {
+    matches!(seed % 500, 250..380)
+}
+
 pub(crate) fn manifest(plan: &Plan, random: &mut Random) -> Manifest {
     let mut salt = [0; 16];
     salt[..8].copy_from_slice(&plan.seed.to_be_bytes());

@@ -3,7 +3,6 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::internal::Rules;
 use ganglion_types::{
     Digest, Epoch, ExternalMember, ExternalPoint, ExternalRegistry, Hotkey, Role, Uid, limits,
@@ -163,9 +162,8 @@ impl State {
     /// Under `rules = 2` and the leader rule, gives each miner whose hotkey the chain has swapped
     /// its new one, so that it keeps its lead, share and submission.
     fn swap_miner_hotkeys(&mut self, registry: &ExternalRegistry, members: &[ExternalMember]) {
-        let applies = self.rules() >= Rules::V2
-            && self.hyperparameters().extensions.leader_rule().is_some()
-            && !injected::has(RuleBug::SwapEndsLead);
+        let applies =
+            self.rules() >= Rules::V2 && self.hyperparameters().extensions.leader_rule().is_some();
         // Genesis uids are unrelated to the chain's, so the first snapshot has no swaps.
         let since = self.external.as_ref().map(|last| last.point.height);
         let Some(since) = since.filter(|_| applies) else { return };

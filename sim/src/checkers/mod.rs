@@ -377,7 +377,8 @@ impl Checkers {
             }
             let rows = self.ledger.rows();
             let marking = self.marking.committed(committed, rows, &self.honest);
-            let contest = self.contest.committed(self.marking.with_factors(committed), rows);
+            let power = self.marking.task.score_power;
+            let contest = self.contest.committed(self.marking.with_factors(committed), rows, power);
             for (checker, facts) in marking.into_iter().chain(contest) {
                 self.report(checker, facts);
             }

@@ -135,6 +135,7 @@ fn optional(rows: &Rows, without: &Hotkeys) -> BTreeMap<Vec<u8>, Vec<u8>> {
                     .chain(&mut lead.former)
                     .for_each(|one| (one.since, one.until) = (0, 0));
                 (lead.streaks, lead.incentives, lead.evaluated) = Default::default();
+                (lead.score, lead.outages) = Default::default();
                 lead.encode_to_vec()
             }
             [4, ..] => decode::<proto::SubmissionRow>(row).commitment,

@@ -125,6 +125,14 @@ pub(super) const fn of_rule_bug(bug: RuleBug) -> u64 {
         RuleBug::MedianByCount => 17,
         RuleBug::ObservedFactorApplied => 25,
         RuleBug::ClaimedMinerExcused => 25,
+        RuleBug::LowerMeanApproved => 0,
+        RuleBug::SureDespiteNoise => 0,
+        RuleBug::LeaderFailureCounted => 0,
+        RuleBug::RevisionKeepsTallies => 0,
+        RuleBug::ResubmitKeepsShare => 0,
+        RuleBug::DepartedReignCounted => 0,
+        RuleBug::OutageNotExcused => 0,
+        RuleBug::QueueOutlastsImmunity => 0,
         _ => 0,
     }
 }

@@ -1,8 +1,10 @@
 //! The location of each [`RuleBug`], and the runs that can show it. All are our own inventions.
 
 use ganglion_types::Extensions;
+use ganglion_types::internal::Rules;
 
 use super::RuleBug;
+use crate::genesis;
 use crate::plan::Plan;
 
 /// Whether a run has what a bug needs to show.
@@ -70,6 +72,14 @@ const ENTRIES: &[(RuleBug, &str, Needs)] = &[
     (RuleBug::MedianByCount, "consensus/src/ledger/marking/assess.rs", Plan::has_marking),
     (RuleBug::ObservedFactorApplied, "consensus/src/ledger/marking/assessment.rs", Plan::has_marking),
     (RuleBug::ClaimedMinerExcused, "consensus/src/ledger/marking/importance.rs", Plan::has_marking),
+    (RuleBug::LowerMeanApproved, "consensus/src/ledger/contest/verdicts.rs", short_trials),
+    (RuleBug::SureDespiteNoise, "consensus/src/ledger/contest/verdicts.rs", long_trials),
+    (RuleBug::LeaderFailureCounted, "consensus/src/ledger/contest/trials.rs", short_trials),
+    (RuleBug::RevisionKeepsTallies, "consensus/src/ledger/contest/trials.rs", upgraded_trials),
+    (RuleBug::ResubmitKeepsShare, "consensus/src/ledger/contest/queue.rs", short_trials),
+    (RuleBug::DepartedReignCounted, "consensus/src/ledger/contest/mod.rs", skipped_shares),
+    (RuleBug::OutageNotExcused, "consensus/src/ledger/contest/outage.rs", outages),
+    (RuleBug::QueueOutlastsImmunity, "consensus/src/ledger/pruning.rs", long_queue),
 ];
 
 /// The file and the needs of a bug. A test fails if one has no entry.
@@ -116,6 +126,34 @@ fn former_leaders(plan: &Plan) -> bool {
 
 fn competition(plan: &Plan) -> bool {
     tables(plan).competition.is_some()
+}
+
+fn rules_2(plan: &Plan) -> bool {
+    genesis::rules(plan.seed) >= Rules::V2
+}
+
+fn short_trials(plan: &Plan) -> bool {
+    rules_2(plan) && competition(plan) && !long_trials(plan)
+}
+
+fn long_trials(plan: &Plan) -> bool {
+    plan.contest().is_some_and(|contest| contest.has_long_trials)
+}
+
+fn upgraded_trials(plan: &Plan) -> bool {
+    genesis::is_upgraded(plan.seed) && competition(plan)
+}
+
+fn long_queue(plan: &Plan) -> bool {
+    long_trials(plan) && plan.miners > plan.validators.len() + 2
+}
+
+fn skipped_shares(plan: &Plan) -> bool {
+    short_trials(plan) && former_leaders(plan)
+}
+
+fn outages(plan: &Plan) -> bool {
+    rules_2(plan) && streaks(plan) && plan.has_marking()
 }
 
 fn approval(plan: &Plan) -> bool {

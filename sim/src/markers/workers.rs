@@ -5,6 +5,7 @@ use ganglion_types::bundle::BundleIndexer;
 use ganglion_types::{Digest, Hotkey, Payload};
 
 use crate::bundles::Purpose;
+use crate::entrants::has_rules_2;
 use crate::simulation::Simulation;
 
 impl Simulation {
@@ -82,11 +83,22 @@ impl Simulation {
         self.finish_job(at, after, Input::Scored { job, scores: scores.collect() });
     }
 
+    /// Under rules 2 the leader answers nobody in every fifth epoch.
+    fn has_outage(&self, at: usize) -> bool {
+        let node = &self.nodes[at];
+        node.runner.as_ref().map(|runner| runner.participant().state()).is_some_and(|state| {
+            let leads =
+                state.leader_uid().is_some_and(|uid| state.uid_of(&node.hotkey) == Some(uid));
+            leads && has_rules_2(state) && state.epoch().get().is_multiple_of(5)
+        })
+    }
+
     /// The answers of a miner that ignores this validator or skips some of its tasks.
     fn neglect(&mut self, at: usize, caller: &Hotkey, inputs: &[Payload]) -> Option<Vec<Payload>> {
         let plan = &self.markers.as_ref()?.plan;
         let is_last = at + 1 == self.plan.validators.len() + self.plan.miners;
-        if is_last && plan.ignored.is_some_and(|victim| self.hotkey(victim) == *caller) {
+        let ignores = is_last && plan.ignored.is_some_and(|victim| self.hotkey(victim) == *caller);
+        if ignores || self.has_outage(at) {
             return Some(Vec::new());
         }
         if Payload::bundle_of(inputs).is_some() || !self.random.permille(plan.gaps) {

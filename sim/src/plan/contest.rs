@@ -4,9 +4,11 @@
 use std::fmt;
 
 use ganglion_types::extensions::MILLION;
+use ganglion_types::internal::Rules;
 use ganglion_types::{Competition, Extensions, PayoutRules};
 
 use super::{Mode, Plan};
+use crate::genesis;
 use crate::random::Random;
 
 /// Separates this generator from the others.
@@ -15,6 +17,8 @@ const SALT: u64 = 0x3_5b5d_0000_0000;
 const SHARE: u64 = 400;
 /// Epochs of a run with the leader rule, so that several leads fit in.
 const EPOCHS: u64 = 28;
+/// Epochs of a run with long trials.
+const LONG_EPOCHS: u64 = 48;
 
 /// The main feature of a run with optional rules. Any of them may also have records and a burn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,6 +53,8 @@ pub(crate) struct Contest {
     pub(crate) extensions: Extensions,
     /// Whether there are so few uids that registrations prune.
     pub(crate) is_crowded: bool,
+    /// Whether a revision makes `hold` so long that trials can be decided early under rules 2.
+    pub(crate) has_long_trials: bool,
 }
 
 impl Contest {
@@ -57,7 +63,7 @@ impl Contest {
         matches!(self.feature, Feature::Leader | Feature::Switched)
     }
 
-    fn draw(random: &mut Random) -> Self {
+    fn draw(rules: Rules, random: &mut Random) -> Self {
         let feature = match random.below(10) {
             0 => Feature::Records,
             1 => Feature::Burn,
@@ -87,7 +93,10 @@ impl Contest {
             rules.fetch_epochs = random.between(1, 2) as u16;
             extensions.competition = Some(rules);
         }
-        Self { feature, extensions, is_crowded: random.permille(600) }
+        let is_crowded = random.permille(600);
+        let has_long_trials =
+            feature == Feature::Competition && rules >= Rules::V2 && random.permille(400);
+        Self { feature, extensions, is_crowded, has_long_trials }
     }
 }
 
@@ -119,7 +128,8 @@ impl Plan {
     /// The optional rules that follow from the seed.
     pub(crate) fn contest(&self) -> Option<Contest> {
         let mut random = Random::new(self.seed ^ SALT);
-        (random.permille(SHARE) && self.mode == Mode::Bounded).then(|| Contest::draw(&mut random))
+        (random.permille(SHARE) && self.mode == Mode::Bounded)
+            .then(|| Contest::draw(genesis::rules(self.seed), &mut random))
     }
 
     /// Whether the subnet has records, a burn, the leader rule or a competition.
@@ -138,6 +148,13 @@ impl Plan {
         self.hidden |= is_competition || (contest.has_live_leaders() && is_external);
         if is_competition || contest.has_live_leaders() {
             self.epochs = self.epochs.max(EPOCHS);
+        }
+        if contest.has_long_trials {
+            self.epochs = self.epochs.max(LONG_EPOCHS);
+            // So the queue can take over half of the uids. Working miners would each need a machine.
+            if contest.is_crowded && !self.working {
+                self.miners = self.validators.len() + 9;
+            }
         }
         self
     }

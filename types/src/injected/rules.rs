@@ -138,8 +138,6 @@ bugs! {
     DepartedReignCounted = "departed-reign-counted",
     /// With marking, a live leader's outage is never excused.
     OutageNotExcused = "outage-not-excused",
-    /// A hotkey swap on the followed chain ends a miner's lead.
-    SwapEndsLead = "swap-ends-lead",
     /// An immune uid is pruned although the queue fills most of the subnet.
     QueueOutlastsImmunity = "queue-outlasts-immunity",
 }

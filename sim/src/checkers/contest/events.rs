@@ -2,6 +2,7 @@
 
 use ganglion_types::proto::{self, extension_op::Op, registry_op};
 
+use super::count::EXCUSED;
 use super::step::{LEADING, LOST, ON_TRIAL, Step};
 use super::{revisions, staking};
 use crate::report::Contests;
@@ -9,6 +10,7 @@ use crate::report::Contests;
 pub(super) fn count(step: &Step, events: &mut Contests) {
     count_leads(step, events);
     count_submissions(step, events);
+    count_rules_2(step, events);
     count_links(step, events);
     count_stake(step, events);
     count_callers(step, events);
@@ -91,6 +93,29 @@ fn count_submissions(step: &Step, events: &mut Contests) {
     }
     let ended = step.before.queue().into_iter().filter(|(uid, _)| !step.stays_miner(*uid));
     events.count("submissions withdrawn", ended.count());
+}
+
+fn count_rules_2(step: &Step, events: &mut Contests) {
+    let is_upgrade = step.after.has_rules_2() && !step.before.has_rules_2();
+    events.count("revisions to rules 2", is_upgrade.into());
+    events.count("leaders that submitted again", step.leader_resubmits().into());
+    for (uid, before) in step.before.submissions.iter().filter(|(_, one)| one.status == ON_TRIAL) {
+        let Some(after) = step.after.submissions.get(uid) else { continue };
+        let restarts = step.restarts() && after.status == ON_TRIAL;
+        let fails = after.leader_failures > before.leader_failures;
+        for (event, occurred) in [
+            (
+                "trials won early",
+                after.status == LEADING && after.epochs < step.before.payout().hold,
+            ),
+            ("trials restarted by a revision", restarts && !is_upgrade),
+            ("trials restarted by rules 2", restarts && is_upgrade),
+            ("leader failures skipped", fails && after.leader_failures <= EXCUSED),
+            ("leader failures counted", fails && after.leader_failures > EXCUSED),
+        ] {
+            events.count(event, occurred.into());
+        }
+    }
 }
 
 fn count_links(step: &Step, events: &mut Contests) {

@@ -1,12 +1,16 @@
 //! Checker: an epoch counts only with new evaluations of most of the stake; a live miner takes the
 //! lead exactly when it has been ahead by the margin for `hold` counted epochs in a row; and a lead
-//! ends in no other way than with the membership, the role or the rule, or by becoming the burn uid.
+//! ends in no other way than with the membership, the role or the rule, by becoming the burn uid or,
+//! under rules 2, by submitting again.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::step::{MILLION, Step, View};
 use super::{Check, require};
+
+/// Former leaders that a state keeps.
+const FORMER_MAX: usize = 32;
 
 pub(super) fn check(step: &Step) -> Check {
     let is_on = step.before.payout().leader;
@@ -23,7 +27,7 @@ pub(super) fn check(step: &Step) -> Check {
     history(step)
 }
 
-/// With external weights, evaluations add up over epochs until one counts.
+/// With external weights, and for all live miners under rules 2, evaluations add up until one counts.
 fn counting(step: &Step, counted: bool) -> Check {
     let Some(evaluations) = &step.evaluations else { return Ok(()) };
     let earlier = step.before.lead.evaluated.iter();
@@ -31,8 +35,9 @@ fn counting(step: &Step, counted: bool) -> Check {
     require(counted == step.before.is_majority(evaluated.iter().copied()), || {
         format!("counted is {counted}, which the evaluations do not give")
     })?;
-    evaluated
-        .retain(|uid| step.before.extensions().external_weights && !counted && step.stays(*uid));
+    let adds_up = step.before.extensions().external_weights
+        || (step.before.has_rules_2() && !step.before.is_competition());
+    evaluated.retain(|uid| adds_up && !counted && step.stays(*uid));
     let stored = &step.after.lead.evaluated;
     require(stored.iter().eq(&evaluated), || {
         format!("{stored:?} have evaluated, not {evaluated:?}")
@@ -62,7 +67,7 @@ fn streaks(step: &Step, counted: bool) -> Check {
     require(step.winner() == winner, || {
         format!("{:?} takes the lead, but the streaks are {streaks:?}", step.winner())
     })?;
-    streaks.retain(|uid, _| step.stays_miner(*uid) && winner.is_none());
+    streaks.retain(|uid, _| step.stays_miner(*uid) && winner.is_none() && !step.restarts());
     let stored = streaks_of(&step.after);
     require(stored == streaks, || format!("the streaks are {stored:?}, not {streaks:?}"))
 }
@@ -71,7 +76,9 @@ fn streaks(step: &Step, counted: bool) -> Check {
 fn history(step: &Step) -> Check {
     let staying = |uid: Option<u32>| uid.filter(|uid| step.stays_miner(*uid));
     let (paid, stored) = (step.paid_leader(), step.after.leader());
-    require(stored == staying(paid), || format!("{paid:?} is paid, but {stored:?} then leads"))?;
+    require(stored == staying(paid).filter(|_| !step.leader_resubmits()), || {
+        format!("{paid:?} is paid, but {stored:?} then leads")
+    })?;
     require(paid.is_none_or(|uid| !step.is_pruned(uid)), || "the leader is pruned".into())?;
     let since = |view: &View| view.lead.leader.as_ref().map(|reign| reign.since);
     let expected = step.winner().map_or(since(&step.before), |_| Some(step.epoch));
@@ -79,7 +86,16 @@ fn history(step: &Step) -> Check {
         "the lead has another start".into()
     })?;
     let left = (paid != stored).then_some(None);
-    let expected: Vec<_> = left.into_iter().chain(step.former()).map(staying).take(32).collect();
-    let former: Vec<_> = step.after.lead.former.iter().map(|reign| reign.uid).collect();
+    let mut expected: Vec<_> = left.into_iter().chain(step.former()).map(staying).collect();
+    let mut former: Vec<_> = step.after.lead.former.iter().map(|reign| reign.uid).collect();
+    if expected.len() > FORMER_MAX && step.before.has_rules_2() {
+        // Which departed reign is dropped depends on the order of this cut's operations.
+        let departed = step.before.lead.former.iter().filter(|reign| reign.uid.is_none());
+        let is_full = expected.len() - departed.count() > FORMER_MAX;
+        expected.retain(Option::is_some);
+        former.retain(Option::is_some);
+        expected.truncate(if is_full { former.len() } else { FORMER_MAX });
+    }
+    expected.truncate(FORMER_MAX);
     require(former == expected, || format!("the former leaders are {former:?}, not {expected:?}"))
 }

@@ -3,10 +3,12 @@
 //! Each one compares the state before an epoch, its cut, its result and the state after it. Streaks
 //! and tallies are recomputed from the previous state in every epoch, so they hold for the whole run.
 
+mod count;
 mod events;
 mod leader;
 mod links;
 mod pay;
+mod pruning;
 mod queue;
 mod records;
 mod revisions;
@@ -27,11 +29,12 @@ use crate::report::Contests;
 type Check = Result<(), String>;
 type Checker = fn(&Step) -> Check;
 
-const CHECKERS: [(&str, Checker); 10] = [
+const CHECKERS: [(&str, Checker); 11] = [
     ("pay", pay::check),
     ("leader", leader::check),
     ("trials", trials::check),
     ("queue", queue::check),
+    ("pruning", pruning::check),
     ("records", records::check),
     ("links", links::check),
     ("serving", serving::check),
@@ -63,6 +66,7 @@ impl Contest {
         &mut self,
         committed: &Committed,
         rows: &Rows,
+        score_power: u32,
     ) -> Vec<(&'static str, String)> {
         if committed.epoch != self.epoch + 1 {
             return Vec::new();
@@ -72,7 +76,7 @@ impl Contest {
         if before.rules.extensions.is_none() && self.view.is_plain() {
             return Vec::new();
         }
-        let step = Step::new(before, committed, self.view.clone());
+        let step = Step::new(before, committed, self.view.clone(), score_power);
         events::count(&step, &mut self.events);
         let forged = links::check_statements(&step, &self.subnet).err();
         forged.map(|facts| ("links", facts)).into_iter().chain(objections(&step)).collect()

@@ -41,7 +41,8 @@ fn shares(step: &Step) -> BTreeMap<u32, f64> {
     let mut proportional = kept;
     if rules.leader {
         let Some(leader) = step.paid_leader() else { return shares };
-        let former = step.former();
+        let mut former = step.former();
+        former.retain(|uid| uid.is_some() || !step.before.has_rules_2());
         let prizes = [rules.share_1, rules.share_2, rules.share_3, rules.share_4];
         for (rank, prize) in prizes.map(|share| kept * fraction(share)).into_iter().enumerate() {
             let uid = rank.checked_sub(1).and_then(|at| *former.get(at)?).unwrap_or(leader);

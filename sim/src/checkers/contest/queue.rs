@@ -53,7 +53,9 @@ fn schedule(step: &Step) -> Check {
     let mut is_open = true;
     for (place, (uid, row)) in step.after.queue().into_iter().enumerate() {
         let before = step.before.submissions.get(&uid).filter(|before| is_same(before, row));
+        let restarts = step.restarts() && before.is_some_and(|before| before.status == ON_TRIAL);
         let scheduled = match before.map_or(0, |before| before.starts) {
+            _ if restarts => next,
             0 if place < 2 * trials => next + u64::from(rules.fetch_epochs),
             starts => starts,
         };

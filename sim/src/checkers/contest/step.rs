@@ -48,6 +48,7 @@ fn number(bytes: &[u8]) -> u64 {
 #[derive(Clone, Debug, Default)]
 pub(super) struct View {
     pub(super) rules: proto::Hyperparameters,
+    task_params: Option<Vec<u8>>,
     pub(super) burned: u64,
     pub(super) participants: BTreeMap<u32, proto::ParticipantRow>,
     pub(super) lead: proto::LeadRow,
@@ -93,6 +94,7 @@ impl View {
         view.participants =
             table(rows, PARTICIPANTS).map(|(key, row)| (uid(key), decode(row))).collect();
         view.commits = table(rows, COMMITS).map(|(key, _)| (uid(key), number(&key[4..]))).collect();
+        view.task_params = rows.get(&(PARAMETERS, vec![1])).cloned();
         let parameters = rows.get(&(PARAMETERS, Vec::new())).map(|row| decode(row));
         view.rules = parameters
             .and_then(|row: proto::ParametersRow| row.hyperparameters)
@@ -112,6 +114,10 @@ impl View {
 
     pub(super) fn payout(&self) -> proto::PayoutRules {
         self.extensions().payout.unwrap_or_default()
+    }
+
+    pub(super) fn has_rules_2(&self) -> bool {
+        self.extensions().rules >= 2
     }
 
     pub(super) fn is_competition(&self) -> bool {
@@ -138,6 +144,12 @@ impl View {
         2 * uids.map(|uid| self.stake(uid)).sum::<u64>() > all
     }
 
+    /// Whether these uids hold over two thirds of it.
+    pub(super) fn is_quorum(&self, uids: impl Iterator<Item = u32>) -> bool {
+        let all: u64 = self.participants.keys().map(|uid| self.stake(*uid)).sum();
+        3 * uids.map(|uid| self.stake(uid)).sum::<u64>() > 2 * all
+    }
+
     /// The submissions that are queued or on trial, in order.
     pub(super) fn queue(&self) -> Vec<(u32, &proto::SubmissionRow)> {
         let pending = self.submissions.iter().filter(|(_, one)| one.status <= ON_TRIAL);
@@ -152,16 +164,36 @@ impl View {
 }
 
 /// Weights from a round that a validator scored.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Evaluation {
     pub(super) made_in: u64,
     /// Empty for plain weights, which a competition does not have.
-    pub(super) weights: BTreeMap<u32, u32>,
+    pub(super) weights: BTreeMap<u32, u64>,
+    /// Empty except in a competition under rules 2.
+    scores: BTreeMap<u32, u64>,
+}
+
+impl Evaluation {
+    fn of(before: &View, reveal: proto::WeightReveal) -> Option<Self> {
+        let scores = if before.is_competition() && before.has_rules_2() {
+            let rows = reveal.sheet.get(32..)?.as_chunks::<6>().0.iter();
+            rows.map(|row| (number(&row[..2]) as u32, number(&row[2..]))).collect()
+        } else {
+            is_evaluation(&reveal).then(BTreeMap::new)?
+        };
+        let weights = reveal.uids.into_iter().zip(reveal.values.into_iter().map(u64::from));
+        Some(Self { made_in: reveal.epoch, weights: weights.collect(), scores })
+    }
+
+    pub(super) fn score(&self, uid: u32) -> u64 {
+        self.scores.get(&uid).copied().unwrap_or(0)
+    }
 }
 
 #[derive(Clone, Debug)]
 pub(super) struct Step {
     pub(super) epoch: u64,
+    pub(super) score_power: u32,
     pub(super) before: View,
     pub(super) after: View,
     pub(super) header: proto::ResultHeader,
@@ -178,7 +210,12 @@ pub(super) struct Step {
 }
 
 impl Step {
-    pub(super) fn new(mut before: View, committed: &Committed, after: View) -> Self {
+    pub(super) fn new(
+        mut before: View,
+        committed: &Committed,
+        after: View,
+        score_power: u32,
+    ) -> Self {
         let mut items: Vec<proto::Item> =
             committed.items.iter().map(|bytes| decode(bytes)).collect();
         items.sort_by_cached_key(wire::item_id);
@@ -198,6 +235,7 @@ impl Step {
             signed: bodies(&items, OPERATION).collect(),
             operations: operations.collect(),
             evaluations: (!has_evidence).then(|| evaluations(&before, &items, committed.epoch)),
+            score_power,
             before,
             after,
         }
@@ -232,6 +270,22 @@ impl Step {
         let ended = self.before.lead.leader.iter().filter(|one| one.uid != self.paid_leader());
         let reigns = ended.chain(&self.before.lead.former);
         reigns.map(|one| one.uid.filter(|uid| self.results.contains_key(uid))).collect()
+    }
+
+    /// Whether the leader that was paid then gave up its lead by submitting again.
+    pub(super) fn leader_resubmits(&self) -> bool {
+        let row = self.paid_leader().and_then(|uid| self.after.submissions.get(&uid));
+        self.before.has_rules_2() && row.is_some_and(|row| row.submitted_at == self.epoch)
+    }
+
+    /// Whether a revision changes what is measured, which restarts streaks and trials under rules 2.
+    pub(super) fn restarts(&self) -> bool {
+        let [before, after] = [&self.before, &self.after].map(|view| {
+            let mut limits = view.extensions().competition.unwrap_or_default();
+            (limits.trials, limits.fetch_epochs, limits.work) = (0, 0, 0);
+            (view.has_rules_2(), &view.task_params, limits)
+        });
+        self.after.has_rules_2() && before != after
     }
 
     /// The margin against the incumbent, in millionths.
@@ -298,14 +352,11 @@ fn evaluations(before: &View, items: &[proto::Item], epoch: u64) -> BTreeMap<u32
             continue;
         }
         found.remove(&uid);
-        if is_evaluation(&reveal) {
-            let weights = reveal.uids.into_iter().zip(reveal.values).collect();
-            found.insert(uid, Evaluation { made_in: reveal.epoch, weights });
-        }
+        found.extend(Evaluation::of(before, reveal).map(|one| (uid, one)));
     }
     let plain: Vec<proto::Weights> = bodies(items, WEIGHTS).collect();
     for uid in plain.iter().filter_map(|one| before.uid_of(&one.signer)) {
-        found.insert(uid, Evaluation { made_in: epoch, weights: BTreeMap::new() });
+        found.insert(uid, Evaluation { made_in: epoch, ..Evaluation::default() });
     }
     let commits = bodies::<proto::WeightCommit>(items, COMMIT).map(|one| (one.signer, one.seq));
     let statements = plain.into_iter().map(|one| (one.signer, one.seq)).chain(commits);

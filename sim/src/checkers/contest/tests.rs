@@ -43,7 +43,12 @@ fn steps(is_competition: bool) -> Vec<Step> {
             results: result.rows.iter().map(|row| row.to_bytes()).collect(),
             ..Committed::default()
         };
-        Step::new(before, &committed, View::of(&subnet.state.rows()))
+        Step::new(
+            before,
+            &committed,
+            View::of(&subnet.state.rows()),
+            subnet.state.manifest().task.score_power,
+        )
     };
     let steps: Vec<Step> = (1..=16).map(step).collect();
     steps.iter().for_each(|step| assert_eq!(objections(step), []));

@@ -1,69 +1,13 @@
-//! Checker: trials count the revealed weights and are decided in queue order, after `hold` counted
-//! epochs and by the margin; and a submission is frozen while it leads or is on trial.
+//! Checker: trials count the revealed weights or scores, and are decided in queue order and exactly when
+//! their tallies say so; and a submission is frozen while it is on trial or, under rules 1, leads.
 
-use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use ganglion_types::proto;
 
-use super::step::{Evaluation, LEADING, LOST, MILLION, ON_TRIAL, REPLACED, Step};
+use super::count::{Count, SURE_EPOCHS, median};
+use super::step::{Evaluation, LEADING, LOST, ON_TRIAL, REPLACED, Step};
 use super::{Check, require};
-
-/// A trial's counted epochs, and each validator's number and sum of comparisons.
-#[derive(Debug, Default, PartialEq, Eq)]
-struct Count {
-    epochs: u32,
-    tallies: BTreeMap<u32, (u32, i64)>,
-}
-
-impl Count {
-    fn of(row: &proto::SubmissionRow) -> Self {
-        let tallies = row.tallies.iter().map(|one| (one.validator, (one.epochs, one.sum)));
-        Self { epochs: row.epochs, tallies: tallies.collect() }
-    }
-
-    /// The highest mean that a majority reaches.
-    fn lead(&self, step: &Step) -> i64 {
-        let means =
-            self.tallies.iter().map(|(uid, (epochs, sum))| (sum / i64::from(*epochs), *uid));
-        let mut means: Vec<(i64, u32)> = means.collect();
-        means.sort_by_key(|(mean, _)| Reverse(*mean));
-        let is_reached =
-            |at: &usize| step.before.is_majority(means[..=*at].iter().map(|one| one.1));
-        (0..means.len()).find(is_reached).map_or(-cap(step), |at| means[at].0)
-    }
-
-    fn is_behind(&self, step: &Step) -> bool {
-        let behind = self.tallies.iter().filter(|(_, (_, sum))| *sum <= -4 * cap(step));
-        step.before.is_majority(behind.map(|(uid, _)| *uid))
-    }
-}
-
-fn cap(step: &Step) -> i64 {
-    (2 * i64::from(step.before.payout().margin)).max(MILLION / 4)
-}
-
-/// The count of a trial with this epoch's evaluations.
-fn count(step: &Step, evaluations: &BTreeMap<u32, Evaluation>, uid: u32) -> Count {
-    let (row, cap) = (&step.before.submissions[&uid], cap(step));
-    let mut count = Count::of(row);
-    let judges = evaluations.iter().filter(|(_, one)| one.made_in >= row.starts);
-    if !step.before.is_majority(judges.clone().map(|(validator, _)| *validator)) {
-        return count;
-    }
-    count.epochs += 1;
-    for (validator, evaluation) in judges {
-        let weight = |uid| evaluation.weights.get(&uid).copied().map_or(0, i64::from);
-        let lead = match (weight(uid), step.incumbent().map_or(0, weight)) {
-            (0, _) => -cap,
-            (_, 0) => cap,
-            (own, leader) => ((own - leader) * MILLION / own.min(leader)).clamp(-cap, cap),
-        };
-        let tally = count.tallies.entry(*validator).or_default();
-        *tally = (tally.0 + 1, tally.1 + lead);
-    }
-    count
-}
 
 pub(super) fn check(step: &Step) -> Check {
     if !step.before.is_competition() {
@@ -82,29 +26,54 @@ pub(super) fn check(step: &Step) -> Check {
 fn verdicts(step: &Step, evaluations: &BTreeMap<u32, Evaluation>) -> Check {
     let (mut winner, mut is_first, mut undecided) = (None, true, Vec::new());
     for (uid, _) in step.before.queue().into_iter().filter(|(_, one)| one.status == ON_TRIAL) {
-        let count = count(step, evaluations, uid);
-        let is_due = is_first && count.epochs >= step.before.payout().hold;
-        if winner.is_some() || !(is_due || count.is_behind(step)) {
+        let count = Count::next(step, evaluations, uid);
+        let Some(wins) = count.verdict(step, is_first).filter(|_| winner.is_none()) else {
             is_first = false;
             undecided.push((uid, count));
-        } else if is_due && count.lead(step) > step.margin() {
-            winner = Some(uid);
-            becomes(step, uid, LEADING)?;
-        } else {
-            becomes(step, uid, LOST)?;
-        }
+            continue;
+        };
+        winner = wins.then_some(uid);
+        becomes(step, uid, if wins { LEADING } else { LOST })?;
+        let after = step.after.submissions.get(&uid).filter(|one| one.submitted_at < step.epoch);
+        require(after.is_none_or(|after| after.scores == count.scores), || {
+            format!("the verdict on uid {uid} does not have {:?}", count.scores)
+        })?;
     }
     require(step.winner() == winner, || {
         format!("{:?} takes the lead, but the trials give {winner:?}", step.winner())
     })?;
-    undecided.into_iter().try_for_each(|(uid, count)| continues(step, uid, count))
+    undecided.into_iter().try_for_each(|(uid, count)| continues(step, uid, count))?;
+    leader_scores(step, evaluations)
+}
+
+/// A reign has the scores of its trial, and the leader's recent score follows the validators' medians.
+fn leader_scores(step: &Step, evaluations: &BTreeMap<u32, Evaluation>) -> Check {
+    let (leader, stored) = (step.after.leader(), &step.after.lead);
+    let won = leader.and_then(|uid| step.after.submissions.get(&uid)?.scores);
+    require(stored.leader.as_ref().and_then(|reign| reign.scores) == won, || {
+        format!("the reign does not have {won:?}")
+    })?;
+    let expected =
+        leader.filter(|_| step.before.has_rules_2() && !step.restarts()).and_then(|leader| {
+            if step.winner().is_some() {
+                return won.map(|scores| scores.own);
+            }
+            let scores = evaluations.iter().map(|(uid, one)| (*uid, one.score(leader)));
+            let old = step.before.lead.score;
+            median(step, scores.collect()).map(|new| (7 * old.unwrap_or(new) + new) / 8).or(old)
+        });
+    require(stored.score == expected, || {
+        format!("the leader's score is {:?}, not {expected:?}", stored.score)
+    })
 }
 
 /// Without the stakes that the ledger counted with, only a winner's own figures can be checked.
 fn verdicts_with_evidence(step: &Step) -> Check {
     let Some(winner) = step.winner() else { return Ok(()) };
     let row = step.before.submissions.get(&winner).filter(|row| row.status == ON_TRIAL);
-    let is_due = row.is_some_and(|row| row.epochs + 1 >= step.before.payout().hold);
+    let hold = step.before.payout().hold;
+    let least = if step.before.has_rules_2() { hold.min(SURE_EPOCHS) } else { hold };
+    let is_due = row.is_some_and(|row| row.epochs + 1 >= least);
     let lead = step.standings().and_then(|all| all.leader).map_or(0, |leader| leader.lead);
     require(is_due && (step.incumbent().is_none() || i64::from(lead) > step.margin()), || {
         format!("uid {winner} takes the lead without having won a trial")
@@ -115,7 +84,7 @@ fn verdicts_with_evidence(step: &Step) -> Check {
 /// A submission that validators ran has this status now, unless it is free and its miner submitted again.
 fn becomes(step: &Step, uid: u32, status: u32) -> Check {
     let Some(after) = step.after.submissions.get(&uid) else { return Ok(()) };
-    if status != LEADING && after.submitted_at == step.epoch {
+    if (status != LEADING || step.before.has_rules_2()) && after.submitted_at == step.epoch {
         return Ok(());
     }
     frozen(step, uid, after)?;
@@ -131,7 +100,7 @@ fn continues(step: &Step, uid: u32, mut count: Count) -> Check {
     require(after.status <= ON_TRIAL, || format!("the trial of uid {uid} ends early"))?;
     count.tallies.retain(|validator, _| step.stays(*validator));
     // A revision of `trials` can send it back to the queue.
-    if step.winner().is_some() || after.status != ON_TRIAL {
+    if step.winner().is_some() || step.restarts() || after.status != ON_TRIAL {
         count = Count::default();
     }
     let stored = Count::of(after);

@@ -15,6 +15,7 @@ mod comparisons;
 mod dividends;
 mod factors;
 mod marks;
+mod outages;
 mod sheets;
 #[cfg(test)]
 mod tests;
@@ -27,7 +28,7 @@ use prost::Message as _;
 
 use self::marks::{Assignments, Seeds};
 use self::sheets::Revealed;
-pub(super) use self::sheets::is_evaluation;
+pub(super) use self::sheets::{is_evaluation, weights};
 use self::view::{Record, View, decode};
 use super::Key;
 use super::ledger::Rows;
@@ -154,6 +155,7 @@ impl Step<'_> {
         comparisons::execute(self, assignments);
         sheets::check_weights(self).map_err(by("sheets"))?;
         self.check_records()?;
+        outages::check(self).map_err(by("sheets"))?;
         factors::check(self).map_err(by("factors"))?;
         factors::check_honest(self, assignments).map_err(by("factors"))?;
         dividends::check(self).map_err(by("dividends"))

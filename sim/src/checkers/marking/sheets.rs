@@ -6,7 +6,7 @@ use ganglion_types::proto;
 use prost::Message;
 
 use super::view::{ByUid, MINER, decode};
-use super::{Check, Step, WHOLE, require};
+use super::{Check, Step, WHOLE, outages, require};
 use crate::checkers::{Key, wire};
 
 /// Kinds of items, and of evidence about the first two.
@@ -15,7 +15,7 @@ const COMMIT: u32 = 2;
 const REVEAL: u32 = 3;
 const EVIDENCE: u32 = 5;
 const NO_SCORE: u8 = 255;
-const MILLION: u64 = 1_000_000;
+pub(super) const MILLION: u64 = 1_000_000;
 const BILLION: u64 = 1_000_000_000;
 
 /// The scores of one task, by miner. A missing line has none.
@@ -176,32 +176,42 @@ fn open(step: &mut Step<'_>, reveal: &proto::WeightReveal) -> Check {
 
 /// Updates a validator's averages, and returns its weights.
 fn apply(step: &mut Step<'_>, uid: u32, sheet: &Revealed) -> ByUid {
-    let (now, task) = (&mut step.now, step.task);
+    let (now, task) = (&step.now, step.task);
     if sheet.own.is_none() && !sheet.reset {
         return now.weights.get(&uid).cloned().unwrap_or_default();
     }
     let has_service = now.rules.marking.is_some_and(|table| table.service_factors);
-    let record = now.records.entry(uid).or_default();
-    let old = if sheet.reset { ByUid::new() } else { record.averages.clone() };
+    let record = now.records.get(&uid).filter(|_| !sheet.reset);
+    let old = record.map(|record| record.averages.clone()).unwrap_or_default();
+    let miners: Vec<u32> = (now.participants.iter())
+        .filter(|(_, one)| one.role == MINER && one.registered_at < sheet.epoch)
+        .map(|(miner, _)| *miner)
+        .collect();
     let average = |miner: &u32| {
         let lines = sheet.own.iter().flat_map(|own| &own.lines);
         let sum = lines.filter_map(|line| line.get(miner)).sum::<i64>() as u64;
         let service = sheet.service.get(miner).filter(|_| has_service).copied().unwrap_or(250);
         let score = sum * 4_000 / u64::from(task.batch_size) * u64::from(service) / 250;
-        let alpha = u64::from(task.alpha);
-        let kept = old.get(miner).unwrap_or(&0) * (MILLION - alpha) / MILLION;
-        (kept + alpha * score / 1_000).min(BILLION)
+        let mut old = old.get(miner).copied().unwrap_or(0);
+        if step.now.leader == Some(*miner) {
+            old = outages::note(step, uid, sheet.reset, old, score);
+        }
+        (*miner, fold(old, score, task.alpha))
     };
-    record.averages = (now.participants.iter())
-        .filter(|(_, one)| one.role == MINER && one.registered_at < sheet.epoch)
-        .map(|(miner, _)| (*miner, average(miner)))
-        .filter(|(_, average)| *average > 0)
-        .collect();
-    weights(&record.averages, task.score_power, now.rules.max_weights_limit.into())
+    let averages = miners.iter().map(average).filter(|(_, average)| *average > 0).collect();
+    let weights = weights(&averages, task.score_power, step.now.rules.max_weights_limit.into());
+    step.now.records.entry(uid).or_default().averages = averages;
+    weights
+}
+
+/// An average, in billionths, after one more score, in millionths.
+pub(super) fn fold(average: u64, score: u64, alpha: u32) -> u64 {
+    let alpha = u64::from(alpha);
+    (average * (MILLION - alpha) / MILLION + alpha * score / 1_000).min(BILLION)
 }
 
 /// Steps 1 to 3 of `docs/spec/tasks.md`, "Weights".
-pub(super) fn weights(averages: &ByUid, power: u32, limit: u64) -> ByUid {
+pub(in crate::checkers) fn weights(averages: &ByUid, power: u32, limit: u64) -> ByUid {
     let raised = |average: u64| (1..power).fold(average, |value, _| value * average / BILLION);
     let mut values: ByUid = averages.iter().map(|(uid, one)| (*uid, raised(*one))).collect();
     values.retain(|_, value| *value > 0);

@@ -83,6 +83,9 @@ pub(super) struct View {
     /// The parameter `marks` of each open commit, by uid and epoch.
     pub(super) commits: BTreeMap<(u32, u64), u32>,
     pub(super) records: BTreeMap<u32, Record>,
+    pub(super) leader: Option<u32>,
+    /// Of the leader, by validator.
+    pub(super) outages: BTreeMap<u32, proto::Outage>,
     /// Successors by former hotkey.
     former: BTreeMap<Vec<u8>, Vec<u8>>,
     /// Of the last epoch, with `[payout]`.
@@ -114,6 +117,8 @@ impl View {
             former: table(rows, FORMER)
                 .map(|(key, row)| (key.clone(), decode::<proto::FormerRow>(row).successor))
                 .collect(),
+            leader: lead.leader.and_then(|reign| reign.uid),
+            outages: lead.outages.into_iter().map(|one| (one.validator, one)).collect(),
             incentives: vector(lead.incentives.unwrap_or_default()),
         }
     }

@@ -1,0 +1,153 @@
+//! The tallies of a trial, and the verdict that they give (`docs/spec/competitions.md`, "Trials").
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use ganglion_types::proto::{self, Tally};
+
+use super::step::{Evaluation, MILLION, Step};
+use crate::checkers::marking;
+
+/// The fewest epochs after which a validator can be sure.
+pub(super) const SURE_EPOCHS: u32 = 12;
+/// Failures of the leader that a trial skips.
+pub(super) const EXCUSED: u32 = 3;
+
+/// What a trial has counted.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(super) struct Count {
+    epochs: u32,
+    leader_failures: u32,
+    pub(super) scores: Option<proto::TrialScores>,
+    /// By validator.
+    pub(super) tallies: BTreeMap<u32, Tally>,
+}
+
+impl Count {
+    pub(super) fn of(row: &proto::SubmissionRow) -> Self {
+        let tallies = row.tallies.iter().map(|one| (one.validator, *one)).collect();
+        Self {
+            epochs: row.epochs,
+            leader_failures: row.leader_failures,
+            scores: row.scores,
+            tallies,
+        }
+    }
+
+    /// The count of a trial with this epoch's evaluations.
+    pub(super) fn next(step: &Step, evaluations: &BTreeMap<u32, Evaluation>, uid: u32) -> Self {
+        let (row, has_scores) = (&step.before.submissions[&uid], step.before.has_rules_2());
+        let mut count = Self::of(row);
+        let judges = evaluations.iter().filter(|(_, one)| one.made_in >= row.starts);
+        if !step.before.is_majority(judges.clone().map(|(validator, _)| *validator)) {
+            return count;
+        }
+        if let Some(leader) = step.incumbent().filter(|_| has_scores) {
+            let content = judges.clone().filter(|(_, one)| one.score(leader) > 0);
+            if !step.before.is_majority(content.map(|(validator, _)| *validator)) {
+                count.leader_failures = (count.leader_failures + 1).min(EXCUSED + 1);
+                if count.leader_failures <= EXCUSED {
+                    return count;
+                }
+            }
+        }
+        count.epochs += 1;
+        for (&validator, evaluation) in judges {
+            let own = evaluation.score(uid);
+            let leader = step.incumbent().map_or(0, |leader| evaluation.score(leader));
+            let tally = count.tallies.entry(validator).or_default();
+            tally.validator = validator;
+            tally.epochs += 1;
+            tally.sum += lead(step, evaluation, uid);
+            tally.own += own;
+            tally.leader += leader;
+            tally.squares += own.abs_diff(leader).pow(2);
+        }
+        let mut scores = proto::TrialScores::default();
+        scores.own = count.mean(step, |one| one.own);
+        scores.leader = count.mean(step, |one| one.leader);
+        count.scores = has_scores.then_some(scores);
+        count
+    }
+
+    fn mean(&self, step: &Step, sum: fn(&Tally) -> u64) -> u32 {
+        let means = self.tallies.iter().map(|(uid, one)| (*uid, sum(one) / u64::from(one.epochs)));
+        median(step, means.collect()).unwrap_or(0)
+    }
+
+    fn those(&self, holds: impl Fn(&Tally) -> bool) -> impl Iterator<Item = u32> {
+        self.tallies.values().filter(move |one| holds(one)).map(|one| one.validator)
+    }
+
+    /// Whether the trial is won; `None` while it goes on.
+    pub(super) fn verdict(&self, step: &Step, is_first: bool) -> Option<bool> {
+        let view = &step.before;
+        if is_first && self.epochs >= view.payout().hold {
+            return Some(view.is_majority(self.those(|one| approves(step, one))));
+        }
+        let is_clear =
+            |wins| view.has_rules_2() && view.is_quorum(self.those(|one| is_sure(step, one, wins)));
+        let reign = view.lead.leader.as_ref().filter(|_| step.incumbent().is_some());
+        let own = self.scores.unwrap_or_default().own;
+        let is_record = reign.and_then(|reign| reign.scores).is_none_or(|best| own > best.own);
+        if is_first && is_record && self.leader_failures <= EXCUSED && is_clear(true) {
+            return Some(true);
+        }
+        (is_clear(false) || view.is_majority(self.those(|one| is_behind(step, one))))
+            .then_some(false)
+    }
+}
+
+/// The highest of the validators' scores that a majority reaches.
+pub(super) fn median(step: &Step, mut scores: Vec<(u32, u64)>) -> Option<u32> {
+    scores.sort_by_key(|(_, score)| Reverse(*score));
+    let is_reached = |at: &usize| step.before.is_majority(scores[..=*at].iter().map(|one| one.0));
+    (0..scores.len()).find(is_reached).map(|at| scores[at].1 as u32)
+}
+
+fn cap(step: &Step) -> i64 {
+    (2 * i64::from(step.before.payout().margin)).max(MILLION / 4)
+}
+
+/// The capped lead of a submission in one evaluation.
+fn lead(step: &Step, evaluation: &Evaluation, uid: u32) -> i64 {
+    let pair = step.incumbent().into_iter().chain([uid]);
+    let pair = pair.map(|uid| (uid, 1_000 * evaluation.score(uid))).collect();
+    let pair = marking::weights(&pair, step.score_power, u16::MAX.into());
+    let weights = if step.before.has_rules_2() { &pair } else { &evaluation.weights };
+    let (weight, cap) = (|uid| weights.get(&uid).map_or(0, |one| one.cast_signed()), cap(step));
+    match (weight(uid), step.incumbent().map_or(0, weight)) {
+        (0, _) => -cap,
+        (_, 0) => cap,
+        (own, leader) => ((own - leader) * MILLION / own.min(leader)).clamp(-cap, cap),
+    }
+}
+
+fn approves(step: &Step, tally: &Tally) -> bool {
+    tally.sum / i64::from(tally.epochs) > step.margin()
+        && (tally.own > tally.leader || !step.before.has_rules_2())
+}
+
+/// The epochs, the leader's sum, the sum of the differences and that of their squares.
+fn sums(tally: &Tally) -> [i128; 4] {
+    let leader = i128::from(tally.leader);
+    [tally.epochs.into(), leader, i128::from(tally.own) - leader, tally.squares.into()]
+}
+
+fn is_sure(step: &Step, tally: &Tally, wins: bool) -> bool {
+    let [epochs, leader, difference, squares] = sums(tally);
+    let unit = i128::from(step.score_power) * i128::from(MILLION);
+    let margin = leader * i128::from(step.margin()) / (unit * epochs);
+    let excess = difference - epochs * margin;
+    let spread = squares - 2 * margin * difference + epochs * margin.pow(2);
+    tally.epochs >= SURE_EPOCHS
+        && excess.pow(2) >= i128::from(SURE_EPOCHS) * spread
+        && (approves(step, tally), excess > 0) == (wins, wins)
+}
+
+/// Under rules 1 the sums of scores are 0, so only the leads count.
+fn is_behind(step: &Step, tally: &Tally) -> bool {
+    let [epochs, leader, difference, squares] = sums(tally);
+    (tally.sum <= -4 * cap(step) && difference <= 0)
+        || (leader > 0 && difference * epochs <= -4 * leader && difference.pow(2) >= 2 * squares)
+}

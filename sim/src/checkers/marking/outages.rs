@@ -1,0 +1,43 @@
+//! Checker: under rules 2, a live leader's short outage is excused (`docs/spec/competitions.md`, section 3).
+
+use super::sheets::{MILLION, fold};
+use super::{Check, Step, require};
+
+/// Notes the leader's score in a validator's sheet. Returns the average that the score is added to.
+pub(super) fn note(step: &mut Step<'_>, validator: u32, reset: bool, old: u64, score: u64) -> u64 {
+    let rules = step.now.extensions();
+    let Some(payout) = rules.payout.filter(|payout| payout.leader && rules.rules >= 2) else {
+        return old;
+    };
+    let one = step.now.outages.entry(validator).or_default();
+    one.validator = validator;
+    let missed = if reset { 0 } else { one.missed };
+    let before = if missed == 0 { old } else { one.average };
+    if score == 0 {
+        (one.average, one.missed) = (before, missed + 1);
+        return old;
+    }
+    (one.average, one.missed) = (0, 0);
+    if missed > 0 && missed < payout.hold && (one.owed == 0 || missed > 2 * one.excused) {
+        let alpha = step.task.alpha;
+        (one.excused, one.owed) = (missed, 4 * payout.hold + 8 * MILLION as u32 / alpha);
+        step.events.count("outages excused", 1);
+        return (0..missed)
+            .fold(before, |average, _| fold(average, score.max(before / 1_000), alpha));
+    }
+    step.events.count("outages not excused", (missed > 0).into());
+    one.owed = one.owed.saturating_sub(1);
+    if one.owed == 0 {
+        step.now.outages.remove(&validator);
+    }
+    old
+}
+
+/// The stored outages are the computed ones. They end with the lead, and with the validator's averages.
+pub(super) fn check(step: &Step<'_>) -> Check {
+    let (mut expected, after) = (step.now.outages.clone(), step.after);
+    expected.retain(|uid, _| after.leader == step.before.leader && after.records.contains_key(uid));
+    require(expected == after.outages, || {
+        format!("the outages are {:?}, not {expected:?}", after.outages)
+    })
+}
