@@ -26,6 +26,9 @@ pub(crate) fn honest_sheet() -> Vec<u8> {
 }
 
 pub(super) fn sheet(bytes: &[u8]) {
+    if let Ok(scores) = ganglion_consensus::internal::RoundScores::decode(bytes) {
+        assert!(scores.fits(&scores.weights(2), 2));
+    }
     let Ok(sheet) = Sheet::decode(bytes) else { return };
     assert_eq!(sheet.to_bytes(), bytes, "two encodings of one value");
     let mut run = SETTLED.clone();

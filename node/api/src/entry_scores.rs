@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_consensus::ledger::{Reign, State, Submission, SubmissionStatus};
+use ganglion_consensus::ledger::{Reign, State, Submission, SubmissionStatus, TrialScores};
 use ganglion_types::{Epoch, Uid};
 
 use crate::scoreboard::{BestScore, CompetitionTask, EntryScores, MetricValue, ScoreToBeat};
@@ -42,8 +42,9 @@ pub struct Medians {
 /// The medians for each submission on which enough stake has reported.
 pub type Reported = BTreeMap<EntryId, Medians>;
 
-fn combine(certified: Option<(u32, u32)>, reported: Option<&Medians>) -> Option<EntryScores> {
-    let (own, leader) = certified.or(reported.map(|one| one.trial))?;
+fn combine(certified: Option<TrialScores>, reported: Option<&Medians>) -> Option<EntryScores> {
+    let (own, leader) =
+        certified.map(|one| (one.own, one.leader)).or(reported.map(|one| one.trial))?;
     let reported = reported.cloned().unwrap_or_default();
     Some(EntryScores {
         score_ppm: own,
@@ -58,11 +59,11 @@ fn combine(certified: Option<(u32, u32)>, reported: Option<&Medians>) -> Option<
 /// The scores of `row`, the submission of `uid`, once an epoch of its trial has counted.
 #[must_use]
 pub fn entry_scores(uid: Uid, row: &Submission, reported: &Reported) -> Option<EntryScores> {
-    combine(None, reported.get(&EntryId::of(uid, row))).filter(|_| row.epochs > 0)
+    combine(row.scores, reported.get(&EntryId::of(uid, row))).filter(|_| row.epochs > 0)
 }
 
 pub(crate) fn reign_scores(reign: &Reign, reported: &Reported) -> Option<EntryScores> {
-    combine(None, reported.get(&EntryId::Won(reign.since)))
+    combine(reign.scores, reported.get(&EntryId::Won(reign.since)))
 }
 
 pub(crate) fn task(state: &State) -> CompetitionTask {
@@ -77,11 +78,11 @@ pub(crate) fn task(state: &State) -> CompetitionTask {
 
 pub(crate) fn score_to_beat(state: &State, reported: &Reported) -> Option<ScoreToBeat> {
     let medians = reported.get(&EntryId::Won(state.leader()?.since));
-    let leader_score_ppm = medians?.recent;
+    let leader_score_ppm = state.leader_score().or(medians.map(|one| one.recent))?;
     let root = 1.0 / f64::from(state.manifest().task.score_power);
     let factor = (1.0 + f64::from(state.margin()) / 1e6).powf(root);
     let score_ppm = (f64::from(leader_score_ppm) * factor).round() as u32;
-    Some(ScoreToBeat { score_ppm, leader_score_ppm, certified: false })
+    Some(ScoreToBeat { score_ppm, leader_score_ppm, certified: state.leader_score().is_some() })
 }
 
 pub(crate) fn best_scores(state: &State, reported: &Reported) -> Vec<BestScore> {

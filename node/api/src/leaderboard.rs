@@ -3,8 +3,10 @@
 use std::cmp::Reverse;
 
 use ganglion_base::text;
+use ganglion_consensus::internal::longest_trial;
 use ganglion_consensus::ledger::{self, EpochResult, Reign, ResultExtensions, State};
 use ganglion_consensus::ledger::{Submission, SubmissionStatus};
+use ganglion_types::internal::Rules;
 use ganglion_types::{Competition, Epoch, PayoutRules, Uid};
 
 use crate::competition::{
@@ -108,8 +110,11 @@ impl Board<'_> {
 
     fn leaders(&self) -> (Option<LeaderRow>, Vec<LeaderRow>) {
         let leader = self.state.leader();
-        let shares = self.rules.shares.into_iter().skip(1).chain(std::iter::repeat(0));
-        let former = self.state.former_leaders().iter().zip(shares).map(|(reign, share)| {
+        let mut shares = self.rules.shares.into_iter().skip(1);
+        let former = self.state.former_leaders().iter().map(|reign| {
+            let is_skipped =
+                reign.uid.is_none() && self.state.hyperparameters().extensions.rules >= Rules::V2;
+            let share = if is_skipped { 0 } else { shares.next().unwrap_or(0) };
             self.reign(reign, if leader.is_some() && reign.uid.is_some() { share } else { 0 })
         });
         let former: Vec<LeaderRow> = former.collect();
@@ -202,7 +207,7 @@ impl Board<'_> {
             let starts = one.starts.map(Epoch::get);
             let longest_wait = match starts.filter(|_| ahead < usize::from(table.trials)) {
                 Some(starts) => starts.saturating_sub(self.state.epoch().get()),
-                None => table.longest_wait(self.rules.hold, ahead as u64, 0),
+                None => table.longest_wait(longest_trial(self.state), ahead as u64, 0),
             };
             QueueRow {
                 place: ahead + 1,

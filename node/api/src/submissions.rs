@@ -3,6 +3,7 @@
 //! Fields that end in `_ppm` are millionths. Reports and record values are untrusted text.
 
 #[cfg(feature = "consensus")]
+use ganglion_consensus::internal::longest_trial;
 use ganglion_consensus::ledger::{State, Submission, SubmissionStatus};
 #[cfg(feature = "consensus")]
 use ganglion_types::Uid;
@@ -245,7 +246,7 @@ impl SubmissionDetail {
             Some(starts) if ahead < u64::from(rules.trials) => {
                 starts.get().saturating_sub(state.epoch().get())
             }
-            _ => rules.longest_wait(hold, ahead, 0),
+            _ => rules.longest_wait(longest_trial(state), ahead, 0),
         });
         Self {
             epoch: state.epoch().get(),

@@ -469,3 +469,25 @@ fn local_data_follows_a_hotkey_swap_or_a_move_but_not_a_new_registration() {
     assert!(HotkeyChanges::between(&before, &close(&before, &items), &items).apply(&mut data));
     assert_eq!(data, [(hotkey(0), 0), (hotkey(11), 1), (hotkey(5), 5)].into());
 }
+
+#[test]
+fn under_rules_2_a_lead_follows_a_hotkey_swap_but_not_a_new_registration() {
+    use ganglion_types::internal::Rules::{V1, V2};
+    for (rules, registered_at, leads) in [(V2, 50, true), (V2, 101, false), (V1, 50, false)] {
+        let subnet = Subnet::with(&[10], 1, |manifest| {
+            manifest.registry = Some(RegistrySource { genesis: GENESIS, netuid: 11, every: 100 });
+            let extensions = &mut manifest.hyperparameters.extensions;
+            extensions.rules = rules;
+            extensions.payout.insert(ganglion_types::PayoutRules::LEADER).hold = 1;
+        });
+        let mut members = [member(0, 0, 5), member(1, 1, 0)];
+        let mut items = subnet.observations(&[0], 1, &snapshot(100, &members));
+        items.push(subnet.weights(0, 1, 1, &[(1, MAX)]));
+        let before = close(&genesis(&subnet), &items);
+        assert_eq!(before.leader_uid(), Some(Uid::new(1)));
+        (members[1].hotkey, members[1].registered_at) = (hotkey(11), registered_at);
+        let after = close(&before, &subnet.observations(&[0], 2, &snapshot(200, &members)));
+        assert_eq!(after.uid_of(&hotkey(11)), Some(Uid::new(1)));
+        assert_eq!(after.leader() == before.leader(), leads);
+    }
+}

@@ -6,18 +6,23 @@ mod live;
 mod properties;
 mod records;
 mod relaunch;
+mod rules_2;
 mod submissions;
 
 use std::collections::BTreeMap;
 
+use ganglion_consensus::internal::RoundScores;
 use ganglion_consensus::ledger::{
     Executed, ExtensionRefusal, Failure, Outcome, Standings, State, SubmissionStatus, admissible,
     execute,
 };
 use ganglion_types::weights::max_upscale;
-use ganglion_types::{Competition, Item, Manifest, Operation, Parameter, PayoutRules, Rao, Uid};
+use ganglion_types::{
+    Body, Competition, Digest, Item, Manifest, Operation, Parameter, PayoutRules, Rao, Sheet, Uid,
+    WeightCommit, WeightReveal,
+};
 
-use crate::fixture::{Subnet, coldkey, hotkey};
+use crate::fixture::{Subnet, coldkey, hot, hotkey};
 use crate::ledger::{check, decide};
 
 /// The stakes of validators 0 to 3. Validator 0 is a 30 % cartel where a test needs one.
@@ -89,6 +94,12 @@ impl Contest {
             scores.retain(|(_, score)| *score > 0);
             scores.sort_unstable();
             let unused = self.state.hyperparameters().max_allowed_uids - 1;
+            if RoundScores::are_revealed(&self.state) {
+                let [commit, reveal] = self.with_scores(validator, &scores, |_| {});
+                items.push(commit);
+                self.reveals.push(reveal);
+                continue;
+            }
             let row =
                 if scores.is_empty() { vec![(unused, u16::MAX)] } else { max_upscale(&scores) };
             items.push(self.subnet.commit_scored(validator, epoch, &row));
@@ -96,6 +107,33 @@ impl Contest {
         }
         items.retain(|item| admissible(&self.state, item).is_ok());
         items
+    }
+
+    /// A commit for the next epoch and its reveal, which carries `scores`, in thousandths.
+    fn with_scores(
+        &self,
+        validator: u16,
+        scores: &[(u16, u64)],
+        change: impl Fn(&mut WeightReveal),
+    ) -> [Item; 2] {
+        let means = scores
+            .iter()
+            .map(|(uid, score)| (Uid::new(*uid), u32::try_from(score * 1_000).unwrap()));
+        let scores = RoundScores { leaves: Digest::ZERO, means: means.collect() };
+        let mut row = scores.weights(self.state.manifest().task.score_power);
+        if row.is_empty() {
+            row.push((self.state.hyperparameters().max_allowed_uids - 1, u16::MAX));
+        }
+        let epoch = self.state.next_epoch();
+        let plain = self.subnet.reveal_scored(validator, epoch.get(), &row);
+        let Body::WeightReveal(mut reveal) = plain.body().clone() else { panic!("not a reveal") };
+        reveal.sheet = scores.to_bytes();
+        reveal.score_root = Sheet::root(&reveal.sheet);
+        change(&mut reveal);
+        let (signer, commitment) = (reveal.signer, reveal.commitment(self.state.subnet()));
+        let commit = WeightCommit { signer, mechid: 0, epoch, seq: epoch.get(), commitment };
+        [Body::WeightCommit(commit), Body::WeightReveal(reveal)]
+            .map(|body| self.subnet.item(body, &hot(validator)))
     }
 
     fn close(&mut self, items: &[Item]) {

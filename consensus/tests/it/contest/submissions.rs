@@ -23,7 +23,7 @@ fn led_by_a(miners: usize, change: impl FnOnce(&mut Manifest)) -> Contest {
 
 impl Contest {
     /// Submits for each of `miners`, one per epoch.
-    fn enter(&mut self, scores: &[(u16, u64)], miners: &[u16]) {
+    pub(super) fn enter(&mut self, scores: &[(u16, u64)], miners: &[u16]) {
         for miner in miners {
             assert_eq!(self.run_with(scores, &[self.submit(*miner, 2)]), [Outcome::Applied]);
         }

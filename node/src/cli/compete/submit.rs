@@ -13,12 +13,14 @@ use ganglion_consensus::ledger::ExtensionRefusal;
 use ganglion_sandbox::internal::list_submission;
 use ganglion_services::quorum::stake_to_certify;
 use ganglion_types::Hotkey;
+use ganglion_types::internal::Declaration;
 use ganglion_types::submission::{SubmissionIndex, commitment};
 use serde_json::json;
 
 use super::recording::Recorder;
 use super::{absent, archive_failure, is_recorded, status, terms, upload};
 use crate::api::Client;
+use crate::api::types::InForce;
 use crate::cli::common::address::{local_key, local_name};
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::archive::{LISTED_MAX, listing};
@@ -69,6 +71,9 @@ pub(crate) struct SubmitArgs {
     /// Threads for the proof of work [default: all cores]
     #[arg(long, value_name = "COUNT")]
     threads: Option<NonZeroUsize>,
+    /// Replace a leading submission: its lead and its pay end at once (needs rules = 2)
+    #[arg(long)]
+    give_up_lead: bool,
     /// Check the submission and show its files and cost, without sending or signing anything
     #[arg(long)]
     dry_run: bool,
@@ -104,7 +109,7 @@ pub(crate) fn run(global: &Global, args: &SubmitArgs) -> Result<(), Failure> {
             .with_hint("Select a miner's node with --node, or create one with `ganglion join`."));
     }
     let index = upload::index_of(&args.path, terms.max_bytes)?;
-    let current = current(&sender, &index)?;
+    let current = current(&sender, &index, args)?;
     let listed = list_submission(&args.path).map_err(|error| archive_failure(&error))?;
     let most = if args.dry_run { usize::MAX } else { LISTED_MAX };
     output::note(listing(&listed.files, &listed.left_out, most, "--dry-run").trim_end());
@@ -161,16 +166,31 @@ fn recorded(sender: &Sender<'_>) -> Result<Option<SubmissionDetail>, Failure> {
 fn current(
     sender: &Sender<'_>,
     index: &SubmissionIndex,
+    args: &SubmitArgs,
 ) -> Result<Option<SubmissionDetail>, Failure> {
     let Some(row) = recorded(sender)? else { return Ok(None) };
     match (row.status.as_str(), is_recorded(index, &row)) {
         ("queued" | "on_trial" | "leading", true) => Ok(Some(row)),
+        ("leading", false) if may_give_up_lead(&sender.client)? => match args.give_up_lead {
+            true => Ok(None),
+            false => Err(Failure::check(
+                Code::RULE_FROZEN,
+                "cannot submit: this miner's submission leads, and replacing it would end its pay",
+            )
+            .with_hint("Use a second hotkey to stay paid, or add --give-up-lead.")),
+        },
         (status @ ("on_trial" | "leading"), false) => {
             let refusal = ExtensionRefusal::Frozen { is_leading: status == "leading" };
             Err(Failure::check(Code::RULE_FROZEN, format!("cannot submit: {refusal}")))
         }
         _ => Ok(None),
     }
+}
+
+fn may_give_up_lead(client: &Client) -> Result<bool, Failure> {
+    let now: InForce = unless_busy(|| client.get("/v1/parameters"))?;
+    let rules = Declaration::known("rules").number;
+    Ok(now.parameters.iter().any(|row| row.number == rules && row.value.0 >= 2))
 }
 
 fn own_hotkey(sender: &Sender<'_>) -> Result<Hotkey, Failure> {
@@ -202,6 +222,9 @@ fn enter(
                 "This replaces your queued submission, and goes to the back of the queue.",
             );
         }
+        Some(old) if old.status == "leading" => {
+            output::note("This ends your lead, and goes to the back of the queue.");
+        }
         Some(old) if is_recorded(index, &old) => {
             output::note("These files have had their trial; entering them again.");
         }
@@ -215,7 +238,7 @@ fn enter(
     for _ in 0..ATTEMPTS_MAX {
         let (signer, _) = sender.hotkey(name)?;
         Recorder { sender, signer: &signer, pair: &pair, commitment, size, threads }.attempt()?;
-        if let Some(row) = current(sender, index)? {
+        if let Some(row) = current(sender, index, args)? {
             // The node keeps an upload for a day, and the work may have taken longer.
             upload::upload(&sender.client, &args.path, index)?;
             return Ok(row);
