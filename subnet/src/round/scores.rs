@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use ganglion_consensus::internal::Outage;
 use ganglion_consensus::ledger::RowRules;
 use ganglion_types::{Epoch, Hotkey, TaskSpec, average};
 
@@ -28,6 +29,8 @@ struct Average {
     /// Set by a long silence. The average then counts as 0 until its miner scores again, so one
     /// miner's return does not restore the pay of the others.
     suspended: bool,
+    /// Empty unless the miner leads.
+    outage: Outage,
 }
 
 impl Average {
@@ -50,7 +53,18 @@ impl Scores {
         let score = u64::try_from(score).unwrap_or(0);
         let entry = self.averages.entry(hotkey).or_default();
         entry.suspended &= score == 0;
+        entry.outage = Outage::default();
         entry.value = average::fold(entry.value, score, alpha);
+        entry.value
+    }
+
+    /// Like [`Scores::fold`] for the leader, whose outage of under `hold` rounds may be excused.
+    #[doc(hidden)]
+    pub fn fold_leader(&mut self, hotkey: Hotkey, score: i64, alpha: u32, hold: u16) -> u64 {
+        let score = u64::try_from(score).unwrap_or(0);
+        let entry = self.averages.entry(hotkey).or_default();
+        entry.suspended &= score == 0;
+        entry.value = entry.outage.fold(entry.value, score, alpha, hold);
         entry.value
     }
 
@@ -99,8 +113,20 @@ impl Scores {
     /// hotkeys, however many, cannot void a round. Call this once per round, and only for a round
     /// that had answers.
     pub fn counts(&mut self, answered: impl Iterator<Item = Hotkey>) -> bool {
+        self.counts_without(None, answered)
+    }
+
+    /// Like [`Scores::counts`], but leaves out the average of an absent leader if a miner with an
+    /// average answered. The leader could otherwise keep its lead by voiding most rounds.
+    pub(crate) fn counts_without(
+        &mut self,
+        absent_leader: Option<Hotkey>,
+        answered: impl Iterator<Item = Hotkey>,
+    ) -> bool {
         let held = answered.fold(0u64, |sum, hotkey| sum.saturating_add(self.effective(&hotkey)));
         let all = self.averages.values().fold(0u64, |sum, one| sum.saturating_add(one.effective()));
+        let ignored = absent_leader.filter(|_| held > 0).map_or(0, |one| self.effective(&one));
+        let all = all.saturating_sub(ignored);
         let counts = held.saturating_mul(2) >= all || self.void >= VOID_ROUNDS;
         self.void = if counts { 0 } else { self.void.saturating_add(1) };
         counts
@@ -211,7 +237,7 @@ mod tests {
     fn published(averages: &[u64], power: u32, rules: &RowRules) -> Vec<(u16, u16)> {
         let miners: Vec<(u16, Hotkey)> =
             (1..).zip(averages).map(|(uid, _)| (uid.into(), hotkey(uid))).collect();
-        let averages = averages.iter().map(|value| Average { value: *value, suspended: false });
+        let averages = averages.iter().map(|value| Average { value: *value, ..Average::default() });
         let averages = miners.iter().map(|(_, key)| *key).zip(averages).collect();
         let scores = Scores { averages, ..Scores::default() };
         fitted(scores.weights(&miners, &task(power), rules.limit), rules)
@@ -293,6 +319,21 @@ mod tests {
             assert!((0..VOID_ROUNDS).all(|_| !round()));
             assert!(round());
         }
+    }
+
+    #[test]
+    fn an_outage_is_stored_with_its_average_until_the_lead_ends() {
+        let mut scores = Scores::default();
+        scores.fold(hotkey(3), 500_000, 1_000_000);
+        scores.fold_leader(hotkey(1), 800_000, 1_000_000, 5);
+        assert_eq!(scores.to_bytes().len(), 80);
+        for (score, average) in [(0, 720), (800_000, 800), (0, 720), (800_000, 728)] {
+            assert_eq!(scores.fold_leader(hotkey(1), score, 100_000, 5), average * 1_000_000);
+            assert_eq!(Scores::from_bytes(&scores.to_bytes()), Some(scores.clone()));
+        }
+        assert_eq!(Scores::from_bytes(&scores.to_bytes()[40..]), None, "an outage of nobody");
+        scores.fold(hotkey(1), 800_000, 100_000);
+        assert_eq!(scores.to_bytes().len(), 80);
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! A validator's steps in a round: it creates tasks, collects the answers and scores them.
 
 use ganglion_types::injected::{self, RuleBug};
+use ganglion_types::internal::Rules;
 use ganglion_types::{Body, Hotkey, OutputBatch, Payload, TaskBatch, seed};
 
 use super::evaluation::evaluate;
@@ -123,8 +124,7 @@ impl Validator {
         }
         let asked = env.ctx.miners();
         let responses = env.round.responses(&asked);
-        let task = &env.ctx.manifest().task;
-        let (alpha, equal) = (task.alpha, task.equal_answers_expected);
+        let equal = env.ctx.manifest().task.equal_answers_expected;
         let means = mean_scores(&asked, &responses, scores, equal);
         // A miner that announced a bundle counts as having answered, so withholding the bundle
         // cannot void the round.
@@ -157,7 +157,11 @@ impl Validator {
         if !is_scored && self.current.is_weighed && !responses.is_empty() {
             return env.ctx.report(Report::Scored { miners: Vec::new(), void: false });
         }
-        let Some(means) = means.filter(|_| self.scores.counts(answered.into_iter())) else {
+        let leader = excusable_leader(env.ctx).map(|(hotkey, _)| hotkey);
+        let absent = leader.filter(|hotkey| !answered.contains(hotkey));
+        let Some(means) =
+            means.filter(|_| self.scores.counts_without(absent, answered.into_iter()))
+        else {
             if is_scored {
                 self.save_scores(env.ctx);
             }
@@ -170,16 +174,25 @@ impl Validator {
         } else {
             env.round.keep_scores(&responses, scores);
         }
+        self.fold_round(env.ctx, means);
+    }
+
+    /// Updates, stores and reports the averages after a round that counts.
+    fn fold_round(&mut self, ctx: &mut Context, means: Vec<(Hotkey, u32, i64)>) {
+        let (alpha, leader) = (ctx.manifest().task.alpha, excusable_leader(ctx));
         let miners = means
             .into_iter()
             .map(|(hotkey, tasks, score)| {
                 let score = self.marking.with_service(&hotkey, score);
-                let average = self.scores.fold(hotkey, score, alpha);
+                let average = match leader.filter(|(leader, _)| *leader == hotkey) {
+                    Some((_, hold)) => self.scores.fold_leader(hotkey, score, alpha, hold),
+                    None => self.scores.fold(hotkey, score, alpha),
+                };
                 MinerScore { hotkey, tasks, score, average }
             })
             .collect();
-        self.save_scores(env.ctx);
-        env.ctx.report(Report::Scored { miners, void: false });
+        self.save_scores(ctx);
+        ctx.report(Report::Scored { miners, void: false });
     }
 
     fn note_silence(&mut self, ctx: &mut Context) {
@@ -195,6 +208,15 @@ impl Validator {
         let value = self.scores.to_bytes();
         ctx.send(Effect::SaveLocal { key: LOCAL_SCORES, value });
     }
+}
+
+/// The leader's current hotkey and `hold`, unless the weights come from the ledger's averages under
+/// rules 1, which excuse no outage.
+fn excusable_leader(ctx: &Context) -> Option<(Hotkey, u16)> {
+    let state = ctx.state();
+    let extensions = state.hyperparameters().extensions;
+    let uid = state.leader_uid().filter(|_| !ctx.is_marking() || extensions.rules >= Rules::V2)?;
+    Some((state.participant(uid)?.hotkey, extensions.leader_rule()?.hold))
 }
 
 fn fetch_bundle(env: &mut RoundEnv<'_>, miner: Hotkey) {

@@ -11,6 +11,7 @@ mod epochs;
 mod joining;
 mod locks;
 mod marking;
+mod outage;
 mod pool;
 mod reconciliation;
 mod registry;

@@ -6,6 +6,7 @@
 //! ```
 
 mod claims;
+pub(crate) mod outage;
 mod queue;
 mod round_scores;
 mod standings;
@@ -85,6 +86,8 @@ pub(super) struct Lead {
     /// The former leaders, newest first.
     pub(super) former: Vec<Reign>,
     pub(super) streaks: BTreeMap<Uid, Streak>,
+    /// With cross-marking, the leader's outages by validator. Empty records are not stored.
+    pub(super) outages: BTreeMap<Uid, outage::Outage>,
     /// Yuma's incentives in the last epoch, where above 0.
     pub(super) incentives: BTreeMap<Uid, u16>,
     /// The moving average of the leading submission's score, under `rules = 2`.
@@ -170,6 +173,7 @@ impl State {
     pub(super) fn clear_contest(&mut self, uid: Uid) {
         self.withdraw_miner(uid);
         self.lead.evaluated.remove(&uid);
+        self.lead.outages.remove(&uid);
         for submission in self.submissions.values_mut() {
             submission.tallies.remove(&uid);
         }
@@ -178,6 +182,7 @@ impl State {
     /// Ends the current lead, if any. Streaks and trials continue, because a leader could otherwise
     /// reset them by leaving.
     fn end_lead(&mut self) {
+        self.lead.outages.clear();
         let Some(reign) = self.lead.leader.take() else { return };
         self.lead.former.insert(0, Reign { until: Some(self.next_epoch()), ..reign });
         self.lead.score = None;

@@ -414,6 +414,7 @@ impl Execution {
             marking::compare(&mut self.state, before, &self.sheets);
         } else if self.state.commits.values().all(|commit| commit.marks == 0) {
             self.state.marking.clear();
+            self.state.lead.outages.clear();
         }
     }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use ganglion_types::marking::{NO_SCORE, TOP_SCORE};
-use ganglion_types::{Epoch, Role, Sheet, Uid, average};
+use ganglion_types::{Epoch, Role, Sheet, TaskSpec, Uid, average};
 
 use super::super::state::State;
 use super::{ONE, fraction};
@@ -82,24 +82,28 @@ impl State {
         if sheet.own.is_none() && !sheet.reset {
             return self.weights(validator).to_vec();
         }
-        let task = &self.manifest.task;
+        let TaskSpec { batch_size, alpha, score_power, .. } = self.manifest.task;
         let has_service = self.hyperparameters().marking.is_some_and(|rules| rules.service_factors);
         let service = if has_service { sheet.service.as_slice() } else { &[] };
-        let scores = mean_scores(sheet, service, task.batch_size);
+        let scores = mean_scores(sheet, service, batch_size);
         let before = self.marking.get(&validator).filter(|_| !sheet.reset);
-        let averages: BTreeMap<Uid, u32> = self
+        let old = |uid| before.and_then(|record| record.averages.get(&uid).copied()).unwrap_or(0);
+        let miners: Vec<(Uid, u64)> = self
             .participants()
             .filter(|(_, one)| one.role == Role::Miner && one.registered_at < epoch)
-            .filter_map(|(uid, _)| {
-                let old = before.and_then(|record| record.averages.get(&uid).copied());
-                let score = scores.get(&uid).copied().unwrap_or(0);
-                let new = average::fold(old.unwrap_or(0).into(), score, task.alpha);
-                Some((uid, u32::try_from(new).ok().filter(|new| *new > 0)?))
-            })
+            .map(|(uid, _)| (uid, old(uid).into()))
             .collect();
+        let fold = |(uid, old)| {
+            let score = scores.get(&uid).copied().unwrap_or(0);
+            let leader = self.leader_uid().filter(|leader| *leader == uid);
+            let new = leader.and_then(|_| self.fold_leader(validator, sheet, old, score));
+            let new = new.unwrap_or_else(|| average::fold(old, score, alpha));
+            Some((uid, u32::try_from(new).ok().filter(|new| *new > 0)?))
+        };
+        let averages: BTreeMap<Uid, u32> = miners.into_iter().filter_map(fold).collect();
         let entries = averages.iter().map(|(uid, value)| (uid.get(), u64::from(*value)));
         let limit = self.hyperparameters().max_weights_limit;
-        let weights = average::weights(entries, task.score_power, limit);
+        let weights = average::weights(entries, score_power, limit);
         self.marking.entry(validator).or_default().averages = averages;
         weights
     }

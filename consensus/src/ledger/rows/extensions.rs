@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ganglion_types::extensions::{MILLION, RECORD_VALUE_BYTES, is_record_name};
 use ganglion_types::{Coldkey, Digest, Epoch, Extensions, Hotkey, Role, Uid, limits, proto};
 
+use super::super::contest::outage::Outage;
 use super::super::contest::{
     FORMER_LEADERS_MAX, Lead, Reign, Streak, Submission, SubmissionStatus, Tally, TrialScores,
 };
@@ -131,6 +132,7 @@ impl State {
         let reigns = self.lead.leader.iter().chain(&self.lead.former).filter_map(|one| one.uid);
         if !reigns.chain(self.lead.streaks.keys().copied()).all(is_miner)
             || self.lead.incentives.keys().chain(&self.lead.evaluated).any(is_vacant)
+            || self.lead.outages.keys().any(is_vacant)
         {
             return Err(ExtensionKey::Lead.error("names a uid that is vacant or not a miner"));
         }
@@ -218,6 +220,22 @@ impl Value for Reign {
     }
 }
 
+fn encode_outage((validator, one): (&Uid, &Outage)) -> proto::Outage {
+    message!(Outage {
+        validator: validator.get().into(),
+        average: one.average,
+        missed: one.missed,
+        owed: one.owed,
+        excused: one.excused,
+    })
+}
+
+fn decode_outage(proto: &proto::Outage) -> Option<(Uid, Outage)> {
+    let proto::Outage { validator, average, missed, owed, excused, .. } = *proto;
+    let is_valid = average <= ganglion_types::average::ONE && (missed > 0 || owed > 0);
+    is_valid.then_some((uid(validator)?, Outage { average, missed, owed, excused }))
+}
+
 impl Value for Lead {
     type Proto = proto::LeadRow;
 
@@ -234,6 +252,7 @@ impl Value for Lead {
             former: self.former.iter().map(Reign::to_proto).collect(),
             score: self.score,
             streaks: streaks.collect(),
+            outages: self.outages.iter().map(encode_outage).collect(),
             incentives: sparse,
             evaluated: self.evaluated.iter().map(|uid| uid.get().into()).collect(),
         })
@@ -252,6 +271,7 @@ impl Value for Lead {
             former: former.collect::<Option<_>>()?,
             score: proto.score.filter(|score| *score <= MILLION),
             streaks: streaks.collect::<Option<_>>()?,
+            outages: proto.outages.iter().map(decode_outage).collect::<Option<_>>()?,
             incentives: incentives.collect::<Option<_>>()?,
             evaluated: proto.evaluated.into_iter().map(uid).collect::<Option<_>>()?,
         })

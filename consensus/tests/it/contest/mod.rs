@@ -3,6 +3,7 @@
 mod burn_uid;
 pub(crate) mod frozen;
 mod live;
+mod outage;
 mod properties;
 mod records;
 mod relaunch;

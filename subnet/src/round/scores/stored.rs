@@ -1,12 +1,15 @@
 //! The stored form of [`Scores`], and how its averages follow miners across hotkey changes.
 //!
 //! ```text
-//! bytes   = row* ‖ trailer?                     big-endian
+//! bytes   = (row ‖ outage?)* ‖ trailer?         big-endian
 //! row     = hotkey 32 ‖ average u64             the top bit of the average marks it as suspended
+//! outage  = average u64 ‖ missed u32 ‖ owed u32 ‖ excused u32 ‖ 0x00 × 12 ‖ 0xff × 8
 //! trailer = epoch u64 ‖ first silent epoch u64 ‖ last silent epoch u64 ‖ void rounds u32
 //! ```
-//! A trailer of zeros is omitted. Earlier releases wrote none.
+//! A trailer of zeros is omitted. Earlier releases wrote none. An empty outage is omitted too.
+//! To a reader that knows no outages, one is the suspended average of an unregistered hotkey.
 
+use ganglion_consensus::internal::Outage;
 use ganglion_consensus::ledger::{HotkeyChanges, State};
 use ganglion_types::average::ONE;
 use ganglion_types::{Epoch, Hotkey, Item};
@@ -16,6 +19,8 @@ use super::{Average, Scores};
 const ROW_BYTES: usize = 40;
 const TRAILER_BYTES: usize = 28;
 const SUSPENDED: u64 = 1 << 63;
+/// Takes the place of the average in a row that holds an outage.
+const OUTAGE: u64 = u64::MAX;
 
 impl Scores {
     /// Applies the hotkey changes and deregistrations of the cut that leads from `before` to
@@ -57,9 +62,15 @@ impl Scores {
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = Vec::new();
-        for (hotkey, Average { value, suspended }) in &self.averages {
+        for (hotkey, Average { value, suspended, outage }) in &self.averages {
             bytes.extend(hotkey.as_bytes());
             bytes.extend((if *suspended { value | SUSPENDED } else { *value }).to_be_bytes());
+            if *outage != Outage::default() {
+                bytes.extend(outage.average.to_be_bytes());
+                let counts = [outage.missed, outage.owed, outage.excused, 0, 0, 0];
+                bytes.extend(counts.into_iter().flat_map(u32::to_be_bytes));
+                bytes.extend(OUTAGE.to_be_bytes());
+            }
         }
         let (first, last) = self.silence.unwrap_or((Epoch::GENESIS, Epoch::GENESIS));
         let mut trailer = [self.epoch, first, last].map(|epoch| epoch.get().to_be_bytes()).concat();
@@ -74,14 +85,19 @@ impl Scores {
     #[must_use]
     pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
         let (rows, trailer) = bytes.as_chunks::<ROW_BYTES>();
-        let averages = rows.iter().map(|row| {
-            let (hotkey, word) = row.split_last_chunk()?;
+        let mut averages: Vec<(Hotkey, Average)> = Vec::new();
+        for row in rows {
+            let (head, word) = row.split_last_chunk()?;
             let word = u64::from_be_bytes(*word);
-            let average =
-                Average { value: (word & !SUSPENDED).min(ONE), suspended: word & SUSPENDED != 0 };
-            Some((Hotkey::from_slice(hotkey)?, average))
-        });
-        let scores = Self { averages: averages.collect::<Option<_>>()?, ..Self::default() };
+            if word == OUTAGE {
+                averages.last_mut()?.1.outage = read_outage(head)?;
+                continue;
+            }
+            let (value, suspended) = ((word & !SUSPENDED).min(ONE), word & SUSPENDED != 0);
+            let average = Average { value, suspended, outage: Outage::default() };
+            averages.push((Hotkey::from_slice(head)?, average));
+        }
+        let scores = Self { averages: averages.into_iter().collect(), ..Self::default() };
         if trailer.is_empty() {
             return Some(scores);
         }
@@ -92,4 +108,11 @@ impl Scores {
         let silence = (first != Epoch::GENESIS).then_some((first, last));
         Some(Self { epoch, silence, void, ..scores })
     }
+}
+
+fn read_outage(bytes: &[u8]) -> Option<Outage> {
+    let (average, counts) = bytes.split_first_chunk()?;
+    let [missed, owed, excused] =
+        counts.as_chunks::<4>().0.first_chunk::<3>()?.map(u32::from_be_bytes);
+    Some(Outage { average: u64::from_be_bytes(*average).min(ONE), missed, owed, excused })
 }
