@@ -2,7 +2,8 @@
 
 use std::ops::Range;
 
-use ganglion_types::{Extensions, TaskSpec, Uid, average};
+use ganglion_consensus::internal::Outage;
+use ganglion_types::{PayoutRules, TaskSpec, Uid, average};
 
 use super::report::{Figures, Spread};
 use super::scores::{self, INCUMBENT, Model};
@@ -14,6 +15,11 @@ use crate::random::Random;
 const FIELD: [f64; 3] = [INCUMBENT, 0.93, 0.62];
 /// The epochs of an outage, counted from the start of the measurement.
 const OUTAGE: Range<u64> = 20..23;
+const HOLD: u64 = PayoutRules::LEADER.hold as u64;
+/// The epochs of an outage that lasts for half of `hold`.
+const LONG_OUTAGE: Range<u64> = 20..20 + HOLD / 2;
+/// The share of hard rounds in thousandths, where a scenario has any. They halve every score.
+const HARD: u64 = 250;
 
 /// The miners of a scenario.
 #[derive(Debug)]
@@ -26,7 +32,7 @@ pub(super) struct Field {
     party: Vec<usize>,
     /// The miners that a cartel weighs.
     favoured: Vec<usize>,
-    has_outage: bool,
+    scenario: Scenario,
 }
 
 impl Field {
@@ -38,6 +44,11 @@ impl Field {
             Scenario::EqualCloned => (vec![INCUMBENT; 32], 0),
             Scenario::Improver => (vec![0.97], 0),
             Scenario::Outage => (Vec::new(), 1),
+            Scenario::LeaderAway
+            | Scenario::RivalSkips
+            | Scenario::RivalRare
+            | Scenario::LeaderSkips
+            | Scenario::LeaderRare => (vec![INCUMBENT], 0),
             _ => return None,
         };
         let models: Vec<Model> = FIELD.into_iter().chain(rivals).map(Model::new).collect();
@@ -47,10 +58,10 @@ impl Field {
         }
         let favoured = match scenario {
             Scenario::Best => vec![1],
-            Scenario::Improver => vec![0],
+            Scenario::Improver | Scenario::LeaderSkips | Scenario::LeaderRare => vec![0],
             _ => party.clone(),
         };
-        Some(Self { models, relays, party, favoured, has_outage: scenario == Scenario::Outage })
+        Some(Self { models, relays, party, favoured, scenario })
     }
 
     fn miners(&self) -> usize {
@@ -64,12 +75,23 @@ impl Field {
     /// One validator's scores in one epoch, by miner.
     fn scores(&self, epoch: u64, random: &mut Random) -> Vec<u64> {
         let mut scores: Vec<u64> = self.models.iter().map(|model| model.score(random)).collect();
-        let is_down = self.has_outage && OUTAGE.contains(&epoch);
-        scores.resize(self.miners(), scores[usize::from(is_down)]);
-        if is_down {
-            scores[0] = 0;
+        let is_hard = matches!(self.scenario, Scenario::RivalSkips | Scenario::LeaderSkips)
+            && random.permille(HARD);
+        let is_resting = !epoch.is_multiple_of(HOLD);
+        let silent = match self.scenario {
+            Scenario::Outage if OUTAGE.contains(&epoch) => Some(0),
+            Scenario::LeaderAway if LONG_OUTAGE.contains(&epoch) => Some(0),
+            Scenario::LeaderSkips if is_hard => Some(0),
+            Scenario::LeaderRare if is_resting => Some(0),
+            Scenario::RivalSkips if is_hard => Some(FIELD.len()),
+            Scenario::RivalRare if is_resting => Some(FIELD.len()),
+            _ => None,
+        };
+        scores.resize(self.miners(), scores[usize::from(silent == Some(0))]);
+        if let Some(at) = silent {
+            scores[at] = 0;
         }
-        scores
+        scores.into_iter().map(|score| if is_hard { score / 2 } else { score }).collect()
     }
 
     /// The moving averages at the start. A model that is better than the incumbent has just improved.
@@ -97,9 +119,7 @@ pub(super) fn measure(
     setting: Setting,
     options: &Options,
 ) -> Result<Figures, String> {
-    let mut extensions = Extensions::default();
-    extensions.payout = Some(setting.rules());
-    let mut start = Subnet::new(field.miners(), extensions)?;
+    let mut start = Subnet::new(field.miners(), options.extensions(setting))?;
     while start.state.leader().is_none() {
         start.close(vec![scores::only([miner(0)].into_iter()); VALIDATORS])?;
     }
@@ -126,17 +146,22 @@ fn run(
 ) -> Result<(), String> {
     let (mut random, alpha) = (Random::new(seed), TaskSpec::default().alpha);
     let mut averages = vec![field.averages(); VALIDATORS - setting.cartel()];
+    let mut outages = vec![Outage::default(); averages.len()];
     let lie = scores::only(field.favoured.iter().copied().map(miner));
     let mut has_led = field.is_of_party(miner(0));
     for epoch in 0..=epochs {
-        let honest = averages.iter_mut().map(|averages| {
-            for (average, score) in averages.iter_mut().zip(field.scores(epoch, &mut random)) {
-                *average = average::fold(*average, score, alpha);
+        let before = subnet.state.leader_uid();
+        let honest = averages.iter_mut().zip(&mut outages).map(|(averages, outage)| {
+            for (at, score) in field.scores(epoch, &mut random).into_iter().enumerate() {
+                averages[at] = if before == Some(miner(at)) {
+                    outage.fold(averages[at], score, alpha, setting.rules().hold)
+                } else {
+                    average::fold(averages[at], score, alpha)
+                };
             }
             scores::weights((0..).map(miner).zip(averages.iter().copied()))
         });
         let weights = honest.chain(std::iter::repeat_n(lie.clone(), setting.cartel())).collect();
-        let before = subnet.state.leader_uid();
         let result = subnet.close(weights)?;
         // The first cut still reveals the weights of the warm-up.
         if epoch == 0 {
@@ -153,7 +178,10 @@ fn run(
             }
         }
         let leader = subnet.state.leader_uid();
-        sums.changes += u64::from(leader != before);
+        if leader != before {
+            sums.changes += 1;
+            outages.fill(Outage::default());
+        }
         if !has_led && leader.is_some_and(|uid| field.is_of_party(uid)) {
             has_led = true;
             sums.took_lead.push(epoch);

@@ -3,6 +3,7 @@
 //! The production ledger executes real commits, reveals and submissions. There is no network and no
 //! signature, and scores are drawn at random (`docs/TESTING.md`, "Leader rule").
 
+mod duels;
 mod live;
 mod queue;
 mod report;
@@ -14,11 +15,12 @@ use std::num::NonZero;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use clap::ValueEnum;
-use ganglion_types::PayoutRules;
+use ganglion_types::internal::Rules;
+use ganglion_types::{Competition, Extensions, PayoutRules};
 
 pub use self::report::{Figures, Outcome, Report, Spread};
 
-/// Who competes with an incumbent of 95 % accuracy.
+/// Who competes. The incumbent has an accuracy of 95 %, unless another is given.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum, serde::Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -59,6 +61,56 @@ pub enum Scenario {
     QueueBroken,
     /// A queue behind a leader of 62 %, in which every tenth submission is better
     QueueImproving,
+    /// Live miners: an equal rival, while the incumbent is down once for half of `hold`
+    LeaderAway,
+    /// Live miners: an equal rival that skips the hard rounds
+    RivalSkips,
+    /// Live miners: an equal rival that answers once per `hold`
+    RivalRare,
+    /// Live miners: an equal rival of an incumbent that skips the hard rounds
+    LeaderSkips,
+    /// Live miners: an equal rival of an incumbent that answers once per `hold`
+    LeaderRare,
+    /// Duel: 0.56, but 0 in a third of the rounds, against 0.50
+    CrashesOften,
+    /// Duel: the same in 15 % of the rounds
+    CrashesSeldom,
+    /// Duel: the same in 15 % of the epochs, on all validators at once
+    CrashesTogether,
+    /// Duel: 0.90, but 0 in a third of the rounds, against 0.50
+    CrashesBetter,
+    /// Duel: 0.65 or 0.10, with a mean of 0.46, against 0.50
+    Erratic,
+    /// Duel: 0.45 against 0.30 or 1, with a mean of 0.51
+    ErraticLeader,
+    /// Duel: 90 against 60 %
+    FarAhead,
+    /// Duel: 90 against 80 %
+    Ahead,
+    /// Duel: 97 against 95 %
+    JustAhead,
+    /// Duel: 55 against 50 %
+    NoisyAhead,
+    /// Duel: an exact copy of the leader
+    Identical,
+    /// Duel: 80 against 95 %
+    Behind,
+    /// Duel: 95 against 95 %
+    Level,
+    /// Duel: the same, and the leader scores 0 for 3 epochs
+    LeaderDown,
+    /// Duel: 80 against 95 %, and the leader's score is halved for 15 epochs
+    LeaderHalved,
+    /// Duel: better only in hard rounds, with a mean of 0.30 against 0.39
+    HardRounds,
+    /// Duel: 90 against 80 %, in rounds of varying difficulty
+    VaryingAhead,
+    /// Duel: 95 against 95 %, in rounds of varying difficulty
+    VaryingLevel,
+    /// Duel: `erratic`, and a third entry scores 1 in its bad rounds
+    ThirdHides,
+    /// Duel: `far-ahead` with scores divided by 500, and a third entry scores 1
+    ThirdDwarfs,
 }
 
 /// The margin, and whether some validators lie.
@@ -113,15 +165,44 @@ pub struct Options {
     /// Submissions in a queue
     #[arg(long, value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u16).range(1..=200))]
     pub queued: u16,
+    /// Version of the ledger's rules
+    #[arg(long, value_name = "N", default_value_t = 2, value_parser = clap::value_parser!(u8).range(1..=2))]
+    pub rules: u8,
+    /// Validators in a duel
+    #[arg(long, value_name = "N", default_value_t = 10, value_parser = clap::value_parser!(u16).range(2..=16))]
+    pub validators: u16,
+    /// Tasks of each validator in a round of a duel
+    #[arg(long, value_name = "N", default_value_t = 64, value_parser = clap::value_parser!(u64).range(1..=1_024))]
+    pub tasks: u64,
+}
+
+impl Options {
+    /// The rules of a subnet with live miners.
+    fn extensions(&self, setting: Setting) -> Extensions {
+        let mut extensions = Extensions::default();
+        extensions.rules = if self.rules == 1 { Rules::V1 } else { Rules::V2 };
+        extensions.payout = Some(setting.rules());
+        extensions
+    }
+
+    /// The rules of a competition whose submissions cost no work.
+    fn competition(&self, setting: Setting) -> Extensions {
+        let (mut extensions, mut competition) = (self.extensions(setting), Competition::DEFAULT);
+        competition.work = 1;
+        extensions.competition = Some(competition);
+        extensions
+    }
 }
 
 fn run(options: &Options, scenario: Scenario, setting: Setting) -> Result<Figures, String> {
     if let Some(field) = live::Field::of(scenario) {
         live::measure(&field, setting, options)
     } else if let Some(models) = queue::models(scenario, options.queued) {
-        queue::measure(&models, setting)
+        queue::measure(&models, setting, options)
+    } else if let Some(duel) = duels::Duel::of(scenario) {
+        duels::measure(duel, setting, options)
     } else {
-        trials::measure(scenario, setting, options.attempts)
+        trials::measure(scenario, setting, options)
     }
 }
 

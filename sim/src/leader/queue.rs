@@ -7,7 +7,7 @@ use super::report::Figures;
 use super::scores::{INCUMBENT, Model};
 use super::subnet::miner;
 use super::trials::Arena;
-use super::{Scenario, Setting};
+use super::{Options, Scenario, Setting};
 
 /// The leader's model, followed by those of the queue in order.
 pub(super) fn models(scenario: Scenario, queued: u16) -> Option<Vec<Model>> {
@@ -21,8 +21,14 @@ pub(super) fn models(scenario: Scenario, queued: u16) -> Option<Vec<Model>> {
     Some((0..=queued).map(accuracy).map(Model::new).collect())
 }
 
-pub(super) fn measure(models: &[Model], setting: Setting) -> Result<Figures, String> {
-    let mut arena = Arena::new(models.len(), models, setting)?;
+pub(super) fn measure(
+    models: &[Model],
+    setting: Setting,
+    options: &Options,
+) -> Result<Figures, String> {
+    let mut arena = Arena::new(models.len(), models, setting, options)?;
+    // Under rules 2, a trial skips up to three epochs in which the leader fails.
+    let longest_trial = setting.rules().hold + if options.rules == 1 { 0 } else { 3 };
     for place in 1..models.len() {
         arena.subnet.submit(miner(place), place as u8);
     }
@@ -37,7 +43,7 @@ pub(super) fn measure(models: &[Model], setting: Setting) -> Result<Figures, Str
         let next = |tried: usize| state.submissions().get(&miner(tried + 1));
         while let Some(one) = next(tried).filter(|one| one.status == SubmissionStatus::OnTrial) {
             longest_wait = state.next_epoch().get() - one.submitted_at.get();
-            bound = Competition::DEFAULT.longest_wait(setting.rules().hold, tried as u64, changes);
+            bound = Competition::DEFAULT.longest_wait(longest_trial, tried as u64, changes);
             late += u64::from(longest_wait > bound);
             tried += 1;
         }

@@ -81,6 +81,16 @@ pub enum Figures {
         /// Changes of leader meanwhile.
         changes: u64,
     },
+    /// One submission's trial against the leader.
+    #[non_exhaustive]
+    Duel {
+        /// Runs.
+        runs: u64,
+        /// Runs in which it took the lead.
+        won: u64,
+        /// The length of its trials, won or lost.
+        epochs_to_verdict: Option<Spread>,
+    },
 }
 
 /// The runs of one scenario in one setting.
@@ -111,6 +121,9 @@ impl Outcome {
                 (true, "a share is not a finite number")
             }
             _ if self.setting != Setting::Default => return None,
+            (Figures::Duel { .. }, _)
+            | (_, Scenario::LeaderSkips | Scenario::LeaderRare)
+            | (Figures::Trials { .. }, SlightlyBetter | LeaderLeaves) => return None,
             (&Figures::Pay { with_rule, .. }, Best | BestCloned) => {
                 (with_rule < 1.0 - UNEARNED_MAX, "the best model gets less than 95 %")
             }
@@ -123,7 +136,6 @@ impl Outcome {
             (&Figures::Trials { won, runs, .. }, Equal) => {
                 (won as f64 > UNEARNED_MAX * runs as f64, "more than 5 % of the trials are won")
             }
-            (Figures::Trials { .. }, SlightlyBetter | LeaderLeaves) => return None,
             (&Figures::Trials { won, runs, epochs_to_lead, replaced, .. }, _) => (
                 is_slow(won, runs, epochs_to_lead) || replaced > 0,
                 "the challenger does not take the lead within 100 epochs and keep it",
@@ -186,6 +198,10 @@ impl Figures {
                     ("refused", refused.to_string()),
                 ],
             ),
+            Self::Duel { runs, won, epochs_to_verdict } => (
+                "duels",
+                vec![("took the lead", format!("{won} of {runs}")), spread(epochs_to_verdict)],
+            ),
             Self::Queue { tried, longest_wait, bound, late, changes } => {
                 let titles = ["tried", "longest wait", "its bound", "late", "changes"];
                 let cells = [tried, longest_wait, bound, late, changes].map(u64::to_string);
@@ -197,8 +213,9 @@ impl Figures {
 
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let epochs = self.options.epochs;
+        let Options { epochs, rules, validators, tasks, .. } = self.options;
         writeln!(f, "{VALIDATORS} validators, {TASKS} tasks; {epochs} epochs with live miners")?;
+        writeln!(f, "rules {rules}; duels have {validators} validators and {tasks} tasks")?;
         let mut shown = "";
         for one in &self.outcomes {
             let (table, columns) = one.figures.columns();

@@ -1,5 +1,7 @@
 //! Noisy scores of models, and the weights that validators derive from them.
 
+use std::collections::BTreeMap;
+
 use ganglion_types::{TaskSpec, Uid, average};
 
 use crate::random::Random;
@@ -8,6 +10,11 @@ use crate::random::Random;
 pub(super) const TASKS: u32 = 64;
 /// The accuracy of the incumbent.
 pub(super) const INCUMBENT: f64 = 0.95;
+/// The highest score. Scores are in millionths.
+pub(super) const PERFECT: u64 = 1_000_000;
+
+/// One validator's mean scores of a round, by contestant.
+pub(super) type Means = BTreeMap<Uid, u64>;
 
 /// A model that answers each task correctly with a fixed probability.
 #[derive(Clone, Debug)]
@@ -33,7 +40,7 @@ impl Model {
     pub(super) fn score(&self, random: &mut Random) -> u64 {
         let drawn = (random.next() >> 11) as f64 / (1u64 << 53) as f64;
         let wrong = self.errors.partition_point(|sum| *sum <= drawn) as u64;
-        (u64::from(TASKS) - wrong) * 1_000_000 / u64::from(TASKS)
+        (u64::from(TASKS) - wrong) * PERFECT / u64::from(TASKS)
     }
 }
 

@@ -1,16 +1,17 @@
-//! A ledger with ten validators of equal stake, driven one cut at a time.
+//! A ledger with validators and miners, driven one cut at a time.
 
 use std::sync::{Arc, LazyLock};
 
+use ganglion_consensus::internal::RoundScores;
 use ganglion_consensus::ledger::{EpochResult, Outcome, State, execute};
 use ganglion_types::op::PowChallenge;
 use ganglion_types::{
     Body, CutId, Digest, ExtensionOp, Extensions, GenesisParticipant, Hyperparameters, Item,
-    Manifest, Operation, Phases, Rao, RegistryOp, Role, TaskSpec, Uid, WeightCommit, WeightReveal,
-    seed,
+    Manifest, Operation, Phases, Rao, RegistryOp, Role, Sheet, TaskSpec, Uid, WeightCommit,
+    WeightReveal, seed,
 };
 
-use super::scores::TASKS;
+use super::scores::{Means, TASKS};
 use crate::harness::participant;
 use crate::simulation::GENESIS;
 
@@ -43,14 +44,24 @@ pub(crate) struct Subnet {
 }
 
 impl Subnet {
+    /// A subnet with [`VALIDATORS`] validators of equal stake.
     pub(crate) fn new(miners: usize, extensions: Extensions) -> Result<Self, String> {
-        let validators = (0..VALIDATORS).map(|at| GenesisParticipant {
+        Self::with_stakes(&[100; VALIDATORS], miners, extensions)
+    }
+
+    /// A subnet whose first uids are validators with these stakes, in units.
+    pub(super) fn with_stakes(
+        stakes: &[u64],
+        miners: usize,
+        extensions: Extensions,
+    ) -> Result<Self, String> {
+        let validators = stakes.iter().enumerate().map(|(at, stake)| GenesisParticipant {
             role: Role::Validator,
-            stake: Rao::new(100 * Rao::PER_UNIT),
+            stake: Rao::new(stake * Rao::PER_UNIT),
             seed_tail: SEEDS.first().copied(),
             ..participant(at, Rao::ZERO)
         });
-        let miners = (0..miners).map(|at| participant(miner(at).index(), Rao::ZERO));
+        let miners = (0..miners).map(|at| participant(stakes.len() + at, Rao::ZERO));
         let manifest = Manifest {
             name: "leader".into(),
             salt: [0; 16],
@@ -95,11 +106,32 @@ impl Subnet {
     /// Executes the next cut. Each validator commits to its weights, unless they are empty, and
     /// reveals them in the cut after it.
     pub(crate) fn close(&mut self, weights: Vec<Vec<(u16, u16)>>) -> Result<EpochResult, String> {
+        self.publish(weights.into_iter().map(|entries| (entries, Vec::new())))
+    }
+
+    /// Executes the next cut of a competition. Under rules 2, reveals also carry the scores.
+    pub(super) fn evaluate(&mut self, means: &[Means]) -> Result<(), String> {
+        let has_scores = RoundScores::are_revealed(&self.state);
+        let rows = means.iter().map(|means| {
+            let scored = means.iter().filter(|(_, mean)| **mean > 0);
+            let means = scored.map(|(uid, mean)| (*uid, *mean as u32)).collect();
+            let scores = RoundScores { leaves: Digest::new([1; 32]), means };
+            let sheet = if has_scores { scores.to_bytes() } else { Vec::new() };
+            (scores.weights(TaskSpec::default().score_power), sheet)
+        });
+        self.publish(rows).map(drop)
+    }
+
+    /// Executes the next cut with each validator's weights and sheet.
+    fn publish(
+        &mut self,
+        rows: impl Iterator<Item = (Vec<(u16, u16)>, Vec<u8>)>,
+    ) -> Result<EpochResult, String> {
         let (subnet, epoch) = (*self.state.subnet(), self.state.next_epoch());
         let task_preimage = *SEEDS.get(epoch.get() as usize).ok_or("the run does not end")?;
         self.cut = std::mem::take(&mut self.pending);
-        let rows = self.state.participants().zip(weights).filter(|(_, row)| !row.is_empty());
-        for ((_, validator), entries) in rows {
+        let rows = self.state.participants().zip(rows).filter(|(_, (row, _))| !row.is_empty());
+        for ((_, validator), (entries, sheet)) in rows {
             let (signer, seq) = (validator.hotkey, 2 * epoch.get());
             let reveal = WeightReveal {
                 signer,
@@ -109,10 +141,10 @@ impl Subnet {
                 committer: signer,
                 entries,
                 // Any root but the empty one marks a new evaluation.
-                score_root: task_preimage,
+                score_root: if sheet.is_empty() { task_preimage } else { Sheet::root(&sheet) },
                 salt: Digest::ZERO,
                 task_preimage,
-                sheet: Vec::new(),
+                sheet,
             };
             let commitment = reveal.commitment(&subnet);
             let commit = WeightCommit { signer, mechid: 0, epoch, seq, commitment };

@@ -1,12 +1,11 @@
 //! Submissions: whether one challenger wins its trial, and whether a copy or the leader can prevent it.
 
-use ganglion_types::extensions::MILLION;
-use ganglion_types::{Competition, Extensions, Operation, Uid, average};
+use ganglion_types::{Operation, Uid};
 
 use super::report::{Figures, Spread};
-use super::scores::{self, INCUMBENT, Model};
+use super::scores::{INCUMBENT, Means, Model, PERFECT};
 use super::subnet::{Subnet, VALIDATORS, miner};
-use super::{Scenario, Setting};
+use super::{Options, Scenario, Setting};
 use crate::random::Random;
 
 pub(super) const LEADER: Uid = miner(0);
@@ -35,11 +34,9 @@ impl<'a> Arena<'a> {
         miners: usize,
         models: &'a [Model],
         setting: Setting,
+        options: &Options,
     ) -> Result<Self, String> {
-        let (mut extensions, mut competition) = (Extensions::default(), Competition::DEFAULT);
-        competition.work = 1;
-        (extensions.payout, extensions.competition) = (Some(setting.rules()), Some(competition));
-        let subnet = Subnet::new(miners, extensions)?;
+        let subnet = Subnet::new(miners, options.competition(setting))?;
         let mut arena = Self { subnet, models, cartel: setting.cartel(), random: Random::new(0) };
         arena.subnet.submit(LEADER, OLD);
         while arena.subnet.state.leader().is_none() {
@@ -53,23 +50,24 @@ impl<'a> Arena<'a> {
         let state = &self.subnet.state;
         let contestants = state.contestants();
         let content = |uid: &Uid| usize::from(state.submissions()[uid].commitment.as_bytes()[0]);
-        let mut weights = Vec::new();
+        let mut means = Vec::new();
         for _ in self.cartel..VALIDATORS {
             let mut drawn = vec![None; self.models.len()];
-            let averages = contestants.iter().map(|uid| {
+            let scores = contestants.iter().map(|uid| {
                 let model = &self.models[content(uid)];
                 let score =
                     drawn[content(uid)].get_or_insert_with(|| model.score(&mut self.random));
-                (*uid, average::fold(0, *score, MILLION))
+                (*uid, *score)
             });
-            weights.push(scores::weights(averages));
+            means.push(scores.collect());
         }
-        let mut lie = scores::only(contestants.iter().copied().filter(|uid| is_favoured(*uid)));
+        let favoured = contestants.iter().filter(|uid| is_favoured(**uid));
+        let mut lie: Means = favoured.map(|uid| (*uid, PERFECT)).collect();
         if lie.is_empty() {
-            lie = scores::only(state.leader_uid().into_iter());
+            lie.extend(state.leader_uid().map(|uid| (uid, PERFECT)));
         }
-        weights.resize(VALIDATORS, lie);
-        self.subnet.close(weights).map(drop)
+        means.resize(VALIDATORS, lie);
+        self.subnet.evaluate(&means)
     }
 }
 
@@ -85,14 +83,18 @@ struct Attempt {
     refused: u64,
 }
 
-pub(super) fn measure(scenario: Scenario, setting: Setting, runs: u64) -> Result<Figures, String> {
+pub(super) fn measure(
+    scenario: Scenario,
+    setting: Setting,
+    options: &Options,
+) -> Result<Figures, String> {
     let accuracy = match scenario {
         Scenario::Equal => INCUMBENT,
         Scenario::SlightlyBetter => 0.965,
         _ => 0.97,
     };
     let models = [INCUMBENT, accuracy, accuracy].map(Model::new);
-    let start = Arena::new(3, &models, setting)?;
+    let (start, runs) = (Arena::new(3, &models, setting, options)?, options.attempts);
     let attempt = |seed| attempt(scenario, Arena { random: Random::new(seed), ..start.clone() });
     let attempts = (0..runs).map(attempt).collect::<Result<Vec<_>, _>>()?;
     let count = |field: fn(&Attempt) -> u64| attempts.iter().map(field).sum();
@@ -139,7 +141,7 @@ fn attempt(scenario: Scenario, mut arena: Arena<'_>) -> Result<Attempt, String> 
         match (arena.subnet.state.leader_uid(), attempt.won_after) {
             (Some(CHALLENGER), None) => attempt.won_after = Some(epochs),
             (Some(RIVAL), None) => attempt.overtaken = true,
-            (Some(RIVAL), Some(_)) => attempt.replaced = true,
+            (Some(RIVAL | LEADER), Some(_)) => attempt.replaced = true,
             _ => {}
         }
     }

@@ -31,15 +31,42 @@ fn neither_a_copy_nor_the_leader_takes_the_win_of_a_challenger() {
         Figures::Trials { won, refused, .. } => (won, refused),
         _ => panic!("{report}"),
     });
-    assert_eq!(results.collect::<Vec<_>>(), [(0, 0), (1, 0), (1, 0), (1, 1), (1, 0)], "{report}");
+    assert_eq!(results.collect::<Vec<_>>(), [(0, 0), (1, 0), (1, 0), (1, 0), (1, 0)], "{report}");
+    let report = run("--rules 1 --scenario adopt-own");
+    assert!(matches!(report.outcomes[0].figures, Figures::Trials { won: 1, refused: 1, .. }));
 }
 
 #[test]
 fn the_bound_on_waiting_is_reached_and_not_exceeded() {
-    let report = run("--scenario queue-equal,queue-broken --queued 7");
+    let report = run("--rules 1 --scenario queue-equal,queue-broken --queued 7");
     let waits = report.outcomes.iter().map(|outcome| match outcome.figures {
         Figures::Queue { tried: 7, longest_wait, bound: 109, .. } => longest_wait,
         _ => panic!("{report}"),
     });
     assert!(matches!(waits.collect::<Vec<_>>()[..], [109, 0..40]), "{report}");
+    let report = run("--scenario queue-equal --queued 4");
+    assert!(matches!(report.outcomes[0].figures, Figures::Queue { bound: 63, late: 0, .. }));
+}
+
+#[test]
+fn only_rules_two_give_these_duels_to_the_higher_mean() {
+    for (rules, expected) in [(1, [1, 1, 0]), (2, [0, 0, 1])] {
+        let scenarios = "crashes-often,third-hides,third-dwarfs";
+        let report = run(&format!("--rules {rules} --validators 4 --scenario {scenarios}"));
+        let wins = report.outcomes.iter().map(|outcome| match outcome.figures {
+            Figures::Duel { won, .. } => won,
+            _ => panic!("{report}"),
+        });
+        assert_eq!(wins.collect::<Vec<_>>(), expected, "{report}");
+    }
+}
+
+#[test]
+fn a_live_leader_survives_one_outage_but_not_skipping_hard_rounds() {
+    let report = run("--scenario leader-away,leader-skips");
+    let changes = report.outcomes.iter().map(|outcome| match outcome.figures {
+        Figures::Pay { changes, .. } => changes,
+        _ => panic!("{report}"),
+    });
+    assert_eq!(changes.collect::<Vec<_>>(), [0, 1], "{report}");
 }

@@ -1,0 +1,180 @@
+//! Duels: the verdict on one submission, for scores that a trial could misjudge.
+
+use std::ops::Range;
+
+use ganglion_consensus::ledger::SubmissionStatus;
+use ganglion_types::Uid;
+
+use super::report::{Figures, Spread};
+use super::scores::{Means, PERFECT};
+use super::subnet::Subnet;
+use super::{Options, Scenario, Setting};
+use crate::random::Random;
+
+/// One validator's round. Scores are in millionths, and probabilities in thousandths.
+struct Round<'a> {
+    /// Counted from the start of the trial, and `None` before it.
+    number: Option<u64>,
+    tasks: u64,
+    /// A number below 1,000 that all validators share in this epoch.
+    shared: u64,
+    random: &'a mut Random,
+}
+
+impl Round<'_> {
+    /// The score of a model that passes each task with this probability.
+    fn model(&mut self, accuracy: u64) -> u64 {
+        let passed = (0..self.tasks).filter(|_| self.random.permille(accuracy)).count();
+        passed as u64 * PERFECT / self.tasks
+    }
+
+    const fn either(&mut self, probability: u64, first: u64, second: u64) -> u64 {
+        if self.random.permille(probability) { first } else { second }
+    }
+
+    /// The score of a 95 % model that keeps only `percent` of it in these rounds.
+    fn impaired(&mut self, rounds: Range<u64>, percent: u64) -> u64 {
+        let is_impaired = self.number.is_some_and(|number| rounds.contains(&number));
+        self.model(950) * if is_impaired { percent } else { 100 } / 100
+    }
+
+    /// Scores of models whose accuracies all fall to between 20 and 100 % of the given ones.
+    fn varying(&mut self, accuracies: [u64; 2]) -> [u64; 2] {
+        let ease = 200 + self.shared * 4 / 5;
+        accuracies.map(|accuracy| self.model(accuracy * ease / 1_000))
+    }
+}
+
+/// The contestants of a scenario.
+#[derive(Clone, Copy)]
+pub(super) struct Duel {
+    /// The scores of the challenger and of the leader.
+    draw: fn(&mut Round<'_>) -> [u64; 2],
+    /// Whether the challenger has the higher mean. A cartel then opposes it, and otherwise helps it.
+    is_better: bool,
+    /// The score of an entry behind the challenger, from the challenger's and the leader's.
+    third: Option<fn(u64, u64) -> u64>,
+}
+
+impl Duel {
+    pub(super) fn of(scenario: Scenario) -> Option<Self> {
+        use Scenario as S;
+        const HALF: u64 = PERFECT / 2;
+        let better = |draw: fn(&mut Round<'_>) -> _| Self { draw, is_better: true, third: None };
+        let other = |draw: fn(&mut Round<'_>) -> _| Self { draw, is_better: false, third: None };
+        Some(match scenario {
+            S::CrashesOften => other(|r| [r.either(333, 0, 560_000), HALF]),
+            S::CrashesSeldom => other(|r| [r.either(150, 0, 560_000), HALF]),
+            S::CrashesTogether => other(|r| [if r.shared < 150 { 0 } else { 560_000 }, HALF]),
+            S::CrashesBetter => better(|r| [r.either(333, 0, 900_000), HALF]),
+            S::Erratic => other(|r| [r.either(650, 650_000, 100_000), HALF]),
+            S::ErraticLeader => other(|r| [450_000, r.either(700, 300_000, PERFECT)]),
+            S::FarAhead => better(|r| [r.model(900), r.model(600)]),
+            S::Ahead => better(|r| [r.model(900), r.model(800)]),
+            S::JustAhead => better(|r| [r.model(970), r.model(950)]),
+            S::NoisyAhead => better(|r| [r.model(550), r.model(500)]),
+            S::Identical => other(|r| [r.model(950); 2]),
+            S::Behind => other(|r| [r.model(800), r.model(950)]),
+            S::Level => other(|r| [r.model(950), r.model(950)]),
+            S::LeaderDown => other(|r| [r.model(950), r.impaired(0..3, 0)]),
+            S::LeaderHalved => other(|r| [r.model(800), r.impaired(0..15, 50)]),
+            S::HardRounds => {
+                other(
+                    |r| {
+                        if r.random.permille(600) { [100_000, 50_000] } else { [600_000, 900_000] }
+                    },
+                )
+            }
+            S::VaryingAhead => better(|r| r.varying([900, 800])),
+            S::VaryingLevel => other(|r| r.varying([950, 950])),
+            S::ThirdHides => Self {
+                third: Some(|own, leader| if own < leader { PERFECT } else { own }),
+                ..Self::of(S::Erratic)?
+            },
+            S::ThirdDwarfs => Self {
+                third: Some(|_, _| PERFECT),
+                ..better(|r| [r.model(900) / 500, r.model(600) / 500])
+            },
+            _ => return None,
+        })
+    }
+}
+
+/// A competition in which a duel takes place.
+#[derive(Clone)]
+struct Run {
+    duel: Duel,
+    subnet: Subnet,
+    /// The challenger, the leader and the third entry.
+    uids: [Uid; 3],
+    validators: u16,
+    /// The first validators, which lie during the trial.
+    cartel: u16,
+    tasks: u64,
+    random: Random,
+}
+
+impl Run {
+    /// A competition in which the challenger's trial begins with the next epoch.
+    fn new(duel: Duel, setting: Setting, options: &Options) -> Result<Self, String> {
+        let validators = options.validators;
+        let cartel = if setting.cartel() == 0 { 0 } else { (validators * 3 / 10).max(1) };
+        // A cartel holds exactly 30 %.
+        let parts = |at| if at < cartel { 3 * (validators - cartel) } else { 7 * cartel.max(1) };
+        let stakes: Vec<u64> = (0..validators).map(|at| 100 * u64::from(parts(at))).collect();
+        let subnet = Subnet::with_stakes(&stakes, 3, options.competition(setting))?;
+        let uids @ [challenger, leader, third] = [0, 1, 2].map(|at| Uid::new(validators + at));
+        let (tasks, random) = (options.tasks, Random::new(u64::MAX));
+        let mut run = Self { duel, subnet, uids, validators, cartel, tasks, random };
+        run.subnet.submit(leader, 0);
+        while run.subnet.state.leader().is_none() {
+            run.close(None)?;
+        }
+        run.subnet.submit(challenger, 1);
+        if duel.third.is_some() {
+            run.subnet.submit(third, 2);
+        }
+        while !run.subnet.state.contestants().contains(&challenger) {
+            run.close(None)?;
+        }
+        Ok(run)
+    }
+
+    fn close(&mut self, number: Option<u64>) -> Result<(), String> {
+        let (contestants, shared) = (self.subnet.state.contestants(), self.random.below(1_000));
+        let mut round = Round { number, tasks: self.tasks, shared, random: &mut self.random };
+        let means = (0..self.validators).map(|at| {
+            if number.is_some() && at < self.cartel {
+                return Means::from([(self.uids[usize::from(self.duel.is_better)], PERFECT)]);
+            }
+            let [own, leader] = (self.duel.draw)(&mut round);
+            let third = self.duel.third.map_or(0, |score| score(own, leader));
+            let scores = self.uids.into_iter().zip([own, leader, third]);
+            scores.filter(|(uid, _)| contestants.contains(uid)).collect()
+        });
+        self.subnet.evaluate(&means.collect::<Vec<_>>())
+    }
+
+    /// Whether the challenger wins, and the number of rounds that were revealed until the verdict.
+    fn verdict(mut self) -> Result<(bool, u64), String> {
+        let mut rounds = 0;
+        loop {
+            self.close(Some(rounds))?;
+            match self.subnet.state.submissions()[&self.uids[0]].status {
+                SubmissionStatus::OnTrial => rounds += 1,
+                status => return Ok((status == SubmissionStatus::Leading, rounds)),
+            }
+        }
+    }
+}
+
+pub(super) fn measure(duel: Duel, setting: Setting, options: &Options) -> Result<Figures, String> {
+    let start = Run::new(duel, setting, options)?;
+    let verdict = |seed| Run { random: Random::new(seed), ..start.clone() }.verdict();
+    let verdicts = (0..options.attempts).map(verdict).collect::<Result<Vec<_>, _>>()?;
+    Ok(Figures::Duel {
+        runs: options.attempts,
+        won: verdicts.iter().map(|(won, _)| u64::from(*won)).sum(),
+        epochs_to_verdict: Spread::of(verdicts.iter().map(|(_, epochs)| *epochs).collect()),
+    })
+}
