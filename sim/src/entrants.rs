@@ -6,8 +6,8 @@ use ganglion_subnet::{Channel, Response};
 use ganglion_types::internal::Rules;
 use ganglion_types::op::PowChallenge;
 use ganglion_types::{
-    Body, Canonical as _, Change, Digest, ExtensionOp, Hotkey, Item, Operation, Parameter, Payload,
-    Role, TaskBatch, Uid, sign,
+    Body, Canonical as _, Change, Digest, Epoch, ExtensionOp, Hotkey, Item, Operation, Parameter,
+    Payload, Role, TaskBatch, Uid, sign,
 };
 
 use crate::byzantine::ALL;
@@ -170,6 +170,13 @@ impl Simulation {
     }
 
     fn register_miner(&mut self, state: &State) -> Option<(usize, Operation)> {
+        // Frequent registrations would prune the queue before it is long.
+        let is_recent = |at: Epoch| at.get() + 4 > state.epoch().get();
+        let is_early = state.epoch().get() < 10
+            || state.participants().any(|(_, one)| is_recent(one.registered_at));
+        if self.plan.has_long_queue() && is_early {
+            return None;
+        }
         let cold = self.plan.validators.len();
         let hot = self.fresh_key(cold)?;
         let (key, coldkey) = (sign::hotkey_of(&hotkey(hot)), owner(cold));

@@ -141,6 +141,9 @@ fn with_optional_rules(mut manifest: Manifest, plan: &Plan) -> Manifest {
         rules.max_allowed_uids = rules.max_validators + (plan.miners as u16).max(trials + 3);
         rules.min_non_immune_uids = 1;
     }
+    if plan.has_long_queue() {
+        rules.immunity_period = 14;
+    }
     // Averages must follow a change of skill within a few epochs.
     manifest.task.alpha = 500_000;
     plan.extras().add_to(&mut manifest);

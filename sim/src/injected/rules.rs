@@ -79,7 +79,7 @@ const ENTRIES: &[(RuleBug, &str, Needs)] = &[
     (RuleBug::ResubmitKeepsShare, "consensus/src/ledger/contest/queue.rs", short_trials),
     (RuleBug::DepartedReignCounted, "consensus/src/ledger/contest/mod.rs", skipped_shares),
     (RuleBug::OutageNotExcused, "consensus/src/ledger/contest/outage.rs", outages),
-    (RuleBug::QueueOutlastsImmunity, "consensus/src/ledger/pruning.rs", long_queue),
+    (RuleBug::QueueOutlastsImmunity, "consensus/src/ledger/pruning.rs", Plan::has_long_queue),
 ];
 
 /// The file and the needs of a bug. A test fails if one has no entry.
@@ -144,12 +144,8 @@ fn upgraded_trials(plan: &Plan) -> bool {
     genesis::is_upgraded(plan.seed) && competition(plan)
 }
 
-fn long_queue(plan: &Plan) -> bool {
-    long_trials(plan) && plan.miners > plan.validators.len() + 2
-}
-
 fn skipped_shares(plan: &Plan) -> bool {
-    short_trials(plan) && former_leaders(plan)
+    rules_2(plan) && former_leaders(plan)
 }
 
 fn outages(plan: &Plan) -> bool {

@@ -138,6 +138,12 @@ impl Plan {
         self.contest().is_some()
     }
 
+    /// Whether so many miners wait for long trials that the queue fills over half of the uids.
+    /// Working miners would each need a machine.
+    pub(crate) fn has_long_queue(&self) -> bool {
+        !self.working && self.contest().is_some_and(|one| one.has_long_trials && one.is_crowded)
+    }
+
     /// Adds the miners and epochs that the optional rules need.
     pub(super) fn fitted_to_contest(mut self) -> Self {
         let Some(contest) = self.contest() else { return self };
@@ -151,10 +157,9 @@ impl Plan {
         }
         if contest.has_long_trials {
             self.epochs = self.epochs.max(LONG_EPOCHS);
-            // So the queue can take over half of the uids. Working miners would each need a machine.
-            if contest.is_crowded && !self.working {
-                self.miners = self.validators.len() + 9;
-            }
+        }
+        if self.has_long_queue() {
+            self.miners = self.validators.len() + 9;
         }
         self
     }

@@ -6,6 +6,8 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use ganglion_types::proto::extension_op::Op;
+
 use super::step::{MILLION, Step, View};
 use super::{Check, require};
 
@@ -79,7 +81,13 @@ fn history(step: &Step) -> Check {
     require(stored == staying(paid).filter(|_| !step.leader_resubmits()), || {
         format!("{paid:?} is paid, but {stored:?} then leads")
     })?;
-    require(paid.is_none_or(|uid| !step.is_pruned(uid)), || "the leader is pruned".into())?;
+    // A leader that submits again is an ordinary entry in the queue from then on.
+    let resigns = |uid| {
+        step.before.has_rules_2() && step.extension_ops(uid).any(|op| matches!(op, Op::Submit(_)))
+    };
+    require(paid.is_none_or(|uid| !step.is_pruned(uid) || resigns(uid)), || {
+        "the leader is pruned".into()
+    })?;
     let since = |view: &View| view.lead.leader.as_ref().map(|reign| reign.since);
     let expected = step.winner().map_or(since(&step.before), |_| Some(step.epoch));
     require(stored.is_none() || since(&step.after) == expected, || {
