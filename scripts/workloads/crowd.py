@@ -65,13 +65,15 @@ def crowded(crowd: list[str], scorer_load: float, void_rounds: int, context: Con
         with ThreadPoolExecutor(len(crowd)) as pool:
             list(pool.map(partial(submit, net), names, crowd))
         better = submit(net, "better", BETTER)
-        # The wait for a trial, and then the trial itself.
+        # The wait for a trial, and then the trial itself. No epoch is skipped for the leader.
         turns = len(crowd) // TRIALS + 1
         bound = FETCH_EPOCHS + 1 + turns * (max(HOLD, FETCH_EPOCHS) + 1) + void_rounds
         seconds = (bound + 3) * net.epoch_seconds
         until = wait_for_lead(net, better, seconds)
         waited = until - better["submitted_at"]
         require(waited <= bound, f"the better entry led after {waited} epochs, not {bound}")
+        scores = judge.get("/v1/competition")["leader"]["scores"]
+        require(scores["certified"] and scores["lead_ppm"] > 0, f"the winner's scores are {scores}")
         for epoch in range(since, until):
             rows = judge.get(f"/v1/epochs/{epoch}")["rows"]
             paid = [r["uid"] for r in rows if int(r["paid_rao"]) and not r["validator_permit"]]
