@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use ganglion_consensus::ledger::{Reign, State, Submission, SubmissionStatus, TrialScores};
-use ganglion_types::{Epoch, Uid};
+use ganglion_types::{Digest, Epoch, Uid};
 
 use crate::scoreboard::{BestScore, CompetitionTask, EntryScores, MetricValue, ScoreToBeat};
 use crate::worker_params;
@@ -13,8 +13,8 @@ use crate::worker_params;
 pub enum EntryId {
     /// It has not won. These are its uid and the epoch of its record.
     Submitted(Uid, Epoch),
-    /// It took the lead in this epoch.
-    Won(Epoch),
+    /// It took the lead in this epoch, with this commitment. A relaunch gives all winners one epoch.
+    Won(Epoch, Digest),
 }
 
 impl EntryId {
@@ -22,7 +22,7 @@ impl EntryId {
     #[must_use]
     pub fn of(uid: Uid, row: &Submission) -> Self {
         let won_at = row.decided_at.filter(|_| row.status != SubmissionStatus::Lost);
-        won_at.map_or(Self::Submitted(uid, row.submitted_at), Self::Won)
+        won_at.map_or(Self::Submitted(uid, row.submitted_at), |at| Self::Won(at, row.commitment))
     }
 }
 
@@ -63,7 +63,7 @@ pub fn entry_scores(uid: Uid, row: &Submission, reported: &Reported) -> Option<E
 }
 
 pub(crate) fn reign_scores(reign: &Reign, reported: &Reported) -> Option<EntryScores> {
-    combine(reign.scores, reported.get(&EntryId::Won(reign.since)))
+    combine(reign.scores, reported.get(&EntryId::Won(reign.since, reign.submission?)))
 }
 
 pub(crate) fn task(state: &State) -> CompetitionTask {
@@ -77,7 +77,8 @@ pub(crate) fn task(state: &State) -> CompetitionTask {
 }
 
 pub(crate) fn score_to_beat(state: &State, reported: &Reported) -> Option<ScoreToBeat> {
-    let medians = reported.get(&EntryId::Won(state.leader()?.since));
+    let leader = state.leader()?;
+    let medians = reported.get(&EntryId::Won(leader.since, leader.submission?));
     let leader_score_ppm = state.leader_score().or(medians.map(|one| one.recent))?;
     let root = 1.0 / f64::from(state.manifest().task.score_power);
     let factor = (1.0 + f64::from(state.margin()) / 1e6).powf(root);
@@ -86,7 +87,8 @@ pub(crate) fn score_to_beat(state: &State, reported: &Reported) -> Option<ScoreT
 }
 
 pub(crate) fn best_scores(state: &State, reported: &Reported) -> Vec<BestScore> {
-    let won = state.former_leaders().iter().rev().chain(state.leader()).filter_map(|reign| {
+    let won = state.former_leaders().iter().rev().filter(|reign| reign.until > Some(reign.since));
+    let won = won.chain(state.leader()).filter_map(|reign| {
         let EntryScores { score_ppm, certified, .. } = reign_scores(reign, reported)?;
         Some(BestScore { epoch: reign.since.get(), score_ppm, certified })
     });

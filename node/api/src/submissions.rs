@@ -4,6 +4,7 @@
 
 #[cfg(feature = "consensus")]
 use ganglion_consensus::internal::longest_trial;
+#[cfg(feature = "consensus")]
 use ganglion_consensus::ledger::{State, Submission, SubmissionStatus};
 #[cfg(feature = "consensus")]
 use ganglion_types::Uid;

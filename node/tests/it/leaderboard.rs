@@ -289,7 +289,8 @@ fn assert_reported_scores(world: &World) {
     let (state, plain) = (world.view.state(), board(world));
     assert_eq!((plain.score_to_beat, plain.task.unwrap().score_power), (None, 2));
     let medians = Medians { trial: (740_000, 50_000), recent: 500_000, ..Medians::default() };
-    let reported = [(EntryId::Won(state.leader().unwrap().since), medians)].into();
+    let reign = state.leader().unwrap();
+    let reported = [(EntryId::Won(reign.since, reign.submission.unwrap()), medians)].into();
     let result =
         ganglion_consensus::ledger::execute(&state, state.chain().time + 1, &[]).unwrap().result;
     let board = Leaderboard::with_reports(&state, &result, &reported);

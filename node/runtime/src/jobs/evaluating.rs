@@ -25,7 +25,7 @@ use tokio::time::{Instant, timeout_at};
 
 use super::JobContext;
 use super::scoring::Scores;
-use super::turns::{History, Problem, Slot};
+use super::turns::{Excuse, History, Problem, Slot};
 use super::validating::RoundTasks;
 use crate::bundles::{Bundle, BundleWriter, SpoolError};
 use crate::submissions::{self, Submissions, Unavailable, Unpacked, blocking};
@@ -220,6 +220,8 @@ struct Round<'a> {
     scoring_time: Duration,
     /// Whether no submission has used any of the round's time yet.
     is_unused: bool,
+    /// Whether restarting the scorer may have delayed the tasks.
+    is_delayed: bool,
     /// Whether the runner has loaded a submission, or was tested without one.
     is_runner_tested: bool,
     /// The most answers of one submission that got a score.
@@ -244,8 +246,8 @@ impl<'a> Round<'a> {
         Some(Self {
             context,
             made,
-            // Restarting the scorer may have delayed the tasks.
-            is_unused: history.suspect.is_none(),
+            is_unused: true,
+            is_delayed: history.suspect.is_some(),
             history,
             scorer: context.workers.running()?,
             submissions: context.workers.submissions()?,
@@ -270,8 +272,11 @@ impl<'a> Round<'a> {
         self.history.begin(self.context.epoch().get(), conditions, &keys);
         entries.sort_by_key(|entry| self.history.of(&entry.key()).rank());
         let mut missed = Vec::new();
-        for (done, entry) in entries.iter_mut().enumerate() {
-            match self.turn(entry, keys.len() - done).await {
+        // The same for all, or a copy that goes last could have more tasks scored than the leader.
+        let scoring_limit =
+            (self.left() / u32::try_from(keys.len()).unwrap_or(1)).max(self.scoring_time);
+        for entry in entries.iter_mut() {
+            match self.turn(entry, scoring_limit).await {
                 Ok(()) => {}
                 Err(Stop::Failed(problem)) => entry.problem = Some(problem),
                 Err(Stop::Void(void)) => return Err(void),
@@ -294,7 +299,9 @@ impl<'a> Round<'a> {
         missed.into_iter().try_for_each(|entry| self.repeat(entry))?;
         let is_broken = self.is_leader_unscored && self.scored == 0;
         let leader = entries.iter().find(|entry| is_broken && entry.is_leader());
-        if leader.is_some_and(|leader| self.history.of(&leader.key()).excuse(self.probation)) {
+        if leader.is_some_and(|leader| {
+            self.history.of(&leader.key()).excuse(Excuse::Unscored, self.probation)
+        }) {
             let reason = "the scorer gave no score to any answer. See the node's log";
             return Err(VoidRound::new(Cause::ScorerFailed, reason.into()));
         }
@@ -333,8 +340,8 @@ impl<'a> Round<'a> {
         Ok(())
     }
 
-    /// Runs and scores one of the `waiting` submissions.
-    async fn turn(&mut self, entry: &mut Entry<'_>, waiting: usize) -> Result<(), Stop> {
+    /// Runs and scores one submission.
+    async fn turn(&mut self, entry: &mut Entry<'_>, scoring_limit: Duration) -> Result<(), Stop> {
         if entry.submission.size > self.rules.max_bytes {
             let (size, most) =
                 (show_bytes(entry.submission.size), show_bytes(self.rules.max_bytes));
@@ -352,8 +359,12 @@ impl<'a> Round<'a> {
             return Err(Stop::Missed);
         }
         let entitlement = self.limits.time * 11 / 10 + self.scoring_time;
-        let slot =
-            if self.is_unused || self.left() >= entitlement { Slot::Full } else { Slot::Short };
+        let slot = match (self.is_unused, self.is_delayed) {
+            _ if self.left() >= entitlement => Slot::Full,
+            (true, false) => Slot::Full,
+            (true, true) => Slot::Delayed,
+            (false, _) => Slot::Short,
+        };
         if !self.history.of(&entry.key()).may_start(slot) {
             return Err(Stop::Missed);
         }
@@ -362,7 +373,7 @@ impl<'a> Round<'a> {
         if answers.index.size() == 0 {
             return Ok(());
         }
-        self.score(entry, answers, slot, waiting).await
+        self.score(entry, answers, slot, scoring_limit).await
     }
 
     /// Returns the submission's files. Other validators have the leader's, so their absence is this
@@ -373,11 +384,15 @@ impl<'a> Round<'a> {
         let record = self.history.of(&entry.key());
         let hold = self.context.state.hyperparameters().extensions.payout.map_or(0, |one| one.hold);
         unpacked.map_err(|unavailable| match unavailable {
-            Unavailable::Missing(why) if entry.is_leader() && record.excuse(hold.into()) => {
+            Unavailable::Missing(why)
+                if entry.is_leader() && record.excuse(Excuse::Files, hold.into()) =>
+            {
                 let reason = format!("the leader's submission is not here yet: {why}");
                 Stop::Void(VoidRound::new(Cause::InputUnavailable, reason))
             }
-            Unavailable::Machine(why) if entry.is_leader() || record.excuse(VOID_ROUNDS) => {
+            Unavailable::Machine(why)
+                if entry.is_leader() || record.excuse(Excuse::Files, VOID_ROUNDS) =>
+            {
                 Stop::Void(VoidRound::new(Cause::Storage, why))
             }
             Unavailable::Machine(why) => {
@@ -432,12 +447,12 @@ impl<'a> Round<'a> {
         entry: &mut Entry<'_>,
         answers: Bundle,
         slot: Slot,
-        waiting: usize,
+        limit: Duration,
     ) -> Result<(), Stop> {
         self.wait_for_scorer().await?;
         let (mut restarts, left, key) = (self.scorer.state(), self.left(), entry.key());
         restarts.mark_unchanged();
-        let time = (left / u32::try_from(waiting).unwrap_or(1)).max(self.scoring_time).min(left);
+        let time = limit.min(left);
         let (tasks, response) = (0..entry.scores.len(), std::slice::from_ref(&entry.response));
         self.made.answers().insert(entry.response.hotkey, answers);
         let tally = self.context.tally(self.made, tasks.collect(), response, Instant::now() + time);
@@ -457,7 +472,7 @@ impl<'a> Round<'a> {
         let is_excused = match tally {
             _ if has_crashed => false,
             Some(_) => is_slow && time < self.scoring_time && !record.interrupt(slot),
-            None => record.last.is_some() && record.excuse(VOID_VERDICTS),
+            None => record.last.is_some() && record.excuse(Excuse::Void, VOID_VERDICTS),
         };
         if is_excused {
             return Err(Stop::Missed);

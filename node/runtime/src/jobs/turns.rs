@@ -16,6 +16,8 @@ const LOG: &str = "ganglion::submissions";
 const FILE_BYTES: u64 = 1 << 20;
 /// Rounds for which a submission is suspended, by the number of scorer outages that it has caused.
 const SUSPENSIONS: [u32; 3] = [3, 15, 63];
+/// Clean turns that renew one excuse for a void turn, since a judge may fail now and then.
+const TURNS_PER_VOID: u32 = 8;
 
 /// Why a submission lost some or all of its score in a round.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -53,8 +55,20 @@ pub(super) struct Record {
 struct Incidents {
     was_interrupted: bool,
     overran_full_slot: bool,
-    excuses: u32,
+    /// By [`Excuse`].
+    excuses: [u32; 3],
     outages: usize,
+}
+
+/// A failure that may be this machine's.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Excuse {
+    /// The submission's files are missing, or cannot be stored.
+    Files,
+    /// No answer of any submission got a score.
+    Unscored,
+    /// The scorer declared the turn void.
+    Void,
 }
 
 /// The time that is left for a turn.
@@ -62,6 +76,8 @@ struct Incidents {
 pub(super) enum Slot {
     /// All that a submission is entitled to, or all that the round has.
     Full,
+    /// All that the round has, after another submission delayed its start.
+    Delayed,
     /// Less, because of other submissions.
     Short,
 }
@@ -79,15 +95,17 @@ impl Record {
         match slot {
             // The first time, this machine may have been overloaded.
             Slot::Full => std::mem::replace(&mut self.incidents.overran_full_slot, true),
-            Slot::Short => false,
+            Slot::Delayed | Slot::Short => false,
         }
     }
 
-    /// Returns whether a failure that may be this machine's is excused, which it is `most` times.
-    pub(super) const fn excuse(&mut self, most: u32) -> bool {
+    /// Returns whether a failure is excused, which it is `most` times.
+    pub(super) const fn excuse(&mut self, cause: Excuse, most: u32) -> bool {
         self.clean = 0;
-        self.incidents.excuses = self.incidents.excuses.saturating_add(1);
-        self.incidents.excuses <= most
+        let used = &mut self.incidents.excuses[cause as usize];
+        let is_excused = *used < most;
+        *used += is_excused as u32;
+        is_excused
     }
 
     pub(super) const fn miss(&mut self) {
@@ -98,6 +116,10 @@ impl Record {
     pub(super) fn finish(&mut self, mean: i64, problem: Option<Problem>, probation: u32) {
         (self.last, self.missed) = (Some((mean, problem)), 0);
         self.clean = self.clean.saturating_add((mean > 0).into());
+        if mean > 0 && self.clean.is_multiple_of(TURNS_PER_VOID) {
+            let voids = &mut self.incidents.excuses[Excuse::Void as usize];
+            *voids = voids.saturating_sub(1);
+        }
         if self.clean >= probation {
             self.incidents = Incidents::default();
         }
@@ -128,7 +150,9 @@ pub(super) struct History {
     conditions: String,
     /// The last epoch that had tasks.
     epoch: u64,
-    /// The submission whose answers stopped the scorer, until the scorer is ready again.
+    /// The submission whose answers stopped the scorer, until the scorer is ready again. It is
+    /// not stored, because rounds that a restart loses are no submission's fault.
+    #[serde(skip)]
     pub(super) suspect: Option<String>,
     records: BTreeMap<String, Record>,
 }
@@ -225,6 +249,25 @@ mod tests {
     }
 
     #[test]
+    fn a_rival_that_delays_every_round_neither_bars_nor_zeroes_an_interrupted_entry() {
+        let mut record = Record::default();
+        assert!(
+            (0..9).all(|_| !record.interrupt(Slot::Delayed) && record.may_start(Slot::Delayed))
+        );
+    }
+
+    #[test]
+    fn occasional_void_turns_are_always_excused_and_frequent_ones_are_not() {
+        let mut record = Record::default();
+        assert!((0..5).all(|_| record.excuse(Excuse::Files, 48)));
+        for _ in 0..10 {
+            assert!(record.excuse(Excuse::Void, 2));
+            (0..20).for_each(|_| record.finish(1, None, 48));
+        }
+        assert_eq!([2; 3].map(|most| record.excuse(Excuse::Void, most)), [true, true, false]);
+    }
+
+    #[test]
     fn only_an_outage_that_costs_a_round_suspends_and_a_revision_ends_that() {
         let (mut history, keys) = (History::default(), ["new", "proven"].map(String::from));
         (0..2).for_each(|_| history.of("proven").finish(1, None, 48));
@@ -243,12 +286,14 @@ mod tests {
     #[test]
     fn neither_a_restart_nor_one_good_turn_renews_an_excuse() {
         let (dir, mut history) = (tempfile::tempdir().unwrap(), History::default());
-        assert!(history.of("leader").excuse(1));
+        assert!(history.of("leader").excuse(Excuse::Files, 1));
         history.of("leader").finish(1, None, 2);
+        history.suspect = Some("leader".into());
         history.save(&dir.path().join("turns"));
         let mut history = History::load(&dir.path().join("turns"));
-        assert!(!history.of("leader").excuse(1));
+        assert_eq!(history.suspect, None);
+        assert!(!history.of("leader").excuse(Excuse::Files, 1));
         (0..2).for_each(|_| history.of("leader").finish(1, None, 2));
-        assert!(history.of("leader").excuse(1));
+        assert!(history.of("leader").excuse(Excuse::Files, 1));
     }
 }

@@ -37,7 +37,7 @@ impl Submissions {
         let mut response = proto::SubmissionResponse::default();
         // A node that has not certified the win yet answers for the row.
         if asked.won_at > 0
-            && let Some(report) = self.0.reports.of_winner(asked.won_at)
+            && let Some(report) = self.0.reports.of_winner(asked.won_at, &asked.commitment)
         {
             response.content = Some(Content::Report(report));
             return response;

@@ -251,9 +251,16 @@ impl Reports {
     }
 
     /// The public report on the submission that took the lead in epoch `won_at`.
-    pub(super) fn of_winner(&self, won_at: u64) -> Option<proto::SubmissionReport> {
+    pub(super) fn of_winner(
+        &self,
+        won_at: u64,
+        commitment: &[u8],
+    ) -> Option<proto::SubmissionReport> {
         let table = lock(&self.table);
-        Some(table.reports.values().find(|one| one.won_at == Some(won_at))?.to_proto(false))
+        let commitment = hex::encode(commitment);
+        let mut winners = table.reports.iter().filter(|(_, one)| one.won_at == Some(won_at));
+        let (_, report) = winners.find(|(key, _)| key.split('/').nth(1) == Some(&commitment))?;
+        Some(report.to_proto(false))
     }
 
     /// Brings the reports up to `state`, and writes the file if anything changed. Blocks.

@@ -70,7 +70,7 @@ impl Subject {
 fn subjects(state: &State) -> Vec<Subject> {
     let rows = || state.submissions().iter().map(|(uid, row)| (EntryId::of(*uid, row), row));
     let winners = state.leader().into_iter().chain(state.former_leaders()).filter_map(|reign| {
-        let id = EntryId::Won(reign.since);
+        let id = EntryId::Won(reign.since, reign.submission?);
         // Nodes of 0.2.0 ignore `won_at`, and must not answer for a later row with the same bytes.
         let row = rows().find(|(other, _)| *other == id);
         let mut request = request(&reign.hotkey, &reign.submission?, Wanted::Report(true));

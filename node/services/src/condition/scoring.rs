@@ -5,6 +5,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_api::condition::Presence;
+use ganglion_consensus::internal::RoundScores;
 use ganglion_consensus::ledger::State;
 use ganglion_types::marking::Sheet;
 use ganglion_types::weights::score_root;
@@ -21,9 +22,13 @@ const IDLE_EPOCHS: u64 = 6;
 pub(super) struct Idleness(BTreeMap<Hotkey, u64>);
 
 /// The signer of weights that come from a new evaluation, by the ledger's criteria.
-fn evaluator(item: &Item, is_marking: bool) -> Option<Hotkey> {
+fn evaluator(item: &Item, state: &State) -> Option<Hotkey> {
+    let is_marking = state.hyperparameters().active_marking().is_some();
     match item.body() {
         Body::Weights(weights) => Some(weights.signer),
+        Body::WeightReveal(reveal) if RoundScores::are_revealed(state) => {
+            (!reveal.sheet.is_empty()).then_some(reveal.signer)
+        }
         Body::WeightReveal(reveal) if !is_marking => {
             (reveal.score_root != score_root(Vec::new())).then_some(reveal.signer)
         }
@@ -45,9 +50,7 @@ impl Idleness {
         if rules.leader_rule().is_none() || !has_work {
             return self.0.clear();
         }
-        let is_marking = state.hyperparameters().active_marking().is_some();
-        let scored: BTreeSet<_> =
-            items.iter().filter_map(|item| evaluator(item, is_marking)).collect();
+        let scored: BTreeSet<_> = items.iter().filter_map(|item| evaluator(item, state)).collect();
         let members = state.participants().filter(|(_, one)| one.is_member());
         let idle = members.map(|(_, one)| one.hotkey).filter(|hotkey| !scored.contains(hotkey));
         self.0 = idle.map(|hotkey| (hotkey, self.0.get(&hotkey).unwrap_or(&0) + 1)).collect();

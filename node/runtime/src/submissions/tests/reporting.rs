@@ -138,11 +138,15 @@ async fn many_readers_share_a_survey_that_includes_former_leaders() {
     let mut contest = Contest::new().await;
     contest.finish();
     let [first, second] = [3, 4].map(|miner| contest.row(miner).decided_at.unwrap());
+    let [old, new] = [3, 4].map(|miner| contest.row(miner).commitment);
     contest.subnet.record(3, Digest::new([9; 32]), 2_048);
     contest.update();
     let file = contest.dir.path().join("submissions/reports.json");
-    until("the saved reports", || Reports::open(file.clone()).of_winner(first.get()).is_some())
-        .await;
+    until("the saved reports", || {
+        Reports::open(file.clone()).of_winner(first.get(), old.as_bytes()).is_some()
+    })
+    .await;
+    assert!(Reports::open(file).of_winner(first.get(), new.as_bytes()).is_none());
     let ([dir], started) = (dirs(), Instant::now());
     let observer = contest.subnet.honest(9, &dir).await;
     let read = || observer.submissions.reported();
@@ -150,8 +154,8 @@ async fn many_readers_share_a_survey_that_includes_former_leaders() {
         assert!(started.elapsed() < TIMEOUT);
     }
     let reported = read().await;
-    assert_eq!(reported[&EntryId::Won(first)].trial, (10_000, 0));
-    let leader = &reported[&EntryId::Won(second)];
+    assert_eq!(reported[&EntryId::Won(first, old)].trial, (10_000, 0));
+    let leader = &reported[&EntryId::Won(second, new)];
     assert_eq!((leader.trial, leader.recent), ((60_000, 10_000), 60_000));
     assert_eq!(leader.metrics[0].name, "loss");
     let requests = contest.validator.requests.load(Ordering::Relaxed) as u64;
