@@ -134,7 +134,8 @@ impl Tracker<'_> {
             gap_epochs_max: if own_nonce { EPOCHS_MAX } else { GAP_EPOCHS_MAX },
             send: !self.accepted,
             line: ProgressLine::new(),
-            stall: Stall::new(),
+            // A cut may be certified before the first poll.
+            stall: Stall { closing: Some(self.signed.since), ..Stall::new() },
             began: None,
         };
         if self.accepted {
