@@ -349,6 +349,7 @@ pub(crate) enum Command {
 /// Verdicts and responses have a channel of their own, as wide as there can be tokens: none is lost
 /// while the commands are full.
 #[derive(Debug)]
+#[allow(clippy::large_enum_variant, reason = "about 200 bytes, in a bounded channel")]
 pub(crate) enum Answer {
     Verdict { token: MessageToken, verdict: Verdict },
     Response { token: ResponseToken, response: proto::Response },
