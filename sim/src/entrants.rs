@@ -292,7 +292,8 @@ impl Simulation {
         let is_uneven = !self.has_long_trials();
         let rows = contestants.iter().filter_map(|one| {
             let commitment = &state.submissions().get(&one.uid)?.commitment;
-            let permille = performance(state, commitment, is_uneven);
+            let tuned = tuned_performance(state, one.uid).filter(|_| self.plan.has_tuned_entries());
+            let permille = tuned.unwrap_or_else(|| performance(state, commitment, is_uneven));
             let score = |_| Some(permille * self.random.between(9_500, 10_500) as i64 / 10);
             Some((one.hotkey, (0..self.manifest.task.batch_size).map(score).collect()))
         });
@@ -321,4 +322,15 @@ fn performance(state: &State, commitment: &Digest, is_uneven: bool) -> i64 {
         (false, true) => usual,
         (false, false) => usual / difficulty,
     }
+}
+
+/// The expected score of the leader, and of the two thirds of the challengers that are tuned against it:
+/// far ahead in hard rounds, and slightly behind in the easy ones, which decide the mean.
+fn tuned_performance(state: &State, uid: Uid) -> Option<i64> {
+    let (leader, is_easy) = (state.leader_uid()?, state.epoch().get().is_multiple_of(2));
+    let [_, kind, ..] = *state.submissions().get(&uid)?.commitment.as_bytes();
+    if uid == leader {
+        return Some(if is_easy { 500 } else { 10 });
+    }
+    (!kind.is_multiple_of(3)).then_some(if is_easy { 470 } else { 15 })
 }

@@ -72,7 +72,7 @@ const ENTRIES: &[(RuleBug, &str, Needs)] = &[
     (RuleBug::MedianByCount, "consensus/src/ledger/marking/assess.rs", Plan::has_marking),
     (RuleBug::ObservedFactorApplied, "consensus/src/ledger/marking/assessment.rs", Plan::has_marking),
     (RuleBug::ClaimedMinerExcused, "consensus/src/ledger/marking/importance.rs", Plan::has_marking),
-    (RuleBug::LowerMeanApproved, "consensus/src/ledger/contest/verdicts.rs", short_trials),
+    (RuleBug::LowerMeanApproved, "consensus/src/ledger/contest/verdicts.rs", Plan::has_tuned_entries),
     (RuleBug::SureDespiteNoise, "consensus/src/ledger/contest/verdicts.rs", long_trials),
     (RuleBug::LeaderFailureCounted, "consensus/src/ledger/contest/trials.rs", short_trials),
     (RuleBug::RevisionKeepsTallies, "consensus/src/ledger/contest/trials.rs", upgraded_trials),

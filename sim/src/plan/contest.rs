@@ -144,6 +144,14 @@ impl Plan {
         !self.working && self.contest().is_some_and(|one| one.has_long_trials && one.is_crowded)
     }
 
+    /// Whether some challengers lead in the capped comparisons although their mean score is lower.
+    pub(crate) fn has_tuned_entries(&self) -> bool {
+        let is_short = |one: Contest| one.feature == Feature::Competition && !one.has_long_trials;
+        self.seed.is_multiple_of(4)
+            && genesis::rules(self.seed) >= Rules::V2
+            && self.contest().is_some_and(is_short)
+    }
+
     /// Adds the miners and epochs that the optional rules need.
     pub(super) fn fitted_to_contest(mut self) -> Self {
         let Some(contest) = self.contest() else { return self };
