@@ -125,7 +125,7 @@ pub(super) const fn of_rule_bug(bug: RuleBug) -> u64 {
         RuleBug::MedianByCount => 17,
         RuleBug::ObservedFactorApplied => 25,
         RuleBug::ClaimedMinerExcused => 25,
-        RuleBug::LowerMeanApproved => 424,
+        RuleBug::LowerMeanApproved => 220,
         RuleBug::SureDespiteNoise => 217,
         RuleBug::LeaderFailureCounted => 198,
         RuleBug::RevisionKeepsTallies => 251,
