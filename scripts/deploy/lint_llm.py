@@ -54,6 +54,7 @@ def lint_networks(compose: dict[str, Any]) -> Iterator[str]:
 def lint_settings(root: Path, compose: dict[str, Any]) -> Iterator[str]:
     reference = (root / "docs/SETTINGS.md").read_text()
     known = set(re.findall(r"`(GANGLION_\w+)`", reference)) | DIRECTORY_VARIABLES
+    known.add("GANGLION_ALLOW_CODE")  # The default of a flag, not a setting.
     used = {
         f"service {name}": list(service.get("environment", {}))
         for name, service in compose["services"].items()
