@@ -33,7 +33,7 @@ def test_the_template_miners_differ_in_strength(launch):
 
 def test_importing_the_template_does_not_serve():
     assert runpy.run_path(str(TEMPLATE / "miner.py"))["forecast"](list(range(32))) == 32
-    assert runpy.run_path(str(TEMPLATE / "validator.py"))["score"](5.0, 5) == 1
+    assert runpy.run_path(str(TEMPLATE / "validator.py"))["score"](5.0, 5).value == 1
 
 
 def test_the_template_stays_short():
