@@ -166,7 +166,7 @@ def self_test(home, toy, manifest, *flags, code):
 def test_a_sound_server_passes(home, toy):
     outcomes = {k: v["outcome"] for k, v in self_test(home, toy, "chat", code=0).items()}
     passed = ["server", "model", "template", "penalty", "min_p", "context", "speed"]
-    assert outcomes == dict.fromkeys(passed, "passed") | {"fidelity": "skipped"}
+    assert outcomes == dict.fromkeys([*passed, "tools"], "passed") | {"fidelity": "skipped"}
 
 
 FAULTS = [
