@@ -217,7 +217,7 @@ fn a_published_explorer_is_read_only_whatever_host_is_named() {
         "/anchors/",
         "/submissions/{participant}/",
         "/package/",
-        "/earnings",
+        "/v1/earnings",
     ];
     for (address, host) in
         [(api, "explorer.test:443"), (public, "explorer.test"), (public, "localhost")]
