@@ -13,6 +13,8 @@ const BEHIND_EPOCHS: i64 = 4;
 /// The epochs that a validator needs to be sure. It is also the least ratio of the squared sum of
 /// the deviations from the margin to the sum of their squares, which no fewer epochs can reach.
 const SURE_EPOCHS: u16 = 12;
+/// From this many epochs, half of the deficit and weaker evidence make a submission clearly behind.
+const LONG_EPOCHS: u16 = 24;
 /// Under `rules = 2`, a trial skips this many epochs in which the leader fails.
 pub(in crate::ledger) const EXCUSED_FAILURES: u8 = 3;
 
@@ -47,10 +49,10 @@ pub(super) fn verdict(state: &State, trial: &Submission, terms: Terms) -> Option
         let has_won = is_due && trial.lead > margin.cast_signed();
         return (is_due || half(&|tally| tally.sum <= bound)).then_some(has_won);
     }
-    if is_due {
-        return Some(half(&|tally| tally.approves(margin)));
-    }
     let power = state.manifest().task.score_power;
+    if is_due {
+        return Some(half(&|tally| tally.approves(margin, power)));
+    }
     let is_clear = |has_won: bool| {
         let sure = stake(&|tally| tally.sure_verdict(margin, power) == Some(has_won));
         sure.saturating_mul(3) > total.saturating_mul(2)
@@ -77,24 +79,31 @@ impl Tally {
         i128::from(self.own).saturating_sub(self.leader.into())
     }
 
-    fn approves(&self, margin: u32) -> bool {
+    /// The margin as a difference in one epoch's scores.
+    fn needed(&self, margin: u32, power: u32) -> i128 {
+        let unit = i128::from(power).saturating_mul(MILLION.into());
+        let scaled = i128::from(self.leader).saturating_mul(margin.into());
+        scaled.checked_div(unit.saturating_mul(self.epochs.into())).unwrap_or(0)
+    }
+
+    fn approves(&self, margin: u32, power: u32) -> bool {
+        let needed = self.needed(margin, power).saturating_mul(self.epochs.into());
+        let is_ahead = self.difference().saturating_mul(2) > needed;
         self.mean() > margin.cast_signed()
-            && (self.difference() > 0 || injected::has(RuleBug::LowerMeanApproved))
+            && (is_ahead || injected::has(RuleBug::LowerMeanApproved))
     }
 
     /// This validator's verdict, if its scores are too far from the margin for sampling error.
     fn sure_verdict(&self, margin: u32, power: u32) -> Option<bool> {
         let (epochs, difference) = (i128::from(self.epochs), self.difference());
-        let divisor = epochs.saturating_mul(power.into()).saturating_mul(MILLION.into());
-        // The margin as a difference in one epoch's scores.
-        let needed = i128::from(self.leader).saturating_mul(margin.into()).checked_div(divisor)?;
+        let needed = self.needed(margin, power);
         let excess = difference.saturating_sub(epochs.saturating_mul(needed));
         let spread = i128::from(self.squares)
             .saturating_sub(needed.saturating_mul(difference).saturating_mul(2))
             .saturating_add(epochs.saturating_mul(square(needed)));
         let is_sure = square(excess) >= spread.saturating_mul(SURE_EPOCHS.into())
             || injected::has(RuleBug::SureDespiteNoise);
-        let approves = self.approves(margin);
+        let approves = self.approves(margin, power);
         (self.epochs >= SURE_EPOCHS && is_sure && approves == (excess > 0)).then_some(approves)
     }
 
@@ -102,9 +111,10 @@ impl Tally {
     fn is_behind(&self, bound: i64) -> bool {
         let difference = self.difference();
         let deficit = i128::from(self.leader).saturating_mul((-BEHIND_EPOCHS).into());
+        let weighted = difference.saturating_mul(if self.epochs >= LONG_EPOCHS { 2 } else { 1 });
         let in_scores = self.leader > 0
-            && difference.saturating_mul(self.epochs.into()) <= deficit
-            && square(difference) >= i128::from(self.squares).saturating_mul(2);
+            && weighted.saturating_mul(self.epochs.into()) <= deficit
+            && square(weighted) >= i128::from(self.squares).saturating_mul(2);
         in_scores || (self.sum <= bound && difference <= 0)
     }
 }

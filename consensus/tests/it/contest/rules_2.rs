@@ -45,6 +45,13 @@ fn a_lower_mean_score_wins_only_under_the_old_rules() {
 }
 
 #[test]
+fn a_mean_score_that_is_barely_higher_does_not_win() {
+    let mut contest = led_by_a(Rules::V2, 2, |_| {});
+    let verdict = contest.trial(B, |round| (if round % 8 == 2 { 90 } else { 560 }, 500));
+    assert_eq!(verdict, (Lost, 24));
+}
+
+#[test]
 fn clear_trials_end_early_and_certify_their_scores() {
     let mut contest = led_by_a(Rules::V2, 2, |_| {});
     assert_eq!(contest.trial(B, |_| (0, 500)), (Lost, 4));

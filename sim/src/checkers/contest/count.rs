@@ -124,8 +124,15 @@ fn lead(step: &Step, evaluation: &Evaluation, uid: u32) -> i64 {
 }
 
 fn approves(step: &Step, tally: &Tally) -> bool {
+    let [epochs, _, difference, _] = sums(tally);
     tally.sum / i64::from(tally.epochs) > step.margin()
-        && (tally.own > tally.leader || !step.before.has_rules_2())
+        && (2 * difference > epochs * score_margin(step, tally) || !step.before.has_rules_2())
+}
+
+fn score_margin(step: &Step, tally: &Tally) -> i128 {
+    let [epochs, leader, ..] = sums(tally);
+    let unit = i128::from(step.score_power) * i128::from(MILLION);
+    leader * i128::from(step.margin()) / (unit * epochs)
 }
 
 /// The epochs, the leader's sum, the sum of the differences and that of their squares.
@@ -135,9 +142,8 @@ fn sums(tally: &Tally) -> [i128; 4] {
 }
 
 fn is_sure(step: &Step, tally: &Tally, wins: bool) -> bool {
-    let [epochs, leader, difference, squares] = sums(tally);
-    let unit = i128::from(step.score_power) * i128::from(MILLION);
-    let margin = leader * i128::from(step.margin()) / (unit * epochs);
+    let [epochs, _, difference, squares] = sums(tally);
+    let margin = score_margin(step, tally);
     let excess = difference - epochs * margin;
     let spread = squares - 2 * margin * difference + epochs * margin.pow(2);
     tally.epochs >= SURE_EPOCHS
@@ -148,6 +154,7 @@ fn is_sure(step: &Step, tally: &Tally, wins: bool) -> bool {
 /// Under rules 1 the sums of scores are 0, so only the leads count.
 fn is_behind(step: &Step, tally: &Tally) -> bool {
     let [epochs, leader, difference, squares] = sums(tally);
+    let difference = if epochs >= 24 { 2 * difference } else { difference };
     (tally.sum <= -4 * cap(step) && difference <= 0)
         || (leader > 0 && difference * epochs <= -4 * leader && difference.pow(2) >= 2 * squares)
 }
