@@ -190,7 +190,8 @@ def competition(table):
         size(table.get("max_bytes", "256MiB")), int(table.get("trials", 3)), int(table.get("fetch_epochs", 10)),
         int(table.get("work", 10_000_000)), duration(table.get("time_limit", "10s")),
         size(table.get("memory", "2GiB")), int(table.get("processes", 64)), size(table.get("scratch", "256MiB")),
-        int(table.get("cores", 0)),
+        int(table.get("cores", 0)), duration(table.get("load_time") or "0s"), int(table.get("keep_loaded", False)),
+        int(table.get("max_steps", 0)), duration(table.get("environment_time") or "0s"), int(table.get("private_epochs", 0)),
     )
 
 

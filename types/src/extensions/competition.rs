@@ -26,6 +26,17 @@ pub struct Competition {
     pub scratch_bytes: u64,
     /// Processor cores that a running submission sees and can use; 0 for no limit.
     pub cores: u16,
+    /// Time limit for loading a submission, in milliseconds; with 0, loading counts towards
+    /// [`Self::time_limit_ms`].
+    pub load_time_ms: u64,
+    /// Whether submissions may stay loaded between rounds.
+    pub keep_loaded: bool,
+    /// Maximum number of actions in an episode; with 0, a task has one answer and no episode.
+    pub max_steps: u32,
+    /// Time limit of the environment for one submission's episodes in a round, in milliseconds.
+    pub environment_time_ms: u64,
+    /// Epochs for which a submission must lead before it is public; with 0, all are public.
+    pub private_epochs: u32,
 }
 
 impl Competition {
@@ -40,6 +51,11 @@ impl Competition {
         processes: declared_default!("competition.processes"),
         scratch_bytes: declared_default!("competition.scratch"),
         cores: declared_default!("competition.cores"),
+        load_time_ms: declared_default!("competition.load_time"),
+        keep_loaded: false,
+        max_steps: declared_default!("competition.max_steps"),
+        environment_time_ms: declared_default!("competition.environment_time"),
+        private_epochs: declared_default!("competition.private_epochs"),
     };
 
     /// The upper bound of [`Self::max_bytes`].
@@ -58,9 +74,13 @@ impl Competition {
     }
 
     /// The total time, in milliseconds, that the leader and all trials may take in one round.
+    /// With [`Self::keep_loaded`] it includes two loads: a new challenger's and the leader's.
     #[must_use]
     pub fn round_ms(&self) -> u64 {
-        self.time_limit_ms.saturating_mul(u64::from(self.trials).saturating_add(1))
+        let turns = u64::from(self.trials).saturating_add(1);
+        let loading = self.load_time_ms.saturating_mul(if self.keep_loaded { 2 } else { turns });
+        let turn = self.time_limit_ms.saturating_add(self.environment_time_ms);
+        turn.saturating_mul(turns).saturating_add(loading)
     }
 
     /// The maximum number of epochs from recording a submission to its trial, if `ahead` others
@@ -87,6 +107,11 @@ impl Canonical for Competition {
             processes: self.processes.into(),
             scratch_bytes: self.scratch_bytes,
             cores: self.cores.into(),
+            load_time_ms: self.load_time_ms,
+            keep_loaded: self.keep_loaded,
+            max_steps: self.max_steps,
+            environment_time_ms: self.environment_time_ms,
+            private_epochs: self.private_epochs,
         }
     }
 
@@ -101,6 +126,11 @@ impl Canonical for Competition {
             processes: codec::u16_field("processes", proto.processes)?,
             scratch_bytes: proto.scratch_bytes,
             cores: codec::u16_field("cores", proto.cores)?,
+            load_time_ms: proto.load_time_ms,
+            keep_loaded: proto.keep_loaded,
+            max_steps: proto.max_steps,
+            environment_time_ms: proto.environment_time_ms,
+            private_epochs: proto.private_epochs,
         })
     }
 }

@@ -16,6 +16,7 @@ impl Manifest {
         }
         if let Some(competition) = &extensions.competition {
             self.check_competition_prerequisites(competition, found);
+            self.check_competition_options(competition, found);
         }
         if extensions.external_weights {
             self.check_external_weights(found);
@@ -123,14 +124,45 @@ impl Manifest {
         }
         let available = self.epoch_ms.saturating_mul(self.phases.commit_deadline.into()) / 1_000;
         if table.round_ms() > available {
-            let each = available.checked_div(u64::from(table.trials).saturating_add(1));
+            let others = Competition { time_limit_ms: 0, ..*table }.round_ms();
+            let turns = u64::from(table.trials).saturating_add(1);
+            let each = available.saturating_sub(others).checked_div(turns);
             let rule = format!(
                 "must be at most {} ms, for the leader and {} trials to run before commit_deadline",
                 each.unwrap_or(0),
                 table.trials
             );
-            let hint = "lower it or competition.trials, or use longer epochs";
+            let hint = match others {
+                0 => "lower it or competition.trials, or use longer epochs",
+                _ => "lower it, load_time, environment_time or trials, or use longer epochs",
+            };
             reject(found, "competition.time_limit", &rule, hint);
+        }
+    }
+
+    fn check_competition_options(&self, table: &Competition, found: &mut Vec<Violation>) {
+        if table.keep_loaded && table.load_time_ms == 0 {
+            let hint = "set it to the time that a submission may take to load";
+            reject(found, "competition.load_time", "must be above 0 with keep_loaded", hint);
+        }
+        if (table.max_steps == 0) != (table.environment_time_ms == 0) {
+            let rule = "must be above 0 with max_steps, and 0 without it";
+            reject(
+                found,
+                "competition.environment_time",
+                rule,
+                "set both for episodes, or neither",
+            );
+        }
+        let rules = &self.hyperparameters;
+        let stakes = self.participants.iter().map(|one| one.stake.get());
+        let minimum = (stakes.fold(0, u64::saturating_add) / 100).max(1);
+        let is_restricted =
+            rules.extensions.committee.approval || rules.stake_threshold.get() >= minimum;
+        if table.private_epochs > 0 && !is_restricted {
+            let rule = "must be 0 while anybody can cheaply take a seat and read all submissions";
+            let hint = "set committee.approval, or a stake_threshold of 1 % of the genesis stake";
+            reject(found, "competition.private_epochs", rule, hint);
         }
     }
 }
@@ -169,6 +201,33 @@ mod tests {
         assert_eq!(with.violations(), []);
         assert_eq!(Manifest::from_bytes(&with.to_bytes(), 1 << 20).as_ref(), Ok(&with));
         assert_ne!(with.subnet_id(), Manifest { epoch_ms: 120_000, ..manifest() }.subnet_id());
+    }
+
+    #[test]
+    fn the_options_of_a_competition_have_their_prerequisites() {
+        let broken = |changes: &[(&str, u64)]| {
+            let manifest = competition();
+            let mut parameters = Parameters::of(&manifest);
+            for &(name, value) in
+                [("rules", 2), ("competition.time_limit", 1_000)].iter().chain(changes)
+            {
+                let parameter = Parameter::named(name).unwrap().number;
+                assert!(parameters.set(&Change { parameter, value }));
+            }
+            parameters.violations(&manifest).into_iter().map(|one| one.field).collect::<String>()
+        };
+        let (keep, load) = (("competition.keep_loaded", 1), ("competition.load_time", 15_000));
+        assert_eq!(broken(&[keep]), "competition.load_time");
+        assert_eq!(broken(&[load]), "competition.time_limit");
+        assert_eq!(broken(&[keep, load]), "");
+        let (steps, time) = (("competition.max_steps", 9), "competition.environment_time");
+        assert_eq!(broken(&[steps]), time);
+        assert_eq!(broken(&[steps, (time, 15_000)]), "competition.time_limit");
+        assert_eq!(broken(&[steps, (time, 1_000)]), "");
+        let private = ("competition.private_epochs", 9);
+        assert_eq!(broken(&[private]), private.0);
+        assert_eq!(broken(&[private, ("committee.approval", 1)]), "");
+        assert_eq!(broken(&[private, ("stake_threshold", 1)]), "");
     }
 
     #[test]

@@ -364,6 +364,11 @@ declare! {
             value needs rules = 2.",
         since: Rules::V2,
     }
+    149 "competition.load_time" Committee Competition => competition!(load_time_ms) {
+        unit: Duration, bounds: bounds!(0 or "100ms" to "24h"), default: "0s",
+        about: "Time for a submission to load; with 0, loading counts towards time_limit.",
+        since: Rules::V2,
+    }
     150 "payout.burn_uid" Committee Payout => payout!(burn_uid) {
         unit: Uid, bounds: bounds!("a genesis participant's uid, or any uid of a [registry]"),
         default: "none",
@@ -416,6 +421,26 @@ declare! {
         about: "Version of the ledger's rules. It can be raised, but never lowered. Release 0.2.0 \
             knows only version 1.",
         hint: "use 2; higher versions need a newer release of Ganglion",
+        since: Rules::V2,
+    }
+    190 "competition.keep_loaded" Committee Competition => competition!(keep_loaded) {
+        unit: Flag, default: "false",
+        about: "Whether submissions may stay loaded between rounds. Needs load_time.",
+        since: Rules::V2,
+    }
+    191 "competition.max_steps" Committee Competition => competition!(max_steps) {
+        unit: Number("steps"), bounds: bounds!("0" to "1000000"), default: "0",
+        about: "Most actions in an episode; with 0, a task has one answer and no episode.",
+        since: Rules::V2,
+    }
+    192 "competition.environment_time" Committee Competition => competition!(environment_time_ms) {
+        unit: Duration, bounds: bounds!(0 or "100ms" to "24h"), default: "0s",
+        about: "The environment's time for one submission's episodes in a round.",
+        since: Rules::V2,
+    }
+    193 "competition.private_epochs" Committee Competition => competition!(private_epochs) {
+        unit: Epochs, bounds: bounds!("0" to "1000000"), default: "0",
+        about: "Time that a submission must lead before it is public; with 0, all are public.",
         since: Rules::V2,
     }
 }

@@ -164,7 +164,8 @@ impl State {
         let limits = |state: &Self| {
             let one = state.hyperparameters().extensions.competition?;
             let sizes = (one.max_bytes, one.memory_bytes, one.scratch_bytes);
-            Some((sizes, one.time_limit_ms, one.processes, one.cores))
+            let times = (one.time_limit_ms, one.load_time_ms, one.environment_time_ms);
+            Some((sizes, times, one.processes, one.cores, one.max_steps, one.keep_loaded))
         };
         let is_same = self.rules() == before.rules()
             && limits(self) == limits(before)
