@@ -4,7 +4,20 @@ from importlib import import_module
 from typing import TYPE_CHECKING
 
 from . import _stdio
-from ._decorators import configure, feedback, health, make_task, miner, runner, score, setup, weigh
+from ._agent import Agent
+from ._decorators import (
+    check_environment,
+    configure,
+    environment,
+    feedback,
+    health,
+    make_task,
+    miner,
+    runner,
+    score,
+    setup,
+    weigh,
+)
 from ._server import serve
 from .context import (
     Caller,
@@ -39,6 +52,7 @@ if TYPE_CHECKING:
 __version__ = "0.2.0"
 
 __all__ = [
+    "Agent",
     "Answer",
     "AnswerStore",
     "ApiError",
@@ -65,7 +79,9 @@ __all__ = [
     "Testnet",
     "TestnetError",
     "ValidatorScore",
+    "check_environment",
     "configure",
+    "environment",
     "feedback",
     "health",
     "import_submission",

@@ -25,6 +25,7 @@ class Mark:
     cancellable: bool | None = None
     live_data: bool = False
     error_codes: bool = False
+    episodes: bool = False
 
 
 Marked = dict[str, tuple[Callable[..., Any], Mark]]
@@ -97,13 +98,44 @@ def miner(
     return (lambda function: _mark(function, mark)) if function is None else _mark(function, mark)
 
 
-def runner(function: F, /) -> F:
+@overload
+def runner(function: F, /) -> F: ...
+@overload
+def runner(*, episodes: bool = False) -> Callable[[F], F]: ...
+def runner(function: F | None = None, /, *, episodes: bool = False) -> F | Callable[[F], F]:
     """Marks `(path) -> Callable[[input], output]` as the function that loads a submission.
 
     `path` is the submitted file or directory, and the returned function answers tasks. A
-    validator runs both in a sandbox, in a new process for each submission and round.
+    validator runs both in a sandbox, in a separate process for each submission.
+
+    With `episodes`, it returns a class or function that takes no arguments, and makes an `Agent`
+    for each episode.
     """
-    return _mark(function, Mark("runner"))
+    mark = Mark("runner", episodes=episodes)
+    return (lambda function: _mark(function, mark)) if function is None else _mark(function, mark)
+
+
+@overload
+def environment(function: F, /) -> F: ...
+@overload
+def environment(*, error_codes: bool = False) -> Callable[[F], F]: ...
+def environment(function: F | None = None, /, *, error_codes: bool = False) -> F | Callable[[F], F]:
+    """Marks the generator `(rng[, secret[, input]])` as one episode: `action = yield observation`.
+
+    `rng` is a `random.Random` with the episode's own seed, and the other arguments come from the
+    optional `make_task`. The return value and `error_codes` are those of `score`. With the hint
+    `Generator[Observation, Action, ...]`, an action of another type ends the episode with 0.
+    """
+    mark = Mark("environment", error_codes=error_codes)
+    return (lambda function: _mark(function, mark)) if function is None else _mark(function, mark)
+
+
+def check_environment(function: F, /) -> F:
+    """Marks `()` as the test of what the environment depends on, such as a model server.
+
+    False or an exception means that the validator is at fault, and not a submission.
+    """
+    return _mark(function, Mark("check_environment"))
 
 
 @overload

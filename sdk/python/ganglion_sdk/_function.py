@@ -25,6 +25,8 @@ _SIGNATURES = {
     "runner": (1, 1, "path"),
     "make_task": (1, 1, "rng"),
     "score": (1, 3, "answer, secret[, input]"),
+    "environment": (1, 3, "rng[, secret[, input]]"),
+    "check_environment": (0, 0, ""),
     "weigh": (1, 1, "miners"),
     "setup": (0, 1, "[params]"),
     "configure": (0, 1, "[params]"),
@@ -102,8 +104,8 @@ class Function:
         """Returns the function's result; for a generator, the list of its chunks."""
         return self.run(Chunks(context), context, *arguments)
 
-    def run(self, chunks: "Chunks", context: Context, *arguments: Any) -> Any:
-        """Returns the function's result; for a generator, `chunks` with what it yielded."""
+    def start(self, context: Context, *arguments: Any) -> Any:
+        """Returns the function's result, without running a generator or coroutine."""
         positional, keywords = list(arguments[: len(self.hints)]), {}
         if self._context is not None:
             name, position = self._context
@@ -112,7 +114,11 @@ class Function:
             else:
                 positional.insert(position, context)
         with _fork.user_code():
-            result = self._function(*positional, **keywords)
+            return self._function(*positional, **keywords)
+
+    def run(self, chunks: "Chunks", context: Context, *arguments: Any) -> Any:
+        """Returns the function's result; for a generator, `chunks` with what it yielded."""
+        result = self.start(context, *arguments)
         if inspect.isawaitable(result):
             result = _wait(_await(result, chunks.cancellation))
         if inspect.isasyncgen(result):

@@ -157,7 +157,10 @@ def _ndarray(args: tuple[Any, ...]) -> Converter:
     concrete = scalar in set(numpy.sctypeDict.values())
 
     def convert(value: Any) -> Any:
-        array = numpy.asarray(_exactly(list, value))
+        is_unpacked = type(value) is numpy.ndarray  # Checked by `_arrays.decode`.
+        if is_unpacked and (not concrete or value.dtype == scalar):
+            return value
+        array = value if is_unpacked else numpy.asarray(_exactly(list, value))
         if array.dtype.kind not in "biuf":
             raise Mismatch("expected an array of numbers")
         with numpy.errstate(all="ignore"):

@@ -4,10 +4,11 @@ import base64
 import contextlib
 import dataclasses
 import enum
+import functools
 import json
 import operator
 import re
-from collections.abc import Mapping, Sequence, Set
+from collections.abc import Callable, Mapping, Sequence, Set
 from typing import Any
 
 from . import _pydantic
@@ -19,11 +20,13 @@ UNREADABLE = object()
 """Stands in for a payload that Python's JSON parser cannot read."""
 
 _Scalar = str | int | float | None
+_Default = Callable[[Any], Any]
 
 _STRUCTURE = re.compile(rb'"[^"\\]*(?:\\.[^"\\]*)*"|[\[{]+|[\]}]+')
 
 
-def _plain(value: Any) -> Any:
+def plain(value: Any) -> Any:
+    """Returns the JSON form of a value whose type JSON lacks."""
     if isinstance(value, bytes | bytearray | memoryview):
         return base64.b64encode(value).decode("ascii")
     if isinstance(value, enum.Enum):
@@ -46,44 +49,47 @@ def _plain(value: Any) -> Any:
 
 
 def _plain_key(key: Any) -> Any:
-    plain = key
+    name = key
     with contextlib.suppress(TypeError):
-        while not isinstance(plain, _Scalar | tuple | list | dict):
-            plain = _plain(plain)
-    if not isinstance(plain, _Scalar):
+        while not isinstance(name, _Scalar | tuple | list | dict):
+            name = plain(name)
+    if not isinstance(name, _Scalar):
         raise TypeError(f"a dict key of type {type(key).__name__} cannot be sent as JSON")
-    return plain
+    return name
 
 
-def _with_plain_keys(value: Any) -> Any:
-    """Converts keys as `_plain` converts values, which `json.dumps` cannot be told to do."""
+def _with_plain_keys(value: Any, default: _Default) -> Any:
+    """Converts keys as `plain` converts values, which `json.dumps` cannot be told to do."""
     if isinstance(value, _Scalar):
         return value
     if isinstance(value, list | tuple):
-        return [_with_plain_keys(item) for item in value]
+        return [_with_plain_keys(item, default) for item in value]
     if not isinstance(value, dict):
-        return _with_plain_keys(_plain(value))
-    plain = {_plain_key(key): _with_plain_keys(item) for key, item in value.items()}
-    if len(plain) < len(value):  # Equal tensors are different keys.
+        return _with_plain_keys(default(value), default)
+    result = {_plain_key(key): _with_plain_keys(item, default) for key, item in value.items()}
+    if len(result) < len(value):  # Equal tensors are different keys.
         raise ValueError("a dict has several keys with the same value")
-    return plain
+    return result
 
 
-def _dumps(value: object) -> str:
-    return json.dumps(
-        value, default=_plain, allow_nan=False, ensure_ascii=False, separators=(",", ":")
+@functools.cache
+def _encoder(default: _Default) -> json.JSONEncoder:
+    return json.JSONEncoder(
+        default=default, allow_nan=False, ensure_ascii=False, separators=(",", ":")
     )
 
 
-def encode(value: object) -> bytes:
+def encode(value: object, default: _Default = plain) -> bytes:
     """Returns `value` as compact JSON on one line."""
+    if type(value) is int:
+        return b"%d" % value
     try:
         try:
-            text = _dumps(value)
+            text = _encoder(default).encode(value)
         except TypeError:
             text = None
         if text is None:
-            text = _dumps(_with_plain_keys(value))
+            text = _encoder(default).encode(_with_plain_keys(value, default))
     except ValueError as error:
         if "Out of range float" in str(error):
             raise ValueError("NaN and infinity cannot be sent as JSON") from None
@@ -112,7 +118,7 @@ def parse_call(line: bytes) -> Any:
     if isinstance(params, dict):
         responses = params.get("responses")
         for holder in [params, *(responses if isinstance(responses, list) else [])]:
-            for key in ("input", "secret", "output"):
+            for key in ("input", "secret", "output", "action"):
                 if isinstance(holder, dict) and _contains_unreadable(holder.get(key)):
                     holder[key] = UNREADABLE
     return call

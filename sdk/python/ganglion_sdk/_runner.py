@@ -14,14 +14,19 @@ from .errors import CallError
 SUBMISSION_VARIABLE = "GANGLION_SUBMISSION"
 
 
-def load_submission(load: Function, context: Context) -> Miner | None:
+def load_submission(load: Function, context: Context) -> abc.Callable[..., Any] | None:
     """Calls the `@runner` function. Returns None in the node's self-test, which loads nothing."""
     path = os.environ.get(SUBMISSION_VARIABLE)
     if not path:
         return None
-    loaded = load(context, Path(path))
+    loaded: object = load(context, Path(path))
     if not callable(loaded):
         raise CallError(f"{load.name} must return a function, not {type(loaded).__name__}")
+    return loaded
+
+
+def as_miner(load: Function, loaded: abc.Callable[..., Any]) -> Miner:
+    """Returns a miner that answers with the function that `load` returned."""
 
     # The wrapper hides the submission's own signature: only the runner's hints convert and check.
     def submission(input: Any) -> Any:

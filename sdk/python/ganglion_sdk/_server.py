@@ -13,6 +13,7 @@ from typing import Any, BinaryIO
 
 from . import _fork, _json, _stdio
 from ._call import Call, Replies
+from ._cancel import Cancellation
 from ._decorators import CONCURRENCY_MAX, collect
 from ._text import describe, log
 from ._worker import Options, Worker
@@ -52,8 +53,21 @@ def serve(
     except DefinitionError as error:
         raise SystemExit(f"invalid worker: {error}") from None
     if os.isatty(0) or not _Server(worker, *_stdio.claim()).run():
-        log(_runner_usage() if worker.runner else _usage(is_miner=worker.miner is not None))
+        if worker.environment:
+            log(_environment_usage())
+        else:
+            log(_runner_usage() if worker.runner else _usage(is_miner=worker.miner is not None))
         raise SystemExit(2)
+
+
+def _environment_usage() -> str:
+    command = shlex.quote(shlex.join(["python3", *sys.argv]))
+    return (
+        "This is the environment of a Ganglion competition. A validator's node starts it.\n"
+        f"  Test it:    ganglion worker check --testnet testnet.toml --validator {command} "
+        "--submission PATH -- python3 runner.py\n"
+        "  Run a competition on this machine:    ganglion testnet up testnet.toml"
+    )
 
 
 def _runner_usage() -> str:
@@ -138,12 +152,18 @@ class _Server:
         self._queue = _Queue(miner.batch, miner.batch_wait) if miner else _Queue(1, 0)
         # Queued and running `forward` calls by id. Each use is one atomic dict operation.
         self._forwards: dict[int | str, Call] = {}
+        self._never_cancelled = Cancellation()
         self._connected = True
         self._got_input = False
 
     def run(self) -> bool:
         """Serves until the input ends. Returns whether there was any input."""
         _fork.become_worker(self._source, self._sink)
+        if self._worker.episodes:  # Handing a step to another thread costs more than the step.
+            self._read()
+            if self._worker.environment:
+                self._worker.environment.close()
+            return self._got_input
         # Reading has its own thread, so that a call's deadline starts when the call arrives.
         threading.Thread(target=self._read, name="ganglion-reader", daemon=True).start()
         # The calling thread runs the setup hook and then takes calls too: models often keep
@@ -212,8 +232,10 @@ class _Server:
         if call_id is None or not isinstance(method, str) or not isinstance(params, dict | None):
             self._replies.error(call_id, InvalidRequest.code, "not a JSON-RPC call")
             return
-        call = Call(call_id, method, params or {}, self._replies, received)
-        if self._worker.is_instant(call):
+        is_inline = self._worker.episodes
+        cancellation = self._never_cancelled if is_inline else Cancellation()
+        call = Call(call_id, method, params or {}, self._replies, received, cancellation)
+        if is_inline or self._worker.is_instant(call):
             self._worker.handle([call])
         else:
             if method == "forward":

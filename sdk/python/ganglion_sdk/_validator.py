@@ -54,6 +54,12 @@ def task_rng(seed: str, round_number: int, index: int) -> random.Random:
     return random.Random(int.from_bytes(hashlib.sha256(material).digest(), "big"))
 
 
+def _episode_seed(draw: _Draw, index: int) -> bytes:
+    """Returns an episode's seed as JSON. It is independent of the task's generator."""
+    material = f"ganglion-sdk episode v1:{draw.seed}:{draw.round}:{index}".encode()
+    return _json.encode(hashlib.sha256(material).hexdigest())
+
+
 def _shortened(reason: str) -> str:
     encoded = printable(reason, _REASON_BYTES).encode()
     if len(encoded) > _REASON_BYTES:
@@ -85,13 +91,50 @@ def _columns(answers: list[dict[Metric, float]]) -> list[dict[str, Any]]:
     ]
 
 
-class TaskMaker:
-    """Answers `make_task` calls."""
+def read_outcome(
+    result: Any, name: str, *, may_defer: bool = False
+) -> tuple[float | None, str | None, dict[Metric, float]]:
+    """Returns the score, the reason and the metrics in a result of the function `name`."""
+    reason = None
+    metrics: dict[Metric, float] = {}
+    if isinstance(result, Score):
+        reason, metrics, result = result.reason, _finite_metrics(result), result.value
+    elif isinstance(result, tuple) and len(result) == 2:
+        result, reason = result
+    if not isinstance(reason, str | None):
+        kind = type(reason).__name__
+        raise TypeError(f"{name} must return a str as its reason, not {kind}")
+    if result is None and may_defer:
+        return None, reason, metrics
+    if not hasattr(result, "__float__"):
+        kind = type(result).__name__
+        raise TypeError(f"{name} must return a number, not {kind}")
+    value = float(result)
+    if not -_SCORE_TOLERANCE <= value <= 1 + _SCORE_TOLERANCE:
+        raise ValueError(f"{name} returned {value}; a score is 0 to 1")
+    return min(1.0, max(0.0, value)), reason, metrics
 
-    def __init__(self, function: Function) -> None:
-        self._function = function
-        hints = get_args(function.result_hint)
-        if get_origin(function.result_hint) is not tuple or len(hints) != 2 or ... in hints:
+
+def score_result(
+    scores: list[float | None], reasons: list[str | None], metrics: list[dict[Metric, float]]
+) -> dict[str, Any]:
+    """Returns the result of a `score` call."""
+    result: dict[str, Any] = {"scores": scores}
+    if any(reasons):
+        result["reasons"] = [_shortened(reason) if reason else None for reason in reasons]
+    if any(metrics):
+        result["metrics"] = _columns(metrics)
+    return result
+
+
+class TaskMaker:
+    """Answers `make_task` calls. With `episodes`, each secret also has the episode's seed."""
+
+    def __init__(self, function: Function | None, *, episodes: bool) -> None:
+        self._function, self._episodes = function, episodes
+        hint = function.result_hint if function else Any
+        hints = get_args(hint)
+        if get_origin(hint) is not tuple or len(hints) != 2 or ... in hints:
             hints = (Any, Any)
         self._read_params = converter(_Draw, "params")
         self._encode_input = encoder(hints[0], "input")
@@ -105,13 +148,19 @@ class TaskMaker:
             raise InvalidInput(f"invalid {mismatch}") from None
         tasks = []
         for index in range(draw.start, draw.start + draw.n):
-            rng = task_rng(draw.seed, draw.round, index)
-            task = self._function(replace(context, index=index), rng)
-            if not isinstance(task, tuple) or len(task) != 2:
-                raise TypeError(f"{self._function.name} must return a tuple (input, secret)")
-            encoded = self._encode_input(task[0]), self._encode_secret(task[1])
-            tasks.append(b'{"input":%b,"secret":%b}' % encoded)
+            input, secret = self._draw(draw, index, context)
+            if self._episodes:
+                secret = b'{"seed":%b,"value":%b}' % (_episode_seed(draw, index), secret)
+            tasks.append(b'{"input":%b,"secret":%b}' % (input, secret))
         return b'{"tasks":[%b]}' % b",".join(tasks)
+
+    def _draw(self, draw: _Draw, index: int, context: Context) -> tuple[bytes, bytes]:
+        if self._function is None:
+            return _episode_seed(draw, index), b"null"
+        task = self._function(replace(context, index=index), task_rng(draw.seed, draw.round, index))
+        if not isinstance(task, tuple) or len(task) != 2:
+            raise TypeError(f"{self._function.name} must return a tuple (input, secret)")
+        return self._encode_input(task[0]), self._encode_secret(task[1])
 
 
 class Scorer:
@@ -162,11 +211,7 @@ class Scorer:
                     log_traceback(error)
         if first_failure is not None and not scored:
             raise CallError(first_failure)
-        result: dict[str, Any] = {"scores": scores}
-        if any(reasons):
-            result["reasons"] = [_shortened(reason) if reason else None for reason in reasons]
-        if any(metrics):
-            result["metrics"] = _columns(metrics)
+        result = score_result(scores, reasons, metrics)
         if notes:
             result["notes"] = printable("; ".join(notes))
             log(result["notes"])
@@ -181,21 +226,5 @@ class Scorer:
             miner_hotkey=response.hotkey,
             latency_ms=response.latency_ms,
         )
-        result, reason = self._function(context, answer, *task), None
-        metrics: dict[Metric, float] = {}
-        if isinstance(result, Score):
-            reason, metrics, result = result.reason, _finite_metrics(result), result.value
-        elif isinstance(result, tuple) and len(result) == 2:
-            result, reason = result
-        if not isinstance(reason, str | None):
-            kind = type(reason).__name__
-            raise TypeError(f"{self._function.name} must return a str as its reason, not {kind}")
-        if result is None and self._may_defer:
-            return None, reason, metrics
-        if not hasattr(result, "__float__"):
-            kind = type(result).__name__
-            raise TypeError(f"{self._function.name} must return a number, not {kind}")
-        value = float(result)
-        if not -_SCORE_TOLERANCE <= value <= 1 + _SCORE_TOLERANCE:
-            raise ValueError(f"{self._function.name} returned {value}; a score is 0 to 1")
-        return min(1.0, max(0.0, value)), reason, metrics
+        result = self._function(context, answer, *task)
+        return read_outcome(result, self._function.name, may_defer=self._may_defer)

@@ -5,17 +5,26 @@ from pathlib import Path
 from typing import Any
 
 from . import _json
+from ._agent import Player
 from ._call import DEFAULT_LINE_BYTES, Call, reraise_interrupt
 from ._decorators import CONCURRENCY_MAX, Marked
+from ._environment import Environment
 from ._function import Function
 from ._hints import Mismatch, converter
 from ._miner import Miner
-from ._runner import load_submission
+from ._runner import as_miner, load_submission
 from ._text import describe, log_traceback, printable
 from ._validator import Scorer, TaskMaker
 from ._weigher import Weigher
 from .context import DEFAULT_PAYLOAD_BYTES, Context, Feedback
-from .errors import DefinitionError, InvalidInput, InvalidRequest, NoAnswer, UnknownMethod
+from .errors import (
+    CallError,
+    DefinitionError,
+    InvalidInput,
+    InvalidRequest,
+    NoAnswer,
+    UnknownMethod,
+)
 
 PROTOCOL = 1
 # The task type in hello when `ganglion worker check` accepts whichever the worker serves.
@@ -57,35 +66,55 @@ def _in_round(context: Context, call: Call) -> Context:
     return replace(context, epoch=_read(int | None, call.params.get("epoch"), "epoch"))
 
 
+def _check_roles(marked: Marked) -> None:
+    """Raises DefinitionError unless the decorated functions form a worker."""
+    if "environment" in marked:
+        if others := marked.keys() & {"miner", "runner", "score", "weigh"}:
+            raise DefinitionError(f"an @environment cannot share a worker with @{min(others)}")
+        return
+    if "check_environment" in marked:
+        raise DefinitionError("a @check_environment function needs an @environment")
+    if ("make_task" in marked) != ("score" in marked):
+        raise DefinitionError("a validator needs both a @make_task and a @score function")
+    if "weigh" in marked and "score" not in marked:
+        raise DefinitionError("a @weigh function needs a @make_task and a @score function")
+    if "runner" in marked and marked.keys() & {"miner", "score"}:
+        raise DefinitionError(
+            "a @runner needs its own script, without @miner or @score: submissions can read it"
+        )
+    if not marked.keys() & {"miner", "runner", "score"}:
+        raise DefinitionError(
+            "serve() found no function decorated with @ganglion_sdk.miner, "
+            "with @ganglion_sdk.runner, with @ganglion_sdk.environment, "
+            "or with @ganglion_sdk.make_task and @ganglion_sdk.score"
+        )
+
+
 class Worker:
     """Replies to the node's calls."""
 
     def __init__(self, marked: Marked, scope: dict[str, Any], options: Options) -> None:
-        if ("make_task" in marked) != ("score" in marked):
-            raise DefinitionError("a validator needs both a @make_task and a @score function")
-        if "weigh" in marked and "score" not in marked:
-            raise DefinitionError("a @weigh function needs a @make_task and a @score function")
-        if "runner" in marked and marked.keys() & {"miner", "score"}:
-            raise DefinitionError(
-                "a @runner needs its own script, without @miner or @score: submissions can read it"
-            )
-        if not marked.keys() & {"miner", "runner", "score"}:
-            raise DefinitionError(
-                "serve() found no function decorated with @ganglion_sdk.miner, "
-                "with @ganglion_sdk.runner, or with @ganglion_sdk.make_task and @ganglion_sdk.score"
-            )
+        _check_roles(marked)
         self.options = options
         functions = {kind: Function(value, kind, scope) for kind, (value, _) in marked.items()}
         self._functions = functions
         self.miner = Miner(functions["miner"], marked["miner"][1]) if "miner" in marked else None
-        self._maker = TaskMaker(functions["make_task"]) if "score" in marked else None
         weighs = "weigh" in marked
-        self._error_codes = codes = "score" in marked and marked["score"][1].error_codes
-        score = functions.get("score")
+        self._error_codes = codes = any(mark.error_codes for _, mark in marked.values())
+        score, play = functions.get("score"), functions.get("environment")
+        if play and len(play.hints) > 1 and "make_task" not in marked:
+            raise DefinitionError(f"{play.name} takes a secret, so it needs a @make_task function")
+        draw = functions.get("make_task")
+        self._maker = TaskMaker(draw, episodes=bool(play)) if score or play else None
+        self.environment = Environment(play, error_codes=codes) if play else None
         self._scorer = Scorer(score, may_defer=weighs, error_codes=codes) if score else None
         self._weigher = Weigher(functions["weigh"]) if weighs else None
         self._live_data = "make_task" in marked and marked["make_task"][1].live_data
         self.runner = functions.get("runner")
+        self._player: Player | None = None
+        self.episodes = bool(play) or any(mark.episodes for _, mark in marked.values())
+        if self.episodes and options.concurrency > 1:
+            raise DefinitionError("episodes run one at a time, so concurrency must be 1")
         self.context: Context | None = None
         """None until `hello` has succeeded. Replaced as a whole, so calls see one version."""
 
@@ -112,6 +141,12 @@ class Worker:
         context = self.context
         if context is None:
             raise InvalidRequest("the first call must be hello")
+        if call.method == "forward" and self._player:
+            return self._player.forward(call.params)
+        if call.method == "step" and self.environment:
+            return self.environment.step(call.params)
+        if call.method == "start_episode" and self.environment:
+            return self.environment.start(call.params, _in_round(context, call))
         if call.method == "make_task" and self._maker:
             return self._maker.make_task(call.params, _in_round(context, call))
         if call.method == "score" and self._scorer:
@@ -125,6 +160,11 @@ class Worker:
         if call.method == "configure" and "configure" in self._functions:
             params = _read(dict[str, Any] | None, call.params.get("params")) or {}
             self.context = self._load("configure", replace(context, params=params))
+        elif call.method == "check_environment" and self.environment:
+            self.environment.close()
+            check = self._functions.get("check_environment")
+            if check and (passed := check(context)) is not None and not passed:
+                raise CallError(f"{check.name} returned {passed!r}")
         elif call.method == "feedback" and "feedback" in self._functions:
             self._functions["feedback"](context, _read(Feedback, call.params))
         else:
@@ -137,7 +177,7 @@ class Worker:
         hello = _read(_Hello, call.params)
         if hello.role == "miner" and not (self.miner or self.runner):
             raise InvalidInput("the node is a miner, but this worker has no @miner function")
-        if hello.role == "validator" and not self._scorer:
+        if hello.role == "validator" and not self._maker:
             raise InvalidInput("the node is a validator, but this worker has no @score function")
         call.replies.max_line_bytes = None if hello.max_line_bytes else DEFAULT_LINE_BYTES
         tasks = self.options.tasks or [hello.task]
@@ -154,8 +194,11 @@ class Worker:
         )
         if task in tasks:  # Otherwise the node reports the mismatch: load no model for it.
             context = self._load("setup", context)
-            if self.runner:
-                self.miner = load_submission(self.runner, context)
+            if self.runner and (loaded := load_submission(self.runner, context)) is not None:
+                if self.episodes:
+                    self._player = Player(self.runner, loaded)
+                else:
+                    self.miner = as_miner(self.runner, loaded)
             self.context = context
         miner = self.miner if hello.role == "miner" else None
         offered = {
@@ -164,6 +207,7 @@ class Worker:
             "weigh": hello.role == "validator" and self._weigher,
             "live_data": hello.role == "validator" and self._live_data,
             "error_codes": hello.role == "validator" and self._error_codes,
+            "episodes": self.environment,
             "stream": miner and miner.streams,
             "cancel": miner and miner.cancellable,
         }

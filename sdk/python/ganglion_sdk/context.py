@@ -58,7 +58,7 @@ class Context:
     )
     """In a miner that is not batched: set when the node cancels the call."""
     epoch: int | None = None
-    """In `make_task`, `score`, `weigh` and a miner: the round's epoch; None outside a round."""
+    """In a validator's functions and a miner: the round's epoch; None outside a round."""
     burn_hotkey: str | None = None
     """In `weigh`: the hotkey whose weight is burned, if the subnet has a burn uid."""
 

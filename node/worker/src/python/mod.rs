@@ -23,7 +23,7 @@ macro_rules! sdk_files {
 const SDK: &[(&str, &str)] = sdk_files!(
     "__init__.py" "_call.py" "_cancel.py" "_chat.py" "_decorators.py" "_files.py" "_fork.py"
     "_function.py" "_hints.py" "_json.py" "_miner.py" "_program.py" "_pydantic.py"
-    "_runner.py" "_server.py"
+    "_agent.py" "_arrays.py" "_environment.py" "_random.py" "_runner.py" "_server.py"
     "_signed_output.py" "_stdio.py" "_text.py" "_tool_calls.py" "_validator.py" "_weigher.py"
     "_worker.py" "client.py" "context.py" "errors.py" "gateway.py" "receipt.py" "store.py"
     "scoring.py" "testnet.py"
