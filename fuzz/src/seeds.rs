@@ -464,6 +464,10 @@ checkpoint = "1:abababababababababababababababababababababababababababababababab
         "{\"jsonrpc\":\"2.0\",\"id\":0,\"result\":{\"protocol\":1,\"name\":\"m\",\"version\":\"1\",\"task_types\":[\"digits\"]}}\n{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":{\"scores\":[1,NaN,null,0.5]}}\n{\"jsonrpc\":\"2.0\",\"id\":2,\"error\":{\"code\":-1,\"message\":\"no\"}}\n{\"jsonrpc\":\"2.0\",\"method\":\"log\",\"params\":{\"message\":\"x\"}}\n",
     ),
     (
+        "worker_answer",
+        "{\"id\":1,\"result\":{\"observation\":[0,{\"a\":null}]}}\n{\"id\":2,\"result\":{\"scores\":[0.5],\"reasons\":[\"fell\"]}}\n",
+    ),
+    (
         "worker_call",
         "{\"jsonrpc\":\"2.0\",\"id\":0,\"method\":\"hello\",\"params\":{\"protocol\":1}}\n{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"forward\",\"params\":{\"input\":[1]}}\n{\"jsonrpc\":\"2.0\",\"id\":2,\"method\":\"health\"}\n",
     ),

@@ -16,13 +16,16 @@ pub struct LeaderAnswer {
     pub answer: TaskAnswer,
     /// The submission's commitment in hex. The receipt's request has the task type `TYPE@COMMITMENT`.
     pub submission: String,
+    /// What the answer is, if the subnet has episodes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub note: Option<String>,
 }
 
 impl LeaderAnswer {
     /// An answer of the submission with this commitment.
     #[must_use]
     pub const fn new(answer: TaskAnswer, submission: String) -> Self {
-        Self { answer, submission }
+        Self { answer, submission, note: None }
     }
 }
 

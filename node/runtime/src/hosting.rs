@@ -167,7 +167,7 @@ impl Host {
         let (uid, commitment) = (target.uid, target.commitment);
         match Box::pin(sandbox.start(files.path(), &limits, &subnet)).await {
             Ok(instance) => {
-                tracing::info!(target: LOG, %uid, %commitment, "hosting the leader's submission");
+                tracing::info!(target: LOG, %uid, %commitment, note = note(state), "hosting the leader's submission");
                 Ok(Running { target, instance, _files: files })
             }
             Err(error) => {
@@ -188,7 +188,11 @@ impl Host {
         let request = request_digest(&me, nonce, &task, &input);
         let answer = instance.forward(input, deadline).await;
         let answer = answer.map_err(|failure| format!("the leader failed: {failure}"))?;
-        let output = answer.output.map_err(|why| format!("the leader gave no answer: {why}"))?;
+        let note = note(&state);
+        let output = answer.output.map_err(|why| match note {
+            Some(note) => format!("the leader gave no answer: {why}. {note}"),
+            None => format!("the leader gave no answer: {why}"),
+        })?;
         let digest = Digest::new(*blake3::hash(&output).as_bytes());
         let receipt = Receipt { signer: me, request, output: digest, time: now_ms() };
         let receipt = Item::sign(*state.subnet(), Body::Receipt(receipt), &key);
@@ -205,8 +209,18 @@ impl Host {
             receipt: hex(&receipt.to_bytes()),
             latency_ms: answer.latency.as_secs_f64() * 1_000.0,
         };
-        Ok(LeaderAnswer::new(answer, submission))
+        let mut answer = LeaderAnswer::new(answer, submission);
+        answer.note = note.map(String::from);
+        Ok(answer)
     }
+}
+
+/// Says what a hosted leader can serve in a subnet with episodes.
+fn note(state: &State) -> Option<&'static str> {
+    (state.hyperparameters().extensions.competition?.max_steps > 0).then_some(
+        "This subnet has episodes, but a hosted leader has no environment or tools. It takes each \
+         input as the first observation of a new episode, and returns one action.",
+    )
 }
 
 fn target(state: &State, package: Option<Digest>) -> Option<Target> {

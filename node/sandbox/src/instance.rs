@@ -47,6 +47,14 @@ struct Request<T> {
     params: T,
 }
 
+#[derive(Serialize)]
+struct ForwardParams {
+    #[serde(flatten)]
+    forward: Forward,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    step: Option<u32>,
+}
+
 type Reply = Result<Box<RawValue>, String>;
 
 impl Instance {
@@ -108,7 +116,7 @@ impl Instance {
                 let _abandoned = self.receive().await?;
             }
             self.process.pipes.noise.reset();
-            self.ask(input, deadline, Instant::now() + self.limits.time).await
+            self.ask(input, None, deadline, Instant::now() + self.limits.time).await
         };
         let late = || Answer { output: Err("no answer in time".into()), latency: began.elapsed() };
         timeout_at(deadline, call).await.unwrap_or_else(|_| Ok(late()))
@@ -118,6 +126,7 @@ impl Instance {
     pub(crate) async fn ask(
         &mut self,
         input: Vec<u8>,
+        step: Option<u32>,
         deadline: Instant,
         due: Instant,
     ) -> Result<Answer, Failure> {
@@ -132,7 +141,8 @@ impl Instance {
         let left = deadline.min(due).saturating_duration_since(began).as_millis();
         let deadline_ms = u64::try_from(left).unwrap_or(u64::MAX);
         let task = self.subnet.task.clone();
-        self.send("forward", Forward { task, input, caller: None, deadline_ms }, due);
+        let forward = Forward { task, input, caller: None, deadline_ms };
+        self.send("forward", ForwardParams { forward, step }, due);
         let reply = self.receive().await?;
         let latency = began.elapsed();
         let output = reply.and_then(|reply| output(&reply, self.subnet.payloads.output));
@@ -188,7 +198,8 @@ impl Instance {
         let outcome = tokio::select! {
             biased;
             failure = verdict.reached() => Err(failure),
-            reply = self.next_reply() => Ok(reply),
+            // Timers have a resolution of 1 ms, so quick steps could outlast the limit.
+            reply = self.next_reply(), if Instant::now() < due => Ok(reply),
             () = tokio::time::sleep_until(due) => {
                 let message = format!("it exceeded the time limit of {:?} {when}", self.limits.time);
                 Err(Failure::new(Reason::Timeout, message))
@@ -262,6 +273,9 @@ fn one_line(input: Vec<u8>, bytes_max: usize) -> Result<Box<RawValue>, String> {
         return Err(too_long("input", input.len(), bytes_max));
     }
     let not_json = |_| "the input is not JSON".to_owned();
+    if !input.contains(&b'\n') && !input.contains(&b'\r') {
+        return serde_json::from_slice(&input).map_err(not_json);
+    }
     let input: &RawValue = serde_json::from_slice(&input).map_err(not_json)?;
     // Valid JSON has line breaks only between tokens.
     RawValue::from_string(input.get().replace(['\n', '\r'], " ")).map_err(not_json)

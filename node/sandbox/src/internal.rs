@@ -1,4 +1,5 @@
 //! Items that only Ganglion's own crates use. They are unsupported and may change in any release.
 
 pub use crate::archive::pack::list_submission;
+pub use crate::episodes::{Episodes, Played, Tasks};
 pub use crate::sandbox::{check_bubblewrap, evaluate_unchecked};

@@ -10,6 +10,7 @@
 pub mod archive;
 #[cfg_attr(not(target_os = "linux"), path = "bubblewrap/unsupported.rs")]
 mod bubblewrap;
+mod episodes;
 mod error;
 mod instance;
 #[doc(hidden)]

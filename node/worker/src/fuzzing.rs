@@ -2,6 +2,7 @@
 
 use serde_json::value::RawValue;
 
+use crate::environment::{Transition, read_transition};
 use crate::protocol::{
     Features, ForwardReply, Health, Line, Log, MakeTaskReply, PAYLOAD_BYTES_MAX, ScoreReply, Weigh,
     WorkerInfo,
@@ -35,6 +36,11 @@ pub fn worker_line(line: &[u8]) {
         assert!(
             entries.all(|(hotkey, weight)| hotkey == "a" && (0.0..=f64::MAX).contains(&weight))
         );
+    }
+    match read_transition("step", result, 64) {
+        Ok(Transition::Observation(json)) => assert!(json.len() <= 64),
+        Ok(Transition::Outcome { score, .. }) => assert!((0..=crate::SCORE_ONE).contains(&score)),
+        Err(_) => {}
     }
     let _ = serde_json::from_str::<Features>(text);
     let _ = serde_json::from_str::<Health>(text);

@@ -220,16 +220,21 @@ impl WorkerHandle {
     #[doc(hidden)]
     pub async fn unblock(self) {
         let due = Instant::now() + self.link().isolation().startup.max(Duration::from_millis(500));
-        let (mut poll, mut state) =
-            (tokio::time::interval(Duration::from_millis(10)), self.state());
+        let mut poll = tokio::time::interval(Duration::from_millis(10));
         let is_busy = || self.link().facts().flights > 0;
         poll.reset();
         while poll.tick().await < due && is_busy() {}
-        let is_down = matches!(*state.borrow_and_update(), WorkerState::BackOff { .. });
+        let is_down = matches!(*self.shared.state.borrow(), WorkerState::BackOff { .. });
         if is_down || is_busy() {
-            self.shared.launch.send_modify(|_| {});
-            let _ = state.changed().await;
+            self.restart().await;
         }
+    }
+
+    pub(crate) async fn restart(&self) {
+        let mut state = self.state();
+        state.mark_unchanged();
+        self.shared.launch.send_modify(|_| {});
+        let _ = state.changed().await;
     }
 
     /// What the worker runs, or why it runs nothing.
@@ -599,7 +604,7 @@ impl WorkerHandle {
         read(method, &self.call(request, limit, class, None).await?)
     }
 
-    async fn call(
+    pub(crate) async fn call(
         &self,
         request: Request,
         limit: Duration,

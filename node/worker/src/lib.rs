@@ -19,6 +19,7 @@
 mod child;
 pub mod concurrent;
 mod confinement;
+mod environment;
 mod error;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;

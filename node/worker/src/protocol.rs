@@ -113,7 +113,9 @@ pub fn read_reply(line: &[u8]) -> Option<(u64, Result<Box<RawValue>, RpcError>)>
 }
 
 /// Keeps a `null` apart from a field that is not there.
-fn present<'de, D: Deserializer<'de>>(field: D) -> Result<Option<Box<RawValue>>, D::Error> {
+pub(crate) fn present<'de, D: Deserializer<'de>>(
+    field: D,
+) -> Result<Option<Box<RawValue>>, D::Error> {
     Box::<RawValue>::deserialize(field).map(Some)
 }
 
@@ -150,6 +152,15 @@ pub(crate) enum Request {
         start: Option<u32>,
     },
     Score(Score),
+    StartEpisode {
+        task: String,
+        input: Box<RawValue>,
+        secret: Box<RawValue>,
+    },
+    Step {
+        action: Box<RawValue>,
+    },
+    CheckEnvironment {},
     Weigh(Weigh),
     MakeProbe(MakeProbe),
     ScoreProbe(ScoreProbe),
@@ -171,6 +182,9 @@ impl Request {
             Self::Configure { .. } => "configure",
             Self::MakeTask { .. } => "make_task",
             Self::Score(_) => "score",
+            Self::StartEpisode { .. } => "start_episode",
+            Self::Step { .. } => "step",
+            Self::CheckEnvironment {} => "check_environment",
             Self::Weigh(_) => "weigh",
             Self::MakeProbe(_) => "make_probe",
             Self::ScoreProbe(_) => "score_probe",

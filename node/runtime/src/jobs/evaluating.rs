@@ -5,6 +5,8 @@
 //! submission may be able to keep voiding rounds (`docs/spec/competitions.md`, "A validator's
 //! round").
 
+mod episodes;
+
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,7 +15,7 @@ use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_base::units::show_bytes;
 use ganglion_consensus::ledger::{Submission, SubmissionStatus};
 use ganglion_sandbox::internal::evaluate_unchecked;
-use ganglion_sandbox::{Answer, Batch, Limits, MachineFault, Sandbox, Subnet};
+use ganglion_sandbox::{Answer, Batch, Evaluation, Limits, MachineFault, Sandbox, Subnet};
 use ganglion_services::rounds::Cause;
 use ganglion_subnet::scores::VOID_ROUNDS;
 use ganglion_subnet::{JobId, Response};
@@ -216,7 +218,7 @@ struct Round<'a> {
     /// When the last submission must have answered.
     answers_due: Instant,
     deadline: Instant,
-    /// The time for scoring that each submission is entitled to.
+    /// The time for scoring, or for the environment, that each submission is entitled to.
     scoring_time: Duration,
     /// Whether no submission has used any of the round's time yet.
     is_unused: bool,
@@ -224,6 +226,8 @@ struct Round<'a> {
     is_delayed: bool,
     /// Whether the runner has loaded a submission, or was tested without one.
     is_runner_tested: bool,
+    /// Whether the subnet has an environment that must be checked before the next turn.
+    needs_check: bool,
     /// The most answers of one submission that got a score.
     scored: usize,
     /// Whether the leader answered, but got no score.
@@ -258,8 +262,12 @@ impl<'a> Round<'a> {
             probation: VOID_ROUNDS.max(extensions.payout?.hold.into()),
             answers_due: deadline - reserve,
             deadline,
-            scoring_time: share.max(reserve),
+            scoring_time: match rules.environment_time_ms {
+                0 => share.max(reserve),
+                ms => Duration::from_millis(ms) + reserve,
+            },
             is_runner_tested: false,
+            needs_check: rules.max_steps > 0,
             scored: 0,
             is_leader_unscored: false,
         })
@@ -331,10 +339,29 @@ impl<'a> Round<'a> {
         self.deadline.saturating_duration_since(Instant::now())
     }
 
-    async fn wait_for_scorer(&mut self) -> Result<(), Stop> {
+    /// Waits for the scorer, and returns whether it became ready in this round.
+    async fn is_scorer_ready(&self) -> bool {
         let unblocked = timeout_at(self.deadline, self.context.alone.read()).await.is_ok();
-        if !unblocked || self.scorer.ready(self.left()).await.is_err() {
+        unblocked && self.scorer.ready(self.left()).await.is_ok()
+    }
+
+    /// Frees the scorer from abandoned calls. That may outlast the round, and the lock keeps it from
+    /// ending another submission's calls.
+    async fn unblock_scorer(&self) {
+        let alone = Arc::clone(&self.context.alone).write_owned().await;
+        let unblocked = self.scorer.clone().unblock();
+        tokio::spawn(async move {
+            unblocked.await;
+            drop(alone);
+        });
+    }
+
+    async fn wait_for_scorer(&mut self) -> Result<(), Stop> {
+        if !self.is_scorer_ready().await {
             return Err(Stop::Missed);
+        }
+        if self.needs_check {
+            Box::pin(self.check_before_turn()).await?;
         }
         self.history.suspect = None;
         Ok(())
@@ -369,7 +396,10 @@ impl<'a> Round<'a> {
             return Err(Stop::Missed);
         }
         self.is_unused = false;
-        let answers = self.run(entry, &files, slot).await?;
+        if self.rules.max_steps > 0 {
+            return Box::pin(self.play_episodes(entry, &files, slot)).await;
+        }
+        let answers = self.collect_answers(entry, &files, slot).await?;
         if answers.index.size() == 0 {
             return Ok(());
         }
@@ -406,16 +436,13 @@ impl<'a> Round<'a> {
 
     async fn run(
         &mut self,
-        entry: &mut Entry<'_>,
+        entry: &Entry<'_>,
         files: &Unpacked,
         slot: Slot,
-    ) -> Result<Bundle, Stop> {
+        batch: &mut impl Batch,
+    ) -> Result<Evaluation, Stop> {
         let Self { sandbox, limits, subnet, .. } = &*self;
-        let spool = &self.context.blobs.bundles.spool;
-        let answers = BundleWriter::new(spool, entry.scores.len(), spool.share(2));
-        let mut exchange = Exchange { inputs: &self.made.inputs, answers, task: 0, dropped: None };
-        let run =
-            Box::pin(evaluate_unchecked(sandbox, files.path(), limits, subnet, &mut exchange));
+        let run = Box::pin(evaluate_unchecked(sandbox, files.path(), limits, subnet, batch));
         let Ok(run) = timeout_at(self.answers_due, run).await else {
             return Err(match self.history.of(&entry.key()).interrupt(slot) {
                 true => Stop::failed("timeout", "it did not finish in the time that a round has"),
@@ -428,6 +455,19 @@ impl<'a> Round<'a> {
             test.await.unwrap_or(Ok(())).map_err(|fault| Stop::Void(fault.into()))?;
         }
         self.is_runner_tested = true;
+        Ok(run)
+    }
+
+    async fn collect_answers(
+        &mut self,
+        entry: &mut Entry<'_>,
+        files: &Unpacked,
+        slot: Slot,
+    ) -> Result<Bundle, Stop> {
+        let spool = &self.context.blobs.bundles.spool;
+        let answers = BundleWriter::new(spool, entry.scores.len(), spool.share(2));
+        let mut exchange = Exchange { inputs: &self.made.inputs, answers, task: 0, dropped: None };
+        let run = self.run(entry, files, slot, &mut exchange).await?;
         if let Some(failure) = run.failure {
             return Err(Stop::failed(failure.reason.code(), failure.message));
         }
@@ -460,13 +500,7 @@ impl<'a> Round<'a> {
         let has_crashed = restarts.has_changed().unwrap_or(false);
         let is_slow = tally.as_ref().is_some_and(|tally| tally.unfinished().next().is_some());
         if is_slow || has_crashed || tally.is_none() {
-            // This may outlast the round. The lock keeps it from ending another submission's calls.
-            let alone = Arc::clone(&self.context.alone).write_owned().await;
-            let unblocked = self.scorer.clone().unblock();
-            tokio::spawn(async move {
-                unblocked.await;
-                drop(alone);
-            });
+            self.unblock_scorer().await;
         }
         let record = self.history.of(&key);
         let is_excused = match tally {

@@ -67,7 +67,7 @@ pub(super) enum Excuse {
     Files,
     /// No answer of any submission got a score.
     Unscored,
-    /// The scorer declared the turn void.
+    /// The scorer declared the turn void, or the environment did not pass its check after it.
     Void,
 }
 
@@ -179,11 +179,17 @@ impl History {
             *self = Self { conditions, ..Self::default() };
         }
         self.records.retain(|key, _| contestants.contains(key));
-        let suspect = self.suspect.take_if(|_| epoch > self.epoch.saturating_add(1));
-        if let Some(record) = suspect.and_then(|key| self.records.get_mut(&key)) {
-            record.suspend();
+        if epoch > self.epoch.saturating_add(1) {
+            self.suspend_suspect();
         }
         self.epoch = epoch;
+    }
+
+    /// Blames a lost round on the submission that stopped the scorer, if one did.
+    pub(super) fn suspend_suspect(&mut self) {
+        if let Some(record) = self.suspect.take().and_then(|key| self.records.get_mut(&key)) {
+            record.suspend();
+        }
     }
 
     /// Ends a round that is not void.

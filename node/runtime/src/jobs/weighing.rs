@@ -10,6 +10,7 @@ use ganglion_services::rounds::Cause;
 use ganglion_subnet::tasks::mean_scores;
 use ganglion_subnet::{InputExtension, JobId, Response};
 use ganglion_types::{Hotkey, Hyperparameters, Role};
+use ganglion_worker::internal::EPISODES;
 use ganglion_worker::protocol::{LIVE_DATA, WEIGH, Weigh, WeighedMiner};
 use ganglion_worker::{WorkerError, WorkerHandle};
 use tokio::time::Instant;
@@ -25,7 +26,18 @@ const LOG: &str = "ganglion::jobs::weighing";
 #[must_use]
 pub fn feature_conflict(worker: &WorkerHandle, rules: &Hyperparameters) -> Option<&'static str> {
     let is_marking = rules.active_marking().is_some();
-    if worker.has_feature(WEIGH) && is_marking {
+    let has_episodes = rules.extensions.competition.is_some_and(|table| table.max_steps > 0);
+    if has_episodes && !worker.has_feature(EPISODES) {
+        Some(
+            "the subnet has episodes, but the worker lacks the feature `episodes`. Give it an \
+             environment, or remove max_steps and environment_time from [competition]",
+        )
+    } else if !has_episodes && worker.has_feature(EPISODES) {
+        Some(
+            "the worker's feature `episodes` needs a competition with episodes. Set max_steps and \
+             environment_time in [competition]",
+        )
+    } else if worker.has_feature(WEIGH) && is_marking {
         Some(
             "the worker's feature `weigh` cannot be used with cross-marking, in which the ledger \
              computes the weights. Remove `weigh` from the worker, or [marking] from the subnet",

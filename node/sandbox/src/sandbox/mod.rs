@@ -20,6 +20,12 @@ pub trait Batch: Send {
 
     /// Takes the answer to the latest input.
     fn answered(&mut self, answer: Answer) -> impl Future<Output = io::Result<()>> + Send;
+
+    /// The index of the latest input in its episode, if it is an observation.
+    #[doc(hidden)]
+    fn episode_step(&self) -> Option<u32> {
+        None
+    }
 }
 
 /// What became of a submission.
@@ -181,7 +187,7 @@ impl Evaluation {
         while let Some(input) = batch.next_input().await? {
             let began = Instant::now();
             let due = began + limits.time.saturating_sub(self.time);
-            let answer = instance.ask(input, due, due).await;
+            let answer = instance.ask(input, batch.episode_step(), due, due).await;
             self.time += began.elapsed();
             let answer = match answer {
                 Ok(answer) => answer,

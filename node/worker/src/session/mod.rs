@@ -119,7 +119,7 @@ impl Session {
                 self.reconfiguring = true;
                 is_blocked = program.is_some_and(|program| launch.borrow().is(&program));
                 match is_blocked {
-                    true => "it is blocked by a call whose time has ended".to_owned(),
+                    true => "a call blocked it, or left it unusable".to_owned(),
                     false => "its program is replaced or withdrawn".to_owned(),
                 }
             }
@@ -334,6 +334,7 @@ impl Session {
                 forward.task.clone_from(&self.task);
             }
             Request::Score(score) => score.task.clone_from(&self.task),
+            Request::StartEpisode { task, .. } => task.clone_from(&self.task),
             _ => {}
         }
         let stream = call.chunks.is_some() && self.link.facts().features.has(STREAM);
@@ -549,7 +550,8 @@ fn settle(link: &Link, flights: BTreeMap<u64, Flight>, reason: &str, blame: Blam
     let suspect = matches!(blame, Blame::Worker { .. });
     let guilty = suspect && flights.len() == 1;
     for Flight { call, .. } in flights.into_values().rev() {
-        let repeatable = call.class == Class::Round && !matches!(call.request, Request::Score(_));
+        let repeatable = call.class == Class::Round
+            && !matches!(call.request, Request::Score(_) | Request::Step { .. });
         if repeatable && !guilty {
             link.queue.push_front(Call { suspect, ..call });
         } else {

@@ -1,6 +1,7 @@
 //! `ganglion worker`: checks any worker, and lists and runs the built-in ones.
 
 mod calibrate;
+mod episodes;
 mod joined;
 pub(crate) mod package;
 mod plan;

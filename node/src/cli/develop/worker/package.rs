@@ -122,7 +122,10 @@ async fn try_alone(plan: &Plan, role: Role, command: &[String]) -> Result<(), Fa
         tried = tried.and_then(|()| weighing::check_features(&worker, &plan.rules));
     }
     if is_validator && tried.is_ok() {
-        tried = play::make_batch(&worker, plan, 1, 0).await.map(drop);
+        tried = match play::make_batch(&worker, plan, 1, 0).await {
+            Ok(mut tasks) => super::episodes::check(&worker, tasks.pop()).await,
+            Err(failure) => Err(failure),
+        };
     }
     worker.stop().await;
     tried.inspect(|()| output::note(&format!("The {name} starts.")))

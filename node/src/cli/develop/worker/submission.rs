@@ -10,11 +10,13 @@ use ganglion_api::internal::show_metric;
 use ganglion_config::paths::command::expand_home;
 use ganglion_runtime::sandbox::limits_of;
 use ganglion_sandbox::archive::{self, ArchiveError};
+use ganglion_sandbox::internal::Played;
 use ganglion_sandbox::{Answer, Batch, Evaluation, Sandbox, Settings, Subnet};
 use ganglion_worker::internal::{Means, Measure};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
+use super::episodes::{self, RoundTasks};
 use super::joined::Joined;
 use super::plan::{Plan, command_words};
 use super::reasons;
@@ -71,6 +73,8 @@ struct Outcome {
     points: i64,
     reasons: Reasons,
     metrics: Means,
+    /// The episodes of each round, if the subnet has them.
+    episodes: Vec<Played>,
 }
 
 pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Result<(), Failure> {
@@ -97,7 +101,8 @@ pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Res
                 all.push((rival.insert(Outcome::default()), &leader_dir));
             }
             let validator = play::spawn(&plan, Role::Validator, &plan.validator)?;
-            let played = play_rounds(&mut all, &plan, &validator, &sandbox, &mut progress).await;
+            let played =
+                play_rounds(&mut all, &mut plan, &validator, &sandbox, &mut progress).await;
             validator.stop().await;
             played?;
         }
@@ -233,12 +238,13 @@ fn ms(time: Duration) -> u64 {
 /// Evaluates the submission in each directory on the same tasks.
 async fn play_rounds(
     all: &mut [(&mut Outcome, &Path)],
-    plan: &Plan,
+    plan: &mut Plan,
     validator: &WorkerHandle,
     sandbox: &Sandbox,
     progress: &mut ProgressLine,
 ) -> Result<(), Failure> {
     let started = play::start([("validator", validator)], progress).await?;
+    episodes::default_limits(plan, validator);
     let mut rules = plan.rules;
     rules.extensions.competition = Some(plan.competition);
     weighing::check_features(validator, &rules)?;
@@ -252,17 +258,28 @@ async fn play_rounds(
     let limits = limits_of(&plan.competition);
     for number in 1..=plan.rounds.unwrap_or(1) {
         let tasks = play::make_batch(validator, plan, number, 0).await?;
+        episodes::check(validator, None).await?;
         for (outcome, dir) in all.iter_mut().filter(|(outcome, _)| outcome.failure.is_none()) {
             outcome.tasks += plan.task.batch_size;
             progress.show(&format!("round {number}: loading the submission"));
+            if plan.competition.max_steps > 0 {
+                let mut round =
+                    RoundTasks { number, tasks: &tasks, progress }.episodes(plan, validator);
+                let mut evaluation =
+                    Box::pin(sandbox.evaluate(dir, &limits, &subnet, &mut round)).await?;
+                let played = round.finish(&mut evaluation);
+                if let Some((task, _)) = played.environment_error {
+                    validator.clone().unblock().await;
+                    episodes::check(validator, tasks.get(task).cloned()).await?;
+                }
+                outcome.add_episodes(played);
+                outcome.add_round(evaluation);
+                continue;
+            }
             let mut round = Round { number, tasks: tasks.clone(), answers: Vec::new(), progress };
-            let evaluation = sandbox.evaluate(dir, &limits, &subnet, &mut round).await?;
-            outcome.failure =
-                evaluation.failure.clone().map(|one| (one.reason.code(), one.message));
-            outcome.rounds.push(evaluation);
-            match outcome.failure {
-                Some(_) => outcome.points = 0,
-                None => outcome.points += round.score(plan, validator, outcome).await?,
+            outcome.add_round(sandbox.evaluate(dir, &limits, &subnet, &mut round).await?);
+            if outcome.failure.is_none() {
+                outcome.points += round.score(plan, validator, outcome).await?;
             }
         }
         if all[0].0.failure.is_some() {
@@ -273,6 +290,22 @@ async fn play_rounds(
 }
 
 impl Outcome {
+    fn add_round(&mut self, evaluation: Evaluation) {
+        if let Some(failure) = evaluation.failure.clone() {
+            (self.failure, self.points) = (Some((failure.reason.code(), failure.message)), 0);
+        }
+        self.rounds.push(evaluation);
+    }
+
+    fn add_episodes(&mut self, played: Played) {
+        self.points += played.scores.iter().flatten().sum::<i64>();
+        self.metrics.add(&played.metrics.get());
+        for (text, count) in played.reasons.most_frequent() {
+            self.reasons.add_important(&text, count as usize);
+        }
+        self.episodes.push(played);
+    }
+
     /// What the runner printed before its last problem, such as a traceback.
     fn log(&self) -> &[String] {
         self.rounds
@@ -307,8 +340,21 @@ impl Outcome {
         self.points as f64 / SCORE_ONE as f64 / f64::from(self.tasks.max(1))
     }
 
-    fn answered(&self) -> u32 {
+    /// The runner's outputs, which in episodes are actions.
+    fn outputs(&self) -> u32 {
         self.rounds.iter().map(|round| round.answered).sum()
+    }
+
+    /// The tasks that got an answer, or whose episode has an outcome.
+    fn answered(&self) -> u32 {
+        if self.episodes.is_empty() {
+            return self.outputs();
+        }
+        self.episodes
+            .iter()
+            .flat_map(|round| &round.scores)
+            .map(|one| u32::from(one.is_some()))
+            .sum()
     }
 
     fn first_error(&self) -> Option<&str> {
@@ -325,6 +371,15 @@ impl Outcome {
             return Some(format!("the evaluation failed ({code}): {message}"));
         }
         let (missing, tasks) = (self.tasks - self.answered(), self.tasks);
+        if let Some(round) = self.episodes.iter().find(|round| round.problem.is_some()) {
+            let (code, text) = round.problem.as_ref()?;
+            let error = round.environment_error.as_ref().filter(|_| *code == "environment_failed");
+            let detail =
+                error.map(|(_, error)| format!(": {}", error.detail())).unwrap_or_default();
+            return Some(format!(
+                "{missing} of {tasks} episodes were lost ({code}): {text}{detail}"
+            ));
+        }
         match self.first_error() {
             Some(error) => Some(format!("{missing} of {tasks} tasks got no answer: {error}")),
             None => (self.points == 0)
@@ -333,19 +388,27 @@ impl Outcome {
     }
 
     /// Each resource: its name in JSON and in text, the peak, the limit, and how to show it.
-    fn resources(&self, plan: &Plan) -> [Resource; 5] {
+    fn resources(&self, plan: &Plan) -> Vec<Resource> {
         let limits = &plan.competition;
         let time = self.most(|round| Some(ms(round.time)));
         let memory = self.most(|round| Some(round.usage?.memory_bytes));
         let processes = self.most(|round| Some(round.usage?.processes.into()));
         let scratch = self.most(|round| Some(round.usage?.scratch_bytes));
-        [
+        let mut all: Vec<Resource> = vec![
             ("bytes", "size", self.bytes, limits.max_bytes, show_bytes),
             ("time_ms", "time", time, limits.time_limit_ms, seconds),
             ("memory_bytes", "memory", memory, limits.memory_bytes, show_bytes),
             ("processes", "processes", processes, limits.processes.into(), |n| n.to_string()),
             ("scratch_bytes", "scratch", scratch, limits.scratch_bytes, show_bytes),
-        ]
+        ];
+        if limits.max_steps > 0 {
+            let used = self.episodes.iter().map(|round| ms(round.environment_time)).max();
+            all.insert(
+                2,
+                ("environment_ms", "env. time", used, limits.environment_time_ms, seconds),
+            );
+        }
+        all
     }
 
     fn json(&self, plan: &Plan) -> Value {
@@ -363,6 +426,7 @@ impl Outcome {
             "rounds": self.rounds.len(),
             "tasks": self.tasks,
             "answered": self.answered(),
+            "steps": (!self.episodes.is_empty()).then(|| self.outputs()),
             "first_error": self.first_error(),
             "log": self.log(),
             "load_ms": self.most(|round| Some(ms(round.load_time))),
@@ -377,7 +441,11 @@ impl Outcome {
             let _ = writeln!(text, "{name:<10} {reason}");
         }
         if let Some(load) = self.most(|round| Some(ms(round.load_time))) {
-            let _ = writeln!(text, "answered   {} of {} tasks", self.answered(), self.tasks);
+            let (done, all, steps) = (self.answered(), self.tasks, self.outputs());
+            let _ = match self.episodes.is_empty() {
+                true => writeln!(text, "answered   {done} of {all} tasks"),
+                false => writeln!(text, "finished   {done} of {all} episodes in {steps} steps"),
+            };
             let _ = writeln!(text, "loading    {}", seconds(load));
         }
         for (_, name, used, limit, show) in self.resources(plan) {

@@ -1,0 +1,120 @@
+//! A turn that consists of episodes, and who is blamed if the environment fails
+//! (`docs/spec/episodes.md`, "Limits and blame").
+
+use std::io;
+use std::time::Duration;
+
+use ganglion_sandbox::internal::{Episodes, Tasks};
+use ganglion_services::rounds::Cause;
+use ganglion_worker::MadeTask;
+use ganglion_worker::internal::Environment;
+use tokio::time::{Instant, timeout_at};
+
+use super::{Entry, Round, Stop, VOID_VERDICTS, VoidRound};
+use crate::jobs::turns::{Excuse, Problem, Slot};
+use crate::jobs::validating::RoundTasks;
+use crate::submissions::Unpacked;
+
+/// Log target, which operators name in `log_level`.
+const LOG: &str = "ganglion::submissions";
+/// The least time limit of a check.
+const CHECK_TIME: Duration = Duration::from_secs(2);
+
+impl Tasks for &RoundTasks {
+    async fn task(&mut self, index: usize) -> io::Result<Option<MadeTask>> {
+        if index >= self.inputs.index.count() {
+            return Ok(None);
+        }
+        let (input, secret) = (self.inputs.read(index).await?, self.secrets.read(index).await?);
+        Ok(Some(MadeTask { input, secret }))
+    }
+}
+
+impl Round<'_> {
+    fn environment(&self) -> (Environment, Duration) {
+        let worker = self.scorer.in_epoch(self.context.epoch().get());
+        (Environment(worker), Duration::from_millis(self.rules.environment_time_ms))
+    }
+
+    pub(super) async fn play_episodes(
+        &mut self,
+        entry: &mut Entry<'_>,
+        files: &Unpacked,
+        slot: Slot,
+    ) -> Result<(), Stop> {
+        let (environment, budget) = self.environment();
+        let mut episodes = Episodes::new(environment, self.made, self.rules.max_steps, budget);
+        let mut run = match self.run(entry, files, slot, &mut episodes).await {
+            Ok(run) => run,
+            Err(stop) => {
+                // The round may have ended during a step.
+                self.unblock_scorer().await;
+                self.history.suspect = matches!(stop, Stop::Failed(_)).then(|| entry.key());
+                return Err(stop);
+            }
+        };
+        let played = episodes.finish(&mut run);
+        if let Some((task, error)) = played.environment_error {
+            let (uid, error) = (entry.response.uid, error.detail());
+            tracing::info!(target: LOG, %uid, task, error, "the environment failed in an episode");
+            self.check_after_turn(entry, task).await?;
+        }
+        if let Some(failure) = run.failure {
+            return Err(Stop::failed(failure.reason.code(), failure.message));
+        }
+        self.scored = self.scored.max(played.scores.iter().flatten().count());
+        entry.scores.splice(..played.scores.len(), played.scores);
+        (entry.reasons, entry.metrics) = (played.reasons, played.metrics);
+        entry.problem = played.problem.map(|(code, text)| Problem::new(code, text));
+        Ok(())
+    }
+
+    pub(super) async fn check_before_turn(&mut self) -> Result<(), Stop> {
+        match self.check(None).await {
+            Ok(()) => self.needs_check = false,
+            Err(stop) if self.is_unused => {
+                self.history.suspend_suspect();
+                return Err(stop);
+            }
+            Err(_) => return Err(Stop::Missed),
+        }
+        Ok(())
+    }
+
+    /// Fails if the submission is not to blame for the environment's failure on `task`.
+    async fn check_after_turn(&mut self, entry: &Entry<'_>, task: usize) -> Result<(), Stop> {
+        self.unblock_scorer().await;
+        let task = self.made.task(task).await;
+        let task = task.map_err(|error| Stop::Void(VoidRound::storage(error)))?;
+        let Err(stop) = self.check(task).await else { return Ok(()) };
+        self.needs_check = true;
+        if self.history.of(&entry.key()).excuse(Excuse::Void, VOID_VERDICTS) {
+            return Err(stop);
+        }
+        self.history.suspect = Some(entry.key());
+        Ok(())
+    }
+
+    /// Checks the environment without any submission. After a failure it checks a new process, since
+    /// a submission may have damaged the old one. The turn is missed if the round ends first.
+    async fn check(&self, task: Option<MadeTask>) -> Result<(), Stop> {
+        let (environment, budget) = self.environment();
+        let mut stop = Stop::Missed;
+        for is_second in [false, true] {
+            if is_second {
+                let _ = timeout_at(self.deadline, environment.restart()).await;
+            }
+            if !self.is_scorer_ready().await {
+                break;
+            }
+            let check = environment.check(task.clone(), Instant::now() + budget.max(CHECK_TIME));
+            let Ok(checked) = timeout_at(self.deadline, check).await else { break };
+            let Err(error) = checked else { return Ok(()) };
+            let reason =
+                format!("the environment fails without any submission: {}", error.detail());
+            stop = Stop::Void(VoidRound::new(Cause::ScorerFailed, reason));
+        }
+        self.unblock_scorer().await;
+        Err(stop)
+    }
+}

@@ -1,0 +1,54 @@
+//! The episodes of `worker check --submission`.
+
+use std::io;
+use std::time::Duration;
+
+use ganglion_sandbox::internal::{Episodes, Tasks};
+use ganglion_worker::internal::{EPISODES, Environment};
+use tokio::time::Instant;
+
+use super::plan::Plan;
+use super::{failed, play};
+use crate::cli::common::progress::ProgressLine;
+use crate::cli::exit::Failure;
+use crate::worker::{MadeTask, WorkerHandle};
+
+/// Gives an environment generous limits if no subnet sets any.
+pub(super) fn default_limits(plan: &mut Plan, validator: &WorkerHandle) {
+    if plan.rules.extensions.competition.is_none() && validator.has_feature(EPISODES) {
+        (plan.competition.max_steps, plan.competition.environment_time_ms) = (1_000_000, 600_000);
+    }
+}
+
+/// Checks the validator's environment without a submission, if it has one.
+pub(super) async fn check(validator: &WorkerHandle, task: Option<MadeTask>) -> Result<(), Failure> {
+    if !validator.has_feature(EPISODES) {
+        return Ok(());
+    }
+    let environment = Environment(validator.in_epoch(1));
+    let checked = environment.check(task, Instant::now() + play::GENEROUS).await;
+    checked.map_err(|error| failed("the environment fails without any submission", &error))
+}
+
+/// A round's tasks, which show the progress as they are taken.
+pub(super) struct RoundTasks<'a> {
+    pub(super) number: u32,
+    pub(super) tasks: &'a [MadeTask],
+    pub(super) progress: &'a mut ProgressLine,
+}
+
+impl RoundTasks<'_> {
+    pub(super) fn episodes(self, plan: &Plan, validator: &WorkerHandle) -> Episodes<Self> {
+        let environment = Environment(validator.in_epoch(self.number.into()));
+        let budget = Duration::from_millis(plan.competition.environment_time_ms);
+        Episodes::new(environment, self, plan.competition.max_steps, budget)
+    }
+}
+
+impl Tasks for RoundTasks<'_> {
+    async fn task(&mut self, index: usize) -> io::Result<Option<MadeTask>> {
+        let (number, all) = (self.number, self.tasks.len());
+        self.progress.show(&format!("round {number}: {index} of {all} episodes"));
+        Ok(self.tasks.get(index).cloned())
+    }
+}
