@@ -1,7 +1,8 @@
 """The scorer and the runner of the scenarios in `crowd.py`. An answer is its own score.
 
 A submission is a file with one word: a score, or the way in which it misbehaves. The argument is
-the number of seconds that this program takes to load.
+the number of seconds that this program takes to load. With the task param `server` the scorer is an
+environment, whose model server is down until the time in that file.
 """
 
 import json
@@ -19,16 +20,36 @@ def misbehave(word: str, crash: str, hang: str) -> None:
         time.sleep(600)
 
 
+class Environment:
+    def __init__(self, server: Path) -> None:
+        self.server, self.steps, self.is_damaged = server, 0, False
+
+    def handle(self, method: str, action: str) -> dict[str, Any]:
+        misbehave(action, "crashes-scorer", "blocks-scorer")
+        self.is_damaged |= action == "damages-environment"
+        if action == "stops-server":
+            self.server.write_text(str(time.time() + 12))
+        if self.is_damaged or float(self.server.read_text() or 0) > time.time():
+            raise ValueError("the model server is down")
+        self.steps = self.steps + 1 if method == "step" else 0
+        if self.steps < 2 or action == "never-ends":
+            return {"observation": self.steps}
+        return {"scores": [float(action)]}
+
+
 def handle(method: str, params: dict[str, Any], word: str) -> dict[str, Any]:
     match method:
         case "hello":
             misbehave(word, "fails-to-load", "loads-slowly")
-            return {"name": "contestant", "tasks": [params["task"]]}
+            features = ["episodes"] if "server" in params.get("params", {}) else []
+            return {"name": "contestant", "tasks": [params["task"]], "features": features}
         case "make_task":
             return {"tasks": [{"input": 0, "secret": 0}] * params["n"]}
         case "forward":
             misbehave(word, "crashes", "times-out")
-            return {"output": word}
+            while word == "floods":
+                print('{"id":9000,"method":"start_episode"}' + " " * 9_000)
+            return {"output": word * 100_000 if word == "huge" else word}
         case "score":
             answer = params["responses"][0]["output"]
             misbehave(answer, "crashes-scorer", "blocks-scorer")
@@ -42,10 +63,18 @@ def main() -> None:
     time.sleep(float(sys.argv[1]))
     path = os.environ.get("GANGLION_SUBMISSION")
     word = Path(path).read_text() if path else ""
-    for call in map(json.loads, sys.stdin):
-        if "id" in call:
-            result = handle(call["method"], call.get("params"), word)
-            print(json.dumps({"jsonrpc": "2.0", "id": call["id"], "result": result}), flush=True)
+    for call in filter(lambda line: "id" in line, map(json.loads, sys.stdin)):
+        method, params = call["method"], call.get("params")
+        if method == "hello":
+            environment = Environment(Path(params.get("params", {}).get("server", "")))
+        try:
+            if method in ("start_episode", "step", "check_environment"):
+                reply = {"result": environment.handle(method, params.get("action", ""))}
+            else:
+                reply = {"result": handle(method, params, word)}
+        except ValueError as error:
+            reply = {"error": {"code": -32603, "message": str(error)}}
+        print(json.dumps({"jsonrpc": "2.0", "id": call["id"], **reply}), flush=True)
 
 
 if __name__ == "__main__":

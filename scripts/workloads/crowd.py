@@ -17,6 +17,8 @@ LEADER, BETTER = "0.5", "0.9"
 BREAKERS = ["crashes-scorer", "blocks-scorer"]
 CROWD = ["loads-slowly", "times-out", "crashes", *BREAKERS, "voids-round", "fails-to-load"]
 CROWD += ["loads-slowly", LEADER]
+AGENTS = ["times-out", "floods", "huge", "never-ends", "raises", *BREAKERS, "damages-environment"]
+EPISODES = {"max_steps": 5, "environment_time": "700ms"}
 
 
 def command(load_seconds: float) -> list[str]:
@@ -50,14 +52,31 @@ def wait_for_lead(net: Testnet, entry: Json, seconds: float) -> int:
     return wait_for(f"uid {entry['uid']} to lead", since, seconds)
 
 
-def crowded(crowd: list[str], scorer_load: float, void_rounds: int, context: Context) -> Figures:
+def require_only_paid(net: Testnet, entry: Json, epochs: range) -> None:
+    for epoch in epochs:
+        rows = net.role("validator")[0].get(f"/v1/epochs/{epoch}")["rows"]
+        paid = [r["uid"] for r in rows if int(r["paid_rao"]) and not r["validator_permit"]]
+        require(paid == [entry["uid"]], f"epoch {epoch} paid the miners {paid}")
+
+
+def server_param(context: Context) -> Json:
+    (server := context.directory / "server").touch()
+    return {"server": str(server)}
+
+
+def crowded(
+    crowd: list[str], scorer_load: float, void_rounds: int, context: Context, episodes: bool = False
+) -> Figures:
     """`void_rounds` is the number that the specification allows for this crowd."""
     names = [f"entry-{number}" for number in range(len(crowd))]
     nodes: list[Json] = [{"name": name, "role": "miner"} for name in ["leader", "better", *names]]
     nodes.append({"name": "v", "role": "validator", "count": 4, "command": command(scorer_load)})
     limits = {"trials": TRIALS, "fetch_epochs": FETCH_EPOCHS, "work": 10, "time_limit": "1500ms"}
+    limits |= EPISODES if episodes else {}
     tables: dict[str, Json] = {"payout": {"leader": True, "hold": HOLD}, "competition": limits}
-    with running(context, CrowdSpec({}, nodes, task(4), genesis_in=20, extensions=tables)) as net:
+    params = server_param(context) if episodes else {}
+    spec = CrowdSpec({}, nodes, task(4), params, genesis_in=20, extensions=tables)
+    with running(context, spec) as net:
         judge = net.nodes["v-1"]
         net.first_round(net.role("validator"))
         first = submit(net, "leader", LEADER)
@@ -74,10 +93,7 @@ def crowded(crowd: list[str], scorer_load: float, void_rounds: int, context: Con
         require(waited <= bound, f"the better entry led after {waited} epochs, not {bound}")
         scores = judge.get("/v1/competition")["leader"]["scores"]
         require(scores["certified"] and scores["lead_ppm"] > 0, f"the winner's scores are {scores}")
-        for epoch in range(since, until):
-            rows = judge.get(f"/v1/epochs/{epoch}")["rows"]
-            paid = [r["uid"] for r in rows if int(r["paid_rao"]) and not r["validator_permit"]]
-            require(paid == [first["uid"]], f"epoch {epoch} paid the miners {paid}")
+        require_only_paid(net, first, range(since, until))
         return {"entries": len(crowd), "waited": waited, "bound": bound, "paid": until - since}
 
 
@@ -131,7 +147,42 @@ def tighter_limits(context: Context) -> Figures:
         return {"epochs": judge.status()["epoch"]}
 
 
+def server_outages(context: Context) -> Figures:
+    nodes: list[Json] = [{"name": name, "role": "miner"} for name in ("leader", "bad", "better")]
+    nodes.append({"name": "v", "role": "validator", "command": command(0)})
+    limits = {"trials": 1, "fetch_epochs": 1, "work": 10, "time_limit": "1500ms", **EPISODES}
+    tables: dict[str, Json] = {"payout": {"leader": True, "hold": HOLD}, "competition": limits}
+    spec = CrowdSpec({}, nodes, task(4), server_param(context), extensions=tables)
+    with running(context, spec) as net:
+        judge, server = net.nodes["v"], context.directory / "server"
+        net.first_round([judge])
+        first = submit(net, "leader", LEADER)
+        since = wait_for_lead(net, first, 120)
+        server.write_text("inf")
+        reason = "the environment fails without any submission: the model server is down"
+        wait_for("two void rounds", lambda: judge.text("/v1/rounds").count(reason) > 1, 60, "v")
+        server.write_text("0")
+        submit(net, "bad", "stops-server")
+        until = wait_for_lead(net, submit(net, "better", BETTER), 300)
+        require_only_paid(net, first, range(since, until))
+        return {"paid": until - since}
+
+
 SCENARIOS = [
+    Scenario(
+        "bad-agents",
+        "crowd",
+        "with episodes, a better entry leads in time behind eight that misbehave",
+        partial(crowded, AGENTS, 0, 0, episodes=True),
+        600,
+    ),
+    Scenario(
+        "server-outages",
+        "crowd",
+        "the leader is paid while a model server fails, alone or because of an entry",
+        server_outages,
+        600,
+    ),
     Scenario(
         "tighter-limits",
         "crowd",
