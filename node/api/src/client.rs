@@ -15,6 +15,8 @@ use crate::ApiToken;
 const TIMEOUT: Duration = Duration::from_secs(15);
 /// Bytes of an answer: far above the largest page.
 const ANSWER_BYTES_MAX: u64 = 64 << 20;
+/// Prefixes of the routes that show more with the token if submissions are private.
+const PRIVATE_READS: [&str; 4] = ["/v1/submissions/", "/v1/rounds", "/v1/node", "/readyz"];
 
 /// Where an address that is served can be asked from this machine.
 #[must_use]
@@ -151,7 +153,7 @@ impl Client {
         Ok(Self { agent: config.new_agent(), base: format!("http://{host}"), token: None })
     }
 
-    /// The same, which shows a token where the node's state is changed.
+    /// The same, which sends a token to change the node's state or to read private submissions.
     #[must_use]
     pub fn with_token(self, token: Option<ApiToken>) -> Self {
         Self { token, ..self }
@@ -176,7 +178,7 @@ impl Client {
     /// # Errors
     /// See [`ApiError`].
     pub fn get_value_within(&self, path: &str, timeout: Duration) -> Result<Value, ApiError> {
-        let request = self.agent.get(format!("{}{path}", self.base));
+        let request = self.get_request(path);
         let request = request.config().timeout_global(Some(timeout)).build();
         self.read(request.call())
     }
@@ -208,7 +210,7 @@ impl Client {
     /// # Errors
     /// See [`ApiError`].
     pub fn get_bytes(&self, path: &str, limit: u64) -> Result<Vec<u8>, ApiError> {
-        let request = self.agent.get(format!("{}{path}", self.base));
+        let request = self.get_request(path);
         match request.config().timeout_global(Some(TIMEOUT)).build().call() {
             Ok(mut answer) if answer.status().is_success() => {
                 // The reader fails on reaching its limit, even if the body ends there.
@@ -226,6 +228,16 @@ impl Client {
     pub fn post_bytes<T: DeserializeOwned>(&self, path: &str, body: &[u8]) -> Result<T, ApiError> {
         let request = self.post_request(path).content_type("application/octet-stream");
         self.typed(self.read(request.config().timeout_global(Some(TIMEOUT)).build().send(body))?)
+    }
+
+    fn get_request(&self, path: &str) -> ureq::RequestBuilder<ureq::typestate::WithoutBody> {
+        let request = self.agent.get(format!("{}{path}", self.base));
+        match &self.token {
+            Some(token) if PRIVATE_READS.iter().any(|prefix| path.starts_with(prefix)) => {
+                request.header("authorization", token.header())
+            }
+            _ => request,
+        }
     }
 
     fn post_request(&self, path: &str) -> ureq::RequestBuilder<ureq::typestate::WithBody> {
@@ -294,7 +306,7 @@ impl Client {
     /// # Errors
     /// See [`ApiError`].
     pub fn readiness(&self) -> Result<super::types::Ready, ApiError> {
-        let request = self.agent.get(format!("{}/readyz", self.base));
+        let request = self.get_request("/readyz");
         let (status, value) =
             self.answer(request.config().timeout_global(Some(TIMEOUT)).build().call())?;
         // A 503 with this body is an answer, no refusal.

@@ -117,6 +117,9 @@ pub struct CompetitionRule {
     /// The cores that it sees and can use; 0 is no limit.
     #[serde(default)]
     pub cores: u16,
+    /// Epochs that a submission must lead before it is public; with 0, all are public.
+    #[serde(default)]
+    pub private_epochs: u32,
 }
 
 impl CompetitionRule {
@@ -134,6 +137,7 @@ impl CompetitionRule {
             processes: table.processes,
             scratch_bytes: table.scratch_bytes,
             cores: table.cores,
+            private_epochs: table.private_epochs,
         }
     }
 }
@@ -165,6 +169,11 @@ pub struct LeaderRow {
     pub size: Option<u64>,
     /// The scores and metrics of its trial; null if none are known.
     pub scores: Option<EntryScores>,
+    /// Whether only its author and the committee can download it now.
+    #[serde(default)]
+    pub private: bool,
+    /// For the current leader of a private competition, the first epoch in which it is public.
+    pub released_at: Option<u64>,
 }
 
 /// A live miner or a submission that is compared with the leader.

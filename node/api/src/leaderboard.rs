@@ -14,6 +14,7 @@ use crate::competition::{
     QueueRow, Standings, ValidatorLead, VerdictRow, describe_payout,
 };
 use crate::entry_scores::{Reported, best_scores, entry_scores, reign_scores, score_to_beat, task};
+use crate::privacy::Privacy;
 use crate::types::Amount;
 
 /// Characters of a display name that are shown.
@@ -127,6 +128,7 @@ impl Board<'_> {
         let end = reign.until.unwrap_or_else(|| self.state.next_epoch());
         let submission = reign.uid.and_then(|uid| self.state.submissions().get(&uid));
         let submission = submission.filter(|one| Some(one.commitment) == reign.submission);
+        let privacy = submission.map(|one| Privacy::of(self.state, one));
         LeaderRow {
             uid: reign.uid.map(Uid::get),
             hotkey: reign.uid.map_or_else(|| reign.hotkey.to_string(), |uid| self.hotkey(uid)),
@@ -139,6 +141,8 @@ impl Board<'_> {
             commitment: reign.submission.map(|commitment| commitment.to_hex()),
             size: submission.map(|one| one.size),
             scores: reign_scores(reign, self.reported),
+            private: privacy.is_some_and(|one| one.is_private),
+            released_at: privacy.and_then(|one| one.released_at),
         }
     }
 

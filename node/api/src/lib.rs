@@ -31,6 +31,8 @@ mod miners;
 pub mod own_weights;
 pub mod package;
 mod payout_text;
+#[cfg(feature = "consensus")]
+mod privacy;
 mod registry;
 mod revisions;
 pub mod rounds;

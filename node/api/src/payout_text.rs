@@ -46,6 +46,13 @@ pub fn describe_payout(extensions: &Extensions) -> Vec<String> {
             show_ms(table.time_limit_ms),
             show_bytes(table.memory_bytes)
         ));
+        if table.private_epochs > 0 {
+            sentences.push(format!(
+                "Submissions are private: only the author and the committee get one, until it has \
+                 led for {} or is replaced as leader. This trusts the validators.",
+                epochs(table.private_epochs)
+            ));
+        }
     }
     if let Some(uid) = rules.burn_uid {
         sentences.push(format!("The incentive of uid {uid} is burned, before all else."));

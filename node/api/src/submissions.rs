@@ -14,6 +14,8 @@ use utoipa::ToSchema;
 
 #[cfg(feature = "consensus")]
 use super::entry_scores::{Reported, entry_scores};
+#[cfg(feature = "consensus")]
+use super::privacy::{Privacy, private_epochs};
 use super::rounds::ScoreReason;
 use super::scoreboard::{EntryScores, MetricValue};
 use super::types::Amount;
@@ -30,6 +32,9 @@ pub struct SubmissionTerms {
     pub difficulty: u64,
     /// Submissions that are queued or on trial.
     pub queued: u64,
+    /// Epochs that a submission must lead before it is public; with 0, all are public.
+    #[serde(default)]
+    pub private_epochs: u32,
 }
 
 /// `GET /v1/submissions/{participant}`: a miner's latest submission, as the ledger has it.
@@ -70,6 +75,11 @@ pub struct SubmissionDetail {
     pub decided_at: Option<u64>,
     /// The scores and metrics of its trial; null if none are known.
     pub scores: Option<EntryScores>,
+    /// Whether only its author and the committee can download it now.
+    #[serde(default)]
+    pub private: bool,
+    /// For the current leader of a private competition, the first epoch in which it is public.
+    pub released_at: Option<u64>,
 }
 
 /// How much of a submission the asked node holds.
@@ -229,6 +239,7 @@ impl SubmissionTerms {
             max_bytes: state.hyperparameters().extensions.competition?.max_bytes,
             difficulty: state.submission_difficulty()?,
             queued: state.queue().len() as u64,
+            private_epochs: private_epochs(state),
         })
     }
 }
@@ -249,6 +260,7 @@ impl SubmissionDetail {
             }
             _ => rules.longest_wait(longest_trial(state), ahead, 0),
         });
+        let privacy = Privacy::of(state, row);
         Self {
             epoch: state.epoch().get(),
             uid: uid.get(),
@@ -267,6 +279,8 @@ impl SubmissionDetail {
             margin_ppm: state.margin(),
             decided_at: row.decided_at.map(|epoch| epoch.get()),
             scores: entry_scores(uid, row, &Reported::new()),
+            private: privacy.is_private,
+            released_at: privacy.released_at,
         }
     }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use axum::Json;
 use axum::extract::State;
-use axum::http::StatusCode;
+use axum::http::{HeaderMap, StatusCode};
 use axum::response::IntoResponse;
 use ganglion_api::condition::{Notice, NoticeLevel};
 use ganglion_api::rounds::RoundProblem;
@@ -17,6 +17,7 @@ use ganglion_subnet::Stranded;
 use ganglion_types::Coldkey;
 
 use super::access::Access;
+use super::privacy::hides_worker_texts;
 use super::{App, Shared, WorkerHealth};
 
 /// Above what the driver may take for one thing: the close of a large epoch, a write to a busy disk.
@@ -56,8 +57,13 @@ fn life(still: Duration) -> (StatusCode, &'static str) {
         (status = 503, description = "The node is not ready; the body lists the reasons.", body = Ready),
     )
 )]
-pub(super) async fn ready(State(app): Shared) -> impl IntoResponse {
-    probe_answer(readiness(&app, Access::Full))
+pub(super) async fn ready(State(app): Shared, headers: HeaderMap) -> impl IntoResponse {
+    probe_answer(readiness(&app, text_access(&app, &headers, Access::Full)))
+}
+
+/// Treats a caller as public if the worker's texts could quote a private submission to it.
+pub(super) fn text_access(app: &App, headers: &HeaderMap, access: Access) -> Access {
+    if hides_worker_texts(app, headers) { Access::Public { playground: false } } else { access }
 }
 
 /// The readiness probe of the metrics listener, which shows no text from the worker.

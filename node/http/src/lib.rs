@@ -21,6 +21,7 @@ mod health;
 mod listen;
 mod package_store;
 mod payments;
+mod privacy;
 mod rendering;
 mod server;
 mod slots;

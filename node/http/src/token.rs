@@ -16,7 +16,7 @@ pub(super) async fn check(State(app): Shared, request: Request, next: Next) -> R
     }
 }
 
-fn allowed(app: &App, headers: &HeaderMap) -> Result<(), ApiError> {
+pub(super) fn allowed(app: &App, headers: &HeaderMap) -> Result<(), ApiError> {
     let sent = headers.get(header::AUTHORIZATION).map_or(&[][..], HeaderValue::as_bytes);
     match &app.context.token {
         Some(token) if !token.authorizes(sent) => {

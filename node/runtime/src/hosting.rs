@@ -1,7 +1,7 @@
 //! Runs the leading submission in the sandbox, to answer `POST /v1/tasks` (`host_leader`).
 //!
 //! One task owns the runner and handles calls sequentially. It loads a new leader as soon as the
-//! ledger records it.
+//! ledger records it, or once it is released if submissions are private.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,7 +18,7 @@ use ganglion_types::{Body, Canonical as _, Digest, Item, Receipt, Uid, hex, sign
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, MissedTickBehavior, interval, timeout_at};
 
-use crate::submissions::{Submissions, Unavailable, Unpacked};
+use crate::submissions::{Submissions, Unavailable, Unpacked, hosted};
 use crate::workers::{Runners, conditions};
 
 /// Log target, which operators name in `log_level`.
@@ -137,7 +137,7 @@ impl Host {
         if !self.running.as_ref().is_some_and(is_current) {
             self.stop().await;
             let (sandbox, _) = sandbox?;
-            let target = target.ok_or("no submission leads yet; see `ganglion leaderboard`")?;
+            let target = target.ok_or_else(|| hosted(&state).err().unwrap_or_default())?;
             self.running = Some(self.load(&state, &sandbox, target).await?);
         }
         self.running.as_mut().ok_or_else(String::new)
@@ -224,14 +224,7 @@ fn note(state: &State) -> Option<&'static str> {
 }
 
 fn target(state: &State, package: Option<Digest>) -> Option<Target> {
-    let (leader, (limits, subnet)) = state.leader().zip(conditions(state))?;
+    let ((uid, row), (limits, subnet)) = hosted(state).ok().zip(conditions(state))?;
     let params = state.task_params().map(worker_params);
-    Some(Target {
-        uid: leader.uid?,
-        commitment: leader.submission?,
-        limits,
-        cores: subnet.cores,
-        params,
-        package,
-    })
+    Some(Target { uid, commitment: row.commitment, limits, cores: subnet.cores, params, package })
 }

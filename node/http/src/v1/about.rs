@@ -1,6 +1,7 @@
 //! `GET /v1/subnet` and `GET /v1/node`.
 
 use axum::extract::State;
+use axum::http::HeaderMap;
 use axum::{Extension, Json};
 use ganglion_api::about::{NodeInfo, SubnetInfo, SubnetReport};
 use ganglion_api::params_json;
@@ -61,9 +62,11 @@ pub(crate) async fn subnet(State(app): Shared) -> Result<Json<SubnetReport>, Api
 pub(crate) async fn node(
     State(app): Shared,
     Extension(access): Extension<Access>,
+    headers: HeaderMap,
 ) -> Result<Json<NodeInfo>, ApiError> {
     app.read(move |app| {
-        let Ready { ready, reasons, warnings } = health::readiness(app, access);
+        let Ready { ready, reasons, warnings } =
+            health::readiness(app, health::text_access(app, &headers, access));
         let worker = app.context.view.worker().and_then(|worker| match &*worker.state().borrow() {
             WorkerState::Ready(info) => Some((info.name.clone(), info.version.clone())),
             _ => None,

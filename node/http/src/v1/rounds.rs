@@ -3,12 +3,13 @@
 use axum::Json;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
+use axum::http::HeaderMap;
 use ganglion_api::rounds::RoundsWithScores;
 use ganglion_services::rounds::{ROUNDS_MAX, current_problem, zero_problem};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
-use crate::{ApiError, Shared};
+use crate::{ApiError, Shared, privacy};
 
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
@@ -27,6 +28,7 @@ pub(crate) struct Newest {
 )]
 pub(crate) async fn get(
     State(app): Shared,
+    headers: HeaderMap,
     newest: Result<Query<Newest>, QueryRejection>,
 ) -> Result<Json<RoundsWithScores>, ApiError> {
     let limit = newest?.limit.unwrap_or(ROUNDS_MAX);
@@ -40,5 +42,8 @@ pub(crate) async fn get(
     answer.problem = problem.or_else(|| zero_problem(view));
     answer.rounds = view.rounds().reports_with_scores(limit);
     answer.latest_scores = view.rounds().latest_scores();
+    if privacy::hides_worker_texts(&app, &headers) {
+        privacy::redact_rounds(&mut answer);
+    }
     Ok(Json(answer))
 }

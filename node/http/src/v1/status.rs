@@ -3,6 +3,7 @@
 use axum::extract::State;
 use axum::{Extension, Json};
 use ganglion_api::condition::StatusReport;
+use ganglion_api::internal::private_epochs;
 use ganglion_api::types::{Amount, ForkSeen, JoinStatus, Status, SyncStatus};
 use ganglion_persist::snapshots::join::Joining;
 use ganglion_services::quorum::{stake_to_certify, stake_to_halt};
@@ -48,7 +49,9 @@ fn node(app: &App, access: Access, now: &Snapshot, worker: WorkerHealth) -> Stat
     } else {
         (false, "not in the committee")
     };
-    let shows_log = worker == WorkerHealth::Starting && !access.is_public();
+    // The last line of a scorer that crashed can quote a private submission.
+    let shows_log =
+        worker == WorkerHealth::Starting && !access.is_public() && private_epochs(&now.state) == 0;
     let loading = app.context.view.worker().filter(|_| shows_log);
     Status {
         version: env!("CARGO_PKG_VERSION").into(),

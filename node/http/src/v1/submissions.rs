@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::Json;
 use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, State};
-use axum::http::header;
+use axum::http::{HeaderMap, header};
 use axum::response::IntoResponse;
 use ganglion_api::internal::{Reported, entry_scores};
 use ganglion_api::submissions::{Holding, SubmissionDetail, SubmissionReports, SubmissionTerms};
@@ -13,7 +13,7 @@ use ganglion_consensus::ledger::{ExtensionRefusal, Inadmissible, State as Ledger
 use ganglion_types::Uid;
 
 use super::history::find;
-use crate::{ApiError, App, Shared, SubmissionStore};
+use crate::{ApiError, App, Shared, SubmissionStore, privacy};
 
 pub(super) const BINARY: &str = "application/octet-stream";
 
@@ -44,6 +44,12 @@ fn row_of(app: &App, id: &str) -> Result<(SubmissionDetail, Submission), ApiErro
     let row = state.submissions().get(&uid);
     let row = row.ok_or_else(|| app.absent(&format!("uid {uid} has no submission")))?;
     Ok((SubmissionDetail::of(&state, uid, row), row.clone()))
+}
+
+/// The row of a submission whose bytes the caller may read.
+fn readable(app: &App, headers: &HeaderMap, id: &str) -> Result<Submission, ApiError> {
+    let (_, row) = row_of(app, id)?;
+    privacy::check(app, headers, &row).map(|()| row)
 }
 
 pub(super) async fn reported(app: &App) -> Arc<Reported> {
@@ -99,12 +105,17 @@ pub(crate) async fn get(
 )]
 pub(crate) async fn reports(
     State(app): Shared,
+    headers: HeaderMap,
     id: Participant,
 ) -> Result<Json<SubmissionReports>, ApiError> {
     let ((detail, row), store) = (row_of(&app, &id?.0)?, store(&app)?);
     let (detail, validators) =
         futures::future::join(with_reported(&app, detail, &row), store.reports(&row)).await;
-    Ok(Json(SubmissionReports::new(detail, store.holding(&row), validators)))
+    let mut reports = SubmissionReports::new(detail, store.holding(&row), validators);
+    if privacy::check(&app, &headers, &row).is_err() {
+        privacy::redact_reports(&mut reports);
+    }
+    Ok(Json(reports))
 }
 
 /// Makes this node fetch a submission and keep it for ten minutes. Repeat it to see the progress.
@@ -114,8 +125,12 @@ pub(crate) async fn reports(
     params(("participant" = String, Path, description = "A uid, a hotkey or `leader`.")),
     responses((status = 200, description = "How much the node holds.", body = Holding))
 )]
-pub(crate) async fn fetch(State(app): Shared, id: Participant) -> Result<Json<Holding>, ApiError> {
-    let ((_, row), store) = (row_of(&app, &id?.0)?, store(&app)?);
+pub(crate) async fn fetch(
+    State(app): Shared,
+    headers: HeaderMap,
+    id: Participant,
+) -> Result<Json<Holding>, ApiError> {
+    let (row, store) = (readable(&app, &headers, &id?.0)?, store(&app)?);
     store.demand(&row);
     Ok(Json(store.holding(&row)))
 }
@@ -132,9 +147,10 @@ pub(crate) async fn fetch(State(app): Shared, id: Participant) -> Result<Json<Ho
 )]
 pub(crate) async fn index(
     State(app): Shared,
+    headers: HeaderMap,
     id: Participant,
 ) -> Result<impl IntoResponse, ApiError> {
-    binary(store(&app)?.index(&row_of(&app, &id?.0)?.1))
+    binary(store(&app)?.index(&readable(&app, &headers, &id?.0)?))
 }
 
 /// One part of a submission that this node holds. In order, the parts form a tar archive.
@@ -152,9 +168,10 @@ pub(crate) async fn index(
 )]
 pub(crate) async fn part(
     State(app): Shared,
+    headers: HeaderMap,
     path: Result<Path<(String, u32)>, PathRejection>,
 ) -> Result<impl IntoResponse, ApiError> {
     let Path((id, number)) = path?;
-    let (_, row) = row_of(&app, &id)?;
+    let row = readable(&app, &headers, &id)?;
     binary(store(&app)?.part(&row, number).await)
 }

@@ -411,6 +411,11 @@ impl<'a> Round<'a> {
     async fn files(&mut self, entry: &Entry<'_>) -> Result<Arc<Unpacked>, Stop> {
         let unpacked = timeout_at(self.answers_due, self.submissions.unpacked(entry.submission));
         let unpacked = unpacked.await.map_err(|_| Stop::Missed)?;
+        if matches!(unpacked, Err(Unavailable::Missing(_)))
+            && let Some(why) = self.submissions.excuse_for(&self.context.state, entry.submission)
+        {
+            return Err(Stop::Void(VoidRound::new(Cause::InputUnavailable, why.into())));
+        }
         let record = self.history.of(&entry.key());
         let hold = self.context.state.hyperparameters().extensions.payout.map_or(0, |one| one.hold);
         unpacked.map_err(|unavailable| match unavailable {

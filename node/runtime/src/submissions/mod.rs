@@ -12,6 +12,7 @@ mod medians;
 mod parts;
 mod peers;
 mod plan;
+mod private;
 mod reports;
 mod store;
 mod survey;
@@ -33,6 +34,7 @@ use tokio::sync::{Notify, Semaphore};
 use tokio::time::Instant;
 
 pub(crate) use self::parts::Turn;
+pub(crate) use self::private::hosted;
 use self::reports::Reports;
 pub(crate) use self::reports::Round;
 pub(crate) use self::store::Store;

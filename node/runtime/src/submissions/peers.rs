@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use futures::future::join_all;
+use ganglion_api::internal::{Privacy, private_epochs};
 use ganglion_api::rounds::ScoreReason;
 use ganglion_api::submissions::ValidatorReport;
 use ganglion_consensus::ledger::Submission;
@@ -12,6 +13,7 @@ use ganglion_types::{Digest, Hotkey};
 use tokio::time::{Instant, timeout_at};
 
 use super::details::{Details, metric_value};
+use super::private::redact;
 use super::reports::bounded;
 use super::{Submissions, blocking};
 
@@ -23,7 +25,8 @@ pub(super) const REPORTS_TIME: Duration = Duration::from_secs(7);
 
 impl Submissions {
     /// Answers a peer's submission request. The response is empty unless the certified state has a
-    /// matching row or former leader. The connection has authenticated `peer`.
+    /// matching row or former leader, and has no bytes that `peer` may not read. The connection
+    /// has authenticated `peer`.
     pub(crate) async fn answer(
         &self,
         peer: Hotkey,
@@ -37,8 +40,11 @@ impl Submissions {
         let mut response = proto::SubmissionResponse::default();
         // A node that has not certified the win yet answers for the row.
         if asked.won_at > 0
-            && let Some(report) = self.0.reports.of_winner(asked.won_at, &asked.commitment)
+            && let Some(mut report) = self.0.reports.of_winner(asked.won_at, &asked.commitment)
         {
+            if private_epochs(&state) > 0 {
+                redact(&mut report);
+            }
             response.content = Some(Content::Report(report));
             return response;
         }
@@ -49,14 +55,22 @@ impl Submissions {
             return response;
         };
         response.held = self.0.store.held(row);
+        let may_read = Privacy::of(&state, row).admits(&peer);
         response.content = match asked.wanted {
+            Some(Wanted::Report(_)) => {
+                let mut report = self.0.reports.of(row, is_author);
+                if !may_read {
+                    redact(&mut report);
+                }
+                Some(Content::Report(report))
+            }
+            _ if !may_read => None,
             Some(Wanted::Index(_)) => self.index(row).map(Content::Index),
             Some(Wanted::Part(number)) => self.part(row, number).await.map(|bytes| {
                 metrics::counter!("ganglion_submission_bytes_total", "direction" => "sent")
                     .increment(bytes.len() as u64);
                 Content::Part(bytes)
             }),
-            Some(Wanted::Report(_)) => Some(Content::Report(self.0.reports.of(row, is_author))),
             _ => None,
         };
         response

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use ganglion_api::internal::{Privacy, reads_all};
 use ganglion_base::units::show_bytes;
 use ganglion_consensus::ledger::{State, Submission};
 use ganglion_types::{Competition, Digest, Hotkey, Role, Uid};
@@ -10,7 +11,7 @@ use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::timeout;
 
 use super::entry::{Entry, RESERVE_BYTES};
-use super::{LOG, Submissions, blocking, lock, reports};
+use super::{LOG, Submissions, blocking, hosted, lock, reports};
 
 /// Longest time between two plans.
 const REPLAN: Duration = Duration::from_secs(5);
@@ -29,7 +30,7 @@ const NO_SPACE: &str = "the node has no room for it";
 
 /// The work that this node has to do for one submission.
 #[derive(Clone, Debug)]
-struct Job {
+pub(super) struct Job {
     row: Submission,
     steps: Steps,
 }
@@ -40,6 +41,11 @@ struct Steps {
     fetch_from: Option<Hotkey>,
     is_urgent: bool,
     unpack: bool,
+}
+
+impl Steps {
+    /// Only verifies the stored archive.
+    const KEEP: Self = Self { fetch_from: None, is_urgent: false, unpack: false };
 }
 
 impl Submissions {
@@ -110,7 +116,7 @@ impl Submissions {
 
     /// Deletes submissions that are no longer needed, and returns the jobs keyed by `reports::key`.
     /// Blocks on disk I/O.
-    fn plan(&self) -> BTreeMap<String, Job> {
+    pub(super) fn plan(&self) -> BTreeMap<String, Job> {
         let state = self.0.view.state();
         self.0.reports.update(&state, &self.0.me);
         let Some(rules) = state.hyperparameters().extensions.competition else {
@@ -127,8 +133,7 @@ impl Submissions {
             state.former_leaders().iter().filter_map(|reign| state.submissions().get(&reign.uid?));
         for row in former.filter(|row| kept.contains(&row.commitment)) {
             if !jobs.iter().any(|job| job.row.commitment == row.commitment) {
-                let steps = Steps { fetch_from: None, is_urgent: false, unpack: false };
-                jobs.push(Job { row: row.clone(), steps });
+                jobs.push(Job { row: row.clone(), steps: Steps::KEEP });
             }
         }
         // Evaluated while the store is locked, since an upload may begin at any time.
@@ -162,8 +167,9 @@ impl Submissions {
             _ => (0, 0),
         };
         let leader = state.leader_uid().filter(|_| prepared > 0);
+        let served = hosted(state).ok().filter(|_| self.0.host_leader).map(|(uid, _)| uid);
         let prepared: Vec<Uid> =
-            leader.into_iter().chain(queue.iter().copied().take(prepared)).collect();
+            leader.into_iter().chain(queue.iter().copied().take(prepared)).chain(served).collect();
         // Submissions above a lowered `max_bytes` never run, so they must not take others' space.
         let fits =
             |uid: &Uid| state.submissions().get(uid).is_some_and(|row| row.size <= rules.max_bytes);
@@ -175,9 +181,13 @@ impl Submissions {
         let all = own.into_iter().chain(prepared.iter().copied());
         let all = all.chain(queue.into_iter().take(fetched).filter(fits)).chain(oversized);
         let all = all.chain(demanded.map(|(uid, _)| *uid));
-        let mut seen = BTreeSet::new();
+        let (mut seen, is_seated) = (BTreeSet::new(), reads_all(state, &self.0.me));
         let job = |uid: Uid| {
             let (row, miner) = (state.submissions().get(&uid)?, state.participant(uid)?.hotkey);
+            if !is_seated && !Privacy::of(state, row).admits(&self.0.me) {
+                // What it already has stays, since its seat may return after the author has left.
+                return self.0.store.of(row).map(|_| Job { row: row.clone(), steps: Steps::KEEP });
+            }
             let (unpack, is_demanded) =
                 (prepared.contains(&uid), demands.contains_key(&reports::key(row)));
             // A miner refetches its own lost archive only to unpack it or to serve a download.

@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Mutex;
 
+use ganglion_api::internal::{private_epochs, reads_all};
 use ganglion_base::files::{self, Access};
 use ganglion_consensus::ledger::{State, Submission, SubmissionStatus};
-use ganglion_types::{Epoch, Hotkey, proto};
+use ganglion_types::{Epoch, Hotkey, Role, proto};
 use ganglion_worker::internal::{Means, Measure};
 use ganglion_worker::printable;
 use serde::{Deserialize, Serialize};
@@ -55,6 +56,8 @@ impl Mean {
 #[serde(default)]
 struct Report {
     transfer_problem: Option<String>,
+    /// The last certified epoch at which this validator was not allowed to fetch the submission.
+    denied_at: Option<u64>,
     /// The trial that the means belong to: its first epoch, and the one in which its leader won.
     trial: Option<(u64, Option<u64>)>,
     /// Over the trial and the rounds as leader.
@@ -147,6 +150,19 @@ struct Table {
 }
 
 impl Table {
+    /// Records the submissions that `me` would fetch as a validator, if they were not private.
+    fn note_denied(&mut self, state: &State, me: &Hotkey) {
+        let role = state.uid_of(me).and_then(|uid| state.participant(uid)).map(|one| one.role);
+        if private_epochs(state) == 0 || role != Some(Role::Validator) || reads_all(state, me) {
+            return;
+        }
+        let (rows, epoch) = (state.submissions().values(), state.epoch().get());
+        for row in rows.filter(|row| row.status.is_pending() || row.status.is_evaluated()) {
+            let report = self.reports.entry(key(row)).or_default();
+            self.is_changed |= report.denied_at.replace(epoch) != Some(epoch);
+        }
+    }
+
     /// Publishes the rounds whose weights `me` has revealed, and drops the reports that the ledger
     /// no longer refers to.
     fn follow(&mut self, state: &State, me: &Hotkey) {
@@ -231,6 +247,10 @@ impl Reports {
         }
     }
 
+    pub(super) fn denied_at(&self, row: &Submission) -> Option<u64> {
+        lock(&self.table).reports.get(&key(row))?.denied_at
+    }
+
     /// Adds each round in place of an earlier one of the same epoch.
     pub(super) fn add_rounds(&self, rounds: Vec<(&Submission, Round)>, only_codes: bool) {
         let mut table = lock(&self.table);
@@ -267,6 +287,7 @@ impl Reports {
     pub(super) fn update(&self, state: &State, me: &Hotkey) {
         let mut table = lock(&self.table);
         table.follow(state, me);
+        table.note_denied(state, me);
         if !std::mem::take(&mut table.is_changed) {
             return;
         }

@@ -20,6 +20,7 @@ use tokio::task::JoinSet;
 
 use super::*;
 
+mod privacy;
 mod reporting;
 
 const PART: usize = PART_BYTES as usize;
@@ -51,6 +52,10 @@ struct Node {
 
 impl Subnet {
     fn new() -> Self {
+        Self::with(|_| {})
+    }
+
+    fn with(change: impl FnOnce(&mut Manifest)) -> Self {
         let mut manifest = Manifest::clone(fixture::genesis(true).manifest());
         let miner = manifest.participants[2].clone();
         let more =
@@ -62,6 +67,7 @@ impl Subnet {
         manifest.hyperparameters.max_validators = 4;
         manifest.hyperparameters.extensions.payout.insert(PayoutRules::LEADER).hold = 2;
         manifest.hyperparameters.extensions.competition = Some(rules);
+        change(&mut manifest);
         let state = Arc::new(State::genesis(Arc::new(manifest)).unwrap());
         Self { state, views: Vec::new(), addresses: Vec::new() }
     }

@@ -45,6 +45,8 @@ area! { OPERATIONS "Operations"
         "Read their reasons with `ganglion submission status`.";
     SUBMISSION_UNAVAILABLE "submission-unavailable" "No reachable node sends the submission."
         "Try again later. Once a submission has lost or was replaced, only its miner's node keeps it.";
+    SUBMISSION_PRIVATE "submission-private" "Only the submission's author and the committee can get it."
+        "Wait for a winner's release, which `ganglion leaderboard` shows. Its author and seated validators use their own node and its API token.";
     SUBMISSION_MISMATCH "submission-mismatch" "Downloaded bytes do not match the ledger's record; nothing was saved."
         "Repeat the command, since the miner may have submitted again, or select another node with --api.";
     WORK_OVERTAKEN "work-overtaken" "The proof of work became stale before it was accepted."

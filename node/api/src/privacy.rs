@@ -1,0 +1,77 @@
+//! Decides who may read a submission (`docs/spec/submissions.md`, "Private submissions").
+
+use ganglion_consensus::ledger::{State, Submission, SubmissionStatus};
+use ganglion_types::{Hotkey, Uid};
+
+/// The parameter `competition.private_epochs`; 0 outside a competition.
+#[must_use]
+pub fn private_epochs(state: &State) -> u32 {
+    state.hyperparameters().extensions.competition.map_or(0, |rules| rules.private_epochs)
+}
+
+/// Who may read one submission's bytes, and the texts that can quote them.
+#[derive(Clone, Copy, Debug)]
+pub struct Privacy<'a> {
+    state: &'a State,
+    author: Option<Uid>,
+    /// Whether only the author and the committee may.
+    pub is_private: bool,
+    /// For the leader of a private competition, the first epoch in which it is public.
+    pub released_at: Option<u64>,
+}
+
+impl<'a> Privacy<'a> {
+    /// The privacy of the bytes that `row` names.
+    #[must_use]
+    pub fn of(state: &'a State, row: &Submission) -> Self {
+        let epochs = u64::from(private_epochs(state));
+        if epochs == 0 {
+            return Self { state, author: None, is_private: false, released_at: None };
+        }
+        // A hotkey that was rotated out can register again and repeat its record, so the first
+        // record decides. A relaunch gives both the same epoch.
+        let (rows, signer) = (state.submissions().iter(), state.uid_of(&row.author));
+        let first = rows
+            .filter(|(_, one)| one.commitment == row.commitment && one.author == row.author)
+            .min_by_key(|(uid, one)| (one.submitted_at, Some(**uid) == signer));
+        let author = first.map(|(uid, _)| *uid);
+        let reign = state.leader().filter(|reign| reign.uid == author);
+        let released_at = reign.map(|reign| reign.since.get().saturating_add(epochs));
+        let is_released = first.is_some_and(|(_, one)| one.status == SubmissionStatus::Replaced)
+            || released_at.is_some_and(|epoch| epoch <= state.next_epoch().get());
+        Self { state, author, is_private: !is_released, released_at }
+    }
+
+    /// Whether the owner of `hotkey` may read it.
+    #[must_use]
+    pub fn admits(&self, hotkey: &Hotkey) -> bool {
+        !self.is_private
+            || self.state.uid_of(hotkey).is_some_and(|uid| Some(uid) == self.author)
+            || reads_all(self.state, hotkey)
+    }
+
+    /// The end of a sentence about a private submission, such as `private until epoch 9`.
+    #[must_use]
+    pub fn describe(&self) -> String {
+        self.released_at.map_or_else(
+            || "private, and only a winner is released".into(),
+            |epoch| format!("private until epoch {epoch} begins, or until it is replaced"),
+        )
+    }
+}
+
+/// Whether `hotkey` has a seat that entitles it to every private submission.
+///
+/// A seat alone proves no stake: the owner's permit and those of a `[registry]` ignore
+/// `stake_threshold`, and a revision of that is not compared with the genesis stake.
+#[must_use]
+pub fn reads_all(state: &State, hotkey: &Hotkey) -> bool {
+    let rules = state.hyperparameters();
+    let stakes = state.manifest().participants.iter().map(|one| one.stake.get());
+    state.uid_of(hotkey).and_then(|uid| state.participant(uid)).is_some_and(|one| {
+        one.is_member()
+            && one.stake >= rules.stake_threshold
+            && (rules.extensions.committee.approval
+                || one.stake.get() >= stakes.fold(0, u64::saturating_add) / 100)
+    })
+}

@@ -1,0 +1,51 @@
+//! Keeps private submissions, and texts that can quote them, from callers without the API token.
+
+use axum::http::HeaderMap;
+use ganglion_api::internal::{Privacy, private_epochs};
+use ganglion_api::rounds::RoundsWithScores;
+use ganglion_api::submissions::SubmissionReports;
+use ganglion_base::diagnostics::Code;
+use ganglion_consensus::ledger::Submission;
+
+use crate::{ApiError, App, token};
+
+const WITHHELD: &str = "submissions are private, so details need the token: run `ganglion rounds`";
+
+/// Refuses a private submission, unless this node may read it and the caller is its operator.
+pub(crate) fn check(app: &App, headers: &HeaderMap, row: &Submission) -> Result<(), ApiError> {
+    let (state, me) = app.context.view.read(|now| (now.state.clone(), now.hotkey));
+    let privacy = Privacy::of(&state, row);
+    if !privacy.is_private || (privacy.admits(&me) && token::allowed(app, headers).is_ok()) {
+        return Ok(());
+    }
+    let message = format!("the submission is {}", privacy.describe());
+    Err(ApiError::forbidden(message).with_cause(&Code::SUBMISSION_PRIVATE))
+}
+
+/// Whether the caller must not see texts from the scorer or the sandbox.
+pub(crate) fn hides_worker_texts(app: &App, headers: &HeaderMap) -> bool {
+    let view = &app.context.view;
+    private_epochs(&view.state()) > 0
+        && view.worker().is_some()
+        && token::allowed(app, headers).is_err()
+}
+
+pub(crate) fn redact_reports(reports: &mut SubmissionReports) {
+    reports.local.problem = None;
+    for one in &mut reports.validators {
+        one.problem.clone_from(&one.problem_code);
+        (one.transfer_problem, one.reasons, one.reasons_epoch) = (None, Vec::new(), None);
+    }
+}
+
+pub(crate) fn redact_rounds(all: &mut RoundsWithScores) {
+    all.problem.iter_mut().for_each(|problem| problem.message = WITHHELD.into());
+    for round in &mut all.rounds {
+        round.miner_reasons.clear();
+        let own = round.report.problems.iter_mut().map(|problem| &mut problem.message);
+        let miners = round.report.validator.iter_mut().flat_map(|one| &mut one.miners);
+        for text in own.chain(miners.filter_map(|miner| miner.problem.as_mut())) {
+            *text = WITHHELD.into();
+        }
+    }
+}

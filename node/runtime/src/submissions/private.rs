@@ -1,0 +1,46 @@
+//! How private submissions affect hosting, evaluation and reports.
+
+use ganglion_api::internal::Privacy;
+use ganglion_consensus::ledger::{State, Submission};
+use ganglion_subnet::scores::VOID_ROUNDS;
+use ganglion_types::{Uid, proto};
+
+use super::Submissions;
+use super::details::Details;
+
+/// Returns the submission that `host_leader` runs: the leader's or, while that is private, the last
+/// released one. This also binds nodes that hold the bytes, since answers can reveal a model.
+pub(crate) fn hosted(state: &State) -> Result<(Uid, &Submission), String> {
+    let leader = state.leader_uid().and_then(|uid| state.submissions().get(&uid));
+    let leader = leader.ok_or("no submission leads yet; see `ganglion leaderboard`")?;
+    let released = state.leader().into_iter().chain(state.former_leaders()).find_map(|reign| {
+        let (uid, row) = state.submissions().get_key_value(&reign.uid?)?;
+        (!Privacy::of(state, row).is_private).then_some((*uid, row))
+    });
+    released.ok_or_else(|| {
+        format!("the leader's submission is {}", Privacy::of(state, leader).describe())
+    })
+}
+
+/// Removes the texts that can quote a submission's output, source or file names.
+pub(super) fn redact(report: &mut proto::SubmissionReport) {
+    let mut details = Details::read(&report.details).unwrap_or_default();
+    details.reasons = None;
+    report.details = serde_json::to_vec(&details).unwrap_or_default();
+    report.problem = details.problem_code.unwrap_or_default();
+    report.transfer_problem.clear();
+}
+
+impl Submissions {
+    /// Explains why missing bytes are not the author's fault, if this validator may not fetch them
+    /// or only recently could.
+    pub(crate) fn excuse_for(&self, state: &State, row: &Submission) -> Option<&'static str> {
+        if !Privacy::of(state, row).admits(&self.0.me) {
+            return Some("submissions are private, and this validator lacks the seat or the stake");
+        }
+        let rules = state.hyperparameters().extensions.competition?;
+        let waited = state.epoch().get().saturating_sub(self.0.reports.denied_at(row)?);
+        (waited <= u64::from(VOID_ROUNDS.max(rules.fetch_epochs.into())))
+            .then_some("this validator is newly seated, and still fetches a private submission")
+    }
+}
