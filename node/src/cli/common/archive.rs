@@ -20,10 +20,19 @@ use crate::units::show_bytes;
 pub(crate) const LISTED_MAX: usize = 30;
 
 /// Shows what is published and what is not. `command` lists all of it.
-pub(crate) fn listing(files: &[String], left_out: &[String], most: usize, command: &str) -> String {
+pub(crate) fn listing(
+    files: &[String],
+    left_out: &[String],
+    most: usize,
+    command: &str,
+    is_private: bool,
+) -> String {
+    let included = match is_private {
+        true => "Files, which validators can read, and anyone after a winner's release:",
+        false => "Files, which anyone can download:",
+    };
     let mut text = String::new();
-    for (heading, names) in [("Files, which anyone can download:", files), ("Left out:", left_out)]
-    {
+    for (heading, names) in [(included, files), ("Left out:", left_out)] {
         if !names.is_empty() {
             let _ = writeln!(text, "{heading}");
         }

@@ -30,6 +30,7 @@ commitment in the node's ledger, and never overwrites anything. PATH becomes a d
 files, or the file itself if the submission is one file with the same extension as PATH.
 
 A submission is a stranger's code or data: run it only in a sandbox.
+Until a private one is released, only the nodes of its author and of the committee can get it.
 
 Examples:
   ganglion submission download --output leader
@@ -87,9 +88,14 @@ pub(crate) fn download(
         unless_busy(|| client.get(&format!("/v1/submissions/{miner}"))).map_err(absent)?;
     let route = format!("/v1/submissions/{}", row.uid);
     let last = row.size.saturating_sub(1) / PART_BYTES;
-    // A node that holds it needs no token.
-    if client.get_bytes(&format!("{route}/parts/{last}"), PART_BYTES).is_err() {
-        wait_for_node(client, &route, patience)?;
+    // A node that holds a public submission needs no token.
+    match client.get_bytes(&format!("{route}/parts/{last}"), PART_BYTES) {
+        Ok(_) => {}
+        Err(error) if row.private && error.status() == Some(403) => {
+            let sentence = format!("cannot download from uid {}: {error}", row.uid);
+            return Err(Failure::check(Code::SUBMISSION_PRIVATE, sentence));
+        }
+        Err(_) => wait_for_node(client, &route, patience)?,
     }
     let index =
         unless_busy(|| client.get_bytes(&format!("{route}/index"), INDEX_BYTES_MAX as u64))?;

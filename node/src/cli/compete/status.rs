@@ -103,6 +103,18 @@ pub(super) fn standing(row: &SubmissionDetail, pace: Pace) -> String {
     }
 }
 
+/// Says that a submission is private, or when it was released.
+pub(super) fn access(row: &SubmissionDetail, pace: Pace) -> Option<String> {
+    Some(match (row.private, row.released_at) {
+        (false, epoch) => format!("public since epoch {}", epoch?),
+        (true, Some(epoch)) => {
+            format!("private; released from {}, or when it is replaced", pace.from(epoch))
+        }
+        (true, None) if row.status == "lost" => "private, and will not be released".into(),
+        (true, None) => "private: validators can read it, and others only if it wins".into(),
+    })
+}
+
 /// `3 of 4 validators hold it, with 75 % of the stake`.
 pub(super) fn holders(reports: &SubmissionReports) -> String {
     let all = &reports.validators;
@@ -131,9 +143,10 @@ pub(crate) fn render(reports: &SubmissionReports, pace: Pace) -> String {
     let row = &reports.submission;
     let is_needed = !matches!(row.status.as_str(), "lost" | "replaced");
     let held = if is_needed { holders(reports) } else { "validators no longer keep it".into() };
+    let access = access(row, pace).map(|text| format!("access      {text}\n")).unwrap_or_default();
     let mut text = format!(
         "miner       uid {}, {}\ncommitment  {}\nsize        {}; {held}\nrecorded    epoch {}\n\
-         status      {}\n{}\n",
+         status      {}\n{access}{}\n",
         row.uid,
         line(&row.hotkey),
         line(&row.commitment),

@@ -51,7 +51,8 @@ ledger. A hotkey that is not registered is registered as a miner first. The comm
 validators with over 2/3 of the stake hold the bytes; the node may then go offline.
 
 It is safe to interrupt and repeat: the same files keep their place in the queue. Other files
-replace them and go to the back, unless the submission is on trial or leads. Submissions are public.
+replace them and go to the back, unless the submission is on trial or leads.
+Anyone can download a submission, unless the subnet sets competition.private_epochs.
 
 Examples:
   ganglion submit model.onnx
@@ -112,7 +113,10 @@ pub(crate) fn run(global: &Global, args: &SubmitArgs) -> Result<(), Failure> {
     let current = current(&sender, &index, args)?;
     let listed = list_submission(&args.path).map_err(|error| archive_failure(&error))?;
     let most = if args.dry_run { usize::MAX } else { LISTED_MAX };
-    output::note(listing(&listed.files, &listed.left_out, most, "--dry-run").trim_end());
+    let is_private = terms.private_epochs > 0;
+    output::note(
+        listing(&listed.files, &listed.left_out, most, "--dry-run", is_private).trim_end(),
+    );
     if args.dry_run {
         return show_plan(global, &sender, (&index, current.is_some()), terms.difficulty, &listed);
     }
@@ -388,17 +392,20 @@ fn report(
         record["may_go_offline"] = may_go_offline.into();
         return output::print_json(&record);
     }
+    let pace = Pace::now(client)?;
+    let access =
+        status::access(row, pace).map(|text| format!("It is {text}.\n")).unwrap_or_default();
     let advice = match may_go_offline {
         true => "The node may go offline now.",
         false => "Keep the node online until over 2/3 of the stake holds it.",
     };
     output::print(&format!(
-        "Submitted {} ({}) as uid {}: {}. {advice}\n{}\nFollow it with `ganglion submission status{}`.\n",
+        "Submitted {} ({}) as uid {}: {}. {advice}\n{}\n{access}Follow it with `ganglion submission status{}`.\n",
         line(&args.path.display().to_string()),
         show_bytes(row.size),
         row.uid,
         status::holders(reports),
-        line(&status::standing(row, Pace::now(client)?)),
+        line(&status::standing(row, pace)),
         args.api.flags(global),
     ))
 }

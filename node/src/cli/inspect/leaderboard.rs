@@ -78,6 +78,10 @@ impl Page<'_> {
                 Some(leader) => text += &self.leaders("Leader", std::slice::from_ref(leader)),
                 None => text += "\nThere is no leader yet.\n",
             }
+            if let Some(LeaderRow { private, released_at: Some(epoch), .. }) = board.leader {
+                let access = if private { "private until" } else { "public since" };
+                let _ = writeln!(text, "Its submission is {access} epoch {epoch}.");
+            }
             text += &self.challengers();
         }
         let former = self.leaders("Former leaders", &board.former_leaders);

@@ -55,7 +55,7 @@ pub(super) fn run(global: &Global, args: &PackArgs) -> Result<(), Failure> {
 
 fn summary(packed: &Packed, listed_max: usize) -> String {
     let (files, left_out) = (&packed.selection.files, &packed.selection.left_out);
-    let listed = listing(files, left_out, listed_max, "ganglion package pack");
+    let listed = listing(files, left_out, listed_max, "ganglion package pack", false);
     format!("Package\n{}{listed}", super::show::contents(&packed.status()))
 }
 

@@ -15,6 +15,9 @@ const RULES: &Declaration = Declaration::known("rules");
 const EPOCH_LENGTH: &Declaration = Declaration::known("epoch_length");
 const MARKS: &Declaration = Declaration::known("marking.marks");
 const CORES: &Declaration = Declaration::known("competition.cores");
+const PRIVATE_EPOCHS: &Declaration = Declaration::known("competition.private_epochs");
+const APPROVAL: &Declaration = Declaration::known("committee.approval");
+const STAKE_THRESHOLD: &Declaration = Declaration::known("stake_threshold");
 
 fn in_force(now: &InForce, one: &Declaration) -> Option<u64> {
     now.parameters.iter().find(|row| row.number == one.number).map(|row| row.value.0)
@@ -71,6 +74,31 @@ pub(super) fn check_validators(now: &ParametersReport, changes: &[Change]) -> Re
         _ => {}
     }
     Ok(())
+}
+
+/// Warns of changes to who can read the submissions that are already recorded.
+pub(super) fn warn_of_privacy(now: &InForce, changes: &[Change]) {
+    let old = in_force(now, PRIVATE_EPOCHS).unwrap_or(0);
+    let new = proposed(changes, PRIVATE_EPOCHS).unwrap_or(old);
+    let lowers = |one| proposed(changes, one).is_some_and(|value| Some(value) < in_force(now, one));
+    if new > 0 && (lowers(APPROVAL) || lowers(STAKE_THRESHOLD)) {
+        output::note(
+            "Warning: this can let more validators read private submissions. Without approval, one \
+             with less than 1 % of the genesis stake gets none, and cannot score.",
+        );
+    }
+    let effect = match (old, new) {
+        _ if old == new => return,
+        (_, 0) => "publishes every private submission, including those that are queued or lost",
+        (0, _) => {
+            "cannot recall copies of earlier submissions, and validators that already have stake \
+             need no approval: check `ganglion seats`. Without approval, one with less than 1 % of \
+             the genesis stake cannot score"
+        }
+        _ if new < old => "releases winners sooner than their authors expect, the leader included",
+        _ => "can make a released leader private again, and nodes then stop hosting it",
+    };
+    output::note(&format!("Warning: this {effect}."));
 }
 
 /// Warns of changes that nodes of an earlier release, which can run the subnet so far, do not know.

@@ -58,6 +58,7 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
     consequences::check_rules(now, &changes)?;
     payout::check_revision(now, &changes)?;
     consequences::check_validators(&report, &changes)?;
+    consequences::warn_of_privacy(now, &changes);
     consequences::warn_of_older_nodes(now, &changes);
     marking::warn_of_revision(now, &changes);
     consequences::note_durations(&report, &changes);

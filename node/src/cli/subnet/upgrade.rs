@@ -90,6 +90,7 @@ pub(super) fn show_to_voter(client: &Client, id: u64) -> Result<(), Failure> {
     let now: ParametersReport = client.get("/v1/parameters")?;
     let changes = revision.map(consequences::changes_of).unwrap_or_default();
     consequences::check_validators(&now, &changes)?;
+    consequences::warn_of_privacy(&now.in_force, &changes);
     consequences::note_durations(&now, &changes);
     let Some(proposed) = revision.and_then(|one| one.task_params.as_ref()) else { return Ok(()) };
     let current = now.in_force.task_params.unwrap_or_default();
