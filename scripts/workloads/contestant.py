@@ -47,6 +47,8 @@ def handle(method: str, params: dict[str, Any], word: str) -> dict[str, Any]:
             return {"tasks": [{"input": 0, "secret": 0}] * params["n"]}
         case "forward":
             misbehave(word, "crashes", "times-out")
+            if word == "quotes-itself":
+                sys.exit(word)
             while word == "floods":
                 print('{"id":9000,"method":"start_episode"}' + " " * 9_000)
             return {"output": word * 100_000 if word == "huge" else word}
