@@ -41,7 +41,11 @@ pub(super) struct Recorder<'a> {
 
 impl Recorder<'_> {
     /// Returns once the record is certified, or the ledger has moved on and another attempt may succeed.
-    pub(super) fn attempt(&self) -> Result<(), Failure> {
+    /// `is_needed` is asked after the work, during which the earlier submission may have taken the lead.
+    pub(super) fn attempt(
+        &self,
+        is_needed: impl FnOnce() -> Result<bool, Failure>,
+    ) -> Result<(), Failure> {
         let sender = self.sender;
         let journal = sender.journal(&self.signer.public);
         if let Some((tracker, fate)) = sender.resume(&journal, self.signer, &self.operation(0))? {
@@ -49,6 +53,9 @@ impl Recorder<'_> {
         }
         let nonce = sender.nonces(self.signer)?.due;
         let (pow_nonce, difficulty) = self.work(nonce)?;
+        if !is_needed()? {
+            return Ok(());
+        }
         let status: Status = unless_busy(|| sender.client.get("/v1/status"))?;
         let (operation, valid_until) = (self.operation(pow_nonce), valid_until(&status, false));
         let op = RegistryOp { signer: self.signer.public, nonce, valid_until, operation };

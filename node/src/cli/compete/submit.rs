@@ -118,6 +118,9 @@ pub(crate) fn run(global: &Global, args: &SubmitArgs) -> Result<(), Failure> {
         listing(&listed.files, &listed.left_out, most, "--dry-run", is_private).trim_end(),
     );
     if args.dry_run {
+        if current.is_none() {
+            note_replacement(&sender, &index)?;
+        }
         return show_plan(global, &sender, (&index, current.is_some()), terms.difficulty, &listed);
     }
     let row = match current {
@@ -181,7 +184,7 @@ fn current(
                 Code::RULE_FROZEN,
                 "cannot submit: this miner's submission leads, and replacing it would end its pay",
             )
-            .with_hint("Use a second hotkey to stay paid, or add --give-up-lead.")),
+            .with_hint("Use a second hotkey to stay paid, or `ganglion submit --give-up-lead`.")),
         },
         (status @ ("on_trial" | "leading"), false) => {
             let refusal = ExtensionRefusal::Frozen { is_leading: status == "leading" };
@@ -202,6 +205,18 @@ fn own_hotkey(sender: &Sender<'_>) -> Result<Hotkey, Failure> {
     sender.status.hotkey.parse().map_err(invalid)
 }
 
+/// Says what submitting these files does to the node's earlier submission.
+fn note_replacement(sender: &Sender<'_>, index: &SubmissionIndex) -> Result<(), Failure> {
+    let Some(old) = recorded(sender)? else { return Ok(()) };
+    output::note(match old.status.as_str() {
+        "queued" => "This replaces your queued submission, and goes to the back of the queue.",
+        "leading" => "This ends your lead, and goes to the back of the queue.",
+        _ if is_recorded(index, &old) => "These files have had their trial; entering them again.",
+        _ => return Ok(()),
+    });
+    Ok(())
+}
+
 /// Uploads the files, registers the hotkey if necessary, and gets the record certified.
 fn enter(
     global: &Global,
@@ -220,20 +235,7 @@ fn enter(
     });
     let newcomer = newcomer.transpose()?;
     let pair = unlocked::load(&key_file, KeyKind::Hotkey, &args.password.source())?;
-    match recorded(sender)? {
-        Some(old) if old.status == "queued" => {
-            output::note(
-                "This replaces your queued submission, and goes to the back of the queue.",
-            );
-        }
-        Some(old) if old.status == "leading" => {
-            output::note("This ends your lead, and goes to the back of the queue.");
-        }
-        Some(old) if is_recorded(index, &old) => {
-            output::note("These files have had their trial; entering them again.");
-        }
-        _ => {}
-    }
+    note_replacement(sender, index)?;
     upload::upload(&sender.client, &args.path, index)?;
     if let Some(newcomer) = newcomer {
         newcomer.register(sender, pair.clone(), threads)?;
@@ -241,7 +243,8 @@ fn enter(
     let (commitment, size) = (commitment(&hotkey, &index.digest()), index.size());
     for _ in 0..ATTEMPTS_MAX {
         let (signer, _) = sender.hotkey(name)?;
-        Recorder { sender, signer: &signer, pair: &pair, commitment, size, threads }.attempt()?;
+        Recorder { sender, signer: &signer, pair: &pair, commitment, size, threads }
+            .attempt(|| Ok(current(sender, index, args)?.is_none()))?;
         if let Some(row) = current(sender, index, args)? {
             // The node keeps an upload for a day, and the work may have taken longer.
             upload::upload(&sender.client, &args.path, index)?;
