@@ -174,13 +174,18 @@ impl Enrollment {
             None => self.stake(client),
         };
         staked.unwrap_or_else(|failure| self.warn(&failure));
-        match &self.args.submit {
+        let submitted = match &self.args.submit {
             Some(path) if self.args.once => {
                 let digest = submit::digest_of(client, path)?;
-                once::if_changed(dir, ("submit", digest), || self.submit(client, path))?;
+                once::if_changed(dir, ("submit", digest), || self.submit(client, path))
             }
-            Some(path) => self.submit(client, path)?,
-            None => {}
+            Some(path) => self.submit(client, path),
+            None => Ok(()),
+        };
+        match submitted {
+            // Validators may still need this node for the submission that is on trial or leads.
+            Err(failure) if failure.has_code(Code::RULE_FROZEN) => self.warn(&failure),
+            other => other?,
         }
         output::note("Joined. The node runs until Ctrl-C; the same command starts it again.");
         if crate::cli::service::has_systemd() {
