@@ -132,7 +132,11 @@ impl Board<'_> {
         LeaderRow {
             uid: reign.uid.map(Uid::get),
             hotkey: reign.uid.map_or_else(|| reign.hotkey.to_string(), |uid| self.hotkey(uid)),
-            name: reign.uid.and_then(|uid| self.name(uid)),
+            // A miner that gave up its lead is still registered.
+            name: reign
+                .uid
+                .or_else(|| self.state.uid_of(&reign.hotkey))
+                .and_then(|uid| self.name(uid)),
             since: reign.since.get(),
             until: reign.until.map(Epoch::get),
             epochs: end.get().saturating_sub(reign.since.get()).max(1),

@@ -2,6 +2,7 @@
 
 use ganglion_base::units::{show_bytes, show_millionths, show_ms};
 use ganglion_types::extensions::MILLION;
+use ganglion_types::internal::Rules;
 use ganglion_types::{Extensions, PayoutRules};
 
 use crate::competition::{Contender, Standings};
@@ -103,6 +104,10 @@ fn describe_challenge(rules: &PayoutRules, extensions: &Extensions) -> String {
     let mut text = format!(
         "A challenger takes the lead if its weight exceeds the leader's by more than {margin} {how}."
     );
+    if extensions.competition.is_some() && extensions.rules >= Rules::V2 {
+        text += " Its mean score must also lead by half of the margin in score. A clear result can \
+                 end a trial early.";
+    }
     if rules.margin_decay > 0 {
         let (floor, age) = (show_percent(rules.margin_floor), epochs(rules.margin_decay));
         text += &format!(" The margin falls to {floor} over the first {age} of a lead.");

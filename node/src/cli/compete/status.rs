@@ -73,6 +73,12 @@ pub(super) fn standing(row: &SubmissionDetail, pace: Pace) -> String {
     let margin = percent(row.margin_ppm.into());
     let (place, decided) = (row.place.unwrap_or(0), row.decided_at.unwrap_or(0));
     let (epochs, hold) = (row.epochs, row.hold);
+    let is_compared =
+        row.scores.as_ref().is_some_and(|one| one.certified && one.lead_ppm.is_some());
+    let also = match is_compared && i64::from(row.lead_ppm) > i64::from(row.margin_ppm) {
+        true => " A winner's mean score must also lead by half of the margin in score.",
+        false => "",
+    };
     match row.status.as_str() {
         "queued" => {
             let wait = row.longest_wait_epochs.unwrap_or(0);
@@ -91,13 +97,13 @@ pub(super) fn standing(row: &SubmissionDetail, pace: Pace) -> String {
         ),
         "on_trial" => format!(
             "It is on trial, number {place} to be decided: after {epochs} of {hold} epochs its lead \
-             in weight is {lead}, and must exceed {margin}."
+             in weight is {lead}, and must exceed {margin}.{also}"
         ),
         "leading" => format!("It leads, since it won its trial in epoch {decided}."),
         "replaced" => "It led until another submission won.".into(),
         "lost" => format!(
             "It lost in epoch {decided}: after {epochs} of {hold} epochs its lead in weight was \
-             {lead}; the margin is {margin}."
+             {lead}; the margin is now {margin}.{also}"
         ),
         other => format!("Its status is {other}."),
     }

@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use clap::Args;
 use comfy_table::Cell;
 use ganglion_api::internal::show_capped_lead;
+use ganglion_api::package::SubnetPackages;
 
 use super::epoch::wrapped;
 use super::payout::NOT_COUNTED;
@@ -49,7 +50,10 @@ pub(crate) fn run(global: &Global, args: &LeaderboardArgs) -> Result<(), Failure
         return freshness.print_json(value);
     }
     let board: Leaderboard = client.typed(output::escaped(value))?;
-    freshness.at(board.epoch).print(&Page { board: &board, long: args.long }.text())
+    let packages =
+        board.task.as_ref().and_then(|_| client.get::<SubnetPackages>("/v1/package").ok());
+    let description = packages.and_then(|all| all.current?.description);
+    freshness.at(board.epoch).print(&Page { board: &board, description, long: args.long }.text())
 }
 
 /// A miner's uid, hotkey and name, and its submission's commitment and size.
@@ -57,6 +61,8 @@ type Entrant<'a> = (Option<u16>, &'a str, Option<&'a str>, Option<&'a str>, Opti
 
 struct Page<'a> {
     board: &'a Leaderboard,
+    /// The task as the subnet's package describes it.
+    description: Option<String>,
     long: bool,
 }
 
@@ -64,7 +70,7 @@ impl Page<'_> {
     fn text(&self) -> String {
         let board = self.board;
         let mut text = format!("After epoch {}, cut {}\n\n", board.epoch, short_hash(&board.cut));
-        text += &scoreboard::heading(board);
+        text += &scoreboard::heading(board, self.description.as_deref());
         text.push_str(&wrapped(&board.rule.join(" ")));
         if board.burned_pay_rao.0 > 0 {
             let burned = units(board.burned_pay_rao);
@@ -76,7 +82,8 @@ impl Page<'_> {
         if board.payout.as_ref().is_some_and(|rule| rule.leader) {
             match &board.leader {
                 Some(leader) => text += &self.leaders("Leader", std::slice::from_ref(leader)),
-                None => text += "\nThere is no leader yet.\n",
+                None if board.former_leaders.is_empty() => text += "\nThere is no leader yet.\n",
+                None => text += "\nThe lead is vacant.\n",
             }
             if let Some(LeaderRow { private, released_at: Some(epoch), .. }) = board.leader {
                 let access = if private { "private until" } else { "public since" };
@@ -197,7 +204,12 @@ impl Page<'_> {
                     Some(&one.commitment),
                     Some(one.size),
                 ),
-                vec![one.status.clone(), epoch, lead, one.epochs.to_string()],
+                vec![
+                    if one.status == "lost" { "lost" } else { "won" }.into(),
+                    epoch,
+                    lead,
+                    one.epochs.to_string(),
+                ],
             )
         })
     }

@@ -51,7 +51,7 @@ pub(super) fn margin(board: &Leaderboard) -> String {
 }
 
 /// The task and the score to beat; empty outside a competition.
-pub(super) fn heading(board: &Leaderboard) -> String {
+pub(super) fn heading(board: &Leaderboard, description: Option<&str>) -> String {
     let Some(task) = &board.task else { return String::new() };
     let mut text = format!("Task: {}, {} per validator and epoch", task.name, task.batch_size);
     if let Some(params) = task.params.as_object().filter(|params| !params.is_empty()) {
@@ -61,6 +61,7 @@ pub(super) fn heading(board: &Leaderboard) -> String {
         let _ = write!(text, "; {}{}", line(&shown), if shown == all { "" } else { "..." });
     }
     let mut text = wrapped(&text);
+    text.extend(description.map(|about| wrapped(&format!("About: {}", line(about)))));
     if let Some(target) = board.score_to_beat {
         let [needed, leader] = [target.score_ppm, target.leader_score_ppm]
             .map(|score| show_score(score) + mark(target.certified));
@@ -69,6 +70,7 @@ pub(super) fn heading(board: &Leaderboard) -> String {
             text,
             "Score to beat: {needed}, the leader's recent {leader} plus the margin{note}"
         );
+        let _ = writeln!(text, "Margin: {}", margin(board));
     } else if board.leader.is_some() {
         text += "Score to beat: unknown, because too few validators have reported to this node\n";
     }
@@ -127,7 +129,7 @@ pub(super) fn scores(board: &Leaderboard, limit: usize) -> String {
     if !metrics.is_empty() {
         let all: Vec<_> =
             metrics.iter().map(|one| format!("{} {}", one.better, one.name)).collect();
-        text += &wrapped(&format!("Better: {}.", all.join(", ")));
+        text += &wrapped(&format!("Better: {}. Metrics leave out failed tasks.", all.join(", ")));
     }
     text += "Figures with * are only reported by validators. All others are certified.\n";
     text + &chart(&board.best_scores[board.best_scores.len().saturating_sub(limit)..])
