@@ -5,7 +5,7 @@ use ganglion::api::competition::{EpochListEntry, Leaderboard, MetagraphReport, P
 use ganglion::api::types::Metagraph;
 use ganglion_api::internal::{EntryId, Medians};
 use ganglion_types::{
-    Body, Competition, Digest, Epoch, ExtensionOp, Item, Operation, PayoutRules, RegistryOp,
+    Body, Competition, Digest, Epoch, ExtensionOp, Item, Operation, PayoutRules, RegistryOp, Sheet,
     WeightCommit, WeightReveal, seed,
 };
 
@@ -57,7 +57,7 @@ pub(crate) fn send_operation(world: &World, number: u8, operation: Operation) {
     world.submit(Item::sign(*state.subnet(), Body::RegistryOp(op), &hot(number)));
 }
 
-fn board(world: &World) -> Leaderboard {
+pub(crate) fn board(world: &World) -> Leaderboard {
     world.client().get("/v1/competition").unwrap()
 }
 
@@ -202,7 +202,12 @@ fn without_a_leader_its_gauges_are_absent_and_a_name_stays_text() {
 }
 
 /// A validator's commit for the epoch being closed, and its reveal.
-fn sealed(world: &World, number: u8, entries: Vec<(u16, u16)>) -> [Item; 2] {
+pub(crate) fn sealed(
+    world: &World,
+    number: u8,
+    entries: Vec<(u16, u16)>,
+    sheet: Vec<u8>,
+) -> [Item; 2] {
     let state = world.view.state();
     let (subnet, signer, epoch) = (*state.subnet(), hotkey(number), state.next_epoch());
     let reveal = WeightReveal {
@@ -212,10 +217,10 @@ fn sealed(world: &World, number: u8, entries: Vec<(u16, u16)>) -> [Item; 2] {
         seq: epoch.get(),
         committer: signer,
         entries,
-        score_root: Digest::new([1; 32]),
+        score_root: if sheet.is_empty() { Digest::new([1; 32]) } else { Sheet::root(&sheet) },
         salt: Digest::new([2; 32]),
         task_preimage: seed::element(&chain(number), epoch.get()).unwrap(),
-        sheet: Vec::new(),
+        sheet,
     };
     let commitment = reveal.commitment(&subnet);
     let commit = WeightCommit { signer, mechid: 0, epoch, seq: epoch.get(), commitment };
@@ -254,7 +259,8 @@ fn a_competition_shows_its_queue_its_trials_and_its_verdicts() {
         for _ in 0..10 {
             reveals.drain(..).for_each(|reveal| world.submit(reveal));
             for number in 0..2 {
-                let [commit, reveal] = sealed(&world, number, vec![(2, 65_535), (3, 61_680)]);
+                let [commit, reveal] =
+                    sealed(&world, number, vec![(2, 65_535), (3, 61_680)], Vec::new());
                 world.submit(commit);
                 reveals.push(reveal);
             }

@@ -32,6 +32,7 @@ mod json_flag;
 mod keys;
 mod layers;
 mod leaderboard;
+mod leading;
 mod ledger;
 mod link;
 mod log;

@@ -1,0 +1,148 @@
+//! Certified scores in the API and the CLI, and `submit --give-up-lead`, over the real ledger.
+
+use std::sync::Arc;
+
+use axum::routing::{get, post};
+use axum::{Json, Router};
+use ganglion_api::submissions::{Holding, SubmissionDetail, SubmissionReports};
+use ganglion_consensus::internal::RoundScores;
+use ganglion_types::internal::Rules;
+use ganglion_types::{Competition, Digest, ExtensionOp, PayoutRules, Uid};
+use tokio::runtime::Runtime;
+use tokio::task::block_in_place;
+
+use crate::leaderboard::{board, sealed, send};
+use crate::marking::{assert_shows, screen};
+use crate::run::{Ended, Ganglion};
+use crate::served::listen;
+use crate::world::{World, hot, hotkey, secret};
+
+/// The size of a small file's archive.
+const SIZE: u64 = 2_048;
+
+/// A competition under rules 2, in which uids 2 and 3 are queued.
+fn queued() -> Arc<World> {
+    let (mut rules, mut table) = (PayoutRules::LEADER, Competition::DEFAULT);
+    (rules.hold, table.trials, table.fetch_epochs, table.work, table.time_limit_ms) =
+        (3, 1, 1, 1, 100);
+    let world = World::changed(&[50, 50], 2, |manifest| {
+        manifest.hyperparameters.commit_reveal_weights_enabled = true;
+        let extensions = &mut manifest.hyperparameters.extensions;
+        (extensions.payout, extensions.competition) = (Some(rules), Some(table));
+        (extensions.rules, extensions.records_per_uid) = (Rules::V2, 1);
+    });
+    send(&world, 2, ExtensionOp::SetRecord { name: "name".into(), value: b"Ada".into() });
+    world.close();
+    for number in [2, 3] {
+        let commitment = Digest::new([number; 32]);
+        send(&world, number, ExtensionOp::Submit { commitment, size: SIZE, pow_nonce: 0 });
+    }
+    world.close();
+    Arc::new(world.eager())
+}
+
+/// Closes epochs until `uid` has a verdict. Uid 2 scores 0.4, and uid 3 each of `rival` in turn.
+fn decide(world: &World, uid: u16, rival: &[u32]) {
+    let mut reveals = Vec::new();
+    for score in rival.iter().cycle().take(20) {
+        if world.view.state().submissions()[&Uid::new(uid)].decided_at.is_some() {
+            return;
+        }
+        reveals.drain(..).for_each(|reveal| world.submit(reveal));
+        let means = [(Uid::new(2), 400_000), (Uid::new(3), *score)].into();
+        let scores = RoundScores { leaves: Digest::ZERO, means };
+        for number in 0..2 {
+            let [commit, reveal] = sealed(world, number, scores.weights(2), scores.to_bytes());
+            world.submit(commit);
+            reveals.push(reveal);
+        }
+        world.close();
+    }
+    panic!("no verdict: {:?}", board(world));
+}
+
+/// Runs a command against the world's API as the node of uid 2, with a mock of its submission store.
+fn as_miner(world: &Arc<World>, args: &[&str], on_upload: fn(&World)) -> Ended {
+    let holding = || Holding::new(&Digest::ZERO, SIZE, SIZE, None);
+    let [for_status, for_upload, for_reports] = [world; 3].map(Arc::clone);
+    let status = move || async move {
+        let mut status = block_in_place(|| for_status.client().get_value("/v1/status").unwrap());
+        status["uid"] = 2.into();
+        status["role"] = "miner".into();
+        status["hotkey"] = hotkey(2).to_string().into();
+        Json(status)
+    };
+    let upload = move |_: axum::body::Bytes| async move {
+        block_in_place(|| on_upload(&for_upload));
+        Json(holding())
+    };
+    let reports = move |uri: axum::http::Uri| async move {
+        let route = uri.path().trim_end_matches("/reports");
+        let row = block_in_place(|| for_reports.client().get(route).unwrap());
+        Json(SubmissionReports::new(row, holding(), Vec::new()))
+    };
+    let router = Router::new()
+        .route("/v1/status", get(status))
+        .route("/v1/uploads", post(upload))
+        .route("/v1/submissions/{uid}/reports", get(reports));
+    let (home, runtime) = (Ganglion::new(), Runtime::new().unwrap());
+    let api = runtime.block_on(async {
+        listen(router.fallback_service(ganglion::http::router(world.context()))).await
+    });
+    let seed = home.file("seed", &secret(&hot(2)), 0o600);
+    home.ok(&["keys", "import", "--mnemonic-file", &seed, "--name", "m", "--no-password"]);
+    home.file("new.py", "pass", 0o600);
+    home.run(&[args, &["--api", &api]].concat())
+}
+
+#[test]
+fn scores_are_certified_without_any_report() {
+    let world = queued();
+    decide(&world, 3, &[800_000]);
+    let board = board(&world);
+    let scores = board.leader.unwrap().scores.unwrap();
+    assert_eq!(
+        (scores.score_ppm, scores.leader_score_ppm, scores.lead_ppm, scores.certified),
+        (800_000, Some(400_000), Some(1_000_000), true)
+    );
+    let detail: SubmissionDetail = world.client().get("/v1/submissions/leader").unwrap();
+    assert_eq!((detail.lead_ppm, detail.scores), (250_000, Some(scores)));
+    let target = board.score_to_beat.unwrap();
+    assert_eq!((target.score_ppm, target.certified), (807_960, true));
+    let best: Vec<_> = board.best_scores.iter().map(|one| (one.score_ppm, one.certified)).collect();
+    assert_eq!(best, [(400_000, true), (800_000, true)]);
+    assert_shows(
+        &screen(&world, &["leaderboard"]),
+        &["Score to beat: 0.8080,", "Margin: 1.00 % in score", "leading 0.8000 0.4000 ", "KiB won"],
+    );
+}
+
+#[test]
+fn a_loser_that_led_in_weight_reads_why_it_lost() {
+    let world = queued();
+    decide(&world, 3, &[500_000, 500_000, 0]);
+    let status = as_miner(&world, &["submission", "status", "3"], |_| ());
+    assert_eq!(status.code, 0, "{status:?}");
+    assert_shows(&status.out, &["It lost", "+8.33 %", "mean score must also lead", "-16.67 %"]);
+    assert_shows(&board(&world).rule.concat(), &["mean score must also lead"]);
+}
+
+#[test]
+fn only_the_flag_gives_up_a_lead() {
+    let world = queued();
+    // The first command finds the earlier submission queued, and the second finds it leading.
+    for _ in 0..2 {
+        let ended =
+            as_miner(&world, &["submit", "new.py", "--no-wait"], |world| decide(world, 2, &[0]));
+        assert_shows(&ended.err, &["error[rule-frozen]", "--give-up-lead"]);
+    }
+    for mode in ["--dry-run", "--no-wait"] {
+        assert_eq!(board(&world).leader.unwrap().uid, Some(2));
+        let ended = as_miner(&world, &["submit", "new.py", "--give-up-lead", mode], |_| ());
+        assert!(ended.code == 0 && ended.err.contains("This ends your lead"), "{ended:?}");
+    }
+    let board = board(&world);
+    assert_eq!((board.leader, board.queue[0].uid, board.queue[0].place), (None, 2, 2));
+    assert_eq!(board.former_leaders[0].name.as_deref(), Some("Ada"));
+    assert_shows(&screen(&world, &["leaderboard"]), &["The lead is vacant"]);
+}
