@@ -105,9 +105,11 @@ describe("the leader rule", () => {
     const [{ score, source }] = await readTable(page, "Scores");
     assert.deepEqual([score, source], ["0.7500", "certified"]);
     await page.getByText("0.7575").waitFor();
+    await page.getByText("+1.00% in score").waitFor();
     await assertInert(page);
     await audit(page);
     await page.setViewportSize({ width: 390, height: 900 });
+    await page.locator(".entry-details").getByText("↓ 2.500").waitFor();
     await page.emulateMedia({ colorScheme: "dark" });
     await page.locator('html[data-theme="dark"]').waitFor();
     await audit(page);

@@ -18,6 +18,7 @@ const {
   replacementRisk,
   scaleLimit,
   scoredEntries,
+  scoreMargin,
 } = await load(
   "views/epoch/matrix.ts",
   "views/leaderboard/contest.ts",
@@ -38,6 +39,15 @@ test("the scale holds every lead and the margin", () => {
   assert.equal(scaleLimit([10_000], 20_000), 50_000);
   assert.equal(scaleLimit([10_000, -250_000], 20_000), 250_000);
   assert.equal(scaleLimit([], 500_000), 1_000_000);
+});
+
+test("a lead in weight is not enough if the certified mean score is too low", () => {
+  const trials = board("submissions", { leader, task: { score_power: 2 } });
+  const text = (fields) => outlook({ epochs: 9, lead_ppm: 90_000, scores: scores(1, fields) }, trials).text;
+  assert.equal(text({ lead_ppm: 5_000 }), "mean score too low");
+  assert.equal(text({ lead_ppm: 5_001 }), "above the margin");
+  assert.equal(text({ lead_ppm: -1, certified: false }), "above the margin");
+  assert.equal(scoreMargin(210_000, 2), 100_000);
 });
 
 test("a lead must exceed the margin, and a trial without a counted epoch has no result", () => {

@@ -47,6 +47,10 @@ export const formatTrueLead = ({ lead_ppm, scores }: Compared, margin: number): 
 
 export const formatScore = (ppm: number): string => (ppm / 1e6).toFixed(4);
 
+/** The margin, which applies to weights, as a lead in score. Both are millionths. */
+export const scoreMargin = (margin: number, power: number): number =>
+  Math.round(((1 + margin / 1e6) ** (1 / power) - 1) * 1e6);
+
 /** At least four significant digits, and the unit. */
 export function formatMetric({ value, unit }: { value: number; unit: string }): string {
   const isWhole = value === 0 || (Math.abs(value) >= 1_000 && Math.abs(value) < 1e9);
@@ -103,11 +107,18 @@ export function identityOf(board: Leaderboard, uid: number) {
 
 const NO_RESULT: Label = { text: "no result yet", tone: "neutral" };
 
+/** A winner's certified mean score must lead by over half of the margin, whatever its lead in weight. */
+function lacksScore({ scores }: Compared, { task, margin_ppm }: Leaderboard): boolean {
+  if (!task || !scores?.certified || scores.lead_ppm === null) return false;
+  return 2 * task.score_power * scores.lead_ppm <= margin_ppm;
+}
+
 /** Where a challenger stands if nothing changes. */
-export function outlook(row: Pick<ChallengerRow, "epochs" | "lead_ppm">, board: Leaderboard): Label {
+export function outlook(row: Pick<ChallengerRow, "epochs"> & Compared, board: Leaderboard): Label {
   if (row.epochs === 0 && isCompetition(board)) return NO_RESULT;
   // A live miner with a streak is ahead, although its lead is 0 without a leader.
   const isAhead = isCompetition(board) ? row.lead_ppm > board.margin_ppm : row.epochs > 0;
+  if (isAhead && lacksScore(row, board)) return { text: "mean score too low", tone: "warn" };
   if (isAhead) return { text: board.leader ? "above the margin" : "qualifying", tone: "ok" };
   if (!board.leader) return isCompetition(board) ? { text: "scores 0", tone: "bad" } : NO_RESULT;
   if (row.lead_ppm < 0) return { text: "behind the leader", tone: "bad" };

@@ -15,7 +15,8 @@ import {
   usePage,
   type Column,
 } from "../../ui/index.ts";
-import { formatLead, formatMetric, formatPpm, formatScore, scoredEntries } from "./contest.ts";
+import { usePackages } from "../join/package.tsx";
+import { formatLead, formatMetric, formatPpm, formatScore, scoredEntries, scoreMargin } from "./contest.ts";
 import { sourceOf, Who } from "./parts.tsx";
 import { StatusBadge } from "./submissions.tsx";
 
@@ -25,9 +26,31 @@ const PARAMS_CHARS = 240;
 
 type Entry = ReturnType<typeof scoredEntries>[number];
 
+const metricLabel = ({ name, better }: Pick<MetricValue, "name" | "better">) =>
+  `${name} ${better === "lower" ? "↓" : "↑"}`;
+
+/** On a phone, this cell also has the columns that do not fit. */
+function Miner(row: Entry) {
+  return (
+    <>
+      <Who {...row} />
+      <div class="entry-details">
+        <p>
+          <StatusBadge status={row.status} /> Score is {sourceOf(row.scores)}
+        </p>
+        {row.scores.metrics.slice(0, METRICS_SHOWN).map((metric) => (
+          <p>
+            <Text>{`${metricLabel(metric)} ${formatMetric(metric)}`}</Text>
+          </p>
+        ))}
+      </div>
+    </>
+  );
+}
+
 const COLUMNS: Column<Entry>[] = [
-  { key: "miner", label: "Miner", render: (row) => <Who {...row} /> },
-  { key: "status", label: "Status", render: ({ status }) => <StatusBadge status={status} /> },
+  { key: "miner", label: "Miner", render: (row) => <Miner {...row} /> },
+  { key: "status", label: "Status", hide: "phone", render: ({ status }) => <StatusBadge status={status} /> },
   {
     key: "score",
     label: "Score",
@@ -53,13 +76,15 @@ const COLUMNS: Column<Entry>[] = [
   {
     key: "source",
     label: "Score is",
+    hide: "phone",
     render: ({ scores }) => <Badge tone={scores.certified ? "ok" : "neutral"}>{sourceOf(scores)}</Badge>,
   },
 ];
 
 const metricColumn = ({ name, better }: MetricValue): Column<Entry> => ({
   key: `metric ${name}`,
-  label: `${name} ${better === "lower" ? "↓" : "↑"}`,
+  label: metricLabel({ name, better }),
+  hide: "phone",
   help: `Reported; ${better} is better`,
   numeric: true,
   render: ({ scores }) => {
@@ -74,7 +99,9 @@ export function ScoresCard({ board }: { board: Leaderboard }) {
     .flatMap(({ scores }) => scores.metrics)
     .filter((one, at, all) => all.findIndex(({ name }) => name === one.name) === at);
   const arrows =
-    metrics.length > 0 ? " Metrics are always reported, and their arrows point toward better values." : "";
+    metrics.length > 0
+      ? " Metrics are reported, and leave out failed tasks. Their arrows point toward better values."
+      : "";
   return (
     <Card
       title="Scores"
@@ -99,12 +126,18 @@ export function ScoresCard({ board }: { board: Leaderboard }) {
 }
 
 function TaskCard({ board: { task, score_to_beat: target, margin_ppm } }: { board: Leaderboard }) {
+  const description = usePackages().data?.current?.description;
   if (!task) return null;
   const params = Object.entries(task.params ?? {})
     .map(([key, value]) => `${key} = ${JSON.stringify(value)}`)
     .join(", ");
   return (
     <Card title="Task">
+      {description && (
+        <p>
+          <Text>{description}</Text>
+        </p>
+      )}
       <Facts>
         <Fact label="Name">
           <Text>{task.name}</Text>
@@ -120,8 +153,11 @@ function TaskCard({ board: { task, score_to_beat: target, margin_ppm } }: { boar
             <Fact label="Leader’s recent score">
               {formatScore(target.leader_score_ppm)}, {sourceOf(target)}
             </Fact>
-            <Fact label="Margin" hint={`It applies to weights: scores to the power ${task.score_power}.`}>
-              {formatPpm(margin_ppm)}
+            <Fact
+              label="Margin"
+              hint={`${formatPpm(margin_ppm)} in weight, the score to the power ${task.score_power}.`}
+            >
+              {formatLead(scoreMargin(margin_ppm, task.score_power))} in score
             </Fact>
           </>
         )}

@@ -2,7 +2,7 @@
 import type { Leaderboard, Standings } from "../../api/types.ts";
 import { formatPercent, plural } from "../../ui/format.ts";
 import { formatShare } from "../epoch/matrix.ts";
-import { formatTrueLead, formatPpm } from "../leaderboard/contest.ts";
+import { formatCappedLead, formatPpm, formatTrueLead } from "../leaderboard/contest.ts";
 import { units, type Finding } from "./finding.ts";
 import type { Standing } from "./load.ts";
 
@@ -36,7 +36,7 @@ const holdOf = (board: Leaderboard) => plural(board.payout?.hold ?? 0, "counted 
 function defend(board: Leaderboard, advice: string): Finding {
   const rival = board.challengers.find(({ epochs }) => epochs > 0);
   const threat = rival
-    ? ` Uid ${rival.uid} has a lead of ${formatTrueLead(rival, board.margin_ppm)} after ${plural(rival.epochs, "epoch")}.`
+    ? ` Uid ${rival.uid} has a lead of ${formatCappedLead(rival.lead_ppm, board.margin_ppm)} after ${plural(rival.epochs, "epoch")}.`
     : "";
   return {
     title: "Keep the lead",
@@ -108,7 +108,9 @@ function pendingEntry(board: Leaderboard, uid: number): Entry | undefined {
   const trial = board.challengers.find((row) => row.uid === uid);
   if (!trial) return undefined;
   const lead =
-    board.leader && trial.epochs > 0 ? `, with a lead of ${formatTrueLead(trial, board.margin_ppm)}` : "";
+    board.leader && trial.epochs > 0
+      ? `, with a lead of ${formatCappedLead(trial.lead_ppm, board.margin_ppm)}`
+      : "";
   const goal = board.leader
     ? `its mean lead in weight exceeds ${formatPpm(board.margin_ppm)}`
     : "it scores above 0";
