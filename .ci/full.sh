@@ -80,6 +80,8 @@ step_load() {
 # Simulated subnets with faults and Byzantine nodes. A failing seed prints how to replay it.
 step_sim() {
     run cargo run "${SIM[@]}" -- --seeds "0..${GANGLION_CI_SEEDS:-120}"
+    # A linked participant rotates its key and is pruned in one epoch.
+    run cargo run "${SIM[@]}" -- --seed 375
     run cargo run "${SIM[@]}" -- --seeds 0..40 --mode equivocators
     run cargo run "${SIM[@]}" -- --seeds 0..40 --mode amnesia
     run cargo run "${SIM[@]}" -- --seeds 200..240 --long-absences

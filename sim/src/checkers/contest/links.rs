@@ -3,13 +3,15 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_types::proto::{self, extension_op::Op};
+use ganglion_types::proto::{self, extension_op::Op, registry_op};
 
 use super::step::{Step, extension};
 use super::{Check, require};
 use crate::checkers::{Key, wire};
 
 type Links = BTreeMap<Vec<u8>, proto::LinkRow>;
+/// The key of each pruned uid at the time when the links are executed.
+type Pruned<'a> = BTreeMap<u32, &'a Vec<u8>>;
 
 /// Epochs for which a statement may be valid.
 const VALID_EPOCHS: u64 = 4;
@@ -44,16 +46,30 @@ pub(super) fn check_statements(step: &Step, subnet: &Key) -> Check {
     })
 }
 
-/// Memberships end before the links are executed or, by pruning, after. Rows do not show which, so either passes.
+/// Memberships end before the links are executed or, by pruning, after. Rows show neither which, nor
+/// whether a pruned participant's rotation succeeded, so every combination passes.
 pub(super) fn check(step: &Step) -> Check {
-    let ended: Vec<u32> =
-        step.before.participants.keys().copied().filter(|uid| !step.stays(*uid)).collect();
-    let is_right = (0..1_u32 << ended.len()).any(|choice| {
-        let late = ended.iter().enumerate().filter(|(at, _)| choice >> at & 1 == 1);
-        expected(step, &late.map(|(_, uid)| *uid).collect::<Vec<_>>()) == step.after.links
-    });
+    let mut choices = vec![Pruned::new()];
+    for (uid, one) in step.before.participants.iter().filter(|(uid, _)| !step.stays(**uid)) {
+        let rotated = step.signed.iter().filter_map(|op| match op.op.as_ref()? {
+            registry_op::Op::RotateHotkey(keys) if keys.from == one.hotkey => Some(&keys.to),
+            _ => None,
+        });
+        let without = choices.clone();
+        for key in rotated.chain([&one.hotkey]) {
+            for mut choice in without.iter().cloned() {
+                choice.insert(*uid, key);
+                choices.push(choice);
+            }
+        }
+    }
+    let is_right = choices.iter().any(|pruned| expected(step, pruned) == step.after.links);
     require(is_right, || {
-        format!("the links are {:?}, not {:?}", show(&step.after.links), show(&expected(step, &[])))
+        format!(
+            "the links are {:?}, not {:?}",
+            show(&step.after.links),
+            show(&expected(step, &Pruned::new()))
+        )
     })
 }
 
@@ -65,11 +81,11 @@ fn show(links: &Links) -> Vec<(String, String, u64)> {
 }
 
 /// The links after the epoch, if the uids in `pruned` keep their holders until the links are executed.
-fn expected(step: &Step, pruned: &[u32]) -> Links {
+fn expected(step: &Step, pruned: &Pruned<'_>) -> Links {
     // Each participant's key before the epoch, and when the links are executed.
     let keys = step.before.participants.iter().filter_map(|(uid, one)| match step.stays(*uid) {
         true => Some((&one.hotkey, &step.after.participants[uid].hotkey)),
-        false => pruned.contains(uid).then_some((&one.hotkey, &one.hotkey)),
+        false => pruned.get(uid).map(|key| (&one.hotkey, *key)),
     });
     let keys: BTreeMap<&Vec<u8>, &Vec<u8>> = keys.collect();
     let mut links = step.before.links.clone();
@@ -99,7 +115,7 @@ fn expected(step: &Step, pruned: &[u32]) -> Links {
             (row.key, row.epoch) = (key, step.epoch);
         }
     }
-    for gone in pruned.iter().map(|uid| &step.before.participants[uid].hotkey) {
+    for gone in pruned.values().copied() {
         links.values_mut().filter(|row| row.key == *gone).for_each(|row| row.key.clear());
     }
     links.retain(|_, row| !row.key.is_empty() || step.epoch < row.epoch + wait);
