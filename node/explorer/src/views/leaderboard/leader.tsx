@@ -91,8 +91,12 @@ export function LeaderCard({ board }: { board: Leaderboard }) {
           <span>
             <span class="muted">Submission</span> <Submission {...leader} />
           </span>
-          <Command text={DOWNLOAD} />
-          {playground && <a href="#/playground">Try it in the playground</a>}
+          {leader.private ? (
+            <span>Private until epoch {leader.released_at}</span>
+          ) : (
+            <Command text={DOWNLOAD} />
+          )}
+          {playground && !leader.private && <a href="#/playground">Try it in the playground</a>}
         </div>
       )}
     </section>

@@ -147,7 +147,12 @@ function Details(submission: SubmissionDetail) {
           <Lead lead_ppm={lead_ppm} />
         </Fact>
       )}
-      {isKept(submission) && (
+      {submission.private && (
+        <Fact label="Access" hint="Only its author and the committee can get it.">
+          Private{submission.released_at !== null && ` until epoch ${submission.released_at}`}
+        </Fact>
+      )}
+      {isKept(submission) && !submission.private && (
         <Fact label="Download">
           <Command text={`ganglion submission download ${Number(uid)} --output submission`} />
         </Fact>
