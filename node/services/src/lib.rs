@@ -14,6 +14,7 @@ pub mod condition;
 pub mod fixture;
 #[doc(hidden)]
 pub mod internal;
+mod memory;
 pub mod metrics;
 pub mod network;
 pub mod notices;

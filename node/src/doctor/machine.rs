@@ -1,8 +1,9 @@
 //! Checks of the host: free memory, the open-file limit and the clock.
 
-use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
+
+use ganglion_services::internal::Memory;
 
 use super::{Patient, Report};
 use crate::diagnostics::Code;
@@ -21,12 +22,7 @@ const SHORTEST_EPOCH_MS: u64 = 2_000;
 
 /// The least of what the machine and the container leave.
 pub(super) fn memory(report: &mut Report) {
-    let Some(machine) = ganglion_base::files::read_system("/proc/meminfo") else { return };
-    let read =
-        |name: &str| ganglion_base::files::read_system(Path::new("/sys/fs/cgroup").join(name));
-    let group = read("memory.max").zip(read("memory.current"));
-    let group = group.as_ref().map(|(max, current)| (max.as_str(), current.as_str()));
-    let Some(free) = free_memory(&machine, group) else { return };
+    let Some(Memory { available: free, .. }) = Memory::read() else { return };
     let sentence = format!("{} of memory free", show_bytes(free));
     if free < LITTLE_MEMORY {
         report.error(Code::MEMORY, sentence);
@@ -35,17 +31,6 @@ pub(super) fn memory(report: &mut Report) {
     } else {
         report.good("memory", sentence);
     }
-}
-
-/// Bytes that may still be used, from `/proc/meminfo` and from limit and use of the control group.
-fn free_memory(machine: &str, group: Option<(&str, &str)>) -> Option<u64> {
-    let line = machine.lines().find_map(|line| line.strip_prefix("MemAvailable:"))?;
-    let kib: u64 = line.split_whitespace().next()?.parse().ok()?;
-    let left = group.and_then(|(max, current)| {
-        let bytes = |text: &str| text.trim().parse::<u64>().ok();
-        Some(bytes(max)?.saturating_sub(bytes(current)?))
-    });
-    Some(left.unwrap_or(u64::MAX).min(kib.saturating_mul(1_024)))
 }
 
 pub(super) fn open_files(connections: u32, report: &mut Report) {
@@ -143,16 +128,6 @@ mod tests {
             [100_000, 600_000, 1_200_000].map(level),
             [Level::Error, Level::Note, Level::Good]
         );
-    }
-
-    #[test]
-    fn memory_is_the_least_of_machine_and_container() {
-        let machine = "MemTotal: 9 kB\nMemAvailable:    2048 kB\n";
-        assert_eq!(free_memory(machine, None), Some(2_048 << 10));
-        assert_eq!(free_memory(machine, Some(("max\n", "5\n"))), Some(2_048 << 10));
-        assert_eq!(free_memory(machine, Some(("1000\n", "400\n"))), Some(600));
-        assert_eq!(free_memory(machine, Some(("1000\n", "4000\n"))), Some(0));
-        assert_eq!(free_memory("", None), None);
     }
 
     #[test]

@@ -1,7 +1,6 @@
 //! Process metrics from the kernel and the async runtime, sampled at each scrape.
 
 use std::fs;
-use std::path::Path;
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
@@ -11,6 +10,7 @@ use ganglion_base::files::read_system;
 
 use super::float;
 use super::text::Text;
+use crate::memory::Memory;
 
 const MEMORY: &str = "ganglion_process_resident_memory_bytes";
 const CPU: &str = "ganglion_process_cpu_seconds_total";
@@ -44,7 +44,7 @@ pub(super) fn record() {
     if let Some(soft) = files.and_then(|both| both.split_whitespace().next()?.parse::<u32>().ok()) {
         gauge!(FDS_MAX).set(soft);
     }
-    if let Some(bytes) = memory_limit(Path::new("/proc"), Path::new("/sys/fs/cgroup")) {
+    if let Some(bytes) = Memory::read().map(|memory| memory.limit as f64) {
         gauge!(LIMIT).set(bytes);
     }
     if let Ok(runtime) = tokio::runtime::Handle::try_current() {
@@ -64,33 +64,6 @@ pub(super) fn write(text: &mut Text) {
         let busy = (0..metrics.num_workers()).map(|at| metrics.worker_total_busy_duration(at));
         text.sample(BUSY, "", busy.sum::<Duration>().as_secs_f64());
     }
-}
-
-/// The least of what the control groups of this process may hold and what the machine has.
-fn memory_limit(proc: &Path, groups: &Path) -> Option<f64> {
-    let meminfo = read_system(proc.join("meminfo"))?;
-    let machine = meminfo.lines().find_map(|line| line.strip_prefix("MemTotal:"))?;
-    let machine = kib(machine)?;
-    let own = read_system(proc.join("self/cgroup")).unwrap_or_default();
-    // Version 2 has one line, `0::/path`; version 1 one per controller.
-    let limits = own.lines().filter_map(|line| {
-        let mut parts = line.splitn(3, ':').skip(1);
-        let (controllers, path) = (parts.next()?, parts.next()?.trim_start_matches('/'));
-        match controllers {
-            "" => Some((groups.to_owned(), path, "memory.max")),
-            _ if controllers.split(',').any(|one| one == "memory") => {
-                Some((groups.join("memory"), path, "memory.limit_in_bytes"))
-            }
-            _ => None,
-        }
-    });
-    // Every group above binds too. Inside a container the path may be one of the host's: then only the root is there.
-    let bytes = limits.flat_map(|(root, path, file)| {
-        let paths: Vec<_> =
-            Path::new(path).ancestors().map(|at| root.join(at).join(file)).collect();
-        paths.into_iter().filter_map(|path| read_system(path)?.trim().parse().ok())
-    });
-    Some(bytes.fold(machine, f64::min))
 }
 
 /// The figure of `   1234 kB`, in bytes.
@@ -124,28 +97,6 @@ mod tests {
         let stat = "12 (a ) b) S 1 2 3 4 5 6 7 8 9 10 150 50 0 0 20 0";
         assert_eq!(cpu_seconds(stat), Some(2.0));
         assert_eq!(cpu_seconds("12 (a) S 1 2"), None);
-    }
-
-    #[test]
-    fn the_narrowest_group_limits_the_memory() {
-        let dir = tempfile::tempdir().unwrap();
-        let (proc, groups) = (dir.path().join("proc"), dir.path().join("groups"));
-        let put = |path: std::path::PathBuf, text: &str| {
-            fs::create_dir_all(path.parent().unwrap()).unwrap();
-            fs::write(path, text).unwrap();
-        };
-        let limit = || memory_limit(&proc, &groups);
-        assert_eq!(limit(), None);
-        put(proc.join("meminfo"), "MemTotal:       1000 kB\nMemFree: 1 kB\n");
-        assert_eq!(limit(), Some(1_024_000.0));
-        put(proc.join("self/cgroup"), "0::/a/b\n");
-        put(groups.join("a/b/memory.max"), "max\n");
-        assert_eq!(limit(), Some(1_024_000.0));
-        put(groups.join("a/memory.max"), "4096\n");
-        assert_eq!(limit(), Some(4_096.0));
-        put(proc.join("self/cgroup"), "5:cpu,memory:/c\n1:pids:/c\n");
-        put(groups.join("memory/c/memory.limit_in_bytes"), "8192\n");
-        assert_eq!(limit(), Some(8_192.0));
     }
 
     #[cfg(target_os = "linux")]
