@@ -106,8 +106,20 @@ pub struct CompetitionRule {
     pub work: u64,
     /// Expected hashes for a submission in the next epoch.
     pub difficulty: u64,
-    /// Time for one submission to load and to answer all tasks of a round.
+    /// Time for one submission to answer all tasks of a round.
     pub time_limit_ms: u64,
+    /// Time for it to load; with 0, loading counts towards `time_limit_ms`.
+    #[serde(default)]
+    pub load_time_ms: u64,
+    /// Whether submissions may stay loaded between rounds.
+    #[serde(default)]
+    pub keep_loaded: bool,
+    /// Most actions in an episode; with 0, a task has one answer.
+    #[serde(default)]
+    pub max_steps: u32,
+    /// The environment's time for one submission's episodes in a round.
+    #[serde(default)]
+    pub environment_time_ms: u64,
     /// Memory of a running submission.
     pub memory_bytes: u64,
     /// Its processes and threads.
@@ -133,6 +145,10 @@ impl CompetitionRule {
             work: table.work,
             difficulty: table.difficulty(pending),
             time_limit_ms: table.time_limit_ms,
+            load_time_ms: table.load_time_ms,
+            keep_loaded: table.keep_loaded,
+            max_steps: table.max_steps,
+            environment_time_ms: table.environment_time_ms,
             memory_bytes: table.memory_bytes,
             processes: table.processes,
             scratch_bytes: table.scratch_bytes,

@@ -3,7 +3,7 @@
 use ganglion_base::units::{show_bytes, show_millionths, show_ms};
 use ganglion_types::extensions::MILLION;
 use ganglion_types::internal::Rules;
-use ganglion_types::{Extensions, PayoutRules};
+use ganglion_types::{Competition, Extensions, PayoutRules};
 
 use crate::competition::{Contender, Standings};
 use crate::score_text::show_capped_lead;
@@ -41,11 +41,12 @@ pub fn describe_payout(extensions: &Extensions) -> Vec<String> {
     if let Some(table) = extensions.competition {
         sentences.push(format!(
             "Miners submit a file of at most {}. Validators run the leader and up to {} on trial, \
-             each within {} and {} of memory.",
+             each within {} and {} of memory.{}",
             show_bytes(table.max_bytes),
             table.trials,
             show_ms(table.time_limit_ms),
-            show_bytes(table.memory_bytes)
+            show_bytes(table.memory_bytes),
+            describe_turn(&table)
         ));
         if table.private_epochs > 0 {
             sentences.push(format!(
@@ -70,6 +71,18 @@ pub fn describe_payout(extensions: &Extensions) -> Vec<String> {
         );
     }
     sentences
+}
+
+fn describe_turn(table: &Competition) -> String {
+    let mut text = String::new();
+    if table.load_time_ms > 0 {
+        let when = if table.keep_loaded { ", and may stay loaded" } else { " in every round" };
+        text += &format!(" Each has another {} to load{when}.", show_ms(table.load_time_ms));
+    }
+    if table.max_steps > 0 {
+        text += &format!(" A task is an episode of at most {} steps.", table.max_steps);
+    }
+    text
 }
 
 fn describe_shares(rules: &PayoutRules) -> String {

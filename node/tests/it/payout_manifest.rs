@@ -99,6 +99,19 @@ fn new_writes_valid_tables_and_an_epoch_in_which_the_trials_fit() {
 }
 
 #[test]
+fn show_says_how_long_a_win_takes_and_how_submissions_load() {
+    let ganglion = Ganglion::new();
+    let mut manifest = plain();
+    manifest.hyperparameters.extensions.rules = ganglion_types::internal::Rules::V2;
+    let file = write(&ganglion, &manifest, "[competition]\ntrials = 1\nload_time = '5s'\nkeep_loaded = true");
+    let parts = ["a win takes 2h (60 epochs)", "48m (24 epochs)", "5s to load, and may stay"];
+    assert_shows(&ganglion.ok(&["subnet", "show", &file]), &parts);
+    let shown = ganglion.json(&["subnet", "show", &file]);
+    assert_eq!(shown["win_time"]["ms"], 7_200_000);
+    assert_eq!(shown["competition"]["load_time_ms"], 5_000);
+}
+
+#[test]
 fn a_revision_switches_the_leader_rule_on_and_ends_the_owners_power() {
     let world = World::changed(&[70, 30], 1, |manifest| {
         manifest.owner = Some(coldkey(1));

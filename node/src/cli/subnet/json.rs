@@ -43,6 +43,7 @@ pub(super) fn manifest_json(
         "payout": payout,
         "records": records,
         "competition": competition,
+        "win_time": super::win_time::json(&current.manifest),
         "weights": {"external": extensions.external_weights},
         "links": {"enabled": extensions.links},
         "committee_rules": committee_rules,

@@ -18,6 +18,7 @@ mod serving;
 pub(crate) mod task;
 mod task_params;
 mod upgrade;
+mod win_time;
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};

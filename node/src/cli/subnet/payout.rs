@@ -58,6 +58,12 @@ pub(super) struct PayoutFlags {
     /// Time for one submission to load and to answer all tasks of a round [default: 10s]
     #[arg(long, value_name = "DURATION", value_parser = units::parse_ms, requires = "competition")]
     time_limit: Option<u64>,
+    /// Separate time for a submission to load; needs --rules 2
+    #[arg(long, value_name = "DURATION", value_parser = units::parse_ms, requires = "competition")]
+    load_time: Option<u64>,
+    /// Let submissions stay loaded between rounds
+    #[arg(long, requires = "load_time")]
+    keep_loaded: bool,
     /// Largest packed submission [default: 256MiB]
     #[arg(long, value_name = "SIZE", value_parser = units::parse_size, requires = "competition")]
     max_submission_bytes: Option<u64>,
@@ -72,10 +78,10 @@ impl PayoutFlags {
         let is_known = extensions.rules >= Rules::V2;
         let Some(table) = &mut extensions.competition else { return Ok(()) };
         table.cores = self.cores.unwrap_or(is_known.into());
-        if table.cores > 0 && !is_known {
-            return Err(
-                Failure::input(Code::USAGE, "--cores needs rules = 2").with_hint("Use --rules 2.")
-            );
+        if (table.cores > 0 || table.load_time_ms > 0) && !is_known {
+            let flag = if table.cores > 0 { "--cores" } else { "--load-time" };
+            return Err(Failure::input(Code::USAGE, format!("{flag} needs rules = 2"))
+                .with_hint("Use --rules 2."));
         }
         Ok(())
     }
@@ -92,6 +98,8 @@ impl PayoutFlags {
         payout.burn_uid = self.burn_uid.map(Uid::new);
         let mut competition = Competition::DEFAULT;
         competition.time_limit_ms = self.time_limit.unwrap_or(competition.time_limit_ms);
+        competition.load_time_ms = self.load_time.unwrap_or(0);
+        competition.keep_loaded = self.keep_loaded;
         competition.max_bytes = self.max_submission_bytes.unwrap_or(competition.max_bytes);
         let mut extensions = Extensions::default();
         extensions.payout = (payout != PayoutRules::OFF).then_some(payout);
@@ -116,6 +124,7 @@ pub(super) fn show(text: &mut String, current: &Current) {
         for sentence in describe_payout(extensions) {
             let _ = writeln!(text, "  {sentence}");
         }
+        text.push_str(&super::win_time::text(&current.manifest));
         if extensions.leader_rule().is_some() {
             text.push_str(
                 "  The committee decides every revision; the owner decides none alone.\n",

@@ -1,0 +1,37 @@
+//! How long a better submission takes to win, for `subnet show`.
+
+use ganglion_types::Manifest;
+use ganglion_types::internal::Rules;
+use serde_json::{Value, json};
+
+use crate::units::show_ms;
+
+/// The counted epochs after which the ledger can decide a clear win.
+const EARLY_EPOCHS: u16 = 12;
+
+/// Epochs from the record to the lead, for a close win and a clear one, if every epoch counts and no
+/// other submission is ahead.
+fn epochs(manifest: &Manifest) -> Option<[u64; 2]> {
+    let extensions = &manifest.hyperparameters.extensions;
+    let (table, hold) = (extensions.competition?, extensions.leader_rule()?.hold);
+    let clear = if extensions.rules >= Rules::V2 { hold.min(EARLY_EPOCHS) } else { hold };
+    // The last round's scores are revealed one epoch later.
+    Some([hold, clear].map(|trial| table.longest_wait(hold, 0, 0) + u64::from(trial) + 1))
+}
+
+pub(super) fn text(manifest: &Manifest) -> String {
+    let Some(both) = epochs(manifest) else { return String::new() };
+    let [close, clear] =
+        both.map(|count| format!("{} ({count} epochs)", show_ms(count * manifest.epoch_ms)));
+    let early = if close == clear { String::new() } else { format!(", or {clear} if it is clear") };
+    format!("  With an empty queue, a win takes {close} from submitting{early}.\n")
+}
+
+pub(super) fn json(manifest: &Manifest) -> Value {
+    json!(epochs(manifest).map(|[close, clear]| json!({
+        "epochs": close,
+        "ms": close * manifest.epoch_ms,
+        "earliest_epochs": clear,
+        "earliest_ms": clear * manifest.epoch_ms,
+    })))
+}
