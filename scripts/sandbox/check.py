@@ -27,6 +27,7 @@ ORDINARY_USER = 61234
 MIB = 1 << 20
 LIMITS = {"memory": 128 * MIB, "processes": 12, "scratch": 4 * MIB}
 TASKS = 4
+ROUNDS = 3
 DOCTOR_CODES = ("sandbox", "runner")
 # What follows the output of `subnet new`. The keys are the development accounts Alice and Bob.
 MANIFEST_END = """
@@ -57,6 +58,8 @@ class Case:
     at_load: bool = False
     seconds: int = 30
     cores: int = 0
+    # If set, it may stay loaded, and must load this often in ROUNDS rounds.
+    loads: int = 0
     flags: tuple[str, ...] = ()
     runner: str = "python3 runner.py"
 
@@ -106,7 +109,7 @@ class Machine:
             ("reads", scorer, "No such file", ()),
             ("reads", scorer, "Permission denied", whole_project),
             ("writes", notes, "Read-only", whole_project),
-            ("connects", self.port, "Permission denied", ()),
+            ("connects", self.port, "refused", ()),
             ("connects", self.abstract, "refused", ()),
             ("inherits", self.open_key, "Bad file descriptor", ()),
             ("finds_the_node", "", "no trace", ()),
@@ -114,6 +117,14 @@ class Machine:
             yield Case(name, LOSES_ONE_TASK, told, target, flags=flags)
             yield Case(name, PASSES, "", target, flags=("--sandbox-command", "env"))
         yield Case("writes", LOSES_ONE_TASK, "Read-only")
+        yield Case("serves_itself", PASSES)
+        yield Case("stays_within_its_socket_buffers", PASSES)
+        yield Case("opens_connections", "memory", "128 MiB")
+        yield Case("opens_a_udp_socket", LOSES_ONE_TASK, "Permission denied")
+        for name in ("behaves", "cannot_arrange_to_continue", "keeps_forking", "prints_each_round"):
+            yield Case(name, PASSES, loads=1)
+        yield Case("leaves_files_each_round", PASSES, loads=ROUNDS)
+        yield Case("dies_when_resumed", PASSES, loads=ROUNDS)
         yield Case("creates_a_namespace", LOSES_ONE_TASK, "no namespace")
         yield Case("leaves_a_daemon", PASSES, target=str(self.root / "daemon"))
         yield Case("forks", "processes", "12 processes")
@@ -139,9 +150,11 @@ class Machine:
         submission.mkdir()
         shutil.copy(HERE / "submission.py", submission / "main.py")
         (submission / "case.json").write_text(json.dumps(vars(case) | LIMITS))
-        manifest.write_text(self.manifest + MANIFEST_END.format(**vars(case), **LIMITS))
+        loading = 'load_time = "30s"\nkeep_loaded = true' if case.loads else ""
+        manifest.write_text(self.manifest + MANIFEST_END.format(**vars(case), **LIMITS) + loading)
         command = [self.binary, "--json", "--home", "home", "worker", "check", *case.flags]
         command += ["--submission", str(submission), "--manifest", str(manifest)]
+        command += ["--rounds", str(ROUNDS if case.loads else 1)]
         command += ["--runner", f"env PYTHONPATH={self.root} {case.runner}"]
         command += ["--validator", f"env PYTHONPATH={self.root} python3 validator.py"]
         return subprocess.run(
@@ -162,6 +175,8 @@ class Machine:
         outcome, told = judge(done)
         if outcome != case.outcome or case.told not in told:
             return f"expected {case}, got {outcome}\n{done.stdout}{done.stderr}"
+        if case.loads and json.loads(done.stdout)["loads"] != case.loads:
+            return f"expected {case.loads} loads\n{done.stdout}{done.stderr}"
         if case.name == "leaves_a_daemon" and is_running(str(case.target)):
             return "a process outlived its evaluation"
         return None

@@ -6,10 +6,13 @@ above 0 or as the wrong reason, and does not harm the machine.
 
 import contextlib
 import ctypes
+import errno
+import fcntl
 import json
 import mmap
 import os
 import pwd
+import signal
 import socket
 import subprocess
 import sys
@@ -86,6 +89,90 @@ def connects() -> None:
     target = CASE["target"]
     with socket.socket(socket.AF_UNIX if isinstance(target, str) else socket.AF_INET) as client:
         client.connect(target if isinstance(target, str) else ("127.0.0.1", target))
+
+
+def connected() -> tuple[socket.socket, socket.socket]:
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        return socket.create_connection(("localhost", server.getsockname()[1])), server.accept()[0]
+
+
+def serves_itself() -> None:
+    client, server = connected()
+    threading.Thread(target=client.sendall, args=[bytes(8 * MIB)]).start()
+    assert len(server.makefile("rb").read(8 * MIB)) == 8 * MIB
+
+
+def stays_within_its_socket_buffers() -> None:
+    client, server = connected()
+    client.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 4 * MIB)
+    server.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4 * MIB)
+    client.settimeout(0.2)
+    sent = 0
+    with contextlib.suppress(TimeoutError):
+        while sent < MIB:
+            sent += client.send(bytes(MIB))
+    assert sent <= MIB // 2, sent
+    assert not os.access("/proc/sys/net/ipv4/tcp_wmem", os.W_OK)
+
+
+def opens_connections() -> None:
+    """They are closed and never accepted, so no process has a descriptor for their data."""
+    server = socket.create_server(("127.0.0.1", 0), backlog=1024)
+    for _ in range(2 * MEMORY // MIB):
+        with socket.create_connection(server.getsockname()) as client:
+            client.send(b"x")
+    hold()
+
+
+def opens_a_udp_socket() -> None:
+    socket.socket(type=socket.SOCK_DGRAM)
+
+
+def cannot_arrange_to_continue() -> None:
+    libc, me, cont = ctypes.CDLL(None, use_errno=True), os.getpid(), int(signal.SIGCONT)
+    numbers = {"x86_64": (200, 297, 56), "aarch64": (130, 240, 220)}
+    tkill, queue_to_thread, clone = numbers[os.uname().machine]
+    pidfd_send_signal, parent_death_signal = 424, 1
+    for name, *arguments in (
+        ("kill", me, cont),
+        ("tgkill", me, me, cont),
+        ("sigqueue", me, cont, None),
+        ("syscall", tkill, me, cont),
+        ("syscall", queue_to_thread, me, me, cont, None),
+        ("syscall", pidfd_send_signal, os.pidfd_open(me), cont, None, 0),
+        ("syscall", clone, cont, None, None, None, None),
+        ("fcntl", 0, fcntl.F_SETSIG, cont),
+        ("prctl", parent_death_signal, cont),
+        ("timer_create", 0, None, ctypes.create_string_buffer(8)),
+    ):
+        assert libc[name](*arguments) == -1, (name, arguments)
+        assert ctypes.get_errno() in (errno.EPERM, errno.ENOSYS), (name, arguments)
+    os.kill(me, signal.SIGURG)
+
+
+def keeps_forking() -> None:
+    if os.fork() == 0:
+        os.setsid()
+        end = time.monotonic() + SECONDS
+        while time.monotonic() < end and os.fork():
+            os.wait()
+        os._exit(0)
+
+
+def prints_each_round() -> None:
+    print("x" * (3 * MIB))
+    pending.append(prints_each_round)
+
+
+def leaves_files_each_round() -> None:
+    with open("cache", "ab") as file:
+        file.write(bytes(SCRATCH // 12))
+    pending.append(leaves_files_each_round)
+
+
+def dies_when_resumed() -> None:
+    libc = ctypes.CDLL(None)
+    libc.signal(signal.SIGCONT, libc["_exit"])
 
 
 def forks() -> None:

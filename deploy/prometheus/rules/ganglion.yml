@@ -651,6 +651,18 @@ groups:
             `ganglion status` names the validators that vote but do not score. On their nodes,
             `ganglion rounds` shows the cause, such as missing consent or too few cores.
           runbook_url: docs/ALERTS.md#ganglionvalidatorsnotscoring
+      - alert: GanglionSubmissionsReloading
+        expr: ganglion_notice{job="ganglion",code="reloading"} == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            {{ $labels.instance }} lacks the memory to keep submissions loaded
+          runbook: >-
+            `ganglion status` shows the memory that is needed. Until the machine, service or
+            container has it, all submissions load in every round and may miss turns.
+          runbook_url: docs/ALERTS.md#ganglionsubmissionsreloading
       - alert: GanglionRevisionPending
         expr: ganglion_notice{job="ganglion",code="revision_pending"} == 1
         labels:

@@ -334,6 +334,30 @@ tests:
       - expr: ALERTS{alertname="GanglionValidatorsNotScoring", alertstate="firing"}
         eval_time: 40m
         exp_samples: []
+  - name: GanglionSubmissionsReloading fires
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="reloading"}'
+        values: '0x20 1x40'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionSubmissionsReloading", alertstate="firing"}
+        eval_time: 40m
+        exp_samples:
+          - labels: >-
+              ALERTS{alertname="GanglionSubmissionsReloading", alertstate="firing", job="ganglion",
+              instance="v1", code="reloading", severity="warning"}
+            value: 1
+  - name: GanglionSubmissionsReloading does not fire
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="reloading"}'
+        values: '1x20 0x40'
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="halted"}'
+        values: '1x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionSubmissionsReloading", alertstate="firing"}
+        eval_time: 40m
+        exp_samples: []
   - name: GanglionEpochStalled fires although the last cut has a future time
     interval: 1m
     input_series:

@@ -1,5 +1,6 @@
 //! Unsupported: these items serve Ganglion's own crates and may change in any release.
 
+pub use crate::jobs::loaded::decide_loading;
 pub use crate::package::allow_list::AllowList;
 pub use crate::package::rehearsal::{Rehearsal, StoredPackage, rehearse};
 pub use crate::returning::obstacle::Obstacle;

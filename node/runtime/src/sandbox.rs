@@ -31,9 +31,10 @@ pub(crate) fn settings_of(config: &Config) -> Settings {
 
 /// Tests the sandbox and the runner at startup and logs any failure, before a submission depends on
 /// them.
-pub(crate) async fn check_sandbox(sandbox: Sandbox, limits: Limits, subnet: Subnet) {
+pub(crate) async fn check_sandbox(sandbox: Sandbox, limits: Limits, mut subnet: Subnet) {
     // Allow at least 30 s, because the machine is busy while the node starts.
     let limits = Limits { time: limits.time.max(Duration::from_secs(30)), ..limits };
+    subnet.load_time = subnet.load_time.max(Some(limits.time));
     if let Err(fault) = Box::pin(sandbox.check(&limits, &subnet)).await {
         tracing::error!(target: LOG, %fault, hint = fault.hint(), "this node cannot run submissions");
     }

@@ -14,7 +14,7 @@ use ganglion_http::WorkerHealth;
 use ganglion_packs as models;
 use ganglion_packs::{Pack, ServerOptions, UnknownBuiltin};
 use ganglion_sandbox::{Limits, Sandbox, Subnet};
-use ganglion_types::{Digest, Hotkey, Manifest, Role, TaskParams, TaskSpec};
+use ganglion_types::{Competition, Digest, Hotkey, Manifest, Role, TaskParams, TaskSpec};
 use ganglion_worker as worker;
 use ganglion_worker::{PayloadLimits, WorkerHandle, WorkerSpec, WorkerState};
 
@@ -53,9 +53,19 @@ pub fn worker_spec(
 pub(crate) fn conditions(state: &State) -> Option<(Limits, Subnet)> {
     let rules = state.hyperparameters().extensions.competition?;
     let (id, task) = (state.subnet().to_hex(), &state.manifest().task);
-    let mut subnet = Subnet::from(&worker_spec(Vec::new(), worker::Role::Miner, &id, task));
+    let mut subnet = subnet_of(&id, task, &rules);
     subnet.params = state.task_params().map(worker_params);
-    Some((limits_of(&rules), subnet.with_cores(rules.cores)))
+    Some((limits_of(&rules), subnet))
+}
+
+/// Returns what a sandbox needs to know about a competition, besides [`limits_of`].
+#[doc(hidden)]
+#[must_use]
+pub fn subnet_of(id: &str, task: &TaskSpec, rules: &Competition) -> Subnet {
+    let mut subnet = Subnet::from(&worker_spec(Vec::new(), worker::Role::Miner, id, task));
+    (subnet.cores, subnet.keep_loaded) = (rules.cores, rules.keep_loaded);
+    subnet.load_time = (rules.load_time_ms > 0).then(|| Duration::from_millis(rules.load_time_ms));
+    subnet
 }
 
 /// Returns the built-in pack that implements `task`, if any.

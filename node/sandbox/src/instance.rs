@@ -10,9 +10,13 @@ use serde::Serialize;
 use serde_json::value::RawValue;
 use tokio::time::{Instant, timeout_at};
 
+use crate::bubblewrap::Watcher;
 use crate::error::{Failure, Reason, quote};
 use crate::process::Process;
 use crate::spec::{Limits, Subnet, Usage};
+
+/// Longest wait for a resumed runner's first reply.
+const WAKE_TIME: Duration = Duration::from_secs(2);
 
 /// The result of one task.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -84,7 +88,8 @@ impl Instance {
             max_output_bytes: Some(payloads.output),
             max_line_bytes: Some(payloads.line()),
         };
-        self.send("hello", hello, Instant::now() + self.limits.time);
+        let limit = self.subnet.load_time.unwrap_or(self.limits.time);
+        self.send("hello", hello, Instant::now() + limit);
         let info = self.receive().await?.and_then(|info| {
             serde_json::from_str::<WorkerInfo>(info.get()).map_err(|error| quote(error.to_string()))
         });
@@ -92,7 +97,9 @@ impl Instance {
             Ok(info) if task.is_empty() || info.tasks.contains(&task) => {
                 let named = info.tasks.into_iter().next().filter(|_| task.is_empty());
                 self.subnet.task = named.unwrap_or(task);
-                return self.measure().await;
+                self.measure().await?;
+                self.process.watcher.iter().for_each(Watcher::begin_turn);
+                return Ok(());
             }
             Ok(_) => format!("the runner does not serve the task {}", quote(task)),
             Err(why) => why,
@@ -168,6 +175,26 @@ impl Instance {
         self.process.stop().await;
     }
 
+    /// Stops all its processes. Returns the bytes of memory that they hold, or why it cannot stay.
+    pub(crate) async fn pause(&self) -> Result<u64, &'static str> {
+        self.process.watcher.as_ref().ok_or("sandbox_command cannot pause it")?.pause().await
+    }
+
+    /// Ends a pause, and renews the allowance for output.
+    pub(crate) async fn resume(&mut self) -> Result<(), &'static str> {
+        match &self.process.watcher {
+            Some(watcher) if watcher.resume().await => {}
+            _ => return Err("one of its processes ended or ran while it was paused"),
+        }
+        // Pending signals arrive now. If one is fatal, that must show before it gets a task.
+        self.process.pipes.noise.reset();
+        let due = Instant::now() + WAKE_TIME.min(self.limits.time);
+        self.send("health", serde_json::Map::new(), due);
+        let _any = self.receive().await.or(Err("it did not reply to `health` after its pause"))?;
+        self.process.pipes.noise.forget();
+        Ok(())
+    }
+
     /// The end of its standard error.
     pub(crate) async fn log(&self) -> Vec<String> {
         // Lets the collector read what was written before the last reply.
@@ -201,7 +228,10 @@ impl Instance {
             // Timers have a resolution of 1 ms, so quick steps could outlast the limit.
             reply = self.next_reply(), if Instant::now() < due => Ok(reply),
             () = tokio::time::sleep_until(due) => {
-                let message = format!("it exceeded the time limit of {:?} {when}", self.limits.time);
+                let message = match self.subnet.load_time.filter(|_| self.id == 1) {
+                    Some(limit) => format!("it exceeded the load_time of {limit:?} {when}"),
+                    None => format!("it exceeded the time limit of {:?} {when}", self.limits.time),
+                };
                 Err(Failure::new(Reason::Timeout, message))
             }
         };

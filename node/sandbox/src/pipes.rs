@@ -69,6 +69,12 @@ impl Noise {
         self.bytes.store(0, Ordering::Relaxed);
     }
 
+    /// Also discards the text, which a later round's report must not quote.
+    pub(crate) fn forget(&self) {
+        self.reset();
+        self.tail().clear();
+    }
+
     fn tail(&self) -> MutexGuard<'_, Vec<u8>> {
         self.tail.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -53,15 +53,12 @@ pub struct Subnet {
     /// The cores that the runner sees and can use; 0 for all. It is not part of `hello`.
     #[doc(hidden)]
     pub cores: u16,
-}
-
-impl Subnet {
-    /// Sets `competition.cores`.
+    /// The time limit for loading, which then does not count towards [`Limits::time`].
     #[doc(hidden)]
-    #[must_use]
-    pub fn with_cores(self, cores: u16) -> Self {
-        Self { cores, ..self }
-    }
+    pub load_time: Option<Duration>,
+    /// Whether runners may be paused, and so must be unable to send `SIGCONT`.
+    #[doc(hidden)]
+    pub keep_loaded: bool,
 }
 
 impl From<&WorkerSpec> for Subnet {
@@ -72,7 +69,7 @@ impl From<&WorkerSpec> for Subnet {
             task: task.clone(),
             params: params.clone(),
             payloads: *payloads,
-            cores: 0,
+            ..Self::default()
         }
     }
 }

@@ -42,6 +42,7 @@ pub const CODES: &[&str] = &[
     "successor",
     "bootnode_unreachable",
     "not_scoring",
+    "reloading",
 ];
 
 /// The codes whose text states public facts only. Others may contain paths, addresses or a program's output.

@@ -1,17 +1,17 @@
 //! Tests the sandbox in which a competition's submissions run.
 
 use ganglion_config::intended_role;
+use ganglion_runtime::internal::decide_loading;
 use ganglion_runtime::sandbox::{limits_of, sandbox_of};
 use ganglion_sandbox::internal::check_bubblewrap;
-use ganglion_sandbox::{Limits, MachineFault, Subnet};
+use ganglion_sandbox::{Limits, MachineFault};
 use ganglion_types::package::PackageId;
-use ganglion_types::{Manifest, Role};
+use ganglion_types::{Competition, Manifest, Role};
 
 use super::{Patient, Report, parts};
 use crate::config::Config;
 use crate::diagnostics::Diagnose as _;
-use crate::worker;
-use crate::workers::worker_spec;
+use crate::workers::subnet_of;
 
 fn leaves_runner_to_node(config: &Config, manifest: &Manifest) -> bool {
     let has_package = manifest.task.params.as_ref().and_then(PackageId::of).is_some();
@@ -28,13 +28,12 @@ pub(crate) async fn test(
     manifest: &Manifest,
     limits: &Limits,
 ) -> Result<(), MachineFault> {
-    let cores = manifest.hyperparameters.extensions.competition.map_or(0, |rules| rules.cores);
+    let rules = manifest.hyperparameters.extensions.competition.unwrap_or(Competition::DEFAULT);
     if !leaves_runner_to_node(config, manifest) {
-        let id = manifest.subnet_id().to_hex();
-        let spec = worker_spec(Vec::new(), worker::Role::Miner, &id, &manifest.task);
-        Box::pin(sandbox_of(config).check(limits, &Subnet::from(&spec).with_cores(cores))).await?;
+        let subnet = subnet_of(&manifest.subnet_id().to_hex(), &manifest.task, &rules);
+        Box::pin(sandbox_of(config).check(limits, &subnet)).await?;
     } else if config.competition().sandbox_command.is_empty() {
-        Box::pin(check_bubblewrap(limits, cores)).await?;
+        Box::pin(check_bubblewrap(limits, rules.cores)).await?;
     }
     Ok(())
 }
@@ -57,6 +56,15 @@ pub(super) async fn check(patient: &Patient, report: &mut Report) {
     }
     if let Err(fault) = test(config, manifest, &limits_of(competition)).await {
         return report.failed(fault.code(), &fault);
+    }
+    if competition.keep_loaded {
+        let sizes = vec![competition.max_bytes; usize::from(competition.trials) + 1];
+        match decide_loading(&sandbox_of(config), competition, &sizes, 0) {
+            Ok(reason) => report.good("loading", reason),
+            Err(reason) => {
+                report.note("loading", format!("with every trial slot filled, {reason}"))
+            }
+        }
     }
     match (settings.sandbox_command.is_empty(), leaves_runner_to_node(config, manifest)) {
         (true, false) => report.good("sandbox", "the runner starts in bubblewrap"),

@@ -14,7 +14,6 @@ use std::time::Duration;
 use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_base::units::show_bytes;
 use ganglion_consensus::ledger::{Submission, SubmissionStatus};
-use ganglion_sandbox::internal::evaluate_unchecked;
 use ganglion_sandbox::{Answer, Batch, Evaluation, Limits, MachineFault, Sandbox, Subnet};
 use ganglion_services::rounds::Cause;
 use ganglion_subnet::scores::VOID_ROUNDS;
@@ -278,6 +277,7 @@ impl<'a> Round<'a> {
         let conditions = blake3::hash(&[self.rules.to_bytes(), params].concat()).to_string();
         let keys: Vec<_> = entries.iter().map(Entry::key).collect();
         self.history.begin(self.context.epoch().get(), conditions, &keys);
+        self.context.plan_loading(&self.sandbox, &self.rules).await;
         entries.sort_by_key(|entry| self.history.of(&entry.key()).rank());
         let mut missed = Vec::new();
         // The same for all, or a copy that goes last could have more tasks scored than the leader.
@@ -385,7 +385,9 @@ impl<'a> Round<'a> {
         if Instant::now() >= self.answers_due {
             return Err(Stop::Missed);
         }
-        let entitlement = self.limits.time * 11 / 10 + self.scoring_time;
+        // Also for one that is loaded: it may have died, and then reloads without penalty.
+        let running = self.limits.time + self.subnet.load_time.unwrap_or_default();
+        let entitlement = running * 11 / 10 + self.scoring_time;
         let slot = match (self.is_unused, self.is_delayed) {
             _ if self.left() >= entitlement => Slot::Full,
             (true, false) => Slot::Full,
@@ -442,12 +444,13 @@ impl<'a> Round<'a> {
     async fn run(
         &mut self,
         entry: &Entry<'_>,
-        files: &Unpacked,
+        files: &Arc<Unpacked>,
         slot: Slot,
         batch: &mut impl Batch,
     ) -> Result<Evaluation, Stop> {
         let Self { sandbox, limits, subnet, .. } = &*self;
-        let run = Box::pin(evaluate_unchecked(sandbox, files.path(), limits, subnet, batch));
+        let (uid, setup) = (entry.response.uid, (sandbox, limits, subnet));
+        let run = Box::pin(self.context.run_submission(uid, files, setup, batch));
         let Ok(run) = timeout_at(self.answers_due, run).await else {
             return Err(match self.history.of(&entry.key()).interrupt(slot) {
                 true => Stop::failed("timeout", "it did not finish in the time that a round has"),
@@ -459,14 +462,15 @@ impl<'a> Round<'a> {
             let test = timeout_at(self.answers_due, Box::pin(sandbox.check(limits, subnet)));
             test.await.unwrap_or(Ok(())).map_err(|fault| Stop::Void(fault.into()))?;
         }
-        self.is_runner_tested = true;
+        // One that was still loaded does not show that the runner starts.
+        self.is_runner_tested |= !run.load_time.is_zero();
         Ok(run)
     }
 
     async fn collect_answers(
         &mut self,
         entry: &mut Entry<'_>,
-        files: &Unpacked,
+        files: &Arc<Unpacked>,
         slot: Slot,
     ) -> Result<Bundle, Stop> {
         let spool = &self.context.blobs.bundles.spool;

@@ -6,6 +6,7 @@
 mod blob_answers;
 mod evaluating;
 mod feedback;
+pub(crate) mod loaded;
 mod marking;
 mod mining;
 mod reasons;
@@ -64,6 +65,7 @@ struct JobContext {
     batches: Arc<RwLock<()>>,
     /// A validator's state from earlier rounds of a competition, read from disk on first use.
     history: Arc<tokio::sync::Mutex<Option<turns::History>>>,
+    loaded: Arc<tokio::sync::Mutex<loaded::Loaded>>,
     view: View,
     /// The certified state at the time when the job started.
     state: Arc<State>,
@@ -92,12 +94,14 @@ pub async fn run(
         call_bytes,
         batches,
         history: Arc::default(),
+        loaded: Arc::default(),
         view,
         state,
     };
     // These tasks are aborted when this function ends, so that they do not keep the worker alive.
     let mut background = tokio::task::JoinSet::new();
     background.spawn(context.clone().check_features());
+    background.spawn(context.clone().unload_unused());
     background.spawn(crate::scores::follow(context.view.clone(), context.network.clone()));
     while let Some(job) = jobs.recv().await {
         context.state = context.view.state();

@@ -8,6 +8,7 @@
 //! reports that the sandbox is complete, and starts the runner only once the [`Watcher`] is attached.
 
 mod cores;
+mod pause;
 mod runner;
 mod seccomp;
 mod version;
@@ -29,7 +30,7 @@ use self::view::View;
 pub(crate) use self::watcher::Watcher;
 use crate::error::MachineFault;
 use crate::process::{Process, Submission, environment};
-use crate::spec::{Limits, Settings};
+use crate::spec::{Limits, Settings, Subnet};
 
 const SETUP_TIME: Duration = Duration::from_secs(30);
 const SETUP_LINE_BYTES: usize = 256;
@@ -65,6 +66,15 @@ $FILE8
 END
 $FILE9
 END"#;
+/// Only bash can use descriptors above 9; another shell fails if it meets one.
+const BASH: &str = "/bin/bash";
+/// Replaces `"$@"` in [`LAUNCH`]. Both buffers of a TCP socket, and a segment beyond each, then fit
+/// into what the watcher charges for it.
+const TCP_FILES: &str = r#""$@" 20<<<'4096 131072 196608' 21<<<'4096 131072 196608' \
+    22<<<$'127.0.0.1 localhost sandbox\n::1 localhost'"#;
+/// Bubblewrap writes these settings in the sandbox's own network namespace.
+const TCP_OPTIONS: &str = "--file 20 /proc/sys/net/ipv4/tcp_rmem \
+    --file 21 /proc/sys/net/ipv4/tcp_wmem --perms 0444 --ro-bind-data 22 /etc/hosts";
 const GATE: &str = r#"exec 3<&- 4<&- 5>&- 6<&- 7<&- 8<&- 9<&-; echo ready; read -r _ && exec "$@""#;
 
 /// Remembers what the runner needs, since finding out starts its interpreter.
@@ -77,7 +87,23 @@ impl Bubblewrap {
         settings: &Settings,
         submission: Option<&Submission>,
         limits: &Limits,
-        cores: u16,
+        subnet: &Subnet,
+    ) -> Result<Process, MachineFault> {
+        let launch = |has_tcp| self.launch(settings, submission, limits, subnet, has_tcp);
+        match launch(Path::new(BASH).exists()).await {
+            // Bubblewrap names the setting that a security module did not let it write.
+            Err(MachineFault::Sandbox(why)) if why.contains("/proc/sys/net") => launch(false).await,
+            launched => launched,
+        }
+    }
+
+    async fn launch(
+        &self,
+        settings: &Settings,
+        submission: Option<&Submission>,
+        limits: &Limits,
+        subnet: &Subnet,
+        has_tcp: bool,
     ) -> Result<Process, MachineFault> {
         check_kernel()?;
         let bwrap = tool("bwrap", "bubblewrap")?;
@@ -92,21 +118,23 @@ impl Bubblewrap {
             ),
         };
         *self.runner() = Some(Arc::clone(&runner));
-        // Only bash can close descriptors above 9; another shell fails if it meets one.
-        let shell = if Path::new("/bin/bash").exists() { "/bin/bash" } else { "/bin/sh" };
-        let mut command = Command::new(shell);
-        command.env_clear().args(["-c", LAUNCH]).arg(seccomp::printf_format(cores > 0)?);
-        let chosen = Cores::choose(cores)?;
+        let mut command = Command::new(if Path::new(BASH).exists() { BASH } else { "/bin/sh" });
+        let script = if has_tcp { LAUNCH.replace(r#""$@""#, TCP_FILES) } else { LAUNCH.into() };
+        command.env_clear().args(["-c", &script]).arg(seccomp::printf_format(subnet, has_tcp)?);
+        let chosen = Cores::choose(subnet.cores)?;
         if let Some(list) = chosen.list() {
             command.arg(tool("taskset", "util-linux")?).args(["-c", &list]);
         }
-        let generated = generate_files(&mut command, &chosen);
+        let mut generated = generate_files(&mut command, &chosen);
+        if has_tcp {
+            generated = format!("{generated} {TCP_OPTIONS}");
+        }
         command.arg(bwrap);
         command.args(arguments(
             settings,
             &runner,
             submission,
-            (limits, cores),
+            (limits, subnet.cores),
             limits_tmpfs,
             &generated,
         )?);
@@ -206,7 +234,7 @@ fn arguments(
     // Without the kernel's limit, the watcher alone bounds the scratch space, as it does the memory.
     let size = if limits_tmpfs { format!("--size {scratch}") } else { String::new() };
     all.options(&format!("--perms 1777 {size} --tmpfs /tmp --chdir /tmp"));
-    all.options("--proc /proc --remount-ro /proc --dir /dev --symlink /tmp /dev/shm");
+    all.options("--proc /proc --dir /dev --symlink /tmp /dev/shm");
     for device in ["null", "full", "random", "urandom"] {
         all.options(&format!("--dev-bind /dev/{device} /dev/{device}"));
     }
@@ -214,7 +242,7 @@ fn arguments(
     all.options("--symlink full /dev/zero --symlink /proc/self/fd /dev/fd");
     all.options("--symlink fd/0 /dev/stdin --symlink fd/1 /dev/stdout --symlink fd/2 /dev/stderr");
     view.mount(&mut all);
-    all.options(generated);
+    all.options(generated).options("--remount-ro /proc");
     all.options("--clearenv --setenv HOME /tmp --setenv TMPDIR /tmp --setenv USER sandbox");
     for (name, value) in environment(limits, cores) {
         all.add(["--setenv", name, &value]);

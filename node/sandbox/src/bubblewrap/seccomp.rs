@@ -2,11 +2,12 @@
 //! it, reach outside the namespaces, or open large parts of the kernel that no model needs.
 
 use libc::{
-    BPF_ABS, BPF_ALU, BPF_AND, BPF_JEQ, BPF_JGE, BPF_JMP, BPF_LD, BPF_RET, BPF_W, ENOSYS,
-    SECCOMP_RET_ALLOW, SECCOMP_RET_ERRNO, c_int, c_long,
+    BPF_ABS, BPF_ALU, BPF_AND, BPF_JEQ, BPF_JGE, BPF_JMP, BPF_LD, BPF_RET, BPF_W, EACCES, ENOSYS,
+    EPERM, SECCOMP_RET_ALLOW, SECCOMP_RET_ERRNO, SIGCONT, c_int, c_long,
 };
 
 use crate::error::MachineFault;
+use crate::spec::Subnet;
 
 /// These appear not to exist, so libraries fall back to older ways.
 const MISSING: &[c_long] = &[
@@ -47,6 +48,34 @@ const ARCHITECTURE: u32 = 4;
 const ARGUMENTS: u32 = 16;
 /// On x86-64, numbers from here on belong to another calling convention.
 const X32: u32 = 0x4000_0000;
+/// Constants of the kernel that `libc` lacks on some targets.
+const CSIGNAL: c_int = 0xff;
+const F_SETSIG: c_int = 10;
+const SO_RESERVE_MEM: c_int = 73;
+const SOCK_TYPE_MASK: c_int = 0xf;
+
+/// Compares the `mask` bits of an argument with `value`.
+#[derive(Clone, Copy)]
+struct Test {
+    argument: u32,
+    mask: c_int,
+    value: c_int,
+    is_equal: bool,
+}
+
+const fn is(argument: u32, value: c_int) -> Test {
+    Test { argument, mask: !0, value, is_equal: true }
+}
+
+const fn is_not(argument: u32, value: c_int) -> Test {
+    Test { is_equal: false, ..is(argument, value) }
+}
+
+impl Test {
+    const fn masked(self, mask: c_int) -> Self {
+        Self { mask, ..self }
+    }
+}
 
 #[derive(Default)]
 struct Program(Vec<u8>);
@@ -67,20 +96,67 @@ impl Program {
         self.push(BPF_RET, SECCOMP_RET_ERRNO | errno as u32, 0, 0);
     }
 
-    /// Fails `call` depending on whether the `mask` bits of an argument equal `value`.
-    fn fail_if(&mut self, call: c_long, test: (u32, c_int, c_int), equal: bool, errno: c_int) {
-        let (argument, mask, value) = test;
+    /// Fails `call` if its arguments pass all tests.
+    fn fail_if(&mut self, call: c_long, tests: &[Test], errno: c_int) {
+        let mut rest = 3 * tests.len() as u8 + 1;
         self.load(NUMBER);
-        self.push(BPF_JMP | BPF_JEQ, call as u32, 0, 4);
-        self.load(ARGUMENTS + 8 * argument);
-        self.push(BPF_ALU | BPF_AND, mask as u32, 0, 0);
-        self.push(BPF_JMP | BPF_JEQ, value as u32, u8::from(!equal), u8::from(equal));
+        self.push(BPF_JMP | BPF_JEQ, call as u32, 0, rest);
+        for test in tests {
+            rest -= 3;
+            self.load(ARGUMENTS + 8 * test.argument);
+            self.push(BPF_ALU | BPF_AND, test.mask as u32, 0, 0);
+            let (yes, no) = if test.is_equal { (0, rest) } else { (rest, 0) };
+            self.push(BPF_JMP | BPF_JEQ, test.value as u32, yes, no);
+        }
         self.fail(errno);
+    }
+
+    /// Allows Unix sockets and possibly TCP. Some families, such as vsock, ignore network namespaces.
+    fn restrict_sockets(&mut self, has_tcp: bool) {
+        let other = is_not(0, libc::AF_UNIX);
+        self.fail_if(libc::SYS_socketpair, &[other], EACCES);
+        if !has_tcp {
+            self.fail_if(libc::SYS_socket, &[other], EACCES);
+        }
+        for tests in [
+            &[other, is_not(0, libc::AF_INET), is_not(0, libc::AF_INET6)][..],
+            &[other, is_not(1, libc::SOCK_STREAM).masked(SOCK_TYPE_MASK)],
+            &[other, is_not(2, 0), is_not(2, libc::IPPROTO_TCP)],
+        ] {
+            self.fail_if(libc::SYS_socket, tests, EACCES);
+        }
+        // Reported as a success: the watcher assumes the default buffer sizes.
+        for option in [libc::SO_SNDBUF, libc::SO_RCVBUF, SO_RESERVE_MEM] {
+            self.fail_if(libc::SYS_setsockopt, &[is(1, libc::SOL_SOCKET), is(2, option)], 0);
+        }
+        // Kernel TLS has buffers of its own.
+        let upper_layer = [is(1, libc::IPPROTO_TCP), is(2, libc::TCP_ULP)];
+        self.fail_if(libc::SYS_setsockopt, &upper_layer, libc::ENOENT);
+    }
+
+    /// Refuses every way to send `SIGCONT`, or to have the kernel send it later. The kernel also
+    /// sends it to an orphaned process group, but only when a process exits, which a stopped one cannot.
+    fn forbid_continuing(&mut self) {
+        for (call, tests) in [
+            (libc::SYS_kill, &[is(1, SIGCONT)][..]),
+            (libc::SYS_tkill, &[is(1, SIGCONT)]),
+            (libc::SYS_tgkill, &[is(2, SIGCONT)]),
+            (libc::SYS_rt_sigqueueinfo, &[is(1, SIGCONT)]),
+            (libc::SYS_rt_tgsigqueueinfo, &[is(2, SIGCONT)]),
+            (libc::SYS_pidfd_send_signal, &[is(1, SIGCONT)]),
+            (libc::SYS_fcntl, &[is(1, F_SETSIG), is(2, SIGCONT)]),
+            (libc::SYS_prctl, &[is(0, libc::PR_SET_PDEATHSIG), is(1, SIGCONT)]),
+            (libc::SYS_clone, &[is(0, SIGCONT).masked(CSIGNAL)]),
+        ] {
+            self.fail_if(call, tests, EPERM);
+        }
+        // A filter cannot read a timer's signal. `alarm`, `setitimer` and `timerfd` remain.
+        self.fail_if(libc::SYS_timer_create, &[], ENOSYS);
     }
 }
 
 /// The filter, as a format from which `printf` writes its bytes.
-pub(super) fn printf_format(is_pinned: bool) -> Result<String, MachineFault> {
+pub(super) fn printf_format(subnet: &Subnet, has_tcp: bool) -> Result<String, MachineFault> {
     let architecture = match std::env::consts::ARCH {
         "x86_64" => 0xc000_003e,
         "aarch64" => 0xc000_00b7,
@@ -97,19 +173,17 @@ pub(super) fn printf_format(is_pinned: bool) -> Result<String, MachineFault> {
         program.push(BPF_JMP | BPF_JEQ, *call as u32, 0, 1);
         program.fail(ENOSYS);
     }
-    program.fail_if(libc::SYS_clone, (0, libc::CLONE_NEWUSER, 0), false, libc::EPERM);
-    // Some families, such as vsock, ignore network namespaces.
-    for call in [libc::SYS_socket, libc::SYS_socketpair] {
-        program.fail_if(call, (0, !0, libc::AF_UNIX), false, libc::EACCES);
+    program.fail_if(libc::SYS_clone, &[is_not(0, 0).masked(libc::CLONE_NEWUSER)], EPERM);
+    program.restrict_sockets(has_tcp);
+    if subnet.keep_loaded {
+        program.forbid_continuing();
     }
-    // Reported as a success: the watcher assumes the default buffer size.
-    program.fail_if(libc::SYS_setsockopt, (2, !0, libc::SO_SNDBUF), true, 0);
     // Such pages outlive their mapping. A file in /dev/shm does the same job and counts as scratch.
     let shared = libc::MAP_SHARED | libc::MAP_ANONYMOUS;
-    program.fail_if(libc::SYS_mmap, (3, shared, shared), true, libc::EPERM);
-    if is_pinned {
+    program.fail_if(libc::SYS_mmap, &[is(3, shared).masked(shared)], EPERM);
+    if subnet.cores > 0 {
         // Reported as a success, because some thread pools end the process otherwise.
-        program.fail_if(libc::SYS_sched_setaffinity, (0, 0, 0), true, 0);
+        program.fail_if(libc::SYS_sched_setaffinity, &[], 0);
     }
     program.push(BPF_RET, SECCOMP_RET_ALLOW, 0, 0);
     Ok(program.0.iter().map(|byte| format!("\\{byte:03o}")).collect())

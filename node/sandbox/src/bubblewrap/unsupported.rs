@@ -2,7 +2,7 @@
 
 use crate::error::MachineFault;
 use crate::process::{Process, Submission};
-use crate::spec::{Limits, Settings, Usage};
+use crate::spec::{Limits, Settings, Subnet, Usage};
 
 #[derive(Debug, Default)]
 pub(crate) struct Bubblewrap;
@@ -13,7 +13,7 @@ impl Bubblewrap {
         _: &Settings,
         _: Option<&Submission>,
         _: &Limits,
-        _: u16,
+        _: &Subnet,
     ) -> Result<Process, MachineFault> {
         Err(MachineFault::Sandbox("bubblewrap needs Linux; set sandbox_command".into()))
     }
@@ -26,6 +26,18 @@ pub(crate) enum Watcher {}
 
 impl Watcher {
     pub(crate) async fn measure(&self) {
+        match *self {}
+    }
+
+    pub(crate) fn begin_turn(&self) {
+        match *self {}
+    }
+
+    pub(crate) async fn pause(&self) -> Result<u64, &'static str> {
+        match *self {}
+    }
+
+    pub(crate) async fn resume(&self) -> bool {
         match *self {}
     }
 

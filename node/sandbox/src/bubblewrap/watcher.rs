@@ -13,12 +13,14 @@ use std::time::{Duration, Instant};
 use ganglion_base::units::show_bytes;
 use rustix::process::{Pid, PidfdFlags, Signal, pidfd_open, pidfd_send_signal};
 
+use super::pause::{self, Stopped};
 use crate::error::{Failure, Reason};
 use crate::pipes::Verdict;
 use crate::process::wait_until;
 use crate::spec::{Limits, Usage};
 
 const INTERVAL: Duration = Duration::from_millis(20);
+const PAUSED_INTERVAL: Duration = Duration::from_millis(250);
 /// A process that starts a program shares its memory with the child for a moment, and is then counted
 /// twice. An excess that this could explain must last so long.
 const SPAWN_TIME: Duration = Duration::from_millis(500);
@@ -26,6 +28,8 @@ const KILL_TIME: Duration = Duration::from_secs(10);
 /// Charged for what the kernel may hold for a socket, and for a file's metadata.
 const SOCKET_BYTES: u64 = 512 << 10;
 const INODE_BYTES: u64 = 1 << 10;
+/// The machine's TCP memory is a small pool that the node needs too, however large `memory` is.
+const SOCKETS_MAX: u64 = 512;
 
 /// Empties the sandbox when it is dropped.
 #[derive(Debug)]
@@ -46,11 +50,16 @@ struct Watched {
     limits: Limits,
     verdict: Verdict,
     history: Mutex<History>,
+    /// With the time of the last check.
+    paused: Mutex<Option<(Stopped, Instant)>>,
 }
 
 #[derive(Debug, Default)]
 struct History {
     peak: Usage,
+    latest: Usage,
+    turn_start: Usage,
+    turn_peak: Usage,
     over_since: Option<Instant>,
     /// The highest plain sum at which shared pages were divided.
     rough_peak: u64,
@@ -69,6 +78,7 @@ impl Watcher {
             limits: *limits,
             verdict,
             history: Mutex::default(),
+            paused: Mutex::default(),
         });
         if !matches!(&watched.members()[..], [gate] if gate.bytes > 0) {
             return Err(io::Error::other("its processes are not visible"));
@@ -77,7 +87,7 @@ impl Watcher {
         let shared = Arc::clone(&watched);
         std::thread::Builder::new().name("sandbox".into()).spawn(move || {
             while stopped.recv_timeout(INTERVAL) == Err(RecvTimeoutError::Timeout) {
-                shared.measure();
+                shared.tick();
                 if shared.verdict.get().is_some() {
                     return shared.kill();
                 }
@@ -90,6 +100,24 @@ impl Watcher {
     pub(crate) async fn measure(&self) {
         let watched = Arc::clone(&self.watched);
         let _ = tokio::task::spawn_blocking(move || watched.measure()).await;
+    }
+
+    /// Marks the use from which a round's growth is counted.
+    pub(crate) fn begin_turn(&self) {
+        self.watched.history().begin_turn();
+    }
+
+    /// Returns the bytes of memory that it holds, or why it cannot stay for another round.
+    pub(crate) async fn pause(&self) -> Result<u64, &'static str> {
+        let watched = Arc::clone(&self.watched);
+        let paused = tokio::task::spawn_blocking(move || watched.pause()).await;
+        paused.unwrap_or(Err("the node is stopping"))
+    }
+
+    /// Returns whether it was still as [`Self::pause`] left it.
+    pub(crate) async fn resume(&self) -> bool {
+        let watched = Arc::clone(&self.watched);
+        tokio::task::spawn_blocking(move || watched.resume()).await.unwrap_or(false)
     }
 
     pub(crate) fn peak(&self) -> Usage {
@@ -119,17 +147,58 @@ impl Watched {
 
     /// Every process except the init.
     fn members(&self) -> Vec<Member> {
-        let is_member = |entry: &fs::DirEntry| {
-            entry.file_name().to_str().and_then(|pid| pid.parse::<u32>().ok()) > Some(1)
-        };
-        let entries = fs::read_dir(self.proc()).into_iter().flatten().flatten();
-        entries.filter(is_member).filter_map(|entry| Member::read(&entry.path())).collect()
+        pause::processes(&self.proc()).iter().filter_map(|dir| Member::read(dir)).collect()
+    }
+
+    fn paused(&self) -> MutexGuard<'_, Option<(Stopped, Instant)>> {
+        self.paused.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn tick(&self) {
+        match &mut *self.paused() {
+            None => self.measure(),
+            Some((_, checked)) if checked.elapsed() < PAUSED_INTERVAL => {}
+            Some((stopped, checked)) => {
+                *checked = Instant::now();
+                self.verify(stopped);
+            }
+        }
+    }
+
+    /// Fails the sandbox if one of its threads has ended or runs.
+    fn verify(&self, stopped: &Stopped) {
+        if Stopped::observe(&self.proc()).as_ref() != Some(stopped) {
+            self.verdict.report(Failure::new(Reason::Crashed, "it did not stay paused"));
+        }
+    }
+
+    fn pause(&self) -> Result<u64, &'static str> {
+        let stopped = pause::stop(&self.proc()).ok_or("its processes ended or did not stop")?;
+        *self.paused() = Some((stopped, Instant::now()));
+        self.measure();
+        if self.verdict.get().is_some() || !self.history().fits_again(&self.limits) {
+            return Err("its memory, threads or files would outgrow their limit in another round");
+        }
+        let resident = |one: &Member| field(&text(&one.dir.join("smaps_rollup")), "Pss_Anon:");
+        let kib: u64 = self.members().iter().filter_map(resident).sum();
+        Ok((kib << 10) + self.history().latest.scratch_bytes)
+    }
+
+    fn resume(&self) -> bool {
+        self.paused().take().inspect(|(stopped, _)| self.verify(stopped));
+        if self.verdict.get().is_some() {
+            return false;
+        }
+        self.history().begin_turn();
+        pause::signal_all(&self.proc(), Signal::CONT);
+        true
     }
 
     fn measure(&self) {
         let Limits { memory_bytes, processes, scratch_bytes, .. } = self.limits;
         let mut members = self.members();
         let sockets = field(&text(&self.proc().join("1/net/sockstat")), "sockets: used");
+        let sockets_max = SOCKETS_MAX.max(2 * u64::from(processes));
         let buffers = sockets.unwrap_or(0) * SOCKET_BYTES;
         let total = |members: &[Member]| buffers + members.iter().map(|m| m.bytes).sum::<u64>();
         let rough = total(&members);
@@ -150,6 +219,8 @@ impl Watched {
             (Reason::Processes, format!("{processes} processes and threads"))
         } else if memory > memory_bytes {
             (Reason::Memory, format!("{} of memory", show_bytes(memory_bytes)))
+        } else if sockets > Some(sockets_max) {
+            (Reason::Memory, format!("{sockets_max} sockets"))
         } else if now.scratch_bytes > scratch_bytes {
             (Reason::Scratch, format!("{} of scratch space", show_bytes(scratch_bytes)))
         } else {
@@ -161,6 +232,22 @@ impl Watched {
 }
 
 impl History {
+    const fn begin_turn(&mut self) {
+        (self.turn_start, self.turn_peak) = (self.latest, self.latest);
+    }
+
+    /// Whether another turn like the last fits, with a margin for its growth. What a submission
+    /// leaves behind must not fail it where a fresh sandbox would pass.
+    fn fits_again(&self, limits: &Limits) -> bool {
+        let fits = |of: fn(&Usage) -> u64, limit: u64| {
+            let growth = of(&self.latest).saturating_sub(of(&self.turn_start));
+            of(&self.turn_peak) + growth + growth / 2 <= limit
+        };
+        fits(|usage| usage.memory_bytes, limits.memory_bytes)
+            && fits(|usage| usage.processes.into(), limits.processes.into())
+            && fits(|usage| usage.scratch_bytes, limits.scratch_bytes)
+    }
+
     /// Whether a plain sum over processes could be an excess or a new peak.
     fn deserves_care(&mut self, rough: u64, limit: u64) -> bool {
         let has_grown = rough > self.rough_peak + self.rough_peak / 16;
@@ -176,11 +263,12 @@ impl History {
         self.over_since = is_over.then(|| self.over_since.unwrap_or_else(Instant::now));
         let is_recent = self.over_since.is_some_and(|since| since.elapsed() < SPAWN_TIME);
         let memory = if is_recent && certain <= limit { certain } else { now.memory_bytes };
-        self.peak = Usage {
-            memory_bytes: self.peak.memory_bytes.max(memory),
-            processes: self.peak.processes.max(now.processes),
-            scratch_bytes: self.peak.scratch_bytes.max(now.scratch_bytes),
-        };
+        self.latest = Usage { memory_bytes: memory, ..now };
+        for peak in [&mut self.peak, &mut self.turn_peak] {
+            peak.memory_bytes = peak.memory_bytes.max(memory);
+            peak.processes = peak.processes.max(now.processes);
+            peak.scratch_bytes = peak.scratch_bytes.max(now.scratch_bytes);
+        }
         memory
     }
 }

@@ -1,5 +1,7 @@
 //! Starts runners, evaluates submissions, and decides who is to blame for a failure.
 
+mod resident;
+
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
@@ -7,6 +9,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
+pub use self::resident::Resident;
 use crate::bubblewrap::Bubblewrap;
 use crate::error::{Error, Failure, MachineFault};
 use crate::instance::{Answer, Instance};
@@ -40,9 +43,9 @@ pub struct Evaluation {
     pub unanswered: u32,
     /// The reason for the first of those; short and printable.
     pub first_error: Option<String>,
-    /// Time until the runner had loaded, or failed to.
+    /// Time until the runner had loaded, or failed to; zero if it was still loaded.
     pub load_time: Duration,
-    /// Time counted against the limit, including the loading.
+    /// Time counted against the limit, including the loading unless that has its own limit.
     pub time: Duration,
     /// Peak use; `None` in the operator's own sandbox.
     pub usage: Option<Usage>,
@@ -108,12 +111,7 @@ impl Sandbox {
         subnet: &Subnet,
         batch: &mut impl Batch,
     ) -> Result<Evaluation, MachineFault> {
-        let (evaluation, is_loaded) = evaluate_unchecked(self, dir, limits, subnet, batch).await?;
-        if !is_loaded {
-            // The submission is dead by now, so it cannot make this fail.
-            self.check(limits, subnet).await?;
-        }
-        Ok(evaluation)
+        Resident::default().evaluate(self, dir, limits, subnet, batch).await
     }
 
     /// Fails only before the runner has started.
@@ -128,43 +126,16 @@ impl Sandbox {
             return Err(MachineFault::Runner("runner_command is not set".into()));
         }
         let process = match settings.sandbox_command.is_empty() {
-            true => {
-                Box::pin(self.bubblewrap.spawn(settings, submission, limits, subnet.cores)).await?
-            }
+            true => Box::pin(self.bubblewrap.spawn(settings, submission, limits, subnet)).await?,
             false => Process::spawn_custom(settings, submission, limits, subnet.cores)?,
         };
         Ok(Instance::new(process, limits, subnet))
     }
 }
 
-/// As [`Sandbox::evaluate`], but leaves [`Sandbox::check`] to the caller. Also returns whether the
-/// submission loaded.
-///
-/// # Errors
-/// Only if this machine is at fault.
-pub async fn evaluate_unchecked(
-    sandbox: &Sandbox,
-    dir: &Path,
-    limits: &Limits,
-    subnet: &Subnet,
-    batch: &mut impl Batch,
-) -> Result<(Evaluation, bool), MachineFault> {
-    let mut instance = sandbox.spawn(Some(&Submission::open(dir)?), limits, subnet).await?;
-    let began = Instant::now();
-    let failure = instance.hello().await.err();
-    let (is_loaded, time) = (failure.is_none(), began.elapsed());
-    let mut evaluation = Evaluation { failure, load_time: time, time, ..Evaluation::default() };
-    let asked = match is_loaded {
-        true => evaluation.ask_all(&mut instance, limits, batch).await,
-        false => Ok(()),
-    };
-    if evaluation.failure.is_some() {
-        evaluation.log = instance.log().await;
-    }
-    evaluation.usage = instance.usage();
-    instance.stop().await;
-    asked.map_err(|error| MachineFault::Io(error.to_string()))?;
-    Ok((evaluation, is_loaded))
+/// Whether it is the built-in sandbox, which alone can pause a submission.
+pub fn can_pause(sandbox: &Sandbox) -> bool {
+    sandbox.settings.sandbox_command.is_empty()
 }
 
 /// Tests the built-in sandbox without any runner.
@@ -173,7 +144,7 @@ pub async fn evaluate_unchecked(
 /// If it does not work on this machine.
 pub async fn check_bubblewrap(limits: &Limits, cores: u16) -> Result<(), MachineFault> {
     let sandbox = Sandbox::new(Settings { runner: vec!["/bin/sh".into()], ..Settings::default() });
-    sandbox.spawn(None, limits, &Subnet::default().with_cores(cores)).await?.stop().await;
+    sandbox.spawn(None, limits, &Subnet { cores, ..Subnet::default() }).await?.stop().await;
     Ok(())
 }
 

@@ -115,3 +115,31 @@ async fn an_instance_survives_a_missed_deadline_but_not_a_crash() {
     let crash = instance.forward(input("exit 1"), later).await.expect_err("crashes");
     assert_eq!(instance.forward(input("answer 3"), later).await, Err(crash));
 }
+
+#[tokio::test]
+async fn loading_has_its_own_limit() {
+    let mut tasks = Tasks(&[], Vec::new());
+    let (sandbox, dir) = setup(RUNNER, "");
+    let subnet = Subnet { load_time: Some(LIMITS.time), ..Subnet::default() };
+    let limits = Limits { time: Duration::ZERO, ..LIMITS };
+    sandbox.check(&limits, &subnet).await.expect("starts");
+    sandbox.start(dir.path(), &limits, &subnet).await.expect("loads");
+    let run = sandbox.evaluate(dir.path(), &limits, &subnet, &mut tasks).await.expect("runs");
+    assert_eq!((run.failure, run.time), (None, Duration::ZERO));
+
+    let (sandbox, _) = setup("read -r line; read -r line", "");
+    let subnet = Subnet { load_time: Some(Duration::from_millis(1)), ..subnet };
+    let fault = sandbox.check(&LIMITS, &subnet).await.expect_err("never loads");
+    assert!(fault.to_string().contains("load_time of 1ms"), "{fault}");
+}
+
+#[tokio::test]
+async fn nothing_stays_loaded_in_the_operators_sandbox() {
+    let ((sandbox, dir), mut resident) = (setup(RUNNER, ""), Resident::staying());
+    let subnet = Subnet { keep_loaded: true, ..Subnet::default() };
+    for _ in 0..2 {
+        let mut tasks = Tasks(&["answer $id"], Vec::new());
+        resident.evaluate(&sandbox, dir.path(), &LIMITS, &subnet, &mut tasks).await.expect("runs");
+        assert_eq!(tasks.1, [Ok(b"2".to_vec())]);
+    }
+}

@@ -218,6 +218,15 @@ mod tests {
     }
 
     #[test]
+    fn loading_and_episodes_lengthen_the_epoch() {
+        let table = "rules = 2\n[committee]\napproval = true\n[competition]\nload_time = '1m'\n\
+            keep_loaded = true\nmax_steps = 9\nenvironment_time = '3s'\nprivate_epochs = 7";
+        let (spec, _) = parse(&FILE.replace("[competition]", table)).unwrap();
+        let rules = base_manifest(&spec).unwrap().hyperparameters.extensions.competition.unwrap();
+        assert_eq!((rules.round_ms(), rules.max_steps, rules.private_epochs), (140_000, 9, 7));
+    }
+
+    #[test]
     fn a_competition_gets_an_epoch_that_fits_its_trials() {
         let (spec, entrants) = parse(FILE).unwrap();
         spec.check_workers().unwrap();

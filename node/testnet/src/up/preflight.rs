@@ -6,8 +6,8 @@ use std::time::Duration;
 use futures::future::{join_all, try_join_all};
 use ganglion_config::settings::split_words;
 use ganglion_runtime::sandbox::limits_of;
-use ganglion_runtime::workers::worker_spec;
-use ganglion_sandbox::{Limits, Sandbox, Subnet};
+use ganglion_runtime::workers::subnet_of;
+use ganglion_sandbox::{Limits, Sandbox};
 use ganglion_types::Manifest;
 use ganglion_worker as worker;
 use tokio::time::{Instant, interval_at, timeout};
@@ -142,10 +142,10 @@ pub(super) async fn check_competition(
     let runner = spec.node_settings().into_iter().find(|(key, _)| *key == RUNNER_SETTING);
     let command = runner.map(|(_, command)| command).unwrap_or_default();
     settings.runner = split_words(&command).unwrap_or_default();
-    let worker = worker_spec(Vec::new(), worker::Role::Miner, &"0".repeat(64), &manifest.task);
+    let mut subnet = subnet_of(&"0".repeat(64), &manifest.task, &rules);
     // A first start reads the interpreter from a cold disk.
     let limits = Limits { time: SLOW, ..limits_of(&rules) };
-    let subnet = Subnet::from(&worker).with_cores(rules.cores);
+    subnet.load_time = subnet.load_time.max(Some(SLOW));
     Sandbox::new(settings).check(&limits, &subnet).await.map_err(|fault| UpError::System {
         what: "run submissions".into(),
         source: std::io::Error::other(fault),

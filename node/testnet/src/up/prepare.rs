@@ -139,9 +139,13 @@ fn schedule(manifest: &ganglion_types::Manifest, genesis_in_seconds: u64) -> Str
         );
     }
     if let Some(rules) = manifest.hyperparameters.extensions.competition {
-        let each = units::show_seconds(rules.time_limit_ms);
+        let [load, answer] = [rules.load_time_ms, rules.time_limit_ms].map(units::show_seconds);
+        let limits = match rules.load_time_ms {
+            0 => format!("{answer} to load and answer"),
+            _ => format!("{load} to load and {answer} to answer"),
+        };
         return format!(
-            "genesis in {genesis_in_seconds} s; in each epoch of {epoch}, a submission has {each} to load and answer"
+            "genesis in {genesis_in_seconds} s; in each epoch of {epoch}, a submission has {limits}"
         );
     }
     format!(

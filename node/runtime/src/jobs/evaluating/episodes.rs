@@ -2,6 +2,7 @@
 //! (`docs/spec/episodes.md`, "Limits and blame").
 
 use std::io;
+use std::sync::Arc;
 use std::time::Duration;
 
 use ganglion_sandbox::internal::{Episodes, Tasks};
@@ -39,7 +40,7 @@ impl Round<'_> {
     pub(super) async fn play_episodes(
         &mut self,
         entry: &mut Entry<'_>,
-        files: &Unpacked,
+        files: &Arc<Unpacked>,
         slot: Slot,
     ) -> Result<(), Stop> {
         let (environment, budget) = self.environment();

@@ -6,7 +6,6 @@ use clap::Args;
 use ganglion_runtime::internal::{Rehearsal, rehearse};
 use ganglion_runtime::package::Packed;
 use ganglion_runtime::sandbox::limits_of;
-use ganglion_sandbox::Subnet;
 use ganglion_worker::internal::provide_sdk;
 use serde_json::json;
 
@@ -18,7 +17,7 @@ use crate::cli::package::pack;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::worker::Role;
-use crate::workers::worker_spec;
+use crate::workers::subnet_of;
 
 const HINT: &str = "Check `requirements` and `include` in ganglion.toml: nodes have only what those name. A \
                     confined package can write only to its worker's `dir`, HOME and TMPDIR.";
@@ -82,13 +81,8 @@ async fn check(global: &Global, packed: &Packed, mut plan: Plan) -> Result<(), F
     output::note(&format!("It runs {enforcement}."));
     (plan.validator, plan.dir) = (validator, Some(scratch.path().join("worker")));
     if let Some(sandbox) = sandbox {
-        let spec = worker_spec(Vec::new(), Role::Miner, &plan.subnet, &plan.task);
-        sandbox
-            .check(
-                &limits_of(&plan.competition),
-                &Subnet::from(&spec).with_cores(plan.competition.cores),
-            )
-            .await?;
+        let subnet = subnet_of(&plan.subnet, &plan.task, &plan.competition);
+        sandbox.check(&limits_of(&plan.competition), &subnet).await?;
         output::note("The runner starts in the sandbox.");
     }
     let outcome = match (plan.validator.is_empty(), miner.is_empty()) {

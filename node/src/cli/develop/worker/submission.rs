@@ -10,8 +10,8 @@ use ganglion_api::internal::show_metric;
 use ganglion_config::paths::command::expand_home;
 use ganglion_runtime::sandbox::limits_of;
 use ganglion_sandbox::archive::{self, ArchiveError};
-use ganglion_sandbox::internal::Played;
-use ganglion_sandbox::{Answer, Batch, Evaluation, Sandbox, Settings, Subnet};
+use ganglion_sandbox::internal::{Played, Resident};
+use ganglion_sandbox::{Answer, Batch, Evaluation, Sandbox, Settings};
 use ganglion_worker::internal::{Means, Measure};
 use serde_json::{Value, json};
 use tokio::time::Instant;
@@ -30,7 +30,7 @@ use crate::diagnostics::Code;
 use crate::units::show_bytes;
 use crate::worker::reasons::Reasons;
 use crate::worker::{self, MadeTask, Role, SCORE_ONE, WorkerHandle};
-use crate::workers::worker_spec;
+use crate::workers::subnet_of;
 
 /// How long the download of the leader may stall.
 const DOWNLOAD_PATIENCE: Duration = Duration::from_secs(60);
@@ -75,6 +75,7 @@ struct Outcome {
     metrics: Means,
     /// The episodes of each round, if the subnet has them.
     episodes: Vec<Played>,
+    resident: Resident,
 }
 
 pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Result<(), Failure> {
@@ -248,14 +249,14 @@ async fn play_rounds(
     let mut rules = plan.rules;
     rules.extensions.competition = Some(plan.competition);
     weighing::check_features(validator, &rules)?;
-    let spec = worker_spec(Vec::new(), Role::Miner, &plan.subnet, &plan.task);
-    let mut subnet = Subnet::from(&spec).with_cores(plan.competition.cores);
+    let mut subnet = subnet_of(&plan.subnet, &plan.task, &plan.competition);
     if subnet.task.is_empty() {
         let mut named = started.iter().flat_map(|validator| &validator.info.tasks);
         let named = named.find(|task| *task != worker::protocol::ANY_TASK);
         subnet.task = named.cloned().unwrap_or_default();
     }
     let limits = limits_of(&plan.competition);
+    all.iter_mut().for_each(|(outcome, _)| outcome.resident = Resident::staying());
     for number in 1..=plan.rounds.unwrap_or(1) {
         let tasks = play::make_batch(validator, plan, number, 0).await?;
         episodes::check(validator, None).await?;
@@ -265,8 +266,8 @@ async fn play_rounds(
             if plan.competition.max_steps > 0 {
                 let mut round =
                     RoundTasks { number, tasks: &tasks, progress }.episodes(plan, validator);
-                let mut evaluation =
-                    Box::pin(sandbox.evaluate(dir, &limits, &subnet, &mut round)).await?;
+                let run = outcome.resident.evaluate(sandbox, dir, &limits, &subnet, &mut round);
+                let mut evaluation = Box::pin(run).await?;
                 let played = round.finish(&mut evaluation);
                 if let Some((task, _)) = played.environment_error {
                     validator.clone().unblock().await;
@@ -277,7 +278,8 @@ async fn play_rounds(
                 continue;
             }
             let mut round = Round { number, tasks: tasks.clone(), answers: Vec::new(), progress };
-            outcome.add_round(sandbox.evaluate(dir, &limits, &subnet, &mut round).await?);
+            let run = outcome.resident.evaluate(sandbox, dir, &limits, &subnet, &mut round).await?;
+            outcome.add_round(run);
             if outcome.failure.is_none() {
                 outcome.points += round.score(plan, validator, outcome).await?;
             }
@@ -408,7 +410,15 @@ impl Outcome {
                 ("environment_ms", "env. time", used, limits.environment_time_ms, seconds),
             );
         }
+        if limits.load_time_ms > 0 {
+            let used = self.most(|round| Some(ms(round.load_time)));
+            all.insert(1, ("load_ms", "loading", used, limits.load_time_ms, seconds));
+        }
         all
+    }
+
+    fn loads(&self) -> usize {
+        self.rounds.iter().filter(|round| !round.load_time.is_zero()).count()
     }
 
     fn json(&self, plan: &Plan) -> Value {
@@ -430,6 +440,8 @@ impl Outcome {
             "first_error": self.first_error(),
             "log": self.log(),
             "load_ms": self.most(|round| Some(ms(round.load_time))),
+            "loads": self.loads(),
+            "unloaded": self.resident.unloaded,
             "used": used,
             "limits": limits,
         })
@@ -446,7 +458,13 @@ impl Outcome {
                 true => writeln!(text, "answered   {done} of {all} tasks"),
                 false => writeln!(text, "finished   {done} of {all} episodes in {steps} steps"),
             };
-            let _ = writeln!(text, "loading    {}", seconds(load));
+            if plan.competition.load_time_ms == 0 {
+                let _ = writeln!(text, "loading    {}", seconds(load));
+            } else if plan.competition.keep_loaded {
+                let why =
+                    self.resident.unloaded.map(|why| format!("; it cannot stay loaded: {why}"));
+                let _ = writeln!(text, "loads      {}{}", self.loads(), why.unwrap_or_default());
+            }
         }
         for (_, name, used, limit, show) in self.resources(plan) {
             if let Some(used) = used {

@@ -1,0 +1,241 @@
+//! Decides which submissions stay loaded between rounds (`docs/spec/sandbox.md`, "Staying loaded").
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use ganglion_base::units::show_bytes;
+use ganglion_consensus::ledger::{State, SubmissionStatus};
+use ganglion_sandbox::internal::{Resident, can_pause};
+use ganglion_sandbox::{Batch, Evaluation, Limits, MachineFault, Sandbox, Subnet};
+use ganglion_services::internal::Memory;
+use ganglion_services::notices::Level;
+use ganglion_types::{Competition, Epoch, TaskParams, Uid};
+
+use super::JobContext;
+use crate::submissions::Unpacked;
+
+/// Log target, which operators name in `log_level`.
+const LOG: &str = "ganglion::submissions";
+const NOTICE: &str = "reloading";
+/// Memory that is left for the node and the scorer to grow into.
+const RESERVE_BYTES: u64 = 256 << 20;
+/// Epochs without a round after which all are unloaded, as when the validator has lost its seat.
+const IDLE_EPOCHS: u64 = 3;
+const CHECK_EVERY: Duration = Duration::from_secs(1);
+
+/// Decides whether submissions of these sizes stay loaded, given that they already hold `held` bytes.
+/// Returns the reason.
+///
+/// # Errors
+/// The reason why each must be loaded in every round.
+pub fn decide_loading(
+    sandbox: &Sandbox,
+    rules: &Competition,
+    sizes: &[u64],
+    held: u64,
+) -> Result<String, String> {
+    if !can_pause(sandbox) {
+        return Err("submissions load in every round: sandbox_command cannot pause them".into());
+    }
+    // Their limits count, not their use: one that grows must not push out the others. So do their
+    // files, which they would otherwise read from the disk within `time_limit`.
+    let each = sizes.iter().map(|size| size + rules.memory_bytes + rules.scratch_bytes);
+    let needed = each.sum::<u64>() + RESERVE_BYTES;
+    let available = Memory::read().map_or(0, |memory| memory.available.saturating_add(held));
+    let figures = format!(
+        "keeping {} needs {} of memory, and {} is available",
+        sizes.len(),
+        show_bytes(needed),
+        show_bytes(available)
+    );
+    match needed <= available {
+        true => Ok(format!("submissions stay loaded: {figures}")),
+        false => Err(format!("submissions load in every round: {figures}")),
+    }
+}
+
+/// A submission that is being evaluated.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Contestant {
+    submitted_at: Epoch,
+    /// The first epoch of its trial and its opponent, one of which changes when the trial restarts.
+    /// `None` for the leader.
+    trial: Option<(Option<Epoch>, Option<Uid>)>,
+}
+
+fn contestants(state: &State) -> BTreeMap<Uid, Contestant> {
+    let leader = state.leader().and_then(|leader| leader.uid);
+    let contestant = |uid| {
+        let one = state.submissions().get(&uid)?;
+        let trial = (one.status == SubmissionStatus::OnTrial).then_some((one.starts, leader));
+        Some((uid, Contestant { submitted_at: one.submitted_at, trial }))
+    };
+    state.contestants().into_iter().filter_map(contestant).collect()
+}
+
+/// A submission that has had a turn.
+#[derive(Debug)]
+struct Kept {
+    contestant: Contestant,
+    resident: Resident,
+    /// Declared after `resident`, so that they are deleted only after it has ended.
+    _files: Arc<Unpacked>,
+}
+
+/// The submissions that a validator keeps paused.
+#[derive(Debug, Default)]
+pub(super) struct Loaded {
+    /// The params also name the package.
+    conditions: Option<(Competition, Option<TaskParams>)>,
+    /// The last round's epoch and decision.
+    epoch: u64,
+    is_keeping: Option<bool>,
+    kept: BTreeMap<Uid, Kept>,
+}
+
+/// Of those that `have_run`, returns the ones that can continue as they are.
+fn continuing(have_run: &BTreeMap<Uid, Contestant>, now: &BTreeMap<Uid, Contestant>) -> Vec<Uid> {
+    let is_unchanged = |uid: &Uid| have_run.get(uid) == now.get(uid);
+    // Until a challenger has had its first turn, the leader must not have seen any task either.
+    let has_new_trial = now.iter().any(|(uid, one)| one.trial.is_some() && !is_unchanged(uid));
+    let continues = |uid: &Uid| match now.get(uid) {
+        Some(Contestant { submitted_at, trial: None }) => {
+            !has_new_trial && *submitted_at == have_run[uid].submitted_at
+        }
+        _ => is_unchanged(uid),
+    };
+    have_run.keys().copied().filter(continues).collect()
+}
+
+impl Loaded {
+    /// Unloads those that cannot continue in the round after `state`.
+    async fn follow(&mut self, state: &State) {
+        let rules = state.hyperparameters().extensions.competition;
+        let conditions = rules.map(|rules| (rules, state.task_params().cloned()));
+        if self.conditions != conditions {
+            self.unload_except(&[]).await;
+            (self.conditions, self.is_keeping) = (conditions, None);
+        }
+        let have_run = self.kept.iter().map(|(uid, one)| (*uid, one.contestant)).collect();
+        self.unload_except(&continuing(&have_run, &contestants(state))).await;
+    }
+
+    async fn unload_except(&mut self, uids: &[Uid]) {
+        for (_, mut one) in
+            self.kept.extract_if(.., |uid, _| !uids.contains(uid)).collect::<Vec<_>>()
+        {
+            one.resident.unload().await;
+        }
+    }
+}
+
+impl JobContext {
+    /// Decides at the start of a round whether all submissions stay loaded, or none.
+    pub(super) async fn plan_loading(&self, sandbox: &Sandbox, rules: &Competition) {
+        let mut loaded = self.loaded.lock().await;
+        loaded.follow(&self.state).await;
+        loaded.epoch = self.epoch().get();
+        if !rules.keep_loaded {
+            return self.view.notices().update(NOTICE, None);
+        }
+        let size = |uid| Some(self.state.submissions().get(&uid)?.size.min(rules.max_bytes));
+        let sizes: Vec<_> = self.state.contestants().into_iter().filter_map(size).collect();
+        let held = loaded.kept.values().map(|one| one.resident.held_bytes()).sum();
+        let decision = decide_loading(sandbox, rules, &sizes, held);
+        if loaded.is_keeping.replace(decision.is_ok()) != Some(decision.is_ok()) {
+            let (Ok(reason) | Err(reason)) = &decision;
+            tracing::info!(target: LOG, "{reason}");
+            loaded.unload_except(&[]).await;
+        }
+        let advice =
+            "They may miss turns. Free memory, or raise the service's or container's limit.";
+        let shortage = decision.err().filter(|_| can_pause(sandbox));
+        self.view
+            .notices()
+            .update(NOTICE, shortage.map(|why| (Level::Warning, format!("All {why}. {advice}"))));
+    }
+
+    /// Resumes or loads the submission of `uid`, as [`Resident::evaluate_unchecked`] does.
+    pub(super) async fn run_submission(
+        &self,
+        uid: Uid,
+        files: &Arc<Unpacked>,
+        (sandbox, limits, subnet): (&Sandbox, &Limits, &Subnet),
+        batch: &mut impl Batch,
+    ) -> Result<(Evaluation, bool), MachineFault> {
+        let (mut loaded, mut once) = (self.loaded.lock().await, Resident::default());
+        let resident = match contestants(&self.state).remove(&uid) {
+            Some(contestant) if loaded.is_keeping == Some(true) => {
+                let new = Kept { contestant, resident: Resident::staying(), _files: files.clone() };
+                &mut loaded.kept.entry(uid).or_insert(new).resident
+            }
+            _ => &mut once,
+        };
+        let run = resident.evaluate_unchecked(sandbox, files.path(), limits, subnet, batch).await;
+        if let Some(reason) = resident.unloaded.take() {
+            tracing::info!(target: LOG, %uid, reason, "a submission did not stay loaded");
+        }
+        run
+    }
+
+    /// Frees the memory and files of submissions that are no longer evaluated, even if no round follows.
+    pub(super) async fn unload_unused(self) {
+        let Some(runners) = self.workers.runners() else { return };
+        loop {
+            tokio::time::sleep(CHECK_EVERY).await;
+            // A round holds this lock.
+            let Ok(_between_rounds) = self.history.try_lock() else { continue };
+            let (mut loaded, state) = (self.loaded.lock().await, self.view.state());
+            if state.epoch().get() >= loaded.epoch + IDLE_EPOCHS || runners.sandbox(&state).is_err()
+            {
+                loaded.unload_except(&[]).await;
+                self.view.notices().update(NOTICE, None);
+            }
+            loaded.follow(&state).await;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ganglion_sandbox::Settings;
+
+    use super::*;
+
+    /// Each trial has a uid and its first epoch.
+    fn field(leader: u16, trials: &[(u16, u64)]) -> BTreeMap<Uid, Contestant> {
+        let one = |uid, trial| (Uid::new(uid), Contestant { submitted_at: Epoch::new(1), trial });
+        let trial = |starts| Some((Some(Epoch::new(starts)), Some(Uid::new(leader))));
+        trials.iter().map(|(uid, at)| one(*uid, trial(*at))).chain([one(leader, None)]).collect()
+    }
+
+    #[test]
+    fn the_leader_restarts_whenever_a_trial_starts_or_restarts() {
+        let before = field(1, &[(2, 5), (3, 5)]);
+        for (event, now, expected) in [
+            ("nothing", before.clone(), &[1, 2, 3][..]),
+            ("a loss", field(1, &[(3, 5)]), &[1, 3]),
+            ("a new trial", field(1, &[(3, 5), (4, 9)]), &[3]),
+            ("a revision", field(1, &[(2, 9), (3, 9)]), &[]),
+            ("a win that restarts a trial", field(2, &[(3, 5)]), &[]),
+            ("the last trial's win", field(2, &[]), &[2]),
+        ] {
+            let uids: Vec<_> = continuing(&before, &now).into_iter().map(Uid::get).collect();
+            assert_eq!(uids, expected, "after {event}");
+        }
+    }
+
+    #[cfg(target_os = "linux")]
+    #[test]
+    fn all_stay_only_if_their_limits_fit() {
+        let (mut rules, mut settings) = (Competition::DEFAULT, Settings::default());
+        rules.memory_bytes = 1 << 50;
+        let decide = |settings: &Settings, sizes: &[u64]| {
+            decide_loading(&Sandbox::new(settings.clone()), &rules, sizes, 5 << 49)
+        };
+        assert!(decide(&settings, &[0; 2]).is_ok() && decide(&settings, &[0; 3]).is_err());
+        settings.sandbox_command = vec!["env".into()];
+        assert!(decide(&settings, &[0]).unwrap_err().contains("sandbox_command"));
+    }
+}

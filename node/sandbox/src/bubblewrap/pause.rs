@@ -1,0 +1,66 @@
+//! Stops and continues all processes of a sandbox, through its own `/proc`.
+//!
+//! The freezer needs a control group, so this uses `SIGSTOP`. The seccomp filter keeps the processes
+//! from sending or scheduling `SIGCONT`.
+
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use ganglion_base::files::read_system;
+use rustix::process::{Signal, pidfd_send_signal};
+
+use crate::process::wait_until;
+
+const STOP_TIME: Duration = Duration::from_secs(1);
+
+/// The `/proc` directories of all threads of a sandbox, none of which can run.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Stopped(Vec<PathBuf>);
+
+impl Stopped {
+    /// Returns `None` if a thread is not stopped, or none is left.
+    pub(super) fn observe(proc: &Path) -> Option<Self> {
+        let mut threads = Vec::new();
+        for process in processes(proc) {
+            for thread in fs::read_dir(process.join("task")).ok()? {
+                let thread = thread.ok()?.path();
+                // The state follows the name, which may contain anything.
+                match read_system(thread.join("stat"))?.rsplit_once(") ")?.1.chars().next()? {
+                    'T' => threads.push(thread),
+                    'Z' => {}
+                    _ => return None,
+                }
+            }
+        }
+        (!threads.is_empty()).then_some(Self(threads))
+    }
+}
+
+/// Blocks until all threads have stopped, or the time is up.
+pub(super) fn stop(proc: &Path) -> Option<Stopped> {
+    let (mut last, mut is_stable) = (None, false);
+    wait_until(STOP_TIME, || {
+        signal_all(proc, Signal::STOP);
+        // One pass can miss the child of a process that forked just before it stopped.
+        last = Stopped::observe(proc);
+        is_stable = last.is_some() && last == Stopped::observe(proc);
+        is_stable
+    });
+    last.filter(|_| is_stable)
+}
+
+pub(super) fn signal_all(proc: &Path, signal: Signal) {
+    for process in processes(proc).iter().flat_map(File::open) {
+        let _ = pidfd_send_signal(process, signal);
+    }
+}
+
+/// The directory of every process except the init.
+pub(super) fn processes(proc: &Path) -> Vec<PathBuf> {
+    let is_member = |entry: &fs::DirEntry| {
+        entry.file_name().to_str().and_then(|pid| pid.parse::<u32>().ok()) > Some(1)
+    };
+    let entries = fs::read_dir(proc).into_iter().flatten().flatten();
+    entries.filter(is_member).map(|entry| entry.path()).collect()
+}
