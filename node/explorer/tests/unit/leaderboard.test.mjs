@@ -47,7 +47,7 @@ test("a lead in weight is not enough if the certified mean score is too low", ()
   assert.equal(text({ lead_ppm: 5_000 }), "mean score too low");
   assert.equal(text({ lead_ppm: 5_001 }), "above the margin");
   assert.equal(text({ lead_ppm: -1, certified: false }), "above the margin");
-  assert.equal(scoreMargin(210_000, 2), 100_000);
+  assert.equal(formatLead(scoreMargin(20_000, 2)), "+1.00%");
 });
 
 test("a lead must exceed the margin, and a trial without a counted epoch has no result", () => {

@@ -49,7 +49,7 @@ export const formatScore = (ppm: number): string => (ppm / 1e6).toFixed(4);
 
 /** The margin, which applies to weights, as a lead in score. Both are millionths. */
 export const scoreMargin = (margin: number, power: number): number =>
-  Math.round(((1 + margin / 1e6) ** (1 / power) - 1) * 1e6);
+  ((1 + margin / 1e6) ** (1 / power) - 1) * 1e6;
 
 /** At least four significant digits, and the unit. */
 export function formatMetric({ value, unit }: { value: number; unit: string }): string {
