@@ -22,8 +22,9 @@ for step; do
   case $step in
     lint) (cd "$sdk/../.." && "$bin/ruff" check . && "$bin/ruff" format --check sdk/python node/template) ;;
     types)
-      (cd "$sdk" && "$bin/mypy" --strict --exclude template/neurons \
+      (cd "$sdk" && "$bin/mypy" --strict --exclude template/neurons --exclude template/episodes \
         ganglion_sdk ganglion-node/hatch_build.py ../../node/template)
+      (cd "$sdk" && "$bin/mypy" --strict ../../node/template/episodes)
       (cd "$sdk/ganglion-bittensor" && MYPYPATH=.. "$bin/mypy" --strict --package ganglion_bittensor)
       ;;
     test) "$bin/python" -m pytest -q "$sdk/tests" ;;

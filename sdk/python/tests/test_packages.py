@@ -124,3 +124,14 @@ def test_a_runner_does_not_get_a_key_by_naming_it(run, tmp_path):
     run("package", "check", "c")
     settings.write_text(settings.read_text().replace("confined = true", ""))
     assert "AssertionError" in run("package", "check", "c", fails=True)
+
+
+def test_a_new_project_with_episodes_needs_no_libraries(run):
+    run("new", "c", "--competition")
+    if not run("package", "check", "c", fails=None):
+        pytest.skip("the sandbox does not work here")
+    run("new", "game", "--episodes")
+    run("package", "check", "game")
+    words = "worker check --json --testnet game/testnet.toml --submission game/better.py"
+    report = json.loads(run(*words.split(), "--batch-size=2"))
+    assert report["score"] >= 5 / 14

@@ -47,6 +47,26 @@ const COMPETITION_SUMMARY: &str = "  \
     testnet.toml   the nodes and rules of a local competition\n  \
     README.md      from here to a deployment on several hosts\n";
 
+/// A competition whose tasks are episodes.
+const EPISODES: [(&str, &str); 7] = [
+    ("validator.py", include_str!("../../../template/episodes/validator.py")),
+    ("runner.py", include_str!("../../../template/episodes/runner.py")),
+    ("baseline.py", include_str!("../../../template/episodes/baseline.py")),
+    ("better.py", include_str!("../../../template/episodes/better.py")),
+    ("ganglion.toml", include_str!("../../../template/episodes/ganglion.toml")),
+    ("testnet.toml", include_str!("../../../template/episodes/testnet.toml")),
+    ("README.md", include_str!("../../../template/episodes/README.md")),
+];
+
+const EPISODES_SUMMARY: &str = "  \
+    validator.py   the environment: yields observations and scores each episode\n  \
+    runner.py      loads a submission, in a sandbox\n  \
+    baseline.py    the first submission\n  \
+    better.py      a submission that beats it: put your agent here\n  \
+    ganglion.toml  what other nodes fetch and run\n  \
+    testnet.toml   the nodes and rules of a local competition\n  \
+    README.md      from here to a deployment on several hosts\n";
+
 /// A subnet that is written against Bittensor's SDK.
 const BITTENSOR: [(&str, &str); 6] = [
     ("protocol.py", include_str!("../../../template/neurons/protocol.py")),
@@ -74,7 +94,7 @@ Writes validator.py, miner.py, ganglion.toml, testnet.toml and README.md, and ne
 file. The task type is named after the directory. The workers need Python 3.10 and ganglion-sdk.
 
 With --competition, runner.py and two submissions replace miner.py. Running them needs Linux with
-bubblewrap.
+bubblewrap. --episodes writes the same files, with an environment as the validator.
 
 With --bittensor, the miner and the validator use only Bittensor's SDK: an axon, a dendrite and
 set_weights. The testnet needs the package ganglion-bittensor to run them without a chain.
@@ -82,6 +102,7 @@ set_weights. The testnet needs the package ganglion-bittensor to run them withou
 Examples:
   ganglion new demo
   ganglion new --competition demo
+  ganglion new --episodes demo
   ganglion new --bittensor demo
   ganglion testnet up demo/testnet.toml")]
 pub(crate) struct NewArgs {
@@ -91,6 +112,9 @@ pub(crate) struct NewArgs {
     /// Create a competition: miners submit a program or model, and the best one is paid
     #[arg(long)]
     competition: bool,
+    /// Create a competition whose submissions act step by step, in a simulator or with tools
+    #[arg(long, conflicts_with = "bittensor")]
+    episodes: bool,
     /// Create a Bittensor subnet, whose neurons run on a testnet without a chain
     #[arg(long, conflicts_with = "competition")]
     bittensor: bool,
@@ -98,7 +122,9 @@ pub(crate) struct NewArgs {
 
 pub(crate) fn run(global: &Global, args: &NewArgs) -> Result<(), Failure> {
     let dir = &args.dir;
-    let (template, summary) = if args.competition {
+    let (template, summary) = if args.episodes {
+        (EPISODES.as_slice(), EPISODES_SUMMARY)
+    } else if args.competition {
         (COMPETITION.as_slice(), COMPETITION_SUMMARY)
     } else if args.bittensor {
         (BITTENSOR.as_slice(), BITTENSOR_SUMMARY)
@@ -135,7 +161,7 @@ pub(crate) fn run(global: &Global, args: &NewArgs) -> Result<(), Failure> {
     if args.bittensor {
         next.insert_str(0, &format!("  pip install -r {}\n", word("requirements.txt")));
     }
-    if args.competition {
+    if args.competition || args.episodes {
         next.push_str("Then enter the competition from another terminal:\n  ganglion submit ");
         next.push_str(&word("better.py"));
         next.push_str(" --home testnet --node you\n");
