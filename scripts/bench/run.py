@@ -8,7 +8,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
-from bench import disk, earnings, histories, migration, profiles, returning, testnets
+from bench import disk, earnings, histories, migration, profiles, returning, steps, testnets
 from bench.nodes import BenchError, Setup, Size
 
 TARGET = Path(__file__).resolve().parents[2] / "target"
@@ -21,6 +21,7 @@ BENCHMARKS = {
     "migration": migration.migration,
     "explorer": histories.explorer,
     "earnings": earnings.earnings,
+    "steps": steps.steps,
     "idle": testnets.idle,
     "profile": profiles.profile,
     "processes": testnets.processes,
@@ -44,7 +45,7 @@ def main() -> int:
     parser.add_argument("--soak", type=Path, default=TARGET / "release/ganglion-soak")
     parser.add_argument("--release", type=Path, help="the ganglion of commit 3beb3b8f")
     parser.add_argument("--release-soak", type=Path, help="the ganglion-soak of that commit")
-    parser.add_argument("--rounds", type=int, default=3, help="syncs of each binary, for a median")
+    parser.add_argument("--rounds", type=int, default=3, help="repetitions, for a median")
     parser.add_argument(
         "--disk-size",
         type=size,
