@@ -139,7 +139,7 @@ step_operators() {
     need yamllint yamllint
     need caddy caddy
     need shellcheck shellcheck
-    run shellcheck .ci/run .ci/rustdoc .ci/*.sh examples/run_competition.sh
+    run shellcheck .ci/run .ci/rustdoc .ci/*.sh examples/run_competition.sh examples/agent/run
     need_binary
     run scripts/operators.sh "$binary" "$OUT/deploy-tools"
 }
@@ -244,6 +244,12 @@ step_text() {
 
 step_text_competition() {
     competition text-competition
+}
+
+# The agent example runs with its scripted model.
+step_episodes() {
+    competition control
+    LLM_URL='' competition agent
 }
 
 step_images() {

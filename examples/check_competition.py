@@ -1,8 +1,9 @@
 """Runs an example competition until all trials are decided, and checks the outcome.
 
 The exit code is 0 only if each submission ends as EXAMPLE_DIR/testnet.toml expects, only the leader
-was ever paid, the miners' nodes are offline, and the host answers with the leading submission and
-serves its bytes. The node binary is $GANGLION, or `ganglion` on PATH.
+was ever paid, the miners' nodes are offline, a host answers with the leading submission, and its
+bytes can be downloaded. EXAMPLE_DIR/check.py may add checks of the scores.
+The node binary is $GANGLION, or `ganglion` on PATH.
 """
 
 import argparse
@@ -21,7 +22,6 @@ import tomllib
 from ganglion_sdk import ApiError, Client, GanglionError, Testnet
 from ganglion_sdk.testnet import find_binary
 
-HOST = "host"
 EPOCHS_MAX = 40
 REQUEST_SECONDS = 120
 
@@ -89,7 +89,8 @@ def answer_problems(client: Client, example: Path, winner: Entry, former: Entry)
     """Compares the host's answer with those that the two submissions give in this process."""
     task = json.loads((example / "sample.json").read_bytes())
     load = runpy.run_path(str(example / "runner.py"))["load"]
-    wanted, other = load(winner.submission)(task), load(former.submission)(task)
+    loaded = [load(entry.submission) for entry in (winner, former)]
+    wanted, other = (one().act(task) if hasattr(one, "act") else one(task) for one in loaded)
     if wanted == other:
         yield f"sample.json does not tell {winner.name} from {former.name}"
     answer = client.submit(task, timeout=REQUEST_SECONDS).answers[0]
@@ -104,14 +105,21 @@ def contents(path: Path) -> dict[Path, bytes]:
     return {file.relative_to(path): file.read_bytes() for file in files if file.is_file()}
 
 
-def download_problems(net: Testnet, winner: Entry) -> Iterator[str]:
+def download_problems(net: Testnet, observer: str, winner: Entry) -> Iterator[str]:
     with tempfile.TemporaryDirectory() as scratch:
         out = Path(scratch, f"leader{winner.submission.suffix}")
-        node = [f"--home={net.dir}", f"--node={HOST}"]
+        node = [f"--home={net.dir}", f"--node={observer}"]
         command = [find_binary(), "submission", "download", f"--output={out}", *node]
         subprocess.run(command, check=True, stdout=sys.stderr, timeout=REQUEST_SECONDS)
         if contents(out) != contents(winner.submission):
             yield f"the downloaded submission differs from {winner.submission}"
+
+
+def score_problems(net: Testnet, example: Path, entries: list[Entry]) -> Iterator[str]:
+    if (example / "check.py").exists():
+        rows = {row["hotkey"]: row for row in net.client().competition()["decided"]}
+        scores = {entry.name: rows[entry.hotkey]["scores"] for entry in entries}
+        yield from runpy.run_path(str(example / "check.py"))["problems"](scores)
 
 
 def check(example: Path, keep: Path | None) -> list[str]:
@@ -125,12 +133,17 @@ def check(example: Path, keep: Path | None) -> list[str]:
             if "submission" in row
         ]
         expected = {entry.expect: entry for entry in entries}
-        board, client, host = wait_for_verdicts(net, entries), net.client(), net.client(HOST)
+        winner, former = expected["leading"], expected["replaced"]
+        observer = next(row for row in nodes if row["role"] == "observer")
+        board, client = wait_for_verdicts(net, entries), net.client()
         problems = [*outcome_problems(client, board, entries), *offline_problems(net, entries)]
-        return problems or [
-            *answer_problems(host, example, expected["leading"], expected["replaced"]),
-            *download_problems(net, expected["leading"]),
-        ]
+        if problems:
+            return problems
+        problems += score_problems(net, example, entries)
+        problems += download_problems(net, observer["name"], winner)
+        if observer.get("host_leader"):
+            problems += answer_problems(net.client(observer["name"]), example, winner, former)
+        return problems
 
 
 def main() -> int:
@@ -139,14 +152,14 @@ def main() -> int:
     parser.add_argument("--dir", type=Path, help="keep the nodes' data and logs in this directory")
     args = parser.parse_args()
     try:
-        problems = check(args.example, args.dir)
+        problems = check(args.example.absolute(), args.dir)
     except (GanglionError, OSError, subprocess.SubprocessError) as error:
         print(f"error: {error}", file=sys.stderr)
         return 1
     for problem in problems:
         print(f"failed: {problem}")
     if not problems:
-        print("passed: the better submission leads, answers tasks and can be downloaded")
+        print("passed: the better submission leads and can be downloaded")
     return 1 if problems else 0
 
 
