@@ -96,6 +96,10 @@ fn new_writes_valid_tables_and_an_epoch_in_which_the_trials_fit() {
     assert!((240_000..360_000).contains(&fitted.epoch_ms), "{}", fitted.epoch_ms);
     assert_eq!(new(&["--competition", "--epoch-length", "1h"]).epoch_ms, 3_600_000);
     assert!(new(&["--competition", "--answer-time", "5m"]).epoch_ms > 300_000);
+    let episodes = new(&["--competition", "--rules=2", "--max-steps=9", "--environment-time=1m"]);
+    let table = episodes.hyperparameters.extensions.competition.unwrap();
+    assert_eq!((table.max_steps, table.environment_time_ms), (9, 60_000));
+    assert!(episodes.epoch_ms > 280_000);
 }
 
 #[test]
@@ -103,7 +107,11 @@ fn show_says_how_long_a_win_takes_and_how_submissions_load() {
     let ganglion = Ganglion::new();
     let mut manifest = plain();
     manifest.hyperparameters.extensions.rules = ganglion_types::internal::Rules::V2;
-    let file = write(&ganglion, &manifest, "[competition]\ntrials = 1\nload_time = '5s'\nkeep_loaded = true");
+    let file = write(
+        &ganglion,
+        &manifest,
+        "[competition]\ntrials = 1\nload_time = '5s'\nkeep_loaded = true",
+    );
     let parts = ["a win takes 2h (60 epochs)", "48m (24 epochs)", "5s to load, and may stay"];
     assert_shows(&ganglion.ok(&["subnet", "show", &file]), &parts);
     let shown = ganglion.json(&["subnet", "show", &file]);

@@ -64,6 +64,12 @@ pub(super) struct PayoutFlags {
     /// Let submissions stay loaded between rounds
     #[arg(long, requires = "load_time")]
     keep_loaded: bool,
+    /// Make each task an episode of at most this many actions; needs --rules 2
+    #[arg(long, value_name = "N", requires_all = ["competition", "environment_time"])]
+    max_steps: Option<u32>,
+    /// The environment's time for one submission's episodes in a round
+    #[arg(long, value_name = "DURATION", value_parser = units::parse_ms, requires = "max_steps")]
+    environment_time: Option<u64>,
     /// Largest packed submission [default: 256MiB]
     #[arg(long, value_name = "SIZE", value_parser = units::parse_size, requires = "competition")]
     max_submission_bytes: Option<u64>,
@@ -78,8 +84,12 @@ impl PayoutFlags {
         let is_known = extensions.rules >= Rules::V2;
         let Some(table) = &mut extensions.competition else { return Ok(()) };
         table.cores = self.cores.unwrap_or(is_known.into());
-        if (table.cores > 0 || table.load_time_ms > 0) && !is_known {
-            let flag = if table.cores > 0 { "--cores" } else { "--load-time" };
+        let flags = [
+            ("--cores", table.cores > 0),
+            ("--load-time", table.load_time_ms > 0),
+            ("--max-steps", table.max_steps > 0),
+        ];
+        if let Some((flag, _)) = flags.into_iter().find(|&(_, is_set)| is_set && !is_known) {
             return Err(Failure::input(Code::USAGE, format!("{flag} needs rules = 2"))
                 .with_hint("Use --rules 2."));
         }
@@ -100,6 +110,8 @@ impl PayoutFlags {
         competition.time_limit_ms = self.time_limit.unwrap_or(competition.time_limit_ms);
         competition.load_time_ms = self.load_time.unwrap_or(0);
         competition.keep_loaded = self.keep_loaded;
+        competition.max_steps = self.max_steps.unwrap_or(0);
+        competition.environment_time_ms = self.environment_time.unwrap_or(0);
         competition.max_bytes = self.max_submission_bytes.unwrap_or(competition.max_bytes);
         let mut extensions = Extensions::default();
         extensions.payout = (payout != PayoutRules::OFF).then_some(payout);
