@@ -1,0 +1,83 @@
+#!/usr/bin/env python3
+"""Runs cases of check.py through deploy/sandbox/gpu-container.sh, without a GPU.
+
+It starts its own Docker engine, whose one image is made of this machine's Python.
+
+Usage: container.py PATH-OF-ganglion    Needs root, dockerd and /usr/bin/python3.
+"""
+
+import contextlib
+import os
+import re
+import subprocess
+import sys
+import time
+from dataclasses import replace
+from pathlib import Path
+
+from check import HERE, LOSES_ONE_TASK, MACHINE, PASSES, Case, Machine
+
+SCRIPT = HERE.parents[1] / "deploy/sandbox/gpu-container.sh"
+IMAGE = "ganglion-ci/runner"
+
+
+def start_engine(root: Path, stack: contextlib.ExitStack) -> None:
+    host = os.environ["DOCKER_HOST"] = f"unix://{root}/socket"
+    command = ["dockerd", "--host", host, "--bridge=none", "--iptables=false", "--ip-forward=false"]
+    command += [f"--{name}={root}/{name}" for name in ("data-root", "exec-root", "pidfile")]
+    log = stack.enter_context((root / "log").open("w"))
+    engine = stack.enter_context(subprocess.Popen(command, stdout=log, stderr=log))
+    stack.callback(engine.terminate)
+    deadline = time.monotonic() + 60
+    while subprocess.run(["docker", "info"], capture_output=True).returncode:
+        if engine.poll() is not None or time.monotonic() > deadline:
+            sys.exit(f"the engine did not start:\n{(root / 'log').read_text()}")
+        time.sleep(0.5)
+
+
+def build_image(machine: Machine) -> None:
+    programs = ["/usr/bin/python3", "/usr/bin/env", "/bin/sh", "/bin/sleep"]
+    library = Path("/usr/lib") / Path(programs[0]).resolve().name
+    linked = subprocess.check_output(["ldd", *programs, *library.glob("lib-dynload/*")], text=True)
+    files = {*programs, *re.findall(r"(/\S+) \(", linked), str(library)}
+    files |= {str(machine.root / "ganglion_sdk"), str(machine.project / "runner.py")}
+    pack = ["tar", "-chC/", "--exclude=config-*", f"--transform=s,^{str(machine.root)[1:]},opt,"]
+    archive = subprocess.check_output([*pack, *(file[1:] for file in files)])
+    subprocess.run(["docker", "import", "-", IMAGE], input=archive, check=True)
+
+
+def main(binary: str) -> int:
+    os.umask(0o022)
+    failures = 0
+    with contextlib.ExitStack() as stack:
+        machine = Machine(binary, stack)
+        start_engine(machine.root, stack)
+        build_image(machine)
+        # As if a script had been killed. No process has such a number.
+        label = f"--label=ganglion.sandbox={os.getuid()}@{os.uname().nodename}"
+        left = ["docker", "create", label, "--name=ganglion-sandbox-0-99999999", IMAGE, "sh"]
+        subprocess.run(left, check=True)
+        for gpus, case in (
+            ("none", Case("serves_itself", PASSES, cores=1)),
+            ("none", Case("reads", LOSES_ONE_TASK, "No such file", str(machine.key))),
+            ("none", Case("writes", LOSES_ONE_TASK, "Read-only")),
+            ("none", Case("connects", LOSES_ONE_TASK, "refused", machine.port)),
+            ("none", Case("fills_its_disk", LOSES_ONE_TASK, "No space")),
+            ("none", Case("allocates", "crashed", "signal 9")),
+            ("none", Case("loops", "timeout", seconds=10)),
+            ("none", Case("leaves_a_daemon", PASSES, target=str(machine.root / "daemon"))),
+            ("device=99", Case("behaves", MACHINE)),
+        ):
+            command = f"env DOCKER_HOST={os.environ['DOCKER_HOST']} {SCRIPT} --gpus {gpus} {IMAGE}"
+            runner = "PYTHONPATH=/opt python3 /opt/project/runner.py"
+            inside = replace(case, flags=("--sandbox-command", command), runner=runner)
+            problem = machine.problem(inside, None)
+            if subprocess.check_output(["docker", "ps", "--all", "--quiet"]):
+                problem = problem or "a container is left"
+            print(f"{case.name:<20} {f'FAILED: {problem}' if problem else case.outcome}")
+            failures += problem is not None
+    return 1 if failures else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1]) if len(sys.argv) > 1 else __doc__)
