@@ -283,6 +283,29 @@ step_crowd() {
     workloads crowd
 }
 
+# distilgpt2 and SmolLM2-135M-Instruct, submitted as downloaded, each load once per trial.
+step_large_models() {
+    local dir="$OUT/python-large-models"
+    need bwrap bubblewrap
+    if ! command -v micromamba >/dev/null; then
+        venv "$dir"
+    elif [[ ! -x $dir/bin/pip ]]; then
+        run micromamba create --yes --quiet --prefix "$dir" --channel conda-forge \
+            python=3.12 pip pytorch-cpu transformers
+    fi
+    run "$dir/bin/pip" install --quiet torch transformers ./sdk/python
+    PATH="$dir/bin:$PATH" workloads models
+}
+
+# The `sandbox_command` for GPUs, in a real engine but without a GPU.
+step_container() {
+    need dockerd docker.io
+    need shellcheck shellcheck
+    need_binary
+    run shellcheck deploy/sandbox/gpu-container.sh
+    limited 600 python3 scripts/sandbox/container.py "$binary"
+}
+
 # Builds the binary of a released commit as $OUT/ganglion-COMMIT, unless it exists or the variable
 # named by $2 is set.
 need_release() {

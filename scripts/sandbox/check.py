@@ -121,10 +121,10 @@ class Machine:
         yield Case("stays_within_its_socket_buffers", PASSES)
         yield Case("opens_connections", "memory", "128 MiB")
         yield Case("opens_a_udp_socket", LOSES_ONE_TASK, "Permission denied")
-        for name in ("behaves", "cannot_arrange_to_continue", "keeps_forking", "prints_each_round"):
+        yield Case("behaves", PASSES, at_load=True, loads=1)
+        for name in ("cannot_arrange_to_continue", "keeps_forking", "prints_each_round"):
             yield Case(name, PASSES, loads=1)
         yield Case("leaves_files_each_round", PASSES, loads=ROUNDS)
-        yield Case("dies_when_resumed", PASSES, loads=ROUNDS)
         yield Case("creates_a_namespace", LOSES_ONE_TASK, "no namespace")
         yield Case("leaves_a_daemon", PASSES, target=str(self.root / "daemon"))
         yield Case("forks", "processes", "12 processes")

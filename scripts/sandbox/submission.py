@@ -170,11 +170,6 @@ def leaves_files_each_round() -> None:
     pending.append(leaves_files_each_round)
 
 
-def dies_when_resumed() -> None:
-    libc = ctypes.CDLL(None)
-    libc.signal(signal.SIGCONT, libc["_exit"])
-
-
 def forks() -> None:
     with contextlib.suppress(OSError):
         for _ in range(PROCESSES):

@@ -65,7 +65,12 @@ def server_param(context: Context) -> Json:
 
 
 def crowded(
-    crowd: list[str], scorer_load: float, void_rounds: int, context: Context, episodes: bool = False
+    crowd: list[str],
+    scorer_load: float,
+    void_rounds: int,
+    context: Context,
+    episodes: bool = False,
+    load_time: str = "",
 ) -> Figures:
     """`void_rounds` is the number that the specification allows for this crowd."""
     names = [f"entry-{number}" for number in range(len(crowd))]
@@ -73,6 +78,8 @@ def crowded(
     nodes.append({"name": "v", "role": "validator", "count": 4, "command": command(scorer_load)})
     limits = {"trials": TRIALS, "fetch_epochs": FETCH_EPOCHS, "work": 10, "time_limit": "1500ms"}
     limits |= EPISODES if episodes else {}
+    if load_time:
+        limits |= {"load_time": load_time, "keep_loaded": True, "time_limit": "300ms"}
     tables: dict[str, Json] = {"payout": {"leader": True, "hold": HOLD}, "competition": limits}
     params = server_param(context) if episodes else {}
     spec = CrowdSpec({}, nodes, task(4), params, genesis_in=20, extensions=tables)

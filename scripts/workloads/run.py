@@ -20,7 +20,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
-from workloads import causes, crowd, flood, mixed, params, private, sizes, traffic, transfer
+from workloads import causes, crowd, flood, loaded, mixed, params, private, sizes, traffic, transfer
 from workloads.scenario import Context, Json, Scenario, ScenarioError
 
 SCENARIOS = [
@@ -30,6 +30,7 @@ SCENARIOS = [
     *crowd.SCENARIOS,
     *private.SCENARIOS,
     *flood.SCENARIOS,
+    *loaded.SCENARIOS,
     *mixed.SCENARIOS,
     *params.SCENARIOS,
     *transfer.SCENARIOS,
