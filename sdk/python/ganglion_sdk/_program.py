@@ -10,7 +10,7 @@ from types import ModuleType
 
 from .errors import CallError
 
-MAIN_FILES = ("__main__.py", "main.py", "model.py", "submission.py")
+MAIN_FILES = ("main.py", "__main__.py", "model.py", "submission.py")
 # The module's name if the file's own name cannot be imported, or belongs to another module.
 ALIAS = "ganglion_submission"
 ALIAS_SOURCE = """\
@@ -22,7 +22,7 @@ exec(compile(__loader__.get_data(__file__), __file__, "exec"))
 def import_submission(path: Path) -> ModuleType:
     """Imports a submitted file, or the main file of a submitted directory, for a `@runner`.
 
-    The main file is `__main__.py`, `main.py`, `model.py`, `submission.py`, or the only Python file.
+    The main file is `main.py`, `__main__.py`, `model.py`, `submission.py`, or the only Python file.
     The program can import its other files, open them by relative paths, and use `pickle` and
     `multiprocessing`. This changes `sys.path`, `sys.argv` and the working directory.
     """

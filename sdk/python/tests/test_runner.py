@@ -139,6 +139,7 @@ def test_an_imported_submission_is_ordinary_python(
 ) -> None:
     entry, runner = tmp_path / "entry", tmp_path / "runner.py"
     entry.mkdir()
+    (entry / "__main__.py").write_text("import main")
     for name, text in {main: ORDINARY, "sibling.py": "FACTOR = 3", "offset": "1"}.items():
         (entry / name).write_text(text)
     runner.write_text(
