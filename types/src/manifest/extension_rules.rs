@@ -155,7 +155,9 @@ impl Manifest {
             );
         }
         let rules = &self.hyperparameters;
-        let stakes = self.participants.iter().map(|one| one.stake.get());
+        // Stake grows, which must not prevent a relaunch.
+        let founders = self.participants.iter().filter(|_| self.succession().is_none());
+        let stakes = founders.map(|one| one.stake.get());
         let minimum = (stakes.fold(0, u64::saturating_add) / 100).max(1);
         let is_restricted =
             rules.extensions.committee.approval || rules.stake_threshold.get() >= minimum;
@@ -228,6 +230,19 @@ mod tests {
         assert_eq!(broken(&[private]), private.0);
         assert_eq!(broken(&[private, ("committee.approval", 1)]), "");
         assert_eq!(broken(&[private, ("stake_threshold", 1)]), "");
+    }
+
+    #[test]
+    fn only_a_new_private_competition_needs_a_threshold_of_one_percent() {
+        let (mut manifest, mut found) = (competition(), Vec::new());
+        let table = Competition { private_epochs: 9, ..Competition::DEFAULT };
+        manifest.hyperparameters.stake_threshold = crate::Rao::new(1);
+        manifest.participants[0].stake = crate::Rao::new(1_000);
+        manifest.check_competition_options(&table, &mut found);
+        assert!(found.pop().is_some());
+        manifest.extensions.succession = Some(Default::default());
+        manifest.check_competition_options(&table, &mut found);
+        assert_eq!(found, []);
     }
 
     #[test]

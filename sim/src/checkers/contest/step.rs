@@ -282,7 +282,7 @@ impl Step {
     pub(super) fn restarts(&self) -> bool {
         let [before, after] = [&self.before, &self.after].map(|view| {
             let mut limits = view.extensions().competition.unwrap_or_default();
-            (limits.trials, limits.fetch_epochs, limits.work) = (0, 0, 0);
+            (limits.trials, limits.fetch_epochs, limits.work, limits.private_epochs) = (0, 0, 0, 0);
             (view.has_rules_2(), &view.task_params, limits)
         });
         self.after.has_rules_2() && before != after
