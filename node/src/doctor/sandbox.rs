@@ -57,6 +57,9 @@ pub(super) async fn check(patient: &Patient, report: &mut Report) {
     if let Err(fault) = test(config, manifest, &limits_of(competition)).await {
         return report.failed(fault.code(), &fault);
     }
+    if let Some(warning) = ganglion_sandbox::internal::tcp_warning() {
+        report.note("sandbox", warning);
+    }
     if competition.keep_loaded {
         let sizes = vec![competition.max_bytes; usize::from(competition.trials) + 1];
         match decide_loading(&sandbox_of(config), competition, &sizes, 0) {

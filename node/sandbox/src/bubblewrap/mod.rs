@@ -89,7 +89,10 @@ impl Bubblewrap {
         limits: &Limits,
         subnet: &Subnet,
     ) -> Result<Process, MachineFault> {
-        let launch = |has_tcp| self.launch(settings, submission, limits, subnet, has_tcp);
+        let launch = |has_tcp: bool| {
+            crate::sandbox::LACKS_TCP.store(!has_tcp, std::sync::atomic::Ordering::Relaxed);
+            self.launch(settings, submission, limits, subnet, has_tcp)
+        };
         match launch(Path::new(BASH).exists()).await {
             // Bubblewrap names the setting that a security module did not let it write.
             Err(MachineFault::Sandbox(why)) if why.contains("/proc/sys/net") => launch(false).await,

@@ -5,6 +5,7 @@ mod resident;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use tokio::time::Instant;
@@ -136,6 +137,17 @@ impl Sandbox {
 /// Whether it is the built-in sandbox, which alone can pause a submission.
 pub fn can_pause(sandbox: &Sandbox) -> bool {
     sandbox.settings.sandbox_command.is_empty()
+}
+
+/// Whether the last sandbox had to start without TCP, which depends only on the machine.
+pub(crate) static LACKS_TCP: AtomicBool = AtomicBool::new(false);
+
+/// A warning if the last sandbox of this process had no TCP.
+pub fn tcp_warning() -> Option<&'static str> {
+    LACKS_TCP.load(Ordering::Relaxed).then_some(
+        "submissions that use TCP fail on this machine. Install /bin/bash, and let bubblewrap \
+         write to /proc/sys/net in its own namespace",
+    )
 }
 
 /// Tests the built-in sandbox without any runner.
