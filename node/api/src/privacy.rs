@@ -63,7 +63,8 @@ impl<'a> Privacy<'a> {
 /// Whether `hotkey` has a seat that entitles it to every private submission.
 ///
 /// A seat alone proves no stake: the owner's permit and those of a `[registry]` ignore
-/// `stake_threshold`, and a revision of that is not compared with the genesis stake.
+/// `stake_threshold`, and a revision of that is not compared with the genesis stake. A successor
+/// has only the threshold, because its larger genesis stake would exclude former readers.
 #[must_use]
 pub fn reads_all(state: &State, hotkey: &Hotkey) -> bool {
     let rules = state.hyperparameters();
@@ -72,6 +73,7 @@ pub fn reads_all(state: &State, hotkey: &Hotkey) -> bool {
         one.is_member()
             && one.stake >= rules.stake_threshold
             && (rules.extensions.committee.approval
+                || state.manifest().succession().is_some()
                 || one.stake.get() >= stakes.fold(0, u64::saturating_add) / 100)
     })
 }
