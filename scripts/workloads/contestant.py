@@ -23,14 +23,20 @@ def misbehave(word: str, crash: str, hang: str) -> None:
 class Environment:
     def __init__(self, server: Path) -> None:
         self.server, self.steps, self.is_damaged = server, 0, False
+        self.action = ""
 
     def handle(self, method: str, action: str) -> dict[str, Any]:
         misbehave(action, "crashes-scorer", "blocks-scorer")
         self.is_damaged |= action == "damages-environment"
         if action == "stops-server":
             self.server.write_text(str(time.time() + 12))
+        if method == "check_environment":
+            return {}
         if self.is_damaged or float(self.server.read_text() or 0) > time.time():
             raise ValueError("the model server is down")
+        if self.action == "leaves-a-mess" and method != "step":
+            time.sleep(600)
+        self.action = action
         self.steps = self.steps + 1 if method == "step" else 0
         if self.steps < 2 or action == "never-ends":
             return {"observation": self.steps}
@@ -49,6 +55,7 @@ def handle(method: str, params: dict[str, Any], word: str) -> dict[str, Any]:
             misbehave(word, "crashes", "times-out")
             if word == "quotes-itself":
                 sys.exit(word)
+            misbehave(f"{word} {params.get('step')}", "leaves-a-mess 1", "")
             while word == "floods":
                 print('{"id":9000,"method":"start_episode"}' + " " * 9_000)
             return {"output": word * 100_000 if word == "huge" else word}

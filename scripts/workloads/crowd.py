@@ -18,6 +18,7 @@ BREAKERS = ["crashes-scorer", "blocks-scorer"]
 CROWD = ["loads-slowly", "times-out", "crashes", *BREAKERS, "voids-round", "fails-to-load"]
 CROWD += ["loads-slowly", LEADER]
 AGENTS = ["times-out", "floods", "huge", "never-ends", "raises", *BREAKERS, "damages-environment"]
+AGENTS += ["leaves-a-mess"]
 EPISODES = {"max_steps": 5, "environment_time": "700ms"}
 
 
@@ -179,7 +180,7 @@ SCENARIOS = [
     Scenario(
         "bad-agents",
         "crowd",
-        "with episodes, a better entry leads in time behind eight that misbehave",
+        "with episodes, a better entry leads in time behind nine that misbehave",
         partial(crowded, AGENTS, 0, 0, episodes=True),
         600,
     ),

@@ -278,7 +278,10 @@ impl<'a> Round<'a> {
         let keys: Vec<_> = entries.iter().map(Entry::key).collect();
         self.history.begin(self.context.epoch().get(), conditions, &keys);
         self.context.plan_loading(&self.sandbox, &self.rules).await;
-        entries.sort_by_key(|entry| self.history.of(&entry.key()).rank());
+        let loaded = self.context.loaded.lock().await.uids();
+        entries.sort_by_key(|one| {
+            self.history.of(&one.key()).rank(loaded.contains(&one.response.uid))
+        });
         let mut missed = Vec::new();
         // The same for all, or a copy that goes last could have more tasks scored than the leader.
         let scoring_limit =

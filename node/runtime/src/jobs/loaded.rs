@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use ganglion_base::units::show_bytes;
 use ganglion_consensus::ledger::{State, SubmissionStatus};
-use ganglion_sandbox::internal::{Resident, can_pause};
+use ganglion_sandbox::internal::{Resident, can_pause, tcp_warning};
 use ganglion_sandbox::{Batch, Evaluation, Limits, MachineFault, Sandbox, Subnet};
 use ganglion_services::internal::Memory;
 use ganglion_services::notices::Level;
@@ -109,6 +109,12 @@ fn continuing(have_run: &BTreeMap<Uid, Contestant>, now: &BTreeMap<Uid, Contesta
 }
 
 impl Loaded {
+    /// Those that can resume without loading.
+    pub(super) fn uids(&self) -> Vec<Uid> {
+        let paused = self.kept.iter().filter(|(_, one)| one.resident.held_bytes() > 0);
+        paused.map(|(uid, _)| *uid).collect()
+    }
+
     /// Unloads those that cannot continue in the round after `state`.
     async fn follow(&mut self, state: &State) {
         let rules = state.hyperparameters().extensions.competition;
@@ -175,6 +181,11 @@ impl JobContext {
         let run = resident.evaluate_unchecked(sandbox, files.path(), limits, subnet, batch).await;
         if let Some(reason) = resident.unloaded.take() {
             tracing::info!(target: LOG, %uid, reason, "a submission did not stay loaded");
+        }
+        let has_failed =
+            run.as_ref().is_ok_and(|(run, _)| run.failure.is_some() || run.unanswered > 0);
+        if let Some(warning) = tcp_warning().filter(|_| has_failed) {
+            tracing::warn!(target: LOG, %uid, "{warning}");
         }
         run
     }

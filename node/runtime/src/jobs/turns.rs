@@ -126,11 +126,12 @@ impl Record {
     }
 
     /// Lower values go first. A new submission that had to wait is the most urgent, because rounds
-    /// are void until it has a result. Otherwise those that are known to work precede the others.
-    pub(super) fn rank(&self) -> impl Ord + use<> {
+    /// are void until it has a result. Otherwise those that need not load, and then those that are
+    /// known to work, precede the others.
+    pub(super) fn rank(&self, is_loaded: bool) -> impl Ord + use<> {
         let has_problem = self.last.as_ref().is_some_and(|(_, problem)| problem.is_some());
         let is_new = self.last.is_none();
-        (!(is_new && self.missed > 0), Reverse(self.missed), has_problem, is_new)
+        (!(is_new && self.missed > 0), Reverse(self.missed), !is_loaded, has_problem, is_new)
     }
 
     fn suspend(&mut self) {
@@ -215,7 +216,7 @@ mod tests {
         let keys: Vec<_> = all.iter().map(|(key, _)| key.clone()).collect();
         history.begin(history.epoch + 1, String::new(), &keys);
         let (mut order, mut left, mut finished) = (all.to_vec(), time, Vec::new());
-        order.sort_by_key(|(key, _)| history.of(key).rank());
+        order.sort_by_key(|(key, _)| history.of(key).rank(false));
         for (key, needs) in order {
             let (slot, record) =
                 (if left >= LIMIT.min(time) { Slot::Full } else { Slot::Short }, history.of(&key));
@@ -245,6 +246,15 @@ mod tests {
             let least = if time == 4 * LIMIT { 200 } else { 80 };
             assert!(counted >= least && turns >= counted / 4, "time {time}: {counted}, {turns}");
         }
+    }
+
+    #[test]
+    fn a_loaded_entry_precedes_one_that_must_load_unless_that_missed_a_turn() {
+        let (loaded, mut other) = (Record::default(), Record::default());
+        other.finish(1, None, 48);
+        assert!(loaded.rank(true) < other.rank(false));
+        other.miss();
+        assert!(other.rank(false) < loaded.rank(true));
     }
 
     #[test]

@@ -59,6 +59,9 @@ impl Round<'_> {
             let (uid, error) = (entry.response.uid, error.detail());
             tracing::info!(target: LOG, %uid, task, error, "the environment failed in an episode");
             self.check_after_turn(entry, task).await?;
+        } else if played.scores.last() == Some(&None) {
+            // Discarding the open episode must not use the next submission's time.
+            self.check_after_turn(entry, 0).await?;
         }
         if let Some(failure) = run.failure {
             return Err(Stop::failed(failure.reason.code(), failure.message));
@@ -71,7 +74,7 @@ impl Round<'_> {
     }
 
     pub(super) async fn check_before_turn(&mut self) -> Result<(), Stop> {
-        match self.check(None).await {
+        match self.check(0).await {
             Ok(()) => self.needs_check = false,
             Err(stop) if self.is_unused => {
                 self.history.suspend_suspect();
@@ -85,20 +88,23 @@ impl Round<'_> {
     /// Fails if the submission is not to blame for the environment's failure on `task`.
     async fn check_after_turn(&mut self, entry: &Entry<'_>, task: usize) -> Result<(), Stop> {
         self.unblock_scorer().await;
-        let task = self.made.task(task).await;
-        let task = task.map_err(|error| Stop::Void(VoidRound::storage(error)))?;
         let Err(stop) = self.check(task).await else { return Ok(()) };
         self.needs_check = true;
-        if self.history.of(&entry.key()).excuse(Excuse::Void, VOID_VERDICTS) {
+        // The leader usually goes first, so it meets most outages.
+        let excuses = if entry.is_leader() { self.probation } else { VOID_VERDICTS };
+        if self.history.of(&entry.key()).excuse(Excuse::Void, excuses) {
             return Err(stop);
         }
         self.history.suspect = Some(entry.key());
         Ok(())
     }
 
-    /// Checks the environment without any submission. After a failure it checks a new process, since
-    /// a submission may have damaged the old one. The turn is missed if the round ends first.
-    async fn check(&self, task: Option<MadeTask>) -> Result<(), Stop> {
+    /// Checks the environment on `task`, without any submission. After a failure it checks a new
+    /// process, since a submission may have damaged the old one. The turn is missed if the round
+    /// ends before any result.
+    async fn check(&mut self, task: usize) -> Result<(), Stop> {
+        let task = self.made.task(task).await;
+        let task = task.map_err(|error| Stop::Void(VoidRound::storage(error)))?;
         let (environment, budget) = self.environment();
         let mut stop = Stop::Missed;
         for is_second in [false, true] {
