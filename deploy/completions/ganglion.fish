@@ -89,6 +89,7 @@ complete -c ganglion -n "__fish_ganglion_needs_command" -f -a "completions" -d '
 complete -c ganglion -n "__fish_ganglion_needs_command" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c ganglion -n "__fish_ganglion_using_subcommand new" -l home -d 'Directory of keys and nodes [default: ~/.ganglion]' -r -F
 complete -c ganglion -n "__fish_ganglion_using_subcommand new" -l competition -d 'Create a competition: miners submit a program or model, and the best one is paid'
+complete -c ganglion -n "__fish_ganglion_using_subcommand new" -l episodes -d 'Create a competition whose submissions act step by step, in a simulator or with tools'
 complete -c ganglion -n "__fish_ganglion_using_subcommand new" -l bittensor -d 'Create a Bittensor subnet, whose neurons run on a testnet without a chain'
 complete -c ganglion -n "__fish_ganglion_using_subcommand new" -l json -d 'Print JSON for scripts'
 complete -c ganglion -n "__fish_ganglion_using_subcommand new" -s v -l verbose -d 'Log more detail; repeat for trace logs'
@@ -226,6 +227,9 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_see
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l burn -d 'Share of the miners\' pay to destroy, such as 0.25' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l burn-uid -d 'Uid that validators weigh in order to burn, such as the owner\'s' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l time-limit -d 'Time for one submission to load and to answer all tasks of a round [default: 10s]' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l load-time -d 'Separate time for a submission to load; needs --rules 2' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l max-steps -d 'Make each task an episode of at most this many actions; needs --rules 2' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l environment-time -d 'The environment\'s time for one submission\'s episodes in a round' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l max-submission-bytes -d 'Largest packed submission [default: 256MiB]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l cores -d 'Cores that a submission sees and can use, or 0 for all; needs --rules 2 [then by default: 1]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l emission -d 'Units paid out per epoch [default: so that miners need 90 days to earn a third of the stake]' -r
@@ -242,6 +246,7 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_see
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l external-weights -d 'Have validators\' own programs set the weights, in place of rounds'
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l links -d 'Let nodes act for the sr25519 hotkeys of Bittensor wallets'
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l competition -d 'Have miners submit a file that validators run in a sandbox; implies --leader'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l keep-loaded -d 'Let submissions stay loaded between rounds'
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l no-entry-limit -d 'Let a new validator receive a third or more of the committee\'s stake'
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l approval -d 'Admit new validators only if over 2/3 of the committee\'s stake approves'
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l json -d 'Print JSON for scripts'
