@@ -166,6 +166,8 @@ def server_outages(context: Context) -> Figures:
         net.first_round([judge])
         first = submit(net, "leader", LEADER)
         since = wait_for_lead(net, first, 120)
+        answered = net.results(judge, since)["leader"]["answered"]
+        require(answered == 4, f"the report has {answered} finished episodes", "v")
         server.write_text("inf")
         reason = "the environment fails without any submission: the model server is down"
         wait_for("two void rounds", lambda: judge.text("/v1/rounds").count(reason) > 1, 60, "v")

@@ -66,7 +66,9 @@ impl Round<'_> {
         if let Some(failure) = run.failure {
             return Err(Stop::failed(failure.reason.code(), failure.message));
         }
-        self.scored = self.scored.max(played.scores.iter().flatten().count());
+        let finished = played.scores.iter().flatten().count();
+        self.context.report(|round| round.miner_answered(&entry.response.hotkey, finished));
+        self.scored = self.scored.max(finished);
         entry.scores.splice(..played.scores.len(), played.scores);
         (entry.reasons, entry.metrics) = (played.reasons, played.metrics);
         entry.problem = played.problem.map(|(code, text)| Problem::new(code, text));
