@@ -2,6 +2,7 @@
 
 import copy
 import json
+import random
 from collections.abc import Callable
 from pathlib import Path
 from pipes import DEEP_JSON, WorkerProcess
@@ -185,6 +186,22 @@ def test_hostile_arrays_are_refused() -> None:
             read_action(Any, [action])
     flags = read_action(Any, {"$array": "/w==", "dtype": "bool", "shape": [1]})
     assert flags.tobytes() == b"\x01"
+
+
+def test_fuzzed_actions_are_decoded_or_refused() -> None:
+    rng, decoded = random.Random(1), 0
+    atoms = [None, True, -1, 0, 1, 2, 8, 2**31, 10**30, 0.5, "", "A===", "é", "bool", "float16", {}]
+    for _ in range(5000):
+        action = packed(np.ones(rng.randrange(3)))
+        for key in rng.sample(sorted(action), rng.randrange(1, 3)):
+            action[key] = rng.choice([rng.choice(atoms), rng.choices(atoms, k=rng.randrange(3))])
+        try:
+            array = read_action(Any, action)
+        except Mismatch:
+            continue
+        decoded += 1
+        assert array.nbytes <= 16
+    assert decoded
 
 
 def test_the_generator_is_seeded_and_can_be_copied() -> None:
