@@ -71,7 +71,8 @@ fn a_log_that_is_written_anew_is_proven_by_those_who_kept_it() {
     drop(witness);
     let log = home.path(&format!("home/nodes/m/anchors/witness-{address}.log"));
     let file = std::fs::File::options().write(true).open(&log).unwrap();
-    // The outbox may still hold the third entry, and would append it again after the second.
+    // The outbox may still hold the removed entries, and would append them again unchanged.
+    std::fs::remove_file(log.with_file_name(format!("embedded-{address}.outbox"))).unwrap();
     file.set_len(ganglion_chain::embedded::ENTRY_BYTES as u64).unwrap();
     let _witness = Node::run(&home, "m", &api, &[]);
     keeper.until("proof", |node| seen(node).is_some_and(|one| one["rewrite"].is_string()));
