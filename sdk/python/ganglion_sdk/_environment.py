@@ -1,7 +1,9 @@
 """The `start_episode` and `step` methods: runs an `@environment` generator."""
 
+import traceback
 from collections import abc
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any, get_args, get_origin
 
 from . import _arrays, _json
@@ -9,10 +11,10 @@ from ._call import reraise_interrupt
 from ._function import Function
 from ._hints import Mismatch, converter
 from ._random import SecureRandom
-from ._text import log_traceback
+from ._text import describe, log_traceback
 from ._validator import read_outcome, score_result
 from .context import Context
-from .errors import DefinitionError, InvalidInput, InvalidRequest
+from .errors import CallError, DefinitionError, InvalidInput, InvalidRequest
 
 # With error codes, this replaces the description of a mismatch, which can quote the action.
 _MISMATCH = "invalid action: it does not have the expected type"
@@ -83,9 +85,13 @@ class Environment:
             return b'{"observation":%b}' % _arrays.encode(episode.send(action))
         except StopIteration as end:
             result = end.value
-        except BaseException:
+        except BaseException as error:
             self.close()
-            raise
+            reraise_interrupt(error)
+            log_traceback(error)
+            frame = traceback.extract_tb(error.__traceback__)[-1]
+            place = f"{Path(frame.filename).name}, line {frame.lineno}"
+            raise CallError(f"{place}: {describe(error)}") from None
         return self._end(result)
 
     def _end(self, result: Any) -> bytes:

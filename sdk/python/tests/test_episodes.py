@@ -90,7 +90,7 @@ def test_a_bad_action_costs_one_episode(start: Start, codes: bool) -> None:
         assert outcome["scores"] == [0]
         assert outcome["reasons"][0].startswith("invalid action")
     assert ("leak" in outcome["reasons"][0]) != codes
-    for n, message in [(0, "ZeroDivisionError"), (-1, "a score is 0 to 1")]:
+    for n, message in [(0, "ZeroDivisionError"), (0, ".py, line "), (-1, "a score is 0 to 1")]:
         begin(worker)
         assert message in worker.call("step", action={"n": n})["error"]["message"]
     begin(worker)

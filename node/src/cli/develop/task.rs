@@ -127,7 +127,10 @@ fn call(client: &Client, args: &SubmitArgs, input: &Value) -> Result<Value, Fail
         )
     })?;
     if let Some(submission) = answers["answers"][0]["submission"].as_str() {
-        output::note(&format!("answered by the leading submission, {}", text::line(submission)));
+        output::note(&format!("answered by the hosted submission, {}", text::line(submission)));
+    }
+    if let Some(note) = answers["answers"][0]["note"].as_str() {
+        output::note(&text::line(note));
     }
     Ok(answers)
 }

@@ -20,8 +20,14 @@ pub(super) fn check_features(
     validator: &WorkerHandle,
     rules: &Hyperparameters,
 ) -> Result<(), Failure> {
-    feature_conflict(validator, rules)
-        .map_or(Ok(()), |conflict| Err(Failure::check(Code::WORKER_FEATURE, conflict)))
+    let Some(conflict) = feature_conflict(validator, rules) else { return Ok(()) };
+    let failure = Failure::check(Code::WORKER_FEATURE, conflict);
+    let has_episodes = rules.extensions.competition.is_some_and(|table| table.max_steps > 0);
+    if has_episodes == validator.has_feature(ganglion_worker::internal::EPISODES) {
+        return Err(failure);
+    }
+    Err(failure
+        .with_hint("Use max_steps and an environment together; see docs/guides/episodes.md."))
 }
 
 /// What the calls of `weigh` showed.
