@@ -4,7 +4,7 @@
 const OPEN_MESSAGES: &str = "
     ManifestExtensions Succession CarriedMember CarriedAmount CarriedRow
     Extensions PayoutRules Competition ExtensionOp SetRecord Submit Link LinkRow
-    CommitteeRules RewardRules Heartbeat Admit Restake SeatRow Withdraw
+    CommitteeRules RewardRules Heartbeat Admit Restake SeatRow Withdraw ByHotkey
     LeadRow Reign Streak SubmissionRow Tally RecordRow ResultExtensions Standings Contender
     Outage TrialScores
     ExtensionRequest ExtensionResponse SubmissionRequest SubmissionResponse SubmissionReport
@@ -21,8 +21,10 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let descriptors = protox::compile(files, [root])?;
     let mut config = prost_build::Config::new();
     // prost does not derive `Eq` and `Hash` for messages with a repeated message field, but `Task`
-    // must keep them.
-    for message in ["Task", "TaskParams", "TaskParam", "TaskParamValue", "TaskParamArray"] {
+    // and `ExtensionOp` must keep them.
+    let task = ["Task", "TaskParams", "TaskParam", "TaskParamValue", "TaskParamArray"];
+    let operation = ["ExtensionOp", "ByHotkey", "Revise", "ReviseTaskParams"];
+    for message in task.into_iter().chain(operation) {
         config.type_attribute(format!(".ganglion.v1.{message}"), "#[derive(Eq, Hash)]");
     }
     for message in OPEN_MESSAGES.split_whitespace() {

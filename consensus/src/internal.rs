@@ -2,4 +2,6 @@
 
 pub use crate::ledger::contest::outage::Outage;
 pub use crate::ledger::contest::{RoundScores, longest_trial};
-pub use crate::ledger::revision::{closes_registration, lapses_at, owner_delay};
+pub use crate::ledger::revision::{
+    approves, closes_registration, hotkeys_vote, lapses_at, owner_delay,
+};

@@ -14,8 +14,8 @@ use crate::{ExtensionOp, Rao, TaskParams, limits, proto};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RegistryOp {
     /// The signing key. It is a hotkey for proof-of-work registrations, `deregister`, `serve`,
-    /// `set_record`, `submit`, heartbeats, links and external registry operations, and a coldkey
-    /// for all others.
+    /// `set_record`, `submit`, heartbeats, links, [`ExtensionOp::ByHotkey`] and external registry
+    /// operations, and a coldkey for all others.
     pub signer: [u8; 32],
     /// The nonce of the coldkey's account or of the hotkey's membership. It is 0 for proof-of-work
     /// registrations, heartbeats, links and external registry operations.
@@ -185,8 +185,22 @@ impl Operation {
             self,
             Self::Deregister
                 | Self::Serve { .. }
-                | Self::Extension(ExtensionOp::SetRecord { .. } | ExtensionOp::Submit { .. })
+                | Self::Extension(
+                    ExtensionOp::SetRecord { .. }
+                        | ExtensionOp::Submit { .. }
+                        | ExtensionOp::ByHotkey(_)
+                )
         )
+    }
+
+    /// The operation inside an [`ExtensionOp::ByHotkey`], or else this one. Unsupported.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn inner(&self) -> &Self {
+        match self {
+            Self::Extension(ExtensionOp::ByHotkey(operation)) => operation,
+            _ => self,
+        }
     }
 
     /// Whether this is a heartbeat, which a hotkey signs without a nonce.
@@ -345,7 +359,7 @@ impl Canonical for RegistryOp {
 }
 
 impl Operation {
-    fn to_proto(&self) -> proto::registry_op::Op {
+    pub(crate) fn to_proto(&self) -> proto::registry_op::Op {
         use proto::registry_op::Op;
         let bytes = |hotkey: &Hotkey| hotkey.as_bytes().to_vec();
         match self {
@@ -416,7 +430,7 @@ impl Operation {
         }
     }
 
-    fn from_proto(op: proto::registry_op::Op) -> Result<Self, DecodeError> {
+    pub(crate) fn from_proto(op: proto::registry_op::Op) -> Result<Self, DecodeError> {
         use proto::registry_op::Op;
         let hotkey = |field, bytes: &[u8]| codec::hash32(field, bytes, Hotkey::new);
         Ok(match op {

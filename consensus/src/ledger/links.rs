@@ -147,6 +147,11 @@ impl State {
     pub(super) fn link(&mut self, signer: Hotkey, op: &LinkOp) -> Result<(), ExtensionRefusal> {
         self.check_link(&signer, op)?;
         let (epoch, key) = (self.next_epoch(), (!op.revoke).then_some(signer));
+        let replaced = self.links.get(&op.hotkey).and_then(|link| link.key);
+        let relinked = key.filter(|key| self.link_of_key(key).is_some());
+        for ended in replaced.iter().chain(&relinked) {
+            self.drop_approvals(ended);
+        }
         if self.external.is_some() {
             self.reassign_uid(&op.hotkey, key);
         } else if key.is_some() {

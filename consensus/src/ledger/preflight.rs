@@ -84,7 +84,7 @@ fn passes_from(state: &State, op: &RegistryOp, failure: &Failure) -> Option<Epoc
         }
         Failure::Price { price, max } => affordable_from(state, *price, *max),
         Failure::Revisions { .. } | Failure::OwnRevisions { .. } => {
-            revision_capacity_from(state, &op.operation, &Coldkey::new(op.signer), failure)
+            revision_capacity_from(state, op.operation.inner(), &Coldkey::new(op.signer), failure)
         }
         _ => None,
     }

@@ -316,6 +316,15 @@ pub enum ExtensionRefusal {
         "the revision is final: the committee approved it, or it takes effect in the next epoch"
     )]
     RevisionFinal,
+    /// A hotkey signed an operation that needs a coldkey.
+    #[error("a coldkey must sign this: hotkeys vote on revisions only in a subnet with [registry]")]
+    ColdkeyOnly,
+    /// A hotkey signed an operation on revisions in a subnet with an external registry and `rules = 1`.
+    #[error(
+        "node keys cannot vote under rules = 1, and the chain's sr25519 coldkeys cannot sign: \
+         with such coldkeys, the subnet needs a new launch with rules = 2"
+    )]
+    NoHotkeyVotes,
 }
 
 impl ExtensionRefusal {
@@ -347,6 +356,8 @@ impl ExtensionRefusal {
             Self::OldRules => "old_rules",
             Self::NotProposer => "not_proposer",
             Self::RevisionFinal => "revision_final",
+            Self::ColdkeyOnly => "coldkey_only",
+            Self::NoHotkeyVotes => "no_hotkey_votes",
         }
     }
 }

@@ -5,16 +5,16 @@ use std::collections::BTreeSet;
 use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::internal::{Declaration, Rules};
 use ganglion_types::{
-    Change, Coldkey, Epoch, Parameter, ParameterClass, Parameters, Rao, TaskParams,
+    Change, Coldkey, Epoch, Hotkey, Parameter, ParameterClass, Parameters, Rao, TaskParams,
 };
 
 use super::stake::sum;
-use super::state::State;
+use super::state::{Participant, State};
 
 /// The maximum number of pending revisions.
 pub const REVISIONS_MAX: usize = 16;
 /// The maximum number of pending revisions proposed by the subnet's owner or, under `rules = 2`, by
-/// any one coldkey.
+/// any one key.
 pub const OWNER_REVISIONS_MAX: usize = 4;
 /// The default number of epochs after which an unapproved revision lapses.
 pub const REVISION_EPOCHS: u64 = Declaration::known("committee.voting_epochs").default_value;
@@ -28,7 +28,8 @@ pub const REVISION_AHEAD_MAX: u64 = 100_000;
 /// A proposed change of parameters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Revision {
-    /// The coldkey that proposed the revision.
+    /// The key that proposed the revision: a coldkey or, with an external registry under `rules = 2`,
+    /// possibly a hotkey.
     pub proposer: Coldkey,
     /// The parameter changes, in strictly ascending order of parameter number.
     pub changes: Vec<Change>,
@@ -37,8 +38,8 @@ pub struct Revision {
     pub effective: Epoch,
     /// The epoch of the cut that contains the proposal.
     pub proposed_at: Epoch,
-    /// The coldkeys that approve the revision. Until it is approved, coldkeys that own no committee
-    /// member are removed at the end of each epoch.
+    /// The keys that approve the revision, of the same kinds as `proposer`. Until it is approved, keys
+    /// that vote for no committee member are removed at the end of each epoch.
     pub approvals: BTreeSet<Coldkey>,
     /// The epoch at whose end the revision was approved; `None` while it is unapproved.
     pub approved_at: Option<Epoch>,
@@ -93,6 +94,29 @@ pub fn lapses_at(state: &State, revision: &Revision) -> Epoch {
     let end = Epoch::new(revision.proposed_at.get().saturating_add(period));
     // The period may have been shortened since the proposal.
     if revision.approved_at.is_none() { end.max(state.next_epoch()) } else { end }
+}
+
+/// Whether members' hotkeys may propose and approve revisions. The coldkeys of an external registry
+/// are usually sr25519 keys, which cannot sign operations.
+#[must_use]
+pub fn hotkeys_vote(state: &State) -> bool {
+    state.follows() && state.rules() >= Rules::V2
+}
+
+/// Whether one of a member's keys has approved a revision.
+#[must_use]
+pub fn approves(state: &State, member: &Participant, revision: &Revision) -> bool {
+    voting_keys(state, member).any(|key| revision.approvals.contains(&key))
+}
+
+/// A hotkey as a revision records it. Whoever has a key can sign in either role, so the role is not
+/// recorded.
+pub(super) const fn as_voter(hotkey: &Hotkey) -> Coldkey {
+    Coldkey::new(*hotkey.as_bytes())
+}
+
+fn voting_keys(state: &State, member: &Participant) -> impl Iterator<Item = Coldkey> + use<> {
+    std::iter::once(member.coldkey).chain(hotkeys_vote(state).then_some(as_voter(&member.hotkey)))
 }
 
 impl State {
@@ -167,17 +191,41 @@ impl State {
         self.participants().any(|(_, one)| one.coldkey == *coldkey && one.is_member())
     }
 
-    /// The coldkeys that may approve revisions.
+    /// The keys that may approve revisions.
     pub(super) fn eligible_voters(&self) -> BTreeSet<Coldkey> {
         let members = self.participants().filter(|(_, one)| one.is_member());
-        members.map(|(_, one)| one.coldkey).collect()
+        members.flat_map(|(_, one)| voting_keys(self, one)).collect()
     }
 
-    /// The total stake of the committee members whose coldkeys approve a revision.
+    /// Removes the approvals of a node key whose link ends, because it may have been stolen.
+    pub(super) fn drop_approvals(&mut self, key: &Hotkey) {
+        if hotkeys_vote(self) {
+            for open in self.revisions.values_mut().filter(|one| one.approved_at.is_none()) {
+                open.approvals.remove(&as_voter(key));
+            }
+        }
+    }
+
+    /// Whether `key` proposed a revision, or replaced the node key that did.
+    pub(super) fn may_withdraw(&self, key: &Coldkey, revision: &Revision) -> bool {
+        let proposer = Hotkey::new(*revision.proposer.as_bytes());
+        let is_inherited = hotkeys_vote(self) && !self.may_propose(&revision.proposer);
+        revision.proposer == *key
+            || (is_inherited && self.successors(&proposer).any(|next| as_voter(&next) == *key))
+    }
+
+    /// Whether an unapproved revision lapses early, so that a replaced key leaves no proposal behind.
+    pub(super) fn is_abandoned(&self, revision: &Revision) -> bool {
+        hotkeys_vote(self)
+            && revision.approvals.is_empty()
+            && self.manifest.owner != Some(revision.proposer)
+    }
+
+    /// The total stake of the committee members that approve a revision. Each counts once.
     #[must_use]
     pub fn support(&self, revision: &Revision) -> Rao {
         let members = self.participants().filter(|(_, one)| one.is_member());
-        let approving = members.filter(|(_, one)| revision.approvals.contains(&one.coldkey));
+        let approving = members.filter(|(_, one)| approves(self, one, revision));
         sum(approving.map(|(_, one)| one.stake))
     }
 

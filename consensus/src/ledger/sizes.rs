@@ -239,9 +239,11 @@ fn by_priority<'a>(items: impl IntoIterator<Item = &'a Item>) -> Vec<&'a Item> {
         let (rank, epoch) = match item.body() {
             Body::Evidence(evidence) if evidence.slashes() => (0, Epoch::GENESIS),
             Body::WeightCommit(_) => (1, Epoch::GENESIS),
-            Body::RegistryOp(RegistryOp {
-                operation: Operation::ReviseTaskParams { .. }, ..
-            }) => (5, Epoch::GENESIS),
+            Body::RegistryOp(RegistryOp { operation, .. })
+                if matches!(operation.inner(), Operation::ReviseTaskParams { .. }) =>
+            {
+                (5, Epoch::GENESIS)
+            }
             Body::RegistryOp(_) => (2, Epoch::GENESIS),
             Body::WeightReveal(reveal) => (3, reveal.epoch),
             Body::Weights(row) => (3, row.epoch),

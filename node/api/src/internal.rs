@@ -5,5 +5,6 @@ pub use crate::described::{ParameterDescription, ParametersReport};
 pub use crate::entry_scores::{EntryId, Medians, Reported, entry_scores};
 #[cfg(feature = "consensus")]
 pub use crate::privacy::{Privacy, private_epochs, reads_all};
+pub use crate::revisions::{HotkeyVoter, RevisionsReport};
 pub use crate::score_text::{show_capped_lead, show_metric, show_score, show_true_lead};
 pub use crate::statement::{StatementPage, StatementPeriod, StatementRow, StatementTotals};

@@ -59,6 +59,33 @@ pub struct Revisions {
     pub revisions: Vec<RevisionRow>,
 }
 
+/// `GET /v1/revisions`, with the node keys that vote.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct RevisionsReport {
+    /// The proposals, and the voters by coldkey.
+    #[serde(flatten)]
+    pub pending: Revisions,
+    /// Whether participants and their coldkeys come from another chain.
+    #[serde(default)]
+    pub follows_registry: bool,
+    /// The committee's members, largest stake first, if their hotkeys may vote; otherwise empty.
+    #[serde(default)]
+    pub hotkey_voters: Vec<HotkeyVoter>,
+}
+
+/// A committee member whose node key may vote.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct HotkeyVoter {
+    /// The node key, SS58.
+    pub hotkey: String,
+    /// Its coldkey, SS58.
+    pub coldkey: String,
+    /// Its stake, which counts once if both keys approve.
+    pub stake_rao: Amount,
+    /// The pending revisions that either key has approved.
+    pub approves: Vec<u64>,
+}
+
 /// A coldkey with members on the committee.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Approver {
@@ -73,7 +100,7 @@ pub struct Approver {
 pub struct RevisionRow {
     /// Its number.
     pub id: u64,
-    /// The proposer, SS58.
+    /// The coldkey or node key that proposed it, SS58.
     pub proposer: String,
     /// Epoch of the cut that includes it.
     pub proposed_at: u64,
@@ -87,7 +114,7 @@ pub struct RevisionRow {
     pub lapses_at: u64,
     /// What changes, by number.
     pub changes: Vec<ChangeRow>,
-    /// Approvals, largest stake first.
+    /// The approving members by coldkey, whichever key signed; largest stake first.
     pub approvals: Vec<Approver>,
     /// Their stake.
     pub support_rao: Amount,

@@ -25,6 +25,7 @@ mod forward;
 mod frames;
 mod guards;
 mod hostile;
+mod hotkey_votes;
 mod http;
 mod jobs;
 mod join;

@@ -158,7 +158,7 @@ pub const fn size_max(kind: Kind) -> usize {
 pub const fn size_limit(item: &Item) -> usize {
     let usual = size_max(item.kind());
     let Body::RegistryOp(op) = item.body() else { return usual };
-    match op.operation {
+    match op.operation.inner() {
         Operation::ProvideRegistry { .. } => limits::REGISTRY_ITEM_BYTES,
         Operation::ReviseTaskParams { .. } => usual.saturating_add(limits::TASK_PARAMS_BYTES),
         _ => usual,
@@ -173,7 +173,7 @@ pub fn is_defined(item: &Item, manifest: &Manifest) -> bool {
     let Body::RegistryOp(RegistryOp { operation, .. }) = item.body() else {
         return fits_round_format(item.body(), &manifest.task);
     };
-    match operation {
+    match operation.inner() {
         Operation::ReviseTaskParams { .. } => manifest.task.params.is_some(),
         Operation::ProvideRegistry { registry } => {
             registry.members().len() <= manifest.hyperparameters.registry_limit()

@@ -1,9 +1,10 @@
 //! Parameters that change while a subnet runs.
 
 use ganglion_subnet::{Channel, Rejection};
+use ganglion_types::internal::Rules;
 use ganglion_types::{
-    Body, Canonical as _, Change, Epoch, Item, Manifest, Operation, ParamValue, RegistryOp, Role,
-    TaskParams, Uid, limits,
+    Body, Canonical as _, Change, Digest, Epoch, ExtensionOp, Item, Manifest, Operation,
+    ParamValue, RegistryOp, RegistrySource, Role, TaskParams, Uid, limits,
 };
 
 use crate::cluster::{Cluster, EPOCH_MS, coldkey, key, manifest};
@@ -163,6 +164,35 @@ fn the_largest_task_params_reach_every_node_in_their_epoch() {
     let everybody = [0, 1, 2, 3, 4];
     assert!(cluster.run_to_epoch(&everybody, CHANGE, 4 * EPOCH_MS));
     assert!(everybody.iter().all(|at| cluster.state(*at).task_params() == Some(&largest_params())));
+    cluster.assert_one_cut_per_epoch();
+}
+
+#[test]
+fn beside_a_chain_hotkeys_pass_the_largest_task_params_across_a_restart() {
+    let mut manifest = revisable(1);
+    manifest.registry = Some(RegistrySource { genesis: Digest::new([7; 32]), netuid: 2, every: 1 });
+    manifest.hyperparameters.extensions.rules = Rules::V2;
+    manifest.task.params = Some(TaskParams::default());
+    let mut cluster = Cluster::new(77, manifest, &[90], 0);
+    let vote = |cluster: &mut Cluster, at: u8, operation| {
+        let op = RegistryOp {
+            signer: *cluster.nodes[usize::from(at)].hotkey.as_bytes(),
+            nonce: 0,
+            valid_until: Epoch::new(CHANGE),
+            operation: Operation::Extension(ExtensionOp::ByHotkey(Box::new(operation))),
+        };
+        let subnet = *cluster.state(0).subnet();
+        let item = Item::sign(subnet, Body::RegistryOp(op), &key(at + 1));
+        cluster.submit(0, item.to_bytes());
+    };
+    assert!(cluster.run_to_epoch(&VALIDATORS, 1, 3 * EPOCH_MS));
+    vote(&mut cluster, 0, revise_params());
+    assert!(cluster.run_to_epoch(&VALIDATORS, 2, 3 * EPOCH_MS));
+    cluster.kill(3);
+    cluster.start(3);
+    (1..3).for_each(|at| vote(&mut cluster, at, Operation::Approve { revision: 1 }));
+    assert!(cluster.run_to_epoch(&VALIDATORS, CHANGE, 16 * EPOCH_MS));
+    assert_eq!(cluster.state(3).task_params(), Some(&largest_params()));
     cluster.assert_one_cut_per_epoch();
 }
 

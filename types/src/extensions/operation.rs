@@ -3,8 +3,9 @@
 use crate::codec::{self, Canonical, DecodeError};
 use crate::ids::{Digest, Hotkey};
 use crate::link::LinkOp;
-use crate::proto;
 use crate::proto::extension_op::Op;
+use crate::proto::{by_hotkey, registry_op};
+use crate::{Operation, proto};
 
 /// Maximum length of a record's name in bytes.
 pub const RECORD_NAME_BYTES: usize = 32;
@@ -53,6 +54,10 @@ pub enum ExtensionOp {
         /// The revision's number.
         revision: u64,
     },
+    /// `revise`, `revise_task_params`, `approve` or `withdraw`, signed by a committee member's hotkey
+    /// instead of its coldkey. It needs `rules = 2` and an external registry. With any other
+    /// operation inside, it is inadmissible and its encoding is invalid.
+    ByHotkey(Box<Operation>),
 }
 
 /// Whether a record may have this name: 1 to 32 characters from `a-z`, `0-9`, `_`, `.` and `-`.
@@ -75,8 +80,32 @@ impl ExtensionOp {
             Self::Admit { .. } => "admit",
             Self::Restake { .. } => "restake",
             Self::Withdraw { .. } => "withdraw",
+            Self::ByHotkey(operation) => operation.name(),
         }
     }
+}
+
+fn encode_by_hotkey(operation: &Operation) -> Option<by_hotkey::Op> {
+    match operation.to_proto() {
+        registry_op::Op::Revise(op) => Some(by_hotkey::Op::Revise(op)),
+        registry_op::Op::ReviseTaskParams(op) => Some(by_hotkey::Op::ReviseTaskParams(op)),
+        registry_op::Op::Approve(op) => Some(by_hotkey::Op::Approve(op)),
+        registry_op::Op::Extension(proto::ExtensionOp { op: Some(Op::Withdraw(op)) }) => {
+            Some(by_hotkey::Op::Withdraw(op))
+        }
+        _ => None,
+    }
+}
+
+fn decode_by_hotkey(op: Option<by_hotkey::Op>) -> Result<Operation, DecodeError> {
+    Operation::from_proto(match op.ok_or(DecodeError::field("by_hotkey", "is empty"))? {
+        by_hotkey::Op::Revise(op) => registry_op::Op::Revise(op),
+        by_hotkey::Op::ReviseTaskParams(op) => registry_op::Op::ReviseTaskParams(op),
+        by_hotkey::Op::Approve(op) => registry_op::Op::Approve(op),
+        by_hotkey::Op::Withdraw(op) => {
+            registry_op::Op::Extension(proto::ExtensionOp { op: Some(Op::Withdraw(op)) })
+        }
+    })
 }
 
 impl Canonical for ExtensionOp {
@@ -93,6 +122,7 @@ impl Canonical for ExtensionOp {
                 pow_nonce: *pow_nonce,
             }),
             Self::Withdraw { revision } => Op::Withdraw(proto::Withdraw { revision: *revision }),
+            Self::ByHotkey(op) => Op::ByHotkey(proto::ByHotkey { op: encode_by_hotkey(op) }),
             Self::Link(link) => Op::Link(link.to_proto()),
             Self::Heartbeat => Op::Heartbeat(proto::Heartbeat {}),
             Self::Admit { hotkey } => {
@@ -121,6 +151,7 @@ impl Canonical for ExtensionOp {
                 pow_nonce: op.pow_nonce,
             }),
             Op::Withdraw(op) => Ok(Self::Withdraw { revision: op.revision }),
+            Op::ByHotkey(by) => decode_by_hotkey(by.op).map(Box::new).map(Self::ByHotkey),
             Op::Link(op) => LinkOp::from_proto(op).map(Self::Link),
             Op::Heartbeat(_) => Ok(Self::Heartbeat),
             Op::Admit(op) => {
@@ -152,5 +183,22 @@ mod tests {
         assert!(!decodes(record("name", 513)));
         let submit = |size| ExtensionOp::Submit { commitment: Digest::ZERO, size, pow_nonce: 0 };
         assert!(decodes(submit(1)) && !decodes(submit(0)));
+    }
+
+    #[test]
+    fn only_valid_operations_on_revisions_decode_by_hotkey() {
+        let wrap = |operation| ExtensionOp::ByHotkey(Box::new(operation));
+        let decodes = |operation| {
+            let op = wrap(operation);
+            ExtensionOp::from_bytes(&op.to_bytes(), 1_024) == Ok(op)
+        };
+        let (effective, approve) = (crate::Epoch::GENESIS, Operation::Approve { revision: 0 });
+        let revise = |changes| Operation::Revise { effective, changes };
+        let params = crate::TaskParams::default();
+        assert!(decodes(revise(vec![crate::Change { parameter: 2, value: 1 }])));
+        assert!(decodes(Operation::ReviseTaskParams { effective, params }));
+        assert!(decodes(Operation::Extension(ExtensionOp::Withdraw { revision: 1 })));
+        assert!(decodes(approve.clone()) && !decodes(Operation::Extension(wrap(approve))));
+        assert!(!decodes(revise(Vec::new())) && !decodes(Operation::Deregister));
     }
 }

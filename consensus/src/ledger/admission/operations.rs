@@ -3,9 +3,12 @@
 use ganglion_types::op::PowChallenge;
 use ganglion_types::sign::is_sound_key;
 use ganglion_types::{
-    Change, Coldkey, CutId, Digest, Epoch, Hotkey, Operation, RegistryOp, Role, SubnetId,
+    Change, Coldkey, CutId, Digest, Epoch, ExtensionOp, Hotkey, Operation, RegistryOp, Role,
+    SubnetId,
 };
 
+use super::super::receipt::ExtensionRefusal;
+use super::super::revision::{as_voter, hotkeys_vote};
 use super::super::state::{Newcomer, Participant, State, TAKE_MAX};
 use super::extensions::{admit_extension, admit_heartbeat, admit_link};
 use super::{Inadmissible, NONCE_WINDOW, VALID_AHEAD_MAX};
@@ -14,7 +17,9 @@ pub(in crate::ledger) fn admit_operation(
     state: &State,
     op: &RegistryOp,
 ) -> Result<(), Inadmissible> {
-    if matches!(op.operation, Operation::ReviseTaskParams { .. }) && state.task_params().is_none() {
+    if matches!(op.operation.inner(), Operation::ReviseTaskParams { .. })
+        && state.task_params().is_none()
+    {
         return Err(Inadmissible::NoTaskParams);
     }
     let (valid_until, epoch) = (op.valid_until, state.next_epoch());
@@ -121,6 +126,9 @@ fn admit_operation_rules(state: &State, op: &RegistryOp) -> Result<(), Inadmissi
             admit_key("hotkey", hotkey.as_bytes())
         }
         Operation::Serve { role, seed_tail } => admit_tail(*role, seed_tail.as_ref()),
+        Operation::Extension(ExtensionOp::ByHotkey(inner)) => {
+            admit_by_hotkey(state, &Hotkey::new(op.signer), inner)
+        }
         Operation::Extension(extension) => admit_extension(state, op, extension),
         Operation::SetTake { take, .. } if *take > TAKE_MAX => {
             Err(Inadmissible::Take { take: *take })
@@ -137,6 +145,29 @@ fn admit_operation_rules(state: &State, op: &RegistryOp) -> Result<(), Inadmissi
             Err(Inadmissible::NoVoice { coldkey })
         }
         _ => Ok(()),
+    }
+}
+
+/// Checks an operation on revisions that a participant's hotkey signed.
+fn admit_by_hotkey(state: &State, hotkey: &Hotkey, inner: &Operation) -> Result<(), Inadmissible> {
+    let refuse = |refusal| Err(Inadmissible::Extension(refusal));
+    if !state.follows() {
+        return refuse(ExtensionRefusal::ColdkeyOnly);
+    }
+    if !hotkeys_vote(state) {
+        return refuse(ExtensionRefusal::NoHotkeyVotes);
+    }
+    let signer = state.uid_of(hotkey).and_then(|uid| state.participant(uid));
+    match inner {
+        // A proposer that has left the committee can still withdraw, as a coldkey can.
+        Operation::Extension(ExtensionOp::Withdraw { .. }) => Ok(()),
+        _ if !signer.is_some_and(Participant::is_member) => {
+            Err(Inadmissible::NoVoice { coldkey: as_voter(hotkey) })
+        }
+        Operation::Revise { effective, changes } => admit_changes(state, *effective, changes),
+        Operation::ReviseTaskParams { effective, .. } => admit_effective(state, *effective),
+        Operation::Approve { .. } => Ok(()),
+        _ => refuse(ExtensionRefusal::ColdkeyOnly),
     }
 }
 

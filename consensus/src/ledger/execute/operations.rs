@@ -4,6 +4,7 @@ use ganglion_types::injected::{self, Bug};
 use ganglion_types::{Coldkey, ExtensionOp, Hotkey, ItemId, Operation, Rao, Uid};
 
 use super::super::receipt::{Failure, Outcome};
+use super::super::revision::as_voter;
 use super::super::state::Newcomer;
 use super::{Execution, Queue, Signer};
 
@@ -109,6 +110,10 @@ impl Execution {
             }
             Operation::Extension(ExtensionOp::Submit { commitment, size, .. }) => {
                 self.state.submit(uid, by, *commitment, *size).map_err(Failure::Extension)
+            }
+            // Only operations on revisions are admissible here, and those use no account.
+            Operation::Extension(ExtensionOp::ByHotkey(inner)) => {
+                self.apply_coldkey_operation(&as_voter(&by), inner)
             }
             _ => Ok(()),
         }

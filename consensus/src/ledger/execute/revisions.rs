@@ -68,7 +68,7 @@ impl Execution {
 
     pub(super) fn withdraw(&mut self, by: &Coldkey, number: u64) -> Result<(), Failure> {
         let revision = self.state.revisions.get(&number).ok_or(Failure::NoRevision { number })?;
-        if revision.proposer != *by {
+        if !self.state.may_withdraw(by, revision) {
             return Err(Failure::Extension(ExtensionRefusal::NotProposer));
         }
         if self.state.is_final(revision) {
@@ -104,7 +104,7 @@ impl Execution {
                 // A due revision that would now break a manifest rule is dropped without effect.
                 (Some(_), Some(parameters)) if due => self.state.adopt(parameters),
                 (Some(_), None) if due => {}
-                (None, _) if epoch >= lapses => {}
+                (None, _) if epoch >= lapses || self.state.is_abandoned(&revision) => {}
                 _ => drop(self.state.revisions.insert(number, revision)),
             }
         }

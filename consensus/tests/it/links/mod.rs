@@ -4,6 +4,7 @@
 mod external_registry;
 mod own_registry;
 mod properties;
+mod votes;
 
 use ganglion_consensus::ledger::{Outcome, State, admissible, execute};
 use ganglion_types::link::{LINK_EPOCHS, LinkOp};
@@ -72,6 +73,14 @@ impl Linked {
     /// The items by which all members attest to a snapshot that has `hotkeys` at consecutive uids
     /// from 0.
     fn snapshot(&self, hotkeys: &[Hotkey]) -> Vec<Item> {
+        self.snapshot_with(hotkeys, |_| ())
+    }
+
+    fn snapshot_with(
+        &self,
+        hotkeys: &[Hotkey],
+        change: impl FnOnce(&mut [ExternalMember]),
+    ) -> Vec<Item> {
         let member = |(uid, hotkey): (u16, &Hotkey)| ExternalMember {
             uid: Uid::new(uid),
             hotkey: *hotkey,
@@ -80,9 +89,10 @@ impl Linked {
             permit: true,
             registered_at: 1,
         };
-        let (height, members) = (self.state.next_epoch().get(), (0..).zip(hotkeys).map(member));
-        let registry =
-            ExternalRegistry::new(GENESIS, (height, GENESIS), 11, members.collect()).unwrap();
+        let mut members: Vec<_> = (0..).zip(hotkeys).map(member).collect();
+        change(&mut members);
+        let height = self.state.next_epoch().get();
+        let registry = ExternalRegistry::new(GENESIS, (height, GENESIS), 11, members).unwrap();
         let is_member =
             |key: &u16| self.state.committee().iter().any(|one| one.hotkey == hotkey(*key));
         let keys: Vec<u16> = (0..30).filter(is_member).collect();

@@ -219,7 +219,7 @@ fn unspendable(operation: &Operation) -> Option<String> {
 
 /// Which rules of the manifest a revision would break as things stand.
 fn broken_rules(state: &Ledger, operation: &Operation) -> String {
-    let Operation::Revise { changes, .. } = operation else { return String::new() };
+    let Operation::Revise { changes, .. } = operation.inner() else { return String::new() };
     let mut parameters = *state.parameters();
     for change in changes {
         // What cannot be set is told as inadmissible before.

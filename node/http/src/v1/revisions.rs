@@ -5,11 +5,12 @@ use std::collections::BTreeMap;
 
 use axum::Json;
 use axum::extract::State;
+use ganglion_api::internal::{HotkeyVoter, RevisionsReport};
 use ganglion_api::params_json;
 use ganglion_api::types::{Amount, Approver, ChangeRow, RevisionRow, Revisions};
 use ganglion_config::parameters;
-use ganglion_consensus::internal::{lapses_at, owner_delay};
-use ganglion_consensus::ledger::{Revision, State as Ledger};
+use ganglion_consensus::internal::{approves, hotkeys_vote, lapses_at, owner_delay};
+use ganglion_consensus::ledger::{Participant, Revision, State as Ledger};
 use ganglion_services::quorum::stake_to_certify;
 use ganglion_types::{Change, Coldkey, Parameter};
 
@@ -18,52 +19,62 @@ use crate::Shared;
 /// Pending revisions, with their approvals and approving stake.
 #[utoipa::path(
     get, path = "/revisions", operation_id = "revisions", tag = "subnet",
-    responses((status = 200, description = "Each revision with its approvals.", body = Revisions))
+    responses((status = 200, description = "Each revision with its approvals.", body = RevisionsReport))
 )]
-pub(crate) async fn get(State(app): Shared) -> Json<Revisions> {
+pub(crate) async fn get(State(app): Shared) -> Json<RevisionsReport> {
     let state = app.now().state;
     let committee = state.committee_stake().get();
-    let voices = eligible_voters(&state);
-    let row = |(id, revision): (&u64, &Revision)| row(&state, &voices, *id, revision);
-    Json(Revisions {
+    let row = |(id, revision): (&u64, &Revision)| row(&state, *id, revision);
+    let pending = Revisions {
         epoch: state.next_epoch().get(),
         owner: state.manifest().owner.map(|owner| owner.to_string()),
         revision_delay: state.hyperparameters().revision_delay,
         owner_delay: owner_delay(&state),
         committee_rao: Amount(committee),
         needed_rao: Amount(stake_to_certify(committee)),
-        approvers: approvers(&voices, |_| true),
+        approvers: approvers(&state, |_| true),
         revisions: state.revisions().iter().map(row).collect(),
-    })
+    };
+    let hotkey_voters = if hotkeys_vote(&state) { hotkey_voters(&state) } else { Vec::new() };
+    Json(RevisionsReport { pending, follows_registry: state.follows(), hotkey_voters })
 }
 
-/// Coldkeys of members with the stake of these.
-fn eligible_voters(state: &Ledger) -> BTreeMap<Coldkey, u64> {
-    let mut voices = BTreeMap::new();
-    for (_, one) in state.participants().filter(|(_, one)| one.is_member()) {
-        let stake: &mut u64 = voices.entry(one.coldkey).or_default();
+fn members(state: &Ledger) -> impl Iterator<Item = &Participant> {
+    state.participants().map(|(_, one)| one).filter(|one| one.is_member())
+}
+
+fn hotkey_voters(state: &Ledger) -> Vec<HotkeyVoter> {
+    let voter = |member: &Participant| {
+        let approved = state.revisions().iter().filter(|(_, one)| approves(state, member, one));
+        HotkeyVoter {
+            hotkey: member.hotkey.to_string(),
+            coldkey: member.coldkey.to_string(),
+            stake_rao: Amount(member.stake.get()),
+            approves: approved.map(|(id, _)| *id).collect(),
+        }
+    };
+    let mut voters: Vec<_> = members(state).map(voter).collect();
+    voters.sort_by_key(|one| Reverse(one.stake_rao.0));
+    voters
+}
+
+/// The stake of the wanted members by coldkey, largest first.
+fn approvers(state: &Ledger, wanted: impl Fn(&Participant) -> bool) -> Vec<Approver> {
+    let mut stakes = BTreeMap::new();
+    for one in members(state).filter(|one| wanted(one)) {
+        let stake: &mut u64 = stakes.entry(one.coldkey).or_default();
         *stake = stake.saturating_add(one.stake.get());
     }
-    voices
-}
-
-/// Largest stake first.
-fn approvers(voices: &BTreeMap<Coldkey, u64>, wanted: impl Fn(&Coldkey) -> bool) -> Vec<Approver> {
-    let mut found: Vec<_> = voices.iter().filter(|(coldkey, _)| wanted(coldkey)).collect();
-    found.sort_by_key(|(coldkey, stake)| (Reverse(**stake), **coldkey));
-    let row = |(coldkey, stake): (&Coldkey, &u64)| Approver {
+    let mut found: Vec<_> = stakes.into_iter().collect();
+    found.sort_by_key(|(coldkey, stake)| (Reverse(*stake), *coldkey));
+    let row = |(coldkey, stake): (Coldkey, u64)| Approver {
         coldkey: coldkey.to_string(),
-        stake_rao: Amount(*stake),
+        stake_rao: Amount(stake),
     };
     found.into_iter().map(row).collect()
 }
 
-fn row(
-    state: &Ledger,
-    voices: &BTreeMap<Coldkey, u64>,
-    id: u64,
-    revision: &Revision,
-) -> RevisionRow {
+fn row(state: &Ledger, id: u64, revision: &Revision) -> RevisionRow {
     RevisionRow {
         id,
         proposer: revision.proposer.to_string(),
@@ -73,7 +84,7 @@ fn row(
         decided_at: revision.approved_at.map(|epoch| epoch.get()),
         lapses_at: lapses_at(state, revision).get(),
         changes: revision.changes.iter().map(|change| changed(state, change)).collect(),
-        approvals: approvers(voices, |coldkey| revision.approvals.contains(coldkey)),
+        approvals: approvers(state, |member| approves(state, member, revision)),
         support_rao: Amount(state.support(revision).get()),
         task_params: revision.task_params.as_ref().map(params_json),
     }

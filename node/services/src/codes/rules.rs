@@ -119,6 +119,8 @@ const fn extension(rule: &ExtensionRefusal) -> Code {
         ExtensionRefusal::OldRules => Code::RULE_OLD_RULES,
         ExtensionRefusal::NotProposer => Code::RULE_NOT_PROPOSER,
         ExtensionRefusal::RevisionFinal => Code::RULE_REVISION_FINAL,
+        ExtensionRefusal::ColdkeyOnly => Code::RULE_COLDKEY_ONLY,
+        ExtensionRefusal::NoHotkeyVotes => Code::RULE_NO_HOTKEY_VOTES,
         _ => Code::RULE_RULES,
     }
 }

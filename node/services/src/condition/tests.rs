@@ -1,8 +1,10 @@
 //! Drives a monitor through healthy epochs, halts and outages.
 
 use ganglion_subnet::Stranded;
+use ganglion_types::internal::Rules;
 use ganglion_types::{
-    Body, Change, Epoch, GenesisParticipant, Item, Manifest, Operation, Parameter, RegistryOp, Role,
+    Body, Change, Digest, Epoch, ExtensionOp, GenesisParticipant, Item, Manifest, Operation,
+    Parameter, RegistryOp, RegistrySource, Role,
 };
 
 use super::*;
@@ -303,6 +305,27 @@ fn only_a_validator_that_has_not_approved_is_asked_to_vote() {
     assert_eq!([1, 3, OBSERVER].map(|me| notice(&state, me)), [None, None, None]);
     let state = close(&state, signed(&state, 2, Operation::Approve { revision })).state;
     assert_eq!(notice(&state, 2), None);
+}
+
+#[test]
+fn beside_a_chain_the_node_key_is_asked_to_vote_until_it_has() {
+    let mut manifest = Manifest::clone(genesis(true).manifest());
+    manifest.hyperparameters.extensions.rules = Rules::V2;
+    manifest.registry = Some(RegistrySource { genesis: Digest::new([7; 32]), netuid: 2, every: 1 });
+    let state = State::genesis(Arc::new(manifest)).unwrap();
+    let change = Change { parameter: Parameter::named("kappa").unwrap().number, value: 40_000 };
+    let revise = Operation::Revise { effective: Epoch::GENESIS, changes: vec![change] };
+    let op = RegistryOp {
+        signer: *hotkey(1).as_bytes(),
+        nonce: 0,
+        valid_until: Epoch::new(9),
+        operation: Operation::Extension(ExtensionOp::ByHotkey(Box::new(revise))),
+    };
+    let item = Item::sign(*state.subnet(), Body::RegistryOp(op), &key(1));
+    let state = close(&state, vec![item]).state;
+    assert_eq!(votes::proposals(&state, &hotkey(1), 0), None);
+    let (_, text) = votes::proposals(&state, &hotkey(2), 0).unwrap();
+    assert!(text.contains(&format!("approve 1 --hotkey {}", hotkey(2))), "{text}");
 }
 
 #[test]

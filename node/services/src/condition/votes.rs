@@ -1,5 +1,6 @@
 //! The notices about decisions that await this validator's vote.
 
+use ganglion_consensus::internal::{approves, hotkeys_vote};
 use ganglion_consensus::ledger::{Participant, Revision, State};
 use ganglion_types::{Coldkey, Hotkey, Rao, Role, Uid};
 
@@ -8,15 +9,15 @@ use super::revisions::{first, summary, when};
 /// Proposals that a text names.
 const NAMED: usize = 2;
 
-/// The coldkey that votes for this node, if the node is in the committee.
-fn voter(state: &State, me: &Hotkey) -> Option<Coldkey> {
-    state.participant(state.uid_of(me)?).filter(|one| one.is_member()).map(|one| one.coldkey)
+/// This node's participant, if it is in the committee.
+fn voter(state: &State, me: &Hotkey) -> Option<Participant> {
+    state.participant(state.uid_of(me)?).filter(|one| one.is_member()).copied()
 }
 
 /// The newest comes first, because the operator may have decided against the others.
-fn open_proposals(state: &State, voter: Coldkey) -> impl Iterator<Item = (&u64, &Revision)> {
+fn open_proposals(state: &State, voter: Participant) -> impl Iterator<Item = (&u64, &Revision)> {
     let all = state.revisions().iter().rev();
-    all.filter(move |(_, one)| one.approved_at.is_none() && !one.approvals.contains(&voter))
+    all.filter(move |(_, one)| one.approved_at.is_none() && !approves(state, &voter, one))
 }
 
 fn candidates(state: &State, voter: Coldkey) -> impl Iterator<Item = (Uid, &Participant)> {
@@ -35,7 +36,7 @@ fn newest_candidate(state: &State, voter: Coldkey) -> Option<(Uid, &Participant)
 pub(crate) fn newest(state: &State, me: &Hotkey) -> [(&'static str, Option<u64>); 2] {
     let voter = voter(state, me);
     let proposal = voter.and_then(|voter| open_proposals(state, voter).next());
-    let candidate = voter.and_then(|voter| newest_candidate(state, voter));
+    let candidate = voter.and_then(|voter| newest_candidate(state, voter.coldkey));
     [
         ("vote_wanted", proposal.map(|(id, _)| *id)),
         ("admission_wanted", candidate.map(|(uid, _)| uid.get().into())),
@@ -48,8 +49,12 @@ fn percent(state: &State, support: Rao) -> u128 {
 
 /// The ids of the open proposals that this validator has not approved, and their notice.
 pub(super) fn proposals(state: &State, me: &Hotkey, wall: u64) -> Option<(Vec<u64>, String)> {
-    let coldkey = voter(state, me)?;
-    let open = open_proposals(state, coldkey);
+    let voter = voter(state, me)?;
+    let key = match hotkeys_vote(state) {
+        true => format!("--hotkey {me}"),
+        false => format!("--coldkey {}", voter.coldkey),
+    };
+    let open = open_proposals(state, voter);
     let described = open.map(|(id, one)| {
         let (changes, support) = (summary(state, one), percent(state, state.support(one)));
         let lapses = when(state, state.revision_gone_from(one), wall);
@@ -58,7 +63,7 @@ pub(super) fn proposals(state: &State, me: &Hotkey, wall: u64) -> Option<(Vec<u6
     let (ids, parts): (Vec<u64>, Vec<String>) = described.unzip();
     let text = format!(
         "This validator's vote is wanted: {}. Read `ganglion subnet revisions`, and if you agree, run \
-         `ganglion subnet approve {} --coldkey {coldkey}`.",
+         `ganglion subnet approve {} {key}`.",
         first(&parts, NAMED, "; "),
         ids.first()?
     );
@@ -67,7 +72,7 @@ pub(super) fn proposals(state: &State, me: &Hotkey, wall: u64) -> Option<(Vec<u6
 
 /// The notice of the validators that wait for admission and lack this one's approval.
 pub(super) fn admissions(state: &State, me: &Hotkey) -> Option<String> {
-    let coldkey = voter(state, me)?;
+    let coldkey = voter(state, me)?.coldkey;
     let (uid, candidate) = newest_candidate(state, coldkey)?;
     let more = match candidates(state, coldkey).count() - 1 {
         0 => String::new(),

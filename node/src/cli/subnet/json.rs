@@ -78,6 +78,7 @@ fn all_warnings(manifest: &Manifest, committee: &Committee, current: &Current) -
         warnings(manifest, committee),
         marking::warnings(current),
         payout::warnings(current),
+        super::registry::warnings(&current.manifest),
         super::serving::warnings(current),
         super::lifecycle::warnings(current),
         super::periods::warnings(current),

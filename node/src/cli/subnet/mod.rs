@@ -18,6 +18,7 @@ mod serving;
 pub(crate) mod task;
 mod task_params;
 mod upgrade;
+mod voter;
 mod win_time;
 
 use std::fmt::Write as _;
@@ -109,6 +110,8 @@ who can change each parameter.
 Under rules = 2 the owner also waits revision_delay epochs, except to close registration. rules can
 be raised but never lowered. Upgrade every node before you propose rules=2.
 
+In a subnet with [registry] and rules = 2, a validator can sign with its node key: --hotkey.
+
 --params, --param and --unset-param replace the task params, in a subnet whose manifest has
 [task.params]. The owner decides that alone, or the committee as above; either way it takes effect
 revision_delay epochs later at the earliest, and each node then passes the params to its worker.
@@ -139,13 +142,14 @@ Examples:
   ganglion subnet revisions
   ganglion subnet revisions --json")]
     Revisions(revisions::RevisionsArgs),
-    /// Approve a revision with a coldkey that owns a member of the committee
+    /// Approve a revision for a member of the committee
     #[command(after_help = "\
 Examples:
   ganglion subnet approve 3 --coldkey treasury --dry-run
-  ganglion subnet approve 3 --coldkey treasury")]
+  ganglion subnet approve 3 --coldkey treasury
+  ganglion subnet approve 3 --hotkey v1")]
     Approve(revise::PendingArgs),
-    /// Withdraw a revision with the coldkey that proposed it
+    /// Withdraw a revision with the key that proposed it
     #[command(after_help = "\
 Needs rules = 2. A revision can be withdrawn until the committee has approved it. One that the owner
 decided alone can be withdrawn until two epochs before it takes effect.
@@ -342,6 +346,9 @@ fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
     args.periods.apply(&mut manifest, args.lifecycle.absence_epochs)?;
     args.payout.set_cores(&mut manifest.hyperparameters.extensions)?;
     genesis_keys::require_usable(global, &manifest)?;
+    for warning in registry::warnings(&manifest) {
+        output::note(&format!("Warning: {warning}"));
+    }
     let text = manifest::render(&manifest);
     if args.out.as_ref().is_some_and(|out| out.as_os_str() == "-") {
         return print_manifest(global, &text);

@@ -143,17 +143,11 @@ pub(super) fn show(text: &mut String, current: &Current) {
             );
         }
     }
-    if extensions.links && current.manifest.registry.is_some() {
-        text.push_str(
-            "\nThe committee votes on revisions with the chain's coldkeys, and sr25519 coldkeys cannot \
-             vote.\nChoose these parameters as if they were final.\n",
-        );
-    }
     for (table, values) in manifest::extensions::values(extensions) {
         let _ = writeln!(text, "\n[{table}] {}:", current.when());
         super::fields::show_table(text, &current.manifest, table, values);
     }
-    for warning in warnings(current) {
+    for warning in [warnings(current), super::registry::warnings(&current.manifest)].concat() {
         let _ = writeln!(text, "WARNING: {warning}");
     }
 }

@@ -1,9 +1,19 @@
-//! `[registry]` in `subnet new`.
+//! `[registry]` in `subnet new`, and the warnings for a subnet that follows a chain.
 
 use clap::Args;
-use ganglion_types::{Digest, RegistrySource};
+use ganglion_api::internal::RevisionsReport;
+use ganglion_types::internal::{Declaration, Rules};
+use ganglion_types::{Change, Digest, Manifest, RegistrySource};
 
+use crate::cli::output;
 use crate::config;
+
+const BURN_COST: &str = "on subtensor, burning the miners' pay reduces the TAO of the whole subnet, \
+    by about the burned share or more. Burn only if that is worth it.";
+const FULL_BURN: &str = "without a leader all of the miners' pay is burned, and subtensor then gives \
+    the subnet no TAO. To avoid that, all validators must publish with --on-full-burn incentives.";
+const NO_VOTES: &str = "under rules = 1 only the chain's coldkeys vote on revisions, and sr25519 \
+    coldkeys cannot. To let node keys vote, launch the subnet with --rules 2.";
 
 /// The flags that make a subnet follow another chain's registry.
 #[derive(Debug, Args)]
@@ -25,5 +35,33 @@ impl RegistryFlags {
     pub(super) fn source(&self) -> Option<RegistrySource> {
         let (genesis, netuid) = (Digest::new(self.registry_genesis?), self.registry_netuid?);
         Some(RegistrySource { genesis, netuid, every: self.registry_every })
+    }
+}
+
+/// The warnings for a subnet that follows a chain.
+pub(super) fn warnings(manifest: &Manifest) -> Vec<String> {
+    let extensions = &manifest.hyperparameters.extensions;
+    let burns = extensions.payout.is_some_and(|rules| rules.burn > 0 || rules.burn_uid.is_some());
+    let all = [
+        (burns, BURN_COST),
+        (extensions.leader_rule().is_some(), FULL_BURN),
+        (extensions.rules < Rules::V2, NO_VOTES),
+    ];
+    let found = all.into_iter().filter(|(applies, _)| *applies && manifest.registry.is_some());
+    found.map(|(_, text)| text.to_owned()).collect()
+}
+
+/// Warns of changes that cost the subnet TAO.
+pub(super) fn warn_of_revision(report: &RevisionsReport, changes: &[Change]) {
+    const COSTLY: [(u32, &str); 2] = [
+        (Declaration::known("payout.burn").number, BURN_COST),
+        (Declaration::known("payout.leader").number, FULL_BURN),
+    ];
+    for (number, text) in COSTLY {
+        if report.follows_registry
+            && changes.iter().any(|one| one.parameter == number && one.value > 0)
+        {
+            output::note(&format!("Warning: {text}"));
+        }
     }
 }

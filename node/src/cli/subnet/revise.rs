@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use clap::Args;
-use ganglion_api::internal::ParametersReport;
+use ganglion_api::internal::{ParametersReport, RevisionsReport};
 use ganglion_base::text::line;
 use ganglion_consensus::internal::closes_registration;
 use ganglion_consensus::ledger::OWNER_DELAY;
@@ -11,13 +11,14 @@ use ganglion_types::{Change, Epoch, ExtensionOp, Operation, Parameter, Parameter
 use serde_json::json;
 
 use super::task_params::TaskParamsArgs;
+use super::voter::{NEEDS_NEW_LAUNCH, Voter, VoterArgs, may_be_stuck};
 use super::{consequences, marking, payout};
-use crate::api::types::{Amount, Approver, RevisionRow, Revisions};
+use crate::api::types::RevisionRow;
 use crate::cli::common::api::units;
 use crate::cli::common::pace::Pace;
 use crate::cli::exit::Failure;
 use crate::cli::wallet::balances;
-use crate::cli::wallet::operation::{ColdkeyArgs, Ending, Sender};
+use crate::cli::wallet::operation::Ending;
 use crate::cli::{Global, output};
 use crate::parameters;
 
@@ -37,7 +38,7 @@ pub(crate) struct ReviseArgs {
     #[arg(long, value_name = "EPOCH")]
     effective: Option<u64>,
     #[command(flatten)]
-    sign: ColdkeyArgs,
+    sign: VoterArgs,
 }
 
 /// Approve or withdraw a proposed revision.
@@ -46,13 +47,13 @@ pub(crate) struct PendingArgs {
     /// Number of the revision; see `ganglion subnet revisions`
     id: u64,
     #[command(flatten)]
-    sign: ColdkeyArgs,
+    sign: VoterArgs,
 }
 
 pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> {
     let changes = parameters::parse_all(&args.changes)?;
-    let sender = Sender::new(global, &args.sign.send)?;
-    let signer = sender.coldkey(&args.sign.coldkey)?;
+    let voter = Voter::new(global, &args.sign)?;
+    let (sender, before, signer) = (&voter.sender, &voter.report.pending, voter.signer.address());
     let report: ParametersReport = sender.client.get("/v1/parameters")?;
     let now = &report.in_force;
     consequences::check_rules(now, &changes)?;
@@ -62,16 +63,16 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
     consequences::warn_of_older_nodes(now, &changes);
     marking::warn_of_revision(now, &changes);
     consequences::note_durations(&report, &changes);
-    let before: Revisions = sender.client.get("/v1/revisions")?;
+    super::registry::warn_of_revision(&voter.report, &changes);
     let params = if args.task_params.is_given() {
-        Some(args.task_params.resolve(&sender, now, &before)?)
+        Some(args.task_params.resolve(sender, now, before)?)
     } else {
         None
     };
     let has_leader_rule = payout::has_leader_rule(now);
     let alone = !has_leader_rule
         && (params.is_some() || class(&changes) == ParameterClass::Owner)
-        && before.owner.as_deref() == Some(signer.coldkey.as_str());
+        && before.owner.as_deref() == Some(signer.as_str());
     let delay = match alone && params.is_none() {
         true if closes_registration(&changes) => OWNER_DELAY,
         true => before.owner_delay,
@@ -82,30 +83,29 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
     if args.effective.is_some_and(|epoch| epoch < earliest) {
         output::note(&format!("Note: epoch {earliest} is the earliest allowed; using it instead."));
     }
-    output::note(&who_decides(&changes, &before, &signer.coldkey, alone, has_leader_rule));
+    output::note(&who_decides(&changes, &voter, alone, has_leader_rule));
     let effective = Epoch::new(effective);
     let operation = match params {
         Some(params) => Operation::ReviseTaskParams { effective, params },
         None => Operation::Revise { effective, changes },
     };
-    sender.send(&signer, operation, |sender| {
-        let after: Revisions = sender.client.get("/v1/revisions")?;
+    voter.send(operation, |sender| {
+        let after: RevisionsReport = sender.client.get("/v1/revisions")?;
         // The newest of this proposer that was not there before.
         let known = |id: u64| before.revisions.iter().any(|one| one.id == id);
-        let mine = |one: &&RevisionRow| one.proposer == signer.coldkey && !known(one.id);
-        Ok(told(after.revisions.iter().rfind(mine), &after, Pace::now(&sender.client)?))
+        let mine = |one: &&RevisionRow| one.proposer == signer && !known(one.id);
+        Ok(told(after.pending.revisions.iter().rfind(mine), &after, Pace::now(&sender.client)?))
     })
 }
 
 pub(crate) fn approve(global: &Global, args: &PendingArgs) -> Result<(), Failure> {
-    let sender = Sender::new(global, &args.sign.send)?;
-    let signer = sender.coldkey(&args.sign.coldkey)?;
-    super::upgrade::show_to_voter(&sender.client, args.id)?;
+    let voter = Voter::new(global, &args.sign)?;
+    super::upgrade::show_to_voter(&voter, args.id)?;
     let operation = Operation::Approve { revision: args.id };
-    sender.send(&signer, operation, |sender| {
-        let after: Revisions = sender.client.get("/v1/revisions")?;
+    voter.send(operation, |sender| {
+        let after: RevisionsReport = sender.client.get("/v1/revisions")?;
         Ok(told(
-            after.revisions.iter().find(|one| one.id == args.id),
+            after.pending.revisions.iter().find(|one| one.id == args.id),
             &after,
             Pace::now(&sender.client)?,
         ))
@@ -113,10 +113,9 @@ pub(crate) fn approve(global: &Global, args: &PendingArgs) -> Result<(), Failure
 }
 
 pub(crate) fn withdraw(global: &Global, args: &PendingArgs) -> Result<(), Failure> {
-    let sender = Sender::new(global, &args.sign.send)?;
-    let signer = sender.coldkey(&args.sign.coldkey)?;
+    let voter = Voter::new(global, &args.sign)?;
     let operation = Operation::Extension(ExtensionOp::Withdraw { revision: args.id });
-    sender.send(&signer, operation, |_| {
+    voter.send(operation, |_| {
         Ok(balances::said(
             format!("Revision {} is withdrawn.", args.id),
             "withdrawn",
@@ -133,14 +132,14 @@ fn class(changes: &[Change]) -> ParameterClass {
 
 fn who_decides(
     changes: &[Change],
-    state: &Revisions,
-    signer: &str,
+    voter: &Voter<'_>,
     alone: bool,
     has_leader_rule: bool,
 ) -> String {
     if alone {
         return "The owner alone decides this.".into();
     }
+    let state = &voter.report.pending;
     let committee = changes.iter().filter_map(|one| Parameter::of(one.parameter));
     let names: Vec<&str> = committee
         .filter(|one| one.class == ParameterClass::Committee)
@@ -158,8 +157,7 @@ fn who_decides(
             verb(names.len())
         ),
     };
-    let own = state.approvers.iter().find(|one| one.coldkey == signer);
-    let own = own.map_or(Amount(0), |one| one.stake_rao);
+    let (own, others) = voter.stakes();
     let _ = write!(
         text,
         " needs approvals with {} of the committee's {} units; yours has {}.",
@@ -167,12 +165,13 @@ fn who_decides(
         units(state.committee_rao),
         units(own)
     );
-    let others: Vec<&Approver> =
-        state.approvers.iter().filter(|one| one.coldkey != signer).take(8).collect();
     if own < state.needed_rao && !others.is_empty() {
         text.push_str(" Other eligible voters:");
-        for one in others {
-            let _ = write!(text, "\n  {} with {} units", line(&one.coldkey), units(one.stake_rao));
+        for (key, stake) in others.into_iter().take(8) {
+            let _ = write!(text, "\n  {} with {} units", line(key), units(stake));
+        }
+        if may_be_stuck(&voter.report) {
+            let _ = write!(text, "\n{NEEDS_NEW_LAUNCH}");
         }
     }
     text
@@ -183,7 +182,7 @@ const fn verb(names: usize) -> &'static str {
 }
 
 /// How a revision stands.
-fn told(revision: Option<&RevisionRow>, state: &Revisions, pace: Pace) -> Ending {
+fn told(revision: Option<&RevisionRow>, report: &RevisionsReport, pace: Pace) -> Ending {
     let Some(one) = revision else {
         return balances::said(
             "The revision is no longer pending: `ganglion subnet parameters` shows what is in force.",
@@ -191,6 +190,7 @@ fn told(revision: Option<&RevisionRow>, state: &Revisions, pace: Pace) -> Ending
             json!(null),
         );
     };
+    let flag = if report.hotkey_voters.is_empty() { "--coldkey" } else { "--hotkey" };
     let text = match one.decided_at {
         Some(_) => {
             let (id, epoch) = (one.id, one.effective);
@@ -202,10 +202,10 @@ fn told(revision: Option<&RevisionRow>, state: &Revisions, pace: Pace) -> Ending
         }
         None => format!(
             "Revision {} is pending: approved by {} of the {} units it needs. Others can approve it with \
-             `ganglion subnet approve {} --coldkey NAME`, until the end of {}.",
+             `ganglion subnet approve {} {flag} NAME`, until the end of {}.",
             one.id,
             units(one.support_rao),
-            units(state.needed_rao),
+            units(report.pending.needed_rao),
             one.id,
             pace.end_of(one.lapses_at)
         ),

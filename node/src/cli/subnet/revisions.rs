@@ -4,10 +4,11 @@ use std::fmt::Write as _;
 
 use clap::Args;
 use comfy_table::Cell;
-use ganglion_api::internal::ParametersReport;
+use ganglion_api::internal::{ParametersReport, RevisionsReport};
 use serde_json::Value;
 
 use super::fields::with_duration;
+use super::voter::{NEEDS_NEW_LAUNCH, may_be_stuck};
 use super::{consequences, task_params};
 use crate::api::Client;
 use crate::api::types::{InForce, RevisionRow, Revisions};
@@ -67,12 +68,13 @@ pub(crate) fn revisions(global: &Global, args: &RevisionsArgs) -> Result<(), Fai
     let value = client.get_value("/v1/revisions")?;
     // Task params are compared as they are, and escaped when they are shown.
     let exact: Revisions = client.typed(value.clone())?;
-    let all: Revisions = client.typed(output::escaped(value))?;
+    let report: RevisionsReport = client.typed(output::escaped(value))?;
+    let all = &report.pending;
     let pace = Pace::now(&client)?;
     let mut text = String::new();
     for (one, exact) in all.revisions.iter().zip(&exact.revisions) {
         let _ = write!(text, "revision {}  {}", one.id, changes(&client, exact)?);
-        describe(&mut text, one, &all, pace);
+        describe(&mut text, one, &report, pace);
     }
     if all.revisions.is_empty() {
         text.push_str("No revisions are pending.\n");
@@ -87,12 +89,26 @@ pub(crate) fn revisions(global: &Global, args: &RevisionsArgs) -> Result<(), Fai
         units(all.needed_rao),
         units(all.committee_rao)
     );
-    let mut rows = Rows::new(&["COLDKEY", ">STAKE"]);
-    for one in &all.approvers {
-        rows.add([Cell::new(&one.coldkey), Cell::new(units(one.stake_rao))]);
+    text.push_str(&voters(&report));
+    if may_be_stuck(&report) {
+        let _ = writeln!(text, "\n{NEEDS_NEW_LAUNCH}");
     }
-    text.push_str(&rows.render());
     output::print(&text)
+}
+
+fn voters(report: &RevisionsReport) -> String {
+    if report.hotkey_voters.is_empty() {
+        let mut rows = Rows::new(&["COLDKEY", ">STAKE"]);
+        for one in &report.pending.approvers {
+            rows.add([Cell::new(&one.coldkey), Cell::new(units(one.stake_rao))]);
+        }
+        return rows.render();
+    }
+    let mut rows = Rows::new(&["NODE KEY", "COLDKEY", ">STAKE"]);
+    for one in &report.hotkey_voters {
+        rows.add([&one.hotkey, &short(&one.coldkey), &units(one.stake_rao)].map(Cell::new));
+    }
+    rows.render()
 }
 
 fn print(client: &Client, path: &str, schema: &str) -> Result<(), Failure> {
@@ -124,7 +140,7 @@ fn changes(client: &Client, one: &RevisionRow) -> Result<String, Failure> {
     Ok(text)
 }
 
-fn describe(text: &mut String, one: &RevisionRow, all: &Revisions, pace: Pace) {
+fn describe(text: &mut String, one: &RevisionRow, report: &RevisionsReport, pace: Pace) {
     let proposer = short(&one.proposer);
     let _ = writeln!(text, "  proposed   by {proposer} in epoch {}", one.proposed_at);
     if let Some(epoch) = one.decided_at {
@@ -137,15 +153,16 @@ fn describe(text: &mut String, one: &RevisionRow, all: &Revisions, pace: Pace) {
         text,
         "  approved   with {} of the {} units it needs",
         units(one.support_rao),
-        units(all.needed_rao)
+        units(report.pending.needed_rao)
     );
-    for approver in &one.approvals {
-        let _ = writeln!(
-            text,
-            "             {} with {} units",
-            approver.coldkey,
-            units(approver.stake_rao)
-        );
+    let approvals: Vec<_> = if report.hotkey_voters.is_empty() {
+        one.approvals.iter().map(|by| (&by.coldkey, by.stake_rao)).collect()
+    } else {
+        let approving = report.hotkey_voters.iter().filter(|by| by.approves.contains(&one.id));
+        approving.map(|by| (&by.hotkey, by.stake_rao)).collect()
+    };
+    for (key, stake) in approvals {
+        let _ = writeln!(text, "             {key} with {} units", units(stake));
     }
     let _ = writeln!(text, "  expires    at the end of {}", pace.end_of(one.lapses_at));
 }

@@ -9,7 +9,7 @@ use ganglion_types::package::{PARAM, PackageId};
 
 use super::consequences;
 use super::task_params::{difference, from_json};
-use crate::api::Client;
+use super::voter::Voter;
 use crate::api::types::{RevisionRow, Revisions};
 use crate::cli::exit::Failure;
 use crate::cli::output;
@@ -84,13 +84,14 @@ fn may_undo_upgrade(current: &TaskParams, proposed: &TaskParams) -> bool {
 }
 
 /// Tells a voter what a revision does to the periods or the task params, before it is approved.
-pub(super) fn show_to_voter(client: &Client, id: u64) -> Result<(), Failure> {
-    let waiting: Revisions = client.get("/v1/revisions")?;
+pub(super) fn show_to_voter(voter: &Voter<'_>, id: u64) -> Result<(), Failure> {
+    let (client, waiting) = (&voter.sender.client, &voter.report.pending);
     let revision = waiting.revisions.iter().find(|one| one.id == id);
     let now: ParametersReport = client.get("/v1/parameters")?;
     let changes = revision.map(consequences::changes_of).unwrap_or_default();
     consequences::check_validators(&now, &changes)?;
     consequences::warn_of_privacy(&now.in_force, &changes);
+    super::registry::warn_of_revision(&voter.report, &changes);
     consequences::note_durations(&now, &changes);
     let Some(proposed) = revision.and_then(|one| one.task_params.as_ref()) else { return Ok(()) };
     let current = now.in_force.task_params.unwrap_or_default();
@@ -104,7 +105,7 @@ pub(super) fn show_to_voter(client: &Client, id: u64) -> Result<(), Failure> {
         ));
     }
     let package = PackageId::of(&proposed);
-    if let Some(other) = others(&waiting, package).find(|one| one.decided_at.is_some()) {
+    if let Some(other) = others(waiting, package).find(|one| one.decided_at.is_some()) {
         output::note(&format!(
             "Warning: revision {} is decided and names another package. Whichever takes effect \
              later replaces the other's.",

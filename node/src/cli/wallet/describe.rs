@@ -7,7 +7,7 @@ use crate::parameters;
 
 /// What an operation does, as an imperative without full stop.
 pub(crate) fn sentence(operation: &Operation) -> String {
-    match operation {
+    match operation.inner() {
         Operation::Stake { hotkey, amount } => format!("stake {amount} units on {hotkey}"),
         Operation::Unstake { hotkey, amount } => format!("unstake {amount} units from {hotkey}"),
         Operation::Transfer { to, amount } => format!("transfer {amount} units to {to}"),

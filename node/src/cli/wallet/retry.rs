@@ -58,7 +58,7 @@ impl Sender<'_> {
 
 /// Operations with a consent or a seed tail differ from their drafts, but repeating them is harmless.
 fn is_same_request(earlier: &Operation, draft: &Operation) -> bool {
-    match (earlier, draft) {
+    match (earlier.inner(), draft.inner()) {
         // By default the first epoch moves with the time of the command.
         (Operation::Revise { changes: one, .. }, Operation::Revise { changes: other, .. }) => {
             one == other

@@ -2,7 +2,7 @@
 
 use ganglion_types::extensions::{CommitteeRules, RewardRules};
 use ganglion_types::internal::Rules;
-use ganglion_types::{Digest, ExtensionOp};
+use ganglion_types::{Digest, ExtensionOp, Operation};
 
 use super::{hotkey, line, manifest};
 use crate::vectors::Line;
@@ -16,6 +16,7 @@ pub(super) fn lines() -> Vec<Line> {
     let mut second = manifest.clone();
     let extensions = &mut second.hyperparameters.extensions;
     (extensions.rules, extensions.committee.voting_epochs) = (Rules::V2, 60_480);
+    let approve = Box::new(Operation::Approve { revision: 3 });
     vec![
         line("manifest/seats", &manifest, Some(id)),
         line("extension/heartbeat", &ExtensionOp::Heartbeat, None),
@@ -23,5 +24,6 @@ pub(super) fn lines() -> Vec<Line> {
         line("extension/restake", &ExtensionOp::Restake { hotkey: hotkey(2), on: true }, None),
         line("manifest/rules", &second, Some(Digest::new(*second.subnet_id().as_bytes()))),
         line("extension/withdraw", &ExtensionOp::Withdraw { revision: 3 }, None),
+        line("extension/by_hotkey", &ExtensionOp::ByHotkey(approve), None),
     ]
 }

@@ -134,8 +134,8 @@ area! { RULES "Ledger rules"
         "Check names, units and current values with `ganglion subnet parameters`.";
     RULE_EFFECTIVE "rule-effective" "The revision takes effect too far in the future."
         "Choose an earlier epoch with --effective.";
-    RULE_NO_VOICE "rule-no-voice" "The coldkey is not eligible to vote on revisions."
-        "Sign with the coldkey of a committee member; `ganglion subnet revisions` lists them.";
+    RULE_NO_VOICE "rule-no-voice" "The key is not eligible to vote on revisions."
+        "Sign with a key that votes for a committee member; `ganglion subnet revisions` lists them.";
     RULE_REGISTRATION_NONCE "rule-registration-nonce" "The registration has a non-zero nonce."
         "Omit --nonce: registrations do not use one.";
     RULE_REGISTERED_ELSEWHERE "rule-registered-elsewhere"
@@ -206,10 +206,15 @@ area! { RULES "Ledger rules"
         "Run `ganglion stake` instead, or propose `rewards.restaking=true`.";
     RULE_OLD_RULES "rule-old-rules" "The operation needs a higher version of the subnet's rules."
         "Run `ganglion subnet revise rules=2` once every node is upgraded; the committee must approve it.";
-    RULE_NOT_PROPOSER "rule-not-proposer" "Another coldkey proposed the revision."
-        "Select its proposer with --coldkey; `ganglion subnet revisions` names it.";
+    RULE_NOT_PROPOSER "rule-not-proposer" "Another key proposed the revision."
+        "Select its proposer with --coldkey or --hotkey; `ganglion subnet revisions` names it.";
     RULE_REVISION_FINAL "rule-revision-final" "The revision can no longer be withdrawn."
         "Run `ganglion subnet revise` to propose the earlier values again.";
+    RULE_COLDKEY_ONLY "rule-coldkey-only" "Hotkeys vote on revisions only in a subnet with [registry]."
+        "Sign with --coldkey instead of --hotkey.";
+    RULE_NO_HOTKEY_VOTES "rule-no-hotkey-votes" "Node keys cannot vote on revisions under rules = 1."
+        "Create a new subnet with `ganglion subnet new --rules 2`. If ed25519 \
+         coldkeys have over 2/3 of the stake, they can pass `ganglion subnet revise rules=2` instead.";
     RULE_NOT_OWNED "rule-not-owned" "The hotkey belongs to another coldkey."
         "Select its owner with --coldkey, or delegate to it with `ganglion delegate`.";
     RULE_BALANCE "rule-balance" "The balance is smaller than the amount."

@@ -1,0 +1,116 @@
+//! The key that signs `ganglion subnet revise`, `approve` and `withdraw`.
+
+use clap::Args;
+use ganglion_api::internal::RevisionsReport;
+use ganglion_types::{ExtensionOp, Operation};
+
+use crate::api::types::Amount;
+use crate::cli::Global;
+use crate::cli::exit::Failure;
+use crate::cli::wallet::operation::{ColdkeyArgs, Ending, Sender, Signer};
+use crate::diagnostics::Code;
+use crate::keys::KeyKind;
+
+/// Why a subnet that follows a chain under `rules = 1` may be unable to pass a revision.
+pub(super) const NEEDS_NEW_LAUNCH: &str = "Under rules = 1 only coldkeys vote, and the chain's \
+    sr25519 coldkeys cannot sign. With such coldkeys the committee cannot revise this subnet: it \
+    needs a new launch with `ganglion subnet new --rules 2`.";
+
+#[derive(Debug, Args)]
+pub(super) struct VoterArgs {
+    /// Node key that signs instead of a coldkey, in a subnet that follows a chain under rules = 2
+    #[arg(long, value_name = "NAME", conflicts_with = "coldkey")]
+    hotkey: Option<String>,
+    #[command(flatten)]
+    sign: ColdkeyArgs,
+}
+
+/// A signer, with the revisions as they were when the command began.
+pub(super) struct Voter<'a> {
+    pub(super) sender: Sender<'a>,
+    pub(super) signer: Signer,
+    pub(super) report: RevisionsReport,
+}
+
+impl<'a> Voter<'a> {
+    pub(super) fn new(global: &'a Global, args: &'a VoterArgs) -> Result<Self, Failure> {
+        let sender = Sender::new(global, &args.sign.send)?;
+        let report: RevisionsReport = sender.client.get("/v1/revisions")?;
+        let signer = match &args.hotkey {
+            Some(_) if report.hotkey_voters.is_empty() => return Err(no_hotkey_votes(&report)),
+            Some(name) => sender.hotkey(name)?.0,
+            None => sender.coldkey(&args.sign.coldkey).map_err(|error| explain(error, &report))?,
+        };
+        Ok(Self { sender, signer, report })
+    }
+
+    pub(super) fn send(
+        &self,
+        operation: Operation,
+        ending: impl FnOnce(&Sender<'a>) -> Result<Ending, Failure>,
+    ) -> Result<(), Failure> {
+        if self.signer.kind == KeyKind::Hotkey {
+            let operation = Operation::Extension(ExtensionOp::ByHotkey(Box::new(operation)));
+            return self.sender.send(&self.signer, operation, ending);
+        }
+        let sent = self.sender.send(&self.signer, operation, ending);
+        sent.map_err(|error| explain(error, &self.report))
+    }
+
+    /// The stake for which the signer votes, and the keys that can add more, with their stake.
+    pub(super) fn stakes(&self) -> (Amount, Vec<(&str, Amount)>) {
+        let (address, hotkeys) = (self.signer.address(), &self.report.hotkey_voters);
+        let voters: Vec<_> = if hotkeys.is_empty() {
+            let coldkeys = self.report.pending.approvers.iter();
+            coldkeys.map(|one| (&one.coldkey, &one.coldkey, one.stake_rao)).collect()
+        } else {
+            hotkeys.iter().map(|one| (&one.hotkey, &one.coldkey, one.stake_rao)).collect()
+        };
+        let (mut own, mut others) = (0_u64, Vec::new());
+        for (key, coldkey, stake) in voters {
+            if [key, coldkey].contains(&&address) {
+                own = own.saturating_add(stake.0);
+            } else {
+                others.push((key.as_str(), stake));
+            }
+        }
+        (Amount(own), others)
+    }
+}
+
+/// Whether the subnet follows a chain, and yet only coldkeys vote.
+pub(super) const fn may_be_stuck(report: &RevisionsReport) -> bool {
+    report.follows_registry && report.hotkey_voters.is_empty()
+}
+
+/// Refuses before a package is uploaded, and before an older node fails to decode the operation.
+fn no_hotkey_votes(report: &RevisionsReport) -> Failure {
+    if report.follows_registry {
+        let message = "cannot vote with a node key under rules = 1: if the validators' coldkeys are \
+                       sr25519, the subnet needs a new launch to be revised";
+        return Failure::check(Code::RULE_NO_HOTKEY_VOTES, message);
+    }
+    let message = "cannot vote with a hotkey: that needs a subnet with [registry] and rules = 2";
+    Failure::check(Code::RULE_COLDKEY_ONLY, message)
+}
+
+/// Beside a chain, the usual hints for an unusable coldkey lead nowhere.
+fn explain(failure: Failure, report: &RevisionsReport) -> Failure {
+    let unusable = [
+        Code::NO_SUCH_KEY,
+        Code::NOT_FOUND,
+        Code::RULE_NO_ACCOUNT,
+        Code::RULE_MIN_BALANCE,
+        Code::RULE_NO_VOICE,
+    ];
+    if !report.follows_registry || !unusable.into_iter().any(|code| failure.has_code(code)) {
+        return failure;
+    }
+    failure.with_hint(if may_be_stuck(report) {
+        format!("Sign with a coldkey that `ganglion subnet revisions` lists. {NEEDS_NEW_LAUNCH}")
+    } else {
+        "Sign with your validator's node key: --hotkey NAME. `ganglion subnet revisions` lists the \
+         keys that vote."
+            .to_owned()
+    })
+}
