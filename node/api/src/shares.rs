@@ -25,6 +25,12 @@ pub struct Shares {
     pub burned_ppb: u64,
     /// The shares above 0, by uid.
     pub shares: Vec<MinerShare>,
+    /// The shares by Yuma's incentives, as without the leader rule. The burn uid and `payout.burn` apply.
+    #[serde(default)]
+    pub incentives: Vec<MinerShare>,
+    /// The burned share that goes with `incentives`. They add up to 10^9, unless no uid has incentive.
+    #[serde(default)]
+    pub incentives_burned_ppb: u64,
 }
 
 /// The chain that a subnet follows.

@@ -116,3 +116,25 @@ fn the_shares_are_those_after_the_leader_rule_and_the_burn_uid() {
     let explained: Explanation = world.client().get("/v1/epochs/1/explain").unwrap();
     assert!(json!(explained).to_string().contains("It is payout.burn_uid"), "{explained:?}");
 }
+
+#[test]
+fn without_a_leader_the_incentives_burn_only_what_is_meant_to_be() {
+    let world = World::changed(&[50, 50], 2, |manifest| {
+        let mut rules = PayoutRules::LEADER;
+        (rules.burn, rules.burn_uid) = (200_000, Some(Uid::new(0)));
+        manifest.hyperparameters.extensions.payout = Some(rules);
+    });
+    let percent = |ppb: u64| (ppb + 5_000_000) / 10_000_000;
+    let close = || {
+        world.close();
+        let all: Shares = world.client().get("/v1/shares").unwrap();
+        assert_eq!((all.shares.len(), percent(all.burned_ppb)), (0, 100));
+        let each = all.incentives.iter().map(|one| (one.uid, percent(one.share_ppb)));
+        (each.collect::<Vec<_>>(), percent(all.incentives_burned_ppb))
+    };
+    assert_eq!(close(), (vec![], 0));
+    (0..2).for_each(|of| world.weigh(of, &[(0, 65_535), (2, 49_151), (3, 16_384)]));
+    assert_eq!(close(), (vec![(2, 30), (3, 10)], 60));
+    (0..2).for_each(|of| world.weigh(of, &[(0, 65_535)]));
+    assert_eq!(close(), (vec![], 100));
+}

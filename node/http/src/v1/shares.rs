@@ -3,8 +3,9 @@
 use axum::Json;
 use axum::extract::State;
 use ganglion_api::shares::{MinerShare, Shares, SharesRegistry};
-use ganglion_consensus::ledger::{EpochResult, State as Ledger, split};
+use ganglion_consensus::ledger::{EpochResult, ResultRow, State as Ledger, split};
 use ganglion_services::view::Snapshot;
+use ganglion_types::extensions::MILLION;
 
 use super::metagraph::last_result;
 use crate::payments::Payments;
@@ -48,12 +49,38 @@ fn shares(state: &Ledger, result: &EpochResult) -> Shares {
         registry
     });
     let payments = Payments::of_result(result);
-    let mut amounts: Vec<u64> = result.rows.iter().map(|row| payments.for_mining(row)).collect();
-    amounts.push(result.header.extensions.burned_pay.get());
+    let paid = result.rows.iter().map(|row| payments.for_mining(row)).collect();
+    let burned = result.header.extensions.burned_pay.get();
+    (all.shares, all.burned_ppb) = divide(state, &result.rows, paid, burned);
+    (all.incentives, all.incentives_burned_ppb) = by_incentive(state, &result.rows);
+    all
+}
+
+fn by_incentive(state: &Ledger, rows: &[ResultRow]) -> (Vec<MinerShare>, u64) {
+    let extensions = &state.hyperparameters().extensions;
+    let kept = MILLION.saturating_sub(extensions.payout.map_or(0, |rules| rules.burn));
+    let amount = |row: &ResultRow| match extensions.burn_uid() == Some(row.uid) {
+        true => 0,
+        false => u64::from(row.incentive) * u64::from(kept),
+    };
+    let amounts: Vec<u64> = rows.iter().map(amount).collect();
+    let total: u64 = rows.iter().map(|row| u64::from(row.incentive) * u64::from(MILLION)).sum();
+    let burned = total - amounts.iter().sum::<u64>();
+    divide(state, rows, amounts, burned)
+}
+
+/// Scales one amount for each row, and the burned amount, to billionths.
+fn divide(
+    state: &Ledger,
+    rows: &[ResultRow],
+    mut amounts: Vec<u64>,
+    burned: u64,
+) -> (Vec<MinerShare>, u64) {
+    amounts.push(burned);
     let mut parts = split(BILLION, &amounts);
-    all.burned_ppb = parts.pop().unwrap_or(0);
-    let linked = state.linked_hotkeys();
-    for (row, part) in result.rows.iter().zip(parts).filter(|(_, part)| *part > 0) {
+    let burned_ppb = parts.pop().unwrap_or(0);
+    let (linked, mut shares) = (state.linked_hotkeys(), Vec::new());
+    for (row, part) in rows.iter().zip(parts).filter(|(_, part)| *part > 0) {
         // The cut's own operations may have linked or replaced the key that the row names.
         let uid = state.uid_behind(&state.acting_key(&row.hotkey));
         let current =
@@ -61,7 +88,7 @@ fn shares(state: &Ledger, result: &EpochResult) -> Shares {
         let mut share = MinerShare::default();
         (share.uid, share.share_ppb) = (row.uid.get(), part);
         share.hotkey = current.unwrap_or(&row.hotkey).to_string();
-        all.shares.push(share);
+        shares.push(share);
     }
-    all
+    (shares, burned_ppb)
 }
