@@ -72,6 +72,7 @@ fn take_into(one: &Declaration, item: &Found<'_>, values: &mut Parameters) -> Re
         Unit::Duration => take::duration_ms(item)?,
         Unit::Decimal => take::millionths(item)?.into(),
         Unit::Size => take::size(item)?,
+        Unit::Uid if item.as_str() == Some("none") => NO_UID,
         Unit::Uid => whole(NO_UID - 1)?,
         Unit::Thousandths => whole(1_000)?,
         Unit::Epochs | Unit::Number(_) => whole(u64::MAX)?,
