@@ -207,6 +207,7 @@ fn text(seeds: &mut Seeds) {
         include_str!("../../examples/adversaries.toml"),
         include_str!("../../examples/changing.toml"),
         include_str!("../../examples/marking.toml"),
+        include_str!("../../node/testnet/tests/neurons.toml"),
     ] {
         put(seeds, "testnet_toml", file);
     }

@@ -23,7 +23,7 @@ use ganglion_config::settings::MANIFEST_NAME;
 use super::behaviour::Behaviour;
 use super::setup::{self, SetupError};
 use super::spec::competition::RUNNER_SETTING;
-use super::spec::{Model, Role, Spec};
+use super::spec::{Entrants, Model, Role, Spec};
 
 /// Where bootnodes listen, as the files in `deploy/` have it.
 pub(crate) const PORT: u16 = 7_800;
@@ -145,6 +145,13 @@ impl Diagnose for DeploymentError {
 /// # Errors
 /// See [`HandoutError`]; whatever can be checked is checked before the first key is made.
 pub fn hand_out(handout: &DeploymentBundle) -> Result<Handed, DeploymentError> {
+    write(handout, &Entrants::default())
+}
+
+pub(crate) fn write(
+    handout: &DeploymentBundle,
+    parts: &Entrants,
+) -> Result<Handed, DeploymentError> {
     let DeploymentBundle { spec, dir, genesis_ms, uid } = handout;
     if let Some(node) = spec.nodes.iter().find(|node| node.behaviour != Behaviour::Honest) {
         let (name, behaviour) = (node.name.clone(), node.behaviour);
@@ -162,6 +169,7 @@ pub fn hand_out(handout: &DeploymentBundle) -> Result<Handed, DeploymentError> {
         }
         manifest.participants.extend(keys.participant);
     }
+    manifest.participants = setup::arrange(spec, parts, manifest.participants)?;
     manifest.genesis_time = *genesis_ms;
     let uid = owner(&dir, *uid)?;
     for name in home.key_names(KeyKind::Hotkey).map_err(SetupError::from)? {

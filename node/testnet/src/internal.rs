@@ -1,10 +1,70 @@
 //! Unsupported: these items serve Ganglion's own crates and may change in any release.
 
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use crate::deployment::{DeploymentBundle, DeploymentError, Handed};
 pub use crate::export::{Export, Exported, Target};
+use crate::layout::Layout;
+use crate::observe::Observation;
+use crate::spec::processes::MAIN;
 pub use crate::spec::service::image_name;
+use crate::spec::{Entrants, Spec};
+pub use crate::summary::Summary;
+use crate::up::{Options, UpError};
 
 /// Whether the testnet has parts that a deployment bundle leaves out, but an export includes.
 #[must_use]
-pub fn needs_export(spec: &crate::spec::Spec, parts: &crate::spec::Entrants) -> bool {
+pub fn needs_export(spec: &Spec, parts: &Entrants) -> bool {
     parts.package.is_some() || !parts.entries.is_empty() || !spec.services.is_empty()
+}
+
+/// Whether some node has a neuron or another process.
+#[must_use]
+pub fn has_neurons(spec: &Spec) -> bool {
+    spec.nodes.iter().any(|node| spec.neuron(node).is_some())
+}
+
+/// As [`crate::deployment::hand_out`], with fixed and reserved uids.
+///
+/// # Errors
+/// See [`DeploymentError`].
+pub fn write_bundle(
+    bundle: &DeploymentBundle,
+    parts: &Entrants,
+) -> Result<Handed, DeploymentError> {
+    crate::deployment::write(bundle, parts)
+}
+
+/// As [`crate::up::up_with_entrants`], with the burned share.
+///
+/// # Errors
+/// See [`UpError`].
+pub async fn up(
+    options: Options,
+    parts: Entrants,
+    stop: impl Future<Output = &'static str>,
+) -> Result<Option<Summary>, UpError> {
+    Box::pin(crate::up::run(options, parts, stop)).await
+}
+
+/// The URL of each node's subtensor endpoint, by the node's name.
+#[must_use]
+pub fn endpoints(layout: &Layout, seen: &Observation) -> BTreeMap<String, String> {
+    let url = |name: &String| {
+        let url = ganglion_base::files::read_text(&layout.endpoint_url(name), 64).ok()?;
+        Some((name.clone(), url))
+    };
+    seen.nodes.iter().filter_map(|node| url(&node.record.name)).collect()
+}
+
+/// The log of each process of a node, by the process's name.
+#[must_use]
+pub fn process_logs(layout: &Layout, node: &str) -> BTreeMap<String, PathBuf> {
+    let log = |entry: std::fs::DirEntry| {
+        let path = entry.path();
+        let name = path.file_stem()?.to_str()?.strip_prefix("neuron-").unwrap_or(MAIN).to_owned();
+        (layout.process_log(node, &name) == path).then_some((name, path))
+    };
+    layout.node(node).read_dir().into_iter().flatten().flatten().filter_map(log).collect()
 }

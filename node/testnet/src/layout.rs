@@ -9,7 +9,8 @@
 //! ├── keys/{hotkeys,coldkeys}/NAME.json
 //! ├── operations/      the journal of commands that sent operations
 //! ├── wallets/NAME/    a neuron's Bittensor wallet
-//! └── nodes/NAME/      node.toml, subnet.toml, log, the node's own data; neuron.log, neuron/
+//! └── nodes/NAME/      node.toml, subnet.toml, log, the node's own data; with neurons also
+//!                      neuron.log, neuron-PROCESS.log, neuron/, .home/, subtensor.{log,url}
 //! ```
 
 use std::io;
@@ -18,6 +19,8 @@ use std::path::{Path, PathBuf};
 use ganglion_base::files;
 use ganglion_base::files::FileError;
 use ganglion_config::home::Home;
+
+use crate::spec::processes::MAIN;
 
 /// Longest path of a socket that every system takes, in bytes, less one for its end.
 const SOCKET_PATH_MAX: usize = 100;
@@ -82,6 +85,26 @@ impl Layout {
     #[must_use]
     pub fn neuron_log(&self, name: &str) -> PathBuf {
         self.node(name).join("neuron.log")
+    }
+
+    pub(crate) fn process_log(&self, node: &str, process: &str) -> PathBuf {
+        match process {
+            MAIN => self.neuron_log(node),
+            _ => self.node(node).join(format!("neuron-{process}.log")),
+        }
+    }
+
+    pub(crate) fn endpoint_log(&self, node: &str) -> PathBuf {
+        self.node(node).join("subtensor.log")
+    }
+
+    pub(crate) fn endpoint_url(&self, node: &str) -> PathBuf {
+        self.node(node).join("subtensor.url")
+    }
+
+    /// The addresses that endpoints show in place of the ledger's.
+    pub(crate) fn aliases(&self) -> PathBuf {
+        self.0.join("keys/aliases.json")
     }
 
     /// Where the Bittensor wallets of neurons are.

@@ -19,6 +19,7 @@
 pub mod accuracy;
 pub mod assertions;
 pub mod behaviour;
+mod burn;
 pub mod control;
 pub mod deployment;
 mod export;
@@ -40,6 +41,7 @@ mod services;
 pub mod serving;
 pub mod setup;
 pub mod spec;
+mod summary;
 pub mod table;
 pub mod trial;
 pub mod up;

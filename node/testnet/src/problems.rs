@@ -20,13 +20,19 @@ const SCORED_ZERO: &str = "scored_zero";
 
 /// Marks a node whose neuron has exited. It has no epochs, so only the table shows it.
 pub(crate) const NEURON_EXITED: &str = "neuron_exited";
+/// The cause of every warning of a node's subtensor endpoint.
+pub(crate) const SUBTENSOR_WARNING: &str = "subtensor_warning";
+/// Warnings kept per node that begin with the same word, so that one kind cannot displace another.
+const SIMILAR_WARNINGS_MAX: usize = 16;
+const WARNINGS_MAX: usize = 256;
+const MORE_WARNINGS: &str = "further warnings are only in the neuron's log";
 
 /// One cause of lost score at one node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeProblem {
     /// The node's name.
     pub node: String,
-    /// A cause of `GET /v1/rounds`, `reported_by_validator` or `scored_zero`.
+    /// A cause of `GET /v1/rounds`, `reported_by_validator`, `scored_zero` or `subtensor_warning`.
     pub cause: String,
     /// The latest message for this cause.
     pub message: String,
@@ -98,6 +104,34 @@ fn add(node: &mut NodeView, epoch: u64, cause: &str, message: &str) {
     }
 }
 
+/// Records a warning of a node's endpoint. Returns the text to show, unless it is a repeat.
+pub(crate) fn add_warning(seen: &mut Observation, name: &str, warning: &str) -> Option<String> {
+    // Figures in parentheses change from epoch to epoch.
+    fn gist(text: &str) -> impl Iterator<Item = &str> {
+        text.split(['(', ')']).step_by(2)
+    }
+    let (epoch, mut message) = (seen.newest() + 1, plain(warning));
+    let all = &mut seen.node_mut(name)?.problems;
+    let find = |text: &str| {
+        all.iter()
+            .position(|one| one.cause == SUBTENSOR_WARNING && gist(&one.message).eq(gist(text)))
+    };
+    let similar =
+        all.iter().filter(|one| one.message.split(' ').next() == message.split(' ').next());
+    let is_full = similar.count() >= SIMILAR_WARNINGS_MAX || all.len() >= WARNINGS_MAX;
+    if is_full && find(&message).is_none() {
+        message = MORE_WARNINGS.into();
+    }
+    if let Some(index) = find(&message) {
+        all[index].message = message;
+        all[index].epochs.insert(epoch);
+        return None;
+    }
+    let (node, cause) = (name.into(), SUBTENSOR_WARNING.into());
+    all.push(NodeProblem { node, cause, message: message.clone(), epochs: [epoch].into() });
+    Some(message)
+}
+
 /// Records how a node's neuron exited, or with `None` that it runs again.
 pub(crate) fn set_neuron_exit(seen: &mut Observation, name: &str, message: Option<&str>) {
     let Some(node) = seen.node_mut(name) else { return };
@@ -111,7 +145,7 @@ pub(crate) fn set_neuron_exit(seen: &mut Observation, name: &str, message: Optio
 }
 
 /// The problems of all nodes up to an epoch. What validators say about a miner is left out for epochs
-/// that the miner explains itself, and for nodes that misbehave on purpose.
+/// that the miner explains itself, and for nodes that misbehave on purpose. Warnings are never left out.
 #[must_use]
 pub fn up_to(seen: &Observation, last: u64) -> Vec<NodeProblem> {
     let is_second_hand =
@@ -122,6 +156,7 @@ pub fn up_to(seen: &Observation, last: u64) -> Vec<NodeProblem> {
         let explained: BTreeSet<u64> = own.flat_map(|one| one.epochs.iter().copied()).collect();
         let is_honest = matches!(node.record.behaviour, Behaviour::Honest | Behaviour::Clone);
         for problem in &node.problems {
+            let last = if problem.cause == SUBTENSOR_WARNING { u64::MAX } else { last };
             let counts =
                 |epoch: &u64| !is_second_hand(problem) || (is_honest && !explained.contains(epoch));
             let epochs: BTreeSet<u64> =
@@ -164,6 +199,16 @@ mod tests {
     fn rounds(epochs: &[u64], template: &RoundReport) -> Rounds {
         let round = |epoch: &u64| RoundReport { epoch: *epoch, finished: true, ..template.clone() };
         Rounds { problem: None, rounds: epochs.iter().map(round).collect() }
+    }
+
+    #[test]
+    fn warnings_are_shown_once_and_one_kind_does_not_hide_another() {
+        let mut seen = observation();
+        let mut is_shown = |text: &str| add_warning(&mut seen, "v1", text).is_some();
+        let shown = (0..99).filter(|call| is_shown(&format!("refused call {call}"))).count();
+        assert_eq!(shown, SIMILAR_WARNINGS_MAX + 1);
+        let drops = ["dropped uid 1 (4 %): a", "dropped uid 1 (5 %): a", "dropped uid 2 (5 %): a"];
+        assert_eq!(drops.map(is_shown), [true, false, true]);
     }
 
     #[test]

@@ -36,7 +36,7 @@ impl Process {
         name: &str,
         behaviour: Option<ganglion_subnet::Behaviour>,
     ) -> io::Result<Self> {
-        let log = File::options().create(true).append(true).open(layout.log(name))?;
+        let log = append_to(&layout.log(name))?;
         let mut command = command(ganglion, layout);
         command
             .args(["run", "--exit-with-stdin", "--data-dir"])
@@ -94,6 +94,10 @@ pub fn command(ganglion: &Path, layout: &Layout) -> Command {
     }
     command.env("GANGLION_HOME", layout.dir());
     command
+}
+
+pub(crate) fn append_to(log: &Path) -> io::Result<File> {
+    File::options().create(true).append(true).open(log)
 }
 
 /// How a process ended, in words.

@@ -11,6 +11,9 @@ use super::spec::Role;
 use super::usage::RoleUsage;
 use super::{load, table};
 
+/// A uid without a name has a line in the table from this incentive on: 5 %.
+const SHOWN_INCENTIVE: u16 = u16::MAX / 20;
+
 /// `ganglion/testnet/1`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Report {
@@ -44,7 +47,7 @@ pub struct Report {
     pub usage: Vec<RoleUsage>,
     /// What the load did, if the file asks for one.
     pub load: Option<load::Report>,
-    /// Why nodes lost score or rounds were void.
+    /// Why nodes lost score or rounds were void, and the warnings of subtensor endpoints.
     #[serde(default)]
     pub problems: Vec<NodeProblem>,
 }
@@ -232,6 +235,10 @@ impl Report {
     /// The same for people.
     #[must_use]
     pub fn text(&self) -> String {
+        self.tables() + &self.sentences()
+    }
+
+    pub(crate) fn tables(&self) -> String {
         let mut text = String::new();
         let measured = self.metagraph.iter().any(|row| row.accuracy.is_some());
         let is_scored = self.metagraph.iter().any(|row| row.score.is_some());
@@ -242,14 +249,19 @@ impl Report {
         } else {
             ""
         };
-        let rows = self.metagraph.iter().filter(|row| row.name.is_some());
+        let is_shown = |row: &&RowReport| row.name.is_some() || row.incentive >= SHOWN_INCENTIVE;
+        let rows = self.metagraph.iter().filter(is_shown);
         text.push_str(&table::plain(
             &["uid", "name", "model", quality, "incentive", "dividends", "paid, units"],
             rows.map(|row| row_words(row, measured)),
         ));
-        let others = self.metagraph.iter().filter(|row| row.name.is_none()).count();
+        let others = self.metagraph.iter().filter(|row| !is_shown(row)).count();
         if others > 0 {
-            text.push_str(&format!(" and {others} uids that belong to no testnet node\n"));
+            let paid = self.metagraph.iter().filter(|row| !is_shown(row)).map(|row| row.paid_rao.0);
+            let paid = table::units(paid.fold(0, u64::saturating_add));
+            text.push_str(&format!(
+                " and {others} uids that belong to no testnet node, paid {paid} units\n"
+            ));
         }
         if self.metagraph.iter().any(|row| row.factor.is_some()) {
             text.push('\n');
@@ -282,19 +294,21 @@ impl Report {
             self.usage.iter().map(usage_words),
         ));
         text.push('\n');
-        if !self.problems.is_empty() {
-            text.push_str("Problems in rounds:\n");
-            for problem in &self.problems {
-                text.push_str(&format!("  {}\n", problem.sentence()));
-            }
-            text.push('\n');
-        }
-        text.push_str(&self.sentences());
-        text
+        text + &self.problem_lists()
+    }
+
+    fn problem_lists(&self) -> String {
+        let list = |title: &str, is_warning: bool| {
+            let all = self.problems.iter();
+            let listed = all.filter(|one| (one.cause == problems::SUBTENSOR_WARNING) == is_warning);
+            let lines: String = listed.map(|one| format!("  {}\n", one.sentence())).collect();
+            if lines.is_empty() { lines } else { format!("{title}:\n{lines}\n") }
+        };
+        list("Problems in rounds", false) + &list("Warnings of the subtensor endpoints", true)
     }
 
     /// What does not fit into tables.
-    fn sentences(&self) -> String {
+    pub(crate) fn sentences(&self) -> String {
         let mut text = String::new();
         for offence in &self.offences {
             let OffenceReport { offender, kind, epoch, proven_in } = offence;

@@ -62,7 +62,7 @@ impl Services {
                 reason: reason + &service.tail(),
             })?;
             let (name, url, seconds) =
-                (&service.spec.name, service.spec.url(), began.elapsed().as_secs_f64());
+                (&service.spec.name, service.address(), began.elapsed().as_secs_f64());
             screen.note(&format!("service {name} is ready at {url} after {seconds:.1} s"));
         }
         Ok(services)
@@ -107,6 +107,29 @@ impl Service {
         Ok(Self { spec: service.clone(), log, _group, process })
     }
 
+    fn address(&self) -> String {
+        match self.spec.port.filter(|_| self.spec.is_tcp()) {
+            Some(port) => format!("127.0.0.1:{port}"),
+            None => self.spec.url(),
+        }
+    }
+
+    /// Asks once whether the server is ready; without an HTTP client, whether its port is open.
+    async fn probe(&self, http: Option<&Server>) -> Result<(), String> {
+        let port = (Ipv4Addr::LOCALHOST, self.spec.port.unwrap_or_default());
+        let Some(server) = http else {
+            let stream = tokio::net::TcpStream::connect(port).await;
+            return stream.map(drop).map_err(|error| error.to_string());
+        };
+        let Err(error) = server.check().await else { return Ok(()) };
+        match error.kind {
+            _ if self.spec.ready.is_some() => Err(error.to_string()),
+            // Without /health, any answer shows that it is up.
+            ServerErrorKind::NotFound | ServerErrorKind::Unauthorized => Ok(()),
+            _ => Err(format!("{error}; if it does not speak HTTP, set ready = \"tcp\"")),
+        }
+    }
+
     fn tail(&self) -> String {
         let lines = process::tail(&self.log, LOG_LINES);
         lines.iter().map(|line| format!("\n    {}", printable(line.as_bytes(), 200))).collect()
@@ -117,26 +140,18 @@ impl Service {
         began: Instant,
         screen: &mut Screen,
     ) -> Result<(), String> {
-        let url = format!("{}{}", self.spec.url(), self.spec.ready.as_deref().unwrap_or("/health"));
-        let (server, limit) =
-            (Server::new(&url, None)?, Duration::from_millis(self.spec.startup_ms));
+        let path =
+            Some(self.spec.ready.as_deref().unwrap_or("/health")).filter(|_| !self.spec.is_tcp());
+        let url = self.address() + path.unwrap_or_default();
+        let server = path.map(|_| Server::new(&url, None)).transpose()?;
+        let limit = Duration::from_millis(self.spec.startup_ms);
         loop {
             if let Ok(Some(status)) = self.process.try_wait() {
                 return Err(format!("it exited with {}", process::how(status)));
             }
-            let state = match timeout(POLL_TIME, server.check()).await {
+            let state = match timeout(POLL_TIME, self.probe(server.as_ref())).await {
                 Ok(Ok(())) => return Ok(()),
-                // Without /health, any answer shows that it is up.
-                Ok(Err(error))
-                    if self.spec.ready.is_none()
-                        && matches!(
-                            error.kind,
-                            ServerErrorKind::NotFound | ServerErrorKind::Unauthorized
-                        ) =>
-                {
-                    return Ok(());
-                }
-                Ok(Err(error)) => error.to_string(),
+                Ok(Err(state)) => state,
                 Err(_) => "the server does not answer".into(),
             };
             if began.elapsed() > limit {

@@ -1,5 +1,7 @@
 //! Creates the keys, the manifest and the data directories.
 
+use std::collections::BTreeMap;
+
 use ganglion_base::diagnostics::{Code, Diagnose, Diagnostic, Fault};
 use ganglion_base::document::{Problem, Problems};
 use ganglion_base::files;
@@ -18,7 +20,7 @@ use zeroize::Zeroizing;
 use super::behaviour::Behaviour;
 use super::layout::Layout;
 use super::ports::Ports;
-use super::spec::{Model, NodeSpec, Role, Settings, Spec, competition, marking};
+use super::spec::{Entrants, Model, NodeSpec, Role, Settings, Spec, competition, marking};
 
 /// What stands in `testnet.json` of one node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -49,6 +51,23 @@ pub struct NodeRecord {
 }
 
 impl NodeRecord {
+    /// A record without ports.
+    pub(crate) fn new(spec: &NodeSpec, hotkey: Hotkey, coldkey: Coldkey) -> Self {
+        Self {
+            name: spec.name.clone(),
+            role: spec.role,
+            stake_rao: ganglion_api::types::Amount(spec.stake.get()),
+            model: spec.model.clone(),
+            behaviour: spec.behaviour,
+            hotkey: hotkey.to_string(),
+            coldkey: coldkey.to_string(),
+            p2p_port: 0,
+            api_port: 0,
+            from_genesis: true,
+            pid: None,
+        }
+    }
+
     /// Whether a worker belongs to it: to a scorer, and to a miner that has a model.
     #[must_use]
     pub const fn has_worker(&self) -> bool {
@@ -249,8 +268,8 @@ pub fn base_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
     };
     // The burn uid must be that of a participant.
     if spec.overrides.iter().any(|one| one.key == "burn_uid") {
-        let has_uid = |node: &&NodeSpec| matches!(node.role, Role::Validator | Role::Miner);
-        let count = spec.nodes.iter().filter(has_uid).count();
+        let count =
+            spec.participants().count().max(spec.external_burn_uid().map_or(0, |uid| uid + 1));
         base.participants.extend((1..count).map(stand_in_miner));
     }
     let mut document: toml_edit::DocumentMut =
@@ -277,7 +296,29 @@ pub fn base_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
 
 fn stand_in_miner(uid: usize) -> GenesisParticipant {
     let seed = ganglion_types::sign::tagged_hash("stand-in", &[&uid.to_be_bytes()]);
-    let key = KeyPair::from_seed(seed.as_bytes());
+    miner(&KeyPair::from_seed(seed.as_bytes()))
+}
+
+/// A miner whose secret is discarded.
+pub(crate) fn keyless_miner() -> Result<GenesisParticipant, KeyError> {
+    let (hotkey, other) = (new_pair()?.hotkey(), new_pair()?);
+    Ok(GenesisParticipant { hotkey, ..miner(&other) })
+}
+
+/// Puts the nodes' participants at their uids, and fills the reserved uids and the gaps.
+pub(crate) fn arrange(
+    spec: &Spec,
+    parts: &Entrants,
+    of_nodes: impl IntoIterator<Item = GenesisParticipant>,
+) -> Result<Vec<GenesisParticipant>, SetupError> {
+    let mut nodes: BTreeMap<_, _> = parts.uids.of_nodes(spec).into_iter().zip(of_nodes).collect();
+    let reserved = parts.uids.reserved.iter().filter_map(|one| one.uid);
+    let last = nodes.keys().copied().chain(reserved).chain(spec.external_burn_uid()).max();
+    let all = (0..=last.unwrap_or(0)).map(|uid| nodes.remove(&uid).map_or_else(keyless_miner, Ok));
+    Ok(all.collect::<Result<_, _>>()?)
+}
+
+fn miner(key: &KeyPair) -> GenesisParticipant {
     let (hotkey, coldkey) = (key.hotkey(), key.coldkey());
     GenesisParticipant { hotkey, coldkey, role: Part::Miner, stake: Rao::ZERO, seed_tail: None }
 }
@@ -351,19 +392,8 @@ pub fn make_keys(home: &Home, spec: &NodeSpec) -> Result<NodeKeys, SetupError> {
 /// When keys cannot be made or written, or there is no free port.
 pub fn make_node(layout: &Layout, spec: &NodeSpec, ports: &mut Ports) -> Result<Made, SetupError> {
     let NodeKeys { hotkey, coldkey, participant } = make_keys(&layout.home(), spec)?;
-    let record = NodeRecord {
-        name: spec.name.clone(),
-        role: spec.role,
-        stake_rao: ganglion_api::types::Amount(spec.stake.get()),
-        model: spec.model.clone(),
-        behaviour: spec.behaviour,
-        hotkey: hotkey.to_string(),
-        coldkey: coldkey.to_string(),
-        p2p_port: ports.take()?,
-        api_port: ports.take()?,
-        from_genesis: true,
-        pid: None,
-    };
+    let (p2p_port, api_port) = (ports.take()?, ports.take()?);
+    let record = NodeRecord { p2p_port, api_port, ..NodeRecord::new(spec, hotkey, coldkey) };
     Ok(Made { record, participant })
 }
 

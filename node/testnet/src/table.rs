@@ -6,7 +6,7 @@ use ganglion_api::types::{EpochDetail, MetagraphRow, ResultRow, Status};
 
 use super::observe::{Life, NodeView, Observation};
 use super::spec::Role;
-use super::{problems, report};
+use super::{burn, problems, report};
 
 /// A share of 65535 as percent.
 #[must_use]
@@ -89,6 +89,9 @@ pub fn render(seen: &Observation, now_ms: u64, width: usize) -> String {
     for line in table.to_string().lines() {
         text.push_str(line.trim_end());
         text.push('\n');
+    }
+    if let Some((epoch, detail)) = seen.epochs.last_key_value() {
+        text.extend(burn::clause(burn::share(detail)).map(|it| format!("{it} in epoch {epoch}\n")));
     }
     text.push_str(&agreement(seen));
     text + &loading(seen)

@@ -111,7 +111,8 @@ impl Export {
         let mut project = Project::read(self)?;
         let out = Output::begin(&self.dir, self.target)?;
         let nodes = Nodes::with_new_keys(self, &out)?;
-        (manifest.participants, manifest.genesis_time) = (nodes.participants(), self.genesis_ms);
+        manifest.participants = setup::arrange(&self.spec, &self.parts, nodes.participants())?;
+        manifest.genesis_time = self.genesis_ms;
         out.config("subnet", "subnet.toml", &manifest::render(&manifest))?;
         let subnet = manifest.subnet_id().to_hex();
         let (name, tag) =

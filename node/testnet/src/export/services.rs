@@ -74,7 +74,8 @@ pub(super) fn containers(
             }
             image => (image.into(), None),
         };
-        let (ports, ready) = (vec![("http", port)], service.ready.clone());
+        let (ports, ready) =
+            (vec![("http", port)], service.ready.clone().filter(|_| !service.is_tcp()));
         all.push(Container {
             host,
             image,

@@ -227,16 +227,22 @@ pub fn show(figure: f64) -> String {
 /// Judges every assertion about a run of `wanted` epochs.
 #[must_use]
 pub fn judge(seen: &Observation, assertions: &[Assertion], wanted: u64) -> Vec<Outcome> {
-    assertions.iter().map(|one| judge_one(seen, one, wanted)).collect()
+    assertions.iter().map(|one| judge_one(seen, &[], one, wanted)).collect()
 }
 
-fn judge_one(seen: &Observation, one: &Assertion, wanted: u64) -> Outcome {
+/// `reserved` are the uids without a node.
+pub(crate) fn judge_one(
+    seen: &Observation,
+    reserved: &[NodeView],
+    one: &Assertion,
+    wanted: u64,
+) -> Outcome {
     let span = one.epochs.of(wanted);
-    let measured = figures(seen, one.metric, &one.subject, span);
+    let measured = figures_with(seen, reserved, one.metric, &one.subject, span);
     let against = match &one.against {
         Against::Number(number) => Some(*number),
         Against::Other { subject, factor } => {
-            let other = figures(seen, one.metric, subject, span);
+            let other = figures_with(seen, reserved, one.metric, subject, span);
             other.and_then(|figures| reduce(&figures, subject.of)).map(|figure| figure * factor)
         }
     };
@@ -250,7 +256,7 @@ fn judge_one(seen: &Observation, one: &Assertion, wanted: u64) -> Outcome {
     let holds = |(figure, against)| one.comparison.passes(figure, against);
     Outcome {
         name: one.name.clone(),
-        metric: one.metric.name().into(),
+        metric: one.metric_name().into(),
         subject: one.subject.to_string(),
         epochs: span,
         measured: figure,
@@ -295,14 +301,31 @@ pub fn figures(
     subject: &Subject,
     span: (u64, u64),
 ) -> Option<BTreeMap<String, f64>> {
+    figures_with(seen, &[], metric, subject, span)
+}
+
+fn figures_with(
+    seen: &Observation,
+    reserved: &[NodeView],
+    metric: Metric,
+    subject: &Subject,
+    span: (u64, u64),
+) -> Option<BTreeMap<String, f64>> {
     let view = Span::new(seen, span)?;
+    if subject.is_burn() {
+        let epochs = seen.epochs.range(view.epochs());
+        return Some(
+            epochs.map(|(epoch, one)| (epoch.to_string(), crate::burn::share(one))).collect(),
+        );
+    }
     if metric.scope() == Scope::Subnet {
         let epochs = view.epochs();
         return epochs
             .map(|epoch| Some((epoch.to_string(), view.of_epoch(metric, epoch)?)))
             .collect();
     }
-    let meant = seen.nodes.iter().filter(|node| {
+    let named = reserved.iter().filter(|_| subject.node.is_some());
+    let meant = seen.nodes.iter().chain(named).filter(|node| {
         let record = &node.record;
         let model = record.model.as_ref().map(Model::name).unwrap_or_default();
         metric.scope().includes(record.role)

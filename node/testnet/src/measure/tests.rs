@@ -71,7 +71,7 @@ fn node(name: &str) -> Subject {
 }
 
 fn measure(metric: Metric, subject: Subject, epochs: Epochs) -> Option<f64> {
-    judge_one(&run(), &one(metric, subject, epochs), 4).measured
+    judge_one(&run(), &[], &one(metric, subject, epochs), 4).measured
 }
 
 #[test]
@@ -135,7 +135,7 @@ fn every_metric_fails_every_comparison_that_its_figure_breaks() {
     for metric in Metric::ALL {
         let name = metric.name();
         let subject = Subject { of: metric.usual_of(), ..Subject::default() };
-        let outcome = judge_one(&run(), &one(metric, subject, Epochs::All), 4);
+        let outcome = judge_one(&run(), &[], &one(metric, subject, Epochs::All), 4);
         let figure = outcome.measured.unwrap_or_else(|| panic!("{name} is not measured"));
         let (below, above) = (figure - 0.5, figure + 0.5);
         for (sign, kept, broken) in [
@@ -176,7 +176,7 @@ fn each_fails_by_one_and_any_holds_by_one() {
         let subject = Subject { role: Some(Role::Validator), of, ..Subject::default() };
         let mut one = one(Metric::Stake, subject, Epochs::Last);
         one.against = Against::Number(against);
-        judge_one(&run(), &one, 4).held
+        judge_one(&run(), &[], &one, 4).held
     };
     assert_eq!([20.0, 50.0, 80.0].map(|against| judge(Of::Each, against)), [true, false, false]);
     assert_eq!([20.0, 50.0, 80.0].map(|against| judge(Of::Any, against)), [true, true, false]);
@@ -188,11 +188,11 @@ fn a_figure_is_compared_with_others_times_a_factor() {
     let mut one = one(Metric::Dividends, subject, Epochs::All);
     let honest = Subject { behaviour: Some("honest".into()), ..Subject::default() };
     one.against = Against::Other { subject: honest, factor: 0.4 };
-    let outcome = judge_one(&run(), &one, 4);
+    let outcome = judge_one(&run(), &[], &one, 4);
     assert!(outcome.held, "{outcome:?}");
     assert!((outcome.against.unwrap() - 0.8 / 3.0).abs() < 1e-4, "{outcome:?}");
     one.against = Against::Other { subject: node("v1"), factor: 0.6 };
-    let failure = judge_one(&run(), &one, 4).failure().unwrap();
+    let failure = judge_one(&run(), &[], &one, 4).failure().unwrap();
     assert_eq!(failure, "a: dividends of copier in epochs 1 to 4 is 0.3333, expected >= 0.4");
 }
 
@@ -200,7 +200,7 @@ fn a_figure_is_compared_with_others_times_a_factor() {
 fn what_was_not_seen_does_not_hold() {
     let mut seen = run();
     seen.epochs.remove(&3);
-    let outcome = judge_one(&seen, &one(Metric::Paid, node("m1"), Epochs::All), 4);
+    let outcome = judge_one(&seen, &[], &one(Metric::Paid, node("m1"), Epochs::All), 4);
     assert_eq!((outcome.measured, outcome.held), (None, false));
     assert!(outcome.failure().unwrap().contains("is unknown, expected >= 0"), "{outcome:?}");
     seen.epochs.get_mut(&1).unwrap().rows[0].marking = None;
@@ -217,10 +217,10 @@ fn one_node_with_another_root_ends_agreement() {
     let mut one = one(Metric::Agreement, subject, Epochs::All);
     one.comparison = Comparison::Equal;
     one.against = Against::Number(1.0);
-    let outcome = judge_one(&seen, &one, 4);
+    let outcome = judge_one(&seen, &[], &one, 4);
     assert_eq!((outcome.held, outcome.measured), (false, Some(0.0)));
     one.epochs = Epochs::Range(3, 4);
-    assert!(judge_one(&seen, &one, 4).held);
+    assert!(judge_one(&seen, &[], &one, 4).held);
 }
 
 #[test]

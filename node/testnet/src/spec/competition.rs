@@ -9,7 +9,9 @@ use ganglion_config::settings::split_words;
 use ganglion_types::Competition;
 use ganglion_types::internal::{DECLARATIONS, Rules};
 
+use super::processes::NeuronPlan;
 use super::service::{ServiceImage, take_command};
+use super::uids::Uids;
 use super::{EPOCH_MAX, Model, Override, Role, Settings, field};
 use crate::package::PackageSource;
 
@@ -51,7 +53,8 @@ const HOST_LEADER: Field = field!(
     "Whether the node answers tasks with the leading submission."
 );
 
-/// The parts that a testnet's nodes play in its competition, and the project of its package.
+/// The parts of a testnet file beyond [`super::Spec`]: submissions, the package, the processes of
+/// neurons, and fixed uids.
 #[derive(Clone, Debug, Default)]
 pub struct Entrants {
     /// In the order in which they submit.
@@ -61,6 +64,8 @@ pub struct Entrants {
     pub(crate) package: Option<PackageSource>,
     /// In the order of the services.
     pub(crate) images: Vec<ServiceImage>,
+    pub(crate) neurons: NeuronPlan,
+    pub(crate) uids: Uids,
 }
 
 /// A miner's submission.

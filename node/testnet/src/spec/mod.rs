@@ -6,9 +6,12 @@ mod load;
 pub(crate) mod marking;
 mod neuron;
 mod node;
+pub(crate) mod placeholder;
+pub(crate) mod processes;
 pub(crate) mod service;
 mod settings;
 mod timing;
+mod uids;
 
 use std::path::Path;
 
@@ -22,7 +25,8 @@ use ganglion_packs as models;
 use ganglion_types::{Phases, TaskParams, TaskSpec};
 pub use node::NodeSpec;
 pub use service::ServiceSpec;
-use toml_edit::Value;
+pub(crate) use timing::DEFAULT_TEMPO;
+use toml_edit::{Table, Value};
 
 use self::neuron::Weights;
 use self::timing::Timing;
@@ -245,7 +249,7 @@ impl Spec {
         Self::parse_with_entrants(file, text, flags).map(|(spec, _)| spec)
     }
 
-    fn parse_with_entrants(
+    pub(crate) fn parse_with_entrants(
         file: &str,
         text: &str,
         flags: &Flags,
@@ -257,6 +261,7 @@ impl Spec {
         let validators =
             general.read(&mut notes, &VALIDATORS, take::number::<u64>("nodes", 1, VALIDATORS_MAX));
         let miners = general.read(&mut notes, &MINERS, take::number::<u64>("nodes", 0, MINERS_MAX));
+        let netuid = neuron::read_netuid(&mut notes, &mut general);
         general.finish(&mut notes);
         let (services, images) = service::read_all(&mut notes, &mut root);
         let weights = Weights::of(&document);
@@ -267,6 +272,10 @@ impl Spec {
         let (mut nodes, mut entrants) = node::read_all(&mut notes, &mut root, &services, tables);
         neuron::settle_tables(&mut notes, &document, &mut overrides);
         (entrants.package, entrants.images) = (PackageSource::read(&mut notes, &mut root), images);
+        (entrants.neurons.netuid, entrants.neurons.tempo) = (netuid, timing.tempo);
+        entrants.neurons.env = processes::read_env(&mut notes, &mut root);
+        entrants.uids.read_reserved(&mut notes, &mut root);
+        neuron::refuse_unused(&mut notes, &document);
         entrants.locate(Path::new(file));
         timing.fit(contest, &overrides);
         let schedule = timing.schedule(&mut notes, &with_limits(&task, &overrides), &overrides);
@@ -277,7 +286,6 @@ impl Spec {
         settings.extend(startup_setting(timing.worker_startup));
         settings.extend(competition::read_runner(&mut notes, &mut root, contest.is_some()));
         root.finish(&mut notes);
-        let listed = |role| nodes.iter().any(|node: &NodeSpec| node.role == role);
         check_counts(&mut notes, (validators, miners), &nodes);
         if marking_line.is_none() {
             marking::refuse_assertions(&mut notes, &assertions);
@@ -285,24 +293,13 @@ impl Spec {
         if !notes.is_clean() {
             return Err(notes.into_problems(file).into());
         }
-        for (count, flag, role) in [
-            (flags.validators, "--validators", Role::Validator),
-            (flags.miners, "--miners", Role::Miner),
-        ] {
-            if count.is_some() && listed(role) {
-                return Err(SpecError::Listed { flag, role, file: file.into() });
-            }
-        }
+        check_flags(flags, &nodes, file)?;
         let validators = flags.validators.or(validators).unwrap_or(4);
         let miners = flags.miners.or(miners).unwrap_or(5);
         let has_models = contest.is_none() && !weights.is_external();
         let pack = models::pack(&task.task_type).filter(|_| has_models);
         node::fill(&mut nodes, validators, miners, flags.learner, pack);
-        assertions::check(&mut notes, &assertions, &nodes);
-        if !notes.is_clean() {
-            return Err(notes.into_problems(file).into());
-        }
-        let spec = Self {
+        let mut spec = Self {
             epoch_ms,
             phases,
             task,
@@ -316,7 +313,20 @@ impl Spec {
             settings,
             file: (!file.is_empty()).then(|| file.into()),
         };
-        Ok((spec, entrants))
+        spec.resolve_names(&mut notes, &document, &mut entrants);
+        if notes.is_clean() { Ok((spec, entrants)) } else { Err(notes.into_problems(file).into()) }
+    }
+
+    /// Assigns the uids, and checks the names in placeholders and assertions.
+    fn resolve_names(&mut self, notes: &mut Notes, file: &Table, parts: &mut Entrants) {
+        parts.uids.assign(notes, self);
+        if !parts.neurons.nodes.is_empty() && neuron::given(file, "payout", "burn_uid").is_none() {
+            parts.uids.imply_burn(self);
+        }
+        placeholder::Scope { spec: self, parts }.check(notes);
+        assertions::check_with(notes, &self.assertions, &self.nodes, |name| {
+            parts.uids.as_node(name)
+        });
     }
 
     pub(crate) fn is_competition(&self) -> bool {
@@ -470,6 +480,19 @@ fn read_overrides(
         Some(Override { table, key: field.key, value, line })
     };
     known.iter().filter_map(read).collect()
+}
+
+fn check_flags(flags: &Flags, nodes: &[NodeSpec], file: &str) -> Result<(), SpecError> {
+    let listed = |role| nodes.iter().any(|node: &NodeSpec| node.role == role);
+    for (count, flag, role) in [
+        (flags.validators, "--validators", Role::Validator),
+        (flags.miners, "--miners", Role::Miner),
+    ] {
+        if count.is_some() && listed(role) {
+            return Err(SpecError::Listed { flag, role, file: file.into() });
+        }
+    }
+    Ok(())
 }
 
 /// A role has either a count or `[[node]]` tables.

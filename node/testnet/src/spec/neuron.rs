@@ -2,13 +2,11 @@
 //!
 //! A subnet with external weights has no workers, so there a node's [`Model::Command`] is its neuron.
 
-use ganglion_base::document::{Field, Found, Notes, Section, take};
-use ganglion_config::paths;
-use ganglion_config::settings::split_words;
+use ganglion_base::document::{Field, Notes, Section, take};
 use ganglion_types::Rao;
-use toml_edit::{Item, Table, Value};
+use toml_edit::{Item, Table, TableLike, Value};
 
-use super::{Model, NodeSpec, Override, Role, Spec, field, service};
+use super::{Model, NodeSpec, Override, Spec, field};
 use crate::behaviour::Behaviour;
 
 /// The task type unless the file names one. No round ever uses it.
@@ -18,13 +16,7 @@ pub(super) const TASK: &str = "external";
 pub(super) const STAKE: Rao = Rao::new(100_000 * Rao::PER_UNIT);
 const RECORDS_PER_UID: i64 = 4;
 
-const NEURON: Field = field!(
-    "neuron",
-    "a Python script and its arguments",
-    "such as \"miner.py --fast\" or \"-m package.miner\"",
-    "",
-    "The Bittensor miner or validator that runs beside the node."
-);
+const NETUID: Field = field!("netuid", "netuid", "1 to 65535", "1", "The netuid that neurons use.");
 
 /// Where a testnet's weights come from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,14 +46,72 @@ impl Weights {
     }
 }
 
-fn given<'d>(file: &'d Table, table: &str, key: &str) -> Option<&'d Item> {
+pub(super) fn given<'d>(file: &'d Table, table: &str, key: &str) -> Option<&'d Item> {
     file.get(table)?.get(key)
+}
+
+fn tables<'d>(file: &'d Table, list: &str) -> impl Iterator<Item = &'d Item> {
+    let list = file.get(list);
+    (0_usize..).map_while(move |index| list?.get(index))
+}
+
+fn has_neuron(node: &Item) -> bool {
+    node.get("neuron").or_else(|| node.get("process")).is_some()
 }
 
 /// The index of the first `[[node]]` with a neuron.
 fn first_neuron(file: &Table) -> Option<usize> {
-    let nodes = file.get("node")?;
-    (0_usize..).map_while(|index| nodes.get(index)).position(|node| node.get(NEURON.key).is_some())
+    tables(file, "node").position(has_neuron)
+}
+
+/// Refuses the fields about neurons and uids where they would have no effect.
+pub(super) fn refuse_unused(notes: &mut Notes, file: &Table) {
+    const NEEDS_NEURON: (&str, &str) = ("needs a neuron", "Remove it, or give the node a neuron.");
+    const NEEDS_EXTERNAL: (&str, &str) =
+        ("needs neurons or external weights", "Remove it, or give a node a neuron.");
+    let mut refuse =
+        |at: &str, table: Option<&dyn TableLike>, keys: &[&str], (rule, hint): (&str, &str)| {
+            for key in keys.iter().filter(|key| table.is_some_and(|table| table.contains_key(key)))
+            {
+                notes.broken(&format!("{at}{key}"), rule.into(), hint.into());
+            }
+        };
+    let weights = Weights::of(file);
+    for (index, node) in tables(file, "node").enumerate() {
+        let (at, table) = (format!("node[{index}]."), node.as_table_like());
+        if let Some(role @ ("bootnode" | "observer")) = node.get("role").and_then(Item::as_str) {
+            let rule = format!("is for miners and validators, and the role here is {role}");
+            refuse(
+                &at,
+                table,
+                &["neuron", "process", "uid"],
+                (&rule, "Remove it, or change the role."),
+            );
+        } else if !weights.is_external() {
+            refuse(&at, table, &["uid"], NEEDS_EXTERNAL);
+        }
+        if !has_neuron(node) {
+            refuse(&at, table, &["env", "dir", "options", "wallet", "wallet_hotkey"], NEEDS_NEURON);
+        }
+    }
+    if weights == Weights::Neurons {
+        return;
+    }
+    let general = file.get("testnet").and_then(Item::as_table_like);
+    let needs_neuron = (NEEDS_NEURON.0, NEEDS_EXTERNAL.1);
+    refuse("testnet.", general, &["netuid", "tempo", "block_time"], needs_neuron);
+    refuse("", Some(file), &["env"], needs_neuron);
+    if weights == Weights::Rounds {
+        return refuse("", Some(file), &["reserved"], NEEDS_EXTERNAL);
+    }
+    for (index, one) in tables(file, "reserved").enumerate() {
+        refuse(
+            &format!("reserved[{index}]."),
+            one.as_table_like(),
+            &["hotkey", "coldkey"],
+            needs_neuron,
+        );
+    }
 }
 
 /// Refuses tables that contradict external weights, and adds the values that neurons imply.
@@ -79,7 +129,7 @@ pub(super) fn settle_tables(notes: &mut Notes, file: &Table, overrides: &mut Vec
         let hint = format!("Remove [{table}]; it needs rounds, and neurons set their own weights.");
         notes.broken(table, "cannot be combined with neurons".into(), hint);
     }
-    let line = notes.line_of(&format!("node[{index}].{}", NEURON.key));
+    let line = notes.line_of(&format!("node[{index}]"));
     for (table, key, value) in [
         ("weights", "external", Value::from(true)),
         ("links", "enabled", Value::from(true)),
@@ -96,48 +146,22 @@ pub(super) fn settle_tables(notes: &mut Notes, file: &Table, overrides: &mut Vec
     }
 }
 
-/// Reads the `neuron` of a `[[node]]`: a script or `-m MODULE`, and its arguments.
-pub(super) fn read(notes: &mut Notes, table: &mut Section<'_>) -> Option<Vec<String>> {
-    table.read(notes, &NEURON, take_neuron)
-}
-
-fn take_neuron(found: &Found<'_>) -> Result<Vec<String>, String> {
-    let words = match found.as_str() {
-        Some(line) => split_words(line).ok_or("has an open quote")?,
-        None => take::texts(found).map_err(|_| "must be a quoted string or a list of them")?,
-    };
-    let is_python = |word: &str| {
-        let name = word.rsplit('/').next().unwrap_or(word);
-        name.trim_end_matches(|c: char| c.is_ascii_digit() || c == '.') == "python"
-    };
-    let is_name = |word: &str| !word.is_empty() && !word.starts_with('-');
-    match words.iter().map(String::as_str).collect::<Vec<_>>()[..] {
-        [first, ..] if is_python(first) || first == "ganglion-bittensor" => {
-            Err(format!("must begin with the script, without {first}"))
-        }
-        ["-m", name, ..] | [name, ..] if is_name(name) => {
-            paths::command::expand_home(&words).map_err(|error| error.to_string())
-        }
-        _ => Err("must begin with a script, or with -m and a module".into()),
-    }
+pub(super) fn read_netuid(notes: &mut Notes, table: &mut Section<'_>) -> Option<u16> {
+    table.read(notes, &NETUID, take::number("netuid", 1, u16::MAX.into()))
 }
 
 /// Checks a `[[node]]` of a subnet with external weights. `workers` are the worker fields that it has.
 pub(super) fn check_node<'k>(
     notes: &mut Notes,
     at: &impl Fn(&str) -> String,
-    (role, behaviour): (Role, Behaviour),
-    has_neuron: bool,
+    behaviour: Behaviour,
     workers: impl Iterator<Item = &'k str>,
 ) {
     for key in workers {
         let rule = "is for workers, and a subnet with external weights has none".into();
-        let hint = "Remove it. A Bittensor script runs with `neuron = \"SCRIPT\"`.".into();
+        let hint =
+            "Use `neuron = \"SCRIPT\"`, or put a command in a [[node.process]] table.".into();
         notes.broken(&at(key), rule, hint);
-    }
-    if has_neuron && !matches!(role, Role::Miner | Role::Validator) {
-        let rule = format!("is for miners and validators, and the role here is {}", role.name());
-        notes.broken(&at(NEURON.key), rule, "Remove it, or change the role.".into());
     }
     if matches!(behaviour, Behaviour::Lazy | Behaviour::Closed | Behaviour::TwoFaced { .. }) {
         let rule = "needs rounds, and a subnet with external weights has none".into();
@@ -153,11 +177,10 @@ impl Spec {
         })
     }
 
-    /// A node's neuron, with the URLs of the services that it names.
-    pub(crate) fn neuron(&self, node: &NodeSpec) -> Option<Vec<String>> {
+    /// The words of a node's neuron, or of its last process.
+    pub(crate) fn neuron<'n>(&self, node: &'n NodeSpec) -> Option<&'n [String]> {
         let Some(Model::Command(words)) = &node.model else { return None };
-        let expand = |word: &String| service::expand(word, &self.services);
-        self.has_external_weights().then(|| words.iter().map(expand).collect())
+        self.has_external_weights().then_some(words)
     }
 }
 
@@ -202,7 +225,7 @@ mod tests {
     fn a_neuron_may_be_a_list_or_a_module_and_may_name_a_service() {
         let text = "node = [{name = 'm', role = 'miner', neuron = ['-m', 'a.b', '--db={db}']}]\n\
             [[service]]\nname = 'db'\ncommand = ['db']\nport = 9\n";
-        assert_eq!(neurons(&parse(text).unwrap()), ["-m|a.b|--db=http://127.0.0.1:9"]);
+        assert_eq!(neurons(&parse(text).unwrap()), ["-m|a.b|--db={db}"]);
     }
 
     #[test]
@@ -237,6 +260,85 @@ mod tests {
                 error.starts_with("t.toml:5: node[0].neuron") && error.contains(rule),
                 "{error}"
             );
+        }
+    }
+
+    #[test]
+    fn a_file_with_every_field_gives_a_manifest() {
+        base_manifest(&parse(include_str!("../../tests/neurons.toml")).unwrap()).unwrap();
+    }
+
+    #[test]
+    fn uid_0_burns_unless_the_file_says_otherwise() {
+        for (more, uid) in [
+            ("", Some(0)),
+            ("[payout]\nburn = 0.1", Some(0)),
+            ("[[reserved]]\nuid = 0", Some(0)),
+            ("uid = 0", None),
+            ("[payout]\nburn_uid = 'none'", None),
+            ("[payout]\nburn_uid = 248", Some(248)),
+        ] {
+            let manifest = base_manifest(&parse(&format!("{FILE}{more}")).unwrap()).unwrap();
+            let rules = manifest.hyperparameters.extensions;
+            assert_eq!(rules.burn_uid().map(|uid| uid.get()), uid, "{more}");
+            assert!(rules.leader_rule().is_none(), "{more}");
+        }
+    }
+
+    #[test]
+    fn nodes_take_the_lowest_uids_that_are_neither_fixed_nor_reserved() {
+        let more = "count = 2\nuid = 5\n[[reserved]]\nname = 'any'\n[[reserved]]\nuid = 1\n[payout]\nburn_uid = 3";
+        let (_, parts) =
+            Spec::parse_with_entrants("t.toml", &format!("{FILE}{more}"), &Flags::default())
+                .unwrap();
+        let uids = ["v-1", "uid-1", "v-2", "uid-3", "any", "m-1", "m-2"]
+            .map(|name| parts.uids.by_name[name]);
+        assert_eq!(uids, [0, 1, 2, 3, 4, 5, 6]);
+    }
+
+    #[test]
+    fn two_of_epoch_length_tempo_and_block_time_give_the_third() {
+        for (times, expected) in [
+            ("tempo = 20\nblock_time = '250ms'", (5_000, Some(20))),
+            ("epoch_length = '1m'\nblock_time = '12s'", (60_000, Some(5))),
+            ("block_time = '10ms'", (3_600, Some(360))),
+            ("tempo = 7", (10_000, Some(7))),
+        ] {
+            let text = format!("{FILE}[testnet]\n{times}");
+            let (spec, parts) =
+                Spec::parse_with_entrants("t.toml", &text, &Flags::default()).unwrap();
+            assert_eq!((spec.epoch_ms, parts.neurons.tempo), expected);
+        }
+    }
+
+    #[test]
+    fn contradictions_and_mistakes_are_refused() {
+        for (more, problem) in [
+            ("[testnet]\nepoch_length = '6s'\nblock_time = '12s'", "must divide epoch_length"),
+            (
+                "[testnet]\nepoch_length = '6s'\nblock_time = '1s'\ntempo = 5",
+                "but epoch_length is 6s",
+            ),
+            ("[testnet]\nblock_time = '1s'\ntempo = 1", "must last 2s to 24h"),
+            ("uid = 4\n[[reserved]]\nuid = 4", "uid 4 is given twice"),
+            ("[payout]\nburn_uid = 256", "needs 257 uids"),
+            ("[[reserved]]\nname = 'm'", "the name m is already used"),
+            ("[[reserved]]\nhotkey = '5x'", "reserved[0].hotkey"),
+            ("wallet = '../w'", "must be 1 to 64"),
+            ("env.A = '{v.uid}'", "unknown placeholder {v.uid}"),
+            ("env.A = '{node.hotky}'", "unknown placeholder"),
+            ("[env]\nA = '{endpoint}'", "unknown placeholder"),
+            ("env.A = [1]", "A must be a string"),
+            ("[[node.process]]\ncommand = 'a'", "must differ from the names"),
+            ("[[node.process]]\nname = 'a'", "either neuron or command"),
+            ("[[node.process]]\nname = 'a'\ncommand = 'a && b'", "needs a shell"),
+            ("[[node]]\nname = 'n'\nrole = 'miner'\nwallet = 'w'", "needs a neuron"),
+        ] {
+            let error = parse(&format!("{FILE}{more}")).unwrap_err();
+            assert!(error.contains(problem), "{error}");
+        }
+        for text in ["[testnet]\ntempo = 5", "[env]", "[[reserved]]"] {
+            assert!(parse(text).unwrap_err().contains("neuron"), "{text}");
         }
     }
 

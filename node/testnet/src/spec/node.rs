@@ -1,6 +1,7 @@
 //! `[[node]]` tables, and the default nodes used without them.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use ganglion_base::document::{Field, Found, Notes, Section, take};
 use ganglion_packs as models;
@@ -10,6 +11,7 @@ use ganglion_types::Rao;
 
 use super::competition::{Entrants, Part};
 use super::neuron::{self, Weights};
+use super::processes::NodePlan;
 use super::service::{ServiceSpec, take_command, take_url};
 use super::{EPOCH_MAX, MINERS_MAX, Model, Role, field};
 use crate::behaviour::Behaviour;
@@ -83,7 +85,6 @@ struct Draft {
     stake: Option<Rao>,
     worker: Option<String>,
     command: Option<Vec<String>>,
-    neuron: Option<Vec<String>>,
     url: Option<String>,
     cheap_url: Option<String>,
     behaviour: Behaviour,
@@ -105,7 +106,6 @@ impl Draft {
             stake: table.read(notes, &STAKE, take::amount),
             worker: table.read(notes, &WORKER, take_worker),
             command: table.read(notes, &COMMAND, take_command),
-            neuron: neuron::read(notes, table),
             url: table.read(notes, &URL, |found| take_url(found, services)),
             cheap_url: table.read(notes, &CHEAP_URL, |found| take_url(found, services)),
             behaviour: table.read(notes, &BEHAVIOUR, behaviour).unwrap_or_default(),
@@ -131,7 +131,17 @@ pub(super) fn read_all(
     let mut groups = Vec::new();
     for (index, (_, mut table)) in tables {
         let part = Part::read(notes, &mut table);
-        let group = read(notes, table, index, services, (is_competition, weights));
+        let plan = Arc::new(NodePlan::read(notes, &mut table, format!("node[{index}]")));
+        let uid = super::uids::read_uid(notes, &mut table);
+        let group =
+            read(notes, table, (index, plan.main_words()), services, (is_competition, weights));
+        for (offset, node) in group.iter().enumerate() {
+            let fixed = uid.map(|uid| (uid + offset, format!("node[{index}].uid")));
+            entrants.uids.fixed.extend(fixed.map(|fixed| (node.name.clone(), fixed)));
+            if !plan.processes.is_empty() {
+                entrants.neurons.nodes.insert(node.name.clone(), Arc::clone(&plan));
+            }
+        }
         if let Some(node) = group.first() {
             part.check(notes, &|key| format!("node[{index}].{key}"), node.role, is_competition);
         }
@@ -148,7 +158,7 @@ pub(super) fn read_all(
 fn read(
     notes: &mut Notes,
     mut table: Section<'_>,
-    index: usize,
+    (index, neuron): (usize, Option<&[String]>),
     services: &[ServiceSpec],
     (is_competition, weights): (bool, Weights),
 ) -> Vec<NodeSpec> {
@@ -166,12 +176,12 @@ fn read(
             ("cheap_url", draft.cheap_url.is_some()),
         ];
         let workers = workers.into_iter().filter_map(|(key, is_given)| is_given.then_some(key));
-        neuron::check_node(notes, &at, (role, behaviour), draft.neuron.is_some(), workers);
+        neuron::check_node(notes, &at, behaviour, workers);
     } else {
         check_urls(notes, &at, role, &draft);
     }
     let url = draft.url.map(|url| Model::Url { url, cheap_url: draft.cheap_url });
-    let command = draft.neuron.or(draft.command).map(Model::Command);
+    let command = neuron.map(<[_]>::to_vec).or(draft.command).map(Model::Command);
     let model = command.or(draft.worker.map(Model::Builtin)).or(url);
     if !is_competition && !weights.is_external() {
         check_model(notes, &at, (role, behaviour), model.is_some());

@@ -6,6 +6,8 @@ use ganglion_config::paths;
 use super::field;
 
 const SERVICES_MAX: usize = 64;
+/// The value of `ready` for a server that does not speak HTTP.
+const TCP: &str = "tcp";
 const STARTUP_MS: u64 = 5 * 60_000;
 
 const NAME: Field = field!(
@@ -85,13 +87,17 @@ pub struct ServiceSpec {
     pub command: Vec<String>,
     /// Its port; chosen when the testnet starts if the file gives none.
     pub port: Option<u16>,
-    /// The path that must answer with a success.
+    /// The path that must answer with a success, or `tcp` if an open port is enough.
     pub ready: Option<String>,
     /// Time to get ready, in milliseconds.
     pub startup_ms: u64,
 }
 
 impl ServiceSpec {
+    pub(crate) fn is_tcp(&self) -> bool {
+        self.ready.as_deref() == Some(TCP)
+    }
+
     /// Its URL. Before it has a port, a stand-in.
     #[must_use]
     pub fn url(&self) -> String {
@@ -138,7 +144,9 @@ fn take_path(found: &Found<'_>) -> Result<String, String> {
     let is_path = |path: &String| {
         path.starts_with('/') && ganglion_openai::check_url(&format!("http://a{path}")).is_ok()
     };
-    Some(take::text(found)?).filter(is_path).ok_or_else(|| "must be a path such as /health".into())
+    Some(take::text(found)?)
+        .filter(|text| text == TCP || is_path(text))
+        .ok_or_else(|| "must be a path such as /health, or \"tcp\"".into())
 }
 
 fn take_timeout(found: &Found<'_>) -> Result<u64, String> {

@@ -1,6 +1,7 @@
 //! The times of `[testnet]`: the epoch length, or the times of the workers that it is derived from.
 
 use ganglion_base::document::{Field, Found, Notes, Section, take};
+use ganglion_base::units::show_ms;
 use ganglion_config::manifest::round;
 use ganglion_config::manifest::round::DEFAULT_EPOCH_MS;
 use ganglion_types::{Competition, Phases, TaskSpec};
@@ -30,6 +31,12 @@ pub(super) const WORKER_STARTUP_TIMEOUT: Field = field!(
     "\"15m\"",
     "Time for a worker to load its model."
 );
+const TEMPO: Field =
+    field!("tempo", "blocks", "1 to 65535", "360", "Blocks per epoch, for neurons.");
+const BLOCK_TIME: Field =
+    field!("block_time", "a duration", "such as \"250ms\"", "", "Time from one block to the next.");
+
+pub(crate) const DEFAULT_TEMPO: u16 = 360;
 
 /// Phases that answer time and scoring time determine.
 const DERIVED: [&str; 4] = ["commit_deadline", "margin", "weights", "least_window"];
@@ -40,6 +47,8 @@ pub(super) struct Timing {
     answer: Option<u64>,
     scoring: Option<u64>,
     pub(super) worker_startup: Option<u64>,
+    /// Blocks per epoch.
+    pub(super) tempo: Option<u16>,
 }
 
 impl Timing {
@@ -52,12 +61,45 @@ impl Timing {
         };
         let positive = within(1, "must be 1ms to 24h");
         let startup = within(1_000, "must be 1s to 24h");
-        Self {
+        let mut timing = Self {
             epoch: section.read(notes, &EPOCH_LENGTH, take::duration_ms),
             answer: section.read(notes, &ANSWER_TIME, positive),
             scoring: section.read(notes, &SCORING_TIME, positive),
             worker_startup: section.read(notes, &WORKER_STARTUP_TIMEOUT, startup),
+            tempo: section.read(notes, &TEMPO, take::number("blocks", 1, u16::MAX.into())),
+        };
+        if let Some(block) = section.read(notes, &BLOCK_TIME, positive)
+            && let Err(rule) = timing.apply_block_time(block)
+        {
+            let hint = "Set two of the three, so that epoch_length = tempo * block_time.".into();
+            notes.broken("testnet.block_time", rule, hint);
         }
+        timing
+    }
+
+    /// Derives the tempo or the epoch length.
+    fn apply_block_time(&mut self, block: u64) -> Result<(), String> {
+        let tempo = match (self.tempo, self.epoch) {
+            (None, Some(epoch)) => {
+                let whole =
+                    u16::try_from(epoch / block).ok().filter(|_| epoch.is_multiple_of(block));
+                let epoch = show_ms(epoch);
+                whole.ok_or_else(|| {
+                    format!("must divide epoch_length, {epoch}, into 1 to 65535 blocks")
+                })?
+            }
+            (tempo, _) => tempo.unwrap_or(DEFAULT_TEMPO),
+        };
+        let length = block * u64::from(tempo);
+        let gives = format!("gives epochs of {} with a tempo of {tempo}", show_ms(length));
+        if let Some(epoch) = self.epoch.filter(|epoch| *epoch != length) {
+            return Err(format!("{gives}, but epoch_length is {}", show_ms(epoch)));
+        }
+        if !(2_000..=86_400_000).contains(&length) {
+            return Err(format!("{gives}, but an epoch must last {}", EPOCH_LENGTH.bounds));
+        }
+        (self.epoch, self.tempo) = (Some(length), Some(tempo));
+        Ok(())
     }
 
     /// Gives a competition time for all its trials, unless the file sets the times itself.

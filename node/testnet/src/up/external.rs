@@ -9,7 +9,7 @@ use crate::assertions::{Assertion, Epochs};
 use crate::layout::Layout;
 use crate::observe::{NodeView, Observation};
 use crate::spec::Role;
-use crate::table::{self, name_of};
+use crate::{burn, table};
 
 /// Default time from genesis to the first weights, unless [`WAIT_EPOCHS`] take longer.
 const WAIT_MS: u64 = 5 * 60_000;
@@ -23,12 +23,23 @@ pub(super) struct FirstWeights {
     /// Epochs that do not count.
     skipped: u64,
     has_come: bool,
+    /// The default burn uid. Weights for it alone are not the first weights.
+    ignored_uid: Option<u16>,
 }
 
 impl FirstWeights {
     pub(super) fn new(limit_ms: Option<u64>, epoch_ms: u64) -> Self {
         let limit_ms = limit_ms.unwrap_or(WAIT_MS.max(epoch_ms.saturating_mul(WAIT_EPOCHS)));
-        Self { limit_ms, skipped: 0, has_come: false }
+        Self { limit_ms, skipped: 0, has_come: false, ignored_uid: None }
+    }
+
+    pub(super) const fn ignoring(self, ignored_uid: Option<u16>) -> Self {
+        Self { ignored_uid, ..self }
+    }
+
+    /// The first epoch that counts, or else the last one that was seen.
+    pub(super) fn first_epoch(&self) -> u64 {
+        self.skipped + u64::from(self.has_come)
     }
 
     /// Whether an epoch has given some uid an incentive.
@@ -40,7 +51,10 @@ impl FirstWeights {
     pub(super) fn advance(&mut self, seen: &Observation) -> u64 {
         let before = self.skipped;
         while let Some(detail) = seen.epochs.get(&(self.skipped + 1)).filter(|_| !self.has_come) {
-            self.has_come = detail.rows.iter().any(|row| row.incentive > 0);
+            self.has_come = detail
+                .rows
+                .iter()
+                .any(|row| row.incentive > 0 && Some(row.uid) != self.ignored_uid);
             self.skipped += u64::from(!self.has_come);
         }
         self.skipped - before
@@ -57,6 +71,12 @@ impl FirstWeights {
             return None;
         }
         let limit = units::show_ms(self.limit_ms);
+        if seen.epochs.values().any(|detail| burn::share(detail) >= 1.0) {
+            return Some(format!(
+                "no miner had an incentive within {limit}: everything was burned through uid 0; \
+                 if that is intended, set burn_uid = 0 in [payout]"
+            ));
+        }
         if seen.epochs.values().any(|detail| !detail.weights.is_empty()) {
             return Some(format!(
                 "no miner had an incentive within {limit}: weights were certified, but validators \
@@ -105,15 +125,17 @@ pub(super) fn how_to_post(seen: &Observation, layout: &Layout) -> Option<String>
 
 /// The miners' part of an epoch's sentence.
 pub(super) fn earned(seen: &Observation, detail: &EpochDetail) -> String {
-    let weighed = || detail.rows.iter().filter(|row| row.incentive > 0);
-    match weighed().filter(|row| row.paid_rao.0 > 0).max_by_key(|row| row.incentive) {
-        Some(row) => format!(
-            "{} earned the most, {} units, with an incentive of {}",
-            name_of(seen, &row.hotkey),
-            table::units(row.paid_rao.0),
-            table::share(row.incentive)
+    let burned = burn::clause(burn::share(detail));
+    match burn::mining_pay(detail).max_by_key(|(_, rao)| *rao) {
+        Some((row, rao)) => format!(
+            "{} earned the most, {} units, with an incentive of {}{}",
+            seen.by_hotkey(&row.hotkey)
+                .map_or_else(|| format!("uid {}", row.uid), |node| node.record.name.clone()),
+            table::units(rao),
+            table::share(row.incentive),
+            burned.map(|clause| format!(", and {clause}")).unwrap_or_default()
         ),
-        None if weighed().next().is_some() => "the miners' part was burned".into(),
+        None if burned.is_some() => burned.unwrap_or_default(),
         None if detail.weights.is_empty() => {
             "no miner earned, because no validator's weights are certified yet".into()
         }
@@ -139,6 +161,16 @@ mod tests {
             seen.epochs.insert(epoch, detail);
         }
         seen
+    }
+
+    #[test]
+    fn a_full_burn_is_named_and_starts_the_count_only_if_the_file_has_a_burn_uid() {
+        let (seen, layout) = (burn::tests::burning(100), Layout::new(Path::new("/no")).unwrap());
+        assert_eq!(earned(&seen, &seen.epochs[&1]), "all of the miners' part was burned");
+        assert_eq!(FirstWeights::new(None, 1).advance(&seen), 0);
+        let mut first = FirstWeights::new(None, 1).ignoring(Some(0));
+        assert_eq!(first.advance(&seen), 1);
+        assert!(first.overdue(&seen, &layout, u64::MAX).unwrap().contains("everything was burned"));
     }
 
     #[test]

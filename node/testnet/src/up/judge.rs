@@ -13,6 +13,7 @@ use crate::measure::Outcome;
 use crate::observe::{Life, NodeView, Observation};
 use crate::report::Report;
 use crate::screen::Screen;
+use crate::summary::Summary;
 use crate::verdict::Evidence;
 use crate::{load, measure, problems, usage};
 
@@ -146,7 +147,7 @@ impl Run {
         mut seen: Observation,
         end: &End,
         screen: &mut Screen,
-    ) -> Result<Option<Report>, UpError> {
+    ) -> Result<Option<Summary>, UpError> {
         self.measure_learners(&mut seen, screen).await;
         let Some(wanted) = self.epochs else { return Ok(None) };
         let (wanted, assertions) = match &self.first_weights {
@@ -181,7 +182,8 @@ impl Run {
             failures.extend(problems::nobody_scored(&seen, wanted));
         }
         failures.extend(self.contest.iter().flat_map(|contest| contest.failures(&seen)));
-        let outcomes = measure::judge(&seen, &assertions, wanted);
+        let judge = |one| measure::judge_one(&seen, &self.reserved, one, wanted);
+        let outcomes: Vec<_> = assertions.iter().map(judge).collect();
         failures.extend(outcomes.iter().filter_map(Outcome::failure));
         let load = self.loading.report();
         failures.extend(load.as_ref().err().map(|why| format!("the load did not complete: {why}")));
@@ -190,7 +192,8 @@ impl Run {
         let mut report = Report::of(&seen, wanted, failures, outcomes);
         report.load = load.cloned();
         report.usage = usage::by_role(&seen, &self.log_bytes(&seen));
-        Ok(Some(report))
+        let first = self.first_weights.as_ref().map_or(1, |first| first.first_epoch().min(wanted));
+        Ok(Some(Summary::new(report, &seen, &self.reserved, first..=wanted)))
     }
 
     /// Sizes of the nodes' certificate logs.

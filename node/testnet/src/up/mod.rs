@@ -38,13 +38,15 @@ use super::assertions::Assertion;
 use super::control::{self, Orderer};
 use super::fleet::Fleet;
 use super::layout::{Layout, Lock};
-use super::observe::{self, Reply};
+use super::observe::{self, NodeView, Reply};
 use super::process;
 use super::report::Report;
 use super::screen::{Screen, Show};
 use super::services::Services;
 use super::setup::{self, State};
+use super::spec::placeholder::Scope;
 use super::spec::{Entrants, Spec};
+use super::summary::Summary;
 
 /// Orders under way at a time.
 const ORDERS_MAX: usize = 16;
@@ -98,7 +100,7 @@ pub async fn up_until(
     up_with_entrants(options, Entrants::default(), stop).await
 }
 
-/// Like [`up_until`], and also sends the submissions of a competition.
+/// Like [`up_until`], with the parts of the file that [`Entrants`] holds.
 ///
 /// # Errors
 /// As [`up`].
@@ -107,13 +109,21 @@ pub async fn up_with_entrants(
     entrants: Entrants,
     stop: impl Future<Output = &'static str>,
 ) -> Result<Option<Report>, UpError> {
+    Ok(Box::pin(run(options, entrants, stop)).await?.map(|summary| summary.report))
+}
+
+pub(crate) async fn run(
+    options: Options,
+    entrants: Entrants,
+    stop: impl Future<Output = &'static str>,
+) -> Result<Option<Summary>, UpError> {
     options.spec.check_workers()?;
     let base = setup::base_manifest(&options.spec)?;
     let ganglion = std::env::current_exe().map_err(|source| UpError::System {
         what: "find the ganglion executable".into(),
         source,
     })?;
-    let launch = Launch::find(&options.spec, &ganglion)?;
+    let launch = Launch::find(Scope { spec: &options.spec, parts: &entrants }, &ganglion)?;
     let layout = &options.layout;
     let foreign = || -> Result<(), UpError> {
         match layout.is_foreign()? {
@@ -188,6 +198,8 @@ struct Run {
     /// With external weights.
     first_weights: Option<FirstWeights>,
     neurons: Option<Neurons>,
+    /// The named uids without a node.
+    reserved: Vec<NodeView>,
     /// When the first node had all epochs asked for.
     first_done: Option<Instant>,
     assertions: Vec<Assertion>,

@@ -60,7 +60,10 @@ impl Narrator {
         }
         // One epoch late, so that a miner's own report has arrived before a validator's is used.
         for problem in problems::up_to(seen, self.epoch.saturating_sub(1)) {
-            if self.problems.insert((problem.node.clone(), problem.cause.clone())) {
+            // Warnings are shown when they arrive.
+            if problem.cause != problems::SUBTENSOR_WARNING
+                && self.problems.insert((problem.node.clone(), problem.cause.clone()))
+            {
                 screen.note(&problem.sentence());
             }
         }

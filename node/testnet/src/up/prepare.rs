@@ -26,7 +26,8 @@ use crate::services::Services;
 use crate::serving::Audit;
 use crate::setup;
 use crate::setup::{Made, NodeRecord, explorer_url};
-use crate::spec::{Entrants, Role, Spec};
+use crate::spec::placeholder::Scope;
+use crate::spec::{DEFAULT_TEMPO, Entrants, Role, Spec};
 use crate::trial::Launcher;
 
 impl Run {
@@ -46,28 +47,21 @@ impl Run {
         let has_pack = launcher.pack().is_some() && !spec.is_competition() && !is_external;
         Box::pin(preflight::check_competition(&spec, &entrants, &base)).await?;
         let preflight = Preflight::run(&launcher, &spec, genesis_in.is_some(), screen).await?;
-        let dir = layout.dir().display().to_string();
-        screen.note(&format!(
-            "creating keys and directories for {} nodes in {dir}",
-            spec.nodes.len()
-        ));
+        announce(&spec, &layout, epochs.is_some(), screen);
         let mut ports = Ports::default();
-        if epochs.is_none() && !spec.assertions.is_empty() {
-            screen.note(
-                "assertions are checked only with --epochs N; this testnet runs until it is \
-                 stopped",
-            );
-        }
         let made = spec.nodes.iter().map(|node| setup::make_node(&layout, node, &mut ports));
         let made: Vec<Made> = made.collect::<Result<_, _>>()?;
-        let neurons = launch.map(|launch| Neurons::prepare(launch, &spec, &layout, &mut ports));
-        let neurons = neurons.transpose()?;
-        base.participants = made.iter().filter_map(|one| one.participant.clone()).collect();
+        let of_nodes = made.iter().filter_map(|one| one.participant.clone());
+        base.participants = setup::arrange(&spec, &entrants, of_nodes)?;
+        let scope = Scope { spec: &spec, parts: &entrants };
+        let prepare = |it| Neurons::prepare(it, scope, &base.participants, (&layout, &mut ports));
+        let neurons = launch.map(prepare).transpose()?;
         let wait = genesis_in.unwrap_or_else(|| preflight.time_to_genesis(made.len()));
         base.genesis_time = units::now_ms() + u64::try_from(wait.as_millis()).unwrap_or(0);
         let text = manifest::render(&base);
         write(&layout, &made, &text, (&spec, &entrants))?;
         screen.note(&schedule(&base, wait.as_secs()));
+        neurons.iter().for_each(|_| screen.note(&chain(&spec, &entrants)));
         explorer_url(made.iter().map(|one| &one.record)).inspect(|note| screen.note(note));
         base_url(&base, &made).inspect(|note| screen.note(note));
         // Free for the nodes only now: until here nobody else could take them.
@@ -79,6 +73,7 @@ impl Run {
         let mut fleet = Fleet::new(layout, launcher.ganglion, text, has_pack, seen);
         fleet.worker_startup_ms = spec.worker_startup_ms;
         fleet.save();
+        let implied_burn = entrants.uids.is_burn_implied.then_some(0);
         Ok(Self {
             fleet: Arc::new(fleet),
             epochs,
@@ -88,9 +83,11 @@ impl Run {
             orders: JoinSet::new(),
             narrator: Narrator::new(is_external),
             warm_up: (!has_pack && genesis_in.is_none()).then(WarmUp::default),
-            first_weights: is_external
-                .then(|| FirstWeights::new(spec.worker_startup_ms, base.epoch_ms)),
+            first_weights: is_external.then(|| {
+                FirstWeights::new(spec.worker_startup_ms, base.epoch_ms).ignoring(implied_burn)
+            }),
             neurons,
+            reserved: reserved(&base, &entrants),
             first_done: None,
             loading: Loading::new(spec.load_of(epochs)),
             authorising: (base.hyperparameters.extensions.least_stake > 0)
@@ -106,6 +103,40 @@ impl Run {
             services,
         })
     }
+}
+
+fn announce(spec: &Spec, layout: &Layout, has_end: bool, screen: &mut Screen) {
+    let (count, dir) = (spec.nodes.len(), layout.dir().display());
+    screen.note(&format!("creating keys and directories for {count} nodes in {dir}"));
+    if !has_end && !spec.assertions.is_empty() {
+        screen.note(
+            "assertions are checked only with --epochs N; this testnet runs until it is stopped",
+        );
+    }
+}
+
+/// Describes the chain that neurons see.
+fn chain(spec: &Spec, parts: &Entrants) -> String {
+    let tempo = parts.neurons.tempo.unwrap_or(DEFAULT_TEMPO);
+    let block = units::show_ms(spec.epoch_ms.div_ceil(tempo.into()));
+    let burn = spec.external_burn_uid().map_or_else(
+        || "no uid burns".into(),
+        |uid| format!("uid {uid} is the owner's, and burns"),
+    );
+    format!("an epoch has {tempo} blocks of {block}; {burn}")
+}
+
+/// The reserved uids, in the form that assertions measure.
+fn reserved(base: &ganglion_types::Manifest, parts: &Entrants) -> Vec<NodeView> {
+    let views = parts.uids.reserved.iter().filter_map(|one| {
+        let keys = base.participants.get(one.uid?)?;
+        Some(NodeView::new(NodeRecord::new(
+            &parts.uids.as_node(&one.name)?,
+            keys.hotkey,
+            keys.coldkey,
+        )))
+    });
+    views.collect()
 }
 
 fn observation(

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use ganglion_testnet::internal;
 use serde_json::json;
 
 use crate::cli::exit::Failure;
@@ -43,7 +44,11 @@ pub(super) fn run(global: &Global, args: KeysArgs) -> Result<(), Failure> {
         learner: false,
     };
     let (spec, parts) = Spec::load_with_entrants(args.file.as_deref(), &flags)?;
-    if ganglion_testnet::internal::needs_export(&spec, &parts) {
+    if internal::has_neurons(&spec) {
+        output::note(
+            "Warning: this leaves out the neurons, with their wallets, settings and reserved addresses. Only `ganglion testnet up` runs them.",
+        );
+    } else if internal::needs_export(&spec, &parts) {
         output::note(
             "Warning: this leaves out the package, submissions and services. `ganglion testnet export` includes them.",
         );
@@ -54,7 +59,7 @@ pub(super) fn run(global: &Global, args: KeysArgs) -> Result<(), Failure> {
         genesis_ms: deployment::genesis_in(args.genesis_in),
         uid: args.uid,
     };
-    let handed = deployment::hand_out(&handout)?;
+    let handed = internal::write_bundle(&handout, &parts)?;
     let dir = handout.dir.display().to_string();
     if global.json {
         let nodes = handed.nodes.iter().map(|(role, name)| json!({"name": name, "role": role}));

@@ -1,11 +1,13 @@
 //! `ganglion testnet logs`: prints and follows the logs of a testnet's nodes.
 
+use std::collections::BTreeSet;
 use std::io::{self, Write as _};
 use std::os::fd::AsFd as _;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
 use ganglion_base::text;
+use ganglion_testnet::internal::process_logs;
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt as _, AsyncSeekExt as _, Interest};
 use tokio::net::unix::pipe::Sender;
@@ -21,9 +23,12 @@ use crate::testnet::{process, spec};
 pub(crate) struct LogsArgs {
     /// Name of the node; all nodes if omitted
     name: Option<String>,
-    /// Show the output of the node's Bittensor neuron instead
+    /// Show the output of the node's Bittensor neuron and its other processes instead
     #[arg(long)]
     neuron: bool,
+    /// Show only the output of the node's process with this name
+    #[arg(long, value_name = "PROCESS")]
+    process: Option<String>,
     /// Keep printing new lines until Ctrl-C; with --json, one object per line
     #[arg(short, long)]
     follow: bool,
@@ -37,39 +42,45 @@ pub(crate) struct LogsArgs {
 /// One node's log, and how many of its bytes were read.
 struct Log {
     node: String,
+    /// Set if the node has several processes.
+    process: Option<String>,
     path: PathBuf,
     read: u64,
 }
 
 pub(super) async fn run(global: &Global, args: &LogsArgs) -> Result<(), Failure> {
     let mut logs = select(args)?;
-    let mut lines = Vec::new();
-    for log in &logs {
-        let tail = process::tail(&log.path, args.lines);
-        lines.extend(tail.into_iter().map(|line| (log.node.clone(), process::uncoloured(&line))));
-    }
+    let tail = |log: &Log| process::tail(&log.path, args.lines);
     if global.json && !args.follow {
-        let lines: Vec<_> = lines.iter().map(|(node, line)| entry(node, line)).collect();
+        let lines = logs.iter().flat_map(|log| tail(log).into_iter().map(|line| entry(log, &line)));
+        let lines: Vec<_> = lines.collect();
         return output::print_json(&json!({"schema": "ganglion/testnet-logs/1", "lines": lines}));
     }
-    let render = |(node, line): (String, String)| match (global.json, &args.name) {
-        (true, _) => format!("{}\n", text::json(&entry(&node, &line).to_string())),
-        (false, Some(_)) => format!("{}\n", text::lines(&line)),
-        (false, None) => format!("{node}: {}\n", text::lines(&line)),
+    let render = |log: &Log, line: &str| {
+        if global.json {
+            return format!("{}\n", text::json(&entry(log, line).to_string()));
+        }
+        let node = Some(&log.node).filter(|_| args.name.is_none());
+        let labels =
+            node.into_iter().chain(log.process.as_ref().filter(|_| args.process.is_none()));
+        let prefix: String = labels.flat_map(|label| [label, ": "]).collect();
+        format!("{}\n", text::lines(&(prefix + &process::uncoloured(line))))
     };
-    loop {
-        let text: String = lines.drain(..).map(render).collect();
-        if !args.follow {
-            return output::print(&text);
-        }
-        if !print_to_reader(&text)? || timeout(POLL, reader_gone()).await.is_ok() {
-            return Ok(());
-        }
+    let mut text = String::new();
+    for log in &logs {
+        text.extend(tail(log).iter().map(|line| render(log, line)));
+    }
+    if !args.follow {
+        return output::print(&text);
+    }
+    while print_to_reader(&text)? && timeout(POLL, reader_gone()).await.is_err() {
+        text.clear();
         for log in &mut logs {
-            let text = more(&log.path, &mut log.read).await.unwrap_or_default();
-            lines.extend(text.lines().map(|line| (log.node.clone(), process::uncoloured(line))));
+            let new = more(&log.path, &mut log.read).await.unwrap_or_default();
+            text.extend(new.lines().map(|line| render(log, line)));
         }
     }
+    Ok(())
 }
 
 fn select(args: &LogsArgs) -> Result<Vec<Log>, Failure> {
@@ -85,21 +96,42 @@ fn select(args: &LogsArgs) -> Result<Vec<Log>, Failure> {
                 .with_hint(hint));
         }
     };
-    let has_neuron = |name: &&str| layout.wallets().join(name).is_dir();
-    if args.neuron && !names.iter().any(has_neuron) {
-        let sentence = format!("{} has no neuron", args.name.as_deref().unwrap_or("the testnet"));
-        return Err(Failure::input(Code::TESTNET_NODE, sentence).with_hint("Omit --neuron."));
-    }
-    let log = |name: &str| {
-        let path = if args.neuron { layout.neuron_log(name) } else { layout.log(name) };
+    let log = |node: &str, process, path: PathBuf| {
         let read = std::fs::metadata(&path).map_or(0, |meta| meta.len());
-        Log { node: name.to_owned(), path, read }
+        Log { node: node.to_owned(), process, path, read }
     };
-    Ok(names.into_iter().map(log).collect())
+    if !args.neuron && args.process.is_none() {
+        return Ok(names.into_iter().map(|name| log(name, None, layout.log(name))).collect());
+    }
+    let owner = args.name.as_deref().unwrap_or("the testnet");
+    if !names.iter().any(|name| layout.wallets().join(name).is_dir()) {
+        let sentence = format!("{owner} has no neuron");
+        return Err(
+            Failure::input(Code::TESTNET_NODE, sentence).with_hint("Omit --neuron and --process.")
+        );
+    }
+    let (mut logs, mut processes) = (Vec::new(), BTreeSet::new());
+    for node in names {
+        let all = process_logs(&layout, node);
+        processes.extend(all.keys().cloned());
+        for (name, path) in &all {
+            if args.process.as_ref().is_none_or(|wanted| wanted == name) {
+                logs.push(log(node, (all.len() > 1).then(|| name.clone()), path.clone()));
+            }
+        }
+    }
+    let Some(wanted) = args.process.as_ref().filter(|_| logs.is_empty()) else { return Ok(logs) };
+    let hint = spec::did_you_mean(wanted, processes.iter().map(String::as_str));
+    Err(Failure::input(Code::TESTNET_NODE, format!("{owner} has no process {wanted:?}"))
+        .with_hint(hint))
 }
 
-fn entry(node: &str, line: &str) -> Value {
-    json!({"node": node, "line": line})
+fn entry(log: &Log, line: &str) -> Value {
+    let mut entry = json!({"node": log.node, "line": process::uncoloured(line)});
+    if let Some(name) = &log.process {
+        entry["process"] = json!(name);
+    }
+    entry
 }
 
 /// Prints `text`, and returns whether standard output still has a reader.

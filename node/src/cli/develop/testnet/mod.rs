@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use ganglion_config::paths;
+use ganglion_testnet::internal;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
@@ -23,7 +24,7 @@ use crate::testnet::screen::{self, Show};
 use crate::testnet::setup::State;
 use crate::testnet::spec::{self, Flags, Spec};
 use crate::testnet::table;
-use crate::testnet::up::{self, Options};
+use crate::testnet::up::Options;
 use crate::{config, units};
 
 /// A testnet that was told to end has this long: nodes are killed after 5 s.
@@ -244,13 +245,13 @@ async fn start(global: &Global, args: UpArgs) -> Result<(), Failure> {
     };
     let stop = signals::intercept(STOP_GRACE);
     let stop = async { stop.requested().await.description() };
-    let Some(report) = up::up_with_entrants(options, entrants, stop).await? else { return Ok(()) };
+    let Some(summary) = internal::up(options, entrants, stop).await? else { return Ok(()) };
     if global.json {
-        output::print_json(&serde_json::to_value(&report).map_err(anyhow::Error::new)?)?;
+        output::print_json(&serde_json::to_value(&summary).map_err(anyhow::Error::new)?)?;
     } else {
-        output::print(&format!("\n{}", report.text()))?;
+        output::print(&format!("\n{}", summary.text()))?;
     }
-    match &report.failures[..] {
+    match &summary.report.failures[..] {
         [] => Ok(()),
         [one] => Err(Failure::check(Code::TESTNET_FAILED, one.as_str())),
         [first, rest @ ..] => {
@@ -267,16 +268,20 @@ async fn give(dir: &DirArgs, order: &Order) -> Result<Value, Failure> {
 
 async fn status(global: &Global, args: &DirArgs) -> Result<(), Failure> {
     let value = give(args, &Order::Status).await?;
+    let seen: Observation = serde::Deserialize::deserialize(&value).map_err(anyhow::Error::new)?;
+    let endpoints = internal::endpoints(&args.layout()?, &seen);
     if global.json {
         return output::print_json(
-            &json!({"schema": "ganglion/testnet-status/1", "testnet": value}),
+            &json!({"schema": "ganglion/testnet-status/1", "testnet": value, "endpoints": endpoints}),
         );
     }
-    let seen: Observation = serde_json::from_value(value).map_err(anyhow::Error::new)?;
     let mut text = table::render(&seen, units::now_ms(), screen::width());
     let first = seen.nodes.iter().find(|node| node.status.is_some());
     if let Some(node) = first {
         text.push_str(&format!("\nAPI of {}: {}\n", node.record.name, node.record.api()));
+    }
+    for (name, url) in endpoints {
+        text.push_str(&format!("Subtensor endpoint of {name}: {url}\n"));
     }
     output::print(&text)
 }

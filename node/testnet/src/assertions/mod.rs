@@ -14,6 +14,12 @@ use super::spec::{NodeSpec, Role, did_you_mean, field};
 
 /// More would be a mistake.
 const ASSERTIONS_MAX: usize = 200;
+const REMOVE_SELECTION: &str = "Remove role, node, behaviour and model.";
+/// A metric without a variant, because [`Metric`] is exhaustive. It is stored as [`Metric::Emitted`]
+/// with [`BURN_RECIPIENT`] as its node.
+const BURNED: &str = "burned";
+/// Not a valid name of a node.
+const BURN_RECIPIENT: &str = "(burned)";
 
 /// One claim about a run.
 #[derive(Clone, Debug, PartialEq)]
@@ -32,6 +38,13 @@ pub struct Assertion {
     pub epochs: Epochs,
     /// Where it stands in the file.
     pub line: usize,
+}
+
+impl Assertion {
+    /// The metric, as the file names it.
+    pub(crate) fn metric_name(&self) -> &'static str {
+        if self.subject.is_burn() { BURNED } else { self.metric.name() }
+    }
 }
 
 /// Whose figures, and what is made of them.
@@ -60,8 +73,12 @@ impl Subject {
             && word(&self.model, model)
     }
 
+    pub(crate) fn is_burn(&self) -> bool {
+        self.node.as_deref() == Some(BURN_RECIPIENT)
+    }
+
     fn is_everybody(&self) -> bool {
-        Self { of: Of::Mean, ..self.clone() } == Self::default()
+        self.is_burn() || Self { of: Of::Mean, ..self.clone() } == Self::default()
     }
 }
 
@@ -291,13 +308,25 @@ fn read_one(notes: &mut Notes, mut table: Section<'_>, index: usize) -> Option<A
             Err("must be 1 to 80 characters of text".into())
         }
     });
-    let metric = table.require(notes, &METRIC, read_metric);
+    let (metric, is_burn) = table
+        .require(notes, &METRIC, |found| match found.as_str() {
+            Some(BURNED) => Ok((Metric::Emitted, true)),
+            _ => read_metric(found).map(|metric| (metric, false)),
+        })
+        .unzip();
     let comparison = table.require(notes, &COMPARISON, |found| {
         let sign = take::text(found)?;
         let known = Comparison::ALL.into_iter().find(|one| one.sign() == sign);
         known.ok_or_else(|| "must be >=, <=, >, < or ==".to_owned())
     });
-    let subject = read_subject(notes, &mut table, metric);
+    let mut subject = read_subject(notes, &mut table, metric);
+    if is_burn == Some(true) {
+        if !subject.is_everybody() {
+            let rule = "is a metric of the whole subnet".into();
+            notes.broken(&format!("assert[{index}].metric"), rule, REMOVE_SELECTION.into());
+        }
+        subject.node = Some(BURN_RECIPIENT.into());
+    }
     let against = if table.is_table("against") {
         let mut other = table.table(notes, "against");
         let subject = read_subject(notes, &mut other, metric);
@@ -328,7 +357,7 @@ fn read_metric(found: &Found<'_>) -> Result<Metric, String> {
     let word = take::text(found)?;
     let known = Metric::ALL.into_iter().find(|one| one.name() == word);
     known.ok_or_else(|| {
-        let names = || Metric::ALL.into_iter().map(Metric::name);
+        let names = || Metric::ALL.into_iter().map(Metric::name).chain([BURNED]);
         match nearest(&word, names()) {
             Some(meant) => format!("unknown metric; did you mean {meant}?"),
             None => format!(
@@ -386,10 +415,30 @@ fn read_epochs(found: &Found<'_>) -> Result<Epochs, String> {
 
 /// Checks that every assertion means somebody that has such a figure.
 pub fn check(notes: &mut Notes, assertions: &[Assertion], nodes: &[NodeSpec]) {
+    check_with(notes, assertions, nodes, |_| None);
+}
+
+/// As [`check`], with the reserved uids, which only their names select.
+pub(crate) fn check_with(
+    notes: &mut Notes,
+    assertions: &[Assertion],
+    nodes: &[NodeSpec],
+    reserved: impl Fn(&str) -> Option<NodeSpec>,
+) {
     for one in assertions {
-        check_subject(notes, one, &one.subject, "", nodes);
+        let mut check = |subject: &Subject, at| {
+            let named = subject.node.as_deref().and_then(&reserved);
+            check_subject(
+                notes,
+                one,
+                subject,
+                at,
+                named.as_ref().map_or(nodes, std::slice::from_ref),
+            );
+        };
+        check(&one.subject, "");
         if let Against::Other { subject, .. } = &one.against {
-            check_subject(notes, one, subject, "against.", nodes);
+            check(subject, "against.");
         }
     }
 }
@@ -407,8 +456,8 @@ fn check_subject(
     let scope = one.metric.scope();
     if scope == Scope::Subnet {
         if !subject.is_everybody() {
-            let rule = format!("{} is a metric of the whole subnet", one.metric.name());
-            wrong("metric", rule, "Remove role, node, behaviour and model.".into());
+            let rule = format!("{} is a metric of the whole subnet", one.metric_name());
+            wrong("metric", rule, REMOVE_SELECTION.into());
         }
         return;
     }
@@ -440,130 +489,4 @@ fn check_subject(
 }
 
 #[cfg(test)]
-mod tests {
-    use ganglion_base::diagnostics::Diagnose as _;
-
-    use super::*;
-    use crate::spec::{Flags, Spec};
-
-    fn parse(body: &str) -> Result<Vec<Assertion>, Vec<String>> {
-        let text = format!("[[assert]]\n{body}");
-        match Spec::parse("t.toml", &text, &Flags::default()) {
-            Ok(spec) => Ok(spec.assertions),
-            Err(error) => Err(error
-                .diagnostics()
-                .into_iter()
-                .map(|one| format!("{} | {}", one.sentence, one.cure))
-                .collect()),
-        }
-    }
-
-    #[test]
-    fn an_assertion_says_what_of_whom_compares_how_with_what() {
-        let all = parse(
-            "name = \"a\"\nmetric = \"incentive\"\nrole = \"miner\"\nmodel = \"digits-mlp\"\n\
-             of = \"min\"\ncomparison = \">=\"\nepochs = \"5..8\"\n\
-             against = { model = \"digits-knn\", of = \"max\", factor = 0.5 }\n\
-             [[assert]]\nname = \"b\"\nmetric = \"agreement\"\ncomparison = \"==\"\nagainst = 1\n",
-        )
-        .unwrap();
-        let model = |name: &str, of| Subject { model: Some(name.into()), of, ..Subject::default() };
-        assert_eq!(
-            all,
-            [
-                Assertion {
-                    name: "a".into(),
-                    metric: Metric::Incentive,
-                    subject: Subject { role: Some(Role::Miner), ..model("digits-mlp", Of::Min) },
-                    comparison: Comparison::AtLeast,
-                    against: Against::Other { subject: model("digits-knn", Of::Max), factor: 0.5 },
-                    epochs: Epochs::Range(5, 8),
-                    line: 1,
-                },
-                Assertion {
-                    name: "b".into(),
-                    metric: Metric::Agreement,
-                    subject: Subject { of: Of::Min, ..Subject::default() },
-                    comparison: Comparison::Equal,
-                    against: Against::Number(1.0),
-                    epochs: Epochs::All,
-                    line: 10,
-                },
-            ]
-        );
-        assert_eq!(all[0].subject.to_string(), "min digits-mlp miner");
-    }
-
-    #[test]
-    fn what_cannot_be_measured_is_refused_with_line_rule_and_cure() {
-        let with = |more: &str| {
-            format!(
-                "name = \"a\"\nmetric = \"incentive\"\ncomparison = \">\"\nagainst = 0\n{more}\n"
-            )
-        };
-        let of = |metric: &str, more: &str| {
-            format!("name = \"a\"\nmetric = {metric}\ncomparison = \">\"\nagainst = 0\n{more}\n")
-        };
-        for (body, parts) in [
-            (of("\"incentives\"", ""), ["t.toml:3: assert[0].metric", "did you mean incentive?"]),
-            (of("\"speed\"", ""), ["unknown metric; expected one of incentive, dividends", "docs/TESTNET.md"]),
-            (with("node = \"miner-9\""), ["t.toml:1: assert \"a\": node: there is no node", "Did you mean miner-"]),
-            (with("model = \"digits-kn\""), ["no miner runs \"digits-kn\"", "Did you mean digits-knn?"]),
-            (with("behaviour = \"copier\""), ["no node matches copier", "Add a matching node"]),
-            (with("behaviour = \"thief\""), ["t.toml:6: assert[0].behaviour", "must be one of honest, copier"]),
-            (with("role = \"validator\""), ["incentive is a metric of miners", "the current selection is a validator"]),
-            (of("\"rounds\"", "role = \"miner\""), ["rounds is a metric of the whole subnet", "Remove"]),
-            (with("epochs = \"5-9\""), ["t.toml:6: assert[0].epochs", "\"5..30\""]),
-            (with("epochs = \"0..9\""), ["must start at epoch 1", "\"all\""]),
-            (with("of = \"most\""), ["must be mean, each", "\"mean\""]),
-            (with("treshold = 1"), ["assert[0].treshold: is not a known field", "Remove it"]),
-            (
-                "name = \"a\"\nmetric = \"paid\"\ncomparison = \"=>\"\nagainst = {}\n".into(),
-                ["t.toml:4: assert[0].comparison", ">=, <=, >, < or =="],
-            ),
-            (
-                "name = \"a\"\nmetric = \"paid\"\ncomparison = \">=\"\nagainst = {}\n".into(),
-                ["assert[0].against = {}: selects no nodes", "write a number"],
-            ),
-            (
-                "name = \"a\"\nmetric = \"paid\"\ncomparison = \">=\"\nagainst = { node = \"x\" }\n".into(),
-                ["assert \"a\": against.node: there is no node \"x\"", "Choose one of bootnode"],
-            ),
-            ("name = \"a\"\ncomparison = \">=\"\nagainst = 1\n".into(), ["t.toml:1: assert[0].metric: is missing", "metric"]),
-            (
-                "name = \"a\"\nmetric = \"paid\"\ncomparison = \">=\"\nagainst = \"1\"\n".into(),
-                ["t.toml:5: assert[0].against = \"1\": must be a number", "a number, or a table"],
-            ),
-        ] {
-            let problems = parse(&body).unwrap_err();
-            assert!(
-                problems.iter().any(|one| parts.iter().all(|part| one.contains(part))),
-                "{problems:#?} lack {parts:?}"
-            );
-        }
-    }
-
-    #[test]
-    fn two_assertions_of_one_name_are_refused() {
-        let one = "name = \"a\"\nmetric = \"paid\"\ncomparison = \">=\"\nagainst = 0\n";
-        let problems = parse(&format!("{one}[[assert]]\n{one}")).unwrap_err();
-        assert!(
-            problems[0].starts_with("t.toml:6: assert: duplicate assertion name \"a\""),
-            "{problems:?}"
-        );
-    }
-
-    #[test]
-    fn comparisons_are_strict_where_they_say_so() {
-        for (comparison, below, equal, above) in [
-            (Comparison::AtLeast, false, true, true),
-            (Comparison::AtMost, true, true, false),
-            (Comparison::Above, false, false, true),
-            (Comparison::Below, true, false, false),
-            (Comparison::Equal, false, true, false),
-        ] {
-            let held = [1.9, 2.0, 2.1].map(|figure| comparison.passes(figure, 2.0));
-            assert_eq!(held, [below, equal, above], "{}", comparison.sign());
-        }
-    }
-}
+mod tests;

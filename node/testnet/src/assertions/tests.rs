@@ -1,0 +1,145 @@
+use ganglion_base::diagnostics::Diagnose as _;
+
+use super::*;
+use crate::spec::{Flags, Spec};
+
+fn parse(body: &str) -> Result<Vec<Assertion>, Vec<String>> {
+    let text = format!("[[assert]]\n{body}");
+    match Spec::parse("t.toml", &text, &Flags::default()) {
+        Ok(spec) => Ok(spec.assertions),
+        Err(error) => Err(error
+            .diagnostics()
+            .into_iter()
+            .map(|one| format!("{} | {}", one.sentence, one.cure))
+            .collect()),
+    }
+}
+
+#[test]
+fn an_assertion_says_what_of_whom_compares_how_with_what() {
+    let all = parse(
+        "name = \"a\"\nmetric = \"incentive\"\nrole = \"miner\"\nmodel = \"digits-mlp\"\n\
+         of = \"min\"\ncomparison = \">=\"\nepochs = \"5..8\"\n\
+         against = { model = \"digits-knn\", of = \"max\", factor = 0.5 }\n\
+         [[assert]]\nname = \"b\"\nmetric = \"agreement\"\ncomparison = \"==\"\nagainst = 1\n",
+    )
+    .unwrap();
+    let model = |name: &str, of| Subject { model: Some(name.into()), of, ..Subject::default() };
+    assert_eq!(
+        all,
+        [
+            Assertion {
+                name: "a".into(),
+                metric: Metric::Incentive,
+                subject: Subject { role: Some(Role::Miner), ..model("digits-mlp", Of::Min) },
+                comparison: Comparison::AtLeast,
+                against: Against::Other { subject: model("digits-knn", Of::Max), factor: 0.5 },
+                epochs: Epochs::Range(5, 8),
+                line: 1,
+            },
+            Assertion {
+                name: "b".into(),
+                metric: Metric::Agreement,
+                subject: Subject { of: Of::Min, ..Subject::default() },
+                comparison: Comparison::Equal,
+                against: Against::Number(1.0),
+                epochs: Epochs::All,
+                line: 10,
+            },
+        ]
+    );
+    assert_eq!(all[0].subject.to_string(), "min digits-mlp miner");
+}
+
+#[test]
+fn what_cannot_be_measured_is_refused_with_line_rule_and_cure() {
+    let with = |more: &str| {
+        format!("name = \"a\"\nmetric = \"incentive\"\ncomparison = \">\"\nagainst = 0\n{more}\n")
+    };
+    let of = |metric: &str, more: &str| {
+        format!("name = \"a\"\nmetric = {metric}\ncomparison = \">\"\nagainst = 0\n{more}\n")
+    };
+    for (body, parts) in [
+        (of("\"incentives\"", ""), ["t.toml:3: assert[0].metric", "did you mean incentive?"]),
+        (
+            of("\"speed\"", ""),
+            ["unknown metric; expected one of incentive, dividends", "docs/TESTNET.md"],
+        ),
+        (
+            with("node = \"miner-9\""),
+            ["t.toml:1: assert \"a\": node: there is no node", "Did you mean miner-"],
+        ),
+        (
+            with("model = \"digits-kn\""),
+            ["no miner runs \"digits-kn\"", "Did you mean digits-knn?"],
+        ),
+        (with("behaviour = \"copier\""), ["no node matches copier", "Add a matching node"]),
+        (
+            with("behaviour = \"thief\""),
+            ["t.toml:6: assert[0].behaviour", "must be one of honest, copier"],
+        ),
+        (
+            with("role = \"validator\""),
+            ["incentive is a metric of miners", "the current selection is a validator"],
+        ),
+        (
+            of("\"rounds\"", "role = \"miner\""),
+            ["rounds is a metric of the whole subnet", "Remove"],
+        ),
+        (with("epochs = \"5-9\""), ["t.toml:6: assert[0].epochs", "\"5..30\""]),
+        (with("epochs = \"0..9\""), ["must start at epoch 1", "\"all\""]),
+        (with("of = \"most\""), ["must be mean, each", "\"mean\""]),
+        (with("treshold = 1"), ["assert[0].treshold: is not a known field", "Remove it"]),
+        (
+            "name = \"a\"\nmetric = \"paid\"\ncomparison = \"=>\"\nagainst = {}\n".into(),
+            ["t.toml:4: assert[0].comparison", ">=, <=, >, < or =="],
+        ),
+        (
+            "name = \"a\"\nmetric = \"paid\"\ncomparison = \">=\"\nagainst = {}\n".into(),
+            ["assert[0].against = {}: selects no nodes", "write a number"],
+        ),
+        (
+            "name = \"a\"\nmetric = \"paid\"\ncomparison = \">=\"\nagainst = { node = \"x\" }\n"
+                .into(),
+            ["assert \"a\": against.node: there is no node \"x\"", "Choose one of bootnode"],
+        ),
+        (
+            "name = \"a\"\ncomparison = \">=\"\nagainst = 1\n".into(),
+            ["t.toml:1: assert[0].metric: is missing", "metric"],
+        ),
+        (
+            "name = \"a\"\nmetric = \"paid\"\ncomparison = \">=\"\nagainst = \"1\"\n".into(),
+            ["t.toml:5: assert[0].against = \"1\": must be a number", "a number, or a table"],
+        ),
+    ] {
+        let problems = parse(&body).unwrap_err();
+        assert!(
+            problems.iter().any(|one| parts.iter().all(|part| one.contains(part))),
+            "{problems:#?} lack {parts:?}"
+        );
+    }
+}
+
+#[test]
+fn two_assertions_of_one_name_are_refused() {
+    let one = "name = \"a\"\nmetric = \"paid\"\ncomparison = \">=\"\nagainst = 0\n";
+    let problems = parse(&format!("{one}[[assert]]\n{one}")).unwrap_err();
+    assert!(
+        problems[0].starts_with("t.toml:6: assert: duplicate assertion name \"a\""),
+        "{problems:?}"
+    );
+}
+
+#[test]
+fn comparisons_are_strict_where_they_say_so() {
+    for (comparison, below, equal, above) in [
+        (Comparison::AtLeast, false, true, true),
+        (Comparison::AtMost, true, true, false),
+        (Comparison::Above, false, false, true),
+        (Comparison::Below, true, false, false),
+        (Comparison::Equal, false, true, false),
+    ] {
+        let held = [1.9, 2.0, 2.1].map(|figure| comparison.passes(figure, 2.0));
+        assert_eq!(held, [below, equal, above], "{}", comparison.sign());
+    }
+}

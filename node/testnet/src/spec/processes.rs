@@ -1,0 +1,264 @@
+//! The processes that run beside a node: `neuron`, `[[node.process]]`, their wallet and environment.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use ganglion_base::document::{Field, Found, Notes, Section, take};
+use ganglion_config::settings::split_words;
+use ganglion_config::{paths, wallet};
+use toml_edit::Value;
+
+use super::{NodeSpec, Spec, field};
+
+/// The name of the process that a node's `neuron` gives.
+pub(crate) const MAIN: &str = "neuron";
+const PROCESSES_MAX: usize = 32;
+
+const NEURON: Field = field!(
+    "neuron",
+    "a Python script and its arguments",
+    "such as \"miner.py --fast\" or \"-m package.miner\"",
+    "",
+    "The Bittensor miner or validator that runs beside the node."
+);
+const COMMAND: Field =
+    field!("command", "a program and its arguments", "such as \"sh run.sh\"", "", "Any program.");
+const NAME: Field = field!("name", "a word", "such as \"api\"", "", "Names the process's log.");
+const KIND: Field = field!("kind", "a word", "daemon, once or setup", "", "Whether it may exit.");
+const DIR: Field =
+    field!("dir", "a path", "from the testnet file's directory", "", "The working directory.");
+const OPTIONS: Field =
+    field!("options", "a flag", "true or false", "", "Whether the SDK's options are appended.");
+const ENV: Field =
+    field!("env", "a table", "such as { LEVEL = \"debug\" }", "", "Environment variables.");
+const WALLET: Field = field!("wallet", "a name", "such as \"miner\"", "", "The wallet's name.");
+const WALLET_HOTKEY: Field =
+    field!("wallet_hotkey", "a name", "any", "\"default\"", "The name of the wallet's hotkey.");
+
+pub(crate) type Env = Vec<(String, String)>;
+
+/// What a file says about its neurons beyond [`Spec`].
+#[derive(Clone, Debug, Default)]
+pub(crate) struct NeuronPlan {
+    pub(crate) netuid: Option<u16>,
+    pub(crate) tempo: Option<u16>,
+    pub(crate) env: Env,
+    pub(super) nodes: BTreeMap<String, Arc<NodePlan>>,
+}
+
+/// The wallet and processes of one `[[node]]`.
+#[derive(Debug, Default)]
+pub(crate) struct NodePlan {
+    /// The path of its table in the file.
+    pub(super) at: String,
+    pub(crate) wallet: Option<String>,
+    wallet_hotkey: Option<String>,
+    pub(crate) env: Env,
+    /// In the order in which they start.
+    pub(crate) processes: Vec<ProcessSpec>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Kind {
+    /// Must not exit.
+    #[default]
+    Daemon,
+    /// May exit with 0.
+    Once,
+    /// Must exit with 0 before later processes start.
+    Setup,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct ProcessSpec {
+    /// The path of its table in the file; `None` for a node's own `neuron`.
+    pub(crate) at: Option<String>,
+    pub(crate) name: String,
+    pub(crate) words: Vec<String>,
+    /// Whether the words begin with a program, and not with a Python script or module.
+    pub(crate) is_program: bool,
+    pub(crate) kind: Kind,
+    pub(crate) dir: String,
+    pub(crate) has_options: bool,
+    pub(crate) env: Env,
+}
+
+impl NeuronPlan {
+    /// A node's processes. A [`Spec`] that a program built or changed has only the node's model.
+    pub(crate) fn of(&self, spec: &Spec, node: &NodeSpec) -> Option<Arc<NodePlan>> {
+        let words = spec.neuron(node)?;
+        let read = self.nodes.get(&node.name).filter(|plan| plan.main_words() == Some(words));
+        Some(read.cloned().unwrap_or_else(|| {
+            let processes = vec![ProcessSpec::main(words.to_vec(), String::new(), true)];
+            Arc::new(NodePlan { processes, ..NodePlan::default() })
+        }))
+    }
+}
+
+impl NodePlan {
+    pub(super) fn read(notes: &mut Notes, table: &mut Section<'_>, at: String) -> Self {
+        let neuron = table.read(notes, &NEURON, take_neuron);
+        let dir = table.read(notes, &DIR, take_dir).unwrap_or_default();
+        let options = table.read(notes, &OPTIONS, take::boolean);
+        let mut processes = Vec::new();
+        for (index, (_, table)) in table.tables(notes, "process").into_iter().enumerate() {
+            if index == PROCESSES_MAX {
+                let rule = format!("must have at most {PROCESSES_MAX} tables");
+                notes.broken(&format!("{at}.process"), rule, "Remove some.".into());
+                break;
+            }
+            let at = format!("{at}.process[{index}]");
+            let one = ProcessSpec::read(notes, table, &at, (&dir, options));
+            let is_same = |other: &ProcessSpec| other.name.eq_ignore_ascii_case(&one.name);
+            let is_taken = processes.iter().any(is_same) || (one.name == MAIN && neuron.is_some());
+            if is_taken && !notes.has_problem(&format!("{at}.name")) {
+                let rule = "must differ from the names of the node's other processes".into();
+                notes.broken(&format!("{at}.name"), rule, "Give each process a name.".into());
+            }
+            processes.push(one);
+        }
+        processes
+            .extend(neuron.map(|words| ProcessSpec::main(words, dir, options.unwrap_or(true))));
+        let wallet = table.read(notes, &WALLET, take_name);
+        let wallet_hotkey = table.read(notes, &WALLET_HOTKEY, take_name);
+        Self { at, wallet, wallet_hotkey, env: read_env(notes, table), processes }
+    }
+
+    pub(crate) fn wallet_hotkey(&self) -> &str {
+        self.wallet_hotkey.as_deref().unwrap_or(wallet::DEFAULT_HOTKEY)
+    }
+
+    /// The command that stands for the node in tables and assertions: its last one.
+    pub(super) fn main_words(&self) -> Option<&[String]> {
+        self.processes.last().map(|one| &one.words[..])
+    }
+}
+
+impl ProcessSpec {
+    fn main(words: Vec<String>, dir: String, has_options: bool) -> Self {
+        Self { name: MAIN.into(), words, dir, has_options, ..Self::default() }
+    }
+
+    /// `dir` and `options` are the node's.
+    fn read(
+        notes: &mut Notes,
+        mut table: Section<'_>,
+        at: &str,
+        (dir, options): (&str, Option<bool>),
+    ) -> Self {
+        let neuron = table.read(notes, &NEURON, take_neuron);
+        let command = table.read(notes, &COMMAND, take_program);
+        let is_program = command.is_some();
+        let is_refused = |key: &&str| notes.has_problem(&format!("{at}{key}"));
+        if neuron.is_some() == is_program && !["", ".neuron", ".command"].iter().any(is_refused) {
+            let hint = "Use neuron for a Python script, or command for another program.".into();
+            notes.broken(at, "must have either neuron or command".into(), hint);
+        }
+        let options = table.read(notes, &OPTIONS, take::boolean).or(options);
+        let process = Self {
+            at: Some(at.into()),
+            name: table.read(notes, &NAME, take_name).unwrap_or_else(|| MAIN.into()),
+            words: command.or(neuron).unwrap_or_default(),
+            is_program,
+            kind: table.read(notes, &KIND, take_kind).unwrap_or_default(),
+            dir: table.read(notes, &DIR, take_dir).unwrap_or_else(|| dir.into()),
+            has_options: options.unwrap_or(!is_program),
+            env: read_env(notes, &mut table),
+        };
+        table.finish(notes);
+        process
+    }
+}
+
+pub(super) fn read_env(notes: &mut Notes, table: &mut Section<'_>) -> Env {
+    table.read(notes, &ENV, take_env).unwrap_or_default()
+}
+
+fn take_env(found: &Found<'_>) -> Result<Env, String> {
+    let mut env = Vec::new();
+    for (name, item) in found.as_table_like().ok_or("must be a table")?.iter() {
+        if name.is_empty() || name.contains(|c: char| c == '=' || !c.is_ascii_graphic()) {
+            return Err(format!("has the invalid variable name {name:?}"));
+        }
+        let value = match item.as_value() {
+            Some(Value::String(text)) => expand_home(text.value())?,
+            Some(Value::Integer(number)) => number.value().to_string(),
+            Some(Value::Float(number)) => format!("{:?}", number.value()),
+            Some(Value::Boolean(flag)) => flag.value().to_string(),
+            _ => return Err(format!("{name} must be a string, a number, true or false")),
+        };
+        env.push((name.to_owned(), value));
+    }
+    Ok(env)
+}
+
+/// `~` is the user's home, but `~/.bittensor` is the node's, so that no real wallet is opened.
+fn expand_home(word: &str) -> Result<String, String> {
+    if word.contains('\0') {
+        return Err("must not contain a NUL character".into());
+    }
+    if let Some((start, end)) = word.split_once("~/.bittensor")
+        && (start.is_empty() || (start.ends_with('=') && !start.contains(' ')))
+    {
+        return Ok(format!("{start}{{node.home}}/.bittensor{end}"));
+    }
+    Ok(paths::command::expand_home(&[word.into()]).map_err(|error| error.to_string())?.concat())
+}
+
+fn take_dir(found: &Found<'_>) -> Result<String, String> {
+    expand_home(&take::text(found)?)
+}
+
+pub(super) fn take_name(found: &Found<'_>) -> Result<String, String> {
+    let name = take::text(found)?;
+    let is_plain = name.chars().all(super::placeholder::is_name_char);
+    let is_valid = is_plain && (1..=64).contains(&name.len()) && !name.starts_with(['.', '-']);
+    let rule = "must be 1 to 64 letters, digits, '.', '_' and '-', and not begin with '.' or '-'";
+    is_valid.then_some(name).ok_or_else(|| rule.into())
+}
+
+fn take_kind(found: &Found<'_>) -> Result<Kind, String> {
+    match found.as_str() {
+        Some("daemon") => Ok(Kind::Daemon),
+        Some("once") => Ok(Kind::Once),
+        Some("setup") => Ok(Kind::Setup),
+        _ => Err(format!("must be {}", KIND.bounds)),
+    }
+}
+
+fn take_words(found: &Found<'_>) -> Result<Vec<String>, String> {
+    let words = match found.as_str() {
+        Some(line) => split_words(line).ok_or("has an open quote")?,
+        None => take::texts(found).map_err(|_| "must be a quoted string or a list of them")?,
+    };
+    words.iter().map(|word| expand_home(word)).collect()
+}
+
+fn is_operand(word: &str) -> bool {
+    !word.is_empty() && !word.starts_with('-')
+}
+
+fn take_program(found: &Found<'_>) -> Result<Vec<String>, String> {
+    let words = take_words(found)?;
+    let first = words.first().filter(|word| is_operand(word)).ok_or("must begin with a program")?;
+    let is_operator = |word: &String| ["&&", "||", "|", ">", ">>", "&", "2>&1"].contains(&&**word);
+    if found.is_str() && (first.contains('=') || words.iter().any(is_operator)) {
+        return Err("needs a shell, as in [\"sh\", \"-c\", \"LINE\"]".into());
+    }
+    Ok(words)
+}
+
+fn take_neuron(found: &Found<'_>) -> Result<Vec<String>, String> {
+    let words = take_words(found)?;
+    let is_python = |word: &str| {
+        let name = word.rsplit('/').next().unwrap_or(word);
+        name.trim_end_matches(|c: char| c.is_ascii_digit() || c == '.') == "python"
+    };
+    match words.iter().map(String::as_str).collect::<Vec<_>>()[..] {
+        [first, ..] if is_python(first) || first == "ganglion-bittensor" => {
+            Err(format!("must begin with the script, without {first}"))
+        }
+        ["-m", name, ..] | [name, ..] if is_operand(name) => Ok(words),
+        _ => Err("must begin with a script, or with -m and a module".into()),
+    }
+}

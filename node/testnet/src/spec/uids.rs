@@ -1,0 +1,162 @@
+//! Assigns uids in a testnet with external weights: `uid`, `[[reserved]]` and the burn uid.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ganglion_base::document::{Field, Notes, Section, take};
+use ganglion_types::{Coldkey, Hotkey, Hyperparameters, Rao, limits};
+
+use super::processes::take_name;
+use super::{NodeSpec, Override, Role, Spec, field};
+use crate::behaviour::Behaviour;
+
+const UID: Field = field!("uid", "a uid", "0 to 4095", "", "A fixed uid.");
+const NAME: Field =
+    field!("name", "a word", "such as \"treasury\"", "", "For assertions and placeholders.");
+const HOTKEY: Field =
+    field!("hotkey", "an address", "SS58, beginning with 5", "", "The hotkey that neurons see.");
+const COLDKEY: Field =
+    field!("coldkey", "an address", "SS58, beginning with 5", "", "The coldkey that neurons see.");
+
+/// A uid without a node.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Reserved {
+    /// Empty, if the file gives none, until the uid is assigned.
+    pub(crate) name: String,
+    pub(crate) uid: Option<usize>,
+    pub(crate) hotkey: Option<Hotkey>,
+    pub(crate) coldkey: Option<Coldkey>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Uids {
+    /// The nodes with a `uid`, and the path of that field.
+    pub(super) fixed: BTreeMap<String, (usize, String)>,
+    pub(crate) reserved: Vec<Reserved>,
+    /// The uids of nodes and reserved names.
+    pub(super) by_name: BTreeMap<String, usize>,
+    /// Whether the burn uid is the testnet's default, and not the file's.
+    pub(crate) is_burn_implied: bool,
+}
+
+pub(super) fn read_uid(notes: &mut Notes, table: &mut Section<'_>) -> Option<usize> {
+    table.read(notes, &UID, take::number("uid", 0, limits::UIDS as u64 - 1))
+}
+
+impl Spec {
+    fn number(&self, key: &str) -> Option<usize> {
+        self.overrides.iter().find(|one| one.key == key)?.value.as_integer()?.try_into().ok()
+    }
+
+    /// The validators and miners.
+    pub(crate) fn participants(&self) -> impl Iterator<Item = &NodeSpec> {
+        self.nodes.iter().filter(|node| matches!(node.role, Role::Validator | Role::Miner))
+    }
+
+    /// The burn uid, where it needs no node.
+    pub(crate) fn external_burn_uid(&self) -> Option<usize> {
+        self.number("burn_uid").filter(|_| self.has_external_weights())
+    }
+}
+
+impl Uids {
+    pub(super) fn read_reserved(&mut self, notes: &mut Notes, root: &mut Section<'_>) {
+        let mut hotkeys = BTreeSet::new();
+        for (index, (_, mut table)) in root.tables(notes, "reserved").into_iter().enumerate() {
+            let one = Reserved {
+                name: table.read(notes, &NAME, take_name).unwrap_or_default(),
+                uid: read_uid(notes, &mut table),
+                hotkey: table.read(notes, &HOTKEY, take::parsed),
+                coldkey: table.read(notes, &COLDKEY, take::parsed),
+            };
+            table.finish(notes);
+            if one.hotkey.is_some_and(|hotkey| !hotkeys.insert(hotkey)) {
+                let (at, hint) = (format!("reserved[{index}].hotkey"), "Remove one of the two.");
+                notes.broken(&at, "is already reserved".into(), hint.into());
+            }
+            self.reserved.push(one);
+        }
+    }
+
+    /// The uid of each of [`Spec::participants`]: its fixed one, or else the lowest that is free.
+    pub(crate) fn of_nodes(&self, spec: &Spec) -> Vec<usize> {
+        let reserved = self.reserved.iter().filter_map(|one| one.uid);
+        let taken: BTreeSet<_> = self.fixed.values().map(|(uid, _)| *uid).chain(reserved).collect();
+        let mut free = (0..).filter(|uid| !taken.contains(uid));
+        let fixed = |node: &NodeSpec| self.fixed.get(&node.name).map(|(uid, _)| *uid);
+        spec.participants().filter_map(|node| fixed(node).or_else(|| free.next())).collect()
+    }
+
+    /// Gives every reserved entry a uid and a name, and reserves the burn uid if nobody has it.
+    pub(super) fn assign(&mut self, notes: &mut Notes, spec: &Spec) {
+        let names = spec.participants().map(|node| node.name.clone());
+        self.by_name = names.zip(self.of_nodes(spec)).collect();
+        let reserved = self.reserved.iter().filter_map(|one| one.uid);
+        let mut taken: BTreeSet<_> = self.by_name.values().copied().chain(reserved).collect();
+        let burn = spec.external_burn_uid().filter(|uid| taken.insert(*uid));
+        let mut free = (0..).filter(|uid| !taken.contains(uid));
+        let mut claims: Vec<_> = self.fixed.values().cloned().collect();
+        let listed = self.reserved.len();
+        self.reserved.extend(burn.map(|uid| Reserved { uid: Some(uid), ..Reserved::default() }));
+        let mut names: BTreeSet<_> = spec.nodes.iter().map(|node| node.name.clone()).collect();
+        for (index, one) in self.reserved.iter_mut().enumerate() {
+            let at = |key| match index < listed {
+                true => format!("reserved[{index}].{key}"),
+                false => "payout.burn_uid".into(),
+            };
+            let uid = *one.uid.get_or_insert_with(|| free.next().unwrap_or_default());
+            if one.name.is_empty() {
+                one.name = format!("uid-{uid}");
+            }
+            let is_repeat = self.by_name.insert(one.name.clone(), uid) == Some(uid);
+            if !names.insert(one.name.clone()) && !is_repeat {
+                let rule = format!("the name {} is already used", one.name);
+                notes.broken(&at("name"), rule, "Choose another name.".into());
+            }
+            claims.push((uid, at("uid")));
+        }
+        check_claims(notes, spec, &claims, self.by_name.len());
+    }
+
+    /// Makes uid 0 the burn uid, as the owner's is on a chain, unless a miner has it.
+    pub(super) fn imply_burn(&mut self, spec: &mut Spec) {
+        let mut miners = spec.nodes.iter().filter(|node| node.role == Role::Miner);
+        self.is_burn_implied = miners.all(|node| self.by_name.get(&node.name) != Some(&0));
+        if self.is_burn_implied {
+            spec.overrides.push(Override {
+                table: "payout",
+                key: "burn_uid",
+                value: 0.into(),
+                line: 1,
+            });
+        }
+    }
+
+    /// The reserved uid of this name, as a miner that never starts.
+    pub(crate) fn as_node(&self, name: &str) -> Option<NodeSpec> {
+        self.reserved.iter().any(|one| one.name == name).then(|| NodeSpec {
+            name: name.into(),
+            role: Role::Miner,
+            stake: Rao::ZERO,
+            model: None,
+            behaviour: Behaviour::Honest,
+        })
+    }
+}
+
+/// `claims` are uids, with the fields that ask for them. `count` uids are in use.
+fn check_claims(notes: &mut Notes, spec: &Spec, claims: &[(usize, String)], count: usize) {
+    let default = Hyperparameters::default().max_allowed_uids.into();
+    let limit = spec.number("max_allowed_uids").unwrap_or(default).min(limits::UIDS);
+    let mut taken = BTreeSet::new();
+    for (uid, at) in claims {
+        let needed = count.max(uid + 1);
+        if needed > limit {
+            let hint = "Raise max_allowed_uids in [manifest.hyperparameters], to at most 4096.";
+            let rule = format!("needs {needed} uids, and the subnet has {limit}");
+            return notes.broken(at, rule, hint.into());
+        }
+        if !taken.insert(uid) && !notes.has_problem(at) {
+            notes.broken(at, format!("uid {uid} is given twice"), "Choose another uid.".into());
+        }
+    }
+}

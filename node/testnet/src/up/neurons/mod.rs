@@ -1,0 +1,242 @@
+//! Runs a testnet's Bittensor neurons: creates and links their wallets, and keeps each neuron running
+//! while its node runs. They end with the testnet, even if it is killed.
+
+mod endpoint;
+mod home;
+mod node;
+mod prepare;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+use std::io;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+use std::time::Duration;
+
+use ganglion_api::Client;
+use ganglion_api::types::Status;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files::shell_word;
+use ganglion_base::units;
+use ganglion_types::GenesisParticipant;
+use tokio::process::Command;
+use tokio::task::JoinSet;
+
+use self::node::{NodeNeurons, Running};
+use self::prepare::Preparation;
+use super::UpError;
+use crate::fleet::Fleet;
+use crate::layout::Layout;
+use crate::observe::NodeView;
+use crate::ports::Ports;
+use crate::screen::Screen;
+use crate::spec::Role;
+use crate::spec::placeholder::Scope;
+use crate::spec::processes::{Kind, NodePlan};
+use crate::{problems, process};
+
+const LAUNCHER: &str = "ganglion-bittensor";
+/// Epochs after which the testnet stops waiting for a link, beside [`LINK_TIME`].
+const LINK_EPOCHS: u32 = 10;
+const LINK_TIME: Duration = Duration::from_secs(60);
+
+/// Why neurons cannot run. It is the source of an [`UpError::System`].
+#[derive(Debug, thiserror::Error)]
+#[error("{reason}")]
+pub(super) struct NeuronFault {
+    pub(super) code: Code,
+    reason: String,
+}
+
+fn cannot(what: String, code: Code, reason: String) -> UpError {
+    UpError::System { what, source: io::Error::other(NeuronFault { code, reason }) }
+}
+
+/// How neurons are started.
+#[derive(Debug)]
+pub(super) struct Launch {
+    launcher: PathBuf,
+    /// The directory of the testnet file, in which neurons run.
+    dir: PathBuf,
+}
+
+impl Launch {
+    /// Finds the launcher and the scripts; `None` for a testnet without neurons.
+    pub(super) fn find(
+        Scope { spec, parts }: Scope<'_>,
+        ganglion: &Path,
+    ) -> Result<Option<Self>, UpError> {
+        let neurons =
+            || spec.nodes.iter().filter_map(|node| Some((node, parts.neurons.of(spec, node)?)));
+        if neurons().next().is_none() {
+            return Ok(None);
+        }
+        let dir = Path::new(".").join(spec.file.as_deref().unwrap_or("-")).with_file_name("");
+        let dir: PathBuf = std::path::absolute(&dir).unwrap_or(dir).components().collect();
+        for (node, plan) in neurons() {
+            if let Some(reason) = missing_path(&plan, &dir) {
+                let what = format!("run the neuron of {}", node.name);
+                return Err(cannot(what, Code::TESTNET_SCRIPT, reason));
+            }
+        }
+        let path = ganglion_worker::search_path().or_else(|| std::env::var_os("PATH"));
+        let dirs = path.iter().flat_map(std::env::split_paths);
+        let launcher = find_launcher(dirs.chain(ganglion.parent().map(Into::into)));
+        let launcher = launcher.ok_or_else(|| {
+            let reason = format!("the launcher {LAUNCHER} is not on PATH");
+            cannot("run neurons".into(), Code::TESTNET_LAUNCHER, reason)
+        })?;
+        Ok(Some(Self { launcher, dir }))
+    }
+}
+
+/// Checks the paths that depend neither on a placeholder nor on a set-up step.
+fn missing_path(plan: &NodePlan, project: &Path) -> Option<String> {
+    let early = plan.processes.split_inclusive(|one| one.kind == Kind::Setup).next()?;
+    early.iter().filter(|one| !one.dir.contains('{')).find_map(|one| {
+        let (dir, first) = (project.join(&one.dir), one.words.first()?);
+        if !one.dir.is_empty() && !dir.is_dir() {
+            return Some(format!("there is no directory {}", dir.display()));
+        }
+        let is_path = if one.is_program { first.contains('/') } else { first != "-m" };
+        (is_path && !first.contains('{') && !dir.join(first).is_file())
+            .then(|| format!("there is no file {}", dir.join(first).display()))
+    })
+}
+
+fn find_launcher(dirs: impl Iterator<Item = PathBuf>) -> Option<PathBuf> {
+    let is_program = |path: &PathBuf| {
+        path.metadata().is_ok_and(|meta| meta.is_file() && meta.permissions().mode() & 0o111 != 0)
+    };
+    std::path::absolute(dirs.map(|dir| dir.join(LAUNCHER)).find(is_program)?).ok()
+}
+
+#[derive(Debug)]
+enum Links {
+    Unsent,
+    /// Each task gives an epoch by which its link was certified.
+    Pending(JoinSet<Result<u64, UpError>>),
+    Certified,
+}
+
+/// The neurons of a testnet. Dropping this kills them and what they started.
+#[derive(Debug)]
+pub(super) struct Neurons {
+    launch: Launch,
+    nodes: Vec<NodeNeurons>,
+    links: Links,
+    /// An epoch by which all finished links were certified.
+    linked_by: u64,
+}
+
+impl Neurons {
+    /// Creates a wallet and a home, and takes ports, for every node with neurons.
+    pub(super) fn prepare(
+        launch: Launch,
+        scope: Scope<'_>,
+        participants: &[GenesisParticipant],
+        (layout, ports): (&Layout, &mut Ports),
+    ) -> Result<Self, UpError> {
+        let user_home = std::env::home_dir().filter(|home| home.is_absolute());
+        let (project, values) = (&launch.dir, BTreeMap::new());
+        let nodes =
+            Preparation { scope, layout, ports, project, user_home, values }.run(participants)?;
+        Ok(Self { launch, nodes, links: Links::Unsent, linked_by: 0 })
+    }
+
+    pub(super) fn advance(&mut self, fleet: &Fleet, screen: &mut Screen) -> Result<(), UpError> {
+        match &mut self.links {
+            Links::Unsent => self.link(fleet, screen),
+            Links::Pending(tasks) => {
+                while let Some(done) = tasks.try_join_next() {
+                    let epoch = done.map_err(|error| UpError::System {
+                        what: "link a wallet".into(),
+                        source: error.into(),
+                    })??;
+                    self.linked_by = self.linked_by.max(epoch);
+                }
+                if tasks.is_empty() {
+                    self.links = Links::Certified;
+                    screen.note(&format!(
+                        "the links are certified: starting the neurons; read their output with \
+                         `{}`",
+                        logs_command(&fleet.layout, "NAME")
+                    ));
+                    for (name, url) in crate::internal::endpoints(&fleet.layout, &fleet.seen()) {
+                        screen.note(&format!("Subtensor endpoint of {name}: {url}"));
+                    }
+                }
+            }
+            Links::Certified => {
+                for node in &mut self.nodes {
+                    node.reap(fleet, screen);
+                    node.follow(&self.launch.launcher, self.linked_by, fleet, screen);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Sends the links through a bootnode, because a neuron's own node may be offline on purpose.
+    fn link(&mut self, fleet: &Fleet, screen: &mut Screen) {
+        let seen = fleet.seen();
+        let is_ready =
+            |node: &&NodeView| node.record.role == Role::Bootnode && node.status.is_some();
+        let node = seen.nodes.iter().find(is_ready);
+        let Some(node) = node.filter(|_| units::now_ms() >= seen.genesis_ms) else { return };
+        let (api, wallets) = (node.record.api(), fleet.layout.wallets());
+        screen.note(&format!("linking the wallets in {} to the nodes' keys", wallets.display()));
+        let limit = LINK_TIME + Duration::from_millis(seen.epoch_ms) * LINK_EPOCHS;
+        let mut tasks = JoinSet::new();
+        for NodeNeurons { name, wallet_hotkey, .. } in &self.nodes {
+            let mut command = process::command(&fleet.ganglion, &fleet.layout);
+            command.args(["link", "--api", &api, "--wallet-hotkey", wallet_hotkey]);
+            command.args([format!("--hotkey={name}"), format!("--wallet={name}")]);
+            command.arg("--wallet-path").arg(&wallets).stdin(Stdio::null()).kill_on_drop(true);
+            let (what, api) = (format!("link the wallet of {name}"), api.clone());
+            tasks.spawn(async move {
+                let linked = link(command, api, limit).await;
+                linked.map_err(|reason| cannot(what, Code::TESTNET_LINK, reason))
+            });
+        }
+        self.links = Links::Pending(tasks);
+    }
+
+    /// Kills the neurons. They go before the nodes, whose end they would log as an error.
+    pub(super) fn stop(&mut self, fleet: &Fleet, screen: &mut Screen) {
+        for node in &mut self.nodes {
+            node.reap(fleet, screen);
+            node.running = Running::default();
+        }
+    }
+
+    /// A sentence for each node at which a process failed.
+    pub(super) fn failures(&self) -> impl Iterator<Item = String> {
+        self.nodes.iter().filter_map(|node| node.failure.clone())
+    }
+}
+
+/// Runs `ganglion link`, which waits for the certificate, and returns the node's epoch after it.
+async fn link(mut command: Command, api: String, limit: Duration) -> Result<u64, String> {
+    let output = tokio::time::timeout(limit, command.output()).await;
+    let output =
+        output.map_err(|_| format!("it was not certified within {} s", limit.as_secs()))?;
+    let output = output.map_err(|error| error.to_string())?;
+    if !output.status.success() {
+        let said = String::from_utf8_lossy(&output.stderr);
+        return Err(problems::plain(said.find("error").map_or(&*said, |at| &said[at..]).trim()));
+    }
+    let status =
+        tokio::task::spawn_blocking(move || Client::new(&api)?.get::<Status>("/v1/status"));
+    let status = status.await.map_err(|error| error.to_string())?;
+    status.map(|status| status.epoch).map_err(|error| error.to_string())
+}
+
+/// The command that shows a neuron's log.
+pub(super) fn logs_command(layout: &Layout, name: &str) -> String {
+    let is_default = Layout::new(Path::new("testnet")).is_ok_and(|default| default == *layout);
+    let dir = format!(" --dir {}", shell_word(&layout.dir().display().to_string()));
+    format!("ganglion testnet logs {name} --neuron{}", if is_default { "" } else { &dir })
+}

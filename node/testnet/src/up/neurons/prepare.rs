@@ -1,0 +1,213 @@
+//! Creates the wallets, homes and ports of neurons, and puts them into their commands.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use ganglion_base::files::{self, Access};
+use ganglion_config::wallet;
+use ganglion_types::GenesisParticipant;
+
+use super::UpError;
+use super::home::{self, Home};
+use super::node::{Job, NodeNeurons, Running};
+use crate::layout::Layout;
+use crate::ports::Ports;
+use crate::process;
+use crate::spec::DEFAULT_TEMPO;
+use crate::spec::placeholder::{
+    NEURON_FIELDS, SERVICE_PORT, Scope, TESTNET, TESTNET_FIELDS, UID_FIELDS,
+};
+use crate::spec::processes::{Env, NodePlan, ProcessSpec};
+
+const KEY_FILE_BYTES_MAX: u64 = 4_096;
+/// The variables of every process, unless the file sets them.
+const VARIABLES: [(&str, &str); 7] = [
+    ("HOME", "{node.home}"),
+    ("BT_WALLET_NAME", "{node.wallet}"),
+    ("BT_WALLET_HOTKEY", "{node.wallet_hotkey}"),
+    ("BT_WALLET_PATH", "{node.wallet_path}"),
+    ("BT_AXON_PORT", "{node.axon_port}"),
+    ("GANGLION_SUBTENSOR_URL", "{node.endpoint}"),
+    ("GANGLION_TEMPO", "{testnet.tempo}"),
+];
+/// The options of Bittensor's SDK that are appended to a neuron, beside its log directory.
+const OPTIONS: [(&str, &str); 5] = [
+    ("--netuid", "{testnet.netuid}"),
+    ("--wallet.name", "{node.wallet}"),
+    ("--wallet.hotkey", "{node.wallet_hotkey}"),
+    ("--wallet.path", "{node.wallet_path}"),
+    ("--axon.port", "{node.axon_port}"),
+];
+
+pub(super) struct Preparation<'a> {
+    pub(super) scope: Scope<'a>,
+    pub(super) layout: &'a Layout,
+    pub(super) ports: &'a mut Ports,
+    /// The directory of the testnet file.
+    pub(super) project: &'a Path,
+    pub(super) user_home: Option<PathBuf>,
+    /// The placeholders' values, by `OWNER.FIELD`.
+    pub(super) values: BTreeMap<String, String>,
+}
+
+fn text(path: &Path) -> String {
+    path.display().to_string()
+}
+
+fn creating(what: &str, node: &str) -> impl Fn(io::Error) -> UpError {
+    move |source| UpError::System { what: format!("create the {what} of {node}"), source }
+}
+
+impl Preparation<'_> {
+    /// `participants` are those of the manifest.
+    pub(super) fn run(
+        mut self,
+        participants: &[GenesisParticipant],
+    ) -> Result<Vec<NodeNeurons>, UpError> {
+        let Scope { spec, parts } = self.scope;
+        let (netuid, tempo) = (parts.neurons.netuid, parts.neurons.tempo.unwrap_or(DEFAULT_TEMPO));
+        let values = [netuid.unwrap_or(1).to_string(), tempo.to_string(), text(self.project)];
+        self.define(TESTNET, TESTNET_FIELDS, values);
+        for service in &spec.services {
+            self.define(&service.name, [SERVICE_PORT], [service.port.unwrap_or(0).to_string()]);
+        }
+        files::create_private_dir(&self.layout.wallets())?;
+        let (mut aliases, mut homes) = (BTreeMap::new(), Vec::new());
+        let keys = |uid: usize| {
+            [participants[uid].hotkey.to_string(), participants[uid].coldkey.to_string()]
+        };
+        for (node, uid) in spec.participants().zip(parts.uids.of_nodes(spec)) {
+            let (name, [mut hotkey, mut coldkey]) = (&node.name, keys(uid));
+            if let Some(plan) = parts.neurons.of(spec, node) {
+                [hotkey, coldkey] = self.wallet(name, &plan).map_err(creating("wallet", name))?;
+                aliases.insert(participants[uid].coldkey.to_string(), coldkey.clone());
+                homes.push((name, self.home(name, &plan)?, plan));
+            }
+            self.define(name, UID_FIELDS, [name.clone(), uid.to_string(), hotkey, coldkey]);
+        }
+        for (one, uid) in parts.uids.reserved.iter().filter_map(|one| Some((one, one.uid?))) {
+            let given =
+                [one.hotkey.map(|key| key.to_string()), one.coldkey.map(|key| key.to_string())];
+            aliases
+                .extend(keys(uid).into_iter().zip(given).filter_map(|(key, to)| Some((key, to?))));
+            let [hotkey, coldkey] = keys(uid).map(|key| aliases.get(&key).cloned().unwrap_or(key));
+            self.define(
+                &one.name,
+                UID_FIELDS,
+                [one.name.clone(), uid.to_string(), hotkey, coldkey],
+            );
+        }
+        files::create_private_dir(&self.layout.aliases().with_file_name(""))?;
+        let aliases = serde_json::json!(aliases).to_string();
+        files::write_atomic(&self.layout.aliases(), aliases.as_bytes(), Access::Shared, true)?;
+        let mut all = Vec::new();
+        for (name, _home, plan) in homes {
+            let listen = self.expand("--listen=127.0.0.1:{node.endpoint_port}", name, true)?;
+            let mut endpoint_options = vec![listen, format!("--tempo={tempo}")];
+            // Without a netuid in the file, a neuron may choose its own.
+            endpoint_options.extend(netuid.map(|netuid| format!("--netuid={netuid}")));
+            let jobs = plan.processes.iter().map(|one| self.job(name, &plan, one));
+            all.push(NodeNeurons {
+                name: name.clone(),
+                wallet_hotkey: plan.wallet_hotkey().into(),
+                endpoint_options,
+                jobs: jobs.collect::<Result<_, _>>()?,
+                running: Running::default(),
+                failure: None,
+                _home,
+            });
+        }
+        Ok(all)
+    }
+
+    fn define<const N: usize>(&mut self, owner: &str, fields: [&str; N], values: [String; N]) {
+        self.values.extend(fields.iter().map(|field| format!("{owner}.{field}")).zip(values));
+    }
+
+    /// Creates a wallet, and returns the addresses of its hotkey and coldkey.
+    fn wallet(&self, node: &str, plan: &NodePlan) -> io::Result<[String; 2]> {
+        let wallets = self.layout.wallets();
+        let hotkey =
+            wallet::create(&wallets, node, plan.wallet_hotkey()).map_err(io::Error::other)?;
+        let public =
+            files::read_text(&wallets.join(node).join("coldkeypub.txt"), KEY_FILE_BYTES_MAX);
+        let mut public: serde_json::Value =
+            serde_json::from_str(&public.map_err(io::Error::other)?)?;
+        Ok([hotkey.hotkey().to_string(), serde_json::from_value(public["ss58Address"].take())?])
+    }
+
+    /// Creates a node's home, takes its ports and defines its placeholders.
+    fn home(&mut self, node: &str, plan: &NodePlan) -> Result<Home, UpError> {
+        let (layout, wallet) = (self.layout, plan.wallet.as_deref().unwrap_or(node));
+        files::create_private_dir(&layout.node(node))?;
+        let (dir, stored) = (layout.node(node).join(".home"), layout.wallets().join(node));
+        let home = Home::create(dir, self.user_home.as_deref(), (wallet, &stored));
+        let home = home.map_err(creating("home directory", node))?;
+        let wallets = if wallet == node { layout.wallets() } else { home.dir.join(home::WALLETS) };
+        let (port, axon_port) = (self.ports.take()?, self.ports.take()?);
+        let url = format!("ws://127.0.0.1:{port}");
+        files::write_atomic(&layout.endpoint_url(node), url.as_bytes(), Access::Shared, true)?;
+        let values = [
+            wallet.into(),
+            plan.wallet_hotkey().into(),
+            text(&wallets),
+            text(&home.dir),
+            url,
+            port.to_string(),
+            axon_port.to_string(),
+        ];
+        self.define(node, NEURON_FIELDS, values);
+        Ok(home)
+    }
+
+    fn expand(&mut self, template: &str, node: &str, is_strict: bool) -> Result<String, UpError> {
+        self.scope.expand(template, (node, is_strict), |key| {
+            // The file was checked, so only a further port can be undefined.
+            if !self.values.contains_key(key) {
+                self.values.insert(key.into(), self.ports.take()?.to_string());
+            }
+            Ok(self.values[key].clone())
+        })
+    }
+
+    fn job(&mut self, node: &str, plan: &NodePlan, one: &ProcessSpec) -> Result<Job, UpError> {
+        let mut arguments = Vec::from_iter(one.is_program.then(|| "--exec".to_owned()));
+        for word in &one.words {
+            arguments.push(self.expand(word, node, one.at.is_some())?);
+        }
+        let lacks = |option: &str| {
+            one.has_options && !one.words.iter().any(|word| word.split('=').next() == Some(option))
+        };
+        for (option, value) in OPTIONS.into_iter().filter(|(option, _)| lacks(option)) {
+            arguments.extend([option.into(), self.expand(value, node, true)?]);
+        }
+        if let Some(option) = Some("--logging.logging_dir").filter(|option| lacks(option)) {
+            arguments.extend([option.into(), text(&self.layout.node(node).join("neuron"))]);
+        }
+        // `testnet logs` finds the processes by their logs.
+        process::append_to(&self.layout.process_log(node, &one.name))
+            .map_err(creating("log", node))?;
+        let dir = self.project.join(self.expand(&one.dir, node, true)?).components().collect();
+        let env = self.env(node, [&self.scope.parts.neurons.env, &plan.env, &one.env])?;
+        Ok(Job { name: one.name.clone(), kind: one.kind, arguments, dir, env })
+    }
+
+    /// The testnet's variables and then the `given` ones; the last of a name wins.
+    fn env(&mut self, node: &str, given: [&Env; 3]) -> Result<Env, UpError> {
+        let given = given.into_iter().flatten().map(|(name, value)| (&**name, &**value));
+        let pm2 = format!("{}/{}", self.expand("{node.home}", node, true)?, home::PM2);
+        let mut env = vec![("PM2_HOME".to_owned(), pm2)];
+        // Downloads outlive the testnet even if the user has no cache to link to yet.
+        let user = self.user_home.as_ref().filter(|_| std::env::var_os("XDG_CACHE_HOME").is_none());
+        env.extend(user.map(|home| ("XDG_CACHE_HOME".into(), text(&home.join(".cache")))));
+        if given.clone().any(|(name, _)| name == "HOME") {
+            // Keeps Bittensor's SDK from creating .bittensor there.
+            env.push(("READ_ONLY".into(), "1".into()));
+        }
+        for (name, value) in VARIABLES.into_iter().chain(given) {
+            env.push((name.into(), self.expand(value, node, true)?));
+        }
+        Ok(env)
+    }
+}
