@@ -6,17 +6,27 @@ import signal
 import threading
 from collections import defaultdict
 from dataclasses import dataclass
+from functools import partial
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from types import SimpleNamespace
 
 import bittensor
-from async_substrate_interface.errors import SubstrateRequestException
-from bittensor_wallet import Keyfile, Keypair
 
 from ganglion_bittensor import publisher
 from ganglion_bittensor.publisher.loop import Clock
 
 SDK_9 = bittensor.__version__.startswith("9.")
+SDK_11 = bittensor.__version__.startswith("11.")
+if SDK_11:
+    from bittensor._transport.contract import InclusionReport
+    from bittensor._transport.errors import SubstrateRequestException
+    from bittensor.keyfiles import Keyfile, Keypair
+else:
+    from async_substrate_interface.errors import SubstrateRequestException
+    from bittensor_wallet import Keyfile, Keypair
+
+# Warnings that come once in most runs. `Scenario.notices` has them in place of `events`.
+NOTICES = ("burn-cost", "old-sdk")
 NETUID = 7
 GENESIS = "ab" * 32
 RPC = "ws://127.0.0.1:9"
@@ -51,6 +61,8 @@ class ScriptedChain:
         self.max_weight = 65535
         self.commit_reveal = False
         self.reveal_period = 1
+        #: None for a runtime without this setting.
+        self.commit_limit = None
         #: Raised by every connection and read.
         self.outage = None
         #: Error names, pool error numbers or exceptions with which the next calls fail.
@@ -89,7 +101,9 @@ class ScriptedChain:
         if self.last_update and self.block - self.last_update < self.rate_limit:
             return "CommittingWeightsTooFast" if commits else "SettingWeightsTooFast"
         if commits:
-            if sum(epoch == self._epoch() for epoch, _ in self._commits) >= 10:
+            if sum(epoch == self._epoch() for epoch, _ in self._commits) >= (
+                self.commit_limit or 10
+            ):
                 return "TooManyUnrevealedCommits"
             self._commits.append((self._epoch(), payload))
         elif error := self._check(payload):
@@ -180,6 +194,10 @@ class ScriptedChain:
         if storage_function == "Weights":
             assert params == [NETUID, self.names.index("validator")]
             return Stored(self.row)
+        if storage_function == "MaxTimelockedCommitsPerHotkey":
+            if self.commit_limit is None:
+                raise ValueError(f'Storage function "{module}.{storage_function}" not found')
+            return Stored(self.commit_limit)
         return Stored(self.storage()[storage_function])
 
     def get_metadata_call_function(self, module_name, call_function_name, block_hash):
@@ -214,7 +232,8 @@ class ScriptedChain:
         if isinstance(error, int):
             data = f"Custom error: {error}"
             refusal = {"code": 1010, "message": "Invalid Transaction", "data": data}
-            raise SubstrateRequestException(str({"jsonrpc": "2.0", "id": 1, "error": refusal}))
+            response = {"jsonrpc": "2.0", "id": 1, "error": refusal}
+            raise SubstrateRequestException(response if SDK_11 else str(response))
         if isinstance(error, Exception):
             raise error
         self.after_call()
@@ -223,6 +242,32 @@ class ScriptedChain:
             error_message={"type": "Module", "name": error, "docs": ["Refused."]},
             total_fee_amount=0,
         )
+
+
+class Transport:
+    """Presents a `ScriptedChain` as the asynchronous `SubstrateConnection` of SDK 11."""
+
+    def __init__(self, chain, url, fallback_urls, **_):
+        assert not fallback_urls
+        self._chain, self._url = chain, url
+
+    async def initialize(self):
+        self._chain.connect(self._url)
+
+    async def query(self, *args):
+        return self._chain.query(*args).value
+
+    async def submit_extrinsic(self, extrinsic, **waits):
+        return InclusionReport("0x", **vars(self._chain.submit_extrinsic(extrinsic, **waits)))
+
+    def clear_nonce_cache_for_account(self, address):
+        pass
+
+    def __getattr__(self, name):
+        async def call(*args, **options):
+            return getattr(self._chain, name)(*args, **options)
+
+        return call
 
 
 class MockNode:
@@ -290,6 +335,7 @@ class Scenario:
         Keyfile(str(self.hotkey_file)).set_keypair(KEYS["validator"], encrypt=False, overwrite=True)
         self.sleeps = []
         self.events = []
+        self.notices = []
         self.output = ""
         self._capsys = capsys
 
@@ -315,7 +361,9 @@ class Scenario:
         code = publisher.main(argv + ["--json"] * as_json, Clock(lambda: self.now, sleep))
         captured = self._capsys.readouterr()
         self.output = captured.out + captured.err
-        self.events = [json.loads(line) for line in captured.out.splitlines() if as_json]
+        events = [json.loads(line) for line in captured.out.splitlines() if as_json]
+        self.events = [event for event in events if event.get("code") not in NOTICES]
+        self.notices = [event["code"] for event in events if event.get("code") in NOTICES]
         return code
 
     def named(self, event):
@@ -333,11 +381,16 @@ class Scenario:
 def scripted(wallets, capsys, monkeypatch):
     scenario = Scenario(wallets, capsys)
     chain = scenario.chain
-    monkeypatch.setattr("bittensor.core.subtensor.SubstrateInterface", chain.connect)
+    if SDK_11:
+        monkeypatch.setattr("bittensor._substrate.SubstrateConnection", partial(Transport, chain))
+    else:
+        monkeypatch.setattr("bittensor.core.subtensor.SubstrateInterface", chain.connect)
 
     # The SDK really encrypts. The chain cannot decrypt without drand, so it is shown the input.
     if SDK_9:
         from bittensor.core.extrinsics import commit_reveal as module
+    elif SDK_11:
+        import bittensor_core as module
     else:
         from bittensor.core.extrinsics import weights as module
     name = "get_encrypted_commit" if SDK_9 else "get_encrypted_commit_v2"

@@ -7,7 +7,7 @@ from websockets.datastructures import Headers
 from websockets.exceptions import InvalidStatus
 from websockets.http11 import Response
 
-from publisher_support import change, scripted
+from publisher_support import SDK_9, change, scripted
 
 OTHER_SHARES = {"c": 800_000_000}
 OTHER_VECTOR = {0: 16384, 4: 65535}
@@ -146,3 +146,27 @@ def test_commits_that_replace_each_other_stay_within_the_limit_and_raise_no_alar
     assert s.codes() == []
     last = s.named("confirmed")[-1]["weights"]
     assert [(entry["uid"], entry["value"]) for entry in last] == s.chain.row
+
+
+@pytest.mark.parametrize(("limit", "gap"), [(1, 42), (3, 15), (255, 7)])
+def test_spaces_commits_by_the_subnets_own_limit(s, limit, gap):
+    change(s.chain, commit_reveal=True, rate_limit=0, commit_limit=limit)()
+    at = {
+        n: change(s.node, shares={"a": 800_000_000 - n * 10**6, "b": n * 10**6}) for n in range(70)
+    }
+    assert (s.run(polls=70, at=at), s.codes()) == (0, [])
+    assert {later[0] - earlier[0] for earlier, later in pairwise(s.chain.calls)} == {gap}
+    assert s.notices.count("old-sdk") == SDK_9
+
+
+def test_waits_while_the_chain_pauses_commits(s):
+    s.chain.commit_reveal, s.chain.commit_limit = True, 0
+    assert s.run(polls=2, at={1: change(s.chain, commit_limit=10)}) == 0
+    assert (s.codes(), len(s.sent())) == (["commits-paused"], 1)
+
+
+def test_explains_why_an_old_sdk_fails_on_a_current_runtime(s):
+    text = "Invalid type for data: 7 of type <class 'int'>, type_def: Composite(TypeDefComposite"
+    s.chain.outage = ValueError(text)
+    assert (s.run("--once"), s.codes()) == (1, ["sdk-mismatch"])
+    assert "Install 10.5 or 11" in s.output

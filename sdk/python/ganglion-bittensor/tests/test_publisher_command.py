@@ -8,7 +8,7 @@ from http.client import HTTPConnection
 import pytest
 
 from ganglion_bittensor import publisher
-from publisher_support import ADDRESS, KEYS, change, scripted
+from publisher_support import ADDRESS, KEYS, SDK_11, change, scripted
 
 
 @pytest.fixture
@@ -71,8 +71,12 @@ def test_reads_an_encrypted_hotkey_with_a_password_file(s, monkeypatch):
                 raise RuntimeError(f"wrong password {password}")
             return KEYS["validator"]
 
-    monkeypatch.setattr("bittensor_wallet.Keyfile", Encrypted)
+    library = "bittensor.keyfiles" if SDK_11 else "bittensor_wallet"
+    monkeypatch.setattr(f"{library}.Keyfile", Encrypted)
     file = s.wallets / "password"
+    file.write_text("\n")
+    assert s.run("--once", "--wallet-password-file", str(file)) == 1
+    assert ("is empty" if SDK_11 else "is wrong") in s.output
     file.write_text("wrong horse\n")
     assert s.run("--once", "--wallet-password-file", str(file)) == 1
     assert "password is wrong" in s.output and "horse" not in s.output

@@ -1,9 +1,11 @@
-"""SDK 10 over a WebSocket, with all values encoded by the metadata of subtensor's spec 461.
+"""The SDK over a WebSocket, with all values encoded by the metadata of subtensor's spec 461.
 
 No runtime executes here. This checks what a scripted substrate interface cannot: that the
 names, types and shapes which the publisher relies on are those of a current chain.
+With SDK 11, the server's codec needs `pip install async-substrate-interface`.
 """
 
+import contextlib
 import gzip
 import itertools
 import json
@@ -20,8 +22,6 @@ from websockets.sync.server import serve
 from publisher_support import GENESIS, NETUID, SDK_9, Scenario, change
 
 METADATA = Path(__file__).parents[4] / "chain/tests/golden/subtensor-461-metadata.scale.gz"
-
-pytestmark = pytest.mark.skipif(SDK_9, reason="SDK 9 predates this runtime")
 
 
 class Wire:
@@ -57,6 +57,11 @@ class Wire:
         if name == "SubnetInfoRuntimeApi_get_subnet_hyperparams_v3":
             period = {"name": "commit_reveal_period", "value": {"U64": 1}}
             return self.encode(self.outputs[name], [period])
+        if name == "SubnetInfoRuntimeApi_get_metagraph":
+            kind, zeros = f"scale_info::{self.outputs[name]}", ScaleBytes("0x01" + "00" * 999)
+            empty = self.codec.create_scale_object(kind, zeros).decode(check_remaining=False)
+            assert set(self.chain.metagraph()) <= set(empty)
+            return self.encode(kind, empty | self.chain.metagraph())
         assert name == "SubnetInfoRuntimeApi_get_selective_mechagraph"
         inner = self.types[self.types[self.outputs[name]]["params"][0]["type"]]
         fields = [field["name"] for field in inner["def"]["composite"]["fields"]]
@@ -90,6 +95,7 @@ class Wire:
         self.extrinsic = extrinsic
         data = ScaleBytes(extrinsic)
         call = self.codec.create_scale_object("Extrinsic", data, metadata=self.metadata).decode()
+        assert call["nonce"] == 0, "the nonce must be the chain's, and not a count of own calls"
         args = {arg["name"]: arg["value"] for arg in call["call"]["call_args"]}
         self.calls.append((call["call"]["call_function"], args))
         if "dests" in args:
@@ -126,16 +132,27 @@ class Wire:
                 socket.send(json.dumps({"params": update}))
 
 
-def test_sets_and_commits_in_the_encoding_of_a_current_runtime(tmp_path, capsys):
-    s = Scenario(tmp_path, capsys)
-    s.chain.min_weights, s.chain.version_key = 4, 1020
-    wire = Wire(s.chain)
-    at = {1: change(s.chain, commit_reveal=True)}
+@pytest.fixture
+def s(tmp_path, capsys, monkeypatch):
+    monkeypatch.setenv("BITTENSOR_RUNTIME_CACHE_DIR", str(tmp_path / "cache"))
+    scenario = Scenario(tmp_path, capsys)
+    yield scenario
+    scenario.node.stop()
+
+
+@contextlib.contextmanager
+def served(wire):
     with serve(wire.handle, "127.0.0.1", 0) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        rpc = f"ws://127.0.0.1:{server.socket.getsockname()[1]}"
-        assert s.run(rpc=rpc, polls=2, at=at) == 0
-    s.node.stop()
+        yield f"ws://127.0.0.1:{server.socket.getsockname()[1]}"
+
+
+@pytest.mark.skipif(SDK_9, reason="SDK 9 predates this runtime")
+def test_sets_and_commits_in_the_encoding_of_a_current_runtime(s):
+    s.chain.min_weights, s.chain.version_key = 4, 1020
+    wire = Wire(s.chain)
+    with served(wire) as rpc:
+        assert s.run(rpc=rpc, polls=2, at={1: change(s.chain, commit_reveal=True)}) == 0
 
     assert s.codes() == ["TooManyUnrevealedCommits"], s.output
     assert len(s.named("confirmed")) == 1

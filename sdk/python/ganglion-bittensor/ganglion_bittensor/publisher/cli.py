@@ -39,20 +39,22 @@ def main(argv: list[str], clock: Clock | None = None) -> int:
 
 def _run(args: argparse.Namespace, mode: Mode, report: Report, clock: Clock) -> bool:
     fetch = node.shares_route(args.api, args.home, args.node)
-    signer = wallet.load(
-        args.wallet_path, args.wallet, args.wallet_hotkey, args.wallet_password_file
-    )
     source = Source(fetch, args.netuid, args.max_age, args.repeat_for, clock.now, report)
     with contextlib.ExitStack() as stack:
         # The SDK logs to standard output, and quotes the endpoint's URL and its responses.
         stack.callback(logging.disable, logging.root.manager.disable)
         logging.disable()
+        signer = wallet.load(
+            args.wallet_path, args.wallet, args.wallet_hotkey, args.wallet_password_file
+        )
         chain = Chain(args.rpc, args.netuid, args.block_time)
         stack.callback(chain.close)
         if args.metrics_port is not None:
             port = stack.enter_context(report.metrics.serve(args.metrics_port))
             report.event("metrics", f"http://127.0.0.1:{port}/metrics", port=port)
-        return Publisher(source, chain, signer, report, clock, mode).run(args.interval)
+        use_incentives = args.on_full_burn == "incentives"
+        publisher = Publisher(source, chain, signer, report, clock, mode, use_incentives)
+        return publisher.run(args.interval)
 
 
 @contextlib.contextmanager

@@ -6,16 +6,16 @@ from dataclasses import dataclass
 from enum import Enum, auto
 
 from .chain import Chain
-from .problems import Misconfigured, Problem, chain_error
+from .problems import OLD_SDK, Misconfigured, Problem, chain_error
 from .report import Report
 from .reveals import Reveals
 from .shares import Shares
 from .source import Source
-from .vector import Subnet, Vector, build
+from .vector import Subnet, Vector, avoid_full_burn, build
 from .wallet import Signer
 
 _MAX_BACKOFF = 300.0
-# The chain refuses a hotkey's 11th commit in one of its epochs.
+# The most that is sent, even if the chain allows more. Its default limit is 10.
 _COMMITS_PER_TEMPO = 8
 
 
@@ -49,7 +49,14 @@ class _View:
 
 class Publisher:
     def __init__(
-        self, source: Source, chain: Chain, signer: Signer, report: Report, clock: Clock, mode: Mode
+        self,
+        source: Source,
+        chain: Chain,
+        signer: Signer,
+        report: Report,
+        clock: Clock,
+        mode: Mode,
+        use_incentives: bool = False,
     ) -> None:
         self._source = source
         self._chain = chain
@@ -57,6 +64,8 @@ class Publisher:
         self._report = report
         self._clock = clock
         self._mode = mode
+        self._use_incentives = use_incentives
+        self._warned: set[str] = set()
         self._reveals = Reveals()
         self._committed_on = ""
 
@@ -102,15 +111,14 @@ class Publisher:
             )
         if not subnet.permits[view.uid] and self._signer.address != subnet.owner_hotkey:
             raise chain_error("NeuronNoValidatorPermit")
-        vector = build(shares, subnet)
+        chosen = avoid_full_burn(shares, subnet) if self._use_incentives else shares
+        vector = build(chosen, subnet)
 
         idle = subnet.block - subnet.last_update[view.uid]
-        gap = subnet.rate_limit
-        if subnet.commit_reveal:
-            gap = max(gap, subnet.tempo // _COMMITS_PER_TEMPO + 1)
+        gap = _gap(subnet)
         wait = max(0, gap - idle) if subnet.last_update[view.uid] else 0
         if self._mode is Mode.DRY_RUN:
-            self._warn(view, shares, vector)
+            self._warn(view, shares, chosen, vector)
             verb = "commit" if subnet.commit_reveal else "set"
             message = f"would {verb} epoch {vector.epoch} at block {subnet.block + wait} or later"
             self._report.vector("dry-run", message, vector, block=subnet.block + wait)
@@ -131,7 +139,7 @@ class Publisher:
                 f"epoch {shares.epoch} became too old while {self._chain.name} was being read. "
                 "Use a faster chain node, or raise --max-age",
             )
-        self._warn(view, shares, vector)
+        self._warn(view, shares, chosen, vector)
         return self._commit(view, vector) if subnet.commit_reveal else self._set(view, vector)
 
     def _view(self, genesis: str) -> _View:
@@ -146,16 +154,19 @@ class Publisher:
             return self._reveals.newest().entries == vector.entries
         return vector.is_stored(view.row, view.subnet)
 
-    def _warn(self, view: _View, shares: Shares, vector: Vector) -> None:
+    def _warn(self, view: _View, shares: Shares, chosen: Shares, vector: Vector) -> None:
         if shares.burn_uid is not None and not view.subnet.burns(shares.burn_uid):
             message = (
                 f"the chain would pay payout.burn_uid {shares.burn_uid}, which is not the subnet "
                 "owner's. Burned shares go to the owner's uid instead"
             )
             self._report.event("warning", message, code="burn-uid")
-        if not shares.by_hotkey:
-            message = f"epoch {shares.epoch} burns all of the miners' pay; see `ganglion metagraph`"
-            self._report.event("warning", message, code="all-burned")
+        if chosen is not shares:
+            message = f"epoch {shares.epoch} pays no miner on the chain; using its incentives"
+            self._report.event("warning", message, code="incentives")
+        self._warn_of_burn(vector.epoch, vector.burned(view.subnet))
+        if view.subnet.commit_reveal and self._chain.sdk_version < (10, 5):
+            self._warn_once("old-sdk", f"a current chain may drop this commit. {OLD_SDK}")
         if vector.departed:
             message = f"burning the shares of hotkeys that left the chain: {len(vector.departed)}"
             self._report.event("warning", message, code="departed", hotkeys=vector.departed)
@@ -163,6 +174,31 @@ class Publisher:
         if own_share and self._signer.address != view.subnet.owner_hotkey:
             message = "this validator has a share, but the chain ignores its weight for itself"
             self._report.event("warning", message, code="self-weight")
+
+    def _warn_of_burn(self, epoch: int, burned: float) -> None:
+        if burned == 1:
+            advice = (
+                "Its incentives are burned too; check the validators' weights and payout.burn"
+                if self._use_incentives
+                else "See `ganglion metagraph`, and agree on --on-full-burn incentives with all "
+                "validators"
+            )
+            message = (
+                f"epoch {epoch} burns all of the miners' pay, so subtensor will give the whole "
+                f"subnet no TAO while that lasts. {advice}"
+            )
+            self._report.event("warning", message, code="all-burned")
+        elif burned:
+            message = (
+                f"epoch {epoch} burns {burned:.1%} of the miners' pay. Subtensor reduces the "
+                "whole subnet's TAO by about that share or more"
+            )
+            self._warn_once("burn-cost", message)
+
+    def _warn_once(self, code: str, message: str) -> None:
+        if code not in self._warned:
+            self._warned.add(code)
+            self._report.event("warning", message, code=code)
 
     def _set(self, view: _View, vector: Vector) -> _Outcome:
         self._chain.send(self._signer, view.subnet, vector)
@@ -213,3 +249,16 @@ class Publisher:
         if uids := sorted(vector.reassigned(view.subnet) & weighted):
             message = f"uids {uids} changed hands meanwhile; the next vector corrects their weights"
             self._report.event("warning", message, code="reassigned", uids=uids)
+
+
+def _gap(subnet: Subnet) -> int:
+    """The least number of blocks between two calls."""
+    if not subnet.commit_reveal:
+        return subnet.rate_limit
+    if subnet.commit_limit == 0:
+        raise Problem(
+            "commits-paused",
+            "the chain accepts no commits for this subnet: its MaxTimelockedCommitsPerHotkey is 0. "
+            "Wait until the chain's governance raises it",
+        )
+    return max(subnet.rate_limit, subnet.tempo // min(subnet.commit_limit, _COMMITS_PER_TEMPO) + 1)

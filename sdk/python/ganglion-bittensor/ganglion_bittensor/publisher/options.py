@@ -41,6 +41,14 @@ def parse(argv: list[str]) -> argparse.Namespace:
             help=f"{text} [${variable}]",
         )
 
+    parser.add_argument_group("burns").add_argument(
+        "--on-full-burn",
+        choices=("burn", "incentives"),
+        default="burn",
+        help="What to publish if no miner would be paid, as without a leader. A full burn ends "
+        "the subnet's TAO emission while it lasts. All validators must choose alike [burn]",
+    )
+
     add = parser.add_argument_group("halts").add_argument
     add("--max-age", metavar="S", type=_seconds, help="Oldest epoch to use [5 epochs, 600 or more]")
     add("--on-halt", choices=("stop", "repeat"), default="stop", help="Fallback after that [stop]")

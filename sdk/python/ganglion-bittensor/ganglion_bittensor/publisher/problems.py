@@ -18,6 +18,12 @@ class Misconfigured(Problem):
 _SECOND_WRITER = "Stop any other program that sets weights with this hotkey"
 _SUBNET_CHANGED = "The subnet changed after it was read; the next attempt reads it again"
 _SDK_MISMATCH = "Install the version of `bittensor` that matches the chain's runtime"
+#: Why an SDK that works on an older runtime fails on a current one.
+OLD_SDK = (
+    "Since July 2026, `bittensor` below 10.3 cannot encode subtensor's netuid, and below 10.5 it "
+    "may time reveals by the former epoch schedule. Install 10.5 or 11 for the publisher, in an "
+    "environment of its own if the validator needs an older one"
+)
 
 #: Errors of subtensor's weight calls.
 CHAIN_ERRORS = {
@@ -26,7 +32,7 @@ CHAIN_ERRORS = {
     "SettingWeightsTooFast": f"the hotkey set weights within the rate limit. {_SECOND_WRITER}",
     "CommittingWeightsTooFast": f"the hotkey committed within the rate limit. {_SECOND_WRITER}",
     "TooManyUnrevealedCommits": (
-        f"the hotkey has 10 unrevealed commits, so it must wait for a reveal. {_SECOND_WRITER}"
+        f"the hotkey has reached the limit of commits for this tempo. {_SECOND_WRITER}"
     ),
     "IncorrectCommitRevealVersion": f"the chain expects another commit format. {_SDK_MISMATCH}",
     "InvalidRevealRound": "the commit's reveal time has passed. Check the clock and --block-time",
@@ -55,8 +61,18 @@ _POOL_ERRORS = {
     18: "WeightVecNotEqualSize",
     19: "HotKeyNotRegisteredInSubNet",
 }
+# Version 11 replaces some of these numbers with names of its own.
+_POOL_NAMES = {
+    "StakeAmountTooLow": 1,
+    "RateLimitExceeded": 6,
+    "HotKeyNotRegisteredInNetwork": 10,
+    "InputLengthsUnequal": 18,
+}
+_CANNOT_ENCODE = re.compile(r"Invalid type for data: .*type_def: Composite", re.DOTALL)
 _POOL_ERROR = re.compile(r"""custom(?: error|\\*["']): ?(\d{1,3})\b""", re.IGNORECASE)
-_THROTTLED = re.compile(r"HTTP 429|too many (requests|connections)|rate.?limit", re.IGNORECASE)
+_THROTTLED = re.compile(
+    r"HTTP 429|too many (requests|connections)|rate.?limit|traffic policy", re.IGNORECASE
+)
 _UNKNOWN_TO_RUNTIME = re.compile(r"(call|function|method|api)\b.*\bnot found", re.IGNORECASE)
 
 
@@ -70,8 +86,14 @@ def explain(failure: str, endpoint: str) -> Problem:
     for word in re.findall(r"\w+", failure):
         if word in CHAIN_ERRORS:
             return chain_error(word)
+        if word in _POOL_NAMES:
+            return chain_error(_POOL_ERRORS[_POOL_NAMES[word]])
     if (match := _POOL_ERROR.search(failure)) and int(match[1]) in _POOL_ERRORS:
         return chain_error(_POOL_ERRORS[int(match[1])])
+    if _CANNOT_ENCODE.search(failure):
+        return Problem(
+            "sdk-mismatch", f"the SDK is too old for the runtime at {endpoint}. {OLD_SDK}"
+        )
     detail = failure[:300]
     if _THROTTLED.search(failure):
         return Problem(

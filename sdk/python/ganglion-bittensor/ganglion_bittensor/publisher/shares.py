@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from .problems import Misconfigured, Problem
@@ -22,15 +22,15 @@ class Shares:
     burn_uid: int | None
     burned_ppb: int
     by_hotkey: Mapping[str, int]
+    #: The same epoch without the leader rule; None if the node is too old to report that.
+    incentives: "Shares | None" = None
 
 
 def parse(body: Any, netuid: int) -> Shares:
     """Checks that `body` is complete, and that it is the result for the subnet `netuid`."""
     try:
         genesis, height = _registry(body["registry"], netuid)
-        by_hotkey = {
-            _text(row, "hotkey", r"\w{46,50}"): _count(row, "share_ppb") for row in body["shares"]
-        }
+        by_hotkey, burned_ppb = _division(body, "shares", "burned_ppb")
         shares = Shares(
             epoch=_count(body, "epoch"),
             cut=_text(body, "cut", r"\w{1,128}"),
@@ -39,13 +39,13 @@ def parse(body: Any, netuid: int) -> Shares:
             genesis=genesis,
             height=height,
             burn_uid=None if body["burn_uid"] is None else _count(body, "burn_uid"),
-            burned_ppb=_count(body, "burned_ppb"),
-            by_hotkey={hotkey: ppb for hotkey, ppb in by_hotkey.items() if ppb},
+            burned_ppb=burned_ppb,
+            by_hotkey=by_hotkey,
         )
-        if len(by_hotkey) != len(body["shares"]):
-            raise ValueError("a hotkey is listed twice")
-        if shares.burned_ppb + sum(by_hotkey.values()) not in (0, WHOLE_PPB):
-            raise ValueError("the shares do not add up to 1")
+        if "incentives" in body:
+            by_hotkey, burned_ppb = _division(body, "incentives", "incentives_burned_ppb")
+            incentives = replace(shares, by_hotkey=by_hotkey, burned_ppb=burned_ppb)
+            shares = replace(shares, incentives=incentives)
     except (KeyError, TypeError, ValueError) as error:
         cause = f"no field {error}" if isinstance(error, KeyError) else error
         raise Problem(
@@ -53,6 +53,17 @@ def parse(body: Any, netuid: int) -> Shares:
             f"invalid response to /v1/shares: {cause}. Check that --api names a Ganglion node",
         ) from None
     return shares
+
+
+def _division(body: Any, rows: str, burned: str) -> tuple[dict[str, int], int]:
+    """The shares above 0 by hotkey, and the burned share, from the fields with these names."""
+    by_hotkey = {_text(row, "hotkey", r"\w{46,50}"): _count(row, "share_ppb") for row in body[rows]}
+    burned_ppb = _count(body, burned)
+    if len(by_hotkey) != len(body[rows]):
+        raise ValueError("a hotkey is listed twice")
+    if burned_ppb + sum(by_hotkey.values()) not in (0, WHOLE_PPB):
+        raise ValueError(f"the {rows} do not add up to 1")
+    return {hotkey: ppb for hotkey, ppb in by_hotkey.items() if ppb}, burned_ppb
 
 
 def _registry(registry: Any, netuid: int) -> tuple[str, int]:

@@ -3,8 +3,8 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from .problems import Problem
-from .shares import Shares
+from .problems import Misconfigured, Problem
+from .shares import WHOLE_PPB, Shares
 
 U16_MAX = 65535
 
@@ -27,6 +27,8 @@ class Subnet:
     max_weight: int
     commit_reveal: bool
     reveal_period: int
+    #: Commits that a hotkey may make in one of the chain's epochs.
+    commit_limit: int = 10
 
     def uid(self, hotkey: str) -> int | None:
         return self.hotkeys.index(hotkey) if hotkey in self.hotkeys else None
@@ -60,11 +62,48 @@ class Vector:
         holders = dict(enumerate(subnet.hotkeys))
         return {entry.uid for entry in self.entries if holders.get(entry.uid) != entry.hotkey}
 
+    def burned(self, subnet: Subnet) -> float:
+        """The share of the miners' pay that the chain withholds, from 0 to 1."""
+        withheld = sum(entry.value for entry in self.entries if subnet.burns(entry.uid))
+        return withheld / sum(entry.value for entry in self.entries)
+
     def is_stored(self, row: Mapping[int, int], subnet: Subnet) -> bool:
         """Whether the chain's `row` is this vector. The chain may clear reassigned uids."""
         ignored = self.reassigned(subnet)
         ours = {e.uid: e.value for e in self.entries if e.value and e.uid not in ignored}
         return ours == {uid: value for uid, value in row.items() if value and uid not in ignored}
+
+
+def avoid_full_burn(shares: Shares, subnet: Subnet) -> Shares:
+    """The epoch's incentives if the chain would pay no miner for its shares, or else those."""
+    incentives = shares.incentives
+    if incentives is None:
+        raise Misconfigured(
+            "old-node",
+            "the node does not report the incentives for --on-full-burn incentives. Upgrade it",
+        )
+    is_empty = not shares.by_hotkey and not shares.burned_ppb
+    if is_empty or _pays_a_miner(shares, subnet):
+        return shares
+    if _pays_a_miner(incentives, subnet):
+        return incentives
+    # The validators chose to burn, if they weigh nobody else or have set payout.burn to 1.
+    has_weights = incentives.burned_ppb or incentives.by_hotkey
+    if has_weights and set(incentives.by_hotkey) <= set(subnet.hotkeys):
+        return shares
+    raise Problem(
+        "no-shares",
+        f"epoch {shares.epoch} gives no incentive to a miner on the chain, so the chain keeps the "
+        "last weights. Check that validators report weights to their nodes",
+    )
+
+
+def _pays_a_miner(shares: Shares, subnet: Subnet) -> bool:
+    """Shares so small that their weight may round to 0 do not count."""
+    return any(
+        2 * shares.by_hotkey.get(hotkey, 0) * U16_MAX >= WHOLE_PPB and not subnet.burns(uid)
+        for uid, hotkey in enumerate(subnet.hotkeys)
+    )
 
 
 def build(shares: Shares, subnet: Subnet) -> Vector:

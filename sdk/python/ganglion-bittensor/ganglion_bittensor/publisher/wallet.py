@@ -1,11 +1,13 @@
 """Loads the hotkey of a Bittensor wallet. The coldkey is never read."""
 
 import contextlib
+import importlib
 import io
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from . import sdk
 from .problems import Misconfigured
 
 _NACL_MINIMUM = len(b"$NACL") + 24 + 16  # Prefix, nonce and tag.
@@ -26,8 +28,7 @@ class Signer:
 
 
 def load(wallets: Path, name: str, hotkey: str, password_file: Path | None) -> Signer:
-    from bittensor_wallet import Keyfile
-
+    library = "bittensor.keyfiles" if sdk.version() >= (11,) else "bittensor_wallet"
     path = wallets.expanduser() / name / "hotkeys" / hotkey
     start = _read(path, "hotkey file", "--wallet, --wallet-hotkey and --wallet-path")
     damaged = Misconfigured(
@@ -38,13 +39,16 @@ def load(wallets: Path, name: str, hotkey: str, password_file: Path | None) -> S
     if start.startswith(b"$NACL") and len(start) < _NACL_MINIMUM:
         raise damaged
 
-    keyfile = Keyfile(str(path))
+    keyfile = importlib.import_module(library).Keyfile(str(path))
     password = None
     if keyfile.is_encrypted():
         if password_file is None:
             raise Misconfigured("wallet", f"{path} is encrypted. Pass --wallet-password-file")
         text = _read(password_file, "password file", "--wallet-password-file")
         password = text.decode(errors="replace").rstrip("\r\n")
+        if not password and sdk.version() >= (11,):
+            # That version would prompt for one.
+            raise Misconfigured("wallet", f"{password_file} is empty. Put the password in it")
     try:
         # The library prints its progress to standard output.
         with contextlib.redirect_stdout(io.StringIO()):
