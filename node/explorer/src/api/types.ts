@@ -7,6 +7,7 @@ export type {
   EpochReport as EpochDetail,
   MetagraphReport as Metagraph,
   PayoutsReport as Payouts,
+  RevisionsReport as Revisions,
   SeatRow as Seat,
   StatusReport as Status,
   SubnetReport as Subnet,

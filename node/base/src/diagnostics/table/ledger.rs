@@ -210,7 +210,7 @@ area! { RULES "Ledger rules"
         "Select its proposer with --coldkey or --hotkey; `ganglion subnet revisions` names it.";
     RULE_REVISION_FINAL "rule-revision-final" "The revision can no longer be withdrawn."
         "Run `ganglion subnet revise` to propose the earlier values again.";
-    RULE_COLDKEY_ONLY "rule-coldkey-only" "Hotkeys vote on revisions only in a subnet with [registry]."
+    RULE_COLDKEY_ONLY "rule-coldkey-only" "Hotkeys vote on revisions only in a subnet that follows a chain."
         "Sign with --coldkey instead of --hotkey.";
     RULE_NO_HOTKEY_VOTES "rule-no-hotkey-votes" "Node keys cannot vote on revisions under rules = 1."
         "Create a new subnet with `ganglion subnet new --rules 2`. If ed25519 \

@@ -1,7 +1,7 @@
 // Proposed changes to the parameters, and how far their approval is.
 import { useBoard, useSubnet } from "../../api/hooks.ts";
 import type { ChangeRow, RevisionRow, Revisions } from "../../api/types.ts";
-import { links } from "../../app/router.ts";
+import { href, links } from "../../app/router.ts";
 import {
   Amount,
   Badge,
@@ -50,15 +50,29 @@ const account = (coldkey: string) => (
   <Hash key={coldkey} value={coldkey} href={links.account(coldkey)} copy={false} />
 );
 
+const nodeKey = (hotkey: string) => (
+  <Hash key={hotkey} value={hotkey} href={href(`/uid/${encodeURIComponent(hotkey)}`)} copy={false} />
+);
+
+/** Where node keys vote, a proposer that is no known coldkey is one of them, and has no account. */
+function proposerLink(key: string, { owner, hotkey_voters: voters = [] }: Revisions) {
+  const isColdkey = voters.length === 0 || key === owner || voters.some(({ coldkey }) => coldkey === key);
+  return isColdkey ? account(key) : nodeKey(key);
+}
+
 interface RevisionProps {
   revision: RevisionRow;
   all: Revisions;
 }
 
 function Progress({
-  revision: { support_rao, approvals },
-  all: { needed_rao, committee_rao },
+  revision: { id, support_rao, approvals },
+  all: { needed_rao, committee_rao, hotkey_voters: voters = [] },
 }: RevisionProps) {
+  const approvers =
+    voters.length > 0
+      ? voters.filter(({ approves }) => approves.includes(id)).map(({ hotkey }) => nodeKey(hotkey))
+      : approvals.map(({ coldkey }) => account(coldkey));
   return (
     <>
       <Fact label="Support">
@@ -74,9 +88,9 @@ function Progress({
           </span>
         </div>
       </Fact>
-      {approvals.length > 0 && (
+      {approvers.length > 0 && (
         <Fact label="Approved by">
-          <div class="row">{approvals.map(({ coldkey }) => account(coldkey))}</div>
+          <div class="row">{approvers}</div>
         </Fact>
       )}
     </>
@@ -117,7 +131,7 @@ function Revision({ revision, all }: RevisionProps) {
         </div>
         <Facts>
           <Fact label="Proposed">
-            By {account(proposer)} in <EpochLink epoch={proposed_at} />
+            By {proposerLink(proposer, all)} in <EpochLink epoch={proposed_at} />
           </Fact>
           {byOwner ? (
             <Fact label="Support">The owner decides this alone.</Fact>
