@@ -415,7 +415,7 @@ fn read_epochs(found: &Found<'_>) -> Result<Epochs, String> {
 
 /// Checks that every assertion means somebody that has such a figure.
 pub fn check(notes: &mut Notes, assertions: &[Assertion], nodes: &[NodeSpec]) {
-    check_with(notes, assertions, nodes, |_| None);
+    check_with(notes, assertions, nodes, &[]);
 }
 
 /// As [`check`], with the reserved uids, which only their names select.
@@ -423,17 +423,17 @@ pub(crate) fn check_with(
     notes: &mut Notes,
     assertions: &[Assertion],
     nodes: &[NodeSpec],
-    reserved: impl Fn(&str) -> Option<NodeSpec>,
+    reserved: &[NodeSpec],
 ) {
+    let all = [nodes, reserved].concat();
     for one in assertions {
         let mut check = |subject: &Subject, at| {
-            let named = subject.node.as_deref().and_then(&reserved);
             check_subject(
                 notes,
                 one,
                 subject,
                 at,
-                named.as_ref().map_or(nodes, std::slice::from_ref),
+                if subject.node.is_some() { &all } else { nodes },
             );
         };
         check(&one.subject, "");

@@ -324,9 +324,8 @@ impl Spec {
             parts.uids.imply_burn(self);
         }
         placeholder::Scope { spec: self, parts }.check(notes);
-        assertions::check_with(notes, &self.assertions, &self.nodes, |name| {
-            parts.uids.as_node(name)
-        });
+        let reserved: Vec<_> = parts.uids.reserved.iter().map(uids::Reserved::as_node).collect();
+        assertions::check_with(notes, &self.assertions, &self.nodes, &reserved);
     }
 
     pub(crate) fn is_competition(&self) -> bool {

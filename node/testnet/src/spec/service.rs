@@ -33,9 +33,9 @@ const PORT: Field = field!(
 );
 const READY: Field = field!(
     "ready",
-    "path",
-    "starts with /",
-    "/health, if the server has it",
+    "a path or \"tcp\"",
+    "the default is /health, if the server has it",
+    "",
     "What answers with a success once the server is ready."
 );
 const STARTUP_TIMEOUT: Field =

@@ -130,16 +130,18 @@ impl Uids {
             });
         }
     }
+}
 
-    /// The reserved uid of this name, as a miner that never starts.
-    pub(crate) fn as_node(&self, name: &str) -> Option<NodeSpec> {
-        self.reserved.iter().any(|one| one.name == name).then(|| NodeSpec {
-            name: name.into(),
+impl Reserved {
+    /// As a miner that never starts.
+    pub(crate) fn as_node(&self) -> NodeSpec {
+        NodeSpec {
+            name: self.name.clone(),
             role: Role::Miner,
             stake: Rao::ZERO,
             model: None,
             behaviour: Behaviour::Honest,
-        })
+        }
     }
 }
 

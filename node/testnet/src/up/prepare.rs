@@ -118,7 +118,7 @@ fn announce(spec: &Spec, layout: &Layout, has_end: bool, screen: &mut Screen) {
 /// Describes the chain that neurons see.
 fn chain(spec: &Spec, parts: &Entrants) -> String {
     let tempo = parts.neurons.tempo.unwrap_or(DEFAULT_TEMPO);
-    let block = units::show_ms(spec.epoch_ms.div_ceil(tempo.into()));
+    let block = units::show_ms((spec.epoch_ms / u64::from(tempo)).max(1));
     let burn = spec.external_burn_uid().map_or_else(
         || "no uid burns".into(),
         |uid| format!("uid {uid} is the owner's, and burns"),
@@ -130,11 +130,7 @@ fn chain(spec: &Spec, parts: &Entrants) -> String {
 fn reserved(base: &ganglion_types::Manifest, parts: &Entrants) -> Vec<NodeView> {
     let views = parts.uids.reserved.iter().filter_map(|one| {
         let keys = base.participants.get(one.uid?)?;
-        Some(NodeView::new(NodeRecord::new(
-            &parts.uids.as_node(&one.name)?,
-            keys.hotkey,
-            keys.coldkey,
-        )))
+        Some(NodeView::new(NodeRecord::new(&one.as_node(), keys.hotkey, keys.coldkey)))
     });
     views.collect()
 }
