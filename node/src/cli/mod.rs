@@ -118,6 +118,8 @@ enum Command {
     Record(wallet::record::RecordCommand),
     /// Give a validator the weight vector that it publishes
     SetWeights(operate::set_weights::SetWeightsArgs),
+    /// Serve the subnet to Bittensor's clients, as a chain would
+    Subtensor(operate::subtensor::SubtensorArgs),
     /// Deregister a hotkey and release its uid
     Deregister(wallet::membership::DeregisterArgs),
     /// Change a hotkey's role, or renew a validator's task-seed chain
@@ -354,6 +356,7 @@ fn run(cli: Cli) -> Result<(), Failure> {
         Command::Doctor(args) => operate::doctor::run(&cli.global, &args),
         Command::Explain(args) => help::explain::run(&cli.global, &args),
         Command::Peers(args) => inspect::peers::run(&cli.global, &args),
+        Command::Subtensor(args) => operate::subtensor::run(&cli.global, args),
         Command::SetWeights(args) => operate::set_weights::run(&cli.global, &args),
         Command::Restake(args) => wallet::seats::restake(&cli.global, &args),
         Command::Admit(args) => wallet::seats::admit(&cli.global, &args),

@@ -91,6 +91,7 @@ const LEDGER: &str = "
     link
     ! link --wallet absent --wallet-path wallets
     ! set-weights --file absent.json
+    ! subtensor --aliases absent.json
     record list
     ! record set name value --hotkey h0
     ! record delete name --hotkey h0

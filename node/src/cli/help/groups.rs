@@ -22,6 +22,7 @@ const GROUPS: [(&str, &[&str]); 5] = [
             "submission",
             "record",
             "set-weights",
+            "subtensor",
             "rounds",
             "serve",
             "rotate",

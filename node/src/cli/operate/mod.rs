@@ -10,3 +10,4 @@ pub(crate) mod recover;
 pub(crate) mod run;
 pub(crate) mod set_weights;
 pub(crate) mod snapshot;
+pub(crate) mod subtensor;

@@ -113,6 +113,8 @@ pub(crate) struct Sender<'a> {
     pub(crate) client: Client,
     pub(crate) status: Status,
     pub(crate) subnet: SubnetId,
+    /// Prints no report, for a command whose output is about something else.
+    pub(crate) is_silent: bool,
 }
 
 impl<'a> Sender<'a> {
@@ -124,7 +126,7 @@ impl<'a> Sender<'a> {
         let subnet = SubnetId::from_hex(&status.subnet).ok_or_else(|| {
             Failure::environment(Code::NODE_ANSWER, "the node sent an invalid subnet id")
         })?;
-        Ok(Self { global, args, client, status, subnet })
+        Ok(Self { global, args, client, status, subnet, is_silent: false })
     }
 
     pub(crate) const fn pace(&self) -> Pace {
@@ -330,6 +332,7 @@ impl<'a> Sender<'a> {
     ) -> Result<(), Failure> {
         let signed = &tracker.signed;
         let (text, record) = match fate {
+            _ if self.is_silent => return tracker.close(fate, ""),
             Fate::Accepted => (signed.id(), record(signed, None, None, Map::new())),
             Fate::Decided(Decision { epoch, outcome }) if outcome == "done" => {
                 let Ending { text, json } = after_success(ending(self)).unwrap_or_default();

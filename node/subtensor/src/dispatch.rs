@@ -1,0 +1,301 @@
+//! Turns an authenticated call into a request to the node.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Instant;
+
+use ganglion_api::ApiError;
+use ganglion_api::own_weights::OwnWeights;
+use ganglion_types::extensions::RECORD_VALUE_BYTES;
+use serde_json::{Value, json};
+
+use crate::chain::Chain;
+use crate::endpoint::Endpoint;
+use crate::error::{RpcError, with_hint};
+use crate::records::{self, SentRecord};
+use crate::state::{Neuron, State};
+use crate::submit::PAUSE;
+use crate::wire::calls::{CommitmentsCall, Data, RuntimeCall, SubtensorCall};
+use crate::wire::events::{
+    CommitmentsError, CommitmentsEvent, ModuleError, RuntimeEvent, SubtensorError, SubtensorEvent,
+};
+use crate::wire::primitives::{AccountId32, AxonInfo};
+use crate::{lock, node};
+
+/// A record takes an epoch to be certified. With longer epochs, waiting would stall a neuron's start.
+const AWAITED_EPOCH_MS_MAX: u64 = 120_000;
+const UPDATES_MAX: usize = 1_024;
+
+/// What this endpoint's clients have done.
+#[derive(Debug, Default)]
+pub(crate) struct Activity {
+    /// The latest epoch from which they got uids, and its number of uids.
+    pub(crate) read: Option<(u64, usize)>,
+    /// The blocks in which they set weights, after the ledger's last update at the start.
+    pub(crate) updates: BTreeSet<u64>,
+    sent: BTreeMap<&'static str, SentRecord>,
+}
+
+impl Activity {
+    pub(crate) fn new(chain: &Chain) -> Self {
+        let epoch = chain.latest().by_key(chain.options.key).map(|own| own.updated_epoch);
+        let updates = epoch.map(|epoch| chain.options.blocks(epoch)).into_iter().collect();
+        Self { updates, ..Self::default() }
+    }
+}
+
+/// A call that Ganglion has a counterpart for.
+pub(crate) struct Action<'a> {
+    netuid: u16,
+    mechanism: u8,
+    change: Change<'a>,
+}
+
+enum Change<'a> {
+    Weights(&'a [u16], &'a [u16]),
+    Axon(AxonInfo),
+    Commitment(&'a [Data]),
+}
+
+impl<'a> Action<'a> {
+    pub(crate) fn of(call: &'a RuntimeCall) -> Result<Self, RpcError> {
+        use {RuntimeCall::SubtensorModule as Subtensor, SubtensorCall as Call};
+        let (netuid, mechanism, change) = match *call {
+            Subtensor(Call::set_weights { netuid, ref dests, ref weights, .. }) => {
+                (netuid, 0, Change::Weights(dests, weights))
+            }
+            Subtensor(Call::set_mechanism_weights {
+                netuid,
+                mecid,
+                ref dests,
+                ref weights,
+                ..
+            }) => (netuid, mecid, Change::Weights(dests, weights)),
+            Subtensor(Call::serve_axon {
+                netuid,
+                version,
+                ip,
+                port,
+                ip_type,
+                protocol,
+                placeholder1,
+                placeholder2,
+            }) => {
+                let axon = AxonInfo { version, ip, port, ip_type, ..AxonInfo::default() };
+                (netuid, 0, Change::Axon(AxonInfo { protocol, placeholder1, placeholder2, ..axon }))
+            }
+            RuntimeCall::Commitments(CommitmentsCall::set_commitment { netuid, ref info }) => {
+                if info.fields.0.iter().any(Data::is_timelock) {
+                    let name = format!("{} with TimelockEncrypted", call.name());
+                    return Err(RpcError::no_counterpart(name));
+                }
+                (netuid, 0, Change::Commitment(&info.fields.0))
+            }
+            _ => return Err(RpcError::no_counterpart(call.name())),
+        };
+        Ok(Self { netuid, mechanism, change })
+    }
+}
+
+pub(crate) enum Failure {
+    /// The error that subtensor would give, and a sentence that starts with its name.
+    Module(ModuleError, String),
+    Rpc(RpcError),
+}
+
+impl From<RpcError> for Failure {
+    fn from(error: RpcError) -> Self {
+        Self::Rpc(error)
+    }
+}
+
+fn fail(
+    error: impl Into<ModuleError> + std::fmt::Debug,
+    reason: impl std::fmt::Display,
+) -> Failure {
+    let reason = format!("{error:?}: {reason}");
+    Failure::Module(error.into(), reason)
+}
+
+impl Endpoint {
+    /// Returns the call's event, and the record that its inclusion waits for.
+    pub(crate) fn dispatch(
+        &self,
+        Action { netuid, mechanism, change }: Action<'_>,
+        who: AccountId32,
+        deadline: Instant,
+    ) -> Result<(RuntimeEvent, Option<SentRecord>), Failure> {
+        if !self.has_mechanism(netuid, mechanism)? {
+            let reason = format!("this subnet has netuid {}, not {netuid}", self.netuid());
+            return Err(fail(SubtensorError::SubnetNotExists, reason));
+        }
+        let state = self.chain.latest();
+        let own = state.by_key(self.chain.options.key).ok_or_else(|| {
+            fail(SubtensorError::HotKeyNotRegisteredInSubNet, "run `ganglion register`")
+        })?;
+        let (event, name, value) = match change {
+            Change::Weights(uids, values) => {
+                self.set_weights(&state, own, (uids, values), deadline)?;
+                let event = SubtensorEvent::WeightsSet(netuid, own.uid);
+                return Ok((RuntimeEvent::SubtensorModule(event), None));
+            }
+            Change::Axon(axon) => {
+                let event = RuntimeEvent::SubtensorModule(SubtensorEvent::AxonServed(netuid, who));
+                (event, records::AXON, axon_record(&axon, self.chain.options.loopback)?)
+            }
+            Change::Commitment(fields) => {
+                let event = RuntimeEvent::Commitments(CommitmentsEvent::Commitment { netuid, who });
+                (event, records::COMMITMENT, commitment_record(fields)?)
+            }
+        };
+        let sent = self.set_record(name, value, deadline)?;
+        Ok((event, Some(sent).filter(|_| self.chain.epoch_ms() <= AWAITED_EPOCH_MS_MAX)))
+    }
+
+    fn set_weights(
+        &self,
+        state: &State,
+        own: &Neuron,
+        (uids, values): (&[u16], &[u16]),
+        deadline: Instant,
+    ) -> Result<(), Failure> {
+        // The node would sign the vector with its own key.
+        if !self.chain.has_node_key() {
+            let reason = format!("only the node of uid {} can set its weights", own.uid);
+            return Err(fail(SubtensorError::NeuronNoValidatorPermit, reason));
+        }
+        if !own.permit {
+            let reason = format!("uid {} is not a validator with a permit", own.uid);
+            return Err(fail(SubtensorError::NeuronNoValidatorPermit, reason));
+        }
+        let (epoch, count) = lock(&self.activity).read.unwrap_or((state.epoch, 0));
+        let vector = dense(uids, values, count.max(state.neurons.len()))?;
+        let uids: Vec<usize> = (0..vector.len()).collect();
+        let body = json!({"uids": uids, "values": vector, "epoch": epoch});
+        let burn_hint =
+            |uid: u16| match uid == own.uid && state.owner().is_none_or(|one| one.uid != uid) {
+                true => format!(". To burn through it, set payout.burn_uid = {uid}"),
+                false => String::new(),
+            };
+        let total: f64 = vector.iter().copied().map(f64::from).sum();
+        let share =
+            |uid: u16| vector.get(usize::from(uid)).map_or(0.0, |one| f64::from(*one) / total);
+        let answer =
+            retry(deadline, || self.chain.node.set_weights(&body)).map_err(|error| match error
+                .status()
+            {
+                Some(400) if share(own.uid) == 1.0 => {
+                    RpcError::Invalid(format!("{error}{}", burn_hint(own.uid)))
+                }
+                Some(400..500) => RpcError::Invalid(with_hint(&error)),
+                _ => error.into(),
+            })?;
+        let answer: OwnWeights = node::parse("/v1/weights", answer).map_err(RpcError::from)?;
+        for one in answer.dropped {
+            let (uid, percent, hint) = (one.uid, 100.0 * share(one.uid), burn_hint(one.uid));
+            self.warn(&format!(
+                "dropped the weight of uid {uid} ({percent:.1} % of the vector): {}{hint}",
+                one.reason
+            ));
+        }
+        let head = self.chain.head();
+        let updates = &mut lock(&self.activity).updates;
+        if updates.insert(head.into()) && updates.len() > UPDATES_MAX {
+            updates.pop_first();
+        }
+        Ok(())
+    }
+
+    fn set_record(
+        &self,
+        name: &'static str,
+        value: Vec<u8>,
+        deadline: Instant,
+    ) -> Result<SentRecord, Failure> {
+        let Chain { node, options, .. } = &self.chain;
+        let status = retry(deadline, || node.get("/v1/status")).map_err(RpcError::from)?;
+        let state = self.chain.latest();
+        let is_pending = |sent: &SentRecord| {
+            !sent.is_certified(&state, options.key) && !sent.has_expired(&state)
+        };
+        let pending = lock(&self.activity).sent.get(name).cloned().filter(is_pending);
+        if let Some(pending) = pending {
+            let reason = format!(
+                "the last change of the {name} is not certified yet, and a record changes only once \
+                 per epoch: try again in the next epoch"
+            );
+            return match (pending.value == value, name) {
+                (true, _) => Ok(pending),
+                (_, records::AXON) => Err(fail(SubtensorError::ServingRateLimitExceeded, reason)),
+                _ => Err(fail(CommitmentsError::SpaceLimitExceeded, reason)),
+            };
+        }
+        let sent =
+            SentRecord { name, value, epoch: status["epoch"].as_u64().unwrap_or(state.epoch) };
+        if !sent.is_certified(&state, options.key) {
+            node.set_record(name, &sent.value).map_err(RpcError::Invalid)?;
+            lock(&self.activity).sent.insert(name, sent.clone());
+        }
+        Ok(sent)
+    }
+}
+
+/// Repeats an idempotent request while the node is down or busy.
+fn retry(
+    deadline: Instant,
+    request: impl Fn() -> Result<Value, ApiError>,
+) -> Result<Value, ApiError> {
+    loop {
+        match request() {
+            Err(error) if error.is_transient() && Instant::now() < deadline => {
+                std::thread::park_timeout(PAUSE);
+            }
+            other => return other,
+        }
+    }
+}
+
+/// A weight for each of `count` uids. The SDK removes zeros, but they count towards the node's
+/// `min_allowed_weights`.
+fn dense(uids: &[u16], values: &[u16], count: usize) -> Result<Vec<u16>, Failure> {
+    if uids.len() != values.len() {
+        let reason = format!("{} uids, but {} values", uids.len(), values.len());
+        return Err(fail(SubtensorError::WeightVecNotEqualSize, reason));
+    }
+    let (mut vector, mut seen) = (vec![0; count], BTreeSet::new());
+    for (uid, value) in uids.iter().zip(values) {
+        if !seen.insert(uid) {
+            return Err(fail(SubtensorError::DuplicateUids, format!("uid {uid} appears twice")));
+        }
+        *vector.get_mut(usize::from(*uid)).ok_or_else(|| {
+            let reason = format!("uid {uid} is not in the metagraph of {count} uids");
+            fail(SubtensorError::UidVecContainInvalidOne, reason)
+        })? = *value;
+    }
+    match vector.iter().any(|value| *value > 0) {
+        true => Ok(vector),
+        false => Err(fail(SubtensorError::WeightVecLengthIsLow, "no weight is above 0")),
+    }
+}
+
+fn axon_record(axon: &AxonInfo, loopback: bool) -> Result<Vec<u8>, Failure> {
+    if ![4, 6].contains(&axon.ip_type) {
+        return Err(fail(SubtensorError::InvalidIpType, "expected 4 or 6"));
+    }
+    if axon.port == 0 {
+        return Err(fail(SubtensorError::InvalidPort, "expected a port from 1 to 65535"));
+    }
+    records::encode_axon(axon, loopback).map_err(|why| fail(SubtensorError::InvalidIpAddress, why))
+}
+
+fn commitment_record(fields: &[Data]) -> Result<Vec<u8>, Failure> {
+    if fields.len() > records::FIELDS_MAX {
+        let reason = format!("the limit is {}", records::FIELDS_MAX);
+        return Err(fail(CommitmentsError::TooManyFieldsInCommitmentInfo, reason));
+    }
+    let record = records::encode_commitment(fields);
+    if record.len() > RECORD_VALUE_BYTES {
+        let reason = format!("it takes {} bytes; the limit is {RECORD_VALUE_BYTES}", record.len());
+        return Err(fail(CommitmentsError::SpaceLimitExceeded, reason));
+    }
+    Ok(record)
+}

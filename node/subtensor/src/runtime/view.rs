@@ -1,0 +1,115 @@
+//! One block as clients see it.
+
+use std::sync::Arc;
+
+use crate::endpoint::Endpoint;
+use crate::error::Result;
+use crate::state::{Account, Neuron, State};
+use crate::wire::calls::CommitmentInfo;
+use crate::wire::events::{EventRecord, PaymentEvent, Phase, RuntimeEvent};
+use crate::wire::primitives::{AccountId32, BoundedVec, H256, Registration};
+use crate::{lock, records};
+
+/// Each side of the invented pool, so that alpha costs 1 TAO.
+pub(super) const POOL_RAO: u64 = 1_000_000 * PRICE_RAO;
+pub(super) const PRICE_RAO: u64 = 1_000_000_000;
+pub(super) const SYMBOL: &str = "α";
+
+pub(crate) struct View<'a> {
+    pub(super) endpoint: &'a Endpoint,
+    pub(super) block: u32,
+    pub(super) state: Arc<State>,
+}
+
+impl<'a> View<'a> {
+    pub(super) fn at(endpoint: &'a Endpoint, block: u32) -> Result<Self> {
+        Ok(Self { endpoint, block, state: endpoint.chain.state(block)? })
+    }
+
+    pub(super) fn netuid(&self) -> u16 {
+        self.endpoint.netuid()
+    }
+
+    pub(super) fn blocks(&self, epochs: u64) -> u64 {
+        self.endpoint.chain.options.blocks(epochs)
+    }
+
+    /// Notes that a client has learned who holds the uids. Its next weights are for those holders.
+    pub(super) fn note_read(&self) {
+        let read = &mut lock(&self.endpoint.activity).read;
+        *read = (*read).max(Some((self.state.epoch, self.state.neurons.len())));
+    }
+
+    pub(super) fn is_own(&self, neuron: &Neuron) -> bool {
+        neuron.key == Some(AccountId32(self.endpoint.chain.options.key))
+    }
+
+    pub(super) fn owner(&self, address: fn(&Neuron) -> AccountId32) -> AccountId32 {
+        self.state.owner().map(address).unwrap_or_default()
+    }
+
+    /// The node repeats its last vector in every epoch. If that counted, a validator that waits for
+    /// more than an epoch since its last update would never set weights again. The SDK also refuses
+    /// to set them while that update is the current block.
+    pub(super) fn last_update(&self, neuron: &Neuron) -> u64 {
+        let (in_ledger, block) = (self.blocks(neuron.updated_epoch), u64::from(self.block));
+        if !self.is_own(neuron) {
+            return in_ledger.min(block);
+        }
+        let own = lock(&self.endpoint.activity).updates.range(..=block).next_back().copied();
+        own.unwrap_or(in_ledger).min(block.saturating_sub(1))
+    }
+
+    pub(super) fn weights(&self, uid: u16) -> Result<Option<Vec<(u16, u16)>>> {
+        Ok(self.state.weights(&*self.endpoint.chain.node)?.get(&uid).cloned())
+    }
+
+    pub(super) fn account(&self, coldkey: AccountId32) -> Result<Account> {
+        let chain = &self.endpoint.chain;
+        Ok(self.state.account(&*chain.node, chain.options.in_ledger(coldkey))?)
+    }
+
+    /// A coldkey's stake on its own uids and on others'.
+    pub(super) fn stakes(&self, coldkey: AccountId32) -> Result<Vec<(&Neuron, u64)>> {
+        let own = self.state.members().filter(|one| one.coldkey == coldkey && one.own_stake > 0);
+        let delegated = self.account(coldkey)?.delegations.into_iter().filter_map(|one| {
+            Some((self.state.by_key(AccountId32::parse(&one.hotkey)?.0)?, one.amount_rao.0))
+        });
+        Ok(own.map(|one| (one, one.own_stake)).chain(delegated).collect())
+    }
+
+    pub(super) fn stake(&self, neuron: &Neuron, coldkey: AccountId32) -> Result<u64> {
+        if neuron.coldkey == coldkey {
+            return Ok(neuron.own_stake);
+        }
+        Ok(self
+            .stakes(coldkey)?
+            .iter()
+            .find(|(one, _)| one.uid == neuron.uid)
+            .map_or(0, |one| one.1))
+    }
+
+    pub(super) fn commitment(&self, neuron: &Neuron) -> Option<Registration> {
+        let (record, epoch) = neuron.records.get(records::COMMITMENT)?;
+        let info = CommitmentInfo { fields: BoundedVec(records::decode_commitment(record)) };
+        Some(Registration { deposit: 0, block: self.blocks(*epoch) as u32, info })
+    }
+
+    /// The events of the timestamp, and of this endpoint's extrinsics.
+    pub(super) fn events(&self) -> Vec<EventRecord<RuntimeEvent, H256>> {
+        let mut events = vec![(0, RuntimeEvent::outcome(None))];
+        let included = self.endpoint.chain.transactions(|one| one.block == Some(self.block));
+        for (index, one) in (1..).zip(included) {
+            let fee = PaymentEvent::TransactionFeePaid { who: one.signer, actual_fee: 0, tip: 0 };
+            events.extend(one.outcome.clone().ok().map(|event| (index, event)));
+            events.push((index, RuntimeEvent::TransactionPayment(fee)));
+            events.push((index, RuntimeEvent::outcome(one.outcome.err())));
+        }
+        let record = |(index, event)| EventRecord {
+            phase: Phase::ApplyExtrinsic(index),
+            event,
+            topics: Vec::new(),
+        };
+        events.into_iter().map(record).collect()
+    }
+}

@@ -1,0 +1,146 @@
+//! JSON-RPC over WebSocket and HTTP.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::body::Bytes;
+use axum::extract::ws::{CloseFrame, Message, WebSocket, WebSocketUpgrade, close_code};
+use axum::extract::{DefaultBodyLimit, Request, State};
+use axum::http::uri::Authority;
+use axum::http::{HeaderMap, StatusCode, header};
+use axum::middleware::{self, Next};
+use axum::response::{IntoResponse as _, Response};
+use axum::serve::ListenerExt as _;
+use axum::{Extension, Router, routing};
+use tokio::net::TcpListener;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::task::{JoinSet, spawn_blocking};
+
+use crate::endpoint::Endpoint;
+use crate::subscriptions::{Session, Subscription};
+
+/// WebSockets and HTTP requests at once. Neurons open one for each `Subtensor` and thread.
+const CONNECTIONS_MAX: usize = 512;
+pub(crate) const MESSAGE_BYTES_MAX: usize = 1 << 20;
+/// Requests of one connection that are answered at once. Further ones are not read meanwhile.
+const REQUESTS_MAX: usize = 16;
+
+type Permit = Arc<OwnedSemaphorePermit>;
+
+/// Follows the node and serves clients, until the future is dropped.
+pub async fn serve(endpoint: Arc<Endpoint>, listener: TcpListener) -> std::io::Result<()> {
+    let router = Router::new()
+        .fallback(routing::get(upgrade).post(post))
+        .layer(DefaultBodyLimit::max(MESSAGE_BYTES_MAX))
+        .layer(middleware::from_fn_with_state(Arc::new(Semaphore::new(CONNECTIONS_MAX)), admit))
+        .with_state(endpoint.clone());
+    let follow = async {
+        loop {
+            let endpoint = endpoint.clone();
+            tokio::time::sleep(spawn_blocking(move || endpoint.chain.poll()).await?).await;
+        }
+    };
+    tokio::select! {
+        result = axum::serve(listener.tap_io(|stream| _ = stream.set_nodelay(true)), router) => result,
+        result = follow => result,
+    }
+}
+
+/// A web page can reach loopback, also under a name of its own that resolves there. So the host must
+/// be loopback, and an origin must be that host: `substrate-interface` sends it.
+fn is_local(headers: &HeaderMap) -> bool {
+    let host = headers.get(header::HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
+    let is_loopback = host.parse::<Authority>().is_ok_and(|authority| {
+        let name = authority.host().trim_matches(['[', ']']);
+        name.eq_ignore_ascii_case("localhost")
+            || name.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
+    });
+    let own = format!("http://{host}");
+    is_loopback && headers.get_all(header::ORIGIN).iter().all(|origin| *origin == own)
+}
+
+async fn admit(
+    State(permits): State<Arc<Semaphore>>,
+    mut request: Request,
+    next: Next,
+) -> Response {
+    if !is_local(request.headers()) {
+        let text = "This endpoint refuses a foreign Origin, and a Host that is not loopback.\n";
+        return (StatusCode::FORBIDDEN, text).into_response();
+    }
+    let Ok(permit) = permits.try_acquire_owned() else {
+        return (StatusCode::TOO_MANY_REQUESTS, "Too many connections.\n").into_response();
+    };
+    request.extensions_mut().insert(Permit::new(permit));
+    next.run(request).await
+}
+
+async fn post(
+    State(endpoint): State<Arc<Endpoint>>,
+    permit: Extension<Permit>,
+    body: Bytes,
+) -> Response {
+    match spawn_blocking(move || (endpoint.answer(&body, None).0, permit)).await {
+        Ok((text, _)) => ([(header::CONTENT_TYPE, "application/json")], text).into_response(),
+        Err(_) => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
+    }
+}
+
+async fn upgrade(
+    State(endpoint): State<Arc<Endpoint>>,
+    permit: Extension<Permit>,
+    upgrade: WebSocketUpgrade,
+) -> Response {
+    let upgrade = upgrade.max_frame_size(MESSAGE_BYTES_MAX).max_message_size(MESSAGE_BYTES_MAX);
+    upgrade.read_buffer_size(16 << 10).on_upgrade(|socket| async move {
+        let mut requests = JoinSet::new();
+        converse(&endpoint, socket, &mut requests).await;
+        while requests.join_next().await.is_some() {}
+        drop(permit);
+    })
+}
+
+/// Returns when the connection ends.
+async fn converse(
+    endpoint: &Arc<Endpoint>,
+    mut socket: WebSocket,
+    requests: &mut JoinSet<(String, Vec<Subscription>)>,
+) -> Option<()> {
+    let (session, mut subscriptions) = (Session::default(), Vec::new());
+    let mut ticks =
+        tokio::time::interval(Duration::from_millis(endpoint.chain.block_ms().clamp(10, 50)));
+    ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+    loop {
+        let endpoint = endpoint.clone();
+        tokio::select! {
+            message = socket.recv(), if requests.len() < REQUESTS_MAX => match message? {
+                Ok(message @ (Message::Text(_) | Message::Binary(_))) => {
+                    let session = session.clone();
+                    requests.spawn_blocking(move || endpoint.answer(&message.into_data(), Some(&session)));
+                }
+                Ok(_) => {}
+                Err(_) => {
+                    let reason = format!("a message is invalid, or has over {MESSAGE_BYTES_MAX} bytes");
+                    let frame = CloseFrame { code: close_code::POLICY, reason: reason.into() };
+                    return socket.send(Message::Close(Some(frame))).await.ok();
+                }
+            },
+            Some(answer) = requests.join_next() => {
+                let (text, started) = answer.ok()?;
+                socket.send(text.into()).await.ok()?;
+                subscriptions.extend(started);
+            }
+            _ = ticks.tick(), if !subscriptions.is_empty() => {
+                for mut one in std::mem::take(&mut subscriptions).into_iter().filter(Subscription::is_open) {
+                    let endpoint = endpoint.clone();
+                    let (texts, one) = spawn_blocking(move || (one.poll(&endpoint), one)).await.ok()?;
+                    subscriptions.push(one);
+                    for text in texts {
+                        socket.send(text.into()).await.ok()?;
+                    }
+                }
+            }
+        }
+    }
+}

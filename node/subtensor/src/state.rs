@@ -1,0 +1,291 @@
+//! The subnet after one certified epoch, under the addresses that clients see.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, OnceLock};
+
+use ganglion_api::ApiError;
+use ganglion_api::history::Signers;
+use ganglion_api::links::LinkedUid;
+use ganglion_api::submissions::Records;
+use ganglion_api::types::{Amount, Delegation, MetagraphRow, ResultRow, WeightsRow};
+use serde::Deserialize;
+
+use crate::endpoint::Options;
+use crate::node::{Node, get};
+use crate::wire::primitives::{AccountId32, AxonInfo};
+use crate::{lock, records};
+
+const ACCOUNTS_MAX: usize = 4_096;
+
+type Weights = BTreeMap<u16, Vec<(u16, u16)>>;
+
+/// One uid. The default is a vacant one.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Neuron {
+    pub(crate) uid: u16,
+    /// The key that signs in the ledger.
+    pub(crate) key: Option<AccountId32>,
+    pub(crate) link: Option<AccountId32>,
+    pub(crate) hotkey: AccountId32,
+    pub(crate) coldkey: AccountId32,
+    /// With the delegated stake.
+    pub(crate) stake: u64,
+    pub(crate) own_stake: u64,
+    pub(crate) take: u16,
+    pub(crate) emission: u64,
+    pub(crate) incentive: u16,
+    pub(crate) consensus: u16,
+    pub(crate) dividends: u16,
+    pub(crate) validator_trust: u16,
+    pub(crate) active: bool,
+    pub(crate) permit: bool,
+    pub(crate) updated_epoch: u64,
+    pub(crate) registered_epoch: u64,
+    pub(crate) axon: Option<AxonInfo>,
+    /// The value and epoch of the records `axon` and `commitment`.
+    pub(crate) records: BTreeMap<String, (Vec<u8>, u64)>,
+}
+
+impl Neuron {
+    fn new(row: &MetagraphRow, link: Option<AccountId32>, options: &Options) -> Self {
+        Self {
+            uid: row.uid,
+            key: AccountId32::parse(&row.hotkey),
+            link,
+            hotkey: link.unwrap_or_else(|| options.shown(&row.hotkey)),
+            coldkey: options.shown(&row.coldkey),
+            stake: row.stake_rao.0,
+            own_stake: row.own_stake().0,
+            take: row.take,
+            emission: row.paid_rao.0,
+            incentive: row.incentive,
+            consensus: row.consensus,
+            dividends: row.dividends,
+            validator_trust: row.validator_trust,
+            active: row.active,
+            permit: row.permit,
+            updated_epoch: row.last_update,
+            registered_epoch: row.registered_at,
+            ..Self::default()
+        }
+    }
+
+    /// Empty if there is no such record.
+    pub(crate) fn record(&self, name: &str) -> &[u8] {
+        self.records.get(name).map_or(&[], |(value, _)| value)
+    }
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+pub(crate) struct Account {
+    pub(crate) balance_rao: Amount,
+    pub(crate) delegations: Vec<Delegation>,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+pub(crate) struct Registration {
+    pub(crate) difficulty: u64,
+    pub(crate) burn_price_rao: Amount,
+}
+
+#[derive(Deserialize)]
+struct Metagraph {
+    epoch: u64,
+    rows: Vec<MetagraphRow>,
+    #[serde(default)]
+    links: Vec<LinkedUid>,
+}
+
+#[derive(Deserialize)]
+struct Parameters {
+    parameters: Vec<Parameter>,
+}
+
+#[derive(Deserialize)]
+struct Parameter {
+    name: String,
+    value: Amount,
+}
+
+#[derive(Default, Deserialize)]
+struct EpochResult {
+    rows: Vec<ResultRow>,
+    weights: Vec<WeightsRow>,
+}
+
+impl EpochResult {
+    fn fetch(node: &dyn Node, epoch: u64) -> Result<Self, ApiError> {
+        if epoch == 0 { Ok(Self::default()) } else { get(node, &format!("/v1/epochs/{epoch}")) }
+    }
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct State {
+    pub(crate) epoch: u64,
+    /// By uid, without gaps.
+    pub(crate) neurons: Vec<Neuron>,
+    pub(crate) registration: Registration,
+    parameters: BTreeMap<String, u64>,
+    uids: OnceLock<BTreeMap<AccountId32, u16>>,
+    weights: OnceLock<Weights>,
+    accounts: Mutex<BTreeMap<AccountId32, Account>>,
+}
+
+impl State {
+    /// The node's latest state.
+    pub(crate) fn fetch(node: &dyn Node, options: &Options) -> Result<Self, ApiError> {
+        let graph: Metagraph = get(node, "/v1/metagraph")?;
+        let links: BTreeMap<u16, AccountId32> = (graph.links.iter())
+            .filter_map(|link| Some((link.uid, AccountId32::parse(&link.hotkey)?)))
+            .collect();
+        let mut state = Self { epoch: graph.epoch, ..Self::default() };
+        for row in &graph.rows {
+            *state.slot(row.uid) = Neuron::new(row, links.get(&row.uid).copied(), options);
+        }
+        state.fetch_records(node, options)?;
+        for Parameter { name, value } in get::<Parameters>(node, "/v1/parameters")?.parameters {
+            state.parameters.insert(name.trim_start_matches("hyperparameters.").into(), value.0);
+        }
+        state.registration = get(node, "/v1/registration")?;
+        Ok(state)
+    }
+
+    fn fetch_records(&mut self, node: &dyn Node, options: &Options) -> Result<(), ApiError> {
+        let mut next = Some(0);
+        while let Some(from) = next {
+            let page: Records = get(node, &format!("/v1/records?from={from}"))?;
+            next = page.next.filter(|next| *next > from);
+            for record in page.records {
+                let Some(neuron) = self.neurons.get_mut(usize::from(record.uid)) else { continue };
+                // The page may be of a later epoch, in which the uid changed hands.
+                if ![records::AXON, records::COMMITMENT].contains(&record.name.as_str())
+                    || neuron.key != AccountId32::parse(&record.hotkey)
+                {
+                    continue;
+                }
+                let value = hex::decode(&record.value_hex).unwrap_or_default();
+                if record.name == records::AXON {
+                    let block = options.blocks(record.epoch);
+                    neuron.axon = records::decode_axon(&value, block, options.loopback);
+                }
+                neuron.records.insert(record.name, (value, record.epoch));
+            }
+        }
+        Ok(())
+    }
+
+    /// Rebuilds an earlier epoch that the endpoint did not see. A node keeps only the result and the
+    /// committee of a past epoch, so the rest comes from `self`.
+    pub(crate) fn rewind(
+        &self,
+        epoch: u64,
+        node: &dyn Node,
+        options: &Options,
+    ) -> Result<Self, ApiError> {
+        let (registration, parameters) = (self.registration.clone(), self.parameters.clone());
+        let mut state = Self { epoch, registration, parameters, ..Self::default() };
+        for later in self.members().filter(|one| one.registered_epoch <= epoch) {
+            let one = state.slot(later.uid);
+            *one = later.clone();
+            (one.emission, one.incentive, one.consensus) = (0, 0, 0);
+            (one.dividends, one.validator_trust) = (0, 0);
+            one.updated_epoch = one.updated_epoch.min(epoch);
+            one.records.retain(|_, (_, set_in)| *set_in <= epoch);
+            one.axon = one.axon.filter(|_| one.records.contains_key(records::AXON));
+        }
+        for row in EpochResult::fetch(node, epoch)?.rows {
+            let one = state.slot(row.uid);
+            if one.key.is_none() {
+                one.key = AccountId32::parse(&row.hotkey);
+                (one.hotkey, one.coldkey) =
+                    (options.shown(&row.hotkey), options.shown(&row.coldkey));
+            } else if one.registered_epoch == epoch {
+                continue; // The result is that of the uid's previous holder.
+            }
+            (one.emission, one.incentive, one.consensus) =
+                (row.paid_rao.0, row.incentive, row.consensus);
+            (one.dividends, one.validator_trust) = (row.dividends, row.validator_trust);
+            (one.active, one.permit) = (row.active, row.validator_permit);
+        }
+        for member in get::<Signers>(node, &format!("/v1/epochs/{}/signers", epoch + 1))?.members {
+            if let Some(one) = member.uid.and_then(|uid| state.neurons.get_mut(usize::from(uid))) {
+                one.own_stake = member.stake_rao.0.saturating_sub(one.stake - one.own_stake);
+                one.stake = member.stake_rao.0;
+            }
+        }
+        Ok(state)
+    }
+
+    fn slot(&mut self, uid: u16) -> &mut Neuron {
+        let missing = (0..=uid).skip(self.neurons.len());
+        self.neurons.extend(missing.map(|uid| Neuron { uid, ..Neuron::default() }));
+        &mut self.neurons[usize::from(uid)]
+    }
+
+    /// The uids that are not vacant.
+    pub(crate) fn members(&self) -> impl Iterator<Item = &Neuron> {
+        self.neurons.iter().filter(|one| one.key.is_some())
+    }
+
+    pub(crate) fn by_uid(&self, uid: u16) -> Option<&Neuron> {
+        self.neurons.get(usize::from(uid)).filter(|one| one.key.is_some())
+    }
+
+    pub(crate) fn by_hotkey(&self, hotkey: &AccountId32) -> Option<&Neuron> {
+        let uids = self.uids.get_or_init(|| self.members().map(|n| (n.hotkey, n.uid)).collect());
+        self.by_uid(*uids.get(hotkey)?)
+    }
+
+    pub(crate) fn by_key(&self, key: [u8; 32]) -> Option<&Neuron> {
+        self.neurons.iter().find(|one| one.key == Some(AccountId32(key)))
+    }
+
+    /// The holder of the burn uid.
+    pub(crate) fn owner(&self) -> Option<&Neuron> {
+        self.by_uid(u16::try_from(*self.parameters.get("payout.burn_uid")?).ok()?)
+    }
+
+    pub(crate) fn parameter(&self, name: &str) -> u64 {
+        self.parameters.get(name).copied().unwrap_or(0)
+    }
+
+    /// The vectors that counted in the epoch, by validator.
+    pub(crate) fn weights(&self, node: &dyn Node) -> Result<&Weights, ApiError> {
+        if let Some(weights) = self.weights.get() {
+            return Ok(weights);
+        }
+        let mut rows = EpochResult::fetch(node, self.epoch)?.weights;
+        rows.retain_mut(|row| {
+            row.weights.retain(|(uid, _)| usize::from(*uid) < self.neurons.len());
+            self.by_uid(row.uid).is_some()
+        });
+        Ok(self
+            .weights
+            .get_or_init(|| rows.into_iter().map(|row| (row.uid, row.weights)).collect()))
+    }
+
+    /// A coldkey's account, as the node had it when this state first asked.
+    pub(crate) fn account(
+        &self,
+        node: &dyn Node,
+        coldkey: AccountId32,
+    ) -> Result<Account, ApiError> {
+        if let Some(account) = lock(&self.accounts).get(&coldkey) {
+            return Ok(account.clone());
+        }
+        let account = match get(node, &format!("/v1/accounts/{coldkey}")) {
+            Err(error) if error.status() == Some(404) => Account::default(),
+            other => other?,
+        };
+        let mut accounts = lock(&self.accounts);
+        if accounts.len() < ACCOUNTS_MAX {
+            accounts.insert(coldkey, account.clone());
+        }
+        Ok(account)
+    }
+
+    /// The coldkeys whose accounts have been read.
+    pub(crate) fn known_accounts(&self) -> Vec<AccountId32> {
+        lock(&self.accounts).keys().copied().collect()
+    }
+}
