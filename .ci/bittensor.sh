@@ -1,24 +1,77 @@
 # shellcheck shell=bash disable=SC2154  # variables of common.sh
 # Steps for Bittensor's own code, and for weights from a subnet's own code. All stay on loopback.
 
-readonly BITTENSOR_PYTHON="$OUT/python-bittensor"
+readonly BITTENSOR_TESTS=sdk/python/ganglion-bittensor/tests
+offline=()
 
-# The launcher and the publisher with the official SDK, then unmodified neurons on a testnet.
+# Sets `offline` to the words that run a command with no network but loopback.
+need_offline() {
+    local options
+    for options in --net "--net --map-root-user"; do
+        # shellcheck disable=SC2206  # one or two words
+        offline=(unshare $options sh -c 'ip link set lo up && exec "$@"' sh)
+        ! "${offline[@]}" true 2>/dev/null || return 0
+    done
+    offline=()
+    skip "network isolation of Bittensor's SDK" "install iproute2, and allow network namespaces"
+}
+
+# bittensor_env NAME PACKAGE...: creates $OUT/python-NAME with the packages and our Python wheels.
+bittensor_env() {
+    local dir="$OUT/python-$1"
+    shift
+    venv "$dir"
+    limited 900 "$dir/bin/pip" install --quiet pytest "$OUT"/wheels/ganglion_sdk-*.whl "$@"
+    # The version number is the same in every build.
+    run "$dir/bin/pip" install --quiet --force-reinstall --no-deps \
+        "$OUT"/wheels/ganglion_sdk-*.whl "$OUT"/wheels/bittensor/*.whl
+}
+
+# bittensor_tests NAME PATH...: runs the package's tests in that environment.
+bittensor_tests() {
+    limited 600 "${offline[@]}" env GANGLION_BINARY="$binary" "$OUT/python-$1/bin/pytest" -q "${@:2}"
+}
+
+# The launcher, the publisher and the endpoint with the official SDK, then unmodified neurons on a
+# testnet.
 step_bittensor() {
     [[ -n $wheels_built ]] || step_wheels
-    venv "$BITTENSOR_PYTHON"
-    local dir bin="$BITTENSOR_PYTHON/bin" ours=("$OUT"/wheels/ganglion_sdk-*.whl "$OUT"/wheels/bittensor/*.whl)
-    limited 900 "$bin/pip" install --quiet bittensor==10.5.0 pytest "$OUT"/wheels/*.whl "${ours[@]}"
-    # The version number is the same in every build.
-    run "$bin/pip" install --quiet --force-reinstall --no-deps "${ours[@]}"
+    need_offline
+    bittensor_env bittensor bittensor==10.5.0 "$OUT"/wheels/bittensor/*.whl
+    local dir bin="$OUT/python-bittensor/bin"
     # Installs mypy, and checks the packages themselves.
     [[ -x $TOOLS/bin/mypy ]] || run sdk/python/check.sh "$TOOLS" types
     for dir in node/template/neurons scripts/bittensor; do
         run "$TOOLS/bin/mypy" --strict --implicit-reexport --untyped-calls-exclude bittensor \
             --python-executable "$bin/python" --cache-dir "$OUT/mypy-bittensor" "$dir"
     done
-    limited 600 "$bin/pytest" -q sdk/python/ganglion-bittensor
-    limited 600 "$bin/python" scripts/bittensor/check.py "$binary"
+    # Both mostly wait for epochs.
+    timeout --kill-after=30 600 "${offline[@]}" "$bin/python" scripts/bittensor/check.py "$binary" \
+        >"$OUT/bittensor-check.log" 2>&1 </dev/null &
+    background=$!
+    bittensor_tests bittensor "$BITTENSOR_TESTS"
+    local code=0
+    wait "$background" || code=$?
+    background=""
+    cat "$OUT/bittensor-check.log"
+    ((code == 0)) || fail "scripts/bittensor/check.py exited with $code"
+    limited 600 "${offline[@]}" "$bin/python" scripts/bittensor/clients.py "$binary" "$bin/python"
+}
+
+# The other clients, with the launcher and without. Their dependencies conflict.
+step_bittensor_clients() {
+    [[ -n $wheels_built ]] || step_wheels
+    need_offline
+    bittensor_env bittensor-9 bittensor==9.9.0 async-substrate-interface==1.5.2
+    # The publisher's mock chain encodes with the second package.
+    bittensor_env bittensor-11 bittensor==11.3.0 async-substrate-interface==2.2.1
+    bittensor_env btcli bittensor-cli==9.23.2
+    bittensor_env substrate substrate-interface==1.8.1
+    bittensor_tests bittensor-9 "$BITTENSOR_TESTS"
+    bittensor_tests bittensor-11 "$BITTENSOR_TESTS"/test_{clients,publisher*}.py
+    bittensor_tests substrate "$BITTENSOR_TESTS/test_clients.py"
+    limited 900 "${offline[@]}" python3 scripts/bittensor/clients.py "$binary" \
+        "$OUT"/python-{bittensor-9,bittensor-11,btcli,substrate}/bin/python
 }
 
 # The better forecaster earns more, and a validator that is killed loses no pending answer.

@@ -25,7 +25,7 @@ for step; do
       (cd "$sdk" && "$bin/mypy" --strict --exclude template/neurons --exclude template/episodes \
         ganglion_sdk ganglion-node/hatch_build.py ../../node/template)
       (cd "$sdk" && "$bin/mypy" --strict ../../node/template/episodes)
-      (cd "$sdk/ganglion-bittensor" && MYPYPATH=.. "$bin/mypy" --strict --package ganglion_bittensor)
+      (cd "$sdk/ganglion-bittensor" && MYPYPATH=.. "$bin/mypy" --strict --package ganglion_bittensor --module _ganglion_hook)
       ;;
     test) "$bin/python" -m pytest -q "$sdk/tests" ;;
     *) echo "unknown step $step: expected lint, types or test" >&2; exit 2 ;;

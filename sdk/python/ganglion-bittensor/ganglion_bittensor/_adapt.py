@@ -1,39 +1,48 @@
-"""Adapts the Bittensor SDK of this process, once it has been imported."""
+"""Adapts the chain's clients in this process, each once it has been imported."""
 
 import re
 from importlib import metadata
+from types import ModuleType
 
+from . import _clients
 from ._node import Node
 from ._settings import Settings
 from .errors import SetupError
 
-TESTED = ((9, 9), (10, 5))
+TESTED = ((9, 9), (10, 5), (11, 3))
 
 
-def sdk_version() -> tuple[int, int]:
+def sdk_version(beside_chain: bool = False) -> tuple[int, int]:
     """Returns the SDK's version without importing it. Raises SetupError if it is unsupported."""
-    hint = "install bittensor 9.9 to 10.5 in the launcher's environment"
+    end, last = ((11, 0), "10.5") if beside_chain else ((12, 0), "11")
+    hint = f"install bittensor 9.9 to {last} in the launcher's environment"
     try:
         text = metadata.version("bittensor")
     except metadata.PackageNotFoundError:
         raise SetupError(f"the Bittensor SDK is not installed: {hint}") from None
     parts = re.match(r"(\d+)\.(\d+)", text)
     version = (int(parts[1]), int(parts[2])) if parts else (0, 0)
-    if not (9, 9) <= version < (11, 0):
-        raise SetupError(f"bittensor {text} is not supported: {hint}")
+    if not (9, 9) <= version < end:
+        mode = " with --beside-chain" if beside_chain else ""
+        raise SetupError(f"bittensor {text} is not supported{mode}: {hint}")
     return version
 
 
-def adapt(encoded: str) -> None:
-    """Applies the encoded settings."""
-    sdk_version()
-    from . import _beside, _calls, _chainless, _loopback
-
+def adapt(module: ModuleType, encoded: str) -> None:
+    """Applies the encoded settings to a package that `_ganglion_hook` watches."""
     settings = Settings.decode(encoded)
-    # First, so that without a chain the constructors that it guards are replaced whole.
+    url = settings.endpoint
+    if module.__name__ != "bittensor" or sdk_version(beside_chain=url is None) >= (11, 0):
+        if url is not None:
+            _clients.REDIRECTS[module.__name__](module, url)
+        return
+    from . import _beside, _chainless, _loopback
+
     if settings.loopback:
-        _loopback.install()
-    if settings.netuid is None:
-        _chainless.install(_calls.Session(Node(settings)))
-    else:
-        _beside.Redirect(Node(settings)).install()
+        _loopback.confine_axons()
+    if url is not None:
+        _chainless.install(url)
+        return
+    if settings.loopback:
+        _loopback.refuse_remote_chains()
+    _beside.Redirect(Node(settings)).install()

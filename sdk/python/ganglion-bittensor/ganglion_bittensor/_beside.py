@@ -1,16 +1,14 @@
 """Beside the chain: `set_weights` goes to the node, and the chain answers everything else."""
 
 import asyncio
-import functools
 import inspect
 from collections.abc import Callable
 from typing import Any
 
-import bittensor
-
 from . import _weights
 from ._node import Node
-from ._sdk import CLASSES, Arguments, binder, replace, respond
+from ._patch import Arguments, Method, around, done
+from ._sdk import CLASSES, respond
 from ._state import Snapshot
 from ._text import log
 from .errors import Rejected, UnsupportedCall
@@ -35,25 +33,15 @@ class Redirect:
             self._observe(cls, "get_metagraph_info", self._saw_info)
             # `blocks_since_last_update` reads this.
             self._observe(cls, "get_hyperparameter", self._saw_hyperparameter)
-        replace(bittensor.Subtensor, "set_weights", self._set_weights)
-        replace(bittensor.AsyncSubtensor, "set_weights", self._set_weights_async)
+            around(cls, "set_weights", self._set_weights)
 
     def _observe(self, cls: Any, name: str, saw: Callable[[Arguments, Any], Any]) -> None:
-        original = getattr(cls, name)
-        bind = binder(original)
-
-        def seen(arguments: Arguments, result: Any) -> Any:
+        async def seen(original: Method, arguments: Arguments) -> Any:
+            result = await done(original(**arguments))
             is_ours = arguments["netuid"] == self._settings.netuid and not arguments.get("mechid")
             return saw(arguments, result) if is_ours and result else result
 
-        def call(*args: Any, **kwargs: Any) -> Any:
-            return seen(bind(*args, **kwargs), original(*args, **kwargs))
-
-        async def call_async(*args: Any, **kwargs: Any) -> Any:
-            return seen(bind(*args, **kwargs), await original(*args, **kwargs))
-
-        chosen = call_async if inspect.iscoroutinefunction(original) else call
-        setattr(cls, name, functools.wraps(original)(chosen))
+        around(cls, name, seen)
 
     def _own_update(self, on_chain: int) -> int:
         if self._updated_at is None:
@@ -81,17 +69,18 @@ class Redirect:
         own = hotkeys.index(self._settings.wallet) if self._settings.wallet in hotkeys else None
         return [self._own_update(one) if uid == own else one for uid, one in enumerate(blocks)]
 
-    def _set_weights(self, arguments: Arguments) -> Any:
+    async def _set_weights(self, original: Method, arguments: Arguments) -> Any:
         subtensor = self._checked(arguments)
         if self._hotkeys is None:
-            subtensor.neurons_lite(arguments["netuid"])
-        return self._post(arguments, subtensor.get_current_block())
+            await done(subtensor.neurons_lite(arguments["netuid"]))
+        block = await done(subtensor.get_current_block())
 
-    async def _set_weights_async(self, arguments: Arguments) -> Any:
-        subtensor = self._checked(arguments)
-        if self._hotkeys is None:
-            await subtensor.neurons_lite(arguments["netuid"])
-        return await asyncio.to_thread(self._post, arguments, await subtensor.get_current_block())
+        async def change() -> str:
+            if inspect.iscoroutinefunction(original):
+                return await asyncio.to_thread(self._post, arguments, block)
+            return self._post(arguments, block)
+
+        return await respond("set_weights", arguments, change())
 
     def _checked(self, arguments: Arguments) -> Any:
         for name, ours in (("netuid", self._settings.netuid), ("mechid", 0)):
@@ -100,21 +89,18 @@ class Redirect:
                 raise UnsupportedCall(call, f"the node agrees on the weights of {name} {ours}")
         return arguments["self"]
 
-    def _post(self, arguments: Arguments, block: int) -> Any:
-        def change() -> str:
-            hotkeys = self._hotkeys or []
-            vector = _weights.entries(arguments["uids"], arguments["weights"], len(hotkeys))
-            snapshot = Snapshot(self._node.get("/v1/metagraph"), [])
-            own = snapshot.own(self._node.get("/v1/status")["hotkey"], arguments["wallet"])
-            # The node's copy of the registry lags, and a new miner must not void the whole vector.
-            unknown = [uid for uid in vector if hotkeys[uid] not in snapshot.by_hotkey]
-            if unknown and len(unknown) == len(vector):
-                raise Rejected("the node knows none of these miners: see `ganglion registry show`")
-            if unknown:
-                log(f"set_weights: dropped uids whose hotkeys the node does not know: {unknown}")
-            known = {hotkeys[uid]: value for uid, value in vector.items() if uid not in unknown}
-            message = _weights.post(self._node, {"weights": known}, snapshot, own.uid)
-            self._updated_at = block
-            return message
-
-        return respond("set_weights", arguments, change)
+    def _post(self, arguments: Arguments, block: int) -> str:
+        hotkeys = self._hotkeys or []
+        vector = _weights.entries(arguments["uids"], arguments["weights"], len(hotkeys))
+        snapshot = Snapshot(self._node.get("/v1/metagraph"))
+        own = snapshot.own(self._node.get("/v1/status")["hotkey"], arguments["wallet"])
+        # The node's copy of the registry lags, and a new miner must not void the whole vector.
+        unknown = [uid for uid in vector if hotkeys[uid] not in snapshot.by_hotkey]
+        if unknown and len(unknown) == len(vector):
+            raise Rejected("the node knows none of these miners: see `ganglion registry show`")
+        if unknown:
+            log(f"set_weights: dropped uids whose hotkeys the node does not know: {unknown}")
+        known = {hotkeys[uid]: value for uid, value in vector.items() if uid not in unknown}
+        message = _weights.post(self._node, {"weights": known}, snapshot, own.uid)
+        self._updated_at = block
+        return message

@@ -1,8 +1,6 @@
 """Keeps the SDK on this machine: no address lookups, axons on loopback, and no remote chain."""
 
 import functools
-import ipaddress
-from collections.abc import Callable
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -10,23 +8,25 @@ import async_substrate_interface
 import bittensor
 from bittensor.utils import networking
 
-from ._sdk import CLASSES, Arguments, binder
+from ._endpoint import is_loopback
+from ._patch import Arguments, before, force
+from ._sdk import CLASSES
 from .errors import SetupError
 
 ADDRESS = "127.0.0.1"
 
 
-def install() -> None:
-    networking.get_external_ip = lambda: ADDRESS
-    _confine_axons()
+def refuse_remote_chains() -> None:
     for name in ("SubstrateInterface", "AsyncSubstrateInterface"):
-        _before_init(getattr(async_substrate_interface, name), lambda given: _check(given["url"]))
+        cls = getattr(async_substrate_interface, name)
+        before(cls, "__init__", lambda given: _check(given["url"]))
     for cls in CLASSES:
-        _before_init(cls, _check_fallbacks)
+        before(cls, "__init__", _check_fallbacks)
 
 
-def _confine_axons() -> None:
-    _before_init(bittensor.Axon, lambda given: given.update(ip=ADDRESS, external_ip=ADDRESS))
+def confine_axons() -> None:
+    networking.get_external_ip = lambda: ADDRESS
+    force(bittensor.Axon, "__init__", ip=ADDRESS, external_ip=ADDRESS)
     original = bittensor.Axon.__init__
 
     @functools.wraps(original)
@@ -37,19 +37,6 @@ def _confine_axons() -> None:
     bittensor.Axon.__init__ = init
 
 
-def _before_init(cls: Any, adjust: Callable[[Arguments], None]) -> None:
-    original = cls.__init__
-    bind = binder(original)
-
-    @functools.wraps(original)
-    def init(*args: Any, **kwargs: Any) -> None:
-        arguments = bind(*args, **kwargs)
-        adjust(arguments)
-        original(**arguments)
-
-    cls.__init__ = init
-
-
 def _check_fallbacks(arguments: Arguments) -> None:
     for name in ("fallback_endpoints", "archive_endpoints"):
         for url in arguments[name] or []:
@@ -58,11 +45,7 @@ def _check_fallbacks(arguments: Arguments) -> None:
 
 def _check(url: str) -> None:
     host = urlsplit(url if "://" in url else f"ws://{url}").hostname or ""
-    try:
-        is_local = ipaddress.ip_address(host).is_loopback
-    except ValueError:
-        is_local = host == "localhost"
-    if not is_local:
+    if not is_loopback(host):
         raise SetupError(
             f"refusing to connect to the chain at {host}, because --loopback is on: "
             "select a local chain with --subtensor.network ws://127.0.0.1:PORT"

@@ -1,4 +1,4 @@
-"""Access to a node: its HTTP API, and the `ganglion` executable for whatever must be signed."""
+"""Access to a node: its HTTP API, and the `ganglion` executable."""
 
 import json
 import os

@@ -2,9 +2,11 @@
 
 import json
 from dataclasses import asdict, dataclass
+from pathlib import Path
 
-# `_site/sitecustomize.py` has this name too.
+# `_ganglion_hook.py` has both names too, and `_keeper.py` the second.
 VARIABLE = "GANGLION_BITTENSOR"
+URL_VARIABLE = "GANGLION_SUBTENSOR_URL"
 TEMPO = 360
 
 
@@ -12,20 +14,17 @@ TEMPO = 360
 class Settings:
     """Where the node is and how the SDK is adapted. Contains no secret."""
 
-    api: str
+    api: str = ""
     token_file: str | None = None
-    home: str | None = None
-    binary: str | None = None
-    signer: str | None = None
-    """The name or path of the key that signs records; None for the node's."""
-    key: str = ""
-    """The address of that key."""
+    endpoint: str | None = None
+    """The URL of `ganglion subtensor`; None beside the chain."""
     wallet: str | None = None
-    """The address that was linked to that key at the start."""
+    """The address that was linked to the neuron's Ganglion key at the start."""
     netuid: int | None = None
     """Beside the chain, the subnet whose registry the node follows; otherwise None."""
     loopback: bool = False
-    tempo: int = TEMPO
+    site: str = str(Path(__file__).with_name("_site"))
+    """The directory that loads the import hook from PYTHONPATH."""
 
     def encode(self) -> str:
         return json.dumps(asdict(self))

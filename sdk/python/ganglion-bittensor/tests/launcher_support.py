@@ -1,117 +1,123 @@
-"""A mock node, a mock `ganglion` executable, and a way to adapt the SDK for one test."""
+"""A small testnet, a mock node for a subnet beside a chain, and a way to adapt the SDK."""
 
 import contextlib
 import json
+import subprocess
+import sys
 import threading
+import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
 from types import SimpleNamespace
-from urllib.parse import parse_qs, urlsplit
 
-import async_substrate_interface as substrate
-import bittensor as bt
-from bittensor.core.metagraph import AsyncMetagraph
-from bittensor.utils import networking
-
-from ganglion_bittensor import _adapt, _calls, _node
+from ganglion_bittensor import _adapt
 from ganglion_bittensor._settings import Settings
+from ganglion_sdk import Client
 
-SDK_9 = bt.__version__.startswith("9.")
+PACKAGE = Path(__file__).resolve().parents[1]
+RUN = [sys.executable, "-m", "ganglion_bittensor", "run"]
+NETUID, TEMPO = 7, 20
+# A client that nothing redirects finds this port closed.
+NOWHERE = "ws://127.0.0.1:1"
 TOKEN = "test-token"
-PARAMETERS = {
-    "kappa": 32767,
-    "yuma3_enabled": 1,
-    "liquid_alpha_enabled": 0,
-    "alpha_low": 45875,
-    "alpha_high": 58982,
-    "alpha_sigmoid_steepness": 1000,
-    "bonds_moving_avg": 900000,
-    "activity_cutoff": 14,
-    "max_validators": 64,
-    "max_allowed_uids": 256,
-    "min_allowed_weights": 2,
-    "max_weights_limit": 65535,
-    "commit_reveal_weights_enabled": 1,
-    "registration_allowed": 1,
-    "min_difficulty": 10000000,
-    "max_difficulty": str(1 << 62),
-    "weights_rate_limit": 1,
-    "immunity_period": 14,
-    "min_burn": 500000,
-    "max_burn": 100000000000,
-}
+TESTNET = """
+testnet = { epoch_length = "2s" }
+weights = { external = true }
+links = { enabled = true }
+records = { per_uid = 4 }
+node = [
+    { name = "validator", role = "validator", stake = 1000 },
+    { name = "miner", role = "miner", behaviour = "offline" },
+    { name = "gone", role = "miner", behaviour = "offline" },
+    { name = "unlinked", role = "miner", behaviour = "offline" },
+]
+"""
+
+
+def until(condition):
+    """Returns the first true result of `condition`."""
+    end = time.monotonic() + 90
+    while not (result := condition()):
+        assert time.monotonic() < end, "timed out"
+        time.sleep(0.05)
+    return result
+
+
+class Net:
+    """Uid 0 validates, uid 1 mines without a node, uid 2 is vacant, and uid 3 has no link."""
+
+    def __init__(self, binary, directory, stack):
+        self.binary, self.home, self._stack = binary, directory / "testnet", stack
+        self.node = [f"--home={self.home}", "--node=validator"]
+        (directory / "testnet.toml").write_text(TESTNET)
+        words = ["testnet", "up", "testnet.toml", "--genesis-in=2s"]
+        up = self._start(*words, cwd=directory, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
+        assert any(line.startswith("genesis:") for line in up.stderr), "the testnet did not start"
+        changes = [["deregister", "--hotkey=gone"]]
+        for name in ("validator", "miner"):
+            file = directory / name / "hotkeys/default"
+            file.parent.mkdir(parents=True)
+            file.touch(0o600)
+            file.write_text(json.dumps({"secretSeed": f"0x{seed(name)}"}))
+            link = ["link", f"--hotkey={name}", f"--wallet={name}", f"--wallet-path={directory}"]
+            changes.append(link)
+        for change in [self._start(*words, *self.node) for words in changes]:
+            assert change.wait(90) == 0
+        self.url = self.endpoint()
+
+    def _start(self, *words, **options):
+        process = subprocess.Popen([self.binary, *words], text=True, **options)
+        self._stack.enter_context(process)
+        self._stack.callback(process.terminate)
+        return process
+
+    def endpoint(self, *options):
+        words = ["subtensor", "--json", "--listen=127.0.0.1:0", "--until-stdin-closes"]
+        words += ["--loopback", f"--tempo={TEMPO}", *self.node, *options]
+        process = self._start(*words, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        return json.loads(process.stdout.readline())["url"]
+
+    def get(self, path):
+        return Client.from_data_dir(self.home / "nodes/validator").get(path)
+
+
+def seed(name):
+    return name.encode().ljust(32, b"-").hex()
 
 
 def wallet(name):
-    key = bt.Keypair.create_from_seed(name.encode().ljust(32, b"-").hex())
+    from bittensor import Keypair
+
+    key = Keypair.create_from_seed(seed(name))
     return SimpleNamespace(name=name, hotkey_str="default", hotkey=key, coldkeypub=key)
 
 
-VALIDATOR, MINER, STRANGER = wallet("validator"), wallet("miner"), wallet("stranger")
-
-
-def row(uid, **fields):
-    zeros = "stake_rao delegated_rao paid_rao incentive consensus dividends validator_trust"
-    return {
-        **dict.fromkeys([*zeros.split(), "last_update", "registered_at"], 0),
-        **{"uid": uid, "hotkey": f"key-{uid}", "coldkey": f"cold-{uid}"},
-        **{"active": True, "permit": False, **fields},
-    }
-
-
 class MockNode:
-    """Uid 0 validates, uid 1 mines, uid 2 is vacant, and uid 3 has no link."""
+    """A real node with `[registry]` would need a chain."""
 
     def __init__(self):
-        self.epoch, self.epoch_ms, self.deadline_in_ms = 5, 10_000, 7_500
-        self.key = "key-0"
-        self.rows = [
-            row(0, permit=True, stake_rao=str(10**16), dividends=65535, last_update=5),
-            row(1, incentive=49151, paid_rao=3 * 10**9, registered_at=2),
-            row(3, incentive=16384),
-        ]
-        self.links = {0: VALIDATOR.hotkey.ss58_address, 1: MINER.hotkey.ss58_address}
-        self.records, self.posted, self.dropped = {}, [], []
-        self.registry = None
+        self.key, self.links = "key-0", {0: "wallet-0"}
+        self.posted, self.dropped, self.registry = [], [], {"netuid": NETUID}
         self.refusals = []
         """(status, message) for the next requests."""
-        self.refuse_weights = None
-        self.on_status = lambda: None
 
-    def answer(self, method, url, token, body):
-        path, query = urlsplit(url).path, parse_qs(urlsplit(url).query)
+    def answer(self, method, path, token, body):
         if self.refusals:
             return self.refusals.pop(0)
         if method == "POST":
             if path != "/v1/weights" or token != f"Bearer {TOKEN}":
                 return 401, "invalid token"
-            if self.refuse_weights:
-                return self.refuse_weights
             self.posted.append(json.loads(body))
-            return 200, {"from_epoch": self.epoch + 1, "entries": [{}], "dropped": self.dropped}
+            return 200, {"from_epoch": 6, "entries": [{}], "dropped": self.dropped}
         if path == "/v1/status":
-            self.on_status()
-            times = {"epoch_ms": self.epoch_ms, "deadline_in_ms": self.deadline_in_ms}
-            return 200, {"name": "demo", "hotkey": self.key, "epoch": self.epoch, **times}
+            return 200, {"name": "demo", "hotkey": self.key}
         if path == "/v1/metagraph":
+            rows = [{"uid": uid, "hotkey": f"key-{uid}"} for uid in (0, 1, 3)]
             links = [{"uid": uid, "hotkey": hotkey} for uid, hotkey in self.links.items()]
-            return 200, {"epoch": self.epoch, "rows": self.rows, "links": links}
-        if path == "/v1/records":
-            return 200, self.page(int(query["from"][0]))
-        if path == "/v1/parameters":
-            return 200, {"parameters": [{"name": k, "value": v} for k, v in PARAMETERS.items()]}
-        if path == f"/v1/epochs/{self.epoch}":
-            return 200, {"weights": [{"uid": 0, "weights": [[1, 60000], [3, 20000], [9, 0]]}]}
+            return 200, {"rows": rows, "links": links}
         if path == "/v1/registry" and self.registry:
             return 200, self.registry
         return 404, "not found"
-
-    def page(self, start):
-        records = [
-            {"uid": uid, "hotkey": f"key-{uid}", "name": name, "value": value, "epoch": 4}
-            for (uid, name), value in self.records.items()
-            if start <= uid < start + 2
-        ]
-        return {"records": records, "next": 2 if start == 0 else None}
 
 
 @contextlib.contextmanager
@@ -139,7 +145,6 @@ def serving(directory):
     node.url = f"http://127.0.0.1:{server.server_port}"
     node.token_file = directory / "api.token"
     node.token_file.write_text(TOKEN)
-    node.binary = Executable(directory)
 
     def stop():
         server.shutdown()
@@ -152,49 +157,31 @@ def serving(directory):
         stop()
 
 
-class Executable:
-    """Records its arguments, and prints `output`, or `error` as the real one does."""
-
-    def __init__(self, directory):
-        self.path = directory / "ganglion"
-        self.output, self.error = directory / "output", directory / "error"
-        self._calls = directory / "calls"
-        self._calls.touch()
-        self.output.write_text("{}")
-        self.path.write_text(
-            f"""#!/bin/sh
-cd '{directory}'
-{{ printf '%s\\0' "$@"; printf '\\1'; }} >>calls
-if [ -e error ]; then cat error >&2; exit 1; fi
-cat output
-"""
-        )
-        self.path.chmod(0o755)
-
-    @property
-    def calls(self):
-        return [call.split("\0")[:-1] for call in self._calls.read_text().split("\1")[:-1]]
-
-
 @contextlib.contextmanager
-def adapted(node, monkeypatch, patience=0.0, **changes):
-    """Adapts the SDK as the launcher does, and restores it for the other tests."""
-    monkeypatch.setattr(_calls, "SYNC_SECONDS", 0)
-    monkeypatch.setattr(_node, "_RETRY_SECONDS", 0)
-    monkeypatch.setattr(_adapt, "Node", lambda settings: _node.Node(settings, patience))
-    monkeypatch.setattr(networking, "get_external_ip", None)
-    classes = [bt.Subtensor, bt.AsyncSubtensor, bt.Metagraph, AsyncMetagraph, bt.Axon]
-    classes += [substrate.SubstrateInterface, substrate.AsyncSubstrateInterface]
-    before = {cls: dict(vars(cls)) for cls in classes}
-    usual = {"token_file": str(node.token_file), "binary": str(node.binary.path), "loopback": True}
-    _adapt.adapt(Settings(node.url, **{**usual, "key": node.key, **changes}).encode())
+def adapted(**settings):
+    """Adapts SDK 9 or 10 as the import hook does, and restores it for the other tests."""
+    import async_substrate_interface as substrate
+    import bittensor as bt
+
+    from ganglion_bittensor import _reads
+
+    owners = [bt.Subtensor, bt.AsyncSubtensor, bt.Metagraph, _reads.AsyncMetagraph, bt.Axon]
+    owners += [substrate.SubstrateInterface, substrate.AsyncSubstrateInterface]
+    owners += [substrate.async_substrate.Websocket, bt.utils.networking, _reads]
+    owners += [_reads.subtensor, _reads.async_subtensor]
+    before = {owner: dict(vars(owner)) for owner in owners}
+    _reads.SYNC_SECONDS = 0
+    for module in (substrate, bt):
+        _adapt.adapt(module, Settings(loopback=True, **settings).encode())
     try:
         yield
     finally:
-        for cls, members in before.items():
-            for name, member in members.items():
-                if vars(cls)[name] is not member:
-                    setattr(cls, name, member)
+        for owner, members in before.items():
+            for name, member in list(vars(owner).items()):
+                if name not in members:
+                    delattr(owner, name)
+                elif member is not members[name]:
+                    setattr(owner, name, members[name])
 
 
 def succeeded(result):

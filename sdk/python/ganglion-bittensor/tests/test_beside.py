@@ -9,8 +9,9 @@ import bittensor as bt
 import pytest
 
 from ganglion_bittensor.errors import SetupError, UnsupportedCall
-from launcher_support import MINER, STRANGER, VALIDATOR, adapted, serving
+from launcher_support import adapted, serving, wallet
 
+VALIDATOR, MINER, STRANGER = wallet("validator"), wallet("miner"), wallet("stranger")
 OWN, MINING = VALIDATOR.hotkey.ss58_address, MINER.hotkey.ss58_address
 LOCAL = "ws://127.0.0.1:1"
 
@@ -39,8 +40,10 @@ def chain(tmp_path, monkeypatch):
     for cls in (substrate.SubstrateInterface, substrate.AsyncSubstrateInterface):
         monkeypatch.setattr(cls, "__init__", functools.wraps(cls.__init__)(lambda *_, **__: None))
         monkeypatch.setattr(cls, "__del__", lambda _: None, raising=False)
-    with serving(tmp_path) as chain.node, adapted(chain.node, monkeypatch, netuid=7, wallet=OWN):
-        yield chain
+    with serving(tmp_path) as node:
+        chain.node, node.links = node, {0: OWN, 1: MINING}
+        with adapted(api=node.url, token_file=str(node.token_file), netuid=7, wallet=OWN):
+            yield chain
 
 
 def test_weights_go_to_the_hotkeys_that_the_neuron_saw(chain, capsys):
@@ -74,6 +77,12 @@ def test_wrong_weights_reach_neither_the_node_nor_the_chain(chain):
     with pytest.raises(UnsupportedCall, match="weights of netuid 7"):
         subtensor.set_weights(VALIDATOR, 8, [0], [1])
     assert chain.node.posted == []
+
+
+def test_a_busy_node_is_asked_again(chain, capsys):
+    chain.node.refusals = [(503, "catching up\x1b[2J")]
+    assert bt.Subtensor(LOCAL).set_weights(VALIDATOR, 7, [0], [1])[0]
+    assert capsys.readouterr().err == "ganglion-bittensor: catching up [2J; trying again for 60 s\n"
 
 
 def test_loopback_refuses_a_remote_chain(chain):

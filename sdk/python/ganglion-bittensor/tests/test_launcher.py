@@ -1,122 +1,93 @@
-"""The command, with real processes."""
+"""The command's options and errors."""
 
-import json
 import os
-import subprocess
-import sys
-from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
-from ganglion_bittensor import _adapt, cli
-from ganglion_bittensor._settings import VARIABLE, Settings
-from launcher_support import VALIDATOR, serving
-
-PACKAGE = Path(__file__).resolve().parents[1]
-# Each endpoint is on loopback, so that a launcher that fails to adapt the SDK reaches nothing.
-NEURON = """
-import multiprocessing, sys
-
-def hotkeys():
-    from bittensor.core.subtensor import Subtensor
-    return Subtensor("ws://127.0.0.1:1").metagraph(1).hotkeys
-
-if __name__ == "__main__":
-    assert "bittensor" not in sys.modules and sys.customized
-    with multiprocessing.get_context("spawn").Pool(1) as pool:
-        child = pool.apply_async(hotkeys)
-        print(sys.argv, hotkeys()[0], child.get()[0])
-    sys.exit(7)
-"""
+from ganglion_bittensor import _adapt, _endpoint, cli
+from ganglion_bittensor._settings import URL_VARIABLE, VARIABLE, Settings
+from launcher_support import NOWHERE, serving
 
 
 @pytest.fixture
-def node(tmp_path, monkeypatch):
-    for name in [name for name in os.environ if name.startswith("GANGLION_")]:
-        monkeypatch.delenv(name)
-    monkeypatch.chdir(tmp_path)
-    Path("neuron.py").write_text(NEURON)
-    with serving(tmp_path) as node:
-        monkeypatch.setenv("GANGLION_BINARY", str(node.binary.path))
-        yield node
-
-
-@pytest.fixture
-def started(monkeypatch):
-    """Returns the command and the settings with which the launcher would start the neuron."""
-
-    def execve(_, words, environment):
-        raise SystemExit((words[1:], Settings.decode(environment[VARIABLE])))
+def started(script, monkeypatch):
+    """Returns how the launcher would start the neuron and the endpoint."""
 
     def run(*words):
+        seen = SimpleNamespace(options=None)
+
+        def start(_, options):
+            seen.options = options
+            return NOWHERE
+
+        def execve(_, words, environment):
+            seen.words, seen.settings = words[1:], Settings.decode(environment[VARIABLE])
+            assert environment.get(URL_VARIABLE) == seen.settings.endpoint
+            raise SystemExit(seen)
+
+        monkeypatch.setattr(_endpoint, "start", start)
+        monkeypatch.setattr(os, "execve", execve)
         with pytest.raises(SystemExit) as caught:
             cli.main(["run", *words])
         return caught.value.code
 
-    monkeypatch.setattr(os, "execve", execve)
+    script("")
+    monkeypatch.setattr(os, "execve", None)
     return run
 
 
-def test_a_script_and_its_children_run_as_under_python(node):
-    Path("site").mkdir()
-    Path("site/sitecustomize.py").write_text("import sys; sys.customized = True")
-    path = os.pathsep.join(map(str, [PACKAGE, PACKAGE.parent, Path("site").resolve()]))
-    words = ["run", "--api", node.url, "--loopback", "neuron.py", "--api", "x", "--", "-m"]
-    done = subprocess.run(
-        [sys.executable, "-m", "ganglion_bittensor", *words],
-        env=os.environ | {"PYTHONPATH": path, "READ_ONLY": "1"},
-        capture_output=True,
-        text=True,
-        timeout=120,
-    )
-    hotkey = VALIDATOR.hotkey.ss58_address
-    assert done.stdout == f"{words[4:]} {hotkey} {hotkey}\n", done.stderr
-    assert done.returncode == 7
-    assert f"uid 0 of subnet demo at {node.url} has hotkey {hotkey}" in done.stderr
+def test_the_endpoint_gets_the_launchers_options(net, started, capsys):
+    node = net.home / "nodes/validator"
+    api = f"http://{(node / 'api.addr').read_text().strip()}"
+    usual = [f"--home={net.home}", f"--api={api}", f"--api-token-file={node}/api.token"]
+    seen = started(*net.node, "-m", "neurons.miner", "--tempo", "x")
+    assert seen.words == ["-m", "neurons.miner", "--tempo", "x"]
+    assert seen.options == [*usual, "--tempo=360"]
+    assert f"at {api} has hotkey {seen.settings.wallet}" in capsys.readouterr().err
+    more = ["--hotkey=unlinked", "--tempo=5", "--loopback"]
+    assert started(*net.node, *more, "neuron.py").options == usual + more
+    assert "of uid 3: run `ganglion link" in capsys.readouterr().err
 
 
-def test_a_local_node_is_found_by_its_name(node, started, tmp_path):
-    node.binary.output.write_text(json.dumps({"data_dir": str(tmp_path)}))
-    Path("api.addr").write_text(node.url.replace("http://127.0.0.1", "0.0.0.0") + "\n")
-    words, settings = started("--home", "h", "--node", "v1", "-m", "neurons.miner", "--tempo", "x")
-    assert words == ["-m", "neurons.miner", "--tempo", "x"]
-    assert (settings.api, settings.token_file) == (node.url, str(node.token_file))
-    assert (settings.loopback, settings.netuid, settings.tempo) == (False, None, 360)
-    assert node.binary.calls == [["--json", f"--home={tmp_path}/h", "config", "show", "--node=v1"]]
+def test_options_take_precedence_over_an_inherited_endpoint(net, started, monkeypatch, capsys):
+    monkeypatch.setenv(URL_VARIABLE, net.url)
+    monkeypatch.setenv("GANGLION_TEMPO", "5")
+    seen = started("neuron.py")
+    assert (seen.settings.endpoint, seen.options) == (net.url, None)
+    assert started(*net.node, "neuron.py").options[-1] == "--tempo=5"
+    assert started(f"--endpoint={net.url}", "--tempo=5", "neuron.py") == 2
+    assert "--endpoint cannot be used with --tempo" in capsys.readouterr().err
 
 
-def test_the_environment_gives_defaults(node, started, monkeypatch):
-    given = {"API_URL": node.url, "API_TOKEN_FILE": "api.token", "LOOPBACK": "1", "TEMPO": "5"}
-    for name, value in given.items():
-        monkeypatch.setenv(f"GANGLION_{name}", value)
-    node.registry = {"netuid": 7}
-    settings = started("--beside-chain", "neuron.py")[1]
-    assert (settings.token_file, settings.loopback) == (str(node.token_file), True)
-    assert (settings.tempo, settings.netuid) == (5, 7)
-    assert settings.wallet == VALIDATOR.hotkey.ss58_address
+def test_beside_the_chain_there_is_no_endpoint(started, monkeypatch, tmp_path):
+    with serving(tmp_path) as node:
+        given = {"API_URL": node.url, "API_TOKEN_FILE": "api.token", "LOOPBACK": "1"}
+        for name, value in (given | {"SUBTENSOR_URL": NOWHERE}).items():
+            monkeypatch.setenv(f"GANGLION_{name}", value)
+        seen = started("--beside-chain", "neuron.py")
+    assert seen.settings == Settings(node.url, str(node.token_file), None, "wallet-0", 7, True)
 
 
-def test_a_key_without_a_link_is_pointed_out(node, started, capsys):
-    node.binary.output.write_text(json.dumps({"keys": [{"address": "key-3"}]}))
-    assert started("--api", node.url, "--hotkey", "m3", "neuron.py")[1].key == "key-3"
-    assert "key-3 of uid 3: run `ganglion link" in capsys.readouterr().err
-
-
-def test_wrong_setups_name_the_cause(node, started, capsys, monkeypatch, tmp_path):
-    def fails(code, cause, *words):
-        assert cli.main(["run", *words]) == code
+def test_wrong_setups_name_the_cause(net, started, capsys, monkeypatch, tmp_path):
+    def fails(code, cause, *words, neuron="neuron.py"):
+        assert cli.main(["run", *words, neuron]) == code
         assert cause in capsys.readouterr().err
 
-    api = f"--api={node.url}"
-    fails(2, "cannot run absent.py", api, "absent.py")
-    fails(2, "invalid API address", "--api=127.0.0.1:port", "neuron.py")
-    fails(2, "needs a subnet with [registry]", api, "--beside-chain", "neuron.py")
-    node.registry, node.key = {"netuid": 7}, "unknown"
-    fails(2, "holds no uid: run `ganglion link", api, "--beside-chain", "neuron.py")
-    node.binary.output.write_text(json.dumps({"data_dir": str(tmp_path)}))
-    fails(3, "node default has not been started", "neuron.py")
-    node.stop()
-    fails(3, f"cannot reach the node at {node.url}", api, "neuron.py")
-    for version in ("9.8.3", "11.0.0"):
+    fails(2, "cannot run absent.py", neuron="absent.py")
+    fails(2, "cannot run neuron.py: no such executable", "--exec")
+    fails(2, "invalid API address", "--api=127.0.0.1:port")
+    for url in ("", "ws://chain.invalid:9944", "wss://127.0.0.1:1", "127.0.0.1:port", "ws://["):
+        fails(2, "invalid endpoint", f"--endpoint={url}")
+    fails(3, f"cannot reach the endpoint at {NOWHERE}", f"--endpoint={NOWHERE}")
+    fails(2, "needs a subnet with [registry]", *net.node, "--beside-chain")
+    fails(3, "node miner has not been started", f"--home={net.home}", "--node=miner")
+    with serving(tmp_path) as node:
+        api, node.key = f"--api={node.url}", "unknown"
+        fails(2, "holds no uid: run `ganglion link", api, "--beside-chain")
+        monkeypatch.setenv("GANGLION_BINARY", "false")
+        fails(2, "`ganglion subtensor` did not start", api)
+    fails(3, f"cannot reach the node at {node.url}", api)
+    for version, *options in (["9.8.3"], ["12.0.0"], ["11.3.0", "--beside-chain"]):
         monkeypatch.setattr(_adapt.metadata, "version", lambda _, version=version: version)
-        fails(2, f"bittensor {version} is not supported: install bittensor 9.9", api, "neuron.py")
+        fails(2, f"bittensor {version} is not supported", api, *options)

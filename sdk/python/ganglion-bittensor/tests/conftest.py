@@ -1,0 +1,43 @@
+import contextlib
+import os
+import textwrap
+
+import pytest
+
+from ganglion_bittensor._node import find_binary
+from launcher_support import NETUID, NOWHERE, PACKAGE, Net, adapted
+
+
+@pytest.fixture(scope="session")
+def net(tmp_path_factory):
+    binary = find_binary()
+    assert binary, "install the ganglion-node wheel, or set GANGLION_BINARY"
+    with contextlib.ExitStack() as stack, pytest.MonkeyPatch.context() as patch:
+        for name in [name for name in os.environ if name.startswith("GANGLION_")]:
+            patch.delenv(name)
+        patch.setenv("GANGLION_BINARY", binary)
+        yield Net(binary, tmp_path_factory.mktemp("net"), stack)
+
+
+@pytest.fixture
+def subtensor(net):
+    """A `Subtensor` under the launcher, which has named its netuid."""
+    import bittensor as bt
+
+    with adapted(endpoint=net.url), bt.Subtensor(NOWHERE) as subtensor:
+        assert subtensor.subnet_exists(NETUID)
+        yield subtensor
+
+
+@pytest.fixture
+def script(tmp_path, monkeypatch):
+    """Writes a script into an empty home, in which `RUN` starts this checkout's launcher."""
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("HOME", str(tmp_path))
+    monkeypatch.setenv("PYTHONPATH", f"{PACKAGE}:{PACKAGE.parent}")
+
+    def script(source, name="neuron.py"):
+        (tmp_path / name).write_text(textwrap.dedent(source))
+        return name
+
+    return script
