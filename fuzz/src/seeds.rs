@@ -260,6 +260,10 @@ pub fn all() -> BTreeMap<&'static str, Vec<Vec<u8>>> {
     text(&mut seeds);
     recorded(&mut seeds);
     chain(&mut seeds);
+    for seed in crate::targets::subtensor::extrinsics() {
+        put(&mut seeds, "extrinsic", seed);
+    }
+    put(&mut seeds, "commitment", b"\xff\x0c\x03ab\x87\x88\x04c".to_vec());
     put(&mut seeds, "submission_archive", crate::targets::submission::seed());
     for target in [
         "agreement_records",

@@ -22,6 +22,7 @@ const CRATES: &[&str] = &[
     "node/worker",
     "node/sandbox",
     "node/testnet",
+    "node/subtensor",
     "node/runtime",
     "node/http",
     "node/services",

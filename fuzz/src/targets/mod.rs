@@ -13,6 +13,7 @@ mod life;
 mod lists;
 pub(crate) mod sheet;
 pub(crate) mod submission;
+pub(crate) mod subtensor;
 mod text;
 mod whole;
 mod wire;
@@ -109,6 +110,8 @@ pub const TARGETS: &[Target] = &[
     target!("config_toml", "config.toml", text::config_toml, 32 * MIB),
     target!("testnet_toml", "the file of a testnet", text::testnet_toml, 32 * MIB),
     target!("testnet_control", "testnet.json, its socket", text::testnet_control, 16 * MIB),
+    target!("extrinsic", "clients of the subtensor endpoint", subtensor::extrinsic, DECODER),
+    target!("commitment", "the record of that name", subtensor::commitment, DECODER),
     target!("key_file", "keys/*.json", text::key_file, DECODER),
     target!("wallet_file", "Bittensor hotkey files", text::wallet_file, DECODER),
     target!("secret_uri", "the phrase or URI of a key", text::secret_uri, DECODER),

@@ -32,6 +32,8 @@ pub(crate) struct Activity {
     pub(crate) read: Option<(u64, usize)>,
     /// The blocks in which they set weights, after the ledger's last update at the start.
     pub(crate) updates: BTreeSet<u64>,
+    /// The last vector that the node took from them, and the block in which it did.
+    pub(crate) vector: Option<(u32, Vec<(u16, u16)>)>,
     sent: BTreeMap<&'static str, SentRecord>,
 }
 
@@ -198,7 +200,8 @@ impl Endpoint {
             ));
         }
         let head = self.chain.head();
-        let updates = &mut lock(&self.activity).updates;
+        let Activity { updates, vector, .. } = &mut *lock(&self.activity);
+        *vector = Some((head, answer.entries.iter().map(|one| (one.uid, one.value)).collect()));
         if updates.insert(head.into()) && updates.len() > UPDATES_MAX {
             updates.pop_first();
         }

@@ -13,6 +13,7 @@ use axum::middleware::{self, Next};
 use axum::response::{IntoResponse as _, Response};
 use axum::serve::ListenerExt as _;
 use axum::{Extension, Router, routing};
+use futures::SinkExt as _;
 use tokio::net::TcpListener;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::task::{JoinSet, spawn_blocking};
@@ -20,7 +21,7 @@ use tokio::task::{JoinSet, spawn_blocking};
 use crate::endpoint::Endpoint;
 use crate::subscriptions::{Session, Subscription};
 
-/// WebSockets and HTTP requests at once. Neurons open one for each `Subtensor` and thread.
+/// Connections and HTTP requests at once. Neurons open one for each `Subtensor` and thread.
 const CONNECTIONS_MAX: usize = 512;
 pub(crate) const MESSAGE_BYTES_MAX: usize = 1 << 20;
 /// Requests of one connection that are answered at once. Further ones are not read meanwhile.
@@ -101,11 +102,31 @@ async fn upgrade(
     })
 }
 
+/// The response, and the first notifications of its subscriptions. SDK 9.9 fails if those come later.
+fn answer(
+    endpoint: &Endpoint,
+    message: Message,
+    session: &Session,
+) -> (Vec<String>, Vec<Subscription>) {
+    let (response, mut started) = endpoint.answer(&message.into_data(), Some(session));
+    let mut texts = vec![response];
+    // The others of a batch wait for a tick, which keeps the answer bounded.
+    texts.extend(started.iter_mut().take(1).flat_map(|one| one.poll(endpoint)));
+    (texts, started)
+}
+
+async fn send(socket: &mut WebSocket, texts: Vec<String>) -> Option<()> {
+    for text in texts {
+        socket.feed(text.into()).await.ok()?;
+    }
+    socket.flush().await.ok()
+}
+
 /// Returns when the connection ends.
 async fn converse(
     endpoint: &Arc<Endpoint>,
     mut socket: WebSocket,
-    requests: &mut JoinSet<(String, Vec<Subscription>)>,
+    requests: &mut JoinSet<(Vec<String>, Vec<Subscription>)>,
 ) -> Option<()> {
     let (session, mut subscriptions) = (Session::default(), Vec::new());
     let mut ticks =
@@ -117,7 +138,7 @@ async fn converse(
             message = socket.recv(), if requests.len() < REQUESTS_MAX => match message? {
                 Ok(message @ (Message::Text(_) | Message::Binary(_))) => {
                     let session = session.clone();
-                    requests.spawn_blocking(move || endpoint.answer(&message.into_data(), Some(&session)));
+                    requests.spawn_blocking(move || answer(&endpoint, message, &session));
                 }
                 Ok(_) => {}
                 Err(_) => {
@@ -127,8 +148,8 @@ async fn converse(
                 }
             },
             Some(answer) = requests.join_next() => {
-                let (text, started) = answer.ok()?;
-                socket.send(text.into()).await.ok()?;
+                let (texts, started) = answer.ok()?;
+                send(&mut socket, texts).await?;
                 subscriptions.extend(started);
             }
             _ = ticks.tick(), if !subscriptions.is_empty() => {
@@ -136,9 +157,7 @@ async fn converse(
                     let endpoint = endpoint.clone();
                     let (texts, one) = spawn_blocking(move || (one.poll(&endpoint), one)).await.ok()?;
                     subscriptions.push(one);
-                    for text in texts {
-                        socket.send(text.into()).await.ok()?;
-                    }
+                    send(&mut socket, texts).await?;
                 }
             }
         }

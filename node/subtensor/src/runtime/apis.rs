@@ -16,8 +16,8 @@ use crate::state::Neuron;
 use crate::wire::events::RuntimeDispatchInfo;
 use crate::wire::extrinsic::Opaque;
 use crate::wire::primitives::{
-    AccountId32 as Account, DelegateInfo, LockState, SimSwapResult, StakeAvailability, StakeInfo,
-    SubnetPrice,
+    AccountId32 as Account, DelegateInfo, FixedU128, LockState, SimSwapResult, StakeAvailability,
+    StakeInfo, SubnetPrice,
 };
 
 /// Each costs a request to the node.
@@ -127,6 +127,8 @@ apis! { |v|
         get_stake_fee(origin: Option<(Account, u16)>, origin_coldkey_account: Account,
             destination: Option<(Account, u16)>, destination_coldkey_account: Account, amount: u64) => 0_u64;
         get_coldkey_lock(coldkey: Account, netuid: u16) => None::<LockState>;
+        get_hotkey_conviction(hotkey: Account, netuid: u16) => FixedU128::of(0);
+        get_most_convicted_hotkey_on_subnet(netuid: u16) => None::<Account>;
     }
     DelegateInfoRuntimeApi {
         get_delegates() => v.state.members().filter(|n| n.permit).map(|n| v.delegate(n)).collect::<Vec<_>>();

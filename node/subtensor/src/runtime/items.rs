@@ -15,7 +15,7 @@ use crate::state::Neuron;
 use crate::wire::calls::Data;
 use crate::wire::primitives::{
     AccountId32 as Account, AccountInfo, BoundedVec, ChainIdentityV2, EpochConsensus, FixedI128,
-    FixedU128, H256, NeuronCertificate, PrometheusInfo, RecycleOrBurn, RootClaimType,
+    FixedU128, H256, LockState, NeuronCertificate, PrometheusInfo, RecycleOrBurn, RootClaimType,
     SubnetIdentityV3, UsageTracker,
 };
 
@@ -34,6 +34,15 @@ const NET_HOT: Shape = Shape(meta_type::<(u16, Account)>, &[(Identity, Netuid), 
 const NET_HOT_TWOX: Shape =
     Shape(meta_type::<(u16, Account)>, &[(Identity, Netuid), (Twox, Hotkey)]);
 const HOT_NET: Shape = Shape(meta_type::<(Account, u16)>, &[(Blake, Hotkey), (Identity, Netuid)]);
+const COLD_NET: Shape = Shape(meta_type::<(Account, u16)>, &[(Blake, Coldkey), (Identity, Netuid)]);
+const COLD_NET_HOT: Shape = Shape(
+    meta_type::<(Account, u16, Account)>,
+    &[(Blake, Coldkey), (Identity, Netuid), (Blake, Hotkey)],
+);
+const NET_HOT_COLD: Shape = Shape(
+    meta_type::<(u16, Account, Account)>,
+    &[(Identity, Netuid), (Blake, Hotkey), (Blake, Coldkey)],
+);
 const HOT_COLD_NET: Shape = Shape(
     meta_type::<(Account, Account, u16)>,
     &[(Blake, Hotkey), (Blake, Coldkey), (Identity, Netuid)],
@@ -289,6 +298,14 @@ fn invented(p: &mut Pallet<'_>) {
     p.empty("RootClaimType", COLD, Some(RootClaimType::Swap));
     p.empty("RootClaimable", HOT, Some(std::collections::BTreeMap::<u16, FixedI128>::new()));
     p.empty("RootClaimableThreshold", NET_BLAKE, Some(FixedI128 { bits: 0 }));
+    p.empty("RootClaimed", NET_HOT_COLD, Some(0_u128));
+    p.empty("AutoStakeDestination", COLD_NET, None::<Account>);
+    p.empty("Lock", COLD_NET_HOT, None::<LockState>);
+    p.empty("DecayingLock", COLD_NET, None::<bool>);
+    p.empty("HotkeyLock DecayingHotkeyLock", NET_HOT, None::<LockState>);
+    p.empty("OwnerLock DecayingOwnerLock", NET, None::<LockState>);
+    p.empty("MaturityRate UnlockRate", PLAIN, Some(1_u64));
+    p.empty("ColdkeySwapDisputes", COLD_TWOX, None::<u32>);
     p.empty("IdentitiesV2", COLD, None::<ChainIdentityV2>);
     p.empty("SubnetIdentitiesV3", NET_BLAKE, None::<SubnetIdentityV3>);
     p.empty("ColdkeySwapAnnouncements", COLD_TWOX, None::<(u32, H256)>);

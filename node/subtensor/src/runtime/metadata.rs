@@ -70,7 +70,7 @@ pub(super) fn generate(storage: &Storage, apis: &Apis, block_ms: u64) -> (Vec<u8
         let v15::PalletMetadata { name, storage, calls, event, constants, error, index, .. } = one;
         v14::PalletMetadata { name, storage, calls, event, constants, error, index }
     });
-    let extensions = extrinsic.signed_extensions.iter().cloned().map(|one| {
+    let extensions = extrinsic.signed_extensions.clone().into_iter().map(|one| {
         let v15::SignedExtensionMetadata { identifier, ty, additional_signed } = one;
         v14::SignedExtensionMetadata { identifier, ty, additional_signed }
     });

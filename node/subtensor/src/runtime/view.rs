@@ -60,7 +60,16 @@ impl<'a> View<'a> {
         own.unwrap_or(in_ledger).min(block.saturating_sub(1))
     }
 
+    /// Clients read their vector back at once, but it counts only some epochs later.
     pub(super) fn weights(&self, uid: u16) -> Result<Option<Vec<(u16, u16)>>> {
+        if self.state.by_uid(uid).is_some_and(|one| self.is_own(one))
+            && let Some((since, mut vector)) = lock(&self.endpoint.activity).vector.clone()
+            && since <= self.block
+        {
+            let was_there = |one: &Neuron| self.blocks(one.registered_epoch) <= since.into();
+            vector.retain(|(uid, _)| self.state.by_uid(*uid).is_some_and(was_there));
+            return Ok(Some(vector));
+        }
         Ok(self.state.weights(&*self.endpoint.chain.node)?.get(&uid).cloned())
     }
 
