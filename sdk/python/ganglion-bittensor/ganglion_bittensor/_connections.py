@@ -8,15 +8,19 @@ import asyncio
 import os
 import threading
 import weakref
+from collections import deque
+from collections.abc import Callable
 from typing import Any
 
 from async_substrate_interface import AsyncSubstrateInterface, SubstrateInterface
+
+_IDLE_MAX = 8
 
 
 class _Connection:
     def __init__(self, client: Any) -> None:
         self.client, self._pid, self._loop = client, os.getpid(), None
-        # The client's caches keep it alive, so it would stay open after its thread or its owner.
+        # The client's caches keep it alive, so it would stay open after its owner.
         if isinstance(client, SubstrateInterface):
             weakref.finalize(self, _close, client, self._pid)
 
@@ -29,34 +33,57 @@ class _Connection:
 
 def _close(client: Any, pid: int) -> None:
     if pid == os.getpid():
-        client.ws.close()
+        client.close()
     else:
         client.ws = None  # The socket is the parent's.
 
 
-class _PerThread(threading.local):
-    connection: _Connection | None = None
+class _Lease:
+    """Hands a thread's connection on when the thread ends: a new one takes about a second."""
+
+    def __init__(self, connection: _Connection, idle: deque[_Connection]) -> None:
+        self.connection, self._idle = connection, idle
+
+    def __del__(self) -> None:
+        self._idle.append(self.connection)
+
+
+class _Pool:
+    def __init__(self) -> None:
+        self._local = threading.local()
+        self._idle: deque[_Connection] = deque(maxlen=_IDLE_MAX)
 
     def __reduce__(self) -> tuple[Any, ...]:
-        return _PerThread, ()
+        return _Pool, ()
+
+    def get(self, connect: Callable[[], Any]) -> Any:
+        if not hasattr(self._local, "lease"):
+            try:
+                self._local.lease = _Lease(self._idle.pop(), self._idle)
+            except IndexError:
+                self.set(connect())
+        while not (last := self._local.lease.connection).is_usable():
+            client = connect()
+            if isinstance(client, AsyncSubstrateInterface):
+                client.runtime_cache = last.client.runtime_cache  # The decoded metadata.
+            self.set(client)
+        return last.client
+
+    def set(self, client: Any) -> None:
+        if hasattr(self._local, "lease"):
+            self._local.lease.connection = _Connection(client)
+        else:
+            self._local.lease = _Lease(_Connection(client), self._idle)
 
 
-def _local(subtensor: Any) -> Any:
-    return vars(subtensor).setdefault("_ganglion_connections", _PerThread())
-
-
-def _get(subtensor: Any) -> Any:
-    local = _local(subtensor)
-    while local.connection is None or not local.connection.is_usable():
-        local.connection = _Connection(subtensor._get_substrate())
-    return local.connection.client
-
-
-def _set(subtensor: Any, client: Any) -> None:
-    _local(subtensor).connection = _Connection(client)
+def _pool(subtensor: Any) -> Any:
+    return vars(subtensor).setdefault("_ganglion_pool", _Pool())
 
 
 def install(cls: Any) -> None:
-    cls.substrate = property(_get, _set)
+    cls.substrate = property(
+        lambda self: _pool(self).get(self._get_substrate),
+        lambda self, client: _pool(self).set(client),
+    )
     # This cache keeps 128 objects connected, and the client has the same one.
     cls._get_block_hash = cls._get_block_hash.__wrapped__

@@ -8,7 +8,6 @@ from typing import Any
 
 from async_substrate_interface import AsyncSubstrateInterface, SubstrateInterface
 from bittensor.core import async_subtensor, subtensor
-from bittensor.core.chain_data import utils
 from bittensor.core.metagraph import AsyncMetagraph, Metagraph
 from bittensor.utils import is_valid_ss58_address
 
@@ -65,10 +64,19 @@ def decode_long_commitments() -> None:
 
 
 def _decode(commitment: Any) -> str:
-    """Version 10.5 expects hexadecimal, but its codec gives a `BigRaw` field as text."""
-    field = commitment["info"]["fields"][0]
-    text = field.get("BigRaw") if isinstance(field, dict) else None
-    return text if isinstance(text, str) else str(utils.decode_metadata(commitment))
+    """The SDK fails on a `BigRaw` field, and version 9.9 also on anybody's binary data."""
+    value, kind = commitment["info"]["fields"], ""
+    # Each version's codec nests the first field differently.
+    while value and not isinstance(value, str | int):
+        if isinstance(value, dict):
+            kind, value = next(iter(value.items()))
+        elif isinstance(value[0], int):
+            return bytes(value).decode(errors="ignore")
+        else:
+            value = value[0]
+    if not (kind and isinstance(value, str)):
+        return ""
+    return value if kind == "BigRaw" else bytes.fromhex(value[2:]).decode(errors="ignore")
 
 
 async def _sleep(method: Method, seconds: float) -> None:

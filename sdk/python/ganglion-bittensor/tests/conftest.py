@@ -19,14 +19,21 @@ def net(tmp_path_factory):
         yield Net(binary, tmp_path_factory.mktemp("net"), stack)
 
 
-@pytest.fixture
-def subtensor(net):
-    """A `Subtensor` under the launcher, which has named its netuid."""
+@pytest.fixture(scope="session")
+def connected(net):
     import bittensor as bt
 
-    with adapted(endpoint=net.url), bt.Subtensor(NOWHERE) as subtensor:
-        assert subtensor.subnet_exists(NETUID)
-        yield subtensor
+    with adapted(endpoint=net.url):
+        subtensor = bt.Subtensor(NOWHERE)
+        assert subtensor.tempo(NETUID)
+    return subtensor
+
+
+@pytest.fixture
+def subtensor(net, connected):
+    """A `Subtensor` under the launcher, which has named its netuid."""
+    with adapted(endpoint=net.url):
+        yield connected
 
 
 @pytest.fixture

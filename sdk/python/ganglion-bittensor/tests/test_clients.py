@@ -39,6 +39,7 @@ async def main():
     async with DiskCachedAsyncSubstrateInterface(URL.replace("ws", "wss")) as client:
         assert client.url == os.environ["GANGLION_SUBTENSOR_URL"]
         await client.query("SubtensorModule", "Tempo", [7])
+        await client.close()
 
 asyncio.run(main())
 with RetrySyncSubstrate(URL, fallback_chains=[URL], archive_nodes=[URL]) as client:

@@ -10,7 +10,7 @@ from types import SimpleNamespace
 
 import bittensor as bt
 import pytest
-from async_substrate_interface.errors import StorageFunctionNotFound
+from async_substrate_interface.errors import SubstrateRequestException
 
 from ganglion_bittensor import _reads
 from ganglion_bittensor.errors import NodeError, UnsupportedCall
@@ -146,12 +146,14 @@ def test_one_object_serves_threads_forks_and_event_loops(subtensor):
 
     child = multiprocessing.get_context("fork").Process(target=read, daemon=True)
     child.start()
-    with ThreadPoolExecutor(3) as pool:
-        sockets = list(pool.map(read, range(3)))
-    own = read()
+    with ThreadPoolExecutor(1) as pool:
+        other, own = pool.submit(read), read()
+    with ThreadPoolExecutor(1) as pool:
+        assert pool.submit(read).result() is other.result() is not own
     child.join(60)
     assert (child.exitcode, read()) == (0, own)
-    until(lambda: all(one.close_code for one in sockets))
+    abandoned = bt.Subtensor(NOWHERE).substrate.ws
+    until(lambda: abandoned.close_code)
     subtensor.close()
     read()
     later = bt.AsyncSubtensor(NOWHERE)
@@ -175,7 +177,8 @@ def test_what_only_a_chain_has_is_refused_by_name(subtensor):
         with pytest.raises(UnsupportedCall) as caught:
             call()
         assert str(pickle.loads(pickle.dumps(caught.value))).startswith(f"{name} is not supported")
-    with pytest.raises(StorageFunctionNotFound, match=r"SubtensorModule\.Absent"):
+    # Handlers for the client's own exception, which depends on its version, still apply.
+    with pytest.raises((ValueError, SubstrateRequestException), match=r"SubtensorModule\.Absent"):
         subtensor.query_subtensor("Absent")
 
 

@@ -8,6 +8,7 @@ import bittensor as bt
 import numpy as np
 import pytest
 
+from ganglion_bittensor import _reads
 from ganglion_bittensor.errors import Rejected, UnsupportedCall
 from launcher_support import NETUID, NOWHERE, adapted, succeeded, until, wallet
 
@@ -20,7 +21,7 @@ def test_weights_can_be_set_at_any_rate_and_are_paid(subtensor):
     assert asyncio.run(bt.AsyncSubtensor(NOWHERE).set_weights(VALIDATOR, NETUID, [1, 59], [2, 0]))[
         0
     ]
-    with ThreadPoolExecutor(3) as pool:
+    with ThreadPoolExecutor(2) as pool:
         assert all(pool.map(lambda _: subtensor.set_weights(VALIDATOR, NETUID, [3], [1])[0], "abc"))
     first = subtensor.block
     result = subtensor.set_weights(VALIDATOR, NETUID, graph.uids, np.array([0, 3, 1, 1], "float32"))
@@ -91,6 +92,17 @@ def test_a_commitment_is_read_back(subtensor, value):
     if value and not SDK_9:
         [field] = subtensor.get_commitment_metadata(NETUID, hotkey)["info"]["fields"]
         assert list(field.values()) == [f"0x{value.encode().hex()}"]
+
+
+def test_no_commitment_keeps_the_others_from_being_read():
+    for field, text in [
+        (({"Raw2": ((0xFF, 0x61),)},), "a"),
+        (({"ResetBondsFlag": ()},), ""),
+        ({"Raw2": "0xff61"}, "a"),
+        ({"Raw0": []}, ""),
+        ("ResetBondsFlag", ""),
+    ]:
+        assert _reads._decode({"info": {"fields": [field]}}) == text
 
 
 def test_an_invalid_commitment_is_not_sent(subtensor, capsys):
