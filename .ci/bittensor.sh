@@ -70,7 +70,7 @@ step_bittensor_clients() {
     bittensor_tests bittensor-9 "$BITTENSOR_TESTS"
     bittensor_tests bittensor-11 "$BITTENSOR_TESTS"/test_{clients,publisher*}.py
     bittensor_tests substrate "$BITTENSOR_TESTS/test_clients.py"
-    limited 900 "${offline[@]}" python3 scripts/bittensor/clients.py "$binary" \
+    limited 900 "${offline[@]}" "$OUT/python-substrate/bin/python" scripts/bittensor/clients.py "$binary" \
         "$OUT"/python-{bittensor-9,bittensor-11,btcli,substrate}/bin/python
 }
 

@@ -30,7 +30,7 @@ def install(url: str) -> None:
                 setattr(cls, name, _refusal(call, member))
             within(cls, name, functools.partial(translated, call))
     _reads.pace_metagraphs(url)
-    _reads.accept_vacant_keys()
+    _reads.accept_loose_parameters()
     _reads.decode_long_commitments()
 
 

@@ -1,6 +1,8 @@
 """Points the libraries that open connections to a chain at the endpoint, whatever URL they get."""
 
+import contextlib
 import os
+from collections.abc import Iterator
 from importlib import import_module
 from typing import Any
 from urllib.parse import urlsplit
@@ -11,6 +13,7 @@ from ._patch import Arguments, before, force, within
 
 # The SDKs name directories and cache entries after the network.
 NETWORK = "ganglion"
+OLDER_CODE = "Code with axons, or for an older SDK, needs `pip install 'bittensor<11'`"
 LOOKUPS = ("query", "query_map", "create_storage_key", "runtime_call")
 
 
@@ -45,7 +48,7 @@ def _substrateinterface(package: Any, url: str) -> None:
         within(cls, name, translated)
 
 
-def _sdk_11(_: Any, url: str) -> None:
+def _sdk_11(package: Any, url: str) -> None:
     """Version 11 has its own client. It keys cached metadata by the genesis hash."""
     session = import_module("bittensor._transport.rpc").RpcSession
     force(session, "__init__", url=url, fallback_urls=None)
@@ -60,6 +63,16 @@ def _sdk_11(_: Any, url: str) -> None:
         "subnet_names_fresh",
     }:
         force(config, name, network=NETWORK)
+    if "__getattr__" in vars(package):
+        within(package, "__getattr__", _hint_at_version_10)
+
+
+@contextlib.contextmanager
+def _hint_at_version_10() -> Iterator[None]:
+    try:
+        yield
+    except AttributeError as error:
+        raise AttributeError(f"{error}. {OLDER_CODE}") from None
 
 
 def _bypass_proxy(url: str) -> None:

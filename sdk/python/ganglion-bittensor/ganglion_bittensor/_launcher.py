@@ -13,6 +13,7 @@ from urllib.parse import urlsplit
 
 from . import _endpoint
 from ._adapt import TESTED, sdk_version
+from ._clients import OLDER_CODE
 from ._node import Node, command, find_binary
 from ._settings import TEMPO, URL_VARIABLE, VARIABLE, Settings
 from ._state import Snapshot
@@ -130,6 +131,8 @@ def _command(args: argparse.Namespace, neuron: list[str]) -> tuple[str, list[str
     needs_sdk = args.beside_chain or find_spec("bittensor") or not has_client
     if needs_sdk and (version := sdk_version(args.beside_chain)) not in TESTED:
         log("warning: bittensor {}.{} is untested; 9.9, 10.5 and 11.3 are tested".format(*version))
+    if needs_sdk and version >= (11, 0):
+        log(f"note: this environment has bittensor 11. {OLDER_CODE}")
     return sys.executable, [sys.executable, "-m" if args.module else "--", *neuron]
 
 

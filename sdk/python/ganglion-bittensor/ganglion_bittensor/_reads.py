@@ -4,9 +4,12 @@ import asyncio
 import functools
 import inspect
 import time
+from itertools import repeat
+from numbers import Integral
 from typing import Any
 
 from async_substrate_interface import AsyncSubstrateInterface, SubstrateInterface
+from bittensor import AxonInfo
 from bittensor.core import async_subtensor, subtensor
 from bittensor.core.metagraph import AsyncMetagraph, Metagraph
 from bittensor.utils import is_valid_ss58_address
@@ -18,6 +21,7 @@ from ._patch import Arguments, Method, Shim, around, before, done, within
 # The stock miner syncs in a loop that only a chain's latency slows down.
 SYNC_SECONDS = 0.5
 _POLL_SECONDS = 0.1
+_U16_MAX = 65535
 # The endpoint's account for a vacant uid, and the SDK's address of a null neuron.
 _NOBODY = "5HrN7fHLXWcFiXPwwtq2EkSGns9eMt5P7SpeTPewumZy6ftb"
 _VACANT = "0" * 48
@@ -46,13 +50,20 @@ def pace_metagraphs(url: str) -> None:
         within(cls, "sync", functools.partial(translated, "Metagraph.sync"))
 
 
-def accept_vacant_keys() -> None:
-    """Lets a neuron ask about every key in its metagraph."""
+def accept_loose_parameters() -> None:
+    """Accepts a vacant uid's key, and a netuid as text or as one of NumPy's integers."""
 
     def restore(value: Any) -> Any:
         if type(value) is list:
             return [restore(one) for one in value]
-        return _NOBODY if isinstance(value, str) and value == _VACANT else value
+        if isinstance(value, str) and value == _VACANT:
+            return _NOBODY
+        is_number = isinstance(value, str) and len(value) <= 5 and value.isdecimal()
+        return (
+            int(value)
+            if is_number or (isinstance(value, Integral) and not isinstance(value, int))
+            else value
+        )
 
     for cls in (SubstrateInterface, AsyncSubstrateInterface):
         for name in LOOKUPS:
@@ -132,7 +143,7 @@ async def _commitment(_: Method, arguments: Arguments) -> str:
     query, netuid = arguments["self"].query_module, arguments["netuid"]
     block = await _block(arguments)
     key = await done(
-        query("SubtensorModule", "Keys", params=[netuid, int(arguments["uid"])], block=block)
+        query("SubtensorModule", "Keys", params=[netuid, _uid(arguments["uid"])], block=block)
     )
     params = [netuid, getattr(key, "value", key)]
     found = await done(query("Commitments", "CommitmentOf", params=params, block=block))
@@ -161,7 +172,14 @@ async def _commitment_metadata(original: Method, arguments: Arguments) -> Any:
     return found
 
 
+def _uid(value: Any) -> int:
+    """Accepts NumPy's integers. One that cannot be encoded becomes a uid that nobody has."""
+    return int(value) if 0 <= int(value) < _U16_MAX else _U16_MAX
+
+
 async def _neurons(original: Method, arguments: Arguments) -> Any:
+    if arguments.get("uid") is not None:
+        arguments["uid"] = _uid(arguments["uid"])
     result = await done(original(**arguments))
     for one in result if isinstance(result, list) else [result]:
         if one.hotkey == _NOBODY:
@@ -189,11 +207,29 @@ async def _hyperparameters(original: Method, arguments: Arguments) -> Any:
     return result
 
 
+class _Axon(dict[str, Any]):
+    """`MetagraphInfo.axons` is declared to hold `AxonInfo`, but the SDK puts dictionaries there."""
+
+    def __init__(self, fields: dict[str, Any], hotkey: str, coldkey: str) -> None:
+        super().__init__(fields)
+        self._info = AxonInfo.from_dict(fields | {"hotkey": hotkey, "coldkey": coldkey})
+
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("_"):  # Copying and pickling probe for these.
+            raise AttributeError(name)
+        return getattr(self._info, name)
+
+
 async def _metagraph_info(original: Method, arguments: Arguments) -> Any:
     info = await _hyperparameters(original, arguments)
     for field in ("hotkeys", "coldkeys"):
         if keys := getattr(info, field, None):
             setattr(info, field, [_VACANT if key == _NOBODY else key for key in keys])
+    if info and info.axons:
+        owners = info.hotkeys or repeat(""), info.coldkeys or repeat("")
+        info.axons = list(map(_Axon, info.axons, *owners))
+    if hasattr(info, "commitments") and arguments.get("selected_indices") is None:
+        info.commitments = info.commitments or ()
     return info
 
 

@@ -29,6 +29,10 @@ async def main():
 
 asyncio.run(main())
 assert bt.Subtensor(URL).block > 0
+try:
+    bt.Axon
+except AttributeError as error:
+    assert "pip install 'bittensor<11'" in str(error)
 assert "finney" not in config.save_subnet_names("finney", {7: "ours"}).read_text()
 """
 ASYNC_SUBSTRATE_INTERFACE = """

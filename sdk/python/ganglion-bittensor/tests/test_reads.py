@@ -46,9 +46,11 @@ def test_the_metagraph_shows_links_vacant_uids_and_stakes(net, subtensor):
     assert graph.coldkeys[:3] == [rows[0]["coldkey"], rows[1]["coldkey"], HOTKEYS[2]]
     assert graph.S.tolist() == graph.alpha_stake.tolist() == [1000, 0, 0, 0]
     assert (graph.netuid, graph.tempo, graph.hparams.weights_rate_limit) == (NETUID, TEMPO, TEMPO)
-    assert subtensor.get_metagraph_info(NETUID).hotkeys == graph.hotkeys
+    info = subtensor.get_metagraph_info(str(NETUID))
+    assert info.hotkeys == [one.hotkey for one in copy.deepcopy(info.axons)] == graph.hotkeys
+    assert (info.axons[0].ip, info.axons[0]["ip"]) == ("0.0.0.0", 0)
     assert [one.is_null for one in subtensor.neurons(NETUID)] == [False, False, True, False]
-    assert subtensor.neuron_for_uid(2, NETUID).is_null
+    assert all(subtensor.neuron_for_uid(uid, NETUID).is_null for uid in (graph.uids[2], -1, None))
     assert subtensor.get_neuron_for_pubkey_and_subnet(HOTKEYS[1], NETUID).uid == 1
     assert subtensor.get_hotkey_owner(HOTKEYS[1]) == rows[1]["coldkey"]
     assert subtensor.get_stake_for_hotkey(HOTKEYS[0], NETUID).tao == 1000

@@ -90,6 +90,7 @@ def test_a_commitment_is_read_back(subtensor, value):
     assert [subtensor.get_commitment(NETUID, uid) for uid in (0, 2, 9)] == [value, "", ""]
     assert subtensor.get_all_commitments(NETUID) == ({hotkey: value} if value else {})
     if value and not SDK_9:
+        assert subtensor.get_metagraph_info(NETUID).commitments == ((hotkey, value),)
         [field] = subtensor.get_commitment_metadata(NETUID, hotkey)["info"]["fields"]
         assert list(field.values()) == [f"0x{value.encode().hex()}"]
 
