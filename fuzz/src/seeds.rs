@@ -263,7 +263,7 @@ pub fn all() -> BTreeMap<&'static str, Vec<Vec<u8>>> {
     for seed in crate::targets::subtensor::extrinsics() {
         put(&mut seeds, "extrinsic", seed);
     }
-    put(&mut seeds, "commitment", b"\xff\x0c\x03ab\x87\x88\x04c".to_vec());
+    put(&mut seeds, "subtensor_record", b"\xff\x0c\x03ab\x87\x88\x04c".to_vec());
     put(&mut seeds, "submission_archive", crate::targets::submission::seed());
     for target in [
         "agreement_records",
@@ -456,6 +456,18 @@ checkpoint = "1:abababababababababababababababababababababababababababababababab
     ("testnet_control", r#"{"do":"add-miner","command":["python3","m.py"],"name":null}"#),
     ("testnet_control", r#"{"do":"stop","name":"miner-1","kill":true}"#),
     ("testnet_control", r#"{"failed":{"sentence":"no","cure":null,"input":true}}"#),
+    (
+        "subtensor_record",
+        r#"{"ip": "2001:db8::1", "port": 1, "version": 2, "placeholders": [3, 4]}"#,
+    ),
+    (
+        "subtensor_request",
+        r#"[{"jsonrpc":"2.0","id":1,"method":"state_call","params":["SubnetInfoRuntimeApi_get_selective_metagraph","0x0100040100"]},{"jsonrpc":"2.0","id":"a","method":"chain_getBlockHash","params":[[1,"0x2"]]}]"#,
+    ),
+    (
+        "subtensor_request",
+        r#"{"jsonrpc":"2.0","id":1,"method":"state_getStorage","params":["0x26aa394eea5630e07c48ae0c9558cef7a44704b568d21667356a5a050c118746b4def25cfda6ef3a00000000",null]}"#,
+    ),
     ("task_values", "{\"pixels\":[1,\n16]}"),
     ("task_values", r#"{"label":7}"#),
     ("http_body", r#"{"input":{"pixels":[1,2]},"miners":3,"timeout_ms":500}"#),

@@ -94,10 +94,10 @@ def check_sdk_11(bt: Any) -> None:
     succeeds(bt.set_weights(NETUID, {UID: 0.75, UID + 1: 0.25}, network=URL))
 
 
-def check_btcli(*words: str) -> None:
+def check_btcli(expected: str, *words: str) -> None:
     command = [str(Path(sys.executable).with_name("btcli")), "subnets", *words, f"--network={URL}"]
     said = subprocess.check_output(command, stdin=subprocess.DEVNULL, text=True)
-    assert ITS_HOTKEY[:6] in said, said
+    assert expected in said, said
 
 
 def main() -> None:
@@ -107,12 +107,13 @@ def main() -> None:
     if name == "substrate-interface":
         check_substrate_interface()
     elif name == "bittensor-cli":
-        check_btcli("show", f"--netuid={NETUID}", "--no-prompt")
+        check_btcli(ITS_HOTKEY[:6], "show", f"--netuid={NETUID}", "--no-prompt")
     elif installed[name].startswith(("9.", "10.")):
         check_sdk(import_module(name))
     else:
         check_sdk_11(import_module(name))
-        check_btcli("metagraph", str(NETUID))
+        check_btcli(ITS_HOTKEY, "metagraph", str(NETUID))
+        check_btcli("tempo", "hyperparameters", str(NETUID))
     print(json.dumps({name: installed[name], "set_weights": name != "bittensor-cli"}))
 
 

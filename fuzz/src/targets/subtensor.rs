@@ -1,6 +1,12 @@
-//! What the subtensor endpoint decodes: its clients' extrinsics, and participants' commitments.
+//! What the subtensor endpoint decodes: its clients' requests, and participants' records.
 
-use ganglion_subtensor::internal::{reencode_commitment, reencode_extrinsic};
+use std::sync::{Arc, LazyLock};
+
+use ganglion::api::ApiError;
+use ganglion_subtensor::internal::{
+    Endpoint, Node, Options, record_round_trips, reencode_extrinsic,
+};
+use serde_json::{Value, json};
 
 /// A signature is checked on the encoding of what was decoded, so that must be the input.
 pub(super) fn extrinsic(bytes: &[u8]) {
@@ -11,9 +17,45 @@ pub(super) fn extrinsic(bytes: &[u8]) {
     }
 }
 
-pub(super) fn commitment(bytes: &[u8]) {
-    let (fields, again) = reencode_commitment(bytes);
-    assert_eq!(fields, again);
+pub(super) fn record(bytes: &[u8]) {
+    assert!(record_round_trips(bytes));
+}
+
+/// A subnet without participants. Nobody has its key, so no request may change it.
+#[derive(Debug)]
+struct EmptyNode;
+
+impl Node for EmptyNode {
+    /// The fields of all routes.
+    fn get(&self, _: &str) -> Result<Value, ApiError> {
+        Ok(json!({
+            "subnet": "", "name": "", "hotkey": "", "epoch": 9, "epoch_ms": 1, "deadline_in_ms": 0,
+            "cut": "", "time": 0, "rows": [], "per_uid": 0, "records": [], "parameters": [],
+            "difficulty": 0, "burn_price_rao": 0, "balance_rao": 0, "delegations": [], "weights": [],
+        }))
+    }
+
+    fn set_weights(&self, _: &Value) -> Result<Value, ApiError> {
+        panic!("unsigned weights")
+    }
+
+    fn set_record(&self, _: &str, _: &[u8]) -> Result<(), String> {
+        panic!("an unsigned record")
+    }
+
+    fn warn(&self, text: &str) {
+        assert!(!text.contains(char::is_control));
+    }
+}
+
+pub(super) fn request(bytes: &[u8]) {
+    static ENDPOINT: LazyLock<Endpoint> = LazyLock::new(|| {
+        let (aliases, dir) = ([].into(), "/dev/null/nonces".into());
+        let options =
+            Options { key: [7; 32], netuid: Some(1), tempo: 9, loopback: false, aliases, dir };
+        Endpoint::new(Arc::new(EmptyNode), options).expect("the node answers")
+    });
+    serde_json::from_str::<Value>(&ENDPOINT.answer_once(bytes)).expect("every answer is JSON");
 }
 
 /// Weights, a commitment and a batch, without their length prefixes.

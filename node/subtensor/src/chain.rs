@@ -223,7 +223,14 @@ impl Chain {
         if let Some(cut) = lock(&self.progress).cuts.get(&epoch) {
             return Ok(cut.clone());
         }
-        let cut: Cut = get(&*self.node, &format!("/v1/epochs/{epoch}/cut"))?;
+        let cut: Cut = get(&*self.node, &format!("/v1/epochs/{epoch}/cut")).map_err(|error| {
+            match error.status() {
+                Some(404 | 410) => {
+                    RpcError::Unsupported(format!("a block of epoch {epoch}"), error.to_string())
+                }
+                _ => error.into(),
+            }
+        })?;
         let cuts = &mut lock(&self.progress).cuts;
         if cuts.len() >= CUTS_MAX {
             cuts.pop_first();

@@ -23,13 +23,18 @@ use crate::{lock, node};
 
 /// A record takes an epoch to be certified. With longer epochs, waiting would stall a neuron's start.
 const AWAITED_EPOCH_MS_MAX: u64 = 120_000;
+/// Validators look for the owner in order to burn, and some skip the burn without a word.
+pub(crate) const NO_OWNER: &str =
+    "nobody holds payout.burn_uid, so clients find no subnet owner, and no weight burns";
 const UPDATES_MAX: usize = 1_024;
 
 /// What this endpoint's clients have done.
 #[derive(Debug, Default)]
 pub(crate) struct Activity {
-    /// The latest epoch from which they got uids, and its number of uids.
+    /// The latest epoch from which they got all uids, and its number of uids.
     pub(crate) read: Option<(u64, usize)>,
+    /// The latest epoch from which they got a single uid.
+    pub(crate) looked_up: BTreeMap<u16, u64>,
     /// The blocks in which they set weights, after the ledger's last update at the start.
     pub(crate) updates: BTreeSet<u64>,
     /// The last vector that the node took from them, and the block in which it did.
@@ -42,6 +47,14 @@ impl Activity {
         let epoch = chain.latest().by_key(chain.options.key).map(|own| own.updated_epoch);
         let updates = epoch.map(|epoch| chain.options.blocks(epoch)).into_iter().collect();
         Self { updates, ..Self::default() }
+    }
+
+    /// Why a weight for `uid` would not reach the participant that the clients mean.
+    fn obstacle(&self, state: &State, uid: u16) -> Option<String> {
+        let Some(holder) = state.by_uid(uid) else { return Some("the uid is vacant".into()) };
+        let known = self.read?.0.max(self.looked_up.get(&uid).copied().unwrap_or(0));
+        (holder.registered_epoch > known)
+            .then(|| format!("the uid changed hands in epoch {}", holder.registered_epoch))
     }
 }
 
@@ -169,35 +182,43 @@ impl Endpoint {
             let reason = format!("uid {} is not a validator with a permit", own.uid);
             return Err(fail(SubtensorError::NeuronNoValidatorPermit, reason));
         }
-        let (epoch, count) = lock(&self.activity).read.unwrap_or((state.epoch, 0));
-        let vector = dense(uids, values, count.max(state.neurons.len()))?;
-        let uids: Vec<usize> = (0..vector.len()).collect();
-        let body = json!({"uids": uids, "values": vector, "epoch": epoch});
-        let burn_hint =
-            |uid: u16| match uid == own.uid && state.owner().is_none_or(|one| one.uid != uid) {
-                true => format!(". To burn through it, set payout.burn_uid = {uid}"),
-                false => String::new(),
+        let count = lock(&self.activity).read.map_or(0, |(_, count)| count);
+        let asked = dense(uids, values, count.max(state.neurons.len()))?;
+        let total: f64 = asked.iter().copied().map(f64::from).sum();
+        let report = |uid: u16, reason: &str| {
+            let percent =
+                asked.get(usize::from(uid)).map_or(0.0, |one| 100.0 * f64::from(*one) / total);
+            self.warn(&format!(
+                "dropped the weight of uid {uid} ({percent:.1} % of the vector): {reason}"
+            ));
+        };
+        let mut vector = asked.clone();
+        for (uid, value) in (0..=u16::MAX).zip(&mut vector).filter(|(_, value)| **value > 0) {
+            let obstacle = match uid == own.uid && state.owner().is_none_or(|one| one.uid != uid) {
+                true => Some(format!(
+                    "a validator cannot weigh itself. To burn through it, set payout.burn_uid = {uid}"
+                )),
+                false => lock(&self.activity).obstacle(state, uid),
             };
-        let total: f64 = vector.iter().copied().map(f64::from).sum();
-        let share =
-            |uid: u16| vector.get(usize::from(uid)).map_or(0.0, |one| f64::from(*one) / total);
+            if let Some(reason) = obstacle {
+                report(uid, &reason);
+                *value = 0;
+            }
+        }
+        vector.truncate(state.neurons.len());
+        let body = json!({"uids": Vec::from_iter(0..vector.len()), "values": vector, "epoch": state.epoch});
         let answer =
             retry(deadline, || self.chain.node.set_weights(&body)).map_err(|error| match error
                 .status()
             {
-                Some(400) if share(own.uid) == 1.0 => {
-                    RpcError::Invalid(format!("{error}{}", burn_hint(own.uid)))
-                }
                 Some(400..500) => RpcError::Invalid(with_hint(&error)),
                 _ => error.into(),
             })?;
         let answer: OwnWeights = node::parse("/v1/weights", answer).map_err(RpcError::from)?;
-        for one in answer.dropped {
-            let (uid, percent, hint) = (one.uid, 100.0 * share(one.uid), burn_hint(one.uid));
-            self.warn(&format!(
-                "dropped the weight of uid {uid} ({percent:.1} % of the vector): {}{hint}",
-                one.reason
-            ));
+        // The node may be an epoch ahead.
+        answer.dropped.iter().for_each(|one| report(one.uid, &one.reason));
+        if state.owner().is_none() && lock(&self.activity).vector.is_none() {
+            self.warn(NO_OWNER);
         }
         let head = self.chain.head();
         let Activity { updates, vector, .. } = &mut *lock(&self.activity);
@@ -206,6 +227,19 @@ impl Endpoint {
             updates.pop_first();
         }
         Ok(())
+    }
+
+    /// Reports the records that no cut has included, since most clients do not wait for theirs.
+    pub(crate) fn report_lost_records(&self) {
+        let state = self.chain.latest();
+        let mut activity = lock(&self.activity);
+        activity.sent.retain(|_, sent| !sent.is_certified(&state, self.chain.options.key));
+        let lost: Vec<_> =
+            activity.sent.extract_if(.., |_, sent| sent.has_expired(&state)).collect();
+        drop(activity);
+        for (name, _) in lost {
+            self.warn(&format!("the {name} was sent, but not certified: send it again"));
+        }
     }
 
     fn set_record(

@@ -68,6 +68,12 @@ impl Endpoint {
     /// Reads the node's state, and fails if it does not answer.
     pub fn new(node: Arc<dyn Node>, options: Options) -> Result<Self> {
         let nonces = Nonces::open(&options.dir);
+        if matches!(nonces, Nonces::InMemory { .. }) {
+            let dir = options.dir.display();
+            node.warn(&format!(
+                "cannot write {dir}, so nonces start at the time: run only one endpoint"
+            ));
+        }
         let chain = Chain::connect(node, options)?;
         Ok(Self {
             runtime: Runtime::new(chain.block_ms()),
@@ -78,6 +84,13 @@ impl Endpoint {
             first_netuid: OnceLock::new(),
             warned: Mutex::default(),
         })
+    }
+
+    /// Follows the node, and returns how long to wait before the next call.
+    pub(crate) fn poll(&self) -> std::time::Duration {
+        let pause = self.chain.poll();
+        self.report_lost_records();
+        pause
     }
 
     pub(crate) fn netuid(&self) -> u16 {

@@ -29,7 +29,7 @@ pub mod internal {
     pub use crate::endpoint::{Endpoint, Options};
     pub use crate::error::RpcError;
     pub use crate::node::Node;
-    pub use crate::records::reencode_commitment;
+    pub use crate::records::record_round_trips;
     pub use crate::server::serve;
     pub use crate::wire::extrinsic::reencode_extrinsic;
 }

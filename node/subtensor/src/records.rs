@@ -123,9 +123,11 @@ pub(crate) fn decode_commitment(record: &[u8]) -> Vec<Data> {
     fields.filter(is_valid).unwrap_or_else(|| vec![Data::of_bytes(record)])
 }
 
-/// For fuzzing: the encoded fields of a commitment record, and the same after storing them again.
+/// For fuzzing: whether a record means the same, as an axon and as a commitment, once it has been read
+/// and stored again.
 #[must_use]
-pub fn reencode_commitment(record: &[u8]) -> (Vec<u8>, Vec<u8>) {
-    let fields = decode_commitment(record);
-    (fields.encode(), decode_commitment(&encode_commitment(&fields)).encode())
+pub fn record_round_trips(record: &[u8]) -> bool {
+    let (axon, fields) = (decode_axon(record, 0, false), decode_commitment(record));
+    axon.and_then(|axon| decode_axon(&encode_axon(&axon, false).ok()?, 0, false)) == axon
+        && decode_commitment(&encode_commitment(&fields)) == fields
 }

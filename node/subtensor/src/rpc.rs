@@ -201,6 +201,12 @@ pub(crate) fn response(id: &Value, result: Result<Value>) -> String {
 }
 
 impl Endpoint {
+    /// Answers a request or a batch that came without a connection for subscriptions.
+    #[must_use]
+    pub fn answer_once(&self, message: &[u8]) -> String {
+        self.answer(message, None).0
+    }
+
     /// Answers a request or a batch. The subscriptions must start only after the answer is sent.
     pub(crate) fn answer(
         &self,

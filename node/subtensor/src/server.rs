@@ -39,7 +39,7 @@ pub async fn serve(endpoint: Arc<Endpoint>, listener: TcpListener) -> std::io::R
     let follow = async {
         loop {
             let endpoint = endpoint.clone();
-            tokio::time::sleep(spawn_blocking(move || endpoint.chain.poll()).await?).await;
+            tokio::time::sleep(spawn_blocking(move || endpoint.poll()).await?).await;
         }
     };
     tokio::select! {
@@ -82,7 +82,7 @@ async fn post(
     permit: Extension<Permit>,
     body: Bytes,
 ) -> Response {
-    match spawn_blocking(move || (endpoint.answer(&body, None).0, permit)).await {
+    match spawn_blocking(move || (endpoint.answer_once(&body), permit)).await {
         Ok((text, _)) => ([(header::CONTENT_TYPE, "application/json")], text).into_response(),
         Err(_) => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
     }

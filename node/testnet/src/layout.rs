@@ -147,7 +147,7 @@ impl Layout {
     /// # Errors
     /// When something cannot be removed.
     pub fn purge(&self) -> Result<(), FileError> {
-        for name in ["nodes", "keys", "logs", "wallets", "operations", "packages"] {
+        for name in ["nodes", "keys", "logs", "wallets", "operations", "packages", "subtensor"] {
             remove(&self.0.join(name), |path| std::fs::remove_dir_all(path))?;
         }
         for path in [self.manifest(), self.socket(), self.state(), self.lock()] {
@@ -254,7 +254,13 @@ mod tests {
         drop(Lock::take(&layout).unwrap());
         assert!(!layout.is_foreign().unwrap());
         let mine = layout.dir().join("mine");
-        let made = ["testnet.json", "nodes/a/log", "wallets/a/coldkey", "operations/a/lock"];
+        let made = [
+            "testnet.json",
+            "nodes/a/log",
+            "wallets/a/coldkey",
+            "operations/a/lock",
+            "subtensor/a/lock",
+        ];
         for path in made.map(|name| layout.dir().join(name)).iter().chain([&mine]) {
             std::fs::create_dir_all(path.parent().unwrap()).unwrap();
             std::fs::write(path, "x").unwrap();

@@ -40,6 +40,16 @@ pub(super) fn column<T>(view: &View<'_>, value: impl Fn(&Neuron) -> T) -> Vec<T>
     view.state.neurons.iter().map(value).collect()
 }
 
+/// The SDK takes everything after a header of 14 bytes for text: deposit, block, and two bytes that
+/// stand for one raw field.
+fn commitment(view: &View<'_>, neuron: &Neuron) -> Option<Vec<u8>> {
+    let (record, epoch) = neuron.records.get(COMMITMENT)?;
+    let header =
+        (0_u64, view.blocks(*epoch) as u32, Compact(1_u8), record.len().min(128) as u8 + 1);
+    // One miner's binary commitment must not make that fail.
+    Some([&header.encode(), str::from_utf8(record).unwrap_or_default().as_bytes()].concat())
+}
+
 pub(super) const fn dividends_rao(neuron: &Neuron) -> u64 {
     if neuron.dividends > 0 { neuron.emission } else { 0 }
 }
@@ -100,7 +110,7 @@ fields! { |v|
         column(v, |n| (n.hotkey, dividends_rao(n).into()));
     validators: Vec<C16> = v.state.members().filter(|n| n.permit).map(|n| n.uid.into()).collect();
     commitments: Vec<(AccountId32, Text)> = v.state.members()
-        .filter_map(|n| Some((n.hotkey, text(&n.records.get(COMMITMENT)?.0))))
+        .filter_map(|n| Some((n.hotkey, text(&commitment(v, n)?))))
         .collect();
 
     // The node does the commit-reveal, and keeps the ledger's rate limit.

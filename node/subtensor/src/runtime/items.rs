@@ -143,13 +143,9 @@ fn system(storage: &mut Storage) {
     p.item("Now", PLAIN, Some(0), |v, _| v.endpoint.chain.timestamp(v.block).map(Some));
 }
 
-/// Validators ask for the owner in order to burn, and some skip the burn without a word.
 fn owner(view: &View<'_>, address: fn(&Neuron) -> Account) -> Account {
     if view.state.owner().is_none() {
-        view.endpoint.warn(
-            "a client asked for the subnet's owner, but nobody holds payout.burn_uid, so nothing can \
-             be burned through it",
-        );
+        view.endpoint.warn(crate::dispatch::NO_OWNER);
     }
     view.owner(address)
 }
@@ -214,15 +210,6 @@ fn hyperparameters(p: &mut Pallet<'_>) {
     p.value("Yuma3On", NET_BLAKE, |v| f::yuma_version(v).0 == 3);
 }
 
-/// Notes that a client looked up a uid. The SDK looks up the signer's in every `set_weights`, and
-/// validators the owner's; neither says anything about the age of their vector.
-fn looked_up<'a>(view: &View<'_>, neuron: &'a Neuron) -> &'a Neuron {
-    if !view.is_own(neuron) && view.state.owner().is_none_or(|owner| owner.uid != neuron.uid) {
-        view.note_read();
-    }
-    neuron
-}
-
 fn neurons(p: &mut Pallet<'_>) {
     p.value("Active", NET, f::active);
     p.value("Consensus", NET, |v| column(v, |n| n.consensus));
@@ -237,9 +224,9 @@ fn neurons(p: &mut Pallet<'_>) {
         let total = u128::from(f::alpha_out(v).0.max(1));
         column(v, |n| (u128::from(n.stake) * u128::from(u16::MAX) / total) as u16)
     });
-    p.neuron("Uids", NET_HOT, None, |v, n| Some(looked_up(v, n).uid));
+    p.neuron("Uids", NET_HOT, None, |v, n| Some(v.looked_up(n).uid));
     // Clients compare with subtensor's default to learn that a hotkey does not exist.
-    p.neuron("Keys", NET_UID, Some(Account([0; 32])), |v, n| Some(looked_up(v, n).hotkey));
+    p.neuron("Keys", NET_UID, Some(Account([0; 32])), |v, n| Some(v.looked_up(n).hotkey));
     p.neuron("Owner", HOT, Some(Account([0; 32])), |_, n| Some(n.coldkey));
     p.neuron("IsNetworkMember", HOT_NET, Some(false), |_, _| Some(true));
     p.neuron("BlockAtRegistration", NET_UID, Some(0), |v, n| Some(v.blocks(n.registered_epoch)));
@@ -289,6 +276,8 @@ fn invented(p: &mut Pallet<'_>) {
         Some(0_u16),
     );
     p.empty("TxRateLimit TaoWeight NominatorMinRequiredStake StartCallDelay", PLAIN, Some(0_u64));
+    p.empty("MinChildkeyTakePerSubnet ImmuneOwnerUidsLimit BurnHalfLife", NET, Some(0_u16));
+    p.empty("BurnIncreaseMult CollateralDrainRatio", NET, Some(FixedU128::of(1)));
     p.empty("AdminFreezeWindow", PLAIN, Some(0_u16));
     p.empty("Bonds", NET_UID, Some(Vec::<(u16, u16)>::new()));
     p.empty("ChildKeys ParentKeys", HOT_NET, Some(Children::new()));
@@ -313,7 +302,7 @@ fn invented(p: &mut Pallet<'_>) {
     p.empty("Prometheus", NET_HOT, None::<PrometheusInfo>);
     p.empty("AssociatedEvmAddress", NET_UID_TWOX, None::<([u8; 20], u64)>);
     p.empty("MechanismEmissionSplit", NET_TWOX, None::<Vec<u16>>);
-    p.empty("SubnetEmaTaoFlow", NET, None::<(u64, FixedI128)>);
+    p.empty("SubnetEmaTaoFlow", NET, Some((0_u64, FixedI128 { bits: 0 })));
     p.empty("WeightCommits", NET_HOT_TWOX, None::<Vec<(H256, u64, u64, u64)>>);
     p.empty("CRV3WeightCommits", NET_EPOCH, Some(Vec::<(Account, BoundedVec<u8>, u64)>::new()));
     let commits = Vec::<(Account, u64, BoundedVec<u8>, u64)>::new();

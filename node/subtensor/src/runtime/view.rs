@@ -40,7 +40,15 @@ impl<'a> View<'a> {
         *read = (*read).max(Some((self.state.epoch, self.state.neurons.len())));
     }
 
-    pub(super) fn is_own(&self, neuron: &Neuron) -> bool {
+    /// Likewise for one uid.
+    pub(super) fn looked_up<'n>(&self, neuron: &'n Neuron) -> &'n Neuron {
+        let mut activity = lock(&self.endpoint.activity);
+        let epoch = activity.looked_up.entry(neuron.uid).or_default();
+        *epoch = self.state.epoch.max(*epoch);
+        neuron
+    }
+
+    fn is_own(&self, neuron: &Neuron) -> bool {
         neuron.key == Some(AccountId32(self.endpoint.chain.options.key))
     }
 

@@ -23,7 +23,7 @@ use crate::wire::extrinsic::{
 use crate::wire::primitives::AccountId32;
 
 const EPOCH_MS: u64 = 6_000;
-/// Uid 0 is the node's, and uid 2 is vacant.
+/// Uid 0 is the node's, uid 2 is vacant, and uid 3 changes hands in epoch 200.
 const UIDS: [u8; 3] = [0, 1, 3];
 
 fn node_key(uid: u8) -> ed25519_dalek::SigningKey {
@@ -59,7 +59,8 @@ fn rows(epoch: u64) -> Value {
         "uid": uid, "hotkey": key(uid).to_string(), "coldkey": key(uid + 100).to_string(), "role": "",
         "stake_rao": epoch, "delegated_rao": 0, "take": 0, "permit": uid < 2, "active": true,
         "consensus": 0, "incentive": epoch as u16, "dividends": 0, "validator_trust": 0, "paid_rao": 0,
-        "paid_delegators_rao": 0, "last_update": epoch, "registered_at": 0, "immune_until": 0,
+        "paid_delegators_rao": 0, "last_update": epoch, "immune_until": 0,
+        "registered_at": if uid == 3 && epoch >= 200 { 200 } else { 0 },
         "nonce": 0, "stake_weight": 0, "validator_permit": uid < 2, "signed": true,
     })))
 }
@@ -105,7 +106,8 @@ impl Node for Mutex<Script> {
     fn set_weights(&self, body: &Value) -> Result<Value, ApiError> {
         self.lock().unwrap().weights.push(body.clone());
         let entries = json!([{"uid": 3, "hotkey": "", "value": body["values"][3]}]);
-        let dropped = (body["values"][0] != 0).then(|| json!({"uid": 0, "reason": "itself"}));
+        let dropped =
+            (body["values"][1] == 9).then(|| json!({"uid": 1, "reason": "it has just left"}));
         Ok(
             json!({"from_epoch": 0, "valid_until": 0, "entries": entries, "dropped": dropped.as_slice()}),
         )
@@ -158,7 +160,7 @@ impl Fixture {
 
     fn advance(&self, epochs: u64) {
         self.script().epoch += epochs;
-        self.endpoint.chain.poll();
+        self.endpoint.poll();
     }
 
     fn rpc(&self, method: &str, params: Value) -> Value {

@@ -115,20 +115,33 @@ fn failures_have_names_and_use_up_the_nonce() {
 fn weights_are_for_the_holders_that_a_client_last_saw() {
     let net = Fixture::new();
     net.rpc("state_call", json!(["NeuronInfoRuntimeApi_get_neurons_lite", "0x0100"]));
-    net.advance(2);
-    assert_eq!(net.read::<AccountId32>("Keys", (1_u16, 0_u16), Value::Null), hotkey(0));
-    assert_eq!(net.call(weights(&[3, 0], &[3, 2])), "ok");
+    net.advance(100);
+    assert_eq!(net.read::<AccountId32>("Keys", (1_u16, 1_u16), Value::Null), hotkey(1));
+    assert_eq!(net.call(weights(&[3, 0, 1, 2], &[2, 8, 9, 1])), "ok");
     assert_eq!(
         net.script().weights,
-        [json!({"uids": [0, 1, 2, 3], "values": [2, 0, 0, 3], "epoch": 100})]
+        [json!({"uids": [0, 1, 2, 3], "values": [0, 9, 0, 0], "epoch": 200})]
     );
-    let warning = "dropped the weight of uid 0 (40.0 % of the vector): itself. To burn through it";
-    assert!(net.script().warnings[0].starts_with(warning));
+    for part in [
+        "uid 0 (40.0 % of the vector): a validator cannot weigh itself. To burn through it",
+        "uid 1 (45.0 % of the vector): it has just left",
+        "uid 2 (5.0 % of the vector): the uid is vacant",
+        "uid 3 (10.0 % of the vector): the uid changed hands in epoch 200",
+        "no subnet owner",
+    ] {
+        assert!(net.script().warnings.concat().contains(part), "{part}");
+    }
+
+    assert_eq!(net.read::<AccountId32>("Keys", (1_u16, 3_u16), Value::Null), key(3));
+    net.script().burn_uid = Some(0);
+    net.advance(2);
+    assert_eq!(net.call(weights(&[0, 3], &[2, 3])), "ok");
+    assert_eq!(net.script().weights[1]["values"], json!([2, 0, 0, 3]));
     assert_eq!(net.read::<Vec<(u16, u16)>>("Weights", (1_u16, 0_u16), Value::Null), [(3, 3)]);
     net.advance(5);
     assert_eq!(
         net.read::<Vec<u64>>("LastUpdate", 1_u16, Value::Null)[..2],
-        [103 * 360 - 1, 107 * 360]
+        [203 * 360 - 1, 207 * 360]
     );
 }
 
@@ -161,6 +174,7 @@ fn a_commitment_is_included_once_it_is_certified() {
     let mut lost = watch(&hex(net.sign(0, 4, text("b")).encode()));
     net.script().records.pop();
     net.advance(4);
+    assert!(net.script().warnings.concat().contains("the commitment was sent, but not certified"));
     assert!(lost.poll(&net.endpoint)[0].contains("dropped"));
     assert_eq!(net.call(text("c")), "ok");
 }
