@@ -101,6 +101,6 @@ class Redirect:
         if unknown:
             log(f"set_weights: dropped uids whose hotkeys the node does not know: {unknown}")
         known = {hotkeys[uid]: value for uid, value in vector.items() if uid not in unknown}
-        message = _weights.post(self._node, {"weights": known}, snapshot, own.uid)
+        message = _weights.post(self._node, {"weights": known}, own.uid)
         self._updated_at = block
         return message

@@ -26,14 +26,7 @@ def start(binary: str | None, options: list[str]) -> str:
             "cannot run `ganglion subtensor`: install the ganglion-node wheel, "
             "or set GANGLION_BINARY"
         )
-    words = [
-        binary,
-        "subtensor",
-        "--json",
-        "--listen=127.0.0.1:0",
-        "--until-stdin-closes",
-        *options,
-    ]
+    words = [binary, "subtensor", "--json", "--until-stdin-closes", *options]
     # A session of its own gets no Ctrl-C, and has no terminal on which to ask for a password.
     with subprocess.Popen(
         [sys.executable, "-I", "-S", str(Path(__file__).with_name("_keeper.py")), *words],

@@ -47,7 +47,7 @@ def connecting(url: str) -> Iterator[None]:
     except ConnectionError as error:
         raise NodeError(
             f"cannot reach Ganglion's subtensor endpoint at {url}: "
-            "start this process again with `ganglion-bittensor run`"
+            "if that lasts, start this process again with `ganglion-bittensor run`"
         ) from error
 
 

@@ -11,9 +11,11 @@ import json
 import os
 import subprocess
 import sys
+import threading
 import time
 
 _POLL_SECONDS = 0.2
+_RESTART_SECONDS = 1
 _STOP_SECONDS = 10
 _BYTES_MAX = 1 << 23
 
@@ -40,22 +42,43 @@ def _wait_for_users(url: str) -> None:
             time.sleep(_POLL_SECONDS)
 
 
-def main() -> None:
-    # A neuron that waits for all its children, or kills them, must not find this one.
-    if os.fork():
-        return
-    with subprocess.Popen(sys.argv[1:], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as endpoint:
-        assert endpoint.stdin and endpoint.stdout
-        # The launcher reports a missing line.
-        with contextlib.suppress(ValueError, LookupError, TypeError, BrokenPipeError):
-            url = json.loads(endpoint.stdout.readline(_BYTES_MAX))["url"]
-            os.write(1, f"{url}\n".encode())
-            _wait_for_users(url)
+def _start(address: str) -> "subprocess.Popen[bytes]":
+    words = [*sys.argv[1:], f"--listen={address}"]
+    return subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+
+
+def _stop(endpoint: "subprocess.Popen[bytes]") -> None:
+    with endpoint:
+        assert endpoint.stdin
         endpoint.stdin.close()
         try:
             endpoint.wait(_STOP_SECONDS)
         except subprocess.TimeoutExpired:
             endpoint.kill()
+
+
+def main() -> None:
+    # A neuron that waits for all its children, or kills them, must not find this one.
+    if os.fork():
+        return
+    endpoint = _start("127.0.0.1:0")
+    assert endpoint.stdout
+    try:
+        url = json.loads(endpoint.stdout.readline(_BYTES_MAX))["url"]
+        os.write(1, f"{url}\n".encode())
+    except (ValueError, LookupError, TypeError, BrokenPipeError):
+        return _stop(endpoint)  # The launcher reports the missing line.
+    users = threading.Thread(target=_wait_for_users, args=(url,), daemon=True)
+    users.start()
+    while users.is_alive():
+        if (code := endpoint.poll()) is not None:
+            _stop(endpoint)
+            with contextlib.suppress(OSError):
+                os.write(2, b"ganglion-bittensor: restarting the endpoint: exit code %d\n" % code)
+            with contextlib.suppress(OSError):  # An upgrade may be replacing the executable.
+                endpoint = _start(url.removeprefix("ws://"))
+        users.join(_RESTART_SECONDS)
+    _stop(endpoint)
 
 
 if __name__ == "__main__":

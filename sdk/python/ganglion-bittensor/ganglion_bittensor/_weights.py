@@ -4,7 +4,6 @@ import math
 from typing import Any
 
 from ._node import Node
-from ._state import Snapshot
 from ._text import log
 from .errors import Rejected
 
@@ -35,11 +34,10 @@ def entries(uids: Any, weights: Any, n: int) -> dict[int, float]:
     return vector
 
 
-def post(node: Node, body: dict[str, Any], read: Snapshot, own_uid: int) -> str:
-    """Posts a vector that was computed from `read`, and says what the node took."""
+def post(node: Node, body: dict[str, Any], own_uid: int) -> str:
+    """Posts a vector, and says what the node took."""
     taken = node.post("/v1/weights", body)
     for one in taken["dropped"]:
-        # Stock validators weigh all of range(n), so their own uid and vacant ones are no news.
-        if one["uid"] != own_uid and one["uid"] in read.by_uid:
-            log(f"set_weights: dropped the weight of uid {one['uid']}: {one['reason']}")
+        hint = f". To burn through it, set payout.burn_uid = {own_uid}" * (one["uid"] == own_uid)
+        log(f"set_weights: dropped the weight of uid {one['uid']}: {one['reason']}{hint}")
     return f"The node publishes {len(taken['entries'])} weights from epoch {taken['from_epoch']}."

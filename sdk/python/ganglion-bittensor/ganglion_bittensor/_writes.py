@@ -22,6 +22,7 @@ _U16_MAX = 65535
 _RAW_BYTES_MAX = 128
 _COMMITMENT_BYTES_MAX = 512
 _ATTEMPTS_MAX = 16
+_LIFETIME_BLOCKS = 128
 # Substrate's protocol has only this text for a nonce that was used.
 _STALE = "Transaction is outdated"
 
@@ -102,7 +103,8 @@ async def _send(client: Any, call: Any, key: Any, wait: bool) -> Any:
         # The client's cache misses what other threads and processes send, and this extrinsic.
         getattr(client, "_nonces", {}).clear()
         nonce = (await done(client.rpc_request("account_nextIndex", [key.ss58_address])))["result"]
-        extrinsic = await done(client.create_signed_extrinsic(call, key, nonce=nonce))
+        era = {"period": _LIFETIME_BLOCKS}
+        extrinsic = await done(client.create_signed_extrinsic(call, key, era=era, nonce=nonce))
         try:
             return await done(client.submit_extrinsic(extrinsic, wait_for_inclusion=wait))
         except Rejected as error:

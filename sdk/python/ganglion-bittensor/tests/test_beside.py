@@ -79,6 +79,14 @@ def test_wrong_weights_reach_neither_the_node_nor_the_chain(chain):
     assert chain.node.posted == []
 
 
+def test_every_dropped_weight_is_reported(chain, capsys):
+    chain.node.dropped = [{"uid": 0, "reason": "own"}, {"uid": 2, "reason": "vacant"}]
+    assert bt.Subtensor(LOCAL).set_weights(VALIDATOR, 7, [0, 2], [1, 1])[0]
+    own, vacant = capsys.readouterr().err.splitlines()
+    assert own.endswith("uid 0: own. To burn through it, set payout.burn_uid = 0")
+    assert vacant.endswith("uid 2: vacant")
+
+
 def test_a_busy_node_is_asked_again(chain, capsys):
     chain.node.refusals = [(503, "catching up\x1b[2J")]
     assert bt.Subtensor(LOCAL).set_weights(VALIDATOR, 7, [0], [1])[0]

@@ -85,6 +85,15 @@ def test_the_endpoint_survives_ctrl_c_but_not_the_neuron(net, script):
     assert neuron.returncode == -signal.SIGKILL
 
 
+def test_an_endpoint_that_dies_returns_at_its_address(net, script, monkeypatch):
+    source = f'#!/bin/sh\n[ "$1" != subtensor ] || echo $$ >>pids\nexec "{net.binary}" "$@"\n'
+    os.chmod(script(source, "ganglion"), 0o755)
+    monkeypatch.setenv("GANGLION_BINARY", "./ganglion")
+    with running(net, "--exec", "sh", "-c", "echo $GANGLION_SUBTENSOR_URL; cat") as (_, url):
+        os.kill(int(Path("pids").read_text()), signal.SIGKILL)
+        until(lambda: len(Path("pids").read_text().split()) > 1 and is_open(url))
+
+
 def test_the_endpoint_serves_a_daemon_that_outlives_the_neuron(net, script):
     source = """
         import os, subprocess

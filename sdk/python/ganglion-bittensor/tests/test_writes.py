@@ -37,6 +37,15 @@ def test_weights_can_be_set_at_any_rate_and_are_paid(subtensor):
     assert first <= graph.last_update[0] <= last + 1
 
 
+def test_an_extrinsic_expires(subtensor, monkeypatch):
+    sent = []
+    monkeypatch.setattr(
+        type(subtensor.substrate), "submit_extrinsic", lambda _, one, **__: sent.append(one)
+    )
+    subtensor.set_weights(VALIDATOR, NETUID, [1], [1])
+    assert sent[0].value["era"]["period"] == 128
+
+
 def test_a_bad_vector_names_the_cause(subtensor):
     for uids, values, cause in [
         ([1], [float("nan")], "uid 1 has nan"),
@@ -95,7 +104,15 @@ def test_a_commitment_is_read_back(subtensor, value):
         assert list(field.values()) == [f"0x{value.encode().hex()}"]
 
 
-def test_no_commitment_keeps_the_others_from_being_read():
+def test_a_hash_does_not_keep_commitments_from_being_read(subtensor):
+    params = {"netuid": NETUID, "info": {"fields": [[{"Sha256": b"\xff" * 32}]]}}
+    call = subtensor.substrate.compose_call("Commitments", "set_commitment", params)
+    assert subtensor.sign_and_send_extrinsic(call, VALIDATOR, sign_with="hotkey")[0]
+    assert subtensor.get_all_commitments(NETUID) == {VALIDATOR.hotkey.ss58_address: ""}
+    assert subtensor.get_commitment(NETUID, 0) == ""
+
+
+def test_every_kind_of_field_decodes():
     for field, text in [
         (({"Raw2": ((0xFF, 0x61),)},), "a"),
         (({"ResetBondsFlag": ()},), ""),
