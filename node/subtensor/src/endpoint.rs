@@ -86,6 +86,12 @@ impl Endpoint {
         })
     }
 
+    /// The address under which clients see the endpoint's key, if it holds a uid.
+    #[must_use]
+    pub fn hotkey(&self) -> Option<String> {
+        self.chain.latest().by_key(self.chain.options.key).map(|own| own.hotkey.to_string())
+    }
+
     /// Follows the node, and returns how long to wait before the next call.
     pub(crate) fn poll(&self) -> std::time::Duration {
         let pause = self.chain.poll();
@@ -101,7 +107,13 @@ impl Endpoint {
     /// and another is an error: "no such subnet" would hide that the wrong one came first.
     pub(crate) fn has_netuid(&self, netuid: u16) -> Result<bool> {
         if netuid == 0 || self.chain.options.netuid.is_some() {
-            return Ok(netuid == self.netuid());
+            let own = self.netuid();
+            if ![0, own].contains(&netuid) {
+                self.warn(&format!(
+                    "this subnet has netuid {own}, but a client asked for another ({netuid})"
+                ));
+            }
+            return Ok(netuid == own);
         }
         match *self.first_netuid.get_or_init(|| netuid) {
             first if first == netuid => Ok(true),

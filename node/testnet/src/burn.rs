@@ -51,12 +51,23 @@ pub(crate) mod tests {
     }
 
     #[test]
+    fn a_full_burn_through_a_reserved_uid_does_not_start_the_count() {
+        for (uid, starts) in [(0, true), (59, false)] {
+            let text = format!("weights.external = true\npayout.burn_uid = {uid}");
+            let (_, parts) = Spec::parse_with_entrants("t.toml", &text, &Flags::default()).unwrap();
+            assert_eq!(parts.uids.burn_starts_count(uid), starts);
+        }
+    }
+
+    #[test]
     fn a_file_asserts_on_the_burn_and_selects_reserved_uids_only_by_name() {
         let text = "weights.external = true\nreserved = [{name = 'm1'}]\nassert = [\
             {name = 'a', metric = 'burned', comparison = '==', against = 0.7},\
             {name = 'b', metric = 'paid', node = 'm1', comparison = '==', against = 30},\
             {name = 'c', metric = 'paid', of = 'sum', comparison = '==', against = 100}]";
         let mut seen = burning(70);
+        // The rounding of weights must not fail `==`.
+        seen.epochs.get_mut(&1).unwrap().summary.emitted_rao.0 += 200_000;
         let reserved = [seen.nodes.remove(1)];
         for one in Spec::parse("t.toml", text, &Flags::default()).unwrap().assertions {
             assert_eq!(crate::measure::judge_one(&seen, &reserved, &one, 1).failure(), None);

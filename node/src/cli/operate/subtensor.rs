@@ -65,7 +65,11 @@ pub(crate) struct SubtensorArgs {
 }
 
 fn loopback(text: &str) -> Result<SocketAddr, &'static str> {
-    let address = text.parse().ok().filter(|address: &SocketAddr| address.ip().is_loopback());
+    let address = text
+        .replacen("localhost:", "127.0.0.1:", 1)
+        .parse()
+        .ok()
+        .filter(|address: &SocketAddr| address.ip().is_loopback());
     address.ok_or("must be a loopback address with a port, such as 127.0.0.1:9944")
 }
 
@@ -105,6 +109,12 @@ impl Node for LocalNode {
 
 pub(crate) fn run(global: &Global, args: SubtensorArgs) -> Result<(), Failure> {
     let aliases = args.aliases.as_deref().map(read_aliases).transpose()?.unwrap_or_default();
+    if let Some(config) =
+        args.api.local_config(global).filter(|one| args.api.is_given() && !one.data_dir.exists())
+    {
+        let sentence = format!("there is no node in {}", config.data_dir.display());
+        return Err(Failure::input(Code::USAGE, sentence).with_hint("Check --node and --home."));
+    }
     let client = args.api.client(global)?;
     let status: Status = client.get("/v1/status")?;
     let invalid = || Failure::environment(Code::NODE_ANSWER, "the node sent an invalid status");
@@ -139,10 +149,15 @@ pub(crate) fn run(global: &Global, args: SubtensorArgs) -> Result<(), Failure> {
             "tempo": tempo, "block_ms": block_ms,
         }))?;
     } else {
+        let signer = match endpoint.hotkey() {
+            Some(wallet) if wallet != key.to_string() => format!("{wallet}, linked to {key}"),
+            Some(_) => format!("{key}; `ganglion link` links a wallet to it"),
+            None => format!("{key}, which holds no uid"),
+        };
         let netuid = netuid.map_or("the first that a client names".into(), |one| one.to_string());
         output::print(&format!(
             "Serving subnet {} at {url}. Stop with Ctrl-C.\n\
-             netuid    {netuid}\nblocks    {tempo} per epoch, of {block_ms} ms each\nacts for  {key}\n",
+             netuid    {netuid}\nblocks    {tempo} per epoch, of {block_ms} ms each\nacts for  {signer}\n",
             ganglion_base::text::line(&status.name),
         ))?;
     }

@@ -53,6 +53,7 @@ fn the_first_netuid_that_a_client_names_counts() {
     assert!(graph(&net, 1)["error"]["data"].as_str().unwrap().contains("first called 22"));
     net.restart(|options| options.netuid = Some(22));
     assert_eq!(graph(&net, 1)["result"], "0x00");
+    assert!(net.script().warnings.concat().contains("this subnet has netuid 22"));
 }
 
 #[test]

@@ -203,7 +203,11 @@ impl Outcome {
             return None;
         }
         let (first, last) = self.epochs;
-        let figure = |figure: Option<f64>| figure.map_or("unknown".into(), show);
+        let figure = |figure: Option<f64>| match figure {
+            None => "unknown".into(),
+            Some(figure) if self.measured.map(show) == self.against.map(show) => figure.to_string(),
+            Some(figure) => show(figure),
+        };
         Some(format!(
             "{}: {} of {} in epochs {first} to {last} is {}, expected {} {}",
             self.name,
@@ -313,10 +317,10 @@ fn figures_with(
 ) -> Option<BTreeMap<String, f64>> {
     let view = Span::new(seen, span)?;
     if subject.is_burn() {
+        // Weights have 16 bits, so a burn of 30 % is never exactly 0.3.
+        let share = |epoch| (crate::burn::share(epoch) * 1e4).round() / 1e4;
         let epochs = seen.epochs.range(view.epochs());
-        return Some(
-            epochs.map(|(epoch, one)| (epoch.to_string(), crate::burn::share(one))).collect(),
-        );
+        return Some(epochs.map(|(epoch, one)| (epoch.to_string(), share(one))).collect());
     }
     if metric.scope() == Scope::Subnet {
         let epochs = view.epochs();

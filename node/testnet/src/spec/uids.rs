@@ -38,6 +38,14 @@ pub(crate) struct Uids {
     pub(crate) is_burn_implied: bool,
 }
 
+impl Uids {
+    /// Whether an epoch that burns everything through `burn_uid` starts the count of `--epochs`. It does
+    /// only for the files that 0.2.0 accepted: those that name a node's uid.
+    pub(crate) fn burn_starts_count(&self, burn_uid: u16) -> bool {
+        !self.is_burn_implied && self.reserved.iter().all(|one| one.uid != Some(burn_uid.into()))
+    }
+}
+
 pub(super) fn read_uid(notes: &mut Notes, table: &mut Section<'_>) -> Option<usize> {
     table.read(notes, &UID, take::number("uid", 0, limits::UIDS as u64 - 1))
 }

@@ -23,7 +23,7 @@ pub(super) struct FirstWeights {
     /// Epochs that do not count.
     skipped: u64,
     has_come: bool,
-    /// The default burn uid. Weights for it alone are not the first weights.
+    /// The burn uid. Weights for it alone are not the first weights.
     ignored_uid: Option<u16>,
 }
 
@@ -73,8 +73,8 @@ impl FirstWeights {
         let limit = units::show_ms(self.limit_ms);
         if seen.epochs.values().any(|detail| burn::share(detail) >= 1.0) {
             return Some(format!(
-                "no miner had an incentive within {limit}: everything was burned through uid 0; \
-                 if that is intended, set burn_uid = 0 in [payout]"
+                "no miner had an incentive within {limit}: everything was burned; if that is \
+                 intended, set burn_uid in [payout] to the uid of a [[node]]"
             ));
         }
         if seen.epochs.values().any(|detail| !detail.weights.is_empty()) {
@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_burn_is_named_and_starts_the_count_only_if_the_file_has_a_burn_uid() {
+    fn a_full_burn_is_named_and_starts_the_count_unless_its_uid_is_ignored() {
         let (seen, layout) = (burn::tests::burning(100), Layout::new(Path::new("/no")).unwrap());
         assert_eq!(earned(&seen, &seen.epochs[&1]), "all of the miners' part was burned");
         assert_eq!(FirstWeights::new(None, 1).advance(&seen), 0);

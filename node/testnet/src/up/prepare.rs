@@ -73,7 +73,8 @@ impl Run {
         let mut fleet = Fleet::new(layout, launcher.ganglion, text, has_pack, seen);
         fleet.worker_startup_ms = spec.worker_startup_ms;
         fleet.save();
-        let implied_burn = entrants.uids.is_burn_implied.then_some(0);
+        let burn_uid = base.hyperparameters.extensions.burn_uid().map(|uid| uid.get());
+        let ignored_uid = burn_uid.filter(|uid| !entrants.uids.burn_starts_count(*uid));
         Ok(Self {
             fleet: Arc::new(fleet),
             epochs,
@@ -84,7 +85,7 @@ impl Run {
             narrator: Narrator::new(is_external),
             warm_up: (!has_pack && genesis_in.is_none()).then(WarmUp::default),
             first_weights: is_external.then(|| {
-                FirstWeights::new(spec.worker_startup_ms, base.epoch_ms).ignoring(implied_burn)
+                FirstWeights::new(spec.worker_startup_ms, base.epoch_ms).ignoring(ignored_uid)
             }),
             neurons,
             reserved: reserved(&base, &entrants),

@@ -139,9 +139,8 @@ area! { TESTNETS "Testnets"
         "Check the terminal in which it was started.";
     TESTNET_NODE "testnet-node" "There is no node of that name in the testnet."
         "List the node names with `ganglion testnet status`.";
-    TESTNET_FAILED "testnet-failed" "A testnet assertion failed."
-        "Compare the figures with `assert` in the file, and read the logs of the nodes named: `ganglion testnet \
-         logs`.";
+    TESTNET_FAILED "testnet-failed" "A testnet's assertion, node or neuron failed."
+        "Read the failures in the report, and the logs of the nodes named: `ganglion testnet logs`.";
     TESTNET_JSON "testnet-json" "JSON output requires a run with a fixed number of epochs."
         "Add --epochs N; `ganglion testnet status --json` shows a running testnet.";
     HANDOUT_NOT_EMPTY "handout-not-empty" "The output directory for the deployment bundle is not empty."

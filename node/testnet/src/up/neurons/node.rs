@@ -19,6 +19,11 @@ use crate::{problems, process};
 
 /// Enough for the end of a Python traceback.
 const LOG_LINES: usize = 12;
+/// What Python's `argparse` and the SDK print when a script does not fit the testnet's defaults.
+const HINTS: [(&str, &str); 2] = [
+    ("unrecognized arguments: --", "Set options = false if it takes none of the SDK's options."),
+    ("KeyFileError", "Set wallet and wallet_hotkey in [[node]] to the names that it opens."),
+];
 /// Starts of an endpoint for one start of its node.
 const ENDPOINT_STARTS_MAX: u32 = 4;
 
@@ -212,7 +217,9 @@ impl NodeNeurons {
         let show = |line: &String| printable(process::uncoloured(line).as_bytes(), 300);
         let lines = process::tail(log, LOG_LINES);
         let tail: String = lines.iter().map(|line| format!("\n    {}", show(line))).collect();
-        screen.note(&format!("{sentence}{tail}"));
+        let hint = HINTS.iter().find(|(symptom, _)| tail.contains(symptom));
+        let hint = hint.map_or_else(String::new, |(_, hint)| format!("\n  help: {hint}"));
+        screen.note(&format!("{sentence}{tail}{hint}"));
         problems::set_neuron_exit(&mut fleet.seen(), &self.name, Some(sentence));
         self.failure.get_or_insert_with(|| format!("{sentence}; see {see}"));
     }
