@@ -154,6 +154,9 @@ _ganglion() {
             ganglion,subnet)
                 cmd="ganglion__subcmd__subnet"
                 ;;
+            ganglion,subtensor)
+                cmd="ganglion__subcmd__subtensor"
+                ;;
             ganglion,take)
                 cmd="ganglion__subcmd__take"
                 ;;
@@ -510,6 +513,9 @@ _ganglion() {
                 ;;
             ganglion__subcmd__help,subnet)
                 cmd="ganglion__subcmd__help__subcmd__subnet"
+                ;;
+            ganglion__subcmd__help,subtensor)
+                cmd="ganglion__subcmd__help__subcmd__subtensor"
                 ;;
             ganglion__subcmd__help,take)
                 cmd="ganglion__subcmd__help__subcmd__take"
@@ -1265,7 +1271,7 @@ _ganglion() {
 
     case "${cmd}" in
         ganglion)
-            opts="-v -q -h -V --home --json --verbose --quiet --help --version new keys subnet join package model init run service testnet register submit submission record set-weights deregister serve rotate link wallet stake unstake transfer delegate undelegate take restake admit operation task chat api-key gateway receipt status rounds metagraph leaderboard epoch anchor registry verify snapshot db recover doctor explain peers seats earnings weights config yuma worker reference completions help"
+            opts="-v -q -h -V --home --json --verbose --quiet --help --version new keys subnet join package model init run service testnet register submit submission record set-weights subtensor deregister serve rotate link wallet stake unstake transfer delegate undelegate take restake admit operation task chat api-key gateway receipt status rounds metagraph leaderboard epoch anchor registry verify snapshot db recover doctor explain peers seats earnings weights config yuma worker reference completions help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 1 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3215,7 +3221,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__explain)
-            opts="-v -q -h --home --json --verbose --quiet --help usage unexpected output system-refused no-randomness feature-missing file-missing file-exists file-open-to-others file-too-large file-not-text file-unusable file-rules phrase-length phrase-word phrase-checksum soft-step empty-step development-phrase secret-on-command-line seed-form seed-passphrase key-name no-such-key key-form key-version key-kind wrong-password key-damaged key-without-address no-password empty-password passwords-differ no-terminal nothing-to-import no-such-wallet wallet-damaged wallet-encryption wallet-scheme wallet-public-only wallet-memory address-form history-form history-changed history-newer history-subnet history-key history-not-later history-kept reinstate-unsure watermark-unknown settings manifest manifest-no-subnet init-no-manifest behaviour-outside-testnet miner-stake change-form change-unknown change-value change-twice invitation-form invitation-address inviters-unreachable manifest-mismatch join-unconfirmed join-worker join-conflict model-source model-download model-digest service-conflict service-manager not-halted no-successor successor-mismatch successor-move relaunched not-initialised already-initialised data-locked other-subnet newer-format damaged no-room disk-failing store-failed restart-failed no-snapshot join-failed retired network-start api-port token-form cannot-reproduce driver-stopped task-ended node-has-epochs node-hindered doctor-warnings key key-password data mute forked disk-full disk-low read-only disk-network disk-memory disk-container not-writable directory-open memory open-files clock clock-free held other-node version not-ready not-well stake-concentrated api-open api-host-open listen-loopback external-private nat hidden port-taken address-foreign port-forbidden no-bootnodes bootnode-unreachable bootnode-other-subnet subnet-halted notice bootnode-stranger api-address api-unreachable api-foreign node-answer node-not-started bad-request unauthorized not-found gone period-open period-before-relaunch method-not-allowed conflict too-large unsupported-media-type wrong-host forbidden api-key-required rate-limited refused internal unavailable leader-not-hosted gateway-not-authorised timeout operation-expired epoch-stalled outcome-unknown operation-pending already-done signer-busy address-cannot-sign address-role not-confirmed not-done nonces-taken no-submission submission-archive submission-files submission-node submission-storage submission-unfetched submission-unavailable submission-private submission-mismatch work-overtaken rule-subnet rule-cannot-sign rule-kind rule-epoch rule-mechanism rule-not-registered rule-not-validator rule-no-permit rule-stake-threshold rule-too-few-weights rule-not-rising rule-uid-out-of-range rule-self-weight rule-not-upscaled rule-max-weight rule-preimage rule-weights-mode rule-rate-limit rule-no-commit rule-committer rule-commitment rule-sheet rule-evidence-epoch rule-not-slashable rule-already-slashed rule-nothing-to-lose rule-expired rule-too-far-ahead rule-no-account rule-nonce rule-min-balance rule-registration-closed rule-full rule-already-registered rule-former-hotkey rule-take rule-change rule-effective rule-no-voice rule-registration-nonce rule-registered-elsewhere rule-no-registry rule-other-registry rule-registry-size rule-old-registry rule-no-seat rule-weak-key rule-seed-tail rule-stale-work rule-little-work rule-no-task-params rule-no-records rule-record-limit rule-record-rate rule-no-competition rule-submission-size rule-not-miner rule-frozen rule-no-links rule-already-linked rule-not-linked rule-link-too-soon rule-link-unregistered rule-not-on-chain rule-key-in-use rule-link-slashed rule-last-link rule-no-heartbeat rule-no-approval rule-not-admitted rule-already-admitted rule-no-restaking rule-old-rules rule-not-proposer rule-revision-final rule-not-owned rule-balance rule-stake rule-receiver rule-rest rule-last-member rule-hotkey-taken rule-too-soon rule-epoch-limit rule-price rule-own rule-small-delegation rule-delegators rule-take-raise rule-rules rule-own-revisions rule-revisions rule-no-revision rule-approved rule-gap rule-unknown epoch-not-here epoch-pruned needs-checkpoint epoch-unreadable epoch-not-executable epoch-unsigned epoch-diverged replay-differs epochs-differ dump-form dump-epoch weights-invalid weights-not-external weights-no-permit weights-pruned checkpoint-form proof-too-far proof-no-row proof-form proof-refused snapshot-missing snapshot-refused snapshot-trust fork-unknown votes-lost archive-file archive-empty archive-no-snapshot archive-form archive-newer archive-subnet archive-damaged archive-untrusted archive-wrong archive-gap archive-signed-later anchor-key anchor-chain anchor-poor anchor-form anchor-refused chain-value chain-unnamed chain-address chain-unreachable chain-other chain-mismatch chain-refused chain-consensus deploy-failed worker-unnamed worker-unknown worker-task worker-missing worker-not-executable worker-silent worker-seed worker-feature worker-score worker-slow worker-zero worker-failed sandbox runner evaluation-files submission-failed model-server calibration self-test api-key-name api-key-file chat-failed receipt-invalid worker-pipe command-form task-timeout task-missing task-form task-other sample-unknown nobody-answered package-project package-content package-unknown package-transfer package-consent upgrade-conflict vectors-open vectors-cut vectors-line vectors-form vectors-step vectors-state vectors-empty vectors-differ testnet-running testnet-foreign testnet-service testnet-model testnet-no-worker testnet-worker testnet-launcher testnet-script testnet-link testnet-node-ended testnet-node-silent testnet-system testnet-flags testnet-short testnet-not-running testnet-refused testnet-broken testnet-state testnet-ports testnet-missing testnet-lingers testnet-node testnet-failed testnet-json handout-not-empty handout-dishonest handout-owner export-unsupported"
+            opts="-v -q -h --home --json --verbose --quiet --help usage unexpected output system-refused no-randomness feature-missing file-missing file-exists file-open-to-others file-too-large file-not-text file-unusable file-rules phrase-length phrase-word phrase-checksum soft-step empty-step development-phrase secret-on-command-line seed-form seed-passphrase key-name no-such-key key-form key-version key-kind wrong-password key-damaged key-without-address no-password empty-password passwords-differ no-terminal nothing-to-import no-such-wallet wallet-damaged wallet-encryption wallet-scheme wallet-public-only wallet-memory address-form history-form history-changed history-newer history-subnet history-key history-not-later history-kept reinstate-unsure watermark-unknown settings manifest manifest-no-subnet init-no-manifest behaviour-outside-testnet miner-stake change-form change-unknown change-value change-twice invitation-form invitation-address inviters-unreachable manifest-mismatch join-unconfirmed join-worker join-conflict model-source model-download model-digest service-conflict service-manager not-halted no-successor successor-mismatch successor-move relaunched not-initialised already-initialised data-locked other-subnet newer-format damaged no-room disk-failing store-failed restart-failed no-snapshot join-failed retired network-start api-port token-form cannot-reproduce driver-stopped task-ended node-has-epochs node-hindered doctor-warnings key key-password data mute forked disk-full disk-low read-only disk-network disk-memory disk-container not-writable directory-open memory open-files clock clock-free held other-node version not-ready not-well stake-concentrated api-open api-host-open listen-loopback external-private nat hidden port-taken address-foreign port-forbidden no-bootnodes bootnode-unreachable bootnode-other-subnet subnet-halted notice bootnode-stranger api-address api-unreachable api-foreign node-answer node-not-started bad-request unauthorized not-found gone period-open period-before-relaunch method-not-allowed conflict too-large unsupported-media-type wrong-host forbidden api-key-required rate-limited refused internal unavailable leader-not-hosted gateway-not-authorised timeout operation-expired epoch-stalled outcome-unknown operation-pending already-done signer-busy address-cannot-sign address-role not-confirmed not-done nonces-taken no-submission submission-archive submission-files submission-node submission-storage submission-unfetched submission-unavailable submission-private submission-mismatch work-overtaken rule-subnet rule-cannot-sign rule-kind rule-epoch rule-mechanism rule-not-registered rule-not-validator rule-no-permit rule-stake-threshold rule-too-few-weights rule-not-rising rule-uid-out-of-range rule-self-weight rule-not-upscaled rule-max-weight rule-preimage rule-weights-mode rule-rate-limit rule-no-commit rule-committer rule-commitment rule-sheet rule-evidence-epoch rule-not-slashable rule-already-slashed rule-nothing-to-lose rule-expired rule-too-far-ahead rule-no-account rule-nonce rule-min-balance rule-registration-closed rule-full rule-already-registered rule-former-hotkey rule-take rule-change rule-effective rule-no-voice rule-registration-nonce rule-registered-elsewhere rule-no-registry rule-other-registry rule-registry-size rule-old-registry rule-no-seat rule-weak-key rule-seed-tail rule-stale-work rule-little-work rule-no-task-params rule-no-records rule-record-limit rule-record-rate rule-no-competition rule-submission-size rule-not-miner rule-frozen rule-no-links rule-already-linked rule-not-linked rule-link-too-soon rule-link-unregistered rule-not-on-chain rule-key-in-use rule-link-slashed rule-last-link rule-no-heartbeat rule-no-approval rule-not-admitted rule-already-admitted rule-no-restaking rule-old-rules rule-not-proposer rule-revision-final rule-coldkey-only rule-no-hotkey-votes rule-not-owned rule-balance rule-stake rule-receiver rule-rest rule-last-member rule-hotkey-taken rule-too-soon rule-epoch-limit rule-price rule-own rule-small-delegation rule-delegators rule-take-raise rule-rules rule-own-revisions rule-revisions rule-no-revision rule-approved rule-gap rule-unknown epoch-not-here epoch-pruned needs-checkpoint epoch-unreadable epoch-not-executable epoch-unsigned epoch-diverged replay-differs epochs-differ dump-form dump-epoch weights-invalid weights-not-external weights-no-permit weights-pruned checkpoint-form proof-too-far proof-no-row proof-form proof-refused snapshot-missing snapshot-refused snapshot-trust fork-unknown votes-lost archive-file archive-empty archive-no-snapshot archive-form archive-newer archive-subnet archive-damaged archive-untrusted archive-wrong archive-gap archive-signed-later anchor-key anchor-chain anchor-poor anchor-form anchor-refused chain-value chain-unnamed chain-address chain-unreachable chain-other chain-mismatch chain-refused chain-consensus deploy-failed worker-unnamed worker-unknown worker-task worker-missing worker-not-executable worker-silent worker-seed worker-feature worker-score worker-slow worker-zero worker-failed sandbox runner evaluation-files submission-failed model-server calibration self-test api-key-name api-key-file chat-failed receipt-invalid worker-pipe command-form task-timeout task-missing task-form task-other sample-unknown nobody-answered package-project package-content package-unknown package-transfer package-consent upgrade-conflict vectors-open vectors-cut vectors-line vectors-form vectors-step vectors-state vectors-empty vectors-differ testnet-running testnet-foreign testnet-service testnet-model testnet-no-worker testnet-worker testnet-launcher testnet-script testnet-link testnet-node-ended testnet-node-silent testnet-system testnet-flags testnet-short testnet-not-running testnet-refused testnet-broken testnet-state testnet-ports testnet-missing testnet-lingers testnet-node testnet-failed testnet-json handout-not-empty handout-dishonest handout-owner export-unsupported"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3447,7 +3453,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__help)
-            opts="new keys subnet join package model init run service testnet register submit submission record set-weights deregister serve rotate link wallet stake unstake transfer delegate undelegate take restake admit operation task chat api-key gateway receipt status rounds metagraph leaderboard epoch anchor registry verify snapshot db recover doctor explain peers seats earnings weights config yuma worker reference completions help"
+            opts="new keys subnet join package model init run service testnet register submit submission record set-weights subtensor deregister serve rotate link wallet stake unstake transfer delegate undelegate take restake admit operation task chat api-key gateway receipt status rounds metagraph leaderboard epoch anchor registry verify snapshot db recover doctor explain peers seats earnings weights config yuma worker reference completions help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5045,6 +5051,20 @@ _ganglion() {
         ganglion__subcmd__help__subcmd__subnet__subcmd__withdraw)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__help__subcmd__subtensor)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
@@ -9169,12 +9189,16 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__subnet__subcmd__approve)
-            opts="-v -q -h --coldkey --api --node --data-dir --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --hotkey --coldkey --api --node --data-dir --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
+                --hotkey)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --coldkey)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -9777,7 +9801,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__subnet__subcmd__revise)
-            opts="-v -q -h --params --param --unset-param --package --effective --coldkey --api --node --data-dir --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --params --param --unset-param --package --effective --hotkey --coldkey --api --node --data-dir --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -9800,6 +9824,10 @@ _ganglion() {
                     return 0
                     ;;
                 --effective)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --hotkey)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -9963,12 +9991,16 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__subnet__subcmd__withdraw)
-            opts="-v -q -h --coldkey --api --node --data-dir --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --hotkey --coldkey --api --node --data-dir --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
+                --hotkey)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --coldkey)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -9990,6 +10022,64 @@ _ganglion() {
                     return 0
                     ;;
                 --nonce)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --password-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --home)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__subtensor)
+            opts="-v -q -h --listen --netuid --tempo --loopback --hotkey --aliases --until-stdin-closes --api --node --data-dir --api-token-file --password-file --home --json --verbose --quiet --help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --listen)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --netuid)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --tempo)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --hotkey)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --aliases)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --api)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --api-token-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -10525,12 +10615,16 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__testnet__subcmd__logs)
-            opts="-f -v -q -h --neuron --follow --lines --dir --home --json --verbose --quiet --help"
+            opts="-f -v -q -h --neuron --process --follow --lines --dir --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
+                --process)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --lines)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
