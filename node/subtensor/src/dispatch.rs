@@ -31,7 +31,7 @@ const UPDATES_MAX: usize = 1_024;
 /// What this endpoint's clients have done.
 #[derive(Debug, Default)]
 pub(crate) struct Activity {
-    /// The latest epoch from which they got all uids, and its number of uids.
+    /// The latest epoch from which they got all uids, and the most uids that they ever got.
     pub(crate) read: Option<(u64, usize)>,
     /// The latest epoch from which they got a single uid.
     pub(crate) looked_up: BTreeMap<u16, u64>,

@@ -37,7 +37,8 @@ impl<'a> View<'a> {
     /// Notes that a client has learned who holds the uids. Its next weights are for those holders.
     pub(super) fn note_read(&self) {
         let read = &mut lock(&self.endpoint.activity).read;
-        *read = (*read).max(Some((self.state.epoch, self.state.neurons.len())));
+        let (epoch, count) = read.unwrap_or_default();
+        *read = Some((epoch.max(self.state.epoch), count.max(self.state.neurons.len())));
     }
 
     /// Likewise for one uid.

@@ -23,7 +23,7 @@ use crate::wire::extrinsic::{
 use crate::wire::primitives::AccountId32;
 
 const EPOCH_MS: u64 = 6_000;
-/// Uid 0 is the node's, uid 2 is vacant, and uid 3 changes hands in epoch 200.
+/// Uid 0 is the node's, uid 2 is vacant, and uid 3 changes hands in epoch 200 and ends in 1,000.
 const UIDS: [u8; 3] = [0, 1, 3];
 
 fn node_key(uid: u8) -> ed25519_dalek::SigningKey {
@@ -55,7 +55,8 @@ struct Script {
 
 /// Incentive, stake and balance equal the epoch, so a value shows which state it is from.
 fn rows(epoch: u64) -> Value {
-    json!(UIDS.map(|uid| json!({
+    let uids = UIDS.into_iter().filter(|uid| *uid != 3 || epoch < 1_000);
+    Value::from_iter(uids.map(|uid| json!({
         "uid": uid, "hotkey": key(uid).to_string(), "coldkey": key(uid + 100).to_string(), "role": "",
         "stake_rao": epoch, "delegated_rao": 0, "take": 0, "permit": uid < 2, "active": true,
         "consensus": 0, "incentive": epoch as u16, "dividends": 0, "validator_trust": 0, "paid_rao": 0,

@@ -146,6 +146,18 @@ fn weights_are_for_the_holders_that_a_client_last_saw() {
 }
 
 #[test]
+fn a_miner_that_leaves_does_not_spoil_a_vector() {
+    let net = Fixture::new();
+    // The second read is another process's.
+    for epochs in [0, 900] {
+        net.advance(epochs);
+        net.rpc("state_call", json!(["NeuronInfoRuntimeApi_get_neurons_lite", "0x0100"]));
+    }
+    assert_eq!(net.call(weights(&[1, 3], &[1, 1])), "ok");
+    assert_eq!(net.script().weights[0]["values"], json!([0, 1]));
+}
+
+#[test]
 fn a_commitment_is_included_once_it_is_certified() {
     let (net, session) = (Fixture::new(), Session::default());
     let text = |text: &str| commitment(&[Data::Raw(text.into())]);

@@ -203,9 +203,11 @@ impl Outcome {
             return None;
         }
         let (first, last) = self.epochs;
+        let only_look_equal =
+            self.measured != self.against && self.measured.map(show) == self.against.map(show);
         let figure = |figure: Option<f64>| match figure {
             None => "unknown".into(),
-            Some(figure) if self.measured.map(show) == self.against.map(show) => figure.to_string(),
+            Some(figure) if only_look_equal => figure.to_string(),
             Some(figure) => show(figure),
         };
         Some(format!(

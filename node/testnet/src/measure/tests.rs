@@ -160,6 +160,12 @@ fn every_metric_fails_every_comparison_that_its_figure_breaks() {
 }
 
 #[test]
+fn figures_that_only_look_equal_are_shown_in_full() {
+    let failure = judged(Metric::PaidPerStake, "==", 0.8889).1.unwrap();
+    assert!(failure.ends_with("is 0.8888888888888888, expected == 0.8889"), "{failure}");
+}
+
+#[test]
 fn several_figures_become_one_as_asked() {
     let of = |of| {
         let subject = Subject { role: Some(Role::Validator), of, ..Subject::default() };

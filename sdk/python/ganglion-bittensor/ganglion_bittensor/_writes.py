@@ -30,9 +30,10 @@ _STALE = "Transaction is outdated"
 async def _set_weights(arguments: Arguments) -> str:
     if arguments.get("mechid"):
         raise UnsupportedCall(f"mechid={arguments['mechid']}", "there is only mechanism 0")
-    n = await done(arguments["self"].subnetwork_n(arguments["netuid"]))
-    vector = _weights.entries(arguments["uids"], arguments["weights"], n or 0)
-    largest = max(vector.values(), default=0) or 1
+    # The endpoint checks the uids, because the metagraph may have shrunk since it was read.
+    entries = _weights.entries(arguments["uids"], arguments["weights"], _U16_MAX + 1)
+    vector = {uid: value for uid, value in entries.items() if value}
+    largest = max(vector.values(), default=1)
     values = [round(value / largest * _U16_MAX) for value in vector.values()]
     params = {"dests": list(vector), "weights": values, "version_key": 0}
     # The endpoint answers once the node has stored them.
