@@ -106,7 +106,8 @@ impl Node for Mutex<Script> {
 
     fn set_weights(&self, body: &Value) -> Result<Value, ApiError> {
         self.lock().unwrap().weights.push(body.clone());
-        let entries = json!([{"uid": 3, "hotkey": "", "value": body["values"][3]}]);
+        let entries =
+            json!([{"uid": 3, "hotkey": "", "value": body["values"][3].as_u64().unwrap_or(0)}]);
         let dropped =
             (body["values"][1] == 9).then(|| json!({"uid": 1, "reason": "it has just left"}));
         Ok(
