@@ -4,7 +4,7 @@
 readonly BITTENSOR_TESTS=sdk/python/ganglion-bittensor/tests
 offline=()
 
-# Sets `offline` to the words that run a command with no network but loopback.
+# Sets `offline` to a command prefix that cuts off every network except loopback.
 need_offline() {
     local options
     for options in --net "--net --map-root-user"; do
@@ -22,7 +22,7 @@ bittensor_env() {
     shift
     venv "$dir"
     limited 900 "$dir/bin/pip" install --quiet pytest "$OUT"/wheels/ganglion_sdk-*.whl "$@"
-    # The version number is the same in every build.
+    # Every build has the same version number, so pip must be forced to reinstall.
     run "$dir/bin/pip" install --quiet --force-reinstall --no-deps \
         "$OUT"/wheels/ganglion_sdk-*.whl "$OUT"/wheels/bittensor/*.whl
 }
@@ -45,7 +45,7 @@ step_bittensor() {
         run "$TOOLS/bin/mypy" --strict --implicit-reexport --untyped-calls-exclude bittensor \
             --python-executable "$bin/python" --cache-dir "$OUT/mypy-bittensor" "$dir"
     done
-    # Both mostly wait for epochs.
+    # The check and the tests mostly wait for epochs, so they run in parallel.
     timeout --kill-after=30 600 "${offline[@]}" "$bin/python" scripts/bittensor/check.py "$binary" \
         >"$OUT/bittensor-check.log" 2>&1 </dev/null &
     background=$!
@@ -58,7 +58,8 @@ step_bittensor() {
     limited 600 "${offline[@]}" "$bin/python" scripts/bittensor/clients.py "$binary" "$bin/python"
 }
 
-# The other clients, with the launcher and without. Their dependencies conflict.
+# Tests the other clients, with and without the launcher. Each needs its own environment, because
+# their dependencies conflict.
 step_bittensor_clients() {
     [[ -n $wheels_built ]] || step_wheels
     need_offline
@@ -87,13 +88,13 @@ step_wheels_chains() {
     venv "$TOOLS"
     new_scratch
     venv "$scratch/venv"
-    local bin="$scratch/venv/bin" said
+    local bin="$scratch/venv/bin" output
     # In a target directory of its own, so that the other steps keep their binary.
     run env -u GANGLION_BINARY CARGO_TARGET_DIR="$OUT/target-chains" PYTHON="$TOOLS/bin/python" \
         scripts/wheels.sh "$scratch/wheels"
     limited 900 "$bin/pip" install --quiet "$scratch"/wheels/*.whl "$scratch"/wheels/bittensor/*.whl
     run "$bin/ganglion-bittensor" --version
-    said=$("$bin/ganglion" registry show --json --rpc ws://127.0.0.1:1 --netuid 1 \
+    output=$("$bin/ganglion" registry show --json --rpc ws://127.0.0.1:1 --netuid 1 \
         --genesis "0x$(printf '%064d' 0)" 2>&1 || true)
-    [[ $said == *chain-unreachable* ]] || fail "the wheel has no chain support: $said"
+    [[ $output == *chain-unreachable* ]] || fail "the wheel has no chain support: $output"
 }

@@ -144,7 +144,7 @@ step_operators() {
     run scripts/operators.sh "$binary" "$OUT/deploy-tools"
 }
 
-# The projects of `ganglion new`, exported for Compose and for Kubernetes.
+# Exports the projects of `ganglion new` for Compose and for Kubernetes, and runs them.
 step_exports() {
     local PATH=$PATH
     need prometheus prometheus
@@ -235,7 +235,7 @@ step_marking() {
     testnet marking examples/marking.toml --epochs 12
 }
 
-# In its own environment, which shows that the example's requirements are complete.
+# Runs the text example in a new environment, which shows that its requirements are complete.
 step_text() {
     venv "$OUT/python-text"
     run "$OUT/python-text/bin/pip" install --quiet -r examples/text/requirements.txt
@@ -336,7 +336,7 @@ step_mixed() {
     workloads "${chosen[@]}"
 }
 
-# The smallest size only: enough to compare both implementations and read a time.
+# Runs Yuma's benchmark at its smallest size, which is enough to compare both implementations.
 step_bench() {
     run cargo test --release --package ganglion-consensus --bench yuma
 }

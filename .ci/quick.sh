@@ -44,8 +44,8 @@ step_ruff() {
     run sdk/python/check.sh "$TOOLS" lint
 }
 
-# All Python source that ruff checks, except tests and what the step "bittensor" checks. Each
-# directory is a program of its own.
+# Type-checks all Python source that ruff lints, except tests and the files of the step "bittensor".
+# Each directory is checked as a separate program.
 step_mypy() {
     venv "$TOOLS"
     run sdk/python/check.sh "$TOOLS" types
@@ -60,14 +60,14 @@ step_mypy() {
     done
 }
 
-# Arguments go to cargo.
+# Runs clippy on all targets. Arguments are passed to cargo.
 lint() {
     run cargo build --workspace --all-targets "${CLIPPY[@]}" "$@"
     # `--all-targets` leaves out targets with `test = false`.
     run cargo build --workspace --test slow "${CLIPPY[@]}" "$@"
 }
 
-# Includes private items. `cargo doc` would check all dependencies a second time.
+# Runs rustdoc, including private items. `cargo doc` would check all dependencies a second time.
 document() {
     run env RUSTDOC="$PWD/.ci/rustdoc" cargo test --workspace --doc "${CLIPPY[@]}" "$@"
 }

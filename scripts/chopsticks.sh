@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# A node with the real runtime of a Substrate chain, for the tests of anchors: docs/ANCHORS.md.
+# Runs a local node with the real runtime of a Substrate chain, for the anchor tests: docs/ANCHORS.md.
 #
-#   scripts/chopsticks.sh install DIRECTORY         gets chopsticks and a chain specification, some 280 MB
-#   scripts/chopsticks.sh run DIRECTORY [PORT]      runs a node on loopback until it is ended; says its address
-#   scripts/chopsticks.sh fund URL ADDRESS AMOUNT   gives an account of such a node so much of the smallest unit
+#   scripts/chopsticks.sh install DIRECTORY         downloads chopsticks and a chain specification (280 MB)
+#   scripts/chopsticks.sh run DIRECTORY [PORT]      runs a node on loopback and prints its address
+#   scripts/chopsticks.sh fund URL ADDRESS AMOUNT   sets an account's balance, in the chain's smallest unit
 #
-# Needs node 20 or later, npm and cargo. The specification is that of Polkadot's bridge hub, spec version 9382, as the
-# crate polkadot-parachain-bin carries it (Apache-2.0).
+# Needs Node 20 or later, npm and cargo. The specification is that of Polkadot's bridge hub, spec version 9382, from the
+# crate polkadot-parachain-bin (Apache-2.0).
 set -euo pipefail
 
 readonly CHOPSTICKS=1.5.1
@@ -20,19 +20,19 @@ fail() {
 install() {
     local directory=$1 tool crate
     for tool in node npm cargo; do
-        command -v "$tool" >/dev/null || fail "$tool is not installed, and the node of the anchor tests needs it"
+        command -v "$tool" >/dev/null || fail "$tool is not installed, but chopsticks needs it"
     done
     node -e 'process.exit(Number(process.versions.node.split(".")[0]) < 20 ? 1 : 0)' \
-        || fail "node $(node --version) is installed, and the node of the anchor tests needs 20 or later"
+        || fail "node $(node --version) is installed, but chopsticks needs 20 or later"
     mkdir -p "$directory"
     directory=$(cd "$directory" && pwd)
     if [[ ! -e $directory/node_modules/.bin/chopsticks ]]; then
-        # No script of a package is run: none is needed.
+        # The packages' install scripts are not needed.
         (cd "$directory" && npm install --prefix "$directory" --no-save --ignore-scripts --no-audit --no-fund \
             "@acala-network/chopsticks@$CHOPSTICKS") || fail "npm did not install chopsticks $CHOPSTICKS"
     fi
     if [[ ! -e $directory/chain-spec.json ]]; then
-        # Asking about a crate fetches and unpacks it; it is never built.
+        # `cargo info` downloads and unpacks the crate without building it.
         (cd "$directory" && cargo info --quiet "polkadot-parachain-bin@$SPECIFICATION" >/dev/null) \
             || fail "cargo did not fetch polkadot-parachain-bin $SPECIFICATION"
         for crate in "${CARGO_HOME:-$HOME/.cargo}"/registry/src/*/"polkadot-parachain-bin-$SPECIFICATION"; do
@@ -65,8 +65,8 @@ fund() {
 }
 
 case "${1:-}" in
-    install) install "${2:?which directory}" ;;
-    run) run "${2:?which directory}" "${3:-0}" ;;
-    fund) fund "${2:?which address of the node}" "${3:?which account}" "${4:?how much}" ;;
+    install) install "${2:?missing DIRECTORY}" ;;
+    run) run "${2:?missing DIRECTORY}" "${3:-0}" ;;
+    fund) fund "${2:?missing URL}" "${3:?missing ADDRESS}" "${4:?missing AMOUNT}" ;;
     *) fail "usage: scripts/chopsticks.sh install DIRECTORY | run DIRECTORY [PORT] | fund URL ADDRESS AMOUNT" ;;
 esac

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# What deploy/ promises, tried: checkers, the unit with its default settings, images, the testnet in containers with
-# Prometheus, every container of the kustomize overlay, the unit under a systemd. Takes some six minutes, and root for
-# namespaces and for a container engine of its own where none runs.
+# Tests the deployments in deploy/: static checks, default settings, the images, the Compose testnet with Prometheus,
+# every container of the kustomize overlay, and the unit under systemd. Takes about six minutes. Needs root for
+# namespaces, and to start a container engine if none is running.
 #
 # Usage: scripts/operators.sh [PATH OF ganglion] [FOLDER FOR TOOLS] [CHECK...]
 #
-# CHECKs are the programs of scripts/deploy that need an engine: compose, pods and unit if none is named; stranger takes the time
+# A CHECK is a program that needs an engine (default: compose, pods and unit). stranger measures the time
 # from keys to the first certified epoch, five times. tests/export_compose and tests/export_kubernetes
 # run the projects of `ganglion new`; they take several minutes each, and need debootstrap.
 set -euo pipefail
@@ -18,7 +18,7 @@ checks=("${@:3}")
 here=scripts/deploy
 engine=""
 
-# Debian's client: a newer one without the plugin buildx has no BuildKit.
+# Prefer Debian's client: newer ones need the buildx plugin for BuildKit.
 if [[ -x /usr/bin/docker ]]; then
     export DOCKER=/usr/bin/docker
 fi
@@ -38,7 +38,7 @@ finish() {
 }
 trap finish EXIT
 
-# An engine of our own, with nothing of it left behind: images and containers are in a folder that goes.
+# Starts a private engine unless one is running. Its data is in a temporary directory, deleted at exit.
 start_engine() {
     "$docker" info >/dev/null 2>&1 && return
     command -v dockerd >/dev/null || { echo "no container engine answers, and dockerd is not installed" >&2; return 1; }

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The images of deploy/ where no base image can be had: their bases are made here, of this machine's own files, under
-# names that begin with ganglion-ci/. deploy/Dockerfile itself is used as it is.
+# Builds the images of deploy/ without a registry. The base images are assembled from this machine's files and named
+# ganglion-ci/*. deploy/Dockerfile is used unchanged.
 #
 # Usage: scripts/deploy/images.sh PATH OF ganglion    needs a container engine; prometheus is optional
 set -euo pipefail
@@ -11,7 +11,7 @@ docker=${DOCKER:-docker}
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-# Copies a program's libraries, and itself if a place is given.
+# Copies a program's shared libraries into a directory tree.
 libraries() {
     local program=$1 dir=$2 library
     while read -r library; do
@@ -19,7 +19,7 @@ libraries() {
     done < <(ldd "$program" | grep -o '/[^ ]*' | sort -u)
 }
 
-# In the place of gcr.io/distroless/cc-debian12:nonroot: a C library, a resolver's settings, a user.
+# Substitute for gcr.io/distroless/cc-debian12:nonroot: the C library, resolver settings and a user.
 mkdir -p "$work/runtime/etc" "$work/runtime/tmp"
 chmod 1777 "$work/runtime/tmp"
 libraries "$binary" "$work/runtime"
@@ -27,7 +27,7 @@ printf 'root:x:0:0:root:/:/none\nnonroot:x:65532:65532:nonroot:/:/none\n' >"$wor
 printf 'hosts: files dns\n' >"$work/runtime/etc/nsswitch.conf"
 tar -C "$work/runtime" --owner=0 --group=0 -c . | "$docker" import - ganglion-ci/runtime >/dev/null
 
-# In the place of the stage that compiles.
+# Substitute for the build stage.
 install -D -m 0755 "$binary" "$work/binary/out/ganglion"
 strip "$work/binary/out/ganglion"
 install -d -m 0770 "$work/binary/out/data"

@@ -297,7 +297,7 @@ groups:
             permission or disk problem. After code 4, read RECOVERY.md before restarting.
           runbook_url: docs/ALERTS.md#gangliondown
       - alert: GanglionGone
-        # The last line excuses a target that has only gained a `subnet` label.
+        # The last line excludes a target whose only change is a new `subnet` label.
         expr: >-
           group by (job, namespace, subnet, instance) (max_over_time(up{job="ganglion"}[1h]))
           unless on (job, namespace, subnet, instance) up{job="ganglion"}
@@ -792,7 +792,7 @@ groups:
             `ganglion db info`, then free space or grow the volume. No restart is needed.
           runbook_url: docs/ALERTS.md#gangliondisklow
       - alert: GanglionDiskSoonFull
-        # The first minutes of a new target are too few for a forecast.
+        # A new target has too few samples for a forecast.
         expr: >-
           predict_linear(ganglion_store_free_bytes{job="ganglion"}[6h], 4 * 86400) < 0
           and count_over_time(ganglion_store_free_bytes{job="ganglion"}[6h] offset 10m)
