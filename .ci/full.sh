@@ -202,31 +202,46 @@ step_strangers() {
     limited 900 env PATH="$sdk_path" python3 scripts/joining/strangers.py "$binary"
 }
 
-# `cargo install` of the committed tree gives a binary that runs outside the checkout.
+# python_subnet PREFIX: creates and runs a subnet with PREFIX/bin/ganglion, outside the checkout and
+# without Rust.
+python_subnet() {
+    local user=(env --chdir "$1" -u PYTHONPATH GANGLION_HOME="$1/ganglion" PATH="$1/bin:$(path_without_rust)")
+    limited 60 "${user[@]}" ganglion new demo
+    limited 900 "${user[@]}" ganglion testnet up demo/testnet.toml --epochs 3 || testnet_failed "$1/testnet"
+}
+
+# Installs the committed tree with `cargo install`, and runs the result.
 step_install() {
     local from=(--git "file://$PWD" --rev "$(git rev-parse HEAD)")
     new_scratch
     # A new target directory: cargo would take the crates of another commit in an old one for fresh.
     run env --chdir "$scratch" CARGO_TARGET_DIR="$scratch/target" \
         cargo install --locked "${from[@]}" --root "$scratch" ganglion
-    limited 900 env --chdir "$scratch" bin/ganglion testnet up --epochs 3 || testnet_failed "$scratch/testnet"
+    python_subnet "$scratch"
 }
 
-# The release's checksums match, and its wheel and its tarball each run outside the checkout.
+# Builds the release in $OUT/package, verifies its checksums, and runs its wheel and its tarball.
 step_package() {
     need_binary
     new_scratch
     venv "$scratch/wheel"
-    local release="$scratch/release" from
+    local release="$OUT/package"
     run env GANGLION_BINARY="$binary" scripts/package.sh "$release"
     run env --chdir "$release" sha256sum --check --strict SHA256SUMS
     limited 600 "$scratch/wheel/bin/pip" install --quiet "$release"/*.whl
     mkdir "$scratch/tarball"
     run tar --extract --file "$release"/ganglion-*.tar.gz --strip-components 1 --directory "$scratch/tarball"
-    for from in wheel tarball; do
-        limited 900 env --chdir "$scratch/$from" GANGLION_HOME="$scratch/ganglion" PATH="$(path_without_rust)" \
-            bin/ganglion testnet up --epochs 3 || testnet_failed "$scratch/$from/testnet"
-    done
+    run grep --quiet metagraph "$scratch/tarball/share/bash-completion/completions/ganglion"
+    python_subnet "$scratch/wheel"
+    python_subnet "$scratch/tarball"
+}
+
+# Checks the dependencies against the RustSec database. It is in no tier, because it needs GitHub and
+# its result can change without a commit.
+step_advisories() {
+    local PATH=$PATH
+    command -v cargo-deny >/dev/null || from_conda cargo-deny cargo-deny=0.19
+    run cargo-deny --locked check advisories
 }
 
 # With cross-marking, a copier is paid at most a quarter, and honest validators lose nothing.
