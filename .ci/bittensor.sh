@@ -41,12 +41,12 @@ step_bittensor() {
     local dir bin="$OUT/python-bittensor/bin"
     # Installs mypy, and checks the packages themselves.
     [[ -x $TOOLS/bin/mypy ]] || run sdk/python/check.sh "$TOOLS" types
-    for dir in node/template/neurons scripts/bittensor; do
+    for dir in node/template/neurons tests/bittensor; do
         run "$TOOLS/bin/mypy" --strict --implicit-reexport --untyped-calls-exclude bittensor \
             --python-executable "$bin/python" --cache-dir "$OUT/mypy-bittensor" "$dir"
     done
     # The check and the tests mostly wait for epochs, so they run in parallel.
-    timeout --kill-after=30 600 "${offline[@]}" "$bin/python" scripts/bittensor/check.py "$binary" \
+    timeout --kill-after=30 600 "${offline[@]}" "$bin/python" tests/bittensor/check.py "$binary" \
         >"$OUT/bittensor-check.log" 2>&1 </dev/null &
     background=$!
     bittensor_tests bittensor "$BITTENSOR_TESTS"
@@ -54,8 +54,8 @@ step_bittensor() {
     wait "$background" || code=$?
     background=""
     cat "$OUT/bittensor-check.log"
-    ((code == 0)) || fail "scripts/bittensor/check.py exited with $code"
-    limited 600 "${offline[@]}" "$bin/python" scripts/bittensor/clients.py "$binary" "$bin/python"
+    ((code == 0)) || fail "tests/bittensor/check.py exited with $code"
+    limited 600 "${offline[@]}" "$bin/python" tests/bittensor/clients.py "$binary" "$bin/python"
 }
 
 # Tests the other clients, with and without the launcher. Each needs its own environment, because
@@ -71,7 +71,7 @@ step_bittensor_clients() {
     bittensor_tests bittensor-9 "$BITTENSOR_TESTS"
     bittensor_tests bittensor-11 "$BITTENSOR_TESTS"/test_{clients,publisher*}.py
     bittensor_tests substrate "$BITTENSOR_TESTS/test_clients.py"
-    limited 900 "${offline[@]}" "$OUT/python-substrate/bin/python" scripts/bittensor/clients.py "$binary" \
+    limited 900 "${offline[@]}" "$OUT/python-substrate/bin/python" tests/bittensor/clients.py "$binary" \
         "$OUT"/python-{bittensor-9,bittensor-11,btcli,substrate}/bin/python
 }
 

@@ -155,7 +155,7 @@ step_exports() {
     from_conda etcd etcd
     from_conda kube-apiserver kubernetes-server
     need_binary
-    limited 1800 scripts/operators.sh "$binary" "$OUT/deploy-tools" tests/export_compose tests/export_kubernetes
+    limited 1800 scripts/operators.sh "$binary" "$OUT/deploy-tools" tests/deploy/export_compose tests/deploy/export_kubernetes
 }
 
 # `service install` and the shipped unit on Debian 13, and an upgrade of a service of release 0.2.0.
@@ -166,15 +166,15 @@ step_service() {
     need_release aa083e49 GANGLION_RELEASE_AA083E49
     run scripts/deploy/debian.sh "$OUT/deploy-tools/debian"
     limited 1800 env DEBIAN_ROOT="$OUT/deploy-tools/debian" PYTHONPATH=scripts/deploy \
-        python3 scripts/deploy/tests/service.py "$binary" "${GANGLION_RELEASE_AA083E49:-$OUT/ganglion-aa083e49}"
+        python3 tests/deploy/service.py "$binary" "${GANGLION_RELEASE_AA083E49:-$OUT/ganglion-aa083e49}"
 }
 
 # The alerts on halts, sync and workers fire in a real Prometheus, and resolve.
 step_alerts() {
     need promtool prometheus
     need_binary
-    limited 900 python3 scripts/deploy/live_alerts.py "$binary"
-    limited 600 python3 scripts/deploy/two_subnets.py "$binary"
+    limited 900 python3 tests/deploy/live_alerts.py "$binary"
+    limited 600 python3 tests/deploy/two_subnets.py "$binary"
 }
 
 # Sets `sdk_path` to a PATH whose Python has the SDK and nothing else.
@@ -190,7 +190,7 @@ step_lifecycle() {
     need_sdk_wheel
     local script
     for script in seats scores upgrade relaunch; do
-        limited 900 env PATH="$sdk_path" python3 "scripts/lifecycle/$script.py" "$binary"
+        limited 900 env PATH="$sdk_path" python3 "tests/lifecycle/$script.py" "$binary"
     done
 }
 
@@ -199,7 +199,7 @@ step_strangers() {
     need ip iproute2
     need bwrap bubblewrap
     need_sdk_wheel
-    limited 900 env PATH="$sdk_path" python3 scripts/joining/strangers.py "$binary"
+    limited 900 env PATH="$sdk_path" python3 tests/joining/strangers.py "$binary"
 }
 
 # python_subnet PREFIX: creates and runs a subnet with PREFIX/bin/ganglion, outside the checkout and
@@ -280,10 +280,10 @@ step_images() {
     ranking images "$dir"
 }
 
-# Runs groups of the scenarios in scripts/workloads.
+# Runs groups of the scenarios in tests/workloads.
 workloads() {
     need_binary
-    limited 3600 env GANGLION="$binary" python3 scripts/workloads/run.py "$@"
+    limited 3600 env GANGLION="$binary" python3 tests/workloads/run.py "$@"
 }
 
 step_sizes() { workloads sizes; }
@@ -318,7 +318,7 @@ step_container() {
     need shellcheck shellcheck
     need_binary
     run shellcheck deploy/sandbox/gpu-container.sh
-    limited 600 python3 scripts/sandbox/container.py "$binary"
+    limited 600 python3 tests/sandbox/container.py "$binary"
 }
 
 # Builds the binary of a released commit as $OUT/ganglion-COMMIT, unless it exists or the variable

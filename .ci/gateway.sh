@@ -41,17 +41,17 @@ need_openai_schema() {
     fi
 }
 
-# gateway_tests SECONDS ARGUMENT...: runs pytest in node/gateway/tests, and keeps the logs
+# gateway_tests SECONDS ARGUMENT...: runs pytest in tests/gateway, and keeps the logs
 # if it fails.
 gateway_tests() {
     local seconds=$1 dir="$OUT/$current"
     shift
     need_binary
     venv "$GATEWAY_PYTHON"
-    run "$GATEWAY_PYTHON/bin/pip" install --quiet -r node/gateway/tests/requirements.txt
+    run "$GATEWAY_PYTHON/bin/pip" install --quiet -r tests/gateway/requirements.txt
     need_openai_schema
     limited "$seconds" env GANGLION="$binary" \
-        "$GATEWAY_PYTHON/bin/pytest" -q --basetemp "$dir" node/gateway/tests "$@" ||
+        "$GATEWAY_PYTHON/bin/pytest" -q --basetemp "$dir" tests/gateway "$@" ||
         fail "the tests failed; their testnets are in $dir"
     rm -rf "$dir"
 }
@@ -61,10 +61,10 @@ step_gateway() {
     local PATH=$PATH client="$OUT/node-client"
     need_node
     mkdir -p "$client"
-    cp node/gateway/tests/node/*.{json,mjs} "$client"
+    cp tests/gateway/node/*.{json,mjs} "$client"
     run npm install --prefix "$client" --no-package-lock --ignore-scripts --no-audit --no-fund
     # Only linted here; `gateway_slow` runs it.
-    cp node/gateway/tests/clients/*.mjs "$client"
+    cp tests/gateway/clients/*.mjs "$client"
     run env --chdir "$client" node_modules/.bin/eslint --max-warnings 0 .
     GANGLION_NODE_CLIENT=$client gateway_tests 1200
 }
@@ -74,11 +74,11 @@ step_gateway_slow() {
     local PATH=$PATH clients="$OUT/node-clients"
     need_node
     mkdir -p "$clients"
-    cp node/gateway/tests/clients/*.{json,mjs} "$clients"
+    cp tests/gateway/clients/*.{json,mjs} "$clients"
     run npm install --prefix "$clients" --no-package-lock --ignore-scripts --no-audit --no-fund
     venv "$GATEWAY_PYTHON"
-    run "$GATEWAY_PYTHON/bin/pip" install --quiet -r node/gateway/tests/requirements.txt \
-        -r node/gateway/tests/clients/requirements.txt
+    run "$GATEWAY_PYTHON/bin/pip" install --quiet -r tests/gateway/requirements.txt \
+        -r tests/gateway/clients/requirements.txt
     GANGLION_CLIENTS=$clients gateway_tests 1800 -m slow
 }
 
@@ -110,7 +110,7 @@ step_gateway_bench() {
     need nginx nginx-light
     need wrk wrk
     need_binary
-    limited 3600 env GANGLION_BINARY="$binary" scripts/gateway/bench/run --cache "$OUT/gateway-bench"
+    limited 3600 env GANGLION_BINARY="$binary" bench/gateway/run.py --cache "$OUT/gateway-bench"
 }
 
 # Incentive of cheating miners beside an honest one, with real models.

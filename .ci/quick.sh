@@ -53,7 +53,7 @@ step_mypy() {
         -r examples/chat/requirements.txt pillow
     local sources dir files
     sources=$("$TOOLS/bin/ruff" check --show-files . | xargs -d '\n' realpath --relative-to=. |
-        grep '\.py$' | grep -Ev '^(sdk/python|node/template|scripts/bittensor)/|(^|/)tests/')
+        grep '\.py$' | grep -Ev '^(sdk/python|node/template|tests/(bittensor|gateway))/|/tests/|^tests/deploy/(export|service)')
     for dir in $(xargs dirname <<<"$sources" | sort -u); do
         mapfile -t files < <(grep "^$dir/[^/]*$" <<<"$sources")
         run "$TOOLS/bin/mypy" --strict --config-file .ci/mypy.ini --cache-dir "$OUT/mypy" "${files[@]}"
@@ -106,7 +106,7 @@ step_sandbox() {
     need bwrap bubblewrap
     # An ordinary user may be unable to read the Python on root's PATH.
     [[ -x /usr/bin/python3 ]] || apt_install python3
-    limited 600 python3 scripts/sandbox/check.py "$binary"
+    limited 600 python3 tests/sandbox/check.py "$binary"
 }
 
 wheels_built=""

@@ -156,7 +156,7 @@ check 'llama-server unit: exposure at most 2.0' unit_security llama-server.servi
 mapfile -t yaml < <(git ls-files --cached --others --exclude-standard 'deploy/*.yml' 'deploy/*.yaml')
 check "yamllint of ${#yaml[@]} files" yamllint -s -d '{extends: default, rules: {line-length: {max: 150},
     document-start: disable, comments-indentation: disable, braces: {max-spaces-inside: 1}}}' "${yaml[@]}"
-check 'shellcheck' shellcheck scripts/*.sh scripts/deploy/{,tests/}*.sh deploy/join/*.sh \
+check 'shellcheck' shellcheck scripts/*.sh {scripts,tests}/deploy/*.sh deploy/join/*.sh \
     node/testnet/src/export/start.sh node/worker/src/group/guardian.sh .ci/run
 check 'no key is committed' no_keys_in_git
 

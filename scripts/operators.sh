@@ -6,7 +6,7 @@
 # Usage: scripts/operators.sh [PATH OF ganglion] [FOLDER FOR TOOLS] [CHECK...]
 #
 # A CHECK is a program that needs an engine (default: compose, pods and unit). stranger measures the time
-# from keys to the first certified epoch, five times. tests/export_compose and tests/export_kubernetes
+# from keys to the first certified epoch, five times. tests/deploy/export_compose and tests/deploy/export_kubernetes
 # run the projects of `ganglion new`; they take several minutes each, and need debootstrap.
 set -euo pipefail
 
@@ -59,11 +59,15 @@ if [[ ${checks[0]} == tests/* ]]; then
     "$tools/bin/pip" install --quiet pyyaml==6.0.3
 else
     scripts/check-deploy.sh "$tools"
-    "$tools/bin/python3" "$here/defaults.py" "$ganglion"
+    "$tools/bin/python3" tests/deploy/defaults.py "$ganglion"
 fi
 start_engine
 "$here/images.sh" "$ganglion"
 for check in "${checks[@]}"; do
-    [[ $check != tests/* ]] || "$here/debian.sh" "$tools/debian"
-    DEBIAN_ROOT=$tools/debian PYTHONPATH=$here "$tools/bin/python3" "$here/$check.py" "$ganglion"
+    if [[ $check == tests/* ]]; then
+        "$here/debian.sh" "$tools/debian"
+    else
+        check=$here/$check
+    fi
+    DEBIAN_ROOT=$tools/debian PYTHONPATH=$here "$tools/bin/python3" "$check.py" "$ganglion"
 done

@@ -63,7 +63,7 @@ fn a_node_with_nothing_but_flags_makes_its_directory_and_is_probed() {
     assert_eq!(validator.cut(1), Some(first));
 }
 
-/// `scripts/deploy/defaults.py` runs the unit with this restriction, which needs root.
+/// `tests/deploy/defaults.py` runs the unit with this restriction, which needs root.
 #[test]
 fn the_systemd_unit_may_list_the_addresses_that_it_listens_on() {
     let unit = include_str!("../../../deploy/systemd/ganglion@.service");

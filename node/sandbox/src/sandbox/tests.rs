@@ -1,4 +1,4 @@
-//! The protocol and the blame, with `env` in place of a sandbox. `scripts/sandbox` tests bubblewrap.
+//! The protocol and the blame, with `env` in place of a sandbox. `tests/sandbox` tests bubblewrap.
 
 use super::*;
 use crate::Reason;

@@ -9,7 +9,7 @@ from pathlib import Path
 from jsonschema import Draft202012Validator
 from jsonschema.exceptions import best_match
 
-REPOSITORY = Path(__file__).resolve().parents[3]
+REPOSITORY = Path(__file__).resolve().parents[2]
 PATH = Path(
     os.environ.get("GANGLION_OPENAI_SCHEMA")
     or REPOSITORY.parent / "shared" / "vectors" / "openai-openapi.json.gz"

@@ -6,10 +6,10 @@ import subprocess
 import sys
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-from bench import disk, earnings, histories, migration, profiles, returning, steps, testnets
-from bench.nodes import BenchError, Setup, Size
+from bench.nodes import disk, earnings, histories, migration, profiles, returning, steps, testnets
+from bench.nodes.nodes import BenchError, Setup, Size
 
 TARGET = Path(__file__).resolve().parents[2] / "target"
 BENCHMARKS = {

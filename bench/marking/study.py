@@ -1,7 +1,7 @@
 """Runs the cross-marking rule (docs/spec/marking.md) on resamples of recorded scores.
 
-    pip install -r scripts/marking/requirements.txt
-    python3 scripts/marking/study.py [TABLE...]
+    pip install -r bench/marking/requirements.txt
+    python3 bench/marking/study.py [TABLE...]
 
 A subnet's label gives the recording, the batch size unless it is 64 ("b16"), the number of
 miners ("x32") and the scorer. Miners beyond the recorded models are copies, with equal scores.
@@ -64,7 +64,7 @@ def parse_arguments() -> argparse.Namespace:
         "--scores",
         type=Path,
         default=Path(__file__).with_name("scores"),
-        help="the output directory of record.py (default: scripts/marking/scores)",
+        help="the output directory of record.py (default: bench/marking/scores)",
     )
     args = parser.parse_args()
     if unknown := [name for name in args.tables if name not in BY_NAME]:

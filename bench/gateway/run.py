@@ -1,3 +1,4 @@
+#!/usr/bin/env python3
 """Runs the selected parts of the benchmark and prints their results."""
 
 import json
@@ -15,11 +16,13 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import asdict
 from pathlib import Path
 
-from . import litellm_proxy, nginx, options, overhead, report, streams, subnet, wrk
-from .processes import CORES, BenchError, find_tool, printable, process_tree, progress
-from .wire import Json, Target
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-REPOSITORY = Path(__file__).resolve().parents[3]
+from bench.gateway import litellm_proxy, nginx, options, overhead, report, streams, subnet, wrk
+from bench.gateway.processes import CORES, BenchError, find_tool, printable, process_tree, progress
+from bench.gateway.wire import Json, Target
+
+REPOSITORY = Path(__file__).resolve().parents[2]
 
 
 def find_binary() -> Path:

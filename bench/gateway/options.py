@@ -65,7 +65,7 @@ def _subset(choices: Sequence[str]) -> Callable[[str], list[str]]:
 
 def parse() -> argparse.Namespace:
     parser = argparse.ArgumentParser(
-        prog="scripts/gateway/bench/run",
+        prog="bench/gateway/run.py",
         usage="%(prog)s [PART] [OPTIONS]",
         description=DESCRIPTION,
         epilog=EPILOG,

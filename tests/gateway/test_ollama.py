@@ -12,7 +12,7 @@ from network import wait_for
 from test_self_test import hello, worker
 from wire import CHAT, MODEL, user
 
-REPOSITORY = Path(__file__).resolve().parents[3]
+REPOSITORY = Path(__file__).resolve().parents[2]
 sys.path.append(str(REPOSITORY / "examples" / "chat"))
 
 import servers  # noqa: E402

@@ -8,7 +8,7 @@ Run it from the repository's root, with Python 3.11 or later. chat-quiz also nee
 llama-server on PATH. Models are downloaded on first use.
 
     pip install -r examples/text/requirements.txt -r examples/chat/requirements.txt
-    python3 scripts/marking/record.py --binary target/release/ganglion
+    python3 bench/marking/record.py --binary target/release/ganglion
 
 Each SUBNET.csv has the columns task, model, answer and score. Two rows of a task have the same
 answer exactly if the models gave the same effective answer: the digit, the candidate's index, or
@@ -298,7 +298,7 @@ def main() -> None:
         "--out",
         type=Path,
         default=HERE / "scores",
-        help="output directory (default: scripts/marking/scores)",
+        help="output directory (default: bench/marking/scores)",
     )
     args = parser.parse_args()
     try:

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from nodes import DOCKER, Broken, get, run, say, wait
 
-ROOT = Path(__file__).parents[3]
+ROOT = Path(__file__).parents[2]
 BASE = "ganglion-ci/debian"
 JOINING = "ganglion-ci/python"
 ODD_NAME = 'it\'s 100% "$HOME" $(id).py'

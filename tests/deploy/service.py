@@ -17,7 +17,7 @@ from pathlib import Path
 
 from nodes import Broken, main, run, say, wait
 
-ROOT = Path(__file__).parents[3]
+ROOT = Path(__file__).parents[2]
 UNIT = "deploy/systemd/ganglion@.service"
 # The miner's keys, data and executable are here.
 ODD = 'it\'s 100%n "$HOME"'

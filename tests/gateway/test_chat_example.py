@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-sys.path.append(str(Path(__file__).resolve().parents[3] / "examples" / "chat"))
+sys.path.append(str(Path(__file__).resolve().parents[2] / "examples" / "chat"))
 
 from localnet import explain_round
 

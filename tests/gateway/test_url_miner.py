@@ -23,7 +23,7 @@ def outputs(exchange):
 
 @pytest.fixture(scope="module")
 def net(tmp_path_factory, server):
-    validator = [sys.executable, "-I", "-S", str(REPOSITORY / "scripts/workloads/worker.py")]
+    validator = [sys.executable, "-I", "-S", str(REPOSITORY / "tests/workloads/worker.py")]
     nodes = [
         {"name": "validator", "role": "validator", "command": validator},
         {"name": "miner", "role": "miner", "url": f"{server.url}/predict"},

@@ -1,0 +1,1 @@
+"""Benchmarks and studies. Their results are in docs/MEASUREMENTS.md."""

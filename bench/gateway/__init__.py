@@ -1,0 +1,1 @@
+"""The gateway benchmark. Start it with run.py."""

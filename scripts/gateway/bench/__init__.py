@@ -1,1 +1,0 @@
-"""The gateway benchmark. Start it with the script `run`."""
