@@ -2,7 +2,7 @@
 
 mod shapes;
 #[allow(dead_code, reason = "shared with the vector tests")]
-#[path = "../../../consensus/tests/it/yuma_state.rs"]
+#[path = "../../consensus/tests/it/yuma_state.rs"]
 mod state;
 
 use std::error::Error;
