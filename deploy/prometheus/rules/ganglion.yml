@@ -584,9 +584,9 @@ groups:
           summary: >-
             {{ $labels.instance }} needs its operator's consent to run the subnet's package
           runbook: >-
-            The node has no consent to run a version of the subnet's package, and neither scores nor
-            answers while that version is in force. Inspect it with `ganglion package show`, then
-            run `ganglion package allow`.
+            The node has no consent to run a version of the subnet's package. While that version is
+            in force, a validator does not score, and a miner keeps its previous program. Inspect
+            the package with `ganglion package show`, then run `ganglion package allow`.
           runbook_url: docs/ALERTS.md#ganglionupgradeneedsconsent
       - alert: GanglionScoredZero
         expr: ganglion_notice{job="ganglion",code="scored_zero"} == 1
