@@ -165,7 +165,7 @@ step_service() {
     need_binary
     need_release aa083e49 GANGLION_RELEASE_AA083E49
     run scripts/deploy/debian.sh "$OUT/deploy-tools/debian"
-    limited 1800 env DEBIAN_ROOT="$OUT/deploy-tools/debian" PYTHONPATH=scripts/deploy \
+    limited 1800 env DEBIAN_ROOT="$OUT/deploy-tools/debian" \
         python3 tests/deploy/service.py "$binary" "${GANGLION_RELEASE_AA083E49:-$OUT/ganglion-aa083e49}"
 }
 
@@ -283,7 +283,7 @@ step_images() {
 # Runs groups of the scenarios in tests/workloads.
 workloads() {
     need_binary
-    limited 3600 env GANGLION="$binary" python3 tests/workloads/run.py "$@"
+    limited 3600 env GANGLION_BINARY="$binary" python3 tests/workloads/run.py "$@"
 }
 
 step_sizes() { workloads sizes; }

@@ -33,7 +33,7 @@ need_models() {
 
 # OpenAI's schema is not in the repository. If it is at hand, the tests must use it.
 need_openai_schema() {
-    if [[ -n ${GANGLION_OPENAI_SCHEMA:-} || -e ../shared/vectors/openai-openapi.json.gz ]]; then
+    if [[ -n ${GANGLION_OPENAI_SCHEMA:-} ]]; then
         export GANGLION_TEST_SCHEMA=required
     else
         skip "validation of the gateway's replies against OpenAI's schema" \
@@ -50,7 +50,7 @@ gateway_tests() {
     venv "$GATEWAY_PYTHON"
     run "$GATEWAY_PYTHON/bin/pip" install --quiet -r tests/gateway/requirements.txt
     need_openai_schema
-    limited "$seconds" env GANGLION="$binary" \
+    limited "$seconds" env GANGLION_BINARY="$binary" \
         "$GATEWAY_PYTHON/bin/pytest" -q --basetemp "$dir" tests/gateway "$@" ||
         fail "the tests failed; their testnets are in $dir"
     rm -rf "$dir"

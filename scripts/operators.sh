@@ -69,5 +69,5 @@ for check in "${checks[@]}"; do
     else
         check=$here/$check
     fi
-    DEBIAN_ROOT=$tools/debian PYTHONPATH=$here "$tools/bin/python3" "$check.py" "$ganglion"
+    DEBIAN_ROOT=$tools/debian "$tools/bin/python3" "$check.py" "$ganglion"
 done

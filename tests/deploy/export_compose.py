@@ -10,8 +10,17 @@ import sys
 import tempfile
 from pathlib import Path
 
-import exported
-from nodes import Broken, address, get, main, run, same_roots, say, wait
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+sys.path.insert(1, str(Path(__file__).resolve().parents[2] / "scripts/deploy"))
+
+
+from nodes import address, same_roots
+
+from tests.deploy import exported
+from tests.harness.api import Api
+from tests.harness.checks import progress, until
+from tests.harness.processes import run
+from tests.harness.script import binary_argument
 
 PORTS = ("GANGLION_PORT", "GANGLION_PEER_PORT", "GANGLION_METRICS_PORT", "PROMETHEUS_PORT")
 ENV = {
@@ -61,12 +70,12 @@ def check_newcomer(name, joining, observer):
     api = joining.at("node")
     if name == "contest":
         # It registers only if its sandbox works.
-        wait("a validator joined", lambda: (get(api, "/v1/status")[1] or {}).get("uid"), 180)
+        until("a validator joined", lambda: Api(api).status().get("uid"), 180)
         return
-    wait("the container that joined is paid", lambda: exported.paid(observer, api), 240)
+    until("the container that joined is paid", lambda: exported.paid(observer, api), 240)
     before = exported.hotkey(api)
     joining("up", "-d", "--force-recreate")
-    wait("a new container resumes", lambda: exported.hotkey(joining.at("node")) == before, 60)
+    until("a new container resumes", lambda: exported.hotkey(joining.at("node")) == before, 60)
 
 
 def trial(ganglion, work, name):
@@ -82,8 +91,8 @@ def trial(ganglion, work, name):
         fetch = "import urllib.request as web; web.urlopen('http://service-files:8000/README.md')"
         compose("exec", "-T", "observer", "python3", "-c", fetch)
         check_newcomer(name, joining, apis["observer"])
-        say(f"{name}: {len(apis)} nodes agree on {same_roots(apis)} epochs")
-    except Broken:
+        progress(f"{name}: {len(apis)} nodes agree on {same_roots(apis)} epochs")
+    except Exception:
         exported.show_logs(report["name"])
         raise
     finally:
@@ -91,13 +100,13 @@ def trial(ganglion, work, name):
         compose("down", "-v")
 
 
-def body():
+def main(binary):
     with tempfile.TemporaryDirectory(prefix="ganglion-export-") as work:
-        ganglion = exported.prepare(Path(work))
+        ganglion = exported.prepare(binary, Path(work))
         for name in ("demo", "contest"):
             trial(ganglion, Path(work), name)
-    say("export for Compose: passed")
+    progress("export for Compose: passed")
 
 
 if __name__ == "__main__":
-    sys.exit(main(body))
+    main(binary_argument(__doc__))

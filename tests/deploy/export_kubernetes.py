@@ -9,10 +9,19 @@ import sys
 import tempfile
 from pathlib import Path
 
-import exported
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+sys.path.insert(1, str(Path(__file__).resolve().parents[2] / "scripts/deploy"))
+
+
 import pods
 import yaml
-from nodes import DOCKER, Broken, address, main, run, same_roots, say, wait
+from nodes import DOCKER, address, same_roots
+
+from tests.deploy import exported
+from tests.harness import REPOSITORY
+from tests.harness.checks import CheckError, progress, until
+from tests.harness.processes import attempt, run
+from tests.harness.script import binary_argument
 
 pods.IMAGE["ganglion:python"] = exported.JOINING
 
@@ -26,7 +35,7 @@ def sets_in(documents):
 
 
 def join_overlay(work, invitation):
-    overlay = shutil.copytree(exported.ROOT / "deploy/kustomize", work / "k") / "overlays/join"
+    overlay = shutil.copytree(REPOSITORY / "deploy/kustomize", work / "k") / "overlays/join"
     (overlay / "net").mkdir(exist_ok=True)
     lines = f"GANGLION_INVITATION={invitation}\nGANGLION_ROLE=miner\nGANGLION_ALLOW_CODE=all\n"
     (overlay / "net/join.env").write_text(lines)
@@ -46,7 +55,7 @@ def check(name, running):
     apis = {host: pod.api() for host, pod in running.items()}
     exported.check_subnet(name, apis.get, f"{address(prometheus.engine_name)}:9090")
     if name == "demo":
-        wait(
+        until(
             "the pod that joined is paid",
             lambda: exported.paid(apis["observer"], apis["ganglion"]),
             240,
@@ -54,10 +63,10 @@ def check(name, running):
     for pod in running.values():
         for kind in ("startupProbe", "livenessProbe", "readinessProbe"):
             if not pod.probe(kind):
-                raise Broken(f"{pod.name}: its {kind} fails")
-    say(f"{name}: {len(apis)} nodes pass their probes, and agree on {same_roots(apis)} epochs")
+                raise CheckError(f"{pod.name}: its {kind} fails")
+    progress(f"{name}: {len(apis)} nodes pass their probes, and agree on {same_roots(apis)} epochs")
     if failed := [pod.name for pod in running.values() if pod.stop()]:
-        raise Broken(f"these did not end with 0: {failed}")
+        raise CheckError(f"these did not end with 0: {failed}")
 
 
 def trial(ganglion, work, name):
@@ -79,27 +88,27 @@ def trial(ganglion, work, name):
                 running["bootnode"].probe("startupProbe")
             pod.start()
         check(name, dict(running))
-    except Broken:
+    except Exception:
         exported.show_logs(network)
         raise
     finally:
-        run(DOCKER, "rm", "-f", *(pod.engine_name for pod in running.values()), check=False)
-        run(DOCKER, "network", "rm", network, check=False)
+        attempt(DOCKER, "rm", "-f", *(pod.engine_name for pod in running.values()))
+        attempt(DOCKER, "network", "rm", network)
     return documents
 
 
-def body():
+def main(binary):
     with tempfile.TemporaryDirectory(prefix="ganglion-export-") as directory:
         work = Path(directory)
-        ganglion = exported.prepare(work)
+        ganglion = exported.prepare(binary, work)
         documents = trial(ganglion, work, "demo") + trial(ganglion, work, "contest")
         documents += [pod_of(one) for one in sets_in(documents)]
         (work / "all.yaml").write_text(yaml.safe_dump_all(documents))
         script = str(Path(__file__).with_name("apiserver.sh"))
         run("unshare", "--net", "--pid", "--fork", "--kill-child", script, str(work / "all.yaml"))
-        say(f"kube-apiserver accepted {len(documents)} resources")
-    say("export for Kubernetes: passed")
+        progress(f"kube-apiserver accepted {len(documents)} resources")
+    progress("export for Kubernetes: passed")
 
 
 if __name__ == "__main__":
-    sys.exit(main(body))
+    main(binary_argument(__doc__))

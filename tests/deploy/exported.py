@@ -1,27 +1,28 @@
-"""What the tests of `testnet export` share: the projects, the images, and the checks of pay."""
+"""The projects, images and checks of pay for the tests of `testnet export`."""
 
 import json
 import os
 import shutil
 import subprocess
-import sys
-import urllib.request
-from pathlib import Path
 
-from nodes import DOCKER, Broken, get, run, say, wait
+from nodes import DOCKER
 
-ROOT = Path(__file__).parents[2]
+from tests.harness import REPOSITORY
+from tests.harness.api import Api
+from tests.harness.checks import CheckError, progress, until
+from tests.harness.processes import run
+
 BASE = "ganglion-ci/debian"
 JOINING = "ganglion-ci/python"
 ODD_NAME = 'it\'s 100% "$HOME" $(id).py'
 
 
-def prepare(work):
+def prepare(binary, work):
     """Builds the base image and that of deploy/join. Returns the executable, stripped."""
     work.chmod(0o755)
-    context = shutil.copytree(ROOT / "deploy/join", work / "join")
+    context = shutil.copytree(REPOSITORY / "deploy/join", work / "join")
     ganglion = str(context / "ganglion")
-    run("strip", "-o", ganglion, sys.argv[1])
+    run("strip", "-o", ganglion, binary)
     if not run(DOCKER, "images", "-q", BASE):
         tar = ["tar", "-C", os.environ["DEBIAN_ROOT"], "-c", "."]
         with subprocess.Popen(tar, stdout=subprocess.PIPE) as archive:
@@ -57,44 +58,40 @@ def export(ganglion, file, target):
 
 
 def hotkey(api):
-    return (get(api, "/v1/status")[1] or {}).get("hotkey")
+    return Api(api).status().get("hotkey")
 
 
 def paid(observer, api):
-    """What the node at `api` was paid in the last epoch."""
-    rows = (get(observer, "/v1/metagraph")[1] or {}).get("rows", [])
+    """Returns the pay of the node at `api` in the last epoch."""
+    rows = Api(observer).get("/v1/metagraph")["rows"]
     own = hotkey(api)
     return sum(int(row["paid_rao"]) for row in rows if row["hotkey"] == own)
 
 
 def is_task_answered(observer):
-    body = json.dumps({"input": [1, 2, 3, 4, 5, 6]}).encode()
-    headers = {"content-type": "application/json"}
-    request = urllib.request.Request(f"http://{observer}/v1/tasks", body, headers)
-    try:
-        with urllib.request.urlopen(request, timeout=20) as response:
-            return json.load(response)["answers"]
-    except OSError:
-        return False
+    reply = Api(observer, timeout=20).text("/v1/tasks", {"input": [1, 2, 3, 4, 5, 6]})
+    return json.loads(reply)["answers"]
 
 
 def check_subnet(name, api, prometheus):
     """`api` gives the address of a node's API."""
     observer = api("observer")
     better, worse = ("you", "baseline") if name == "contest" else ("strong", "weak")
-    wait(f"{worse} is paid", lambda: paid(observer, api(worse)), 300)
-    wait(
+    until(f"{worse} is paid", lambda: paid(observer, api(worse)), 300)
+    until(
         f"{better} is paid more",
         lambda: paid(observer, api(better)) > paid(observer, api(worse)),
         300,
     )
-    say(f"{better}: {paid(observer, api(better))} rao, {worse}: {paid(observer, api(worse))} rao")
-    wait("a task through the observer is answered", lambda: is_task_answered(observer), 90)
-    targets = get(prometheus, "/api/v1/targets")[1]["data"]["activeTargets"]
-    groups = get(prometheus, "/api/v1/rules")[1]["data"]["groups"]
+    progress(", ".join(f"{miner}: {paid(observer, api(miner))} rao" for miner in (better, worse)))
+    until("a task through the observer is answered", lambda: is_task_answered(observer), 90)
+    targets = Api(prometheus).get("/api/v1/targets")["data"]["activeTargets"]
+    groups = Api(prometheus).get("/api/v1/rules")["data"]["groups"]
     if {one["health"] for one in targets} != {"up"} or not groups:
-        raise Broken(f"Prometheus has {len(groups)} groups of rules, and these targets: {targets}")
-    say(f"Prometheus scrapes {len(targets)} nodes")
+        raise CheckError(
+            f"Prometheus has {len(groups)} groups of rules, and these targets: {targets}"
+        )
+    progress(f"Prometheus scrapes {len(targets)} nodes")
 
 
 def show_logs(network):

@@ -9,21 +9,23 @@ Usage: live_alerts.py PATH_OF_GANGLION    needs prometheus on PATH; takes about 
 """
 
 import json
-import os
 import re
 import shlex
 import shutil
-import socket
-import subprocess
 import sys
-import tempfile
-import time
-import urllib.request
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-RULES = Path(__file__).parents[2] / "deploy/prometheus/rules/ganglion.yml"
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+
+from tests.harness import REPOSITORY
+from tests.harness.api import Api, free_port
+from tests.harness.checks import CheckError, require, until
+from tests.harness.processes import Cli, Process, environment, stop
+from tests.harness.script import binary_argument, workspace
+
+RULES = REPOSITORY / "deploy/prometheus/rules/ganglion.yml"
 VALIDATORS = ("v0", "v1", "v2")
 NODES = (*VALIDATORS, "observer", "stranded", "foreign")
 # Longest wait for one condition, in seconds. An idle machine needs a third of it.
@@ -50,10 +52,6 @@ for line in sys.stdin:
 """
 
 
-class Failed(Exception):
-    """A check does not hold."""
-
-
 def shortened(rules: str) -> str:
     """The rules with waits of seconds. Thresholds and labels stay as they are."""
     rules = re.sub(r"\bfor: \d+[mh]", "for: 4s", rules)
@@ -61,47 +59,19 @@ def shortened(rules: str) -> str:
     return rules.replace("> 300 + ", "> 5 + ")
 
 
-def free_ports(count: int) -> list[int]:
-    sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(count)]
-    ports = [int(one.getsockname()[1]) for one in sockets]
-    for one in sockets:
-        one.close()
-    return ports
-
-
-def get(port: int, path: str) -> Any:
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    with opener.open(f"http://127.0.0.1:{port}{path}", timeout=10) as answer:
-        return json.load(answer)
-
-
 class Lab:
     """The nodes and the Prometheus that watches them."""
 
     def __init__(self, binary: Path, home: Path, nodes: tuple[str, ...] = NODES) -> None:
-        self.binary, self.home = binary, home
-        self.env = {key: value for key, value in os.environ.items() if "GANGLION_" not in key}
-        self.env |= {"GANGLION_HOME": str(home), "GANGLION_SNAPSHOT_EVERY": "4"}
-        ports = iter(free_ports(3 * len(nodes) + 1))
-        self.api = {name: next(ports) for name in nodes}
-        self.p2p = {name: next(ports) for name in nodes}
-        self.metrics = {name: next(ports) for name in nodes}
-        self.prometheus = next(ports)
-        self.processes: dict[str, subprocess.Popen[bytes]] = {}
-        self.began = time.monotonic()
+        self.home = home
+        env = environment(GANGLION_HOME=home, GANGLION_SNAPSHOT_EVERY="4")
+        self.cli = Cli(binary, cwd=home, env=env)
+        self.api, self.p2p, self.metrics = ({name: free_port() for name in nodes} for _ in range(3))
+        self.prometheus = Api(free_port())
+        self.processes: dict[str, Process] = {}
 
     def ganglion(self, line: str) -> str:
-        command = [str(self.binary), *shlex.split(line)]
-        done = subprocess.run(command, cwd=self.home, env=self.env, text=True, capture_output=True)
-        if done.returncode:
-            raise Failed(f"ganglion {line}: {done.stderr}")
-        return done.stdout
-
-    def spawn(self, name: str, *command: str) -> None:
-        with (self.home / f"{name}.log").open("ab") as log:
-            self.processes[name] = subprocess.Popen(
-                command, cwd=self.home, env=self.env, stdout=log, stderr=log
-            )
+        return self.cli.call(*shlex.split(line))
 
     def init(self, name: str, flags: str = "", manifest: str = "subnet.toml") -> None:
         self.ganglion(
@@ -110,21 +80,15 @@ class Lab:
         )
 
     def start(self, name: str, *flags: str) -> None:
-        self.spawn(name, str(self.binary), "run", "--node", name, *flags)
+        log = self.home / f"{name}.log"
+        self.processes[name] = self.cli.spawn(log, "run", "--node", name, *flags)
         self.until(f"{name} runs", lambda: bool(self.status(name)["listen"]))
 
     def stop(self, *names: str) -> None:
-        stopping = [self.processes.pop(name) for name in names]
-        for process in stopping:
-            process.terminate()
-        for process in stopping:
-            try:
-                process.wait(15)
-            except subprocess.TimeoutExpired:
-                process.kill()
+        stop(*[self.processes.pop(name) for name in names], seconds=15)
 
     def status(self, name: str) -> Any:
-        return get(self.api[name], "/v1/status")
+        return Api(self.api[name]).get("/v1/status")
 
     def bootnode(self, name: str) -> str:
         return f"--bootnode {self.status(name)['listen'][0]}"
@@ -141,34 +105,21 @@ class Lab:
             "scrape_configs": [{"job_name": "ganglion", "static_configs": targets}],
         }
         (self.home / "prometheus.yml").write_text(json.dumps(config))
-        self.spawn(
-            "prometheus",
-            "prometheus",
-            "--config.file=prometheus.yml",
-            "--storage.tsdb.path=tsdb",
-            f"--web.listen-address=127.0.0.1:{self.prometheus}",
-        )
+        command = ["prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=tsdb"]
+        command.append(f"--web.listen-address={self.prometheus.address}")
+        self.processes["prometheus"] = Process(command, self.home / "prometheus.log", cwd=self.home)
 
     def firing(self, alert: str) -> dict[str, str]:
         """The summaries of a firing alert, by node."""
-        alerts = get(self.prometheus, "/api/v1/alerts")["data"]["alerts"]
+        alerts = self.prometheus.get("/api/v1/alerts")["data"]["alerts"]
         return {
             one["labels"]["instance"]: one["annotations"]["summary"]
             for one in alerts
             if one["labels"]["alertname"] == alert and one["state"] == "firing"
         }
 
-    def until(self, what: str, holds: Callable[[], bool]) -> None:
-        deadline = time.monotonic() + LIMIT
-        while time.monotonic() < deadline:
-            try:
-                if holds():
-                    print(f"ok {time.monotonic() - self.began:4.0f} s  {what}", flush=True)
-                    return
-            except OSError:
-                pass
-            time.sleep(0.5)
-        raise Failed(f"not within {LIMIT} s: {what}")
+    def until(self, claim: str, probe: Callable[[], object]) -> None:
+        until(claim, probe, LIMIT)
 
     def expect(self, alerts: tuple[str, ...], *nodes: str) -> None:
         """Waits until these alerts fire on exactly these nodes."""
@@ -249,7 +200,7 @@ def halt(lab: Lab) -> None:
     for alert in HALT[::2]:
         for summary in lab.firing(alert).values():
             if re.findall(r"uid (\d+)", summary) != [str(uid)]:
-                raise Failed(f"{alert} does not name uid {uid} alone: {summary}")
+                raise CheckError(f"{alert} does not name uid {uid} alone: {summary}")
     print("          ", lab.firing(HALT[0])["observer"])
     lab.start("v2")
     lab.expect_all_online(*VALIDATORS, "observer")
@@ -269,22 +220,15 @@ def stranded(lab: Lab) -> None:
     lab.expect(HALT + SYNC)
 
 
-def main(usage: str | None, nodes: tuple[str, ...], *scenarios: Callable[[Lab], None]) -> int:
-    if len(sys.argv) != 2 or not shutil.which("prometheus"):
-        print(usage, file=sys.stderr)
-        return 2
-    lab = Lab(Path(sys.argv[1]).resolve(), Path(tempfile.mkdtemp(prefix="alerts-")), nodes)
-    try:
+def main(usage: str | None, nodes: tuple[str, ...], *scenarios: Callable[[Lab], None]) -> None:
+    binary = binary_argument(usage)
+    require(shutil.which("prometheus"), "prometheus is not on PATH")
+    with workspace() as (home, stack):
+        lab = Lab(binary, home, nodes)
+        stack.callback(lambda: lab.stop(*lab.processes))
         for scenario in scenarios:
             scenario(lab)
-    except Failed as error:
-        print(f"FAILED: {error}\nThe logs are in {lab.home}.", file=sys.stderr)
-        return 1
-    finally:
-        lab.stop(*lab.processes)
-    shutil.rmtree(lab.home)
-    return 0
 
 
 if __name__ == "__main__":
-    sys.exit(main(__doc__, NODES, launch, dead_worker, revision_and_wrong_manifest, halt, stranded))
+    main(__doc__, NODES, launch, dead_worker, revision_and_wrong_manifest, halt, stranded)

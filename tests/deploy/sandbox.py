@@ -15,6 +15,8 @@ from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
 
+from tests.harness.processes import Process
+
 UID = 61234
 ALLOW = 0x7FFF0000
 ERRNO = 0x00050000
@@ -85,7 +87,7 @@ class Unit:
             allowed = allowed - calls if names[0].startswith("~") else allowed | calls
         return allowed
 
-    def start(self, log: Path) -> "subprocess.Popen[bytes]":
+    def start(self, log: Path) -> Process:
         """The caller must be root, in mount, network and PID namespaces of its own."""
         subset = ",subset=pid" if self.words("ProcSubset") == ["pid"] else ""
         families = {getattr(socket, name) for name in self.words("RestrictAddressFamilies")}
@@ -105,13 +107,5 @@ class Unit:
             load_filter(ALLOW, [("socket", ERRNO | errno.EAFNOSUPPORT, one) for one in refused])
             load_filter(ERRNO | errno.EPERM, [(name, ALLOW, None) for name in calls])
 
-        with log.open("wb") as output:
-            return subprocess.Popen(
-                self.words("ExecStart"),
-                env={"PATH": os.defpath, **self.environment()},
-                cwd="/",
-                stdin=subprocess.DEVNULL,
-                stdout=output,
-                stderr=output,
-                preexec_fn=confine,
-            )
+        env = {"PATH": os.defpath, **self.environment()}
+        return Process(self.words("ExecStart"), log, env=env, cwd="/", preexec_fn=confine)

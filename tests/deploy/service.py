@@ -15,9 +15,13 @@ import sys
 import tempfile
 from pathlib import Path
 
-from nodes import Broken, main, run, say, wait
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-ROOT = Path(__file__).parents[2]
+from tests.harness import REPOSITORY
+from tests.harness.checks import CheckError, CommandError, progress, until
+from tests.harness.processes import attempt, run
+from tests.harness.script import binary_argument
+
 UNIT = "deploy/systemd/ganglion@.service"
 # The miner's keys, data and executable are here.
 ODD = 'it\'s 100%n "$HOME"'
@@ -54,14 +58,14 @@ class Machine:
         words.append(f"--system-call-filter={calls}")
         quiet = {"stdin": subprocess.DEVNULL, "stdout": subprocess.DEVNULL}
         self.process = subprocess.Popen(words + flags.split(), **quiet)
-        wait(
+        until(
             "systemd runs",
             lambda: self.init() and self.holds("systemctl is-active multi-user.target"),
             90,
         )
 
     def init(self):
-        return run("pgrep", "-P", str(self.process.pid), "-x", "systemd", check=False).strip()
+        return attempt("pgrep", "-P", str(self.process.pid), "-x", "systemd").stdout.strip()
 
     def halt(self):
         self.process.terminate()
@@ -69,15 +73,12 @@ class Machine:
 
     def sh(self, script, user="root"):
         words = ["nsenter", "-t", self.init(), "-a", "env", "-i", "/sbin/runuser", "-l", user, "-c"]
-        try:
-            return run(*words, f"set -e\n{script}", stdin=subprocess.DEVNULL).strip()
-        except Broken as error:
-            raise Broken(f"{user}: {script}\n{error}") from None
+        return run(*words, f"set -e\n{script}").strip()
 
     def holds(self, script, user="root"):
         try:
             return self.sh(script, user) or True
-        except Broken:
+        except CommandError:
             return False
 
     def ask(self, command, user="root"):
@@ -88,16 +89,16 @@ def data(name):
     return f"--data-dir /var/lib/ganglion/{name}"
 
 
-def install(root):
+def install(binary, root):
     run("cp", "-a", os.environ["DEBIAN_ROOT"], str(root))
-    if sys.argv[1].endswith(".tar.gz"):
-        run("tar", "-xf", sys.argv[1], "--strip-components", "1", "-C", str(root / "opt"))
+    if binary.name.endswith(".tar.gz"):
+        run("tar", "-xf", binary, "--strip-components", "1", "-C", str(root / "opt"))
     else:
         (root / "opt/bin").mkdir()
-        run("strip", "-o", str(root / "opt/bin/ganglion"), sys.argv[1])
-        shutil.copytree(ROOT / "deploy/systemd", root / "opt/deploy/systemd")
+        run("strip", "-o", str(root / "opt/bin/ganglion"), binary)
+        shutil.copytree(REPOSITORY / "deploy/systemd", root / "opt/deploy/systemd")
     shutil.copy(sys.argv[2], root / "usr/local/bin/ganglion")
-    released = run("git", "-C", str(ROOT), "show", f"aa083e49:{UNIT}")
+    released = run("git", "-C", str(REPOSITORY), "show", f"aa083e49:{UNIT}")
     (root / "etc/systemd/system/ganglion@.service").write_text(released)
     (root / "etc/sudoers.d/test").write_text("Defaults !fqdn\n%sudo ALL=(ALL) NOPASSWD: ALL\n")
 
@@ -115,7 +116,7 @@ def upgrade(machine):
     cuts, new_unit = set(), f"cp /opt/{UNIT} /etc/systemd/system; systemctl daemon-reload"
     for change in ("", new_unit, SANDBOX.format("old")):
         machine.sh(f"{change}\nsystemctl start ganglion@old")
-        wait(
+        until(
             "it certifies",
             lambda at=last: machine.ask(f"status {api}").get("epoch", 0) > at + 1,
             90,
@@ -124,9 +125,9 @@ def upgrade(machine):
         machine.sh("systemctl stop ganglion@old; cp /opt/bin/ganglion /usr/local/bin")
         machine.sh(f"ganglion db verify {data('old')}")
         watermark = machine.ask(f"db info {data('old')}")["watermark"]
-        say(f"watermark: {watermark}")
+        progress(f"watermark: {watermark}")
         if watermark["epoch"] <= last or len(cuts) != 1:
-            raise Broken("the service lost its data")
+            raise CheckError("the service lost its data")
         last = watermark["epoch"]
     machine.sh(f"ganglion keys history export {data('old')} >old.history")
 
@@ -148,7 +149,7 @@ def launch(machine):
         machine.sh(
             SANDBOX.format(name) * (name == "contest") + f"systemctl enable --now ganglion@{name}"
         )
-        wait(f"{name} runs", lambda one=name: machine.holds(f"ganglion status {data(one)}"), 60)
+        until(f"{name} runs", lambda one=name: machine.holds(f"ganglion status {data(one)}"), 60)
         machine.sh(f"ganglion package pack {name} --save --home /var/lib/ganglion/{name}")
 
 
@@ -157,13 +158,13 @@ def join(machine, user, subnet, flags):
     machine.sh(
         f"ganglion join {line} --yes --allow-code all {flags} >log 2>&1 & echo $! >pid", user
     )
-    wait(
+    until(
         f"{user} has joined",
         lambda: machine.holds("grep ^Joined log || ! kill -0 $(cat pid)", user),
         300,
     )
     if machine.holds("ganglion service install", user):
-        raise Broken(f"{user}: the service of a running node was installed")
+        raise CheckError(f"{user}: the service of a running node was installed")
     machine.sh("kill $(cat pid); tail --pid $(cat pid) -f /dev/null", user)
 
 
@@ -175,7 +176,7 @@ def has_work(report):
 
 def earns(machine, user, subnet):
     """Waits for pay from work that was done after now, which lags by two epochs."""
-    wait(f"{user} is ready", lambda: machine.holds("ganglion status --ready", user), 120)
+    until(f"{user} is ready", lambda: machine.holds("ganglion status --ready", user), 120)
     own, began = (
         machine.ask("status", user)["hotkey"],
         machine.ask(f"status {data(subnet)}")["epoch"],
@@ -188,7 +189,7 @@ def earns(machine, user, subnet):
         has_worked = any(one["epoch"] > began and has_work(one) for one in rounds)
         return graph["epoch"] > began + 2 and pay > 0 and has_worked
 
-    wait(f"{user} earns", is_paid, 300)
+    until(f"{user} earns", is_paid, 300)
 
 
 def check_isolation(machine):
@@ -203,9 +204,9 @@ def check_isolation(machine):
             bool(machine.holds(f"nsenter -t {pid} -m setpriv --reuid miner cat {path}"))
             != is_readable
         ):
-            raise Broken(f"the service has the wrong access to {file}")
+            raise CheckError(f"the service has the wrong access to {file}")
     if machine.holds("grep -c s3cret /etc/systemd/system/ganglion-default.service"):
-        raise Broken("the unit has a secret")
+        raise CheckError("the unit has a secret")
     machine.sh(f"grep -zxF {shlex.quote(f'TOKEN=s3cret {ODD}')} /proc/{pid}/environ")
 
 
@@ -223,7 +224,7 @@ def back_up_and_move(machine):
     if machine.holds("ganglion service install --name v", "validator") or machine.holds(
         "ls /etc/systemd/system/ganglion-v.*"
     ):
-        raise Broken("a node that must not run got a service")
+        raise CheckError("a node that must not run got a service")
     coldkey = machine.ask("keys show default --role coldkey", "validator")["keys"][0]["address"]
     machine.sh(
         "cd ~validator; install -o moved -m 0600 v1.* .ganglion/keys/hotkeys/default.json ../moved"
@@ -247,9 +248,9 @@ def relaunch(machine):
         ganglion subnet switch successor.toml --force {data("demo")}; systemctl start ganglion@demo
     """)
     invite = f"ganglion subnet invite {data('demo')}"
-    wait("the successor runs", lambda: machine.holds(invite), 60)
+    until("the successor runs", lambda: machine.holds(invite), 60)
     follow = f"ganglion join {machine.sh(invite)} --yes"
-    wait("the miner's service follows", lambda: machine.holds(follow, "miner"), 120)
+    until("the miner's service follows", lambda: machine.holds(follow, "miner"), 120)
     earns(machine, "miner", "demo")
 
 
@@ -269,7 +270,7 @@ def trial(machine):
     machine.sh("umask 077; echo s3cret >password", "miner")
     join(machine, "entrant", "contest", "--submit /opt/better.py --no-password")
     join(machine, "miner", "demo", "--mine --password-file password")
-    say(machine.sh("ganglion service install --env TOKEN", "miner"))
+    progress(machine.sh("ganglion service install --env TOKEN", "miner"))
     check_isolation(machine)
     join(machine, "validator", "contest", "--validate --stake 100")
     machine.sh("! ganglion service install && ganglion service install --name v", "validator")
@@ -281,20 +282,20 @@ def trial(machine):
     relaunch(machine)
 
 
-def body():
+def main(binary):
     with tempfile.TemporaryDirectory(prefix="ganglion-service-") as work:
         machine = Machine(Path(work) / "machine")
-        install(machine.root)
+        install(binary, machine.root)
         try:
             machine.boot()
             trial(machine)
-        except Broken:
+        except CheckError:
             print(machine.holds("journalctl -n 30 -u 'ganglion*'; tail ~miner/../*/log || true"))
             raise
         finally:
             machine.halt()
-    say("service: passed")
+    progress("service: passed")
 
 
 if __name__ == "__main__":
-    sys.exit(main(body))
+    main(binary_argument(__doc__))

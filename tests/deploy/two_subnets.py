@@ -12,14 +12,18 @@ import re
 import shutil
 import sys
 import tempfile
-import urllib.error
 import urllib.parse
 from pathlib import Path
 from typing import Any
 
-from live_alerts import RULES, Failed, Lab, get, main
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-DASHBOARDS = Path(__file__).parents[2] / "deploy/grafana/dashboards"
+
+from tests.deploy.live_alerts import RULES, Lab, main
+from tests.harness import REPOSITORY
+from tests.harness.checks import require
+
+DASHBOARDS = REPOSITORY / "deploy/grafana/dashboards"
 # With fewer than four nodes in a subnet, GanglionPeersLow would be pending.
 ROLES = ("validator", "miner", "observer-1", "observer-2")
 OLD, YOUNG = (tuple(f"{age}-{role}" for role in ROLES) for age in ("old", "young"))
@@ -27,20 +31,11 @@ OLD, YOUNG = (tuple(f"{age}-{role}" for role in ROLES) for age in ("old", "young
 UNKNOWN = "()"
 
 
-def require(condition: object, problem: str) -> None:
-    if not condition:
-        raise Failed(problem)
-
-
 def query(lab: Lab, expr: str, subnet: str = "") -> Any:
     values = {"$subnet": subnet, "$instance": ".+", "$__rate_interval": "1m", "$__range": "1h"}
     for variable, value in values.items():
         expr = expr.replace(variable, value)
-    try:
-        answer = get(lab.prometheus, f"/api/v1/query?query={urllib.parse.quote(expr)}")
-    except urllib.error.HTTPError as error:
-        raise Failed(f"{expr}: {error.read().decode()}") from error
-    return answer["data"]["result"]
+    return lab.prometheus.get(f"/api/v1/query?query={urllib.parse.quote(expr)}")["data"]["result"]
 
 
 def boards() -> list[Any]:
@@ -101,14 +96,14 @@ def no_alerts(lab: Lab) -> None:
     require(len(query(lab, "up == 1")) == len(OLD + YOUNG), "not every node is scraped")
     gap = lab.status(OLD[0])["epoch"] - lab.status(YOUNG[0])["epoch"]
     require(gap > 3, f"the subnets are only {gap} epochs apart")
-    groups = get(lab.prometheus, "/api/v1/rules")["data"]["groups"]
+    groups = lab.prometheus.get("/api/v1/rules")["data"]["groups"]
     rules = [rule for group in groups for rule in group["rules"]]
     broken = {rule["name"]: rule.get("lastError") for rule in rules if rule["health"] != "ok"}
     require(rules and not broken, f"rules do not evaluate: {broken}")
     alerts = [one["metric"] for one in query(lab, "ALERTS[10s]")]
     active = sorted(f"{one['alertname']} on {one.get('instance')}" for one in alerts)
     require(not active, f"alerts are pending or firing: {', '.join(active)}")
-    print(f"ok         none of {len(rules)} alerts is pending, {gap} epochs apart")
+    print(f"ok: none of {len(rules)} alerts is pending, {gap} epochs apart")
 
 
 def selectors(lab: Lab) -> None:
@@ -147,7 +142,7 @@ def dashboards(lab: Lab) -> None:
         ):
             value = shown(lab, title, subnet)
             require(value in allowed, f"{title} is {value} in the subnet of {nodes[0]}")
-        print(f"ok         {len(queries)} queries evaluate at epoch {epoch}, {filled} with data")
+        print(f"ok: {len(queries)} queries evaluate at epoch {epoch}, {filled} with data")
 
 
 def node_down(lab: Lab) -> None:
@@ -164,4 +159,4 @@ if __name__ == "__main__":
     # On a busy disk, GanglionStoreSlow would rightly be pending. GanglionDiskLow needs 1 GiB free.
     if Path("/dev/shm").is_dir() and shutil.disk_usage("/dev/shm").free > 2 << 30:
         tempfile.tempdir = "/dev/shm"
-    sys.exit(main(__doc__, OLD + YOUNG, launch, no_alerts, selectors, dashboards, node_down))
+    main(__doc__, OLD + YOUNG, launch, no_alerts, selectors, dashboards, node_down)

@@ -1,9 +1,8 @@
 """Fixtures that several test files use.
 
 Environment:
-  GANGLION                 the binary under test (default: ganglion on PATH)
+  GANGLION_BINARY          the binary under test (default: the release build, or ganglion on PATH)
   GANGLION_OPENAI_SCHEMA   OpenAI's OpenAPI document as JSON, optionally gzipped
-                           (default: ../shared/vectors/openai-openapi.json.gz from the repository)
   GANGLION_TEST_SCHEMA     "required" fails without the document; otherwise that is a warning
   GANGLION_NODE_CLIENT     a copy of node/ after `npm install`; without it, that test is skipped
   GANGLION_CLIENTS         the same for clients/
@@ -23,11 +22,10 @@ FIGURES = []
 
 
 def pytest_configure(config):
-    if openai_schema.PATH.exists():
+    if os.path.isfile(openai_schema.PATH):
         return
-    missing = f"cannot find OpenAI's schema at {openai_schema.PATH}: set GANGLION_OPENAI_SCHEMA"
-    chosen = os.environ.get("GANGLION_OPENAI_SCHEMA")
-    if chosen or os.environ.get("GANGLION_TEST_SCHEMA") == "required":
+    missing = "GANGLION_OPENAI_SCHEMA does not name a file with OpenAI's schema"
+    if openai_schema.PATH or os.environ.get("GANGLION_TEST_SCHEMA") == "required":
         raise pytest.UsageError(missing)
     config.issue_config_time_warning(UserWarning(f"replies are not validated: {missing}"), 2)
 

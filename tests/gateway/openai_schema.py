@@ -4,16 +4,11 @@ import functools
 import gzip
 import json
 import os
-from pathlib import Path
 
 from jsonschema import Draft202012Validator
 from jsonschema.exceptions import best_match
 
-REPOSITORY = Path(__file__).resolve().parents[2]
-PATH = Path(
-    os.environ.get("GANGLION_OPENAI_SCHEMA")
-    or REPOSITORY.parent / "shared" / "vectors" / "openai-openapi.json.gz"
-)
+PATH = os.environ.get("GANGLION_OPENAI_SCHEMA", "")
 # The document uses one schema for a legacy completion and its chunks, and so forbids the null
 # finish_reason that OpenAI itself streams.
 COMPLETION_CHUNK = "CompletionChunk"
@@ -29,7 +24,7 @@ def allow_null(node):
 
 @functools.cache
 def schemas():
-    with (gzip.open if PATH.suffix == ".gz" else open)(PATH, "rb") as file:
+    with (gzip.open if PATH.endswith(".gz") else open)(PATH, "rb") as file:
         found = json.load(file, object_hook=allow_null)["components"]["schemas"]
     chunk = found[COMPLETION_CHUNK] = json.loads(json.dumps(found["CreateCompletionResponse"]))
     choice = chunk["properties"]["choices"]["items"]["properties"]
@@ -51,7 +46,7 @@ def event_schemas():
 
 def validate(name, value):
     """Does nothing without the document; conftest.py warns or fails in that case."""
-    if not PATH.exists():
+    if not PATH:
         return
     if name == "ResponseStreamEvent":
         # One alternative gives a better message than all of them.

@@ -1,7 +1,6 @@
 """API keys, host names, CORS, the second listener and the miner's key for its model server."""
 
 import json
-import socket
 import threading
 
 import network
@@ -10,6 +9,8 @@ import pytest
 from network import wait_for
 from upstream import ANSWER, answer
 from wire import CHAT, GENERATIONS, MODEL, MODELS, Exchange, Gateway
+
+from tests.harness.api import free_port
 
 HOST = "llm.example"
 GATEWAY_HOST = "public.example"
@@ -58,7 +59,7 @@ def test_a_key_works_from_creation_to_revocation(net, keyed):
         assert keyed.ask(route, headers=bearer(key)).text == ANSWER
         for headers in ({}, bearer(key[:-1]), bearer(key + "0"), bearer("")):
             assert_unauthorized(keyed.ask(route, headers=headers))
-    assert_unauthorized(keyed.get(MODELS))
+    assert_unauthorized(keyed.fetch(MODELS))
     assert keyed.client(key).models.list().data
 
     api_key(net, "revoke", "app")
@@ -73,7 +74,7 @@ def test_a_key_is_shown_once_and_stored_hashed(net, keyed):
     assert keyed.ask(CHAT, headers=bearer(key)).text == ANSWER
     listed = api_key(net, "list") + api_key(net, "list", "--json")
     assert "secret" in listed and key not in listed
-    assert key not in keyed.page("/metrics")
+    assert key not in keyed.text("/metrics")
     small = [p for p in keyed.directory.rglob("*") if p.is_file() and p.stat().st_size < 1 << 20]
     assert not [path for path in small if key.encode() in path.read_bytes()]
 
@@ -156,7 +157,7 @@ def test_host_names(net):
 def test_a_gateway_host_opens_no_other_route(net):
     visitor, operator = {"host": GATEWAY_HOST}, {"host": HOST}
     assert net.gateway.ask(CHAT, headers=visitor).text == ANSWER
-    assert net.gateway.get("/v1/status", visitor).status == 404
+    assert net.gateway.fetch("/v1/status", visitor).status == 404
     assert Exchange(net.gateway.port, "GET", "/v1/status", None, operator).head().status == 200
 
 
@@ -205,18 +206,16 @@ def test_a_browser_may_send_its_key_as_anthropics_clients_do(net, keyed):
 def test_other_origins_may_not(net, chat_net):
     for node, origin in [(net.gateway, f"{ORIGIN}.other.example"), (chat_net.gateway, ORIGIN)]:
         assert preflight(node, origin).getheader("access-control-allow-origin") is None
-        assert "access-control-allow-origin" not in node.get(MODELS, {"origin": origin}).headers
+        assert "access-control-allow-origin" not in node.fetch(MODELS, {"origin": origin}).headers
 
 
 def test_the_second_listener_serves_only_openai_routes(net):
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        public = Gateway(probe.getsockname()[1])
-    options = ["--data-dir", net.nodes["public"].directory, "--gateway", f"127.0.0.1:{public.port}"]
-    net.spawn("run", "--exit-with-stdin", *options)
+    public = Gateway(free_port())
+    net.start_manually(net.nodes["public"], "--gateway", f"127.0.0.1:{public.port}")
     net.wait_until_serving(CHAT, public)
     assert public.ask(CHAT, stream=True).text == ANSWER
     for route in ("/v1/status", "/v1/metagraph", "/metrics"):
-        assert public.get(route).status == 404
+        assert public.fetch(route).status == 404
     for route in ("/v1/tasks", "/v1/ops"):
         assert public.post(route, {"input": 1}).status == 404
 

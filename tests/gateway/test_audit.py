@@ -5,7 +5,6 @@ Every subnet here has `[serving]`, two validators, and an audit gateway that nee
 
 import contextlib
 import itertools
-import json
 import re
 import threading
 import time
@@ -98,7 +97,7 @@ class Subnet:
         return {"authorization": f"Bearer {key}"}
 
     def get(self, node, path):
-        return json.loads(self.net.nodes[node].page(path))
+        return self.net.nodes[node].get(path)
 
     def epoch(self):
         return self.get("gateway", "/v1/status")["epoch"]
@@ -144,20 +143,14 @@ def subnet(directory, miners, *, scorer="chat-quiz", params=None, more=(), setti
             nodes = [{**node, "url": model.url} for node in nodes]
         nodes += [{"name": name, "role": "miner", "url": server(run).url} for name, run in miners]
         nodes += [{"role": "miner", "url": server(quiz).url, **node} for node in more]
-        net = network.Network(directory)
-        network.RUNNING.append(net)
-        stack.callback(network.RUNNING.remove, net)
-        stack.callback(net.stop)
         tables = [
             ("[testnet]", {"epoch_length": "4s"}),
             ("[serving]", {"least_stake": 0.02}),
             ("[manifest.task]", {"type": "chat", "scorer": scorer, "batch_size": 2}),
             ("[manifest.task.params]", {"model": MODEL, **(params or {})}),
             ("[settings]", settings),
-            *(("[[node]]", node) for node in [*nodes, {"name": "gateway", "role": "observer"}]),
         ]
-        net.start(tables, genesis_in="3s")
-        yield Subnet(net)
+        yield Subnet(stack.enter_context(network.from_tables(directory, tables, nodes)))
 
 
 def assert_cheats_lose_their_pay(running, epochs, ask, report_figure):
@@ -190,7 +183,7 @@ def test_miners_that_serve_only_probes_lose_their_pay(tmp_path, report_figure):
         )
         assert statuses == {200}
         assert any("of users' calls" in str(row["problem"]) for row in running.results("fails"))
-        assert "of users' calls with short prompts" in running.net.nodes["busy"].page("/v1/rounds")
+        assert "of users' calls with short prompts" in running.net.nodes["busy"].text("/v1/rounds")
 
 
 def test_a_cheaper_model_is_found_in_each_kind_of_call(tmp_path, report_figure):

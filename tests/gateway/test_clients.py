@@ -2,12 +2,13 @@
 
 import http.client
 import json
-import socket
 
 import network
 import pytest
 from upstream import ANSWER, answer
 from wire import CHAT, GENERATIONS, RESPONSES, TIMEOUT, Exchange, Gateway, request_for
+
+from tests.harness.api import free_port
 
 # Far more than the buffers of a socket hold.
 LARGE = b" " * (20 << 20)
@@ -21,10 +22,9 @@ def net(tmp_path_factory, server):
     nodes = [{"name": "keyed", "role": "observer", "behaviour": "offline"}]
     options = {"nodes": nodes, "settings": {"cors_origins": ORIGIN}}
     with network.chat_network(directory, [server.url], **options) as net:
-        with socket.create_server(("127.0.0.1", 0)) as probe:
-            net.second = Gateway(probe.getsockname()[1])
+        net.second = Gateway(free_port())
         where = ["--data-dir", net.nodes["keyed"].directory]
-        net.spawn("run", "--exit-with-stdin", *where, "--gateway", f"127.0.0.1:{net.second.port}")
+        net.start_manually(net.nodes["keyed"], "--gateway", f"127.0.0.1:{net.second.port}")
         net.wait_until_serving(CHAT, net.second)
         key = net.cli("api-key", "create", "app", "--rate", "1", *where).stdout.strip()
         net.bearer = {"authorization": f"Bearer {key}"}

@@ -26,7 +26,7 @@ def test_a_server_that_only_lists_its_models_fails_the_miner_and_the_reference(t
             net.wait_for("a notice", lambda n=node, c=notice: n.metric("ganglion_notice", **c), 90)
             [reason] = readiness(node)["reasons"]
             assert server.url in reason and "500" in reason
-            assert json.loads(node.page("/v1/status"))["worker"] == "failing"
+            assert node.get("/v1/status")["worker"] == "failing"
             assert node.metric("ganglion_worker_up") == 0
         doctor = net.cli("doctor", "--node", "miner", code=1)
         assert "its model server" in doctor.stdout + doctor.stderr

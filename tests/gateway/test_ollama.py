@@ -12,10 +12,11 @@ from network import wait_for
 from test_self_test import hello, worker
 from wire import CHAT, MODEL, user
 
-REPOSITORY = Path(__file__).resolve().parents[2]
+from tests.harness import REPOSITORY
+
 sys.path.append(str(REPOSITORY / "examples" / "chat"))
 
-import servers  # noqa: E402
+import servers
 
 PARAMS = {"model": MODEL, "context_length": 1024, "max_tokens": 12, "verify": 1, "probes": 0}
 
@@ -52,7 +53,7 @@ class TestOllama:
 
     @staticmethod
     def outcomes(net, reference, *flags):
-        command = [network.find_binary(), "worker", "self-test", "--node", "miner", "--json"]
+        command = [net.binary, "worker", "self-test", "--node", "miner", "--json"]
         command += ["--reference", reference, "--quick", *flags]
         done = subprocess.run(command, env=net.environment, stdout=subprocess.PIPE, timeout=600)
         checks = json.loads(done.stdout)["checks"]

@@ -136,7 +136,7 @@ def test_wrong_content_type(gateway, unreached):
 
 
 def test_wrong_method(gateway):
-    assert_refused(gateway.get(CHAT), 405)
+    assert_refused(gateway.fetch(CHAT), 405)
 
 
 def test_other_routes_keep_their_error_format(gateway):

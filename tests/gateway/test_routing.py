@@ -218,9 +218,9 @@ def test_killing_a_miner_fails_no_call_that_has_no_token_yet(tmp_path, report_fi
 
 def test_without_a_running_miner_the_gateway_says_so(tmp_path, server):
     with network.chat_network(tmp_path, [server.url], settings={"gateway_queue_time": "1s"}) as net:
-        net.cli("testnet", "stop", "miner-1", "--dir", net.home)
+        net.control("stop", "miner-1")
         wait_for("the miner to stop", lambda: net.gateway.ask(CHAT).error)
         reply = net.gateway.ask(CHAT, stream=True)
         assert (reply.status, reply.error["code"]) in [(503, "no_miner"), (502, "miner_failed")]
-        net.cli("testnet", "start", "miner-1", "--dir", net.home)
+        net.control("start", "miner-1")
         net.wait_until_serving(CHAT)

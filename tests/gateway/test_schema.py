@@ -6,7 +6,7 @@ import openai_schema
 import pytest
 from wire import CHAT, COMPLETIONS, EMBEDDINGS, MODELS, Exchange, Reply, request_for
 
-pytestmark = pytest.mark.skipif(not openai_schema.PATH.exists(), reason="needs OpenAI's schema")
+pytestmark = pytest.mark.skipif(not openai_schema.PATH, reason="needs OpenAI's schema")
 
 
 @pytest.mark.parametrize(

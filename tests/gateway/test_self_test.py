@@ -14,6 +14,8 @@ import pytest
 import upstream
 from wire import TIMEOUT
 
+from tests.harness.processes import find_binary
+
 SYSTEM = "You are a toy model with this default system prompt"
 CONTEXT = 256
 # Of the self-test's three conversations: one token per word, and two per message.
@@ -225,7 +227,7 @@ def test_calibrate_proposes_nothing_that_accepts_any_vector(home):
 @contextlib.contextmanager
 def worker(url, scorer, *flags):
     """Yields a function that calls the worker of `worker_url`."""
-    command = [network.find_binary(), "worker", f"--url={url}", f"--scorer={scorer}", *flags]
+    command = [find_binary(), "worker", f"--url={url}", f"--scorer={scorer}", *flags]
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
     with subprocess.Popen([*command, "model-server"], **pipes) as process:
 
@@ -283,4 +285,4 @@ def test_join_does_not_register_a_server_that_fails(tmp_path):
             "join", line, "--worker-url", url, "--yes", "--no-password", *local, code=1
         )
         assert "the hotkey was not registered: the server's context has 128" in joined.stderr
-        assert len(json.loads(net.gateway.page("/v1/metagraph"))["rows"]) == 2
+        assert len(net.gateway.get("/v1/metagraph")["rows"]) == 2

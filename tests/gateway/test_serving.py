@@ -1,6 +1,5 @@
 """`[serving]`: miners serve only validators with enough stake, and their gateways."""
 
-import contextlib
 import json
 import sys
 from pathlib import Path
@@ -12,21 +11,8 @@ from wire import CHAT, MODEL, Exchange
 RULE = ("[serving]", {"least_stake": 0.02})
 
 
-@contextlib.contextmanager
 def running(directory, tables, nodes):
-    net = network.Network(directory)
-    network.RUNNING.append(net)
-    nodes = [("[[node]]", node) for node in [*nodes, {"name": "gateway", "role": "observer"}]]
-    try:
-        net.start([("[testnet]", {"epoch_length": "3s"}), *tables, *nodes], genesis_in="3s")
-        yield net
-    finally:
-        network.RUNNING.remove(net)
-        net.stop()
-
-
-def get(node, path):
-    return json.loads(node.page(path))
+    return network.from_tables(directory, [("[testnet]", {"epoch_length": "3s"}), *tables], nodes)
 
 
 def test_only_large_validators_and_their_gateways_are_served(tmp_path):
@@ -55,7 +41,7 @@ def test_only_large_validators_and_their_gateways_are_served(tmp_path):
             assert task.response.status == 403
         for command, code in ((["chat", "Hi"], 1), (["task", "submit", "--input", "{}"], 2)):
             assert "gateway list" in net.cli(*command, "--node", "small", code=code).stderr
-        net.wait_for("the notice", lambda: "not_served" in str(get(small, "/v1/status")["notices"]))
+        net.wait_for("the notice", lambda: "not_served" in str(small.get("/v1/status")["notices"]))
         assert small.metric("ganglion_probes_total") == 0
 
         net.cli("gateway", "authorise", small.hotkey, "--node", "large")
@@ -77,7 +63,7 @@ def test_a_relay_earns_only_without_the_rule(tmp_path, report_figure, tables, le
         {"name": "relay", "role": "miner", "command": [*relay, f"{tmp_path}/net/testnet.json"]},
     ]
     with running(tmp_path, [*tables, ("[manifest.task]", {"batch_size": 8})], nodes) as net:
-        net.wait_for("epoch 8", lambda: get(net.gateway, "/v1/status")["epoch"] >= 8, 120)
-        _, model, relay = (row["incentive"] for row in get(net.gateway, "/v1/metagraph")["rows"])
+        net.wait_for("epoch 8", lambda: net.gateway.get("/v1/status")["epoch"] >= 8, 120)
+        _, model, relay = (row["incentive"] for row in net.gateway.get("/v1/metagraph")["rows"])
     report_figure(f"relay {'with' if tables else 'without'} [serving]: {relay / model:.1%}")
     assert least <= relay / model <= most

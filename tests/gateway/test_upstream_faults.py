@@ -278,7 +278,7 @@ def test_prompts_and_answers_stay_out_of_logs_and_metrics(gateway, scripted_net,
 
     texts = scripted_net.logs()
     for node in scripted_net.nodes.values():
-        texts |= {(node.name, p): node.page(p) for p in ("/metrics", "/v1/rounds", "/v1/status")}
+        texts |= {(node.name, p): node.text(p) for p in ("/metrics", "/v1/rounds", "/v1/status")}
     for source, text in texts.items():
         leaks = [line for line in text.splitlines() if PROMPT_PREFIX in line]
         assert not leaks, source

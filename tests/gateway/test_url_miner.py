@@ -7,9 +7,10 @@ import threading
 import network
 import pytest
 from network import wait_for
-from openai_schema import REPOSITORY
 from upstream import answer
 from wire import CHAT, Exchange
+
+from tests.harness import REPOSITORY
 
 
 def begin_task(net, value, **fields):

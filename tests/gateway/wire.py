@@ -192,7 +192,7 @@ class Gateway:
         self.port = port
         self.base_url = f"http://127.0.0.1:{port}/v1"
 
-    def get(self, route, headers=None):
+    def fetch(self, route, headers=None):
         return Exchange(self.port, "GET", route, None, headers).reply()
 
     def post(self, route, body, headers=None):

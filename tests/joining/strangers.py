@@ -9,18 +9,21 @@ Needs root, `ip`, `unshare` and bubblewrap. Run it with the Python that has the 
 """
 
 import json
-import os
 import re
 import shlex
-import subprocess
 import sys
-import tempfile
-import time
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import Any
 
-PATIENCE = 120
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+
+from tests.harness.checks import CheckError, expect, until
+from tests.harness.processes import Cli, Completed, Process, run
+from tests.harness.script import binary_argument, enter_namespaces, workspace
+
+WAIT_SECONDS = 120
 UNIT = 10**9
 NAME = "<b>Axon</b> $(id)"
 # Shortens the proofs of work and the wait for a trial.
@@ -28,14 +31,7 @@ QUICK = {"min_difficulty": 100_000, "work": 100_000, "fetch_epochs": 1, "trials"
 HOSTS = ("founder", "miner", "validator")
 
 
-def ip(*arguments: str) -> None:
-    subprocess.run(["ip", *arguments], check=True)
-
-
-def require(what: str, holds: object, detail: object = "") -> None:
-    if not holds:
-        sys.exit(f"FAILED: {what}\n{detail}")
-    print(f"ok      {what}", flush=True)
+ip = partial(run, "ip")
 
 
 class Host:
@@ -44,7 +40,7 @@ class Host:
     def __init__(self, root: Path, name: str) -> None:
         self.root, self.name, self.home = root, name, root / name
         self.address = f"192.0.2.{HOSTS.index(name) + 1}"
-        self.running: dict[str, subprocess.Popen[bytes]] = {}
+        self.running: dict[str, Process] = {}
         self.home.mkdir()
         ip("netns", "add", name)
         ip("link", "add", name, "type", "veth", "peer", "name", "eth0", "netns", name)
@@ -53,40 +49,28 @@ class Host:
         for device in ("lo", "eth0"):
             ip("-n", name, "link", "set", device, "up")
 
-    def command(self, arguments: str) -> list[str]:
         others = [shlex.quote(str(self.root / other)) for other in HOSTS if other != self.name]
         script = "".join(f"mount -t tmpfs none {other} && " for other in others) + 'exec "$@"'
         path = f"{self.root / 'bin'}:{Path(sys.executable).parent}:/usr/bin:/bin"
         user = ["env", "-i", "-C", str(self.home), f"HOME={self.home}", f"PATH={path}"]
         inside = ["ip", "netns", "exec", self.name, "sh", "-c", script, "sh"]
-        return [*inside, *user, "ganglion", *shlex.split(arguments)]
+        self.cli = Cli(*inside, *user, "ganglion", timeout=WAIT_SECONDS)
 
-    def attempt(self, arguments: str) -> subprocess.CompletedProcess[str]:
-        return subprocess.run(
-            self.command(arguments),
-            stdin=subprocess.DEVNULL,
-            capture_output=True,
-            text=True,
-            timeout=PATIENCE,
-            check=False,
-        )
+    def attempt(self, arguments: str) -> Completed:
+        return self.cli.attempt(*shlex.split(arguments))
 
     def run(self, arguments: str) -> str:
-        ended = self.attempt(arguments)
-        if ended.returncode != 0:
-            sys.exit(f"FAILED: ganglion {arguments}\n{ended.stderr}")
-        return ended.stdout
+        return self.cli.call(*shlex.split(arguments))
 
     def ask(self, arguments: str) -> Any:
-        """The JSON that a command prints; an empty object if it fails."""
+        """Returns a command's JSON output, or an empty object if it fails."""
         ended = self.attempt(f"{arguments} --json")
         return json.loads(ended.stdout) if ended.returncode == 0 else {}
 
     def start(self, job: str, arguments: str) -> None:
-        with (self.home / f"{job}.log").open("wb") as log:
-            self.running[job] = subprocess.Popen(
-                self.command(arguments), stdin=subprocess.DEVNULL, stdout=log, stderr=log
-            )
+        # Checks of the log must not match lines of an earlier run.
+        (log := self.home / f"{job}.log").unlink(missing_ok=True)
+        self.running[job] = self.cli.spawn(log, *shlex.split(arguments))
 
     def kill(self, job: str) -> None:
         process = self.running.pop(job)
@@ -96,22 +80,15 @@ class Host:
     def log(self, job: str) -> str:
         return (self.home / f"{job}.log").read_text()
 
-    def expect(self, what: str, holds: Callable[[], object]) -> None:
-        began = time.monotonic()
-        while not holds():
-            has_ended = any(one.poll() is not None for one in self.running.values())
-            if has_ended or time.monotonic() > began + PATIENCE:
-                logs = "\n".join(f"-- {job}\n{self.log(job)[-4000:]}" for job in self.running)
-                sys.exit(f"FAILED: {what}\n{logs}")
-            time.sleep(0.5)
-        print(f"ok      {what} ({time.monotonic() - began:.0f} s)", flush=True)
+    def until(self, claim: str, probe: Callable[[], object]) -> None:
+        until(claim, probe, WAIT_SECONDS, alive=self.running.values())
 
-    def expect_logged(self, what: str, job: str, text: str) -> None:
-        self.expect(what, lambda: text in self.log(job))
+    def until_logged(self, what: str, job: str, text: str) -> None:
+        self.until(what, lambda: text in self.log(job))
 
     def require_clean_log(self, job: str) -> None:
         trouble = re.findall(r"^.*(?:ERROR|error\[|Traceback|restart).*$", self.log(job), re.M)
-        require(f"the log of {job} has no error or restart", not trouble, "\n".join(trouble))
+        expect(f"the log of {job} has no error or restart", not trouble, "\n".join(trouble))
 
     def keys(self) -> dict[Path, bytes]:
         return {path: path.read_bytes() for path in self.home.glob(".ganglion/keys/*/*")}
@@ -146,33 +123,33 @@ def launch(founder: Host, name: str, rules: str, port: int) -> str:
     )
     founder.run(f"package allow --all --node {node}")
     founder.start(name, f"run --node {node}")
-    founder.expect(f"{name} is running", lambda: founder.ask(f"status --node {node}").get("epoch"))
+    founder.until(f"{name} is running", lambda: founder.ask(f"status --node {node}").get("epoch"))
     line = founder.run(f"subnet invite --node {node}").strip()
-    require("its invitation is one word", shlex.quote(line) == line and founder.address in line)
+    expect("its invitation is one word", shlex.quote(line) == line and founder.address in line)
     return line
 
 
 def mine(founder: Host, miner: Host, line: str) -> None:
     mistyped = miner.attempt(f"join {line.replace('192', '129')} --mine")
-    require("a mistyped line is refused", "error[invitation-form]" in mistyped.stderr, mistyped)
-    require("and creates nothing", not any(miner.home.iterdir()))
+    expect("a mistyped line is refused", "error[invitation-form]" in mistyped.stderr, mistyped)
+    expect("and creates nothing", not any(miner.home.iterdir()))
     command = f"join {line} --mine --no-password --yes --name {shlex.quote(NAME)}"
     refused = miner.attempt(command)
     flag = re.search(r"--allow-code [0-9a-f]{64}", refused.stderr)
     if flag is None or refused.returncode == 0 or "worker is ready" in refused.stderr:
-        sys.exit(f"FAILED: without consent nothing runs, and the flag is named\n{refused.stderr}")
-    require("nor is anything registered", len(founder.ask("metagraph")["rows"]) == 1)
+        raise CheckError(f"code ran without consent, or the flag was not named\n{refused.stderr}")
+    expect("nor is anything registered", len(founder.ask("metagraph")["rows"]) == 1)
     keys, command = miner.keys(), f"{command} {flag[0]}"
     miner.start("mining", command)
-    miner.expect_logged("the miner sends its registration", "mining", "Accepted and gossiped")
+    miner.until_logged("the miner sends its registration", "mining", "Accepted and gossiped")
     miner.kill("mining")
     miner.start("mining", command)
-    miner.expect_logged("killed there, the same command resumes", "mining", "Joined.")
-    require("with the same two keys", miner.keys() == keys and len(keys) == 2)
-    require("and one uid", len(founder.ask("metagraph")["rows"]) == 2)
+    miner.until_logged("killed there, the same command resumes", "mining", "Joined.")
+    expect("with the same two keys", miner.keys() == keys and len(keys) == 2)
+    expect("and one uid", len(founder.ask("metagraph")["rows"]) == 2)
     names = [record["value"] for record in founder.ask("record list")["records"]]
-    require("its name is published as it was typed", names == [NAME], names)
-    miner.expect("it earns", lambda: miner.ask("wallet default").get("balance_rao"))
+    expect("its name is published as it was typed", names == [NAME], names)
+    miner.until("it earns", lambda: miner.ask("wallet default").get("balance_rao"))
     miner.require_clean_log("mining")
 
 
@@ -182,17 +159,17 @@ def validate(founder: Host, validator: Host, line: str) -> None:
     password.write_text("correct horse\n")
     flags = "--validate --stake 100 --allow-code all --password-file password --yes"
     validator.start("validating", f"join {line} {flags}")
-    validator.expect_logged("the validator asks for funds", "validating", "ganglion transfer")
+    validator.until_logged("the validator asks for funds", "validating", "ganglion transfer")
     transfer = re.findall(r"ganglion (transfer \S+ --to \w+)", validator.log("validating"))[0]
     founder.run(f"{transfer} --coldkey bank")
     hotkey = validator.ask("status")["hotkey"]
-    validator.expect("it is staked", lambda: founder.row(hotkey).get("stake_rao", 0) >= 100 * UNIT)
-    validator.expect("it signs", lambda: validator.ask("status").get("signing"))
-    validator.expect("it earns dividends", lambda: founder.row(hotkey).get("dividends"))
+    validator.until("it is staked", lambda: founder.row(hotkey).get("stake_rao", 0) >= 100 * UNIT)
+    validator.until("it signs", lambda: validator.ask("status").get("signing"))
+    validator.until("it earns dividends", lambda: founder.row(hotkey).get("dividends"))
     validator.require_clean_log("validating")
     validator.kill("validating")
     validator.start("validating", f"join {line} {flags}")
-    validator.expect_logged("repeated, it asks for no more funds", "validating", "Joined.")
+    validator.until_logged("repeated, it asks for no more funds", "validating", "Joined.")
     validator.kill("validating")
 
 
@@ -201,29 +178,26 @@ def compete(founder: Host, miner: Host) -> None:
     line = launch(founder, "contest", "--competition --time-limit 2s --batch-size 16", 7801)
     (miner.home / "entry.py").write_text("def forecast(series):\n    return series[-1]\n")
     miner.start("competing", f"join {line} --submit entry.py --yes")
-    miner.expect_logged("the miner's home enters it with one command", "competing", "Joined.")
+    miner.until_logged("the miner's home enters it with one command", "competing", "Joined.")
 
     def is_evaluated() -> bool:
         reports = founder.ask("submission status 1 --node contest").get("validators", [])
         return any(report["rounds"] > 0 and not report["problem"] for report in reports)
 
-    miner.expect("the validator runs the submission", is_evaluated)
-    require("the first subnet's node still mines", miner.ask("status").get("role") == "miner")
+    miner.until("the validator runs the submission", is_evaluated)
+    expect("the first subnet's node still mines", miner.ask("status").get("role") == "miner")
     miner.require_clean_log("competing")
 
 
 def main() -> None:
-    if os.getpid() != 1 or sys.argv[2:] != ["inside"]:
-        namespaces = ["--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
-        command = [sys.executable, __file__, sys.argv[1], "inside"]
-        os.execvp("unshare", ["unshare", *namespaces, *command])
-    # The names of the namespaces, and every process, end with this one.
-    subprocess.run(["mount", "-t", "tmpfs", "none", "/run"], check=True)
+    binary = binary_argument(__doc__)
+    enter_namespaces()
+    # A private /run makes the named namespaces end with this script, as all its processes do.
+    run("mount", "-t", "tmpfs", "none", "/run")
     ip("link", "add", "switch", "up", "type", "bridge")
-    with tempfile.TemporaryDirectory(prefix="ganglion-join-", ignore_cleanup_errors=True) as name:
-        root = Path(name)
+    with workspace() as (root, _):
         (root / "bin").mkdir()
-        (root / "bin/ganglion").symlink_to(Path(sys.argv[1]).resolve())
+        (root / "bin/ganglion").symlink_to(binary)
         founder, miner, validator = (Host(root, host) for host in HOSTS)
         founder.run("keys new --role coldkey --name bank --no-password")
         founder.run("new demo")

@@ -1,93 +1,68 @@
-"""An operator's home and node, and the checks that the scripts in this directory share."""
+"""An operator's home and node."""
 
-import contextlib
-import json
-import socket
-import subprocess
-import time
-import urllib.request
-from collections.abc import Callable
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
+from tests.harness.api import Api, free_port
+from tests.harness.checks import require, until
+from tests.harness.processes import Cli, Process, Word, environment, stop
+from tests.harness.script import workspace
+
 UNIT = 10**9
-WAIT_SECONDS = 180
-LOCAL = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
-def until(what: str, holds: Callable[[], object]) -> None:
-    deadline = time.monotonic() + WAIT_SECONDS
-    while time.monotonic() < deadline:
-        with contextlib.suppress(OSError):
-            if holds():
-                print(f"ok: {what}", flush=True)
-                return
-        time.sleep(0.5)
-    raise TimeoutError(what)
-
-
-def expect(what: str, found: object, expected: object) -> None:
-    if found != expected:
-        raise AssertionError(f"{what}: {found!r} instead of {expected!r}")
-    print(f"ok: {what}", flush=True)
-
-
-def free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return int(listener.getsockname()[1])
-
-
-class Operator:
+class Operator(Cli):
     """One home with a hotkey, a coldkey and a node."""
 
     def __init__(self, binary: Path, root: Path, name: str) -> None:
         self.home = root / name
         self.home.mkdir()
-        self.command = [str(binary), "--home", str(self.home)]
-        self.process: subprocess.Popen[bytes] | None = None
+        super().__init__(binary, "--home", self.home, cwd=self.home, env=environment())
+        self.process: Process | None = None
         self.listen = f"/ip4/127.0.0.1/tcp/{free_port()}"
         for role in ("hotkey", "coldkey"):
             self.call("keys", "new", "--role", role, "--name", role[0], "--no-password")
         shown = [self.json("keys", "show", key)["keys"][0] for key in "hc"]
         self.hotkey, self.coldkey = (key["address"] for key in shown)
 
-    def attempt(self, *words: str) -> subprocess.CompletedProcess[str]:
-        return subprocess.run(
-            [*self.command, *words],
-            cwd=self.home,
-            stdin=subprocess.DEVNULL,
-            capture_output=True,
-            text=True,
-            timeout=2 * WAIT_SECONDS,
-            check=False,
-        )
+    def entry(self, *, is_validator: bool) -> str:
+        role = ("validator", "--stake", "1000") if is_validator else ("miner",)
+        return self.call("subnet", "entry", "--hotkey", "h", "--coldkey", "c", "--role", *role)
 
-    def call(self, *words: str) -> str:
-        ended = self.attempt(*words)
-        if ended.returncode != 0:
-            raise AssertionError(f"ganglion {' '.join(words)}: {ended.stdout}{ended.stderr}")
-        return ended.stdout
-
-    def json(self, *words: str) -> Any:
-        return json.loads(self.call(*words, "--json"))
+    def init(self, manifest: Word, first: "Operator", *flags: str) -> None:
+        """Creates the node, with the node of `first` as its bootnode."""
+        settings = ["--hotkey", "h", "--listen", self.listen, "--api", "127.0.0.1:0", *flags]
+        if self is not first:
+            until("the first node listens", lambda: first.get("status")["listen"])
+            settings += ["--bootnode", first.get("status")["listen"][0]]
+        self.call("init", "--manifest", manifest, *settings)
 
     def start(self, *words: str) -> None:
-        with (self.home / "log").open("ab") as log:
-            self.process = subprocess.Popen(
-                [*self.command, *words], stdin=subprocess.DEVNULL, stdout=log, stderr=log
-            )
+        # A node must not depend on the directory in which it was created.
+        self.process = self.spawn(self.home / "log", *words, cwd=None)
 
     def stop(self) -> None:
-        if self.process:
-            self.process.terminate()
-            self.process.wait()
+        require(not self.process or stop(self.process), f"{self.home.name} did not stop in time")
 
     def get(self, path: str) -> Any:
-        address = (self.home / "nodes/default/api.addr").read_text().strip()
-        with LOCAL.open(f"http://{address}/v1/{path}", timeout=10) as answer:
-            return json.load(answer)
+        return Api((self.home / "nodes/default/api.addr").read_text().strip()).get(f"/v1/{path}")
+
+    def notices(self) -> dict[str, str]:
+        return {notice["code"]: notice["text"] for notice in self.get("status")["notices"]}
 
     def books(self, operators: dict[str, "Operator"]) -> dict[str, int]:
-        """Each operator's total, as this node has it."""
+        """Returns each operator's total in this node's ledger."""
         paths = {name: f"accounts/{one.coldkey}" for name, one in operators.items()}
         return {name: self.get(path)["total_rao"] for name, path in paths.items()}
+
+
+@contextmanager
+def homes(binary: Path, *names: str) -> Iterator[tuple[Path, dict[str, Operator]]]:
+    """Yields a temporary directory and its operators, and stops their nodes afterwards."""
+    with workspace() as (root, stack):
+        operators = {name: Operator(binary, root, name) for name in names}
+        for operator in operators.values():
+            stack.callback(operator.stop)
+        yield root, operators

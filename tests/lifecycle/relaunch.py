@@ -7,12 +7,15 @@ and `switch` on a running node, `join` on a running node, and `switch` on a stop
 Usage: relaunch.py PATH-OF-ganglion [EPOCH-LENGTH]    A busy machine needs more than 4s.
 """
 
-import contextlib
 import sys
-import tempfile
 from pathlib import Path
 
-from operators import UNIT, Operator, expect, until
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+
+
+from tests.harness.checks import expect, expect_equal, until
+from tests.harness.script import binary_argument
+from tests.lifecycle.operators import UNIT, Operator, homes
 
 VALIDATORS = ("v1", "v2", "v3", "v4")
 EPOCH_LENGTH = sys.argv[2] if len(sys.argv) > 2 else "4s"
@@ -21,33 +24,19 @@ EPOCH_LENGTH = sys.argv[2] if len(sys.argv) > 2 else "4s"
 def launch(root: Path, operators: dict[str, Operator]) -> None:
     v1, tables = operators["v1"], ""
     for name, one in operators.items():
-        role = ("validator", "--stake", "1000") if name in VALIDATORS else ("miner",)
-        tables += one.call("subnet", "entry", "--hotkey", "h", "--coldkey", "c", "--role", *role)
+        tables += one.entry(is_validator=name in VALIDATORS)
         tables += f'[[account]]\ncoldkey = "{one.coldkey}"\nbalance = 100\n'
     (root / "entries.toml").write_text(tables)
     manifest = str(root / "parent.toml")
     v1.call(
         *("subnet", "new", "--name", "halts", "--participants", str(root / "entries.toml")),
-        *(
-            "--batch-size",
-            "8",
-            "--epoch-length",
-            EPOCH_LENGTH,
-            "--genesis-in",
-            "5s",
-            "--out",
-            manifest,
-        ),
+        *("--batch-size", "8", "--epoch-length", EPOCH_LENGTH),
+        *("--genesis-in", "5s", "--out", manifest),
     )
-    bootnodes: list[str] = []
     for one in operators.values():
-        settings = ("--hotkey", "h", "--listen", one.listen, "--api", "127.0.0.1:0", *bootnodes)
         worker = ("--worker", "digits-knn") if one is operators["miner"] else ()
-        one.call("init", "--manifest", manifest, "--snapshot-every", "2", *settings, *worker)
+        one.init(manifest, v1, "--snapshot-every", "2", *worker)
         one.start("run")
-        if one is v1:
-            until("the first node runs", lambda: v1.get("status")["listen"])
-            bootnodes = ["--bootnode", v1.get("status")["listen"][0]]
 
 
 def halt(operators: dict[str, Operator]) -> None:
@@ -60,7 +49,7 @@ def halt(operators: dict[str, Operator]) -> None:
     until("stake unbonds", lambda: v1.get("ledger")["unbonding_rao"] == 5 * UNIT)
     until("the miner earns in the parent", lambda: is_paid(v1, miner))
     early = v1.attempt("subnet", "relaunch", "--without", "2", "3")
-    expect("a running subnet is not relaunched", "error[not-halted]" in early.stderr, True)
+    expect("a running subnet is not relaunched", "error[not-halted]" in early.stderr)
     v3.stop()
     v4.stop()
 
@@ -81,21 +70,22 @@ def scenario(root: Path, operators: dict[str, Operator]) -> None:
     launch(root, operators)
     halt(operators)
     books, supply = v1.books(operators), v1.get("ledger")["supply_rao"]
-    expect("the parent's accounts add up to its supply", sum(books.values()), supply)
+    expect_equal("the parent's accounts add up to its supply", sum(books.values()), supply)
 
     relaunch = ("subnet", "relaunch", "--without", v3.hotkey, v4.hotkey)
     successor = v1.json(*relaunch)["subnet"]
     miner.stop()
-    expect("a stopped node writes the same successor", miner.json(*relaunch)["subnet"], successor)
+    expect_equal(
+        "a stopped node writes the same successor", miner.json(*relaunch)["subnet"], successor
+    )
     invitation = v1.json("subnet", "switch", "successor.toml")["invitation"]
-    notices = [notice["code"] for notice in v1.get("status")["notices"]]
-    expect("the first node says what it waits for", "relaunched" in notices, True)
-    expect(f"all {len(books)} accounts have their totals", v1.books(operators), books)
-    expect(f"the supply is {supply} rao", v1.get("ledger")["supply_rao"], supply)
-    expect("the named stake unbonds", v1.get("ledger")["unbonding_rao"], 2016 * UNIT)
+    expect("the first node says what it waits for", "relaunched" in v1.notices())
+    expect_equal(f"all {len(books)} accounts have their totals", v1.books(operators), books)
+    expect_equal(f"the supply is {supply} rao", v1.get("ledger")["supply_rao"], supply)
+    expect_equal("the named stake unbonds", v1.get("ledger")["unbonding_rao"], 2016 * UNIT)
 
     again = v1.json("subnet", "relaunch", "--without", v2.hotkey, "--out", "again.toml")["parent"]
-    expect("a successor that has not started can be relaunched", again["supply_rao"], supply)
+    expect_equal("a successor that has not started can be relaunched", again["supply_rao"], supply)
 
     v2.call("join", invitation, "--yes")
     miner.start("subnet", "switch", str(miner.home / "successor.toml"))
@@ -110,38 +100,27 @@ def scenario(root: Path, operators: dict[str, Operator]) -> None:
     miner.call("undelegate", "7", "--hotkey", v1.hotkey, "--coldkey", "c")
     now = v2.get("ledger")
     change = now["emitted_rao"] - now["burned_rao"] - now["slashed_rao"]
-    expect(
+    expect_equal(
         "the supply is conserved", (now["genesis_rao"], now["supply_rao"] - change), (supply,) * 2
     )
-    expect("the first epoch replays", v2.json("epoch", "replay", "1")["holds"], True)
+    expect_equal("the first epoch replays", v2.json("epoch", "replay", "1")["holds"], True)
     (root / "proof.json").write_text(v2.call("epoch", "prove", str(now["epoch"]), miner.hotkey))
     v1.call("verify", str(root / "proof.json"), "--genesis", "successor.toml")
 
     kept = next((v2.home / "nodes/default").glob("parent-*"))
     old = v2.attempt("run", "--data-dir", str(kept), "--listen", v3.listen, "--api", "127.0.0.1:0")
-    expect("the parent's directory does not start", "error[relaunched]" in old.stderr, True)
+    expect("the parent's directory does not start", "error[relaunched]" in old.stderr)
 
     # One of the missing operators returns late, and joins the successor without a seat.
     v3.start("join", invitation, "--yes", "--hotkey", "h")
     until("a late operator follows the successor", lambda: is_running(v3))
     miner.stop()
-    expect("the successor's store is intact", miner.json("db", "verify")["holds"], True)
+    expect_equal("the successor's store is intact", miner.json("db", "verify")["holds"], True)
 
 
 def main() -> None:
-    binary = Path(sys.argv[1]).resolve()
-    with tempfile.TemporaryDirectory() as directory, contextlib.ExitStack() as stack:
-        root = Path(directory)
-        operators = {name: Operator(binary, root, name) for name in (*VALIDATORS, "miner")}
-        for one in operators.values():
-            stack.callback(one.stop)
-        try:
-            scenario(root, operators)
-        except BaseException:
-            for log in sorted(root.glob("*/log")):
-                tail = log.read_text().splitlines()[-12:]
-                print(f"--- {log.parent.name}", *tail, sep="\n", file=sys.stderr)
-            raise
+    with homes(binary_argument(__doc__), *VALIDATORS, "miner") as (root, operators):
+        scenario(root, operators)
 
 
 if __name__ == "__main__":

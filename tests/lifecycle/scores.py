@@ -7,21 +7,19 @@ Usage: scores.py PATH-OF-ganglion [PATH-OF-AN-OLDER-ganglion]
 """
 
 import contextlib
-import json
-import os
-import socket
-import subprocess
 import sys
-import tempfile
-import time
-import urllib.request
-from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import Any
 
-SDK = Path(__file__).resolve().parents[2] / "sdk/python"
-WAIT_SECONDS = 120
-LOCAL = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+
+from tests.harness import REPOSITORY
+from tests.harness.api import Api, free_port
+from tests.harness.checks import CommandError, expect, expect_equal, until
+from tests.harness.processes import Cli, environment
+from tests.harness.script import binary_argument, workspace
+
 UPGRADE_EPOCH, REPAIR_EPOCH = 3, 6
 REASON = "<b>answers are lists now</b>"
 WORKER = f"""
@@ -52,39 +50,21 @@ g.serve()
 """
 
 
-def expect(what: str, holds: object) -> None:
-    if not holds:
-        raise AssertionError(what)
-    print(f"ok: {what}", flush=True)
+eventually = partial(until, seconds=120, pause=0.2, retry=(CommandError,))
 
 
-def until(what: str, holds: Callable[[], object]) -> None:
-    deadline = time.monotonic() + WAIT_SECONDS
-    while time.monotonic() < deadline:
-        with contextlib.suppress(subprocess.CalledProcessError):
-            if holds():
-                return expect(what, True)
-        time.sleep(0.2)
-    raise TimeoutError(what)
-
-
-class Node:
+class Participant(Cli):
     """A node with its keys, in a home that all nodes share."""
 
-    def __init__(self, binary: str, home: Path, name: str) -> None:
+    def __init__(self, binary: Path, home: Path, name: str) -> None:
+        super().__init__(binary, "--home", home, cwd=home, env=environment())
         self.home, self.name, self.log = home, name, home / f"{name}.log"
-        self.command = [str(Path(binary).resolve()), "--home", str(home)]
-        self.api = ""
-
-    def call(self, *words: str) -> str:
-        command = [*self.command, *words]
-        return subprocess.check_output(command, cwd=self.home, text=True, stderr=subprocess.PIPE)
 
     def show(self, *words: str) -> str:
         return self.call(*words, "--node", self.name)
 
-    def json(self, command: str) -> Any:
-        return json.loads(self.show(command, "--json"))
+    def status(self) -> Any:
+        return self.json("status", "--node", self.name)
 
     def entry(self, *role: str) -> str:
         for kind in ("hotkey", "coldkey"):
@@ -93,58 +73,48 @@ class Node:
         return self.call("subnet", "entry", *keys, "--role", *role)
 
     def start(self, stack: contextlib.ExitStack, *flags: str) -> None:
-        with socket.create_server(("127.0.0.1", 0)) as listener:
-            self.api = f"127.0.0.1:{listener.getsockname()[1]}"
+        self.api = Api(free_port())
         self.show(
             *("init", "--hotkey", f"{self.name}hotkey", "--manifest", "subnet.toml", *flags),
-            *("--listen", "/ip4/127.0.0.1/tcp/0", "--api", self.api),
+            *("--listen", "/ip4/127.0.0.1/tcp/0", "--api", self.api.address),
             *("--worker-command", f"{sys.executable} {self.home}/worker.py {self.name}"),
         )
-        log = stack.enter_context(self.log.open("w"))
-        command = [*self.command, "run", "--node", self.name]
-        environment = {**os.environ, "PYTHONPATH": str(SDK)}
-        process = stack.enter_context(subprocess.Popen(command, stderr=log, env=environment))
-        stack.callback(process.terminate)
-        until(f"{self.name} listens", lambda: self.json("status")["listen"])
-
-    def faults(self) -> float:
-        with LOCAL.open(f"http://{self.api}/metrics", timeout=WAIT_SECONDS) as page:
-            lines = page.read().decode().splitlines()
-        counts = [line for line in lines if line.startswith("ganglion_p2p_faults_total")]
-        expect(f"{self.name} counts faults", counts)
-        return sum(float(line.split()[-1]) for line in counts)
+        env = environment(PYTHONPATH=REPOSITORY / "sdk/python")
+        stack.enter_context(self.spawn(self.log, "run", "--node", self.name, env=env, cwd=None))
+        eventually(f"{self.name} listens", lambda: self.status()["listen"])
 
     def is_warned(self) -> bool:
-        return any(notice["code"] == "scored_zero" for notice in self.json("status")["notices"])
+        return any(notice["code"] == "scored_zero" for notice in self.status()["notices"])
 
 
-def check(validator: Node, current: Node, outdated: Node) -> None:
-    until("the outdated miner reads the reason", lambda: REASON in outdated.show("rounds"))
-    running = outdated.json("status")["epoch"] + 1
+def check(validator: Participant, current: Participant, outdated: Participant) -> None:
+    eventually("the outdated miner reads the reason", lambda: REASON in outdated.show("rounds"))
+    running = outdated.status()["epoch"] + 1
     expect(f"it took until epoch {running}", running <= UPGRADE_EPOCH + 3)
-    until("it has the notice", outdated.is_warned)
+    eventually("it has the notice", outdated.is_warned)
     status, rounds = outdated.show("status"), outdated.show("rounds")
     print(status, rounds, validator.show("rounds"), sep="\n")
     expect("status shows the score and the reason", "0.000 in epoch" in status and REASON in status)
     expect("the validator sees the reason", REASON in validator.show("rounds"))
     expect("the other miner reads no reason", REASON not in current.show("rounds"))
-    until("the other miner sees its score", lambda: "1.000 in epoch" in current.show("status"))
+    eventually("the other miner sees its score", lambda: "1.000 in epoch" in current.show("status"))
     expect("the other miner has no notice", not current.is_warned())
-    until("the worker gets the reason", lambda: "feedback:" in outdated.log.read_text())
+    eventually("the worker gets the reason", lambda: "feedback:" in outdated.log.read_text())
     shown = status + rounds + outdated.log.read_text() + validator.log.read_text()
     expect("the reason stays short text", "\x1b" not in shown and "x" * 300 not in shown)
-    until("the notice ends with the repair", lambda: not outdated.is_warned())
+    eventually("the notice ends with the repair", lambda: not outdated.is_warned())
 
 
-def main(binary: str, older: str | None = None) -> None:
-    with contextlib.ExitStack() as stack:
-        home = Path(stack.enter_context(tempfile.TemporaryDirectory()))
+def main(binary: Path, older: str | None = None) -> None:
+    with workspace() as (home, stack):
         (home / "worker.py").write_text(WORKER)
-        validator, *others = (Node(binary, home, name) for name in ("v", "current", "outdated"))
+        validator, *others = (
+            Participant(binary, home, name) for name in ("v", "current", "outdated")
+        )
         entries = [validator.entry("validator", "--stake", "1000")]
         entries += [miner.entry("miner") for miner in others]
         if older:
-            others.append(Node(older, home, "older"))
+            others.append(Participant(Path(older).resolve(), home, "older"))
             entries.append(others[-1].entry("validator", "--stake", "400"))
         (home / "entries.toml").write_text("\n".join(entries))
         # An older node may not know the rules that a newer one writes.
@@ -154,13 +124,12 @@ def main(binary: str, older: str | None = None) -> None:
         )
         validator.start(stack)
         for node in others:
-            node.start(stack, "--bootnode", validator.json("status")["listen"][0])
+            node.start(stack, "--bootnode", validator.status()["listen"][0])
         check(validator, *others[:2])
         for node in (validator, *others):
-            expect(f"{node.name} has charged nobody", node.faults() == 0)
+            faults = node.api.metric("ganglion_p2p_faults_total")
+            expect_equal(f"{node.name} has charged nobody", faults, 0)
 
 
 if __name__ == "__main__":
-    if len(sys.argv) not in (2, 3):
-        sys.exit(__doc__)
-    main(*sys.argv[1:])
+    main(binary_argument(__doc__), *sys.argv[2:])

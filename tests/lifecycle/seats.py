@@ -4,13 +4,16 @@
 Usage: seats.py PATH-OF-ganglion
 """
 
-import contextlib
 import sys
-import tempfile
 from pathlib import Path
 from typing import Any
 
-from operators import UNIT, Operator, expect, until
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+
+
+from tests.harness.checks import expect, expect_equal, until
+from tests.harness.script import binary_argument
+from tests.lifecycle.operators import UNIT, Operator, homes
 
 FOUNDERS = ("v1", "v2", "v3", "v4")
 
@@ -19,15 +22,9 @@ def seat(node: Operator, of: Operator) -> Any:
     return next(row for row in node.get("seats")["seats"] if row["hotkey"] == of.hotkey)
 
 
-def notices(node: Operator) -> list[str]:
-    return [notice["code"] for notice in node.get("status")["notices"]]
-
-
 def launch(root: Path, operators: dict[str, Operator]) -> None:
-    v1, tables = operators["v1"], ""
-    for name in FOUNDERS:
-        role = ("--role", "validator", "--stake", "1000")
-        tables += operators[name].call("subnet", "entry", "--hotkey", "h", "--coldkey", "c", *role)
+    v1 = operators["v1"]
+    tables = "".join(operators[name].entry(is_validator=True) for name in FOUNDERS)
     tables += f'[[account]]\ncoldkey = "{operators["new"].coldkey}"\nbalance = 9000\n'
     (root / "entries.toml").write_text(tables)
     manifest = str(root / "subnet.toml")
@@ -36,14 +33,9 @@ def launch(root: Path, operators: dict[str, Operator]) -> None:
         *("--epoch-length", "2s", "--genesis-in", "5s", "--out", manifest),
         *("--absence-epochs", "8", "--approval"),
     )
-    bootnodes: list[str] = []
     for one in operators.values():
-        settings = ("--hotkey", "h", "--listen", one.listen, "--api", "127.0.0.1:0", *bootnodes)
-        one.call("init", "--manifest", manifest, *settings)
+        one.init(manifest, v1)
         one.start("run")
-        if one is v1:
-            until("the first node runs", lambda: v1.get("status")["listen"])
-            bootnodes = ["--bootnode", v1.get("status")["listen"][0]]
     until("the subnet runs", lambda: all(one.get("status")["epoch"] for one in operators.values()))
 
 
@@ -51,7 +43,7 @@ def absence(v1: Operator, v4: Operator) -> None:
     v4.stop()
     until("an absent validator loses its seat", lambda: seat(v1, v4)["absent"])
     print(v1.call("seats"))
-    expect("it is not slashed", seat(v1, v4)["stake_rao"], 1000 * UNIT)
+    expect_equal("it is not slashed", seat(v1, v4)["stake_rao"], 1000 * UNIT)
     v4.start("run")
     until("it regains the seat by itself", lambda: seat(v1, v4)["seated"])
     until(
@@ -63,26 +55,24 @@ def absence(v1: Operator, v4: Operator) -> None:
 def admission(founders: list[Operator], new: Operator) -> None:
     keys = ("--hotkey", "h", "--coldkey", "c")
     new.call("register", "--role", "validator", "--burn", "--max-price", "1", *keys)
-    until("a new validator is told that it needs admission", lambda: "not_admitted" in notices(new))
-    expect("it cannot stake", "rule-not-admitted" in new.attempt("stake", "1", *keys).stderr, True)
+    until(
+        "a new validator is told that it needs admission", lambda: "not_admitted" in new.notices()
+    )
+    expect("it cannot stake", "rule-not-admitted" in new.attempt("stake", "1", *keys).stderr)
     for one in founders[:3]:
         print(one.call("admit", new.hotkey, "--coldkey", "c"))
     staked = new.attempt("stake", "8000", *keys)
-    expect("too much stake is warned of", "return to the balance" in staked.stderr, True)
+    expect("too much stake is warned of", "return to the balance" in staked.stderr)
     until("the rest enters", lambda: seat(new, new)["stake_rao"] == 2000 * UNIT - 1)
-    until("it has a seat and no notice", lambda: seat(new, new)["seated"] and not notices(new))
-    expect("nothing is lost", new.get(f"accounts/{new.coldkey}")["total_rao"] > 8999 * UNIT, True)
+    until("it has a seat and no notice", lambda: seat(new, new)["seated"] and not new.notices())
+    expect("nothing is lost", new.get(f"accounts/{new.coldkey}")["total_rao"] > 8999 * UNIT)
 
 
 def main() -> None:
-    binary = Path(sys.argv[1]).resolve()
-    with tempfile.TemporaryDirectory() as directory, contextlib.ExitStack() as stack:
-        operators = {name: Operator(binary, Path(directory), name) for name in (*FOUNDERS, "new")}
-        for one in operators.values():
-            stack.callback(one.stop)
+    with homes(binary_argument(__doc__), *FOUNDERS, "new") as (root, operators):
         *founders, new = operators.values()
         v1 = founders[0]
-        launch(Path(directory), operators)
+        launch(root, operators)
         absence(v1, founders[3])
         admission(founders, new)
         print(v1.call("restake", "on", "--hotkey", "h", "--coldkey", "c"))

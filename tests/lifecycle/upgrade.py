@@ -8,14 +8,17 @@ the package, so no index is asked. `python3` must have the SDK and the module ve
 Usage: upgrade.py PATH-OF-ganglion
 """
 
-import contextlib
 import sys
-import tempfile
 import zipfile
 from pathlib import Path
 from typing import Any
 
-from operators import Operator, expect, until
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+
+
+from tests.harness.checks import expect, expect_equal, until
+from tests.harness.script import binary_argument
+from tests.lifecycle.operators import Operator, homes
 
 CONSENTING = ("v1", "v2", "v3")
 VALIDATORS = (*CONSENTING, "v4")
@@ -82,10 +85,6 @@ def write_project(path: Path, version: int, requirement: str | None = None) -> s
     return str(path)
 
 
-def notices(one: Operator) -> dict[str, str]:
-    return {notice["code"]: notice["text"] for notice in one.get("status")["notices"]}
-
-
 def epoch(one: Operator) -> int:
     return int(one.get("status")["epoch"])
 
@@ -109,22 +108,11 @@ def held(one: Operator) -> set[str]:
     return {path.name for kind in ("archives", "installed") for path in packages.glob(f"{kind}/*")}
 
 
-def init(one: Operator, root: Path, first: Operator, *worker: str) -> None:
-    settings = ["--hotkey", "h", "--listen", one.listen, "--api", "127.0.0.1:0", *worker]
-    if one is not first:
-        until("the first node listens", lambda: first.get("status")["listen"])
-        settings += ["--bootnode", f"{first.listen}/p2p/{first.get('status')['peer_id']}"]
-    one.call("init", "--manifest", str(root / "subnet.toml"), *settings)
-
-
 def launch(root: Path, nodes: dict[str, Operator]) -> str:
     """Only the founder has the package's bytes. Returns its digest."""
     v1, tables, project = nodes["v1"], "", write_project(root / "first", 1)
     for name in (*VALIDATORS, *MINERS):
-        role = ("validator", "--stake", "1000") if name in VALIDATORS else ("miner",)
-        tables += nodes[name].call(
-            "subnet", "entry", "--hotkey", "h", "--coldkey", "c", "--role", *role
-        )
+        tables += nodes[name].entry(is_validator=name in VALIDATORS)
     (root / "entries.toml").write_text(tables)
     v1.call(
         *("subnet", "new", "--name", "doubles", "--task", "doubles", "--package", project),
@@ -136,9 +124,10 @@ def launch(root: Path, nodes: dict[str, Operator]) -> str:
     for name in (*VALIDATORS, *MINERS):
         one = nodes[name]
         if name == "own":
-            init(one, root, v1, "--worker-command", f"python3 {project}/miner.py")
+            one.init(root / "subnet.toml", v1, "--worker-command", f"python3 {project}/miner.py")
         else:
-            init(one, root, v1, "--package-worker", "miner" if name in MINERS else "validator")
+            role = "miner" if name in MINERS else "validator"
+            one.init(root / "subnet.toml", v1, "--package-worker", role)
         if name in ("v1", "v2", "follows"):
             one.call("package", "allow", "--all")
         elif name in ("v4", "stays"):
@@ -146,8 +135,8 @@ def launch(root: Path, nodes: dict[str, Operator]) -> str:
         one.start("run")
     v3 = nodes["v3"]
     until("a node fetches the package", lambda: v3.get("package")["current"]["state"] == "fetched")
-    until("it asks for consent", lambda: "upgrade_needs_consent" in notices(v3))
-    expect("it has run nothing", (v3.home / "nodes/default/worker").exists(), False)
+    until("it asks for consent", lambda: "upgrade_needs_consent" in v3.notices())
+    expect_equal("it has run nothing", (v3.home / "nodes/default/worker").exists(), False)
     v3.call("package", "allow", digest)
     until("consent takes effect on a running node", lambda: versions(v3))
     return digest
@@ -165,25 +154,27 @@ def announce(root: Path, nodes: dict[str, Operator]) -> tuple[str, int]:
     v1, v3, v4 = nodes["v1"], nodes["v3"], nodes["v4"]
     digest, switch = propose(v1, write_project(root / "second", 2, f"./{WHEEL}"))
     running = [nodes[name] for name in (*VALIDATORS, *MINERS)]
-    until("everybody is warned", lambda: all("upgrade_pending" in notices(one) for one in running))
-    asked = {name for name in (*VALIDATORS, *MINERS) if digest in str(notices(nodes[name]))}
-    expect("those without consent are asked for it", asked, {"v3", "v4", "stays"})
-    expect("it is listed as an upgrade", "upgrade of" in v4.call("subnet", "revisions"), True)
+    until("everybody is warned", lambda: all("upgrade_pending" in one.notices() for one in running))
+    asked = {name for name in (*VALIDATORS, *MINERS) if digest in str(nodes[name].notices())}
+    expect_equal("those without consent are asked for it", asked, {"v3", "v4", "stays"})
+    expect("it is listed as an upgrade", "upgrade of" in v4.call("subnet", "revisions"))
     undoing = v1.attempt("subnet", "revise", "--param", "factor=3", "--coldkey", "c")
-    expect("a revision that would undo it is refused", "upgrade-conflict" in undoing.stderr, True)
+    expect("a revision that would undo it is refused", "upgrade-conflict" in undoing.stderr)
 
     until("a voter's node holds it", lambda: v3.get("package")["upcoming"]["state"] == "fetched")
     v3.call("package", "download", digest[:12], "--output", "read")
     found = {path.name for path in (v3.home / "read").iterdir()}
-    expect("it can be read, and has no secret", (WHEEL in found, ".env" in found), (True, False))
+    expect_equal(
+        "it can be read, and has no secret", (WHEEL in found, ".env" in found), (True, False)
+    )
     v3.call("package", "allow", digest)
     ready = [nodes[name] for name in (*CONSENTING, "follows")]
     until(
         "consenting nodes prepare it",
         lambda: all(one.get("package")["upcoming"]["state"] == "ready" for one in ready),
     )
-    expect("all this is before it takes effect", epoch(v1) < switch - 1, True)
-    expect("nothing is installed without consent", list(v4.home.rglob("venv")), [])
+    expect("all this is before it takes effect", epoch(v1) < switch - 1)
+    expect_equal("nothing is installed without consent", list(v4.home.rglob("venv")), [])
     return digest, switch
 
 
@@ -191,40 +182,40 @@ def check_switch(nodes: dict[str, Operator], switch: int) -> None:
     v1, v4, own = nodes["v1"], nodes["v4"], nodes["own"]
     until("the upgrade takes effect", lambda: epoch(v1) >= switch - 1)
     until("an outdated miner reads the reason", lambda: REASON in str(scores(own, switch)))
-    expect("it does so within three epochs", epoch(own) < switch + 3, True)
+    expect("it does so within three epochs", epoch(own) < switch + 3)
     until("the next epochs are certified", lambda: epoch(v1) >= switch + 2)
     for name in CONSENTING:
         made = versions(nodes[name])
-        expect(f"{name} switches in epoch {switch}", (made[switch - 1], made[switch]), (1, 2))
-    expect("the validator without consent stops scoring", max(versions(v4)), switch - 1)
-    expect("its rounds say why", "no consent" in str(rounds(v4)[switch]["problems"]), True)
-    expect("so does its status", "does not score" in v4.call("status"), True)
+        expect_equal(f"{name} switches in epoch {switch}", (made[switch - 1], made[switch]), (1, 2))
+    expect_equal("the validator without consent stops scoring", max(versions(v4)), switch - 1)
+    expect("its rounds say why", "no consent" in str(rounds(v4)[switch]["problems"]))
+    expect("so does its status", "does not score" in v4.call("status"))
     kinds = v1.get(f"epochs/{switch + 2}")["item_kinds"]
-    expect("it publishes no weights", kinds["weight_commit"], 3)
-    expect("it keeps voting", v4.get("status")["signing"], True)
+    expect_equal("it publishes no weights", kinds["weight_commit"], 3)
+    expect_equal("it keeps voting", v4.get("status")["signing"], True)
 
     def means(name: str) -> list[float]:
         return [row["mean"] for row in scores(nodes[name], switch) if row["tasks"]]
 
     until("every miner has its scores", lambda: all(len(means(name)) == 3 for name in MINERS))
     first = [means(name) for name in MINERS]
-    expect(
+    expect_equal(
         "only the upgraded miner scores, from the first round", first, [[1] * 3, [0] * 3, [0] * 3]
     )
 
 
 def check_afterwards(root: Path, nodes: dict[str, Operator], first: str, second: str) -> None:
     v1, v4, stays, late = nodes["v1"], nodes["v4"], nodes["stays"], nodes["late"]
-    expect("the old package is deleted", held(v1), {second})
+    expect_equal("the old package is deleted", held(v1), {second})
     stays.stop()
     stays.start("run")
     until(
         "a miner keeps its old code across a restart",
-        lambda: "outdated code" in notices(stays).get("upgrade_needs_consent", ""),
+        lambda: "outdated code" in stays.notices().get("upgrade_needs_consent", ""),
     )
-    expect("it holds both packages", held(stays), {first, second})
+    expect_equal("it holds both packages", held(stays), {first, second})
 
-    init(late, root, v1, "--package-worker", "miner")
+    late.init(root / "subnet.toml", v1, "--package-worker", "miner")
     late.call("package", "allow", "--all")
     late.start("run")
     v4.call("package", "allow", second)
@@ -237,27 +228,16 @@ def check_afterwards(root: Path, nodes: dict[str, Operator], first: str, second:
         nodes[name].stop()
 
     propose(v1, write_project(root / "third", 3, "no-such-requirement"))
-    until("a failed installation is announced", lambda: "package_failed" in notices(v1))
-    expect("its cause is shown", "no-such-requirement" in v1.call("package", "show"), True)
+    until("a failed installation is announced", lambda: "package_failed" in v1.notices())
+    expect("its cause is shown", "no-such-requirement" in v1.call("package", "show"))
 
 
 def main() -> None:
-    binary = Path(sys.argv[1]).resolve()
-    with tempfile.TemporaryDirectory() as directory, contextlib.ExitStack() as stack:
-        root = Path(directory)
-        nodes = {name: Operator(binary, root, name) for name in (*VALIDATORS, *MINERS, "late")}
-        for one in nodes.values():
-            stack.callback(one.stop)
-        try:
-            first = launch(root, nodes)
-            second, switch = announce(root, nodes)
-            check_switch(nodes, switch)
-            check_afterwards(root, nodes, first, second)
-        except BaseException:
-            for log in sorted(root.glob("*/log")):
-                tail = log.read_text().splitlines()[-25:]
-                print(f"--- {log.parent.name}", *tail, sep="\n", file=sys.stderr)
-            raise
+    with homes(binary_argument(__doc__), *VALIDATORS, *MINERS, "late") as (root, nodes):
+        first = launch(root, nodes)
+        second, switch = announce(root, nodes)
+        check_switch(nodes, switch)
+        check_afterwards(root, nodes, first, second)
 
 
 if __name__ == "__main__":

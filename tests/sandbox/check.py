@@ -13,7 +13,6 @@ import json
 import os
 import shutil
 import socket
-import subprocess
 import sys
 import tempfile
 from collections.abc import Iterator
@@ -21,6 +20,12 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+
+from tests.harness import REPOSITORY
+from tests.harness.processes import Completed, attempt, run
+from tests.harness.script import binary_argument
 
 HERE = Path(__file__).resolve().parent
 ORDINARY_USER = 61234
@@ -67,17 +72,13 @@ class Case:
 class Machine:
     """A node's files and listeners. Nothing but the sandbox protects them."""
 
-    def __init__(self, binary: str, stack: contextlib.ExitStack) -> None:
+    def __init__(self, binary: Path, stack: contextlib.ExitStack) -> None:
         self.root = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         self.root.chmod(0o777)
         self.binary = shutil.copy(binary, self.root)
         new = f"subnet new --name test --task successor --batch-size {TASKS} --answer-time 5m"
-        self.manifest = subprocess.check_output(
-            [self.binary, *new.split(), "--rules", "2", "--out", "-"],
-            text=True,
-            stderr=subprocess.DEVNULL,
-        )
-        shutil.copytree(HERE.parents[1] / "sdk/python/ganglion_sdk", self.root / "ganglion_sdk")
+        self.manifest = run(self.binary, *new.split(), "--rules", "2", "--out", "-")
+        shutil.copytree(REPOSITORY / "sdk/python/ganglion_sdk", self.root / "ganglion_sdk")
         self.project = Path(shutil.copytree(HERE, self.root / "project"))
         self.key = self.project / "home/keys/hotkeys/default.json"
         self.key.parent.mkdir(parents=True)
@@ -143,7 +144,7 @@ class Machine:
         yield Case("behaves", MACHINE, "a_missing_library", runner="python3 broken.py")
         yield Case("behaves", MACHINE, "missing", runner="no-such-program")
 
-    def evaluate(self, case: Case, user: int | None) -> subprocess.CompletedProcess[str]:
+    def evaluate(self, case: Case, user: int | None) -> Completed:
         work = Path(tempfile.mkdtemp(dir=self.root))
         work.chmod(0o755)
         submission, manifest = work / "submission", work / "subnet.toml"
@@ -157,16 +158,14 @@ class Machine:
         command += ["--rounds", str(ROUNDS if case.loads else 1)]
         command += ["--runner", f"env PYTHONPATH={self.root} {case.runner}"]
         command += ["--validator", f"env PYTHONPATH={self.root} python3 validator.py"]
-        return subprocess.run(
-            command,
+        return attempt(
+            *command,
             cwd=self.project,
             env={"PATH": f"/usr/bin:{os.environ['PATH']}", "SANDBOX_TEST_SECRET": "dummy"},
             user=user,
             group=user,
             extra_groups=None if user is None else [],
             pass_fds=[self.open_key],
-            capture_output=True,
-            text=True,
             timeout=4 * case.seconds + 60,
         )
 
@@ -189,15 +188,15 @@ class Machine:
         new_key = ["keys", "new", "--role", "hotkey", "--name", "default", "--no-password"]
         command = f"env PYTHONPATH={self.root} python3 {runner}"
         for words in (new_key, ["init", "--manifest", str(manifest), "--runner-command", command]):
-            subprocess.run([*node, *words], cwd=self.project, check=True, capture_output=True)
+            run(*node, *words, cwd=self.project)
         examine = ["doctor", "--offline", "--json", "--api", "127.0.0.1:0"]
         examine += ["--listen", "/ip4/127.0.0.1/tcp/0"]
-        report = subprocess.run([*node, *examine], cwd="/", capture_output=True).stdout
+        report = attempt(*node, *examine, cwd="/").stdout
         found = (one for one in json.loads(report)["findings"] if one["code"] in DOCTOR_CODES)
         return "".join(f"{one['level']}: {one['sentence']}" for one in found)
 
 
-def judge(done: subprocess.CompletedProcess[str]) -> tuple[str, str]:
+def judge(done: Completed) -> tuple[str, str]:
     """The outcome of a check, and what it told the author."""
     if not done.stdout.strip() or "score" not in json.loads(done.stdout):
         told = done.stdout + done.stderr
@@ -221,7 +220,7 @@ def is_running(argument: str) -> bool:
     return False
 
 
-def main(binary: str, *names: str) -> int:
+def main(binary: Path, *names: str) -> int:
     os.umask(0o022)
     failures = 0
     for user in [None, ORDINARY_USER] if os.geteuid() == 0 else [None]:
@@ -244,4 +243,4 @@ def main(binary: str, *names: str) -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]) if len(sys.argv) > 1 else __doc__)
+    sys.exit(main(binary_argument(__doc__), *sys.argv[2:]))

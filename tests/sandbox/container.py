@@ -11,13 +11,19 @@ import os
 import re
 import subprocess
 import sys
-import time
 from dataclasses import replace
 from pathlib import Path
 
-from check import HERE, LOSES_ONE_TASK, MACHINE, PASSES, Case, Machine
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-SCRIPT = HERE.parents[1] / "deploy/sandbox/gpu-container.sh"
+
+from tests.harness import REPOSITORY
+from tests.harness.checks import wait_for
+from tests.harness.processes import Process, attempt
+from tests.harness.script import binary_argument
+from tests.sandbox.check import LOSES_ONE_TASK, MACHINE, PASSES, Case, Machine
+
+SCRIPT = REPOSITORY / "deploy/sandbox/gpu-container.sh"
 IMAGE = "ganglion-ci/runner"
 
 
@@ -25,14 +31,8 @@ def start_engine(root: Path, stack: contextlib.ExitStack) -> None:
     host = os.environ["DOCKER_HOST"] = f"unix://{root}/socket"
     command = ["dockerd", "--host", host, "--bridge=none", "--iptables=false", "--ip-forward=false"]
     command += [f"--{name}={root}/{name}" for name in ("data-root", "exec-root", "pidfile")]
-    log = stack.enter_context((root / "log").open("w"))
-    engine = stack.enter_context(subprocess.Popen(command, stdout=log, stderr=log))
-    stack.callback(engine.terminate)
-    deadline = time.monotonic() + 60
-    while subprocess.run(["docker", "info"], capture_output=True).returncode:
-        if engine.poll() is not None or time.monotonic() > deadline:
-            sys.exit(f"the engine did not start:\n{(root / 'log').read_text()}")
-        time.sleep(0.5)
+    engine = stack.enter_context(Process(command, root / "log"))
+    wait_for("the engine", lambda: attempt("docker", "info").returncode == 0, 60, alive=[engine])
 
 
 def build_image(machine: Machine) -> None:
@@ -46,7 +46,7 @@ def build_image(machine: Machine) -> None:
     subprocess.run(["docker", "import", "-", IMAGE], input=archive, check=True)
 
 
-def main(binary: str) -> int:
+def main(binary: Path) -> int:
     os.umask(0o022)
     failures = 0
     with contextlib.ExitStack() as stack:
@@ -80,4 +80,4 @@ def main(binary: str) -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1]) if len(sys.argv) > 1 else __doc__)
+    sys.exit(main(binary_argument(__doc__)))

@@ -5,10 +5,13 @@ import re
 import shlex
 from dataclasses import dataclass
 
-from .node import Node
-from .scenario import Context, Figures, Json, Scenario, require
+from tests.harness.api import Json
+from tests.harness.checks import require
+from tests.harness.testnet import Node
+
+from .scenario import Context, Figures, Scenario
 from .spec import Spec, command, node, task
-from .testnet import Testnet, running
+from .testnet import Workload, override, running
 from .worker import PRIVATE
 
 TASKS = 4
@@ -56,7 +59,7 @@ SPEC = Spec(
 )
 
 
-def start_faulty_nodes(net: Testnet) -> None:
+def start_faulty_nodes(net: Workload) -> None:
     # Without a bootnode it finds nobody, and nobody learns its address.
     settings = net.nodes["unreachable"].directory / "node.toml"
     settings.write_text(re.sub(r"(?m)^bootnodes = .*$", "bootnodes = []", settings.read_text()))
@@ -73,7 +76,7 @@ def reported(one: Node, epoch: int) -> list[Json]:
     return current + [problem for r in rounds for problem in r["problems"]]
 
 
-def mismatch(net: Testnet, expected: Expected, epoch: int) -> str | None:
+def mismatch(net: Workload, expected: Expected, epoch: int) -> str | None:
     """Says how a node's report differs from the expected cause and sentence, if it does."""
     one = net.nodes[expected.node]
     if expected.cause not in WITHOUT_ROUNDS:
@@ -107,7 +110,7 @@ def causes(context: Context) -> Figures:
             require(not problems, f"{name} is healthy but reports {problems}", name)
         found = {expected.node: mismatch(net, expected, epoch) for expected in FAULTS}
         for validator in net.role("validator"):
-            validator.override(fail="make_task")
+            override(validator, fail="make_task")
         epoch = net.nodes["validator"].get("/v1/status")["epoch"] + 2
         found[NOT_ASKED.node] = mismatch(net, NOT_ASKED, epoch)
         wrong = {name: text for name, text in found.items() if text}

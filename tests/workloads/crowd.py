@@ -7,10 +7,13 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from functools import partial
 
+from tests.harness.api import Json
+from tests.harness.checks import CommandError, require, wait_for
+
 from . import contestant
-from .scenario import Context, Figures, Json, Scenario, ScenarioError, require, wait_for
+from .scenario import Context, Figures, Scenario
 from .spec import Spec, task
-from .testnet import Testnet, running
+from .testnet import Workload, running
 
 TRIALS, HOLD, FETCH_EPOCHS = 3, 3, 1
 LEADER, BETTER = "0.5", "0.9"
@@ -34,7 +37,7 @@ class CrowdSpec(Spec):
         return f"rules = 2\nrunner = {json.dumps(command(0))}\n{self.head}\n{super().toml()}"
 
 
-def submit(net: Testnet, name: str, word: str) -> Json:
+def submit(net: Workload, name: str, word: str) -> Json:
     """Submits an entry, and returns its row in the ledger."""
     file, node = net.file.with_name(f"{name}.txt"), net.nodes[name]
     file.write_text(word)
@@ -43,7 +46,7 @@ def submit(net: Testnet, name: str, word: str) -> Json:
     return row
 
 
-def wait_for_lead(net: Testnet, entry: Json, seconds: float) -> int:
+def wait_for_lead(net: Workload, entry: Json, seconds: float) -> int:
     """Returns the first epoch in which the entry led."""
 
     def since() -> int | None:
@@ -53,7 +56,7 @@ def wait_for_lead(net: Testnet, entry: Json, seconds: float) -> int:
     return wait_for(f"uid {entry['uid']} to lead", since, seconds)
 
 
-def require_only_paid(net: Testnet, entry: Json, epochs: range) -> None:
+def require_only_paid(net: Workload, entry: Json, epochs: range) -> None:
     for epoch in epochs:
         rows = net.role("validator")[0].get(f"/v1/epochs/{epoch}")["rows"]
         paid = [r["uid"] for r in rows if int(r["paid_rao"]) and not r["validator_permit"]]
@@ -105,16 +108,16 @@ def crowded(
         return {"entries": len(crowd), "waited": waited, "bound": bound, "paid": until - since}
 
 
-def check_as_entrant(net: Testnet) -> None:
+def check_as_entrant(net: Workload) -> None:
     """The former leader compares its entry with the leader's, using only its node."""
     node, file = net.nodes["first"], str(net.file.with_name("first.txt"))
     check = partial(node.cli, "worker", "check", "--submission", file, "--leader", "--json")
     node.cli("package", "withdraw", "--all")
     try:
-        said = check()
-    except ScenarioError as error:
-        said = str(error)
-    require("join-unconfirmed" in said, f"without consent: {said}")
+        output = check()
+    except CommandError as error:
+        output = str(error)
+    require("join-unconfirmed" in output, f"without consent: {output}")
     node.cli("package", "allow", node.get("/v1/package")["current"]["digest"])
     report = json.loads(check())
     scores = [str(report["score"]), str(report["leader"]["score"])]

@@ -9,10 +9,13 @@ from dataclasses import dataclass
 from functools import partial
 from statistics import mean
 
-from .node import Node
-from .scenario import Context, Figures, Json, Scenario, require
+from tests.harness.api import Json
+from tests.harness.checks import require
+from tests.harness.testnet import Node
+
+from .scenario import Context, Figures, Scenario
 from .spec import Spec, node, task
-from .testnet import Testnet, running
+from .testnet import Workload, journal, running
 from .worker import PRIVATE, text
 
 TASKS = 16
@@ -87,7 +90,7 @@ def flooding(callers: list[Node], senders: list[list[Json]]) -> Iterator[list[tu
             thread.join()
 
 
-def mean_score(net: Testnet, miner: Node, epochs: range) -> float:
+def mean_score(net: Workload, miner: Node, epochs: range) -> float:
     """Returns the mean over validators and rounds; a missing score counts as 0."""
     return mean(
         float(net.results(validator, epoch).get(miner.name, {}).get("score") or 0)
@@ -98,7 +101,7 @@ def mean_score(net: Testnet, miner: Node, epochs: range) -> float:
 
 def require_reached(miner: Node, flood: Flood) -> int:
     """Requires that the flood got through to the worker; returns how many of its tasks did."""
-    seen = miner.journal("external")
+    seen = journal(miner, "external")
     kinds, callers = {one["kind"] for one in seen}, {one["registered"] for one in seen}
     require(
         flood.kind in kinds and len(callers) >= flood.callers_min,

@@ -12,10 +12,13 @@ from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
 
+from tests.harness.api import Json
+from tests.harness.checks import require, wait_for
+
 from .crowd import BETTER, LEADER, command, crowded, submit
-from .scenario import Context, Figures, Json, Scenario, require, wait_for
+from .scenario import Context, Figures, Scenario
 from .spec import Spec, task
-from .testnet import Testnet, running
+from .testnet import Workload, running
 from .worker import TASK
 
 MODELS = {"gpt2": "distilbert/distilgpt2", "llama": "HuggingFaceTB/SmolLM2-135M-Instruct"}
@@ -35,7 +38,7 @@ class LoadedSpec(Spec):
 class Runners:
     """Samples the processes whose last argument is `marker`, and that have a submission."""
 
-    def __init__(self, net: Testnet, marker: str, name_of: Callable[[Path], str]) -> None:
+    def __init__(self, net: Workload, marker: str, name_of: Callable[[Path], str]) -> None:
         self.judge, self.marker, self.name_of = net.nodes["v"], marker, name_of
         self.names: dict[int, str] = {}
         self.living: dict[str, int] = {}

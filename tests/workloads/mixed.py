@@ -9,10 +9,13 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
-from .node import Node
-from .scenario import Context, Figures, Json, Scenario, ScenarioError, require, wait_for
+from tests.harness.api import Json
+from tests.harness.checks import CheckError, require, wait_for
+from tests.harness.testnet import Node
+
+from .scenario import Context, Figures, Scenario
 from .spec import Spec
-from .testnet import Testnet, running
+from .testnet import Workload, running
 
 # The variable that names the binary of each release.
 RELEASES = {
@@ -36,7 +39,7 @@ def participants(version: str) -> list[Json]:
     ]
 
 
-def require_equal_roots(net: Testnet, last: int) -> None:
+def require_equal_roots(net: Workload, last: int) -> None:
     def roots(node: Node) -> list[tuple[str, ...]]:
         wait_for(
             f"{node.name} to certify epoch {last}",
@@ -53,7 +56,7 @@ def require_equal_roots(net: Testnet, last: int) -> None:
         require(roots(node) == expected, f"{node.name} has other roots", node.name)
 
 
-def require_even_weights(net: Testnet, epoch: int) -> float:
+def require_even_weights(net: Workload, epoch: int) -> float:
     """Both miners run one model, so each validator must weigh them about equally."""
     rows = net.nodes["old-validator-1"].get(f"/v1/epochs/{epoch}")["weights"]
     weights = {row["hotkey"]: dict(row["weights"]) for row in rows}
@@ -67,7 +70,7 @@ def require_even_weights(net: Testnet, epoch: int) -> float:
     return float(min(shares))
 
 
-def require_tasks_cross(net: Testnet, binaries: list[Path]) -> int:
+def require_tasks_cross(net: Workload, binaries: list[Path]) -> int:
     """Asks both miners through a node of each version, with the command line of each version."""
     miners = {miner.hotkey for miner in net.role("miner")}
     answers = 0
@@ -81,7 +84,7 @@ def require_tasks_cross(net: Testnet, binaries: list[Path]) -> int:
     return answers
 
 
-def require_marks_agree(net: Testnet) -> int:
+def require_marks_agree(net: Workload) -> int:
     """Waits until every validator's agreement is measured, and returns that epoch.
 
     Each value is a median over three partners, two of which run the other version.
@@ -102,7 +105,7 @@ def require_marks_agree(net: Testnet) -> int:
     return epoch
 
 
-def require_versions(net: Testnet, release: str) -> None:
+def require_versions(net: Workload, release: str) -> None:
     """Guards against a wrong binary. A debug build does not know its commit."""
     for node in net.nodes.values():
         is_old = not node.name.startswith("new-")
@@ -116,7 +119,7 @@ def require_versions(net: Testnet, release: str) -> None:
 
 def mixed(release: str, spec: Spec, context: Context) -> Figures:
     if context.release is None:
-        raise ScenarioError(f"set {RELEASES[release]} to the binary of release {release}")
+        raise CheckError(f"set {RELEASES[release]} to the binary of release {release}")
     with running(context, spec, context.release) as net:
         for node in net.nodes.values():
             if node.name.startswith("new-"):

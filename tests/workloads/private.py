@@ -1,17 +1,17 @@
 """Outsiders get a private entry only after its release, and a lost one never."""
 
-import http.client
 import json
-import socket
-from contextlib import ExitStack, closing
 from functools import partial
 from pathlib import Path
 
+from tests.harness.api import Api, Json, free_port
+from tests.harness.checks import CommandError, require, wait_for
+from tests.harness.testnet import Node
+
 from .crowd import CrowdSpec, command, submit, wait_for_lead
-from .node import Node
-from .scenario import Context, Figures, Json, Scenario, ScenarioError, require, wait_for
+from .scenario import Context, Figures, Scenario
 from .spec import task
-from .testnet import Testnet, running
+from .testnet import Workload, running
 
 PRIVATE_EPOCHS = 10
 WINNER, LOSER = "0.515151515", "quotes-itself"
@@ -34,12 +34,10 @@ def spec() -> CrowdSpec:
     return CrowdSpec({}, nodes, task(4), hyperparameters=rules, extensions=tables)
 
 
-def publish(net: Testnet, node: Node) -> list[int]:
+def publish(net: Workload, node: Node) -> list[int]:
     """Restarts a node with every kind of listener and host name, and returns the new ports."""
     net.control("stop", node.name)
-    with ExitStack() as stack:
-        servers = [stack.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in LISTENERS]
-        ports = [server.getsockname()[1] for server in servers]
+    ports = [free_port() for _ in LISTENERS]
     flags = [f"--{name}=127.0.0.1:{port}" for name, port in zip(LISTENERS, ports, strict=True)]
     flags += [f"--{name}-host={name}.test" for name in HOSTS]
     net.start_manually(node, "--explorer-playground=true", *flags)
@@ -59,9 +57,9 @@ def refusals(node: Node, ports: list[int], entry: Json, key: str) -> int:
             )
             for rest in ("index", "parts/0"):
                 headers = {"host": host} | ({"authorization": f"Bearer {bearer}"} if bearer else {})
-                with closing(http.client.HTTPConnection("127.0.0.1", port, timeout=15)) as link:
-                    link.request("GET", f"/v1/submissions/{entry['uid']}/{rest}", headers=headers)
-                    status = link.getresponse().status
+                path = f"/v1/submissions/{entry['uid']}/{rest}"
+                status, text = Api(port).request(path, headers=headers)
+                require(status, f"{node.name}, {host}:{port} did not respond: {text}")
                 expected = is_operator and node.name not in OUTSIDERS
                 require((status == 200) == expected, f"{node.name}, {host}:{port}: {status}")
                 count += status != 200
@@ -73,12 +71,12 @@ def download(node: Node, entry: Json, directory: Path) -> str:
     file = directory / f"{node.name}-{entry['uid']}.txt"
     try:
         node.cli("submission", "download", str(entry["uid"]), "--output", str(file))
-    except ScenarioError as error:
+    except CommandError as error:
         return str(error)
     return file.read_text()
 
 
-def check_texts(net: Testnet, lost: Json) -> None:
+def check_texts(net: Workload, lost: Json) -> None:
     """The loser's error quotes it, which only its author and the validator may see."""
     status = ("submission", "status", str(lost["uid"]))
     wait_for("the report", lambda: LOSER in net.nodes["loser"].cli(*status), 120, "v")
@@ -106,8 +104,8 @@ def private_entries(context: Context) -> Figures:
         for node in outsiders:
             wait_for("the leader", partial(shows, node, until), 30, node.name)
             refused += refusals(node, [], entry, key)
-            said = fetch(node, entry)
-            require("submission-private" in said and until in said, f"{node.name}: {said}")
+            output = fetch(node, entry)
+            require("submission-private" in output and until in output, f"{node.name}: {output}")
             require(not any(node.directory.glob("submissions/*/index")), f"{node.name} stores it")
         require(until in ask_host()[1], f"the host answered {ask_host()}")
         require(fetch(judge, entry) == WINNER, "the validator's operator cannot download it")

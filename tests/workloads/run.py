@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Runs acceptance scenarios on local testnets and prints one line of figures for each.
 
-The binary is GANGLION, or `ganglion` on PATH. The group `mixed` also needs the binaries of the
-releases: 64a8e2b in GANGLION_RELEASE, 3beb3b8f in GANGLION_RELEASE_3BEB3B8F, and aa083e49 in
+The binary is GANGLION_BINARY, or the release build. The group `mixed` also needs the binaries of
+the releases: 64a8e2b in GANGLION_RELEASE, 3beb3b8f in GANGLION_RELEASE_3BEB3B8F, and aa083e49 in
 GANGLION_RELEASE_AA083E49. The commit of a release selects only its scenarios.
 Exit code: 0 if all passed, 1 if one failed, 2 for wrong usage.
 """
@@ -11,17 +11,31 @@ import argparse
 import json
 import os
 import shutil
-import signal
 import subprocess
 import sys
 import tempfile
 import time
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-from workloads import causes, crowd, flood, loaded, mixed, params, private, sizes, traffic, transfer
-from workloads.scenario import Context, Json, Scenario, ScenarioError
+from tests.harness.api import Json
+from tests.harness.checks import CheckError, require
+from tests.harness.processes import find_binary
+from tests.harness.script import interrupt_on_signals, time_limit
+from tests.workloads import (
+    causes,
+    crowd,
+    flood,
+    loaded,
+    mixed,
+    params,
+    private,
+    sizes,
+    traffic,
+    transfer,
+)
+from tests.workloads.scenario import Context, Scenario
 
 SCENARIOS = [
     *sizes.SCENARIOS,
@@ -56,31 +70,18 @@ def select(parser: argparse.ArgumentParser, names: list[str]) -> list[Scenario]:
     return [one for one in SCENARIOS if aliases(one) & set(names)]
 
 
-def find_binary(parser: argparse.ArgumentParser, variable: str, default: str = "") -> Path:
-    name = os.environ.get(variable) or default
-    found = shutil.which(name)
-    if found is None:
-        parser.error(f"no executable {name!r}; set {variable} to the path of the binary")
-    return Path(found).resolve()
-
-
 def run(scenario: Scenario, context: Context) -> Json:
-    def expire(*_: object) -> None:
-        raise ScenarioError(f"not finished after {scenario.limit} s")
 
     began = time.monotonic()
     result: Json = {"name": scenario.name, "group": scenario.group, "figures": {}, "error": None}
-    signal.signal(signal.SIGALRM, expire)
-    signal.alarm(scenario.limit)
     try:
-        result["figures"] = scenario.run(context)
-    except ScenarioError as error:
+        with time_limit(scenario.limit):
+            result["figures"] = scenario.run(context)
+    except CheckError as error:
         result["error"] = str(error)
         print(error.details, file=sys.stderr)
     except (OSError, subprocess.TimeoutExpired) as error:
         result["error"] = str(error)
-    finally:
-        signal.alarm(0)
     return {**result, "passed": result["error"] is None, "seconds": round(time.monotonic() - began)}
 
 
@@ -116,12 +117,15 @@ def main() -> int:
         lines = ["{group:8} {name:15} {description}".format(**row) for row in rows]
         print(json.dumps(rows, indent=2) if options.json else "\n".join(lines))
         return 0
-    binary = find_binary(parser, "GANGLION", "ganglion")
-    commits = [one.release for one in scenarios if one.release]
-    releases = {commit: find_binary(parser, mixed.RELEASES[commit]) for commit in commits}
-    # Unwind as for Ctrl-C, so that the running testnet is stopped.
-    for number in (signal.SIGTERM, signal.SIGHUP):
-        signal.signal(number, signal.default_int_handler)
+    variables = {one.release: mixed.RELEASES[one.release] for one in scenarios if one.release}
+    try:
+        for commit, variable in variables.items():
+            require(os.environ.get(variable), f"set {variable} to the binary of release {commit}")
+        releases = {commit: find_binary(os.environ[name]) for commit, name in variables.items()}
+        binary = find_binary()
+    except CheckError as error:
+        parser.error(str(error))
+    interrupt_on_signals()
     results = []
     for scenario in scenarios:
         release = releases[scenario.release] if scenario.release else None

@@ -3,15 +3,17 @@
 import time
 from functools import partial
 
-from .scenario import Context, Figures, Scenario, require
+from tests.harness.checks import require
+
+from .scenario import Context, Figures, Scenario
 from .spec import Spec, node, task, times
-from .testnet import Testnet, running
+from .testnet import Workload, running
 
 MB = 1_000_000
 STARTUP_SECONDS = 90
 
 
-def check_round(net: Testnet, spec: Spec, epoch: int) -> Figures:
+def check_round(net: Workload, spec: Spec, epoch: int) -> Figures:
     validators, miners = net.role("validator"), net.role("miner")
     tasks = spec.task["batch_size"]
     answers = net.require_no_loss(epoch, tasks)

@@ -4,8 +4,10 @@ import json
 import sys
 from dataclasses import dataclass, field
 
+from tests.harness.api import Json
+from tests.harness.testnet import toml
+
 from . import worker
-from .scenario import Json
 
 
 def command(**settings: object) -> list[str]:
@@ -62,9 +64,4 @@ class Spec:
             *(("[[node]]", table) for table in self.nodes),
             *(("[[node]]", {**table, "behaviour": "offline"}) for table in self.manual),
         ]
-        lines = []
-        for header, table in tables:
-            if table:
-                # JSON strings, integers, booleans and arrays are valid TOML.
-                lines += [header, *(f"{k} = {json.dumps(v)}" for k, v in table.items()), ""]
-        return "\n".join(lines)
+        return toml(tables)

@@ -1,97 +1,22 @@
-"""Runs `ganglion testnet up`, and reads the round reports of its nodes."""
+"""Runs a scenario's testnet, reads its round reports, and controls its synthetic workers."""
 
 import json
-import subprocess
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from .node import Node, environment, tail
-from .scenario import Context, Json, ScenarioError, require, wait_for
+from tests.harness.api import Json
+from tests.harness.checks import CheckError, require, wait_for
+from tests.harness.testnet import Node, Testnet
+
+from . import worker
+from .scenario import Context
 from .spec import Spec
 
-# Nodes whose reports and logs are shown after a failure.
-DIAGNOSED_NODES = 4
 
-
-class Testnet:
-    """A running testnet. It owns every process that it starts."""
-
-    def __init__(self, binary: Path, directory: Path) -> None:
-        self.binary = binary
-        self.home = directory / "net"
-        self.file = directory / "testnet.toml"
-        self.log = directory / "testnet.log"
-        self.processes: list[subprocess.Popen[bytes]] = []
-        self.nodes: dict[str, Node] = {}
-        self.epoch_seconds = 0.0
-        self.genesis = 0.0
-
-    def spawn(self, command: list[str | Path], log: Path) -> None:
-        with log.open("ab") as output:
-            process = subprocess.Popen(
-                command,
-                env=environment(self.home),
-                stdin=subprocess.PIPE,
-                stdout=output,
-                stderr=output,
-                start_new_session=True,
-            )
-        self.processes.append(process)
-
-    def state(self) -> Json:
-        """Returns `testnet.json`, or nothing until it lists the nodes."""
-        code = self.processes[0].poll()
-        require(code is None, f"`ganglion testnet up` exited with {code}")
-        path = self.home / "testnet.json"
-        state: Json = json.loads(path.read_text()) if path.exists() else {}
-        return state if state.get("nodes") else {}
-
-    def start(self, spec: Spec) -> None:
-        self.file.write_text(spec.toml())
-        options = ["--dir", str(self.home), "--genesis-in", f"{spec.genesis_in}s"]
-        self.spawn([self.binary, "testnet", "up", self.file, *options], self.log)
-        state = wait_for("the testnet's directory", self.state, 240)
-        self.epoch_seconds = state["epoch_ms"] / 1000
-        self.genesis = state["genesis_ms"] / 1000
-        for record in state["nodes"]:
-            name, port = record["name"], record["api_port"]
-            self.nodes[name] = Node(
-                name, record["role"], record["hotkey"], port, self.home, self.binary
-            )
-        wait_for("the bootnode", self.nodes["bootnode"].status, 30, "bootnode")
-
-    def start_manually(self, node: Node, *flags: str) -> None:
-        """Starts a node that `testnet up` has set up but does not run."""
-        options = ["--exit-with-stdin", "--data-dir", str(node.directory), *flags]
-        self.spawn([node.binary, "run", *options], node.directory / "log")
-
-    def stop(self) -> None:
-        for process in self.processes:
-            process.terminate()
-        for process in self.processes:
-            try:
-                process.communicate(timeout=30)
-            except subprocess.TimeoutExpired:
-                # The nodes of a killed `testnet up` exit because their standard input closes.
-                process.kill()
-                process.wait()
-
-    def control(self, *arguments: str) -> None:
-        """Runs a `ganglion testnet` command, such as `stop NAME`; it must succeed."""
-        result = subprocess.run(
-            [self.binary, "testnet", *arguments, "--dir", self.home],
-            env=environment(self.home),
-            capture_output=True,
-            text=True,
-            timeout=90,
-            check=False,
-        )
-        require(result.returncode == 0, f"`testnet {' '.join(arguments)}` failed: {result.stderr}")
-
-    def role(self, role: str) -> list[Node]:
-        return [node for node in self.nodes.values() if node.role == role]
+class Workload(Testnet):
+    """A testnet, with waits and checks for its rounds."""
 
     def first_round(self, nodes: list[Node] | None = None, seconds: float = 60) -> int:
         """Waits for workers and connections, and returns the first epoch that begins later."""
@@ -102,12 +27,15 @@ class Testnet:
             status = node.status()
             return bool(status and status["worker"] == "ready" and status["peers"] > 0)
 
-        deadline = time.monotonic() + seconds
-        while pending := [node for node in pending if not is_ready(node)]:
-            self.state()
+        def are_ready() -> bool:
+            pending[:] = [node for node in pending if not is_ready(node)]
+            return not pending
+
+        try:
+            wait_for("the workers", are_ready, seconds, pause=0.5, alive=self.processes[:1])
+        except CheckError as error:
             names = [node.name for node in pending]
-            require(time.monotonic() < deadline, f"not ready in {seconds} s: {names}", *names)
-            time.sleep(0.5)
+            raise CheckError(f"not ready: {names}: {error}", *names) from None
         return 1 if time.time() < self.genesis else int(nodes[0].get("/v1/status")["epoch"]) + 2
 
     def finished_round(self, node: Node, epoch: int) -> Json:
@@ -115,7 +43,7 @@ class Testnet:
         due = self.genesis + epoch * self.epoch_seconds - time.time()
         return wait_for(
             f"{node.name} to finish round {epoch}",
-            lambda: node.finished_round(epoch),
+            lambda: node.finished_rounds().get(epoch),
             max(due, 0) + 2 * self.epoch_seconds + 10,
             node.name,
             pause=0.5,
@@ -145,22 +73,25 @@ class Testnet:
                 answers += result["answered"]
         return answers
 
-    def diagnostics(self, names: tuple[str, ...]) -> str:
-        samples = [node.name for node in self.role("validator")[:1] + self.role("miner")[:1]]
-        shown = list(dict.fromkeys([*names, *samples]))[:DIAGNOSED_NODES]
-        parts = [self.nodes[name].diagnostics() for name in shown]
-        return "\n".join([*parts, f"-- output of testnet up\n{tail(self.log, 15)}"])
-
 
 @contextmanager
-def running(context: Context, spec: Spec, binary: Path | None = None) -> Iterator[Testnet]:
-    """Runs a testnet, and adds its reports and logs to a failure before stopping it."""
-    net = Testnet(binary or context.binary, context.directory)
-    try:
-        net.start(spec)
+def running(context: Context, spec: Spec, binary: Path | None = None) -> Iterator[Workload]:
+    net = Workload(binary or context.binary, context.directory, start_new_session=True)
+    with net.running(spec.toml(), spec.genesis_in):
+        wait_for("the bootnode", net.nodes["bootnode"].status, 30, "bootnode")
         yield net
-    except ScenarioError as error:
-        error.details = net.diagnostics(error.nodes)
-        raise
-    finally:
-        net.stop()
+
+
+def override(node: Node, **settings: object) -> None:
+    """Changes settings of the running synthetic worker, from its next call on."""
+    draft = node.directory / "worker" / f"{worker.OVERRIDES}.new"
+    draft.write_text(json.dumps(settings))
+    draft.replace(draft.with_name(worker.OVERRIDES))
+
+
+def journal(node: Node, event: str) -> list[Json]:
+    """Returns the events of one kind that the synthetic worker has recorded."""
+    path = node.directory / "worker" / worker.JOURNAL
+    # The text after the last line feed is empty, or still being written.
+    lines = path.read_text().split("\n")[:-1] if path.exists() else []
+    return [entry for entry in map(json.loads, lines) if entry["event"] == event]

@@ -1,15 +1,16 @@
 """Network traffic and memory as answers grow."""
 
-import re
 from dataclasses import dataclass
 from itertools import pairwise
-from pathlib import Path
 from statistics import mean
 
-from .node import Node
-from .scenario import Context, Figures, Scenario, require, wait_for
+from tests.harness.checks import require, wait_for
+from tests.harness.processes import memory_bytes
+from tests.harness.testnet import Node
+
+from .scenario import Context, Figures, Scenario
 from .spec import Spec, node, task, times
-from .testnet import Testnet, running
+from .testnet import Workload, override, running
 
 SMALL, LARGE = 2_000, 200_000
 TASKS = 16
@@ -35,7 +36,7 @@ def counters(one: Node) -> Traffic:
     return Traffic(metrics[series.format("in")], metrics[series.format("out")])
 
 
-def wait_for_quiet(net: Testnet, epoch: int) -> None:
+def wait_for_quiet(net: Workload, epoch: int) -> None:
     """Waits for the gap between an epoch's weights and its deadline, when little is sent."""
     validator = net.role("validator")[0]
 
@@ -49,17 +50,17 @@ def wait_for_quiet(net: Testnet, epoch: int) -> None:
     wait_for(f"the end of epoch {epoch}", is_quiet, limit, pause=0.05)
 
 
-def sample(net: Testnet, nodes: list[Node], epoch: int, next_size: int) -> dict[str, Traffic]:
+def sample(net: Workload, nodes: list[Node], epoch: int, next_size: int) -> dict[str, Traffic]:
     """Reads the counters at the end of an epoch, and sets the answer size of the next one."""
     wait_for_quiet(net, epoch)
     for validator in net.role("validator"):
-        validator.override(output_bytes=next_size)
+        override(validator, output_bytes=next_size)
     totals = {one.name: counters(one) for one in nodes}
     net.require_no_loss(epoch, TASKS)
     return totals
 
 
-def measure(net: Testnet, nodes: list[Node]) -> dict[tuple[str, int], Traffic]:
+def measure(net: Workload, nodes: list[Node]) -> dict[tuple[str, int], Traffic]:
     """Returns the mean traffic per epoch by node name and answer size."""
     last_warm_up = net.first_round() + WARM_UP_EPOCHS - 1
     totals = [
@@ -112,11 +113,9 @@ def bandwidth(context: Context) -> Figures:
         return figures
 
 
-def peak_memory(net: Testnet, one: Node) -> int:
+def peak_memory(one: Node) -> int:
     """Returns the kernel's high-water mark, which includes peaks between two scrapes."""
-    pid = next(record["pid"] for record in net.state()["nodes"] if record["name"] == one.name)
-    status = Path(f"/proc/{pid}/status").read_text()
-    return int(re.findall(r"VmHWM:\s*(\d+) kB", status)[0]) * 1024
+    return memory_bytes(one.pid, "VmHWM")
 
 
 def memory(context: Context) -> Figures:
@@ -134,11 +133,11 @@ def memory(context: Context) -> Figures:
 
         def is_finished() -> bool:
             samples.append(validator.metrics()["ganglion_process_resident_memory_bytes"])
-            return validator.finished_round(epoch) is not None
+            return validator.finished_rounds().get(epoch) is not None
 
         wait_for(f"round {epoch}", is_finished, (epoch + 1) * net.epoch_seconds, pause=0.5)
         answers = net.require_no_loss(epoch, tasks)
-        peak = max(peak_memory(net, validator), *samples)
+        peak = max(peak_memory(validator), *samples)
         require(peak < MEMORY_MAX, f"the validator used {peak / MIB:.0f} MiB", validator.name)
         return {
             "scored_bytes": answers * size,

@@ -11,10 +11,13 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
-from .node import Node
-from .scenario import Context, Figures, Json, Scenario, require, wait_for
+from tests.harness.api import Json
+from tests.harness.checks import require, wait_for
+from tests.harness.testnet import Node
+
+from .scenario import Context, Figures, Scenario
 from .spec import Spec, command, node, task, times
-from .testnet import Testnet, running
+from .testnet import Workload, running
 from .traffic import peak_memory
 
 MIB = 1 << 20
@@ -50,10 +53,10 @@ def stored(one: Node) -> int:
     return sum(path.stat().st_size for path in one.directory.glob("submissions/*/archive.tar"))
 
 
-def kill_midway(net: Testnet, victim: Node, size: int) -> tuple[int, int]:
+def kill_midway(net: Workload, victim: Node, size: int) -> tuple[int, int]:
     """Kills and restarts a validator. Returns the bytes that it had, and its peak memory."""
     wait_for("a part of the transfer", lambda: stored(victim) > size // 4, 300, pause=0.01)
-    peak = peak_memory(net, victim)
+    peak = peak_memory(victim)
     net.control("stop", victim.name, "--kill")
     held = stored(victim)
     require(held < size, f"{victim.name} had everything before it was killed", victim.name)
@@ -77,7 +80,7 @@ def large_submission(context: Context) -> Figures:
         held, victim_peak = kill_midway(net, victim, size)
         require(json.loads(submitting.result())["may_go_offline"], "`submit` returned too early")
         submitted = time.monotonic() - began
-        peaks = {miner.name: peak_memory(net, miner)}
+        peaks = {miner.name: peak_memory(miner)}
         missed = {miner.name: miner.status()["missed"]}
         net.control("stop", miner.name)
 
@@ -92,7 +95,7 @@ def large_submission(context: Context) -> Figures:
         copy = context.directory / "copy.bin"
         victim.cli("submission", "download", miner.hotkey, "--output", str(copy), limit=300)
         require(digest(copy) == digest(model), "the download differs from the submission")
-        peaks |= {one.name: peak_memory(net, one) for one in validators}
+        peaks |= {one.name: peak_memory(one) for one in validators}
         peaks[victim.name] = max(peaks[victim.name], victim_peak)
         missed |= {one.name: one.status()["missed"] for one in validators}
         require(max(peaks.values()) <= MEMORY_LIMIT, f"a node exceeded 256 MiB: {peaks}")

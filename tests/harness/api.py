@@ -1,0 +1,82 @@
+"""Free ports, and an HTTP client that uses no proxy."""
+
+import http.client
+import json
+import socket
+from collections.abc import Mapping
+from contextlib import closing
+from typing import Any
+
+from .checks import NoResponse, RequestError, require
+
+Json = dict[str, Any]
+Headers = Mapping[str, str] | None
+
+HOST = "127.0.0.1"
+_returned_ports: set[int] = set()
+
+
+def free_port() -> int:
+    """Returns an unused loopback port that no earlier call has returned."""
+    while True:
+        with socket.create_server((HOST, 0)) as listener:
+            port: int = listener.getsockname()[1]
+        if port not in _returned_ports:
+            _returned_ports.add(port)
+            return port
+
+
+class Api:
+    """A client for a node or another HTTP server, at a loopback port or at `HOST:PORT`."""
+
+    def __init__(self, address: int | str, timeout: float = 15) -> None:
+        self.address = f"{HOST}:{address}" if isinstance(address, int) else address
+        self.name, self.timeout = self.address, timeout
+
+    def request(self, path: str, body: object = None, headers: Headers = None) -> tuple[int, str]:
+        """Sends a GET, or a POST if there is a body. The status is 0 if there is no response."""
+        method, data, headers = "GET", None, headers or {}
+        if body is not None:
+            method, data = "POST", body if isinstance(body, str) else json.dumps(body)
+            headers = {"content-type": "application/json", **headers}
+        try:
+            with closing(http.client.HTTPConnection(self.address, timeout=self.timeout)) as link:
+                link.request(method, path, data, headers)
+                response = link.getresponse()
+                return response.status, response.read().decode(errors="replace")
+        except (OSError, http.client.HTTPException) as error:
+            return 0, str(error)
+
+    def text(self, path: str, body: object = None, key: str = "") -> str:
+        """Returns the body of a response, whose status must be 200. `key` is a bearer token."""
+        status, text = self.request(path, body, {"authorization": f"Bearer {key}"} if key else {})
+        if status == 0:
+            raise NoResponse(f"{self.name} did not respond to {path}: {text}", self.name)
+        if status != 200:
+            raise RequestError(f"{path} on {self.name} returned {status}: {text:.2000}", self.name)
+        return text
+
+    def get(self, path: str, key: str = "") -> Any:
+        return json.loads(self.text(path, key=key))
+
+    def status(self) -> Json:
+        """Returns `/v1/status`, or an empty object while the node does not respond."""
+        status, text = self.request("/v1/status")
+        return dict(json.loads(text)) if status == 200 else {}
+
+    def metrics(self) -> dict[str, float]:
+        """Returns every series of `/metrics`. A second call within 0.5 s waits for that long."""
+        lines = self.text("/metrics").splitlines()
+        pairs = (line.rsplit(" ", 1) for line in lines if line and not line.startswith("#"))
+        return {series: float(value) for series, value in pairs}
+
+    def metric(self, name: str, **labels: object) -> float:
+        """Returns the sum of the series that have these labels. There must be at least one."""
+        wanted = [f'{label}="{value}"' for label, value in labels.items()]
+        values = [
+            value
+            for series, value in self.metrics().items()
+            if series.split("{")[0] == name and all(label in series for label in wanted)
+        ]
+        require(values, f"{self.name} has no series {name} {wanted}", self.name)
+        return sum(values)
