@@ -8,9 +8,12 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
+from tests.harness.api import HOST, Json, free_port
+from tests.harness.checks import CheckError, progress, wait_for
+
 from . import wire
 from .nginx import PLAIN_PREFIX
-from .processes import CORES, HOST, BenchError, free_port, progress, serve
+from .processes import CORES, serve
 
 VERSION = "1.108.22"
 PLAIN_MODEL = f"{wire.MODEL}-plain"
@@ -51,7 +54,7 @@ def install(cache: Path, version: str) -> Path:
         ]
         for command in commands:
             if subprocess.run(command, stdout=sys.stderr).returncode != 0:
-                raise BenchError(
+                raise CheckError(
                     f"cannot install {package}. Choose another release with --litellm-version, "
                     "or leave it out with --targets direct,nginx,ganglion"
                 )
@@ -59,8 +62,8 @@ def install(cache: Path, version: str) -> Path:
     return venv / "bin/litellm"
 
 
-def _config(upstream_address: str, key: str) -> wire.Json:
-    def model(name: str, prefix: str) -> wire.Json:
+def _config(upstream_address: str, key: str) -> Json:
+    def model(name: str, prefix: str) -> Json:
         base = f"http://{upstream_address}{prefix}/v1"
         params = {"model": f"openai/{wire.MODEL}", "api_base": base, "api_key": "unchecked"}
         return {"model_name": name, "litellm_params": params}
@@ -105,6 +108,6 @@ def proxy(
         def all_workers_started() -> bool:
             return server.log.read_bytes().count(b"Application startup complete") >= CORES
 
-        server.wait_for("LiteLLM's workers", all_workers_started, 240)
-        server.wait_for("LiteLLM's first answer", requests["plain"].send, 60)
-        yield wire.Target("litellm", requests, {"proxy": server.process.pid}, version)
+        wait_for("LiteLLM's workers", all_workers_started, 240, alive=[server])
+        server.wait_until_ready(requests["plain"].send, 60)
+        yield wire.Target("litellm", requests, {"proxy": server.pid}, version)

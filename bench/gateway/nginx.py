@@ -6,8 +6,10 @@ from contextlib import contextmanager
 from pathlib import Path
 from string import Template
 
+from tests.harness.api import HOST, Api, free_port
+
 from . import wire
-from .processes import CORES, HOST, find_tool, free_port, serve
+from .processes import CORES, find_tool, serve
 
 # `return` cannot look at a request's body, so the path selects the plain response.
 PLAIN_PREFIX = "/plain"
@@ -58,8 +60,8 @@ def _nginx(
         )
     )
     with serve(name, [find_tool("nginx"), "-p", directory, "-c", config], directory, {}) as server:
-        server.wait_for(name, lambda: wire.fetch(f"http://{address}/v1/models"), 15)
-        yield address, server.process.pid
+        server.wait_until_ready(lambda: Api(address).text("/v1/models"), 15)
+        yield address, server.pid
 
 
 def _target(name: str, address: str, pids: dict[str, int]) -> wire.Target:

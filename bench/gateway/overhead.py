@@ -6,10 +6,13 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from statistics import median
 
+from tests.harness.api import Json
+from tests.harness.checks import CheckError, progress
+
 from . import wire, wrk
-from .processes import BenchError, cpu_seconds, process_tree, progress
+from .processes import cpu_seconds, process_tree
 from .report import Check
-from .wire import Json, Target
+from .wire import Target
 
 # Metric, rival, comparison and bound of Ganglion's value divided by the rival's.
 GOALS = [
@@ -68,8 +71,8 @@ def verify(target: Target, mode: str, tokens: Sequence[str]) -> Samples:
     try:
         body = target.requests[mode].send()
         wire.check_answer(body, mode == "stream", tokens)
-    except BenchError as error:
-        raise BenchError(f"{target.name} ({mode}): {error}") from error
+    except CheckError as error:
+        raise CheckError(f"{target.name} ({mode}): {error}") from error
     return Samples(len(body.encode()), body.count("data:"))
 
 
@@ -85,7 +88,7 @@ def _wait_until_idle(pids: Sequence[int]) -> None:
 def _load(target: Target, mode: str, connections: int, seconds: int) -> wrk.Load:
     load = wrk.run(target.requests[mode], connections, seconds)
     if load.succeeded == 0:
-        raise BenchError(
+        raise CheckError(
             f"{target.name} ({mode}) completed no request in {seconds} s with {connections} "
             f"connections; errors: {dict(load.errors) or 'none, so try a longer run'}"
         )

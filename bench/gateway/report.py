@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from .wire import Json
+from tests.harness.api import Json
 
 
 @dataclass(frozen=True)

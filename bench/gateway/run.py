@@ -19,19 +19,12 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
 from bench.gateway import litellm_proxy, nginx, options, overhead, report, streams, subnet, wrk
-from bench.gateway.processes import CORES, BenchError, find_tool, printable, process_tree, progress
-from bench.gateway.wire import Json, Target
-
-REPOSITORY = Path(__file__).resolve().parents[2]
-
-
-def find_binary() -> Path:
-    binary = Path(os.environ.get("GANGLION_BINARY") or REPOSITORY / "target/release/ganglion")
-    if not (binary.is_file() and os.access(binary, os.X_OK)):
-        raise BenchError(
-            f"{binary} is not an executable. Run `cargo build --release`, or set GANGLION_BINARY"
-        )
-    return binary.resolve()
+from bench.gateway.processes import CORES, find_tool, printable, process_tree
+from bench.gateway.wire import Target
+from tests.harness.api import Json
+from tests.harness.checks import CheckError, progress
+from tests.harness.processes import find_binary
+from tests.harness.script import interrupt_on_signals
 
 
 def prepare(args: Namespace) -> None:
@@ -46,7 +39,7 @@ def prepare(args: Namespace) -> None:
     needed = 2 * (args.streams if has_streams else args.connections) + 256
     _, limit = resource.getrlimit(resource.RLIMIT_NOFILE)
     if limit < needed:
-        raise BenchError(f"the limit on open files is {limit}; raise it to {needed} (ulimit -Hn)")
+        raise CheckError(f"the limit on open files is {limit}; raise it to {needed} (ulimit -Hn)")
     resource.setrlimit(resource.RLIMIT_NOFILE, (limit, limit))
 
 
@@ -147,8 +140,7 @@ def benchmark(args: Namespace, directory: Path) -> bool:
 
 def main() -> int:
     args = options.parse()
-    for number in signal.SIGINT, signal.SIGTERM, signal.SIGHUP:
-        signal.signal(number, signal.default_int_handler)
+    interrupt_on_signals()
     directory = Path(tempfile.mkdtemp(prefix="ganglion-bench-"))
     keep = args.keep
     try:
@@ -157,7 +149,7 @@ def main() -> int:
             serve(args, directory)
             return 0
         return 0 if benchmark(args, directory) else 1
-    except (BenchError, OSError) as error:
+    except (CheckError, OSError) as error:
         progress(f"error: {printable(str(error))}")
         keep = any(directory.iterdir())
         return 2

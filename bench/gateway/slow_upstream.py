@@ -6,8 +6,9 @@ import threading
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 
+from tests.harness.api import HOST
+
 from . import wire
-from .processes import HOST
 
 # A prompt with this prefix gets a slow stream. Others, such as round tasks, are answered at once.
 SLOW_PROMPT = "slow stream "

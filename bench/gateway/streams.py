@@ -12,11 +12,13 @@ from pathlib import Path
 from statistics import median
 from typing import cast
 
+from tests.harness.api import HOST, Json
+from tests.harness.checks import CheckError, RequestError, progress, wait_for
+
 from . import subnet, wire
-from .processes import HOST, BenchError, cpu_seconds, peak_resident_mib, process_tree, progress
+from .processes import cpu_seconds, peak_resident_mib, process_tree
 from .report import Check
 from .slow_upstream import SLOW_PROMPT, SlowUpstream
-from .wire import Json
 
 MEMORY_LIMIT_MIB = 256
 VALIDATORS = 4
@@ -69,7 +71,7 @@ class Exchange:
             wire.check_answer(body, True, tokens)
         except http.client.HTTPException as error:
             return type(error).__name__
-        except BenchError as error:
+        except CheckError as error:
             return str(error)
         return None
 
@@ -95,14 +97,14 @@ def _node_figures(net: subnet.Subnet, last_epoch: int) -> dict[str, Json]:
         return all(one.get("ganglion_epoch_certified", 0) >= last_epoch for one in metrics)
 
     # A timeout shows in the figures below, and a node that has died fails there.
-    with suppress(BenchError):
-        net.server.wait_for("the last epoch", certified, 3 * subnet.EPOCH_SECONDS + 1)
+    with suppress(CheckError):
+        wait_for("the last epoch", certified, 3 * subnet.EPOCH_SECONDS + 1, retry=(RequestError,))
     figures = {}
     for name, node in net.nodes.items():
         try:
             metrics = node.metrics()
-        except BenchError as error:
-            raise BenchError(f"node {name} does not respond after the load: {error}") from error
+        except CheckError as error:
+            raise CheckError(f"node {name} does not respond after the load: {error}") from error
         figures[name] = {
             "peak_resident_mib": round(peak_resident_mib(process_tree(node.pid)), 1),
             "cpu_seconds": cpu_seconds(process_tree(node.pid)),

@@ -1,15 +1,12 @@
 """The OpenAI requests and responses that the benchmark sends, serves and checks."""
 
-import http.client
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any
 from urllib.parse import urlsplit
 
-from .processes import BenchError
-
-Json = dict[str, Any]
+from tests.harness.api import Api, Json
+from tests.harness.checks import CheckError
 
 MODEL = "bench"
 ROUTE = "/v1/chat/completions"
@@ -70,7 +67,7 @@ def check_answer(body: str, stream: bool, tokens: Sequence[str]) -> None:
     try:
         if stream:
             if not body.endswith(DONE):
-                raise BenchError(f"the stream ends without [DONE]: {body[-200:]!r}")
+                raise CheckError(f"the stream ends without [DONE]: {body[-200:]!r}")
             lines = body.removesuffix(DONE).split("\n")
             parts = [json.loads(line[5:]) for line in lines if line.startswith("data:")]
         else:
@@ -81,26 +78,9 @@ def check_answer(body: str, stream: bool, tokens: Sequence[str]) -> None:
         reasons = [choice["finish_reason"] for choice in choices if choice.get("finish_reason")]
         counted = parts[-1]["usage"]["completion_tokens"]
     except (ValueError, LookupError, TypeError) as error:
-        raise BenchError(f"malformed answer ({error!r}): {body[-200:]!r}") from error
+        raise CheckError(f"malformed answer ({error!r}): {body[-200:]!r}") from error
     if (text, reasons, counted) != ("".join(tokens), ["stop"], len(tokens)):
-        raise BenchError(f"wrong answer: {text[:80]!r}, finish {reasons}, {counted} tokens")
-
-
-def fetch(url: str, body: str | None = None, headers: Mapping[str, str] | None = None) -> str:
-    """Sends a GET, or a POST if there is a body. Any status but 200 is an error."""
-    parts = urlsplit(url)
-    connection = http.client.HTTPConnection(parts.netloc, timeout=30)
-    try:
-        connection.request("GET" if body is None else "POST", parts.path, body, headers or {})
-        response = connection.getresponse()
-        text = response.read().decode(errors="replace")
-    except (OSError, http.client.HTTPException) as error:
-        raise BenchError(f"request to {url} failed: {error}") from error
-    finally:
-        connection.close()
-    if response.status != 200:
-        raise BenchError(f"{url} returned {response.status}: {text[:200]!r}")
-    return text
+        raise CheckError(f"wrong answer: {text[:80]!r}, finish {reasons}, {counted} tokens")
 
 
 @dataclass(frozen=True)
@@ -110,8 +90,8 @@ class Request:
     key: str = "unchecked"
 
     def send(self) -> str:
-        headers = {"Content-Type": "application/json", "Authorization": f"Bearer {self.key}"}
-        return fetch(self.url, self.body, headers)
+        url = urlsplit(self.url)
+        return Api(url.netloc, timeout=30).text(url.path, self.body, self.key)
 
 
 @dataclass(frozen=True)

@@ -6,7 +6,9 @@ from collections import Counter
 from dataclasses import dataclass
 from pathlib import Path
 
-from .processes import BenchError, find_tool
+from tests.harness.checks import CheckError
+
+from .processes import find_tool
 from .wire import Request
 
 SCRIPT = Path(__file__).resolve().with_name("load.lua")
@@ -40,7 +42,7 @@ def run(request: Request, connections: int, seconds: int) -> Load:
     try:
         summary = json.loads(result.stdout.splitlines()[-1])
     except (IndexError, ValueError) as error:
-        raise BenchError(f"wrk failed: {result.stderr}{result.stdout}") from error
+        raise CheckError(f"wrk failed: {result.stderr}{result.stdout}") from error
     failures: Counter[str] = Counter(summary["failures"])
     return Load(
         succeeded=summary["responses"] - failures.total(),

@@ -22,24 +22,26 @@ import hashlib
 import json
 import os
 import re
-import shutil
-import socket
 import subprocess
 import sys
-import time
-import urllib.request
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import AbstractContextManager, contextmanager, nullcontext, suppress
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from dataclasses import dataclass
-from http.client import HTTPException
 from pathlib import Path
 from typing import Any
 
 import tomllib
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+
+from tests.harness import REPOSITORY
+from tests.harness.api import Api, Json, free_port
+from tests.harness.checks import CheckError, progress
+from tests.harness.processes import Process, find_binary, stop
+
 HERE = Path(__file__).resolve().parent
-EXAMPLES = HERE.parents[1] / "examples"
+EXAMPLES = REPOSITORY / "examples"
 
 TASKS = 300
 SEED = hashlib.sha256(b"ganglion marking scores v1").hexdigest()
@@ -58,12 +60,7 @@ DEADLINE_MS = 60_000
 START_SECONDS = 120
 STOP_SECONDS = 5
 
-Json = dict[str, Any]
 Command = Sequence[str | Path]
-
-
-class RecordError(Exception):
-    """A failure whose message is meant for the user."""
 
 
 @dataclass(frozen=True)
@@ -77,26 +74,13 @@ class Subnet:
     answer: Callable[[Json, Any], str]
 
 
-def progress(message: str) -> None:
-    print(message, file=sys.stderr, flush=True)
-
-
-def executable(name: str) -> str:
-    if found := shutil.which(name):
-        return found
-    raise RecordError(f"cannot find the executable {name}")
-
-
 @contextmanager
 def running(command: Command, **options: Any) -> Iterator["subprocess.Popen[str]"]:
     with subprocess.Popen(command, encoding="utf-8", **options) as process:
         try:
             yield process
         finally:
-            process.terminate()
-            with suppress(subprocess.TimeoutExpired):
-                process.wait(STOP_SECONDS)
-            process.kill()
+            stop(process, seconds=STOP_SECONDS)
 
 
 class Worker:
@@ -116,9 +100,9 @@ class Worker:
             if "method" in reply:  # A notification.
                 continue
             if "error" in reply:
-                raise RecordError(f"{method} failed: {reply['error']['message']}")
+                raise CheckError(f"{method} failed: {reply['error']['message']}")
             return reply["result"]
-        raise RecordError(f"the worker exited during {method}")
+        raise CheckError(f"the worker exited during {method}")
 
 
 @contextmanager
@@ -172,29 +156,15 @@ def model_file(name: str, dir: Path | None) -> str:
     return subprocess.check_output([*command, "--precision", CHAT_PRECISION], text=True).strip()
 
 
-def wait_until_healthy(server: "subprocess.Popen[str]", url: str) -> None:
-    # The server is on loopback, so a configured proxy must not be used.
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    deadline = time.monotonic() + START_SECONDS
-    while server.poll() is None and time.monotonic() < deadline:
-        with suppress(OSError, HTTPException), opener.open(f"{url}/health", timeout=5):
-            return
-        time.sleep(0.2)
-    raise RecordError("llama-server did not start")
-
-
 @contextmanager
 def chat_model(binary: str, name: str, dir: Path | None) -> Iterator[Command]:
-    command = [executable("llama-server"), "--model", model_file(name, dir), "--threads", "1"]
-    with socket.socket() as free:
-        free.bind(("127.0.0.1", 0))
-        port = str(free.getsockname()[1])
+    command = ["llama-server", "--model", model_file(name, dir), "--threads", "1"]
+    api = Api(port := free_port())
     # One slot, because batching makes an answer depend on the requests beside it.
-    command += ["--port", port, "--parallel", "1", "--ctx-size", "2048", "--cache-ram", "0"]
-    with running(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as server:
-        url = f"http://127.0.0.1:{port}"
-        wait_until_healthy(server, url)
-        yield [binary, "worker", "model-server", "--url", url]
+    command += ["--port", str(port), "--parallel", "1", "--ctx-size", "2048", "--cache-ram", "0"]
+    with Process(command, Path(os.devnull)) as server:
+        server.wait_until_ready(lambda: api.text("/health"), START_SECONDS)
+        yield [binary, "worker", "model-server", "--url", f"http://{api.address}"]
 
 
 def words(sentence: str) -> set[str]:
@@ -262,7 +232,7 @@ def record(subnet: Subnet, path: Path) -> None:
         lines = [score(subnet, author, *one) for one in answered]
     with worker(subnet, subnet.scorer, "validator", MARKER) as marker:
         if lines != [score(subnet, marker, *one) for one in answered]:
-            raise RecordError("a second scorer process gave different scores")
+            raise CheckError("a second scorer process gave different scores")
 
     rows = [
         (index, model, token(subnet.answer(task, output)), "" if one is None else f"{one:g}")
@@ -280,11 +250,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
-    parser.add_argument(
-        "--binary",
-        default=os.environ.get("GANGLION_BINARY") or "ganglion",
-        help="the node's executable (default: $GANGLION_BINARY, or ganglion on PATH)",
-    )
+    parser.add_argument("--binary", help="default: GANGLION_BINARY, or the release build")
     parser.add_argument(
         "--subnet",
         action="append",
@@ -302,12 +268,12 @@ def main() -> None:
     )
     args = parser.parse_args()
     try:
-        binary = executable(args.binary)
+        binary = str(find_binary(args.binary))
         args.out.mkdir(parents=True, exist_ok=True)
         for name in args.subnet or SUBNETS:
             progress(f"Recording {name}")
             record(SUBNETS[name](binary, args.models), args.out / f"{name}.csv")
-    except (RecordError, OSError, subprocess.CalledProcessError) as error:
+    except (CheckError, OSError, subprocess.CalledProcessError) as error:
         sys.exit(f"error: {error}")
     except KeyboardInterrupt:
         sys.exit(130)

@@ -5,8 +5,9 @@ from dataclasses import dataclass, replace
 from typing import Literal
 
 import numpy as np
-from rule import TOP, Array, Marks, Outcome, Rule, assess, pair_values
-from subnets import Subnet, Truth
+
+from .rule import TOP, Array, Marks, Outcome, Rule, assess, pair_values
+from .subnets import Subnet, Truth
 
 MISSED_REVEALS = 0.01
 

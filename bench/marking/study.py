@@ -31,10 +31,13 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import get_args
 
-from rule import Offset, Rule
-from subnets import Recording, load
-from tables import TABLES, Row, Study
-from trials import Setup
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+
+
+from bench.marking.rule import Offset, Rule
+from bench.marking.subnets import Recording, load
+from bench.marking.tables import TABLES, Row, Study
+from bench.marking.trials import Setup
 
 BY_NAME = {table.__name__: table for table in TABLES}
 

@@ -7,7 +7,8 @@ from pathlib import Path
 from typing import Literal
 
 import numpy as np
-from rule import Array
+
+from .rule import Array
 
 Truth = Literal["scorer", "vote", "best"]
 

@@ -5,10 +5,11 @@ from dataclasses import dataclass, replace
 from typing import Any, get_args
 
 import numpy as np
-from rounds import Validator
-from rule import Offset
-from subnets import Recording, Subnet
-from trials import (
+
+from .rounds import Validator
+from .rule import Offset
+from .subnets import Recording, Subnet
+from .trials import (
     CARTEL,
     CHEATS,
     COPIER,

@@ -5,9 +5,10 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 import numpy as np
-from rounds import Simulation, Validator, smallest_quorum, tagged_miners
-from rule import Array, Rule
-from subnets import Subnet
+
+from .rounds import Simulation, Validator, smallest_quorum, tagged_miners
+from .rule import Array, Rule
+from .subnets import Subnet
 
 HONEST = Validator()
 VICTIM = Validator(loss=0.05, slow=True)

@@ -1,4 +1,4 @@
-"""Disk use of a large subnet beside the release."""
+"""Disk use of a large subnet."""
 
 import os
 import shutil
@@ -8,7 +8,9 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
-from .nodes import BenchError, Setup, Size, table
+from tests.harness.checks import CheckError
+
+from .nodes import Setup, Size, table
 
 MB = 1_000_000
 # The release's database takes about 4,300 bytes for each uid and epoch.
@@ -29,15 +31,15 @@ def data_bytes(directory: Path, *, allocated: bool = False) -> int:
 
 @contextmanager
 def large_scratch(setup: Setup) -> Iterator[Path]:
-    """Yields a temporary directory on a disk that has space for the release's history."""
+    """Yields a temporary directory on a disk, with space for the release's history if needed."""
     size = setup.disk_size
     setup.scratch.mkdir(parents=True, exist_ok=True)
     kind = subprocess.check_output(["stat", "--file-system", "--format=%T", setup.scratch])
     if kind.strip() == b"tmpfs":
-        raise BenchError(f"{setup.scratch} is in memory; give --scratch a directory on a disk")
+        raise CheckError(f"{setup.scratch} is in memory; give --scratch a directory on a disk")
     needed = (size.validators + size.miners) * size.epochs * BYTES_PER_RESULT
-    if shutil.disk_usage(setup.scratch).free < needed:
-        raise BenchError(f"{setup.scratch} needs {needed / MB:,.0f} MB of free space")
+    if setup.release and shutil.disk_usage(setup.scratch).free < needed:
+        raise CheckError(f"{setup.scratch} needs {needed / MB:,.0f} MB of free space")
     with tempfile.TemporaryDirectory(prefix="ganglion-bench-", dir=setup.scratch) as scratch:
         yield Path(scratch)
 
@@ -65,31 +67,28 @@ def sizes(directory: Path) -> dict[int, float]:
 
 
 def compare_sizes(setup: Setup, scratch: Path) -> None:
-    """Generates three histories at once, and prints their sizes."""
+    """Generates the histories at once, and prints their sizes."""
     size = setup.disk_size
     kept, first, last = size.epochs // 10, size.epochs // 5, size.epochs
     old, new, limited = scratch / "release", scratch / "current", scratch / "limited"
     with ExitStack() as stack:
         runs = [
-            generating(setup.generator("release"), old, size),
             generating(setup.soak, new, size, "--sizes"),
             generating(setup.soak, limited, size, "--sizes", f"--history-epochs={kept}"),
         ]
+        if setup.release:
+            runs.append(generating(setup.generator("release"), old, size))
         if any(child.wait() for child in [stack.enter_context(run) for run in runs]):
-            raise BenchError("cannot generate a history")
-    before, default = data_bytes(old) / MB, sizes(new)
+            raise CheckError("cannot generate a history")
+    default = sizes(new)
     print(f"{size.validators} validators, {size.miners} miners; MB without the certificate log\n")
-    table(
-        ["Epochs", "Release", "Now", "Ratio", "Now, greatest after any epoch"],
-        [
-            [
-                f"{last:,}",
-                *(f"{figure:,.1f}" for figure in (before, default[last])),
-                f"{default[last] / before:.3f}",
-                f"{max(default.values()):,.1f}",
-            ]
-        ],
-    )
+    header = ["Epochs", "MB", "Greatest after any epoch"]
+    row = [f"{last:,}", f"{default[last]:,.1f}", f"{max(default.values()):,.1f}"]
+    if setup.release:
+        before = data_bytes(old) / MB
+        header += ["Release", "Ratio"]
+        row += [f"{before:,.1f}", f"{default[last] / before:.3f}"]
+    table(header, [row])
     # The database grows until it is rewritten, so the greatest sizes show a trend best.
     by_epoch = sizes(limited)
     span = [by_epoch[epoch] for epoch in range(first, last + 1)]
@@ -107,6 +106,6 @@ def compare_sizes(setup: Setup, scratch: Path) -> None:
 
 
 def disk(setup: Setup) -> None:
-    """Disk use at 256 uids and 10,000 epochs, beside the release. Needs 14 GB."""
+    """Disk use at 256 uids and 10,000 epochs. Needs 14 GB with --release."""
     with large_scratch(setup) as scratch:
         compare_sizes(setup, scratch)

@@ -5,8 +5,11 @@ import os
 import subprocess
 import time
 
+from tests.harness.checks import CheckError
+from tests.harness.processes import environment
+
 from .histories import copy_of, started
-from .nodes import BenchError, Setup, Size, environment, table
+from .nodes import Setup, Size, table
 
 # A result has one row per uid whatever its role, and few validators are quicker to generate.
 SIZE = Size(4, 252, 10_000)
@@ -23,7 +26,9 @@ def earnings(setup: Setup) -> None:
         before, began = node.memory_mib("VmHWM"), time.monotonic()
         path = data.with_name("statement.json")
         with path.open("wb") as output:
-            child = subprocess.Popen(command, env=environment(data.parent), stdout=output)
+            child = subprocess.Popen(
+                command, env=environment(GANGLION_HOME=data.parent), stdout=output
+            )
         _, status, usage = os.wait4(child.pid, 0)
         child.returncode = os.waitstatus_to_exitcode(status)
         if child.returncode:
@@ -36,6 +41,6 @@ def earnings(setup: Setup) -> None:
     table(header, [[f"{figure:.0f}" for figure in figures]])
     parts = sum(row["pool_rao"] for row in statement["rows"]) + statement["pool"]["left_over_rao"]
     if (statement["period"]["epochs"], parts) != (SIZE.epochs, POOL * 10**9):
-        raise BenchError("the statement does not cover every epoch and the whole pool")
+        raise CheckError("the statement does not cover every epoch and the whole pool")
     if sum(peaks) >= MEMORY_MIB_MAX:
-        raise BenchError(f"the command and the node must need less than {MEMORY_MIB_MAX} MiB")
+        raise CheckError(f"the command and the node must need less than {MEMORY_MIB_MAX} MiB")

@@ -12,7 +12,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from statistics import median
 
-from .nodes import BenchError, Node, Setup, Size, disk_mib, hotkey, observer, table, wait_for
+from tests.harness import REPOSITORY
+from tests.harness.checks import CheckError, wait_for
+
+from .nodes import Node, Setup, Size, disk_mib, hotkey, observer, table
 
 MANIFEST = "subnet.toml"
 VIEW_MS_MAX = 100
@@ -37,7 +40,7 @@ def sync(binary: Path, history: Path, epochs: int) -> Sync:
     """Times a new observer, from its start until it has all epochs of an archive node."""
     manifest = history / MANIFEST
     with copy_of(history) as data, observer(binary, data, manifest, "--archive=true") as archive:
-        wait_for("the archive", lambda: archive.epoch() == epochs, 300)
+        wait_for("the archive", lambda: archive.epoch() == epochs, 300, pause=0.01)
         address = archive.get("/v1/status")["listen"][0]
         hotkey(binary, data.with_name("new"))
         began = time.monotonic()
@@ -45,12 +48,12 @@ def sync(binary: Path, history: Path, epochs: int) -> Sync:
             wait_for("the last epoch", lambda: new.epoch() == epochs, 900, pause=0.025)
             result = Sync(epochs / (time.monotonic() - began), new.cpu_seconds() * 1000 / epochs)
             if new.get("/v1/status")["cut"] != archive.get("/v1/status")["cut"]:
-                raise BenchError("the two nodes have different cuts")
+                raise CheckError("the two nodes have different cuts")
     return result
 
 
-def compare_syncs(setup: Setup, size: Size) -> tuple[Sync, Sync]:
-    """Alternates the release and the current binary, and returns the medians of each."""
+def compare_syncs(setup: Setup, size: Size) -> dict[str, Sync]:
+    """Runs the compared binaries in turn, and returns the medians of each."""
     binaries = setup.compared()
     histories = {name: setup.history(size, "archive", version=name) for name in binaries}
     runs: dict[str, list[Sync]] = {name: [] for name in binaries}
@@ -60,30 +63,23 @@ def compare_syncs(setup: Setup, size: Size) -> tuple[Sync, Sync]:
     for name, syncs in runs.items():
         speeds = ", ".join(f"{one.epochs_per_second:.0f}" for one in syncs)
         print(f"  {size}, {name}: {speeds} epochs/s", file=sys.stderr)
-    old, new = (
-        Sync(
+    return {
+        name: Sync(
             median(one.epochs_per_second for one in syncs),
             median(one.cpu_ms_per_epoch for one in syncs),
         )
-        for syncs in runs.values()
-    )
-    return old, new
+        for name, syncs in runs.items()
+    }
 
 
 def catch_up(setup: Setup) -> None:
-    """Syncing between two processes, beside the release."""
+    """Syncing between two processes."""
     rows = []
     for validators, miners, epochs in [(4, 5, 5000), (16, 48, 2000)]:
-        old, new = compare_syncs(setup, Size(validators, miners, epochs))
-        rows.append(
-            [
-                f"{validators}, {miners}",
-                f"{old.epochs_per_second:.0f} / {new.epochs_per_second:.0f}",
-                f"{new.epochs_per_second / old.epochs_per_second:.2f}",
-                f"{old.cpu_ms_per_epoch:.2f} / {new.cpu_ms_per_epoch:.2f}",
-            ]
-        )
-    table(["Validators, miners", "Epochs/s, release / now", "Ratio", "CPU ms per epoch"], rows)
+        for name, result in compare_syncs(setup, Size(validators, miners, epochs)).items():
+            figures = [f"{result.epochs_per_second:.0f}", f"{result.cpu_ms_per_epoch:.2f}"]
+            rows.append([f"{validators}, {miners}", name, *figures])
+    table(["Validators, miners", "Build", "Epochs/s", "CPU ms per epoch"], rows)
 
 
 @contextmanager
@@ -124,20 +120,20 @@ def age(setup: Setup) -> None:
 
 def explorer(setup: Setup) -> None:
     """CPU time of each explorer view at 256 uids and 10,000 epochs. Needs Chromium."""
-    package = Path(__file__).resolve().parents[2] / "node/explorer"
+    package = REPOSITORY / "node/explorer"
     history = setup.history(Size(64, 192, 10_000))
     with copy_of(history) as data, started(setup.binary, data, 10_000) as (node, _):
         # A generated history has no anchors, so the node begins by making them.
-        wait_for("an idle node", node.is_idle, 300)
+        wait_for("an idle node", node.is_idle, 300, pause=0.01)
         arguments = [f"http://127.0.0.1:{node.port}", str(node.pid)]
         command = ["npm", "run", "--silent", "cost", *arguments]
         output = subprocess.check_output(command, cwd=package, text=True)
     print(output, flush=True)
     rows = [line.split(" | ") for line in output.splitlines()[2:]]
     if not rows:
-        raise BenchError("no view was measured")
+        raise CheckError("no view was measured")
     if slow := [view for view, *visits in rows if max(map(float, visits)) >= VIEW_MS_MAX]:
-        raise BenchError(f"views cost {VIEW_MS_MAX} ms or more: {', '.join(slow)}")
+        raise CheckError(f"views cost {VIEW_MS_MAX} ms or more: {', '.join(slow)}")
 
 
 def metagraph_ms(binary: Path, history: Path, epochs: int) -> float:
@@ -154,14 +150,14 @@ def growth(setup: Setup) -> None:
     costs = {}
     for uids in [26, 256, 2560]:
         size = Size(validators, uids - validators, epochs)
-        old, new = compare_syncs(setup, size)
+        syncs = compare_syncs(setup, size)
         history = setup.history(size, "archive")
         _, start_ms, memory = start_up(setup.binary, history, epochs)
         weights = validators * size.miners
-        costs[uids] = [weights, old.cpu_ms_per_epoch, new.cpu_ms_per_epoch]
+        costs[uids] = [weights, *(result.cpu_ms_per_epoch for result in syncs.values())]
         figures = [*costs[uids][1:], start_ms, metagraph_ms(setup.binary, history, epochs), memory]
         rows.append([f"{uids:,}", f"{weights:,}", *(f"{figure:.1f}" for figure in figures)])
-    header = ["Uids", "Weights", "Catch-up, CPU ms per epoch: release", "Now", "Start-up, ms"]
-    table([*header, "Metagraph, CPU ms", "Memory, MiB"], rows)
+    header = ["Uids", "Weights", *(f"Catch-up, CPU ms per epoch: {name}" for name in syncs)]
+    table([*header, "Start-up, ms", "Metagraph, CPU ms", "Memory, MiB"], rows)
     ratios = [f"{large / small:.1f}" for small, large in zip(costs[256], costs[2560], strict=True)]
-    table(["Uids", "Weights", "Catch-up CPU: release", "Now"], [["2,560 over 256", *ratios]])
+    table(header, [["2,560 over 256", *ratios]])

@@ -8,9 +8,12 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+from tests.harness.checks import CheckError
+from tests.harness.processes import environment
+
 from .disk import MB, data_bytes, generating, large_scratch
 from .histories import started
-from .nodes import BenchError, Node, Setup, Size, environment, table
+from .nodes import Node, Setup, Size, table
 
 SAMPLED_EPOCHS = 40
 
@@ -52,14 +55,14 @@ def migrate(binary: Path, directory: Path) -> None:
     before = peak = data_bytes(directory, allocated=True)
     began = time.monotonic()
     command: list[str | Path] = [binary, "db", "compact", "--data-dir", directory]
-    home = environment(directory.with_name("home"))
+    home = environment(GANGLION_HOME=directory.with_name("home"))
     with subprocess.Popen(command, env=home, stdout=subprocess.DEVNULL) as child:
         while not (ended := os.wait4(child.pid, os.WNOHANG))[0]:
             peak = max(peak, data_bytes(directory, allocated=True))
             time.sleep(0.02)
     _, status, usage = ended
     if status:
-        raise BenchError("the migration failed")
+        raise CheckError("the migration failed")
     figures = [time.monotonic() - began, (peak - before) / MB, usage.ru_maxrss / 1024]
     figures += [before / MB, data_bytes(directory, allocated=True) / MB]
     header = ["Migration, s", "Peak extra disk, MB", "Peak memory, MiB", "Before, MB", "After, MB"]
@@ -67,13 +70,15 @@ def migrate(binary: Path, directory: Path) -> None:
 
 
 def migration(setup: Setup) -> None:
-    """The release's directory at 256 uids and 10,000 epochs, migrated. Needs 14 GB."""
-    size, release = setup.disk_size, setup.compared()["release"]
+    """Migrating a directory of 256 uids and 10,000 epochs. Needs --release and 14 GB."""
+    size, release = setup.disk_size, setup.release
+    if release is None:
+        raise CheckError("this benchmark needs --release, the ganglion of commit 3beb3b8f")
     with large_scratch(setup) as scratch:
         directory = scratch / "release"
         with generating(setup.generator("release"), directory, size) as child:
             if child.wait():
-                raise BenchError("cannot generate a history")
+                raise CheckError("cannot generate a history")
         with started(release, directory, size.epochs) as (node, _):
             before = {route: node.get(route) for route in routes(node, size)}
         migrate(setup.binary, directory)
@@ -84,4 +89,4 @@ def migration(setup: Setup) -> None:
     counts = [len(before), proofs, len(differences)]
     table(["Answers compared", "Of these, payout proofs", "Different"], [list(map(str, counts))])
     if differences:
-        raise BenchError("answers changed in the migration:\n" + "\n".join(differences[:10]))
+        raise CheckError("answers changed in the migration:\n" + "\n".join(differences[:10]))

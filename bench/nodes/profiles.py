@@ -9,7 +9,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from statistics import mean, median
 
-from .nodes import BenchError, Node, Setup, process, table, wait_for
+from tests.harness.checks import CheckError, wait_for
+from tests.harness.processes import Process
+
+from .nodes import Node, Setup, table
 from .testnets import ROLES, Nodes, testnet, total
 
 FIRST, LAST = 2, 10
@@ -59,12 +62,12 @@ def record(nodes: Nodes) -> list[Sample]:
         data, log = Path(scratch) / "perf.data", Path(scratch) / "log"
         command: list[str | Path] = ["perf", "record", "--event=cpu-clock", "--clockid=realtime"]
         command += [f"--count={SAMPLE_MS * 1e6:.0f}", f"--pid={pids}", f"--output={data}"]
-        with process([*command, "--no-buildid-cache"], Path(scratch), log):
+        with Process([*command, "--no-buildid-cache"], log):
             wait_for(f"epoch {LAST}", lambda: nodes["observer"][0].epoch() >= LAST, 600, pause=0.5)
         script = ["perf", "script", f"--input={data}", "--fields=pid,time,ip,sym,dso"]
         lines = subprocess.run(script, capture_output=True, text=True, check=False).stdout
         if "[kernel" not in lines:
-            raise BenchError(f"perf has no samples of the kernel; run as root\n{log.read_text()}")
+            raise CheckError(f"perf has no samples of the kernel; run as root\n{log.read_text()}")
     return [parse(line) for line in lines.splitlines()]
 
 
@@ -86,7 +89,7 @@ def sync_ms(validators: list[Node]) -> float:
 def profile(setup: Setup) -> None:
     """Where the default testnet's CPU time and decision time go. Needs perf and root."""
     if not shutil.which("perf"):
-        raise BenchError("this benchmark needs perf (Debian's package linux-perf)")
+        raise CheckError("this benchmark needs perf (Debian's package linux-perf)")
     with testnet(setup.binary, genesis_in=10) as nodes:
         validators = nodes["validator"]
         wait_for(f"epoch {FIRST}", lambda: nodes["observer"][0].epoch() >= FIRST, 600, pause=0.5)

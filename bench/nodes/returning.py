@@ -4,8 +4,10 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 
+from tests.harness.checks import CheckError, wait_for
+
 from .histories import MANIFEST, copy_of
-from .nodes import BenchError, Setup, Size, disk_mib, hotkey, observer, table, wait_for
+from .nodes import Setup, Size, disk_mib, hotkey, observer, table
 
 LEFT = Size(64, 192, 100)
 LATER = Size(64, 192, 5100)
@@ -24,7 +26,7 @@ def measure(binary: Path, own: Path, peers: Path, *, archive: bool) -> Return:
     """Times a node from its start until it has its only peer's last epoch."""
     manifest, flags = own / MANIFEST, [f"--archive={str(archive).lower()}"]
     with copy_of(peers) as source, observer(binary, source, manifest, *flags) as peer:
-        wait_for("the peer", lambda: peer.epoch() == LATER.epochs, 300)
+        wait_for("the peer", lambda: peer.epoch() == LATER.epochs, 300, pause=0.01)
         bootnode = f"--bootnode={peer.get('/v1/status')['listen'][0]}"
         with copy_of(own) as data:
             hotkey(binary, data)
@@ -33,7 +35,7 @@ def measure(binary: Path, own: Path, peers: Path, *, archive: bool) -> Return:
                 wait_for("the last epoch", lambda: node.epoch() == LATER.epochs, 900, pause=0.05)
                 seconds = time.monotonic() - began
                 if node.get("/v1/status")["cut"] != peer.get("/v1/status")["cut"]:
-                    raise BenchError("the two nodes have different cuts")
+                    raise CheckError("the two nodes have different cuts")
                 return Return(seconds, node.cpu_seconds(), node.memory_mib("VmHWM"))
 
 
@@ -53,4 +55,4 @@ def returning(setup: Setup) -> None:
     header = ["Time ratio", "KiB per epoch: log with items", "Results"]
     table(header, [[f"{ratio:.2f}", *(f"{size:.0f}" for size in sizes)]])
     if ratio > TIME_RATIO_MAX or jumped.peak_mib >= MEMORY_MIB_MAX:
-        raise BenchError(f"a jump may take {TIME_RATIO_MAX} of the time, in {MEMORY_MIB_MAX} MiB")
+        raise CheckError(f"a jump may take {TIME_RATIO_MAX} of the time, in {MEMORY_MIB_MAX} MiB")

@@ -9,9 +9,13 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
 from bench.nodes import disk, earnings, histories, migration, profiles, returning, steps, testnets
-from bench.nodes.nodes import BenchError, Setup, Size
+from bench.nodes.nodes import Setup, Size
+from tests.harness import REPOSITORY
+from tests.harness.checks import CheckError
+from tests.harness.processes import find_binary
+from tests.harness.script import interrupt_on_signals
 
-TARGET = Path(__file__).resolve().parents[2] / "target"
+TARGET = REPOSITORY / "target"
 BENCHMARKS = {
     "catch-up": histories.catch_up,
     "returning": returning.returning,
@@ -33,7 +37,7 @@ def size(text: str) -> Size:
     return Size(*map(int, text.split("x")))
 
 
-def main() -> int:
+def main() -> None:
     names = "\n".join(f"  {name:10} {run.__doc__}" for name, run in BENCHMARKS.items())
     parser = argparse.ArgumentParser(
         description=__doc__,
@@ -41,10 +45,10 @@ def main() -> int:
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     parser.add_argument("names", nargs="+", choices=BENCHMARKS, metavar="BENCHMARK")
-    parser.add_argument("--binary", type=Path, default=TARGET / "release/ganglion")
+    parser.add_argument("--binary", help="default: GANGLION_BINARY, or the release build")
     parser.add_argument("--soak", type=Path, default=TARGET / "release/ganglion-soak")
-    parser.add_argument("--release", type=Path, help="the ganglion of commit 3beb3b8f")
-    parser.add_argument("--release-soak", type=Path, help="the ganglion-soak of that commit")
+    parser.add_argument("--release", type=Path, help="an earlier ganglion to compare with")
+    parser.add_argument("--release-soak", type=Path, help="the ganglion-soak of that release")
     parser.add_argument("--rounds", type=int, default=3, help="repetitions, for a median")
     parser.add_argument(
         "--disk-size",
@@ -68,7 +72,7 @@ def main() -> int:
     options = parser.parse_args()
     options.histories.mkdir(parents=True, exist_ok=True)
     setup = Setup(
-        binary=options.binary,
+        binary=find_binary(options.binary),
         release=options.release,
         soak=options.soak,
         release_soak=options.release_soak,
@@ -77,15 +81,16 @@ def main() -> int:
         rounds=options.rounds,
         disk_size=options.disk_size,
     )
-    try:
-        for name in options.names:
-            print(f"## {name}\n", flush=True)
-            BENCHMARKS[name](setup)
-    except (BenchError, OSError, subprocess.CalledProcessError) as error:
-        print(f"error: {error}", file=sys.stderr)
-        return 1
-    return 0
+    interrupt_on_signals()
+    for name in options.names:
+        print(f"## {name}\n", flush=True)
+        BENCHMARKS[name](setup)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    try:
+        main()
+    except CheckError as error:
+        sys.exit(f"error: {error}\n{error.details}".strip())
+    except (OSError, subprocess.CalledProcessError) as error:
+        sys.exit(f"error: {error}")

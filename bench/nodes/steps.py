@@ -3,36 +3,34 @@
 import json
 import shlex
 import statistics
-import subprocess
 import sys
 import tempfile
 from pathlib import Path
 
-from .nodes import BenchError, Setup, environment, table
+from tests.harness import REPOSITORY
+from tests.harness.checks import CheckError
+from tests.harness.processes import environment, run
+
+from .nodes import Setup, table
 
 WORKER = [sys.executable, str(Path(__file__).with_name("step_worker.py"))]
-SDK = Path(__file__).resolve().parents[2] / "sdk/python"
+SDK = REPOSITORY / "sdk/python"
 SIZES = (100, 64 << 10)
 RATIO_MAX = 4
 EXTRA_MICROSECONDS_MAX = 200
 
 
-def output(command: list[str], variables: dict[str, str]) -> str:
-    done = subprocess.run(command, env=variables, capture_output=True, text=True, timeout=600)
-    if done.returncode:
-        raise BenchError(f"{shlex.join(command)} failed:\n{done.stdout}{done.stderr}")
-    return done.stdout
-
-
 def measure(binary: Path, size: int) -> tuple[float, float]:
     """Returns the mean microseconds of a round trip over a pipe, and of a step through the node."""
     with tempfile.TemporaryDirectory() as home:
-        variables = environment(Path(home))
-        pipe = output([*WORKER, "pipe", str(size)], {**variables, "PYTHONPATH": str(SDK)})
+        variables = environment(GANGLION_HOME=home)
+        pipe = run(
+            *WORKER, "pipe", str(size), timeout=600, env={**variables, "PYTHONPATH": str(SDK)}
+        )
         command = [str(binary), "worker", "check", "--json", f"--submission={WORKER[1]}"]
         command += ["--task=steps", "--batch-size=1", "--max-input-bytes=128KiB"]
         command += [f"--param=bytes={size}", f"--validator={shlex.join([*WORKER, 'environment'])}"]
-        report = json.loads(output([*command, "--", *WORKER, "runner"], variables))
+        report = json.loads(run(*command, "--", *WORKER, "runner", timeout=600, env=variables))
     return float(pipe), report["metrics"][0]["value"]
 
 
@@ -47,6 +45,6 @@ def steps(setup: Setup) -> None:
         is_met &= node <= max(RATIO_MAX * pipe, pipe + EXTRA_MICROSECONDS_MAX)
     table(["Observation, bytes", "Pipe, µs", "Node, µs", "Difference", "Ratio"], rows)
     if not is_met:
-        raise BenchError(
+        raise CheckError(
             f"a step may cost {RATIO_MAX} times a round trip, or {EXTRA_MICROSECONDS_MAX} µs more"
         )

@@ -11,7 +11,10 @@ from dataclasses import astuple, dataclass
 from pathlib import Path
 from statistics import mean, median, quantiles
 
-from .nodes import BenchError, Node, Setup, process, table, wait_for
+from tests.harness.checks import CheckError, wait_for
+from tests.harness.testnet import Testnet
+
+from .nodes import Node, Setup, table
 
 ROLES = ["validator", "miner", "observer"]
 GOSSIP = "ganglion_libp2p_gossipsub_topic_msg_recv_"
@@ -47,27 +50,13 @@ Nodes = dict[str, list[Node]]
 def testnet(binary: Path, spec: str = "", genesis_in: int = 15) -> Iterator[Nodes]:
     """Runs a testnet, and yields its nodes by role."""
     with tempfile.TemporaryDirectory(prefix="ganglion-bench-") as scratch:
-        home, file = Path(scratch) / "net", Path(scratch) / "testnet.toml"
-        file.write_text(spec)
-        command: list[str | Path] = [binary, "testnet", "up", file, "--dir", home]
-        nodes: Nodes = defaultdict(list)
-
-        def have_started() -> bool:
-            state = home / "testnet.json"
-            records = json.loads(state.read_text())["nodes"] if state.exists() else []
-            if not records or not all(record.get("pid") for record in records):
-                return False
-            for record in records:
-                nodes[record["role"]].append(Node(record["pid"], record["api_port"]))
-            return True
-
-        log = Path(scratch) / "log"
-        with process([*command, f"--genesis-in={genesis_in}s"], home, log):
-            try:
-                wait_for("the testnet's nodes", have_started, 120, pause=0.5)
-                yield nodes
-            except (BenchError, OSError) as error:
-                raise BenchError(f"{error}\n{log.read_text()[-2000:]}") from error
+        net = Testnet(binary, Path(scratch))
+        with net.running(spec, genesis_in):
+            net.wait_until_started(120)
+            nodes: Nodes = defaultdict(list)
+            for node in net.nodes.values():
+                nodes[node.role].append(Node(node.pid, node.port))
+            yield nodes
 
 
 def total(metrics: dict[str, float], name: str, label: str = "") -> float:
@@ -168,16 +157,18 @@ def show(run: Run) -> None:
 
 
 def idle(setup: Setup) -> None:
-    """CPU time, wake-ups and decision time in the default testnet, beside the release."""
+    """CPU time, wake-ups and decision time in the default testnet."""
     binaries = setup.compared()
     runs: dict[str, list[Run]] = defaultdict(list)
     # In this order, a steady drift of the machine's speed affects both alike.
-    for name in ["release", "current", "current", "release"]:
+    for name in [*binaries, *reversed(binaries)]:
         with testnet(binaries[name], genesis_in=10) as nodes:
             runs[name].append(measure(nodes, 2, 7))
     for name, repeated in runs.items():
         print(f"{name}: ", end="")
         show(pooled(repeated))
+    if setup.release is None:
+        return
 
     def figures(run: Run) -> dict[str, float]:
         return {
@@ -204,7 +195,7 @@ def processes(setup: Setup) -> None:
     print(f"void rounds {void} of {len(rounds)}, ", end="")
     show(run)
     if run.missed or void:
-        raise BenchError("an epoch was missed or a round was void")
+        raise CheckError("an epoch was missed or a round was void")
 
 
 def streams(setup: Setup) -> None:
@@ -224,7 +215,7 @@ def streams(setup: Setup) -> None:
 
     with testnet(setup.binary) as nodes:
         watched = nodes["validator"][0]
-        wait_for("the validator", lambda: watched.epoch() >= 0, 60)
+        wait_for("the validator", lambda: watched.epoch() >= 0, 60, pause=0.01)
         for epochs in seen:
             threading.Thread(target=read, args=(watched, epochs), daemon=True).start()
         wait_for("the last epoch", lambda: all(last in epochs for epochs in seen), 300, pause=0.5)

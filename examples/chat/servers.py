@@ -1,18 +1,22 @@
-"""Runs llama-server and Ollama on loopback, with one thread each. Standard library only."""
+"""Runs llama-server and Ollama for honest.py and the tests, on loopback with one thread each."""
 
 import os
-import socket
-import subprocess
+import sys
 import tempfile
-import time
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from pathlib import Path
 
-import localnet
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+
+
 import prerequisites
 from localnet import printable
 from prerequisites import ExampleError
+
+from tests.harness.api import Api, free_port
+from tests.harness.checks import CheckError
+from tests.harness.processes import Process, Word, attempt
 
 MODELFILE = prerequisites.HERE / "Modelfile"
 START_SECONDS = 300
@@ -28,39 +32,15 @@ def ollama_executable() -> Path:
     return found
 
 
-def free_port() -> int:
-    with socket.socket() as listener:
-        listener.bind(("127.0.0.1", 0))
-        return int(listener.getsockname()[1])
-
-
 @contextmanager
-def serving(command: Sequence[str | Path], env: Mapping[str, str], ready: str) -> Iterator[None]:
-    """Runs a server, from the moment that the URL `ready` answers."""
-    with tempfile.TemporaryFile() as log:
-        process = subprocess.Popen(
-            command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=env
-        )
+def serving(command: Sequence[Word], env: Mapping[str, str], api: Api, path: str) -> Iterator[None]:
+    """Runs a server, and yields once it answers a request for `path`."""
+    with tempfile.NamedTemporaryFile() as log, Process(command, Path(log.name), env=env) as server:
         try:
-            deadline = time.monotonic() + START_SECONDS
-            while process.poll() is None and time.monotonic() < deadline:
-                with suppress(*localnet.REQUEST_ERRORS):
-                    localnet.request(ready)
-                    break
-                time.sleep(localnet.POLL_SECONDS)
-            else:
-                log.seek(0)
-                lines = log.read().decode(errors="replace").splitlines()[-10:]
-                tail = "".join(f"\n  {printable(line)}" for line in lines)
-                raise ExampleError(f"{command[0]} did not start{tail}")
-            yield
-        finally:
-            process.terminate()
-            try:
-                process.wait(localnet.STOP_SECONDS)
-            except subprocess.TimeoutExpired:
-                process.kill()
-                process.wait()
+            server.wait_until_ready(lambda: api.text(path), START_SECONDS)
+        except CheckError as error:
+            raise ExampleError("\n".join(map(printable, str(error).splitlines()))) from None
+        yield
 
 
 @contextmanager
@@ -71,7 +51,7 @@ def llama_server(model: Path, *options: str | Path) -> Iterator[str]:
     command: list[str | Path] = [prerequisites.llama_server(), "--model", model, *options]
     command += ["--host", "127.0.0.1", "--port", str(port), "--threads", "1", "--poll", "0"]
     command += ["--parallel", "1", "--ctx-size", "2048", "--cache-ram", "0"]
-    with serving(command, {"OMP_WAIT_POLICY": "passive", **os.environ}, f"{url}/health"):
+    with serving(command, {"OMP_WAIT_POLICY": "passive", **os.environ}, Api(port), "/health"):
         yield url
 
 
@@ -91,11 +71,10 @@ def ollama(model: Path, modelfiles: Mapping[str, str]) -> Iterator[str]:
             "OLLAMA_KEEP_ALIVE": "-1",
         }
         (Path(scratch) / "model.gguf").symlink_to(model.resolve())
-        with serving([executable, "serve"], env, f"http://{address}/api/version"):
+        with serving([executable, "serve"], env, Api(address), "/api/version"):
             for name, text in modelfiles.items():
                 (Path(scratch) / "Modelfile").write_text(f"{text}\nPARAMETER num_thread 1\n")
-                command: list[str | Path] = [executable, "create", name, "-f", "Modelfile"]
-                done = subprocess.run(command, cwd=scratch, env=env, capture_output=True, text=True)
+                done = attempt(executable, "create", name, "-f", "Modelfile", cwd=scratch, env=env)
                 if done.returncode != 0:
                     raise ExampleError(f"ollama create failed: {printable(done.stderr[-500:])}")
             yield f"http://{address}"

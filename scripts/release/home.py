@@ -4,12 +4,10 @@ import gzip
 import json
 import os
 import shlex
-import socket
 import subprocess
 import sys
 import tarfile
 import time
-import urllib.request
 from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
@@ -17,16 +15,14 @@ from typing import Any
 
 from commands import fields, values
 
+from tests.harness.api import Api, free_port
+from tests.harness.checks import wait_for
+from tests.harness.processes import Completed, attempt, run
+
 RECORDED_AT = 1_704_067_200  # 2024-01-01
 WORKERS = {"v": "digits-scorer", "m": "digits-centroid"}
 # The development account //Bob, which receives transfers.
 RECEIVER = "5GoNkf6WdbxCFnPdAnYYQyCjAKPJgLNxXwPjwTh6DGg6gN3E"
-
-
-def free_port() -> int:
-    with socket.socket() as listener:
-        listener.bind(("127.0.0.1", 0))
-        return int(listener.getsockname()[1])
 
 
 class Home:
@@ -44,17 +40,11 @@ class Home:
             self.env |= {"LD_PRELOAD": str(library), "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
             self.env["FAKETIME"] = str(RECORDED_AT - int(time.time()))
 
-    def attempt(self, line: str) -> subprocess.CompletedProcess[str]:
-        command = [str(self.binary), *shlex.split(line)]
-        return subprocess.run(
-            command, cwd=self.path, env=self.env, capture_output=True, text=True, check=False
-        )
+    def attempt(self, line: str) -> Completed:
+        return attempt(self.binary, *shlex.split(line), cwd=self.path, env=self.env)
 
     def run(self, line: str) -> str:
-        ended = self.attempt(line)
-        if ended.returncode != 0:
-            sys.exit(f"ganglion {line} failed: {ended.stderr}")
-        return ended.stdout
+        return run(self.binary, *shlex.split(line), cwd=self.path, env=self.env)
 
     def json(self, line: str) -> Any:
         return json.loads(self.run(f"{line} --json"))
@@ -80,11 +70,8 @@ class Home:
         return int(json.loads(ended.stdout)["epoch"] or 0) if ended.stdout else 0
 
     def wait_for_epoch(self, epoch: int) -> None:
-        deadline = time.monotonic() + 120 + 4 * (epoch - self.epoch())
-        while (left := epoch - self.epoch()) > 0:
-            if time.monotonic() > deadline:
-                sys.exit(f"epoch {epoch} was not certified in time")
-            time.sleep(0.3 if left < 5 else 2)
+        seconds = 120 + 4 * max(0, epoch - self.epoch())
+        wait_for(f"epoch {epoch}", lambda: self.epoch() >= epoch, seconds, pause=0.3)
 
     def start(self, line: str) -> subprocess.Popen[bytes]:
         command = [str(self.binary), *shlex.split(line)]
@@ -108,10 +95,7 @@ class Home:
             yield
 
     def get(self, path: str, key: str = "") -> Any:
-        headers = {"Authorization": f"Bearer {key}"} if key else {}
-        request = urllib.request.Request(f"http://{self.api}{path}", headers=headers)
-        with urllib.request.urlopen(request, timeout=30) as page:
-            return json.load(page)
+        return Api(self.api, timeout=30).get(path, key)
 
 
 def pack(directory: Path, out: Path) -> None:

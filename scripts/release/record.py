@@ -13,10 +13,12 @@ import shutil
 import sys
 import tempfile
 import time
-import urllib.error
 from contextlib import ExitStack, suppress
 from pathlib import Path
 from typing import Any
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+
 
 import extensions
 import interfaces
@@ -32,6 +34,8 @@ from commands import (
     values,
 )
 from home import RECEIVER, WORKERS, Home, pack, record_steps, save
+
+from tests.harness.checks import RequestError
 
 # The second validator exchanges marks with `v`, which is a quorum alone. Its data is not kept.
 MARKER = "w"
@@ -89,7 +93,7 @@ def interrupt(home: Home, line: str) -> None:
     with home.start(line) as command:
         while command.poll() is None:
             for path in home.path.glob("home/operations/*/*.open"):
-                with suppress(urllib.error.HTTPError):
+                with suppress(RequestError):
                     if home.get(f"/v1/ops/{path.stem.partition('-')[2]}")["state"] == "pending":
                         command.kill()
                         return

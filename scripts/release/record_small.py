@@ -9,28 +9,24 @@ Each gives NAME.tar.gz, and NAME.json with commands for the stopped nodes and wi
 import shutil
 import sys
 import tempfile
-import time
-from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+
+
 import extensions
 from commands import PASSWORD, SIGN, fields, values
-from home import Home, free_port, pack, record_steps, save
+from home import Home, pack, record_steps, save
+
+from tests.harness.api import free_port
+from tests.harness.checks import wait_for
 
 RUN = "run --node v --exit-with-stdin --quiet"
 RULES = {"revision_delay": 2, "min_difficulty": 1000}
 # No test runs the subnet for so long.
 DISTANT_EPOCH = 900
 CHANGING = {"epoch", "epochs", "cut", "counted", "stake_rao", "burned_pay_rao"}
-
-
-def until(what: str, holds: Callable[[], object]) -> None:
-    deadline = time.monotonic() + 180
-    while not holds():
-        if time.monotonic() > deadline:
-            sys.exit(f"timed out waiting for {what}")
-        time.sleep(0.5)
 
 
 def create(home: Home, options: str, rules: dict[str, Any], settings: str = "") -> None:
@@ -73,7 +69,7 @@ def competition(home: Home) -> dict[str, Any]:
             try:
                 extensions.operate(home)
                 home.run(f"subnet revise --package second --effective {DISTANT_EPOCH} {SIGN}")
-                until("a leader", lambda: home.get("/v1/competition")["leader"])
+                wait_for("a leader", lambda: home.get("/v1/competition")["leader"], 180)
                 home.wait_for_epoch(home.epoch() + 3)
             finally:
                 miner.terminate()

@@ -1,0 +1,1 @@
+"""Studies of the cross-marking rule. Start them with study.py."""
