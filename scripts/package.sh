@@ -62,6 +62,10 @@ fi
 install -D "$scratch"/wheel/*.data/scripts/ganglion "$tree/bin/ganglion"
 git -C "$root" ls-files -z deploy docs LICENSE README.md CHANGELOG.md SECURITY.md |
     env --chdir "$root" xargs -0 cp --parents --target-directory "$tree"
+mkdir "$tree/deploy/completions"
+for script in bash:ganglion.bash zsh:_ganglion fish:ganglion.fish; do
+    "$tree/bin/ganglion" completions "${script%:*}" >"$tree/deploy/completions/${script#*:}"
+done
 install -D "$tree/docs/man/ganglion.1" -t "$tree/share/man/man1"
 install -D "$tree/deploy/completions/ganglion.bash" "$tree/share/bash-completion/completions/ganglion"
 install -D "$tree/deploy/completions/_ganglion" -t "$tree/share/zsh/site-functions"

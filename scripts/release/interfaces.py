@@ -15,12 +15,14 @@ def flags(reference: str, run: Callable[[str], str]) -> dict[str, str]:
     """For each command, its flags, environment variables and possible values."""
     found = {}
     for command in re.findall(r"^## ganglion ?(.*)$", reference, re.MULTILINE):
-        text = run(f"{command} -h")
+        text = run(f"{command} --help")
         names = re.findall(r"^ {2,6}(?:(-\w), )?(--[\w-]+)", text, re.MULTILINE)
         words = [name for pair in names for name in pair if name]
         words += re.findall(r"\[env:\s+(\w+)", text)
         for choices in re.findall(r"\[possible\s+values:([^]]+)]", text):
             words += choices.replace(",", " ").split()
+        # Values that have a description are listed one per line.
+        words += re.findall(r"^ {10}- ([\w-]+):", text, re.MULTILINE)
         found[command] = " ".join(dict.fromkeys(words))
     return found
 

@@ -41,7 +41,7 @@ First steps:
   ganglion new demo                        Create your own subnet, with Python workers
   ganglion testnet up demo/testnet.toml    Run it
 
-Add --help to a command for its options and examples.
+Add -h to a command for its common options, or --help for all options and details.
 
 Exit codes: 0 success, 1 a check failed, 2 invalid usage or input, 3 a port, lock or permission
 problem, 4 the node cannot reproduce a certified epoch.")]
@@ -236,11 +236,15 @@ pub fn main() -> Exit {
 /// The command tree, with the top-level help grouped by audience.
 #[must_use]
 pub fn program() -> clap::Command {
-    paths::expand_arguments(help::groups::apply(Cli::command()))
+    paths::expand_arguments(help::flags::group(help::groups::apply(Cli::command())))
 }
 
 fn parse() -> Result<Cli, clap::Error> {
     let mut program = program();
+    // Only the help changes, so it does no harm if this `-h` is an argument of a worker.
+    if std::env::args_os().any(|word| word == "-h") {
+        program = help::flags::shorten(program);
+    }
     let mut matches = program.try_get_matches_from_mut(std::env::args_os())?;
     Cli::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut program))
 }

@@ -22,15 +22,15 @@ Examples:
   ganglion explain --json | jq -r '.codes[].code'")]
 pub(crate) struct ExplainArgs {
     /// The error code, as printed by a command or returned by the API
-    #[arg(value_parser = Named, hide_possible_values = true)]
+    #[arg(value_parser = CodeParser, hide_possible_values = true)]
     code: Option<Code>,
 }
 
-/// Reads a code by its name, or by what the API says: underscores, and a rule's own name.
+/// Parses an error code. Also accepts the API's spelling, with underscores and without `rule-`.
 #[derive(Clone, Copy, Debug)]
-struct Named;
+struct CodeParser;
 
-impl TypedValueParser for Named {
+impl TypedValueParser for CodeParser {
     type Value = Code;
 
     fn parse_ref(
@@ -59,21 +59,21 @@ pub(crate) fn run(global: &Global, args: &ExplainArgs) -> Result<(), Failure> {
     let code = args.code;
     if global.json {
         let areas = Code::areas().iter();
-        let all = areas.flat_map(|area| area.codes.iter().map(|one| (area.title, *one)));
+        let all = areas.flat_map(|area| area.codes.iter().map(|listed| (area.title, *listed)));
         let codes: Vec<Value> = all
-            .filter(|(_, one)| code.is_none_or(|code| *one == code))
-            .map(|(area, one)| value(area, one))
+            .filter(|(_, listed)| code.is_none_or(|code| *listed == code))
+            .map(|(area, listed)| value(area, listed))
             .collect();
         return output::print_json(&json!({"schema": "ganglion/explain/1", "codes": codes}));
     }
-    output::print(&code.map_or_else(list, one))
+    output::print(&code.map_or_else(list, describe))
 }
 
 fn value(area: &str, code: Code) -> Value {
     json!({"code": code.name(), "area": area, "meaning": code.meaning(), "cure": code.hint()})
 }
 
-fn one(code: Code) -> String {
+fn describe(code: Code) -> String {
     format!("error[{}]\n{}\n  help: {}\n", code.name(), code.meaning(), code.hint())
 }
 
@@ -100,8 +100,8 @@ mod tests {
     use super::*;
     use crate::cli::Cli;
 
-    /// What is wrong with a command as a text names it, if anything is. Values are not looked at.
-    fn wrong(program: &Command, words: &str) -> Option<String> {
+    /// Describes the first unknown subcommand or flag in a command line. Values are not checked.
+    fn unknown_part(program: &Command, words: &str) -> Option<String> {
         let mut command = program;
         let words = words.split_whitespace().skip(1).map(|word| word.trim_end_matches([',', '.']));
         let mut after_flag = false;
@@ -122,7 +122,7 @@ mod tests {
         None
     }
 
-    /// The commands in backticks of a source file or page, with lines joined as the compiler joins them.
+    /// Returns the commands in backticks in a source file, after joining continued string literals.
     fn commands(text: &str) -> Vec<String> {
         let lines: Vec<&str> = text.lines().map(str::trim).collect();
         let joined = lines.join("\n").replace("\\\n", "");
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn commands_that_cures_and_sources_name_exist() {
+    fn commands_named_in_hints_and_sources_exist() {
         let mut program = Cli::command();
         program.build();
         let mut texts: Vec<(String, String)> =
@@ -170,7 +170,8 @@ mod tests {
             for command in commands(text) {
                 seen += 1;
                 bad.extend(
-                    wrong(&program, &command).map(|why| format!("{place}: `{command}`: {why}")),
+                    unknown_part(&program, &command)
+                        .map(|why| format!("{place}: `{command}`: {why}")),
                 );
             }
         }
@@ -179,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn a_command_that_does_not_exist_is_seen() {
+    fn unknown_commands_and_flags_are_detected() {
         let mut program = Cli::command();
         program.build();
         for (command, why) in [
@@ -190,12 +191,12 @@ mod tests {
             ("ganglion worker check -- {name} --whatever", None),
             ("ganglion run --json", None),
         ] {
-            assert_eq!(wrong(&program, command).as_deref(), why, "{command}");
+            assert_eq!(unknown_part(&program, command).as_deref(), why, "{command}");
         }
     }
 
     #[test]
-    fn a_code_is_read_as_an_error_prints_it_and_as_the_api_writes_it() {
+    fn parses_codes_in_cli_and_api_spelling() {
         let read = |word: &str| {
             Cli::try_parse_from(["ganglion", "explain", word]).map(|cli| match cli.command {
                 Some(crate::cli::Command::Explain(args)) => args.code,

@@ -5,14 +5,13 @@ use std::fmt::Write as _;
 use clap::Command;
 
 /// Each heading with its commands, in the order that a user needs them.
-const GROUPS: [(&str, &[&str]); 5] = [
-    ("Try it", &["testnet", "new", "task", "chat"]),
+const GROUPS: [(&str, &[&str]); 6] = [
+    ("Found a subnet", &["new", "testnet", "subnet"]),
     (
         "Mine and validate",
         &[
             "join",
             "worker",
-            "subnet",
             "package",
             "model",
             "init",
@@ -30,6 +29,7 @@ const GROUPS: [(&str, &[&str]); 5] = [
             "deregister",
         ],
     ),
+    ("Build an app", &["chat", "task", "api-key", "gateway", "receipt"]),
     (
         "Wallet",
         &[
@@ -59,7 +59,6 @@ const GROUPS: [(&str, &[&str]); 5] = [
             "peers",
             "registry",
             "verify",
-            "receipt",
             "yuma",
         ],
     ),
@@ -70,8 +69,6 @@ const GROUPS: [(&str, &[&str]); 5] = [
             "doctor",
             "explain",
             "config",
-            "api-key",
-            "gateway",
             "db",
             "recover",
             "snapshot",
@@ -81,16 +78,34 @@ const GROUPS: [(&str, &[&str]); 5] = [
     ),
 ];
 
-/// Replaces the flat list of commands in the help of `program`.
+/// Lists the commands under their headings, each with its description.
 pub(crate) fn apply(program: Command) -> Command {
-    let (header, literal) = (program.get_styles().get_header(), program.get_styles().get_literal());
-    let mut template = "{about}\n\n{usage-heading} {usage}\n".to_owned();
-    for (heading, names) in GROUPS {
-        let _ = writeln!(template, "\n{header}{heading}:{header:#}");
+    with_groups(program, |program, names| {
+        let literal = program.get_styles().get_literal();
+        let mut text = String::new();
         for command in names.iter().filter_map(|name| program.find_subcommand(name)) {
             let about = command.get_about().map(ToString::to_string).unwrap_or_default();
-            let _ = writeln!(template, "  {literal}{:<11}{literal:#}  {about}", command.get_name());
+            let _ = writeln!(text, "  {literal}{:<11}{literal:#}  {about}", command.get_name());
         }
+        text
+    })
+}
+
+/// Lists only the names of the commands under their headings, for `-h`.
+pub(super) fn list_names(program: Command) -> Command {
+    const NAMES_PER_LINE: usize = 11;
+    with_groups(program, |_, names| {
+        let lines: Vec<String> = names.chunks(NAMES_PER_LINE).map(|line| line.join(", ")).collect();
+        format!("  {}\n", lines.join(",\n  "))
+    })
+}
+
+/// Replaces clap's flat list of commands. `list` renders the commands of one group.
+fn with_groups(program: Command, list: fn(&Command, &[&str]) -> String) -> Command {
+    let header = program.get_styles().get_header();
+    let mut template = "{about}\n\n{usage-heading} {usage}\n".to_owned();
+    for (heading, names) in GROUPS {
+        let _ = write!(template, "\n{header}{heading}:{header:#}\n{}", list(&program, names));
     }
     let _ = write!(template, "\n{header}Global options:{header:#}\n{{options}}{{after-help}}");
     program.help_template(template)

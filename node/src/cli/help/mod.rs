@@ -2,5 +2,6 @@
 
 pub(crate) mod completions;
 pub(crate) mod explain;
+pub(crate) mod flags;
 pub(crate) mod groups;
 pub(crate) mod reference;

@@ -38,7 +38,7 @@ fn commands_keep_their_flags_variables_and_values(release: Release) {
     assert!(commands.len() > 70);
     let mut missing = Vec::new();
     for (command, words) in commands {
-        let help = home.ok(&command.split_whitespace().chain(["-h"]).collect::<Vec<_>>());
+        let help = home.ok(&command.split_whitespace().chain(["--help"]).collect::<Vec<_>>());
         let offered = offered(&help);
         let lost = words.as_str().unwrap().split(' ').filter(|word| !offered.contains(word));
         missing.extend(lost.map(|word| format!("ganglion {command} lacks {word}")));
