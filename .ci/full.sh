@@ -257,6 +257,11 @@ step_text() {
     ranking text "$OUT/python-text"
 }
 
+# A better program replaces the leader, and copies of it earn nothing.
+step_competition() {
+    competition routing
+}
+
 step_text_competition() {
     competition text-competition
 }

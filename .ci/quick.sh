@@ -152,8 +152,3 @@ step_sdk() {
     venv "$TOOLS"
     limited 1200 env GANGLION="$binary" GANGLION_TEST_BINARY=required sdk/python/check.sh "$TOOLS" test
 }
-
-# A better program replaces the leader, and copies of it earn nothing.
-step_competition() {
-    competition routing
-}
