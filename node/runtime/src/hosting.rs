@@ -215,7 +215,7 @@ impl Host {
     }
 }
 
-/// Says what a hosted leader can serve in a subnet with episodes.
+/// Returns a note for callers on the hosted leader's limitations, if the subnet has episodes.
 fn note(state: &State) -> Option<&'static str> {
     (state.hyperparameters().extensions.competition?.max_steps > 0).then_some(
         "This subnet has episodes, but a hosted leader has no environment or tools. It takes each \

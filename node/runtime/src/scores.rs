@@ -28,7 +28,7 @@ const REQUESTS: usize = 16;
 const DIALS: usize = 4;
 /// Timeout for connecting to a validator, and separately for its response.
 const TIME: Duration = Duration::from_secs(3);
-/// The longest pause between the end of an epoch and the requests.
+/// Maximum delay between the end of an epoch and the score requests.
 const PAUSE_MAX: Duration = Duration::from_secs(10);
 
 /// Answers a request for `peer`'s own scores. The connection has already authenticated its hotkey.
@@ -41,7 +41,7 @@ pub(crate) fn answer(view: &View, peer: &Hotkey, asked: &proto::ScoresRequest) -
     Response::Extension(response)
 }
 
-/// Asks the validators once in every epoch, for as long as the node runs.
+/// Requests this miner's scores from the validators once per epoch, for as long as the node runs.
 pub(crate) async fn follow(view: View, network: Network) {
     let mut certified = view.certified();
     while certified.changed().await.is_ok() {

@@ -140,7 +140,7 @@ fn all_in_parallel<T: Sync>(inputs: &[T], test: impl Fn(&T) -> bool + Sync) -> b
     in_parallel(inputs, |input| test(input).then_some(())).len() == inputs.len()
 }
 
-/// Like `map_while`, on all cores.
+/// Maps `inputs` on up to `THREADS_MAX` threads, stopping at the first `None` like `map_while`.
 fn in_parallel<T: Sync, R: Send + Sync>(
     inputs: &[T],
     map: impl Fn(&T) -> Option<R> + Sync,
@@ -188,7 +188,8 @@ mod tests {
         *certificate = Certificate { epoch: cut.epoch, round, cut: id, signatures };
     }
 
-    /// Certified epochs with a weight commit and an operation each. They need not be executable.
+    /// Builds a chain of certified epochs, each with a weight commit and an operation. The ledger
+    /// need not be able to execute them.
     fn chain(state: &State) -> Vec<EpochBundle> {
         let (mut bundle, subnet) = (close(state, Vec::new()).bundle, *state.subnet());
         let next = |seq: u64| {
@@ -214,7 +215,8 @@ mod tests {
         bundles.iter().map(EpochBundle::to_proto).collect()
     }
 
-    /// The positions of the messages whose signatures the participant would not check.
+    /// Returns the indices of the messages that get cached as verified, and whose signatures the
+    /// participant would therefore not check.
     fn skipped(messages: &[proto::EpochBundle], state: &State) -> Vec<usize> {
         let cache = CheckedEpochs::default();
         cache.check(messages, state);

@@ -1,8 +1,9 @@
-//! Tells a node that was left behind by a relaunch about the successor (`docs/spec/relaunch.md`).
+//! Notifies the operator when this node's subnet has been relaunched as a successor
+//! (`docs/spec/relaunch.md`).
 //!
-//! A peer that has moved shows up as a node of another subnet. Anybody can write a valid successor,
-//! so only bootnodes and committee members are asked for their manifest, and only while this
-//! subnet makes no progress. The operator decides whether to follow.
+//! A peer that has moved appears as a node of another subnet. Anyone can create a valid successor
+//! manifest, so only bootnodes and committee members are asked for theirs, and only while this
+//! subnet makes no progress. The operator decides whether to switch.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -21,9 +22,9 @@ use crate::manifests;
 const POLL: Duration = Duration::from_secs(1);
 const CONNECT_TIME: Duration = Duration::from_secs(10);
 const FETCH_TIME: Duration = Duration::from_secs(60);
-/// The least pause between two requests to one peer.
+/// Minimum interval between manifest requests to one peer.
 const RETRY: Duration = Duration::from_secs(20);
-/// Addresses of a peer that the notice's invitation names.
+/// Maximum number of peer addresses in the invitation that the notice shows.
 const ADDRESSES: usize = 3;
 
 /// A bootnode or committee member that runs another subnet.
@@ -37,9 +38,9 @@ struct Moved {
 /// The last request for a peer's manifest.
 struct Inquiry {
     at: Instant,
-    /// The subnet whose manifest arrived.
+    /// The id of the subnet whose manifest was fetched; `None` if the request failed.
     fetched: Option<SubnetId>,
-    /// The peer's stake and the notice's text, if that is a successor.
+    /// The peer's stake and the notice text, if the fetched manifest describes a successor.
     notice: Option<(Rao, String)>,
 }
 
@@ -90,7 +91,8 @@ fn moved(state: &State, network: &p2p::Handle, mismatch: &Mismatch) -> Option<Mo
     Some(Moved { hotkey: peer.hotkey, stake, name, invitation })
 }
 
-/// Blocks for up to [`FETCH_TIME`].
+/// Fetches the peer's manifest and checks whether it is a successor. Blocks for up to
+/// [`FETCH_TIME`].
 fn inquire(state: &State, peer: &Moved) -> Inquiry {
     let manifest = fetch(&peer.invitation);
     let text = manifest.as_ref().and_then(|manifest| notice(state, peer, manifest));
@@ -101,7 +103,8 @@ fn inquire(state: &State, peer: &Moved) -> Inquiry {
     }
 }
 
-/// Visits the other subnet on this thread alone, so that it adds nothing to the node's log or metrics.
+/// Fetches the other subnet's manifest on a single-threaded runtime with logging and metrics
+/// disabled, so that the temporary network does not appear in the node's own.
 fn fetch(invitation: &Invitation) -> Option<Manifest> {
     let _log = tracing::subscriber::set_default(tracing::subscriber::NoSubscriber::new());
     let _metrics = metrics::set_default_local_recorder(&metrics::NoopRecorder);

@@ -1,5 +1,5 @@
-//! A miner's server for external tasks that arrive as requests, from nodes whose release does not
-//! support calls.
+//! A miner's server for external tasks that arrive as RPC requests, from nodes whose release lacks
+//! the call protocol.
 //!
 //! A request must be answered within seconds, but a model may take longer. Such a call is parked
 //! and answered with `PENDING`; the caller polls with the same nonce until the result is ready.

@@ -58,7 +58,8 @@ pub(crate) fn conditions(state: &State) -> Option<(Limits, Subnet)> {
     Some((limits_of(&rules), subnet))
 }
 
-/// Returns what a sandbox needs to know about a competition, besides [`limits_of`].
+/// Returns the task description and loading settings for a competition's sandbox. [`limits_of`]
+/// returns its resource limits.
 #[doc(hidden)]
 #[must_use]
 pub fn subnet_of(id: &str, task: &TaskSpec, rules: &Competition) -> Subnet {
@@ -73,7 +74,7 @@ pub(crate) fn pack_of(task: &TaskSpec) -> Option<&'static dyn Pack> {
     models::pack_of(&task.task_type, Some(&task.scorer))
 }
 
-/// The model server that the settings name, if any.
+/// Returns the model server's options, or `None` if `worker_url` is not set.
 #[must_use]
 pub fn server_options(settings: &Serving) -> Option<ServerOptions> {
     Some(ServerOptions {
@@ -214,7 +215,7 @@ impl Workers {
         worker
     }
 
-    /// The node's packages, if the subnet can have one.
+    /// Returns the node's packages, or `None` if the subnet cannot have a package.
     pub(crate) const fn packages(&self) -> Option<&Packages> {
         self.packages.as_ref()
     }
@@ -240,7 +241,7 @@ impl Workers {
         Some(Runners { own: self.sandbox.clone()?, packages: self.packages.clone() })
     }
 
-    /// The node's submissions, in a competition.
+    /// Returns the node's submissions, or `None` outside a competition.
     pub(crate) const fn submissions(&self) -> Option<&Submissions> {
         self.submissions.as_ref()
     }
@@ -250,7 +251,7 @@ impl Workers {
         &self.admission
     }
 
-    /// A validator's service factors.
+    /// Returns the service factors that a validator keeps for the miners.
     pub(crate) fn service(&self) -> &Service {
         &self.service
     }
@@ -260,7 +261,7 @@ impl Workers {
         self
     }
 
-    /// The worker, if one runs.
+    /// Returns the worker if it has been started.
     #[must_use]
     pub fn running(&self) -> Option<&WorkerHandle> {
         self.running.get()

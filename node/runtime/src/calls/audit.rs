@@ -176,9 +176,9 @@ impl Prober {
 
 /// Returns whether an honest miner might refuse this kind of call.
 ///
-/// Some model servers refuse tools if the model's template does not support them. Miners on the
-/// earlier release refuse some requests that this release accepts, such as `max_tokens: -1`, and a
-/// user could send only such requests.
+/// Some model servers refuse tools if the model's template does not support them. Miners on release
+/// 3beb3b8f refuse some requests that this release accepts, such as `max_tokens: -1`, and a user
+/// could send only such requests.
 fn may_refuse(kind: Kind, params: &Value, admits_earlier_release: bool) -> bool {
     admits_earlier_release || (kind == Kind::Tools && params["require_tools"] != true)
 }

@@ -49,8 +49,8 @@ impl Callers {
 /// Assigns each permitted hotkey its identity and stake share for admission control.
 ///
 /// All gateways of a validator count as one caller with half of its stake. Authorising more
-/// gateways therefore does not increase the validator's share, and their users cannot take the slot
-/// of its own probes.
+/// gateways therefore does not increase the validator's share, and their users cannot occupy the
+/// slot that the validator's probes use.
 fn shares(
     validators: &BTreeMap<Uid, Caller>,
     callers: &BTreeMap<Hotkey, Uid>,

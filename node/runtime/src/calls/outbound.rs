@@ -33,7 +33,7 @@ pub(super) struct CallState {
 }
 
 impl CallState {
-    /// Whether miners serve this hotkey's calls.
+    /// Returns whether miners serve this hotkey's calls.
     pub(super) fn may_call(&self, hotkey: &Hotkey) -> bool {
         self.callers.get(*hotkey).is_some()
     }

@@ -24,8 +24,7 @@ use super::service::ProbeFailure;
 use crate::workers::Workers;
 
 const LOG: &str = "ganglion::probes";
-/// Maximum number of concurrent probes. It is lower than the number of calls that a scorer can
-/// hold.
+/// Maximum number of concurrent probes. It is below the capacity of the scorer's call queue.
 const RUNNING_MAX: usize = 32;
 /// Attempts per probe, an eighth of an epoch apart. An unanswered probe counts against the miner
 /// only if a majority of the attempts fail through its fault.
@@ -39,9 +38,9 @@ pub(super) struct Prober {
     pub(super) outbound: Arc<Outbound>,
     pub(super) workers: Workers,
     pub(super) audits: Vec<Server>,
-    /// The hotkeys of the audit gateways that have sent a sample, by source.
+    /// The hotkeys of the audit gateways that have sent a sample, keyed by gateway number.
     pub(super) hotkeys: Mutex<BTreeMap<usize, Option<Hotkey>>>,
-    /// The setting `audit_calls`.
+    /// Whether users' calls are audited (the setting `audit_calls`).
     pub(super) samples_calls: bool,
 }
 
@@ -55,7 +54,7 @@ enum Unanswered {
     /// The failure does not count against the miner, because load from other callers may be the
     /// cause.
     Excused,
-    /// The validator or its gateway failed, so the probe is no evidence about the miner.
+    /// The validator or its gateway failed, so the probe does not count for or against the miner.
     Skipped(String),
 }
 

@@ -122,7 +122,8 @@ pub(super) async fn watch(
     let (traffic, mut strikes) = (&model.traffic, Strikes::default());
     let (mut reached, mut generated) = (Instant::now(), Instant::now());
     let is_quiet = || worker.is_idle() && traffic.calls.load(Relaxed) == 0;
-    // Set while generation checks are failing. Only a successful generation clears those strikes.
+    // Set while generation checks are failing. Only a successful generation resets their failure
+    // count.
     let mut is_mute = false;
     loop {
         sleep(TICK).await;

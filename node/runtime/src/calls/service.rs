@@ -28,15 +28,15 @@ const FACTOR_MIN: f64 = 0.001;
 const BROKEN_BELOW: f64 = 0.01;
 /// Service factor at or above which a miner is no longer notified of its failed probes.
 const RECOVERED: f64 = 0.99;
-/// Grace earned by each passed probe. A grace of 1 forgives one unserved probe.
+/// Credit that each passed probe adds to `Source::grace`. A credit of 1 excuses one unserved probe.
 const GRACE_EACH: f64 = 1.0 / 16.0;
 /// Maximum number of users' calls that count against a miner during one outage.
 const OUTAGE_CALLS: u8 = 3;
 /// While there are fewer sampled calls than this per miner, gateways are asked for all the calls
 /// that they can sample.
 const CALLS_WANTED: usize = 16;
-/// A miner whose factor is below this is already penalised enough that no more evidence is urgently
-/// requested.
+/// A miner whose service factor is below this is already penalised, so gateways are not urgently
+/// asked for more samples of its calls.
 const SETTLED_BELOW: f64 = 0.5;
 
 /// The category of a probe failure. A miner learns only this, because details would reveal which

@@ -1,4 +1,5 @@
-//! Sends the tasks of `POST /v1/tasks` as calls, or as requests to miners of a release without calls.
+//! Sends the tasks of `POST /v1/tasks` to miners over the call protocol. Falls back to RPC requests
+//! for miners whose release lacks that protocol.
 
 use std::time::{Duration, Instant};
 

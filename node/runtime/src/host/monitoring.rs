@@ -6,7 +6,7 @@ use ganglion_types::proto::response::Response;
 
 use super::NodeHost;
 
-/// Time between assessments.
+/// Interval in milliseconds between the monitor's assessments of the node's condition.
 const ASSESS_MS: u64 = 400;
 
 impl NodeHost {

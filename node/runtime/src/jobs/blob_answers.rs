@@ -48,7 +48,7 @@ impl JobContext {
         (0..tasks).map(|_| miners.iter_mut().filter_map(Iterator::next).collect()).collect()
     }
 
-    /// One miner's answers, one for each task.
+    /// Returns one miner's answers in task order.
     async fn answers_of(
         &self,
         response: &Response,

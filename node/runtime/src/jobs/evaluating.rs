@@ -1,7 +1,7 @@
 //! A validator's job in a competition: runs each submission on the round's tasks and scores its
-//! answers.
+//! answers. The evaluation of one submission is called a *turn*.
 //!
-//! A failure caused by a submission scores it 0. A failure of this machine voids the round, and no
+//! A submission that causes a failure scores 0. A failure of this machine voids the round, and no
 //! submission may be able to keep voiding rounds (`docs/spec/competitions.md`, "A validator's
 //! round").
 
@@ -32,7 +32,8 @@ use crate::bundles::{Bundle, BundleWriter, SpoolError};
 use crate::submissions::{self, Submissions, Unavailable, Unpacked, blocking};
 use crate::workers::conditions;
 
-/// Times that a submission repeats its last result when the scorer declares its turn void.
+/// Maximum number of times that a submission's last result is reused because the scorer declared
+/// its evaluation void.
 const VOID_VERDICTS: u32 = 2;
 
 /// Why a round is void; `None` if the round report already contains the reason.
@@ -54,11 +55,11 @@ impl From<MachineFault> for VoidRound {
     }
 }
 
-/// Why a turn ended before the submission's answers were scored.
+/// The reason why a submission's evaluation ended before its answers were scored.
 enum Stop {
     /// The submission scores 0.
     Failed(Problem),
-    /// The submission is not to blame, and repeats its last result.
+    /// The submission is not at fault, so its last result is reused.
     Missed,
     Void(VoidRound),
 }
@@ -80,7 +81,8 @@ struct Entry<'a> {
 }
 
 impl Entry<'_> {
-    /// Identifies it in the [`History`]. A commitment alone can be copied by a rival.
+    /// Returns the submission's key in the [`History`]. The commitment would not be unique, because
+    /// another miner can copy it.
     fn key(&self) -> String {
         format!("{}/{}", self.response.uid, self.submission.submitted_at)
     }
@@ -201,7 +203,8 @@ impl JobContext {
     }
 }
 
-/// One round's turns. They run one at a time, so that none can take CPU time or memory from another.
+/// The state of one round of evaluations. Submissions run one at a time, so that none can take CPU
+/// time or memory from another.
 struct Round<'a> {
     context: &'a JobContext,
     made: &'a RoundTasks,
@@ -212,22 +215,23 @@ struct Round<'a> {
     rules: Competition,
     limits: Limits,
     subnet: Subnet,
-    /// Rounds for which the leader is excused, and clean turns after which incidents are forgotten.
+    /// Number of rounds for which the leader's failures are excused. Also the number of evaluations
+    /// with a positive score after which a submission's incidents are reset.
     probation: u32,
-    /// When the last submission must have answered.
+    /// The deadline for all submissions' answers.
     answers_due: Instant,
     deadline: Instant,
-    /// The time for scoring, or for the environment, that each submission is entitled to.
+    /// The scorer or environment time that is guaranteed to each submission.
     scoring_time: Duration,
-    /// Whether no submission has used any of the round's time yet.
+    /// `true` until the round's first submission starts to run.
     is_unused: bool,
-    /// Whether restarting the scorer may have delayed the tasks.
+    /// Whether a scorer restart may have delayed the generation of this round's tasks.
     is_delayed: bool,
-    /// Whether the runner has loaded a submission, or was tested without one.
+    /// Whether the runner was started in this round, either with a submission or in a self-test.
     is_runner_tested: bool,
-    /// Whether the subnet has an environment that must be checked before the next turn.
+    /// Whether the episode environment must pass a health check before the next submission runs.
     needs_check: bool,
-    /// The most answers of one submission that got a score.
+    /// The highest number of scored answers of any submission in this round.
     scored: usize,
     /// Whether the leader answered, but got no score.
     is_leader_unscored: bool,
@@ -283,7 +287,8 @@ impl<'a> Round<'a> {
             self.history.of(&one.key()).rank(loaded.contains(&one.response.uid))
         });
         let mut missed = Vec::new();
-        // The same for all, or a copy that goes last could have more tasks scored than the leader.
+        // Every submission gets the same time limit for scoring. Otherwise a copy of the leader
+        // that runs last could have more tasks scored than the leader.
         let scoring_limit =
             (self.left() / u32::try_from(keys.len()).unwrap_or(1)).max(self.scoring_time);
         for entry in entries.iter_mut() {
@@ -320,7 +325,8 @@ impl<'a> Round<'a> {
         Ok(())
     }
 
-    /// Gives a submission that missed its turn its last result.
+    /// Reuses the last result of a submission that was not evaluated in this round. Voids the round
+    /// if the submission has no result yet.
     fn repeat(&mut self, entry: &mut Entry<'_>) -> Result<(), VoidRound> {
         let uid = entry.response.uid;
         let text = |effect| {
@@ -348,8 +354,8 @@ impl<'a> Round<'a> {
         unblocked && self.scorer.ready(self.left()).await.is_ok()
     }
 
-    /// Frees the scorer from abandoned calls. That may outlast the round, and the lock keeps it from
-    /// ending another submission's calls.
+    /// Clears abandoned calls from the scorer in the background. This may outlast the round, so the
+    /// exclusive scorer lock is held meanwhile to protect other submissions' calls.
     async fn unblock_scorer(&self) {
         let alone = Arc::clone(&self.context.alone).write_owned().await;
         let unblocked = self.scorer.clone().unblock();
@@ -388,7 +394,8 @@ impl<'a> Round<'a> {
         if Instant::now() >= self.answers_due {
             return Err(Stop::Missed);
         }
-        // Also for one that is loaded: it may have died, and then reloads without penalty.
+        // The load time counts even for a loaded submission, because its process may have died. It
+        // is then reloaded without penalty.
         let running = self.limits.time + self.subnet.load_time.unwrap_or_default();
         let entitlement = running * 11 / 10 + self.scoring_time;
         let slot = match (self.is_unused, self.is_delayed) {
@@ -411,8 +418,9 @@ impl<'a> Round<'a> {
         self.score(entry, answers, slot, scoring_limit).await
     }
 
-    /// Returns the submission's files. Other validators have the leader's, so their absence is this
-    /// node's fault, unless it lasts: a leader that was lost everywhere must be replaceable.
+    /// Returns the submission's unpacked files. If the leader's files are missing, the round is
+    /// void, because other validators have them. After `hold` such rounds the leader scores 0
+    /// instead, so that it can be replaced if all nodes have lost its files.
     async fn files(&mut self, entry: &Entry<'_>) -> Result<Arc<Unpacked>, Stop> {
         let unpacked = timeout_at(self.answers_due, self.submissions.unpacked(entry.submission));
         let unpacked = unpacked.await.map_err(|_| Stop::Missed)?;
@@ -465,7 +473,7 @@ impl<'a> Round<'a> {
             let test = timeout_at(self.answers_due, Box::pin(sandbox.check(limits, subnet)));
             test.await.unwrap_or(Ok(())).map_err(|fault| Stop::Void(fault.into()))?;
         }
-        // One that was still loaded does not show that the runner starts.
+        // Resuming an already loaded submission does not prove that the runner can start.
         self.is_runner_tested |= !run.load_time.is_zero();
         Ok(run)
     }
@@ -493,7 +501,7 @@ impl<'a> Round<'a> {
         Ok(answers)
     }
 
-    /// Scores one submission's answers, and frees the scorer for the next.
+    /// Scores one submission's answers, then clears any abandoned calls from the scorer.
     async fn score(
         &mut self,
         entry: &mut Entry<'_>,

@@ -18,17 +18,18 @@ use crate::submissions::Unpacked;
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::submissions";
 const NOTICE: &str = "reloading";
-/// Memory that is left for the node and the scorer to grow into.
+/// Memory headroom reserved for the node and the scorer.
 const RESERVE_BYTES: u64 = 256 << 20;
-/// Epochs without a round after which all are unloaded, as when the validator has lost its seat.
+/// Number of epochs without a round after which all submissions are unloaded, for example because
+/// the validator has left the committee.
 const IDLE_EPOCHS: u64 = 3;
 const CHECK_EVERY: Duration = Duration::from_secs(1);
 
-/// Decides whether submissions of these sizes stay loaded, given that they already hold `held` bytes.
-/// Returns the reason.
+/// Decides whether submissions with these archive `sizes` can stay loaded between rounds. `held` is
+/// the memory in bytes that they already occupy. Returns an explanation if they can.
 ///
 /// # Errors
-/// The reason why each must be loaded in every round.
+/// Returns the reason why the submissions must be reloaded in every round.
 pub fn decide_loading(
     sandbox: &Sandbox,
     rules: &Competition,
@@ -38,8 +39,9 @@ pub fn decide_loading(
     if !can_pause(sandbox) {
         return Err("submissions load in every round: sandbox_command cannot pause them".into());
     }
-    // Their limits count, not their use: one that grows must not push out the others. So do their
-    // files, which they would otherwise read from the disk within `time_limit`.
+    // Count each submission's memory limit rather than its current usage, so that a growing
+    // submission cannot evict the others. Count its files too, since reading them from disk would
+    // use up its `time_limit`.
     let each = sizes.iter().map(|size| size + rules.memory_bytes + rules.scratch_bytes);
     let needed = each.sum::<u64>() + RESERVE_BYTES;
     let available = Memory::read().map_or(0, |memory| memory.available.saturating_add(held));
@@ -59,8 +61,8 @@ pub fn decide_loading(
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Contestant {
     submitted_at: Epoch,
-    /// The first epoch of its trial and its opponent, one of which changes when the trial restarts.
-    /// `None` for the leader.
+    /// The first epoch of the submission's trial and the leader's uid. A restart of the trial
+    /// changes one of them. `None` if the submission is the leader.
     trial: Option<(Option<Epoch>, Option<Uid>)>,
 }
 
@@ -74,30 +76,32 @@ fn contestants(state: &State) -> BTreeMap<Uid, Contestant> {
     state.contestants().into_iter().filter_map(contestant).collect()
 }
 
-/// A submission that has had a turn.
+/// A submission that has run at least once and is kept for the next round.
 #[derive(Debug)]
 struct Kept {
     contestant: Contestant,
     resident: Resident,
-    /// Declared after `resident`, so that they are deleted only after it has ended.
+    /// Declared after `resident`, so that the files are deleted only after its process has ended.
     _files: Arc<Unpacked>,
 }
 
 /// The submissions that a validator keeps paused.
 #[derive(Debug, Default)]
 pub(super) struct Loaded {
-    /// The params also name the package.
+    /// The rules and task params under which the submissions were loaded. The params include the
+    /// package's digest.
     conditions: Option<(Competition, Option<TaskParams>)>,
-    /// The last round's epoch and decision.
+    /// The epoch of the last round. `is_keeping` is whether that round kept submissions loaded.
     epoch: u64,
     is_keeping: Option<bool>,
     kept: BTreeMap<Uid, Kept>,
 }
 
-/// Of those that `have_run`, returns the ones that can continue as they are.
+/// Returns the uids in `have_run` whose processes can continue without a restart, given the current
+/// contestants `now`.
 fn continuing(have_run: &BTreeMap<Uid, Contestant>, now: &BTreeMap<Uid, Contestant>) -> Vec<Uid> {
     let is_unchanged = |uid: &Uid| have_run.get(uid) == now.get(uid);
-    // Until a challenger has had its first turn, the leader must not have seen any task either.
+    // A new trial restarts the leader too, so that neither side has seen any earlier task.
     let has_new_trial = now.iter().any(|(uid, one)| one.trial.is_some() && !is_unchanged(uid));
     let continues = |uid: &Uid| match now.get(uid) {
         Some(Contestant { submitted_at, trial: None }) => {
@@ -109,13 +113,13 @@ fn continuing(have_run: &BTreeMap<Uid, Contestant>, now: &BTreeMap<Uid, Contesta
 }
 
 impl Loaded {
-    /// Those that can resume without loading.
+    /// Returns the uids of the submissions that can resume without reloading.
     pub(super) fn uids(&self) -> Vec<Uid> {
         let paused = self.kept.iter().filter(|(_, one)| one.resident.held_bytes() > 0);
         paused.map(|(uid, _)| *uid).collect()
     }
 
-    /// Unloads those that cannot continue in the round after `state`.
+    /// Unloads the submissions whose processes cannot continue in the round after `state`.
     async fn follow(&mut self, state: &State) {
         let rules = state.hyperparameters().extensions.competition;
         let conditions = rules.map(|rules| (rules, state.task_params().cloned()));
@@ -195,7 +199,7 @@ impl JobContext {
         let Some(runners) = self.workers.runners() else { return };
         loop {
             tokio::time::sleep(CHECK_EVERY).await;
-            // A round holds this lock.
+            // The history is locked for the duration of a round, so this skips running rounds.
             let Ok(_between_rounds) = self.history.try_lock() else { continue };
             let (mut loaded, state) = (self.loaded.lock().await, self.view.state());
             if state.epoch().get() >= loaded.epoch + IDLE_EPOCHS || runners.sandbox(&state).is_err()
@@ -214,7 +218,7 @@ mod tests {
 
     use super::*;
 
-    /// Each trial has a uid and its first epoch.
+    /// Builds a set of contestants. Each entry of `trials` is a uid and its trial's first epoch.
     fn field(leader: u16, trials: &[(u16, u64)]) -> BTreeMap<Uid, Contestant> {
         let one = |uid, trial| (Uid::new(uid), Contestant { submitted_at: Epoch::new(1), trial });
         let trial = |starts| Some((Some(Epoch::new(starts)), Some(Uid::new(leader))));

@@ -62,7 +62,7 @@ impl JobContext {
 }
 
 impl Tally {
-    /// Takes the reasons for the one submission that was scored.
+    /// Removes and returns the score explanations from a tally that covers a single submission.
     pub(super) fn submission_reasons(&mut self, response: &Response) -> Reasons {
         let mut reasons = self.reasons.pop().unwrap_or_default();
         let tasks = response.outputs.iter().zip(self.scores.iter().flatten());

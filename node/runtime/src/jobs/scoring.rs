@@ -49,7 +49,7 @@ pub(super) struct Tally {
     pub(super) scores: Vec<Vec<Option<i64>>>,
     /// For each miner, the explanations of its scores that it can request.
     pub(super) reasons: Vec<Reasons>,
-    /// For each miner, the means of the subnet's own metrics.
+    /// For each miner, the means of the custom metrics that the scorer reports.
     pub(super) metrics: Vec<Means>,
     /// Miners whose answer crashed the scorer. Their remaining answers are not scored.
     excluded: BTreeSet<usize>,

@@ -1,8 +1,9 @@
-//! Decides the order in which a validator evaluates submissions, and who is blamed when a round's
-//! time ends (`docs/spec/competitions.md`, "A validator's round").
+//! Decides the order in which a validator evaluates submissions, and whether a submission is at
+//! fault when a round runs out of time (`docs/spec/competitions.md`, "A validator's round").
 //!
-//! A *turn* runs one submission and scores its answers. A submission that misses its turn repeats
-//! its last result and moves forward, so that others can neither make it score 0 nor keep it waiting.
+//! A *turn* runs one submission and scores its answers. If a submission misses its turn, its last
+//! result is reused and it runs earlier in the next round. Other submissions can therefore neither
+//! make it score 0 nor starve it.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -14,17 +15,19 @@ use serde::{Deserialize, Serialize};
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::submissions";
 const FILE_BYTES: u64 = 1 << 20;
-/// Rounds for which a submission is suspended, by the number of scorer outages that it has caused.
+/// Length of a submission's suspension in rounds, indexed by the number of scorer outages that it
+/// has caused before.
 const SUSPENSIONS: [u32; 3] = [3, 15, 63];
-/// Clean turns that renew one excuse for a void turn, since a judge may fail now and then.
+/// Number of evaluations with a positive score after which one more void evaluation is tolerated,
+/// since a scorer may fail occasionally.
 const TURNS_PER_VOID: u32 = 8;
 
 /// Why a submission lost some or all of its score in a round.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Problem {
-    /// A stable name, listed in `docs/spec/sandbox.md`.
+    /// A stable error code, listed in `docs/spec/sandbox.md`.
     pub(super) code: String,
-    /// It may quote the submission, and so a task's input.
+    /// The error message. It may quote the submission's output, and therefore a task's input.
     pub(super) text: String,
 }
 
@@ -34,72 +37,76 @@ impl Problem {
     }
 }
 
-/// What a validator remembers about one submission.
+/// A validator's persistent evaluation history for one submission.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Record {
-    /// The mean score of its last turn in millionths, and that turn's problem.
+    /// The mean score in millionths of the submission's last evaluation, and its problem, if any.
     pub(super) last: Option<(i64, Option<Problem>)>,
-    /// Rounds since that turn.
+    /// Number of rounds that the submission has missed since its last evaluation.
     missed: u32,
-    /// Turns with a score above 0 since it was last excused or caused an outage.
+    /// Number of evaluations with a positive score since the submission's last incident.
     clean: u32,
-    /// Rounds with weights in which it still scores 0 without running.
+    /// Remaining number of non-void rounds in which the submission scores 0 without being run.
     pub(super) suspended: u32,
     incidents: Incidents,
 }
 
-/// Events that are tolerated a limited number of times. Enough clean turns reset them.
+/// Counts the failures that are tolerated a limited number of times. Enough evaluations with a
+/// positive score reset the counts.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 struct Incidents {
     was_interrupted: bool,
     overran_full_slot: bool,
-    /// By [`Excuse`].
+    /// Number of failures excused so far, indexed by [`Excuse`].
     excuses: [u32; 3],
     outages: usize,
 }
 
-/// A failure that may be this machine's.
+/// A kind of failure that this machine may have caused, rather than the submission.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Excuse {
     /// The submission's files are missing, or cannot be stored.
     Files,
     /// No answer of any submission got a score.
     Unscored,
-    /// The scorer declared the turn void, or the environment did not pass its check after it.
+    /// The scorer declared the evaluation void, or the environment failed its health check
+    /// afterwards.
     Void,
 }
 
-/// The time that is left for a turn.
+/// Classifies the time that remains in the round when a submission starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Slot {
-    /// All that a submission is entitled to, or all that the round has.
+    /// The submission gets its full time limit, or the entire round if that is shorter.
     Full,
-    /// All that the round has, after another submission delayed its start.
+    /// The submission gets the entire round, but another submission delayed the round's start.
     Delayed,
-    /// Less, because of other submissions.
+    /// The submission gets less than its time limit, because other submissions ran first.
     Short,
 }
 
 impl Record {
-    /// A submission gets no short slot after an interruption, or it could avoid hard tasks by
-    /// waiting for the round to end.
+    /// Returns whether the submission may run in `slot`. After an interruption it gets no short
+    /// slot, because it could otherwise avoid hard tasks by stalling until the round ends.
     pub(super) fn may_start(&self, slot: Slot) -> bool {
         slot != Slot::Short || !self.incidents.was_interrupted
     }
 
-    /// Records that the round ended during its turn, and returns whether it is to blame.
+    /// Records that the round ended while the submission was being evaluated. Returns whether the
+    /// submission is at fault.
     pub(super) const fn interrupt(&mut self, slot: Slot) -> bool {
         (self.incidents.was_interrupted, self.clean) = (true, 0);
         match slot {
-            // The first time, this machine may have been overloaded.
+            // The first overrun is tolerated, because this machine may have been overloaded.
             Slot::Full => std::mem::replace(&mut self.incidents.overran_full_slot, true),
             Slot::Delayed | Slot::Short => false,
         }
     }
 
-    /// Returns whether a failure is excused, which it is `most` times.
+    /// Records a failure and returns whether it is excused. Each cause is excused up to `limit`
+    /// times.
     pub(super) const fn excuse(&mut self, cause: Excuse, most: u32) -> bool {
         self.clean = 0;
         let used = &mut self.incidents.excuses[cause as usize];
@@ -112,7 +119,8 @@ impl Record {
         self.missed = self.missed.saturating_add(1);
     }
 
-    /// Records a turn. Incidents are forgotten after `probation` clean ones.
+    /// Records a completed evaluation. Resets the incidents after `probation` evaluations with a
+    /// positive score.
     pub(super) fn finish(&mut self, mean: i64, problem: Option<Problem>, probation: u32) {
         (self.last, self.missed) = (Some((mean, problem)), 0);
         self.clean = self.clean.saturating_add((mean > 0).into());
@@ -125,9 +133,11 @@ impl Record {
         }
     }
 
-    /// Lower values go first. A new submission that had to wait is the most urgent, because rounds
-    /// are void until it has a result. Otherwise those that need not load, and then those that are
-    /// known to work, precede the others.
+    /// Returns the submission's sort key; lower keys run first.
+    ///
+    /// A new submission that has missed a round comes first, because rounds are void until it has a
+    /// result. The others are ordered by the number of missed rounds. Ties favour submissions that
+    /// are already loaded, then those that last ran without a problem.
     pub(super) fn rank(&self, is_loaded: bool) -> impl Ord + use<> {
         let has_problem = self.last.as_ref().is_some_and(|(_, problem)| problem.is_some());
         let is_new = self.last.is_none();
@@ -135,7 +145,8 @@ impl Record {
     }
 
     fn suspend(&mut self) {
-        // A scorer can also fail by itself, so one outage is not held against a proven submission.
+        // A scorer can also fail by itself, so the first outage does not suspend a submission that
+        // has had two positive scores.
         if self.incidents.outages > 0 || self.clean < 2 {
             self.suspended = SUSPENSIONS[self.incidents.outages.min(SUSPENSIONS.len() - 1)];
         }
@@ -143,29 +154,32 @@ impl Record {
     }
 }
 
-/// The records of the current contestants. They are stored, so that a restart renews no excuse.
+/// The records of the current contestants. They are persisted, so that a restart does not reset the
+/// counts of excused failures.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct History {
-    /// Identifies the limits and task params under which the records were made.
+    /// Hash of the competition rules and task params under which the records were made.
     conditions: String,
-    /// The last epoch that had tasks.
+    /// The last epoch in which this validator started a round.
     epoch: u64,
-    /// The submission whose answers stopped the scorer, until the scorer is ready again. It is
-    /// not stored, because rounds that a restart loses are no submission's fault.
+    /// The key of the submission whose answers crashed or blocked the scorer; cleared once the
+    /// scorer is ready again. Not persisted, because rounds lost to a node restart must not count
+    /// against a submission.
     #[serde(skip)]
     pub(super) suspect: Option<String>,
     records: BTreeMap<String, Record>,
 }
 
 impl History {
-    /// Blocks on disk I/O. A missing or damaged file gives an empty history.
+    /// Reads the history from `path`. Returns an empty history if the file is missing or damaged.
+    /// Blocks on disk I/O.
     pub(super) fn load(path: &Path) -> Self {
         let bytes = files::read_bytes(path, FILE_BYTES).unwrap_or_default();
         serde_json::from_slice(&bytes).unwrap_or_default()
     }
 
-    /// Blocks on disk I/O.
+    /// Writes the history to `path` atomically. Blocks on disk I/O.
     pub(super) fn save(&self, path: &Path) {
         let bytes = serde_json::to_vec(self).unwrap_or_default();
         if let Err(error) = files::write_atomic(path, &bytes, Access::Private, true) {
@@ -173,8 +187,8 @@ impl History {
         }
     }
 
-    /// Starts the round of `epoch`. If rounds were lost since a submission stopped the scorer, that
-    /// submission is suspended.
+    /// Starts the round of `epoch`. If rounds were skipped since a submission crashed or blocked
+    /// the scorer, that submission is suspended.
     pub(super) fn begin(&mut self, epoch: u64, conditions: String, contestants: &[String]) {
         if self.conditions != conditions {
             *self = Self { conditions, ..Self::default() };
@@ -186,14 +200,15 @@ impl History {
         self.epoch = epoch;
     }
 
-    /// Blames a lost round on the submission that stopped the scorer, if one did.
+    /// Counts an outage against the submission that crashed or blocked the scorer, if any. This may
+    /// suspend the submission.
     pub(super) fn suspend_suspect(&mut self) {
         if let Some(record) = self.suspect.take().and_then(|key| self.records.get_mut(&key)) {
             record.suspend();
         }
     }
 
-    /// Ends a round that is not void.
+    /// Shortens every suspension by one round. Called after each round that is not void.
     pub(super) fn count_round(&mut self) {
         self.records.values_mut().for_each(|one| one.suspended = one.suspended.saturating_sub(1));
     }
@@ -209,8 +224,8 @@ mod tests {
 
     const LIMIT: u32 = 10;
 
-    /// Plays a round of length `time` after a restart. Each contestant has a name and the time that
-    /// it needs. Returns the names of those that had a turn.
+    /// Simulates a restart and then a round of length `time`. `all` lists each contestant's name
+    /// and running time. Returns the names of the contestants that were evaluated.
     fn play(history: &mut History, time: u32, all: &[(String, u32)]) -> Vec<String> {
         *history = serde_json::from_slice(&serde_json::to_vec(history).unwrap()).unwrap();
         let keys: Vec<_> = all.iter().map(|(key, _)| key.clone()).collect();

@@ -81,13 +81,14 @@ impl JobContext {
         }
     }
 
-    /// The worker, if it sets its own weights.
+    /// Returns the worker if it sets its own weights and the subnet's rules allow that.
     pub(super) fn weigher(&self) -> Option<&WorkerHandle> {
         let is_possible = !self.is_marking() && !self.is_competition();
         self.workers.running().filter(|worker| is_possible && worker.has_feature(WEIGH))
     }
 
-    /// Asks the worker for its weights, and reports why if it gives no valid result.
+    /// Requests the worker's weights. If the result is missing or invalid, records the reason in
+    /// the round report.
     pub(super) async fn weigh(
         &self,
         worker: &WorkerHandle,
@@ -121,14 +122,15 @@ impl JobContext {
             error => (Cause::ScorerFailed, format!("weigh failed: {}", error.detail())),
         };
         let message = format!("{what}. The last weights stay until they expire");
-        // The report keeps only one message per cause, which may be about `score`.
+        // Log the message too, because the round report keeps only one message per cause and may
+        // already have one from the `score` call.
         let logged = cause.with(message.clone()).message;
         tracing::warn!(target: LOG, epoch = %self.epoch(), "{logged}");
         self.problem(cause, message);
         InputExtension::WeighFailed { job }
     }
 
-    /// The mean score, in millionths, of each miner that has a score for any of its answers.
+    /// Returns the mean score, in millionths, of each miner that has at least one scored answer.
     fn means(&self, responses: &[Response], scores: &Scores) -> BTreeMap<Hotkey, i64> {
         let scored = scores.iter().filter(|(_, row)| row.iter().any(Option::is_some));
         let scored: Vec<(u16, Hotkey)> = scored

@@ -12,7 +12,7 @@ use ganglion_services::view::View;
 use ganglion_types::proto::{self, request::Request, response::Response};
 use ganglion_types::{Canonical as _, submission};
 
-/// The largest manifest that is fetched, in canonical bytes.
+/// Maximum size in bytes of a fetched manifest's canonical encoding.
 const BYTES_MAX: u64 = 64 << 20;
 
 /// Returns the requested part number if `request` is a manifest request.

@@ -7,7 +7,7 @@ use ganglion_types::{Coldkey, Manifest, Rao, SubnetId};
 
 use super::*;
 
-/// A manifest of three parts.
+/// Returns a manifest that is large enough to be transferred in three parts.
 fn large() -> Manifest {
     let mut manifest = Manifest::clone(ganglion_services::fixture::genesis(false).manifest());
     let account = |number: u32| {
@@ -20,7 +20,8 @@ fn large() -> Manifest {
     manifest
 }
 
-/// A peer of `subnet` that has pruned its first epochs, and answers requests for parts with `serve`.
+/// Starts a peer of `subnet` that has pruned its first epochs and answers manifest requests with
+/// `serve`.
 async fn peer(
     subnet: SubnetId,
     seed: u8,

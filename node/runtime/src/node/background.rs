@@ -86,7 +86,8 @@ impl BackgroundTasks {
     }
 }
 
-/// Maintains the notice `bootnode_unreachable`. A node with peers reports only `chosen` bootnodes.
+/// Maintains the notice `bootnode_unreachable`. Once the node has peers, only failures of the
+/// bootnodes in `chosen` are reported.
 async fn watch_bootnodes(view: View, network: p2p::Handle, chosen: BTreeSet<Hotkey>) {
     while network.peers_changed().await {
         let mut failures = p2p::internal::bootnode_failures(&network);

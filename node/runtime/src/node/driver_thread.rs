@@ -10,8 +10,8 @@
 //! ```
 //! Any other failure stops the node: see `docs/spec/storage.md`, section 7.
 //!
-//! A [jump](crate::returning) to a snapshot takes the same way, without the suspension: reopening
-//! completes it, as it would after a crash.
+//! A [jump](crate::returning) to a snapshot also reopens the store, but without a suspension.
+//! Reopening completes the jump, as it would after a crash.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -145,11 +145,13 @@ impl DriverThread {
         }
     }
 
-    /// Commits the store to a snapshot, and forgets what the view shows of earlier epochs.
+    /// Makes the store continue from a fetched snapshot, and clears the view's data on earlier
+    /// epochs.
     fn jump(&self, host: &mut NodeHost, jump: &Jump) -> Result<(), StoreError> {
         self.reader.close();
         host.view().update(|view| {
-            // Results of the former participant's jobs must not reach the next.
+            // Count this as a suspension, so that the new participant does not receive results of
+            // the old participant's jobs.
             view.suspensions = view.suspensions.saturating_add(1);
             (view.signing, view.signing_reason) = (false, "starting");
             (view.deadline, view.round, view.result) = (None, None, None);
@@ -197,7 +199,8 @@ impl DriverThread {
         loop {
             rest.view.turn();
             match self.mailbox.recv_timeout(Duration::from_millis(200)) {
-                // The snapshot is searched for again once the node has resumed.
+                // This stop message requests a jump to a snapshot. Discard the snapshot; the search
+                // is repeated once the node has resumed.
                 Ok(DriverMessage::Stop) if self.pending_jump.take().is_some() => {}
                 Ok(DriverMessage::Stop) | Err(RecvTimeoutError::Disconnected) => {
                     return Waited::Stop;
@@ -250,7 +253,7 @@ impl DriverThread {
         let reader = store.reader().clone();
         show_forks(&rest.view, forks);
         let was_suspended = rest.view.read(|view| view.storage.is_some());
-        // First the reader, for the tasks that a new epoch wakes.
+        // Publish the reader before the state, because the tasks that a new epoch wakes need it.
         self.reader.open(reader);
         rest.view.update(|view| {
             view.state = Arc::new(state);

@@ -314,8 +314,8 @@ async fn assemble(
     }))
 }
 
-/// Returns the checkpoint to join from. A node with stored epochs resumes from those, and uses it
-/// only for a [jump](crate::returning).
+/// Returns the checkpoint to join from, if the store is empty. A node with stored epochs resumes
+/// from those, and needs the checkpoint only to [jump to a snapshot](crate::returning).
 fn checkpoint_for(config: &Config, recovered: &Recovered) -> Option<Checkpoint> {
     config.checkpoint.filter(|_| restart::is_fresh(recovered))
 }
@@ -438,7 +438,8 @@ impl Running {
             let _ = tokio::time::timeout(Duration::from_secs(1), worker.stop()).await;
         }
         self.network.shutdown();
-        // A task that is still running would panic on a timer of the stopping runtime.
+        // Wait for the aborted tasks, which would panic if they used a timer during runtime
+        // shutdown.
         let aborted = futures::future::join_all(self.background);
         let _ = tokio::time::timeout(Duration::from_millis(500), aborted).await;
         if !self.bridge.is_finished() {

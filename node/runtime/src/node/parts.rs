@@ -162,7 +162,7 @@ pub(super) fn workers(
     Ok(workers.with_sandbox(sandbox).with_submissions(submissions(config, view, network)))
 }
 
-/// The runner of the leader, if the node hosts it.
+/// Starts hosting the competition's leading submission if `host_leader` is set.
 fn hosted_leader(config: &Config, server: &Server) -> Option<HostedLeader> {
     let workers = &server.workers;
     let (runners, submissions) = workers.runners().zip(workers.submissions().cloned())?;
@@ -170,7 +170,7 @@ fn hosted_leader(config: &Config, server: &Server) -> Option<HostedLeader> {
     config.competition().host_leader.then(|| HostedLeader::spawn(runners, submissions, view, key))
 }
 
-/// The store of submissions, in a competition.
+/// Opens the submission store. Returns `None` if the subnet is not a competition.
 fn submissions(config: &Config, view: &View, network: &p2p::Handle) -> Option<Submissions> {
     view.state().hyperparameters().extensions.competition?;
     let settings = config.competition();

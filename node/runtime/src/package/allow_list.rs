@@ -1,4 +1,4 @@
-//! Decides what a confined package may use on this machine.
+//! Decides which paths and environment variables a confined package may use on this machine.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -12,7 +12,7 @@ use ganglion_worker::internal::{Confinement, Enforcement, enforcement};
 use super::install::path_entries;
 use super::interpreter::Interpreter;
 
-/// The private home, below the data directory.
+/// The private home directory of confined packages, relative to the data directory.
 const HOME: &str = "packages/home";
 const SYSTEM: [&str; 12] = [
     "/bin",
@@ -24,12 +24,13 @@ const SYSTEM: [&str; 12] = [
     "/opt/cuda",
     "/opt/rocm",
     "/nix/store",
-    // These hold the usual targets of `/etc/resolv.conf`, which get replaced.
+    // `/etc/resolv.conf` usually links into one of these directories. They are allowed entirely,
+    // because the link's target is replaced at run time.
     "/run/systemd/resolve",
     "/run/NetworkManager",
     "/run/resolvconf",
 ];
-/// Variables that name libraries, certificates or wheels.
+/// Environment variables with paths to libraries, certificates or wheels, which a package may read.
 const READ_VARIABLES: [&str; 9] = [
     "LD_LIBRARY_PATH",
     "CUDA_HOME",
@@ -41,20 +42,21 @@ const READ_VARIABLES: [&str; 9] = [
     "PIP_FIND_LINKS",
     "UV_FIND_LINKS",
 ];
-/// The user's settings for pip and uv, which a private home would hide.
+/// The user's configuration files for pip and uv, each with the variable that selects it. The
+/// private home directory would otherwise hide them.
 const INSTALLER_SETTINGS: [(&str, &str); 3] = [
     ("PIP_CONFIG_FILE", ".pip/pip.conf"),
     ("PIP_CONFIG_FILE", ".config/pip/pip.conf"),
     ("UV_CONFIG_FILE", ".config/uv/uv.toml"),
 ];
-/// Below a base directory of keys and nodes.
+/// Subdirectories of a Ganglion home directory that contain keys or node data.
 const SECRET_DIRS: [&str; 3] = ["keys", "nodes", "wallets"];
 
 /// The part of a node's settings that confinement depends on.
 #[derive(Clone, Debug, Default)]
 pub struct AllowList {
     settings: PackageSettings,
-    /// The real paths of keys, passwords and nodes' data.
+    /// The canonical paths of keys, passwords and node data, which a package must never access.
     secrets: Vec<PathBuf>,
     data_dir: PathBuf,
 }
@@ -67,7 +69,7 @@ fn user_home() -> PathBuf {
     env::home_dir().unwrap_or_else(|| "/".into())
 }
 
-/// The absolute paths in the value of a variable, or in a file of settings.
+/// Extracts the absolute paths from an environment variable's value or a configuration file's text.
 fn paths_in(text: &str) -> Vec<PathBuf> {
     let text = text.replace("file://", "");
     let words = text.split(|c: char| c.is_whitespace() || ":,=\"'".contains(c));
@@ -78,7 +80,7 @@ fn paths_in(text: &str) -> Vec<PathBuf> {
 }
 
 impl AllowList {
-    /// The list of a node.
+    /// Creates the allow list from a node's settings.
     #[must_use]
     pub fn of(config: &Config) -> Self {
         let named = config.private_paths().into_iter().filter(|path| path != config.home());
@@ -87,7 +89,7 @@ impl AllowList {
         Self { settings: package_settings(config).clone(), ..list }
     }
 
-    /// The list of a node with default settings, this base directory and this data directory.
+    /// Creates an allow list with default settings for the given home and data directories.
     pub(super) fn without_node(home: &Path, data_dir: &Path) -> Self {
         let homes = [home.to_owned(), user_home().join(".ganglion")];
         let mut secrets: Vec<_> =
@@ -102,18 +104,19 @@ impl AllowList {
         }
     }
 
-    /// The same list for a package that keeps its files below `dir`, apart from the node's.
+    /// Returns this list with the package's files under `dir` instead of the node's data directory.
     pub(super) fn moved_to(self, dir: &Path) -> Self {
         Self { data_dir: dir.into(), ..self }
     }
 
-    /// Whether the operator wants every package confined.
+    /// Returns whether the operator requires every package to be confined (`confine_packages`).
     #[must_use]
     pub const fn confines_all(&self) -> bool {
         self.settings.confines_all
     }
 
-    /// How a package runs here, which does or does not declare `confined`.
+    /// Returns the level of confinement that a package gets on this machine. `is_declared` is
+    /// whether the package declares `confined`.
     #[must_use]
     pub fn enforcement(&self, is_declared: bool) -> Enforcement {
         match is_declared || self.confines_all() {
@@ -124,8 +127,8 @@ impl AllowList {
         }
     }
 
-    /// Whether a package is confined. Fails if this node has lost the ability, since the operator
-    /// consented to confined code.
+    /// Returns whether a package runs confined. Fails if this node confined packages before but no
+    /// longer can, since the operator consented only to confined code.
     pub(super) fn confines(&self, is_declared: bool) -> Result<bool, String> {
         let Enforcement::None(why) = self.enforcement(is_declared) else { return Ok(true) };
         let home = self.data_dir.join(HOME);
@@ -138,7 +141,8 @@ impl AllowList {
         Ok(false)
     }
 
-    /// Refuses `package_paths` through which a package could change what the node runs unconfined.
+    /// Rejects entries of `package_paths` that would let a package modify programs or libraries
+    /// that the node runs unconfined.
     fn check_programs(&self, python: Option<&Interpreter>) -> Result<(), String> {
         let libraries = python
             .iter()
@@ -157,10 +161,11 @@ impl AllowList {
         Ok(())
     }
 
-    /// Checks the operator's settings.
+    /// Validates the operator's confinement settings.
     ///
     /// # Errors
-    /// If confinement is required and impossible, or one of `package_paths` is missing or has keys.
+    /// Fails if confinement is required but unavailable, or if an entry of `package_paths` is
+    /// missing or would expose secrets.
     pub fn check(&self) -> Result<(), String> {
         if let (true, Enforcement::None(why)) = (self.confines_all(), enforcement()) {
             return Err(format!("`confine_packages` is set, but {why}"));
@@ -177,7 +182,8 @@ impl AllowList {
         Ok(())
     }
 
-    /// The rules for the package whose files and environment are in `own`. Blocks on disk I/O.
+    /// Builds the confinement rules for a package. `own` lists the directories with its files and
+    /// virtual environment. Blocks on disk I/O.
     pub(super) fn confinement(
         &self,
         own: &[PathBuf],
@@ -205,7 +211,8 @@ impl AllowList {
         Ok(Confinement { read, write, env, dir: "/".into() })
     }
 
-    /// Lets an installer read its program, its settings, and the local paths that those name.
+    /// Adds read access to the installer's executable, its configuration files, and the local paths
+    /// that those files mention.
     pub(super) fn add_installer(&self, rules: &mut Confinement, program: Option<&Path>) {
         let mut settings = vec!["/etc/pip.conf".into(), "/etc/uv/uv.toml".into()];
         for (name, usual) in INSTALLER_SETTINGS {
@@ -224,8 +231,8 @@ impl AllowList {
         rules.read.extend(self.without_secrets(settings));
     }
 
-    /// Real paths that cover `wanted`, except for the secrets. Rules can only allow, so a directory
-    /// with a secret in it is replaced by its other entries.
+    /// Returns canonical paths that cover `wanted` but exclude all secrets. Confinement rules can
+    /// only grant access, so a directory that contains a secret is replaced by its other entries.
     pub(super) fn without_secrets(&self, wanted: Vec<PathBuf>) -> Vec<PathBuf> {
         let (mut open, mut allowed) =
             (real(wanted.into_iter().filter(|one| one.is_absolute())), Vec::new());
@@ -244,7 +251,8 @@ impl AllowList {
     }
 }
 
-/// Removes the variables that name a cache outside `write`, so that programs use the private home.
+/// Returns overrides that unset each cache variable that points outside the writable paths `write`,
+/// so that programs fall back to the private home directory.
 fn outside_caches(write: &[PathBuf]) -> BTreeMap<String, Option<String>> {
     let is_cache = |name: &str| {
         name.starts_with("XDG_")
@@ -287,7 +295,7 @@ mod tests {
         }
         list.settings.paths = vec![env::current_exe().unwrap()];
         assert!(list.confinement(&[], None).unwrap_err().contains("would let it change"));
-        // A test has no launcher.
+        // Confinement is unavailable here, because the test binary has no confinement launcher.
         assert_eq!(list.confines(true), Ok(false));
         fs::create_dir_all(top.join("data").join(HOME)).unwrap();
         assert!(list.confines(true).unwrap_err().contains("ran confined before"));

@@ -44,7 +44,7 @@ const PERSISTED_BYTES_MAX: u64 = 4 * 1024;
 #[serde(default)]
 pub(super) struct Persisted {
     last_run: Option<String>,
-    /// Whether the last package that was in force and allowed declared `confined`.
+    /// Whether the most recent active package with the operator's consent declared `confined`.
     pub(super) was_confined: bool,
     /// Hex digests of uploaded packages, oldest first.
     uploads: Vec<String>,
@@ -66,9 +66,9 @@ impl Persisted {
 /// A step in making a package ready to run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Step {
-    /// Fetch and unpack it.
+    /// Fetches and unpacks the package.
     Acquire,
-    /// Install its requirements.
+    /// Installs the package's requirements.
     Prepare,
 }
 
@@ -321,8 +321,9 @@ impl Packages {
     }
 }
 
-/// Returns whether the state is too old to act on. A peer's claim to be ahead is not enough:
-/// the ledger's time must also differ from the clock, and the node must have fetched its epoch.
+/// Returns whether the state is too old to act on. A peer's claim to be ahead is not enough: the
+/// ledger's time must also differ from the local clock, and this node must not have taken part in
+/// deciding its last epoch.
 fn is_outdated(now: &Snapshot, wall: u64) -> bool {
     let lag = wall.abs_diff(now.state.chain().time);
     let has_decided = now.latencies.contains_key(&now.state.epoch());

@@ -20,7 +20,8 @@ use super::installer::Installer;
 use super::interpreter::Interpreter;
 use crate::submissions::require_space;
 
-/// With a longer one, the sockets of Python's multiprocessing exceed the limit on their path.
+/// Maximum length of `TMPDIR`. With a longer one, Python's `multiprocessing` exceeds the length
+/// limit of Unix socket paths.
 const TMPDIR_BYTES_MAX: usize = 70;
 pub(super) const FILES: &str = "files";
 pub(super) const BUILD: &str = "build";
@@ -75,8 +76,9 @@ impl Installed {
             (resolve(&project.runner)?, resolve(&project.validator)?);
         sandbox.confinement.clone_from(&confinement);
         if let Some(rules) = &mut sandbox.confinement {
-            // A process that an installer left behind could replace a part of these with a link while
-            // it is mounted. So the environment is mounted as a whole, and the build directory never.
+            // A process left behind by an installer could swap a path inside a writable directory
+            // for a symlink while it is being mounted. So the virtual environment is mounted as a
+            // whole, and the build directory is never mounted.
             let build = dir.join(BUILD).canonicalize().ok();
             rules.read.retain(|path| {
                 Some(path) != build.as_ref()
@@ -105,10 +107,10 @@ pub(super) fn path_entries() -> Vec<PathBuf> {
     std::env::split_paths(&path).collect()
 }
 
-/// How a package's programs are started.
+/// The environment in which a package's programs start.
 #[derive(Debug, Default)]
 pub(super) struct Environment {
-    /// The directory that comes first on their `PATH`.
+    /// The directory that is prepended to `PATH`.
     bin: Option<PathBuf>,
     venv: Option<PathBuf>,
     /// Whether the node's `PYTHONPATH` is hidden.
@@ -155,8 +157,9 @@ pub(super) fn remove_dir(dir: &Path) -> io::Result<()> {
     }
 }
 
-/// Installs and configures the package that was unpacked below `dir`. With `is_isolated`, it gets a
-/// virtual environment even if it needs none. Dropping the future kills the installer.
+/// Installs and configures the package that was unpacked below `dir`. If `is_isolated` is set,
+/// creates a virtual environment even if the package needs none. Dropping the future kills the
+/// installer.
 pub(super) async fn prepare(
     project: &Project,
     dir: &Path,

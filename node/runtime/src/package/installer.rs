@@ -55,7 +55,8 @@ impl<'a> Installer<'a> {
         Self { dir, base, uv, confinement }
     }
 
-    /// A command that may run the package's code, as the environment's Python does at every start.
+    /// Builds a command that runs under the package's confinement, if any. Even starting the
+    /// virtual environment's Python can execute the package's code.
     fn command(&self, program: &Path) -> Command {
         let mut command = match self.confinement.as_ref().map(Confinement::launcher) {
             Some(launcher) => {
@@ -77,7 +78,8 @@ impl<'a> Installer<'a> {
         command
     }
 
-    /// Does nothing but link the SDK if an earlier run has installed the requirements.
+    /// Installs the project's requirements and links the SDK. Skips the installation if an earlier
+    /// run completed it.
     pub(super) async fn install(&self, project: &Project) -> Result<(), String> {
         let venv = self.dir.join(VENV);
         let python = venv.join("bin/python3");
@@ -86,12 +88,14 @@ impl<'a> Installer<'a> {
             link.args(["-I", "-c", LINK_SDK]).args(&self.base.sdk);
             run("cannot add the SDK to its environment", link)
         };
-        // An update of the machine's Python can break an environment, which is then made again.
+        // An update of the system's Python can break a virtual environment. Linking then fails, and
+        // the environment is recreated.
         if venv.join(COMPLETE).exists() && link_sdk().await.is_ok() {
             return Ok(());
         }
         match self.create(project, self.uv.as_deref()).await {
-            // uv cannot run confined from a version manager's shim, or with Landlock's first ABI.
+            // Fall back to pip: uv cannot run confined through a version manager's shim, or under
+            // Landlock ABI 1.
             Err(first) if self.uv.is_some() && self.confinement.is_some() => {
                 self.create(project, None)
                     .await
@@ -107,7 +111,8 @@ impl<'a> Installer<'a> {
         format!("cannot write to {}: {error}", self.dir.display())
     }
 
-    /// Makes a new environment with the requirements, with `uv` or else with pip.
+    /// Creates a fresh virtual environment and installs the requirements, using `uv` if given and
+    /// pip otherwise.
     async fn create(&self, project: &Project, uv: Option<&Path>) -> Result<(), String> {
         let (dir, is_confined) = (self.dir.to_owned(), self.confinement.is_some());
         blocking(move || reset(&dir, is_confined))
@@ -127,7 +132,8 @@ impl<'a> Installer<'a> {
             }
             None => install.args(["-m", "pip", "install", "--no-input"]),
         };
-        // The cache would be in the private home, where a worker could change it for later packages.
+        // Disable the installer's cache. It would be in the private home directory, where a worker
+        // could tamper with it and so affect later packages.
         install.args(is_confined.then_some(if uv.is_some() {
             "--no-cache"
         } else {
@@ -145,7 +151,7 @@ fn reset(dir: &Path, is_confined: bool) -> io::Result<()> {
     if is_confined { copy_dir(&dir.join(FILES), &dir.join(BUILD)) } else { Ok(()) }
 }
 
-/// The recursion is bounded by the depth that an archive may have.
+/// Copies a directory tree. The archive's depth limit bounds the recursion.
 fn copy_dir(from: &Path, to: &Path) -> io::Result<()> {
     fs::create_dir(to)?;
     fs::read_dir(from)?.try_for_each(|found| {
@@ -159,7 +165,8 @@ fn copy_dir(from: &Path, to: &Path) -> io::Result<()> {
     })
 }
 
-/// The marker must not reach the disk before the libraries, nor follow a link that the package left.
+/// Writes the `COMPLETE` marker after syncing the installed libraries. The write is an atomic
+/// rename, so it does not follow a symlink that the package may have created.
 fn mark_complete(venv: &Path) -> io::Result<()> {
     sync_installation(venv)?;
     files::write_atomic(&venv.join(COMPLETE), b"", Access::Shared, true).map_err(io::Error::other)

@@ -1,4 +1,4 @@
-//! Finds the machine's Python for a package. No code of the package runs here.
+//! Finds a Python interpreter for a package, without running any of the package's code.
 
 use std::path::PathBuf;
 use std::process::Stdio;
@@ -10,24 +10,25 @@ use serde::Deserialize;
 
 const DESCRIBE: &str = include_str!("describe_python.py");
 const ANSWER_TIME: Duration = Duration::from_secs(60);
-/// Later minor versions that are looked for by name.
+/// Number of minor versions after the required one that are searched for as `python3.N`.
 const LATER_VERSIONS: u8 = 12;
 
 /// An installed Python 3.
 #[derive(Clone, Debug, Deserialize)]
 pub(super) struct Interpreter {
     minor: u8,
-    /// The real program behind a launcher such as pyenv's.
+    /// The interpreter's actual executable, with shims such as pyenv's resolved.
     pub(super) executable: PathBuf,
-    /// Its installation and its module search path.
+    /// The interpreter's installation directories and module search path.
     pub(super) paths: Vec<PathBuf>,
-    /// The `ganglion_sdk` that it imports.
+    /// The location from which the interpreter imports `ganglion_sdk`, if that is installed.
     pub(super) sdk: Option<PathBuf>,
     pub(super) user_base: PathBuf,
 }
 
 impl Interpreter {
-    /// The workers' `python3` if it has the required version, or else a `python3.N` that has.
+    /// Returns the `python3` on the workers' `PATH` if it has the required version, and otherwise
+    /// the first suitable `python3.N`.
     pub(super) async fn find(required: Option<PythonVersion>) -> Result<Self, String> {
         let default = Self::ask("python3").await;
         let Some(required) = required else { return default };

@@ -45,7 +45,7 @@ use crate::submissions::{Store, lock};
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::package";
-/// The store of archives, below the data directory.
+/// The directory of package archives, relative to the data directory.
 const ARCHIVES: &str = "packages/archives";
 
 /// Returns the package that is in force in the epoch after `state`, if any.
@@ -87,7 +87,7 @@ struct Shared {
     /// worker is the operator's own.
     worker: OnceLock<(WorkerHandle, Vec<String>)>,
     local: Mutex<LocalState>,
-    /// Serialises updates to `Known::persisted` and writes of its file.
+    /// Serialises updates to `LocalState::persisted` and writes of its file.
     writing: Mutex<()>,
     /// Wakes the `follow` loop for another pass.
     wake: Notify,
@@ -111,7 +111,7 @@ impl Packages {
         }
         let data_dir = &config.data_dir;
         let data_dir = std::path::absolute(data_dir).unwrap_or_else(|_| data_dir.clone());
-        // Whatever remains is only wasted space.
+        // A failure is ignored, because leftover temporary files only waste space.
         let _ = install::remove_dir(&data_dir.join("packages/tmp"));
         let competition = config.competition();
         let packages = Self(Arc::new(Shared {
@@ -135,12 +135,12 @@ impl Packages {
         Some(packages)
     }
 
-    /// Whether the worker is a program of the package.
+    /// Returns whether the node's worker is a program from the package.
     pub(crate) fn provides_worker(&self) -> bool {
         self.0.package_worker.is_some()
     }
 
-    /// Whether submissions are loaded by the package's runner.
+    /// Returns whether submissions are loaded by the package's runner.
     pub(crate) fn provides_runner(&self) -> bool {
         self.provides_worker() || self.0.hosts_leader
     }

@@ -16,7 +16,7 @@ pub struct Packed {
     pub project: Project,
     /// The project's files that were included and those that were left out.
     pub selection: Selection,
-    /// The index of its archive.
+    /// The archive's index: its size and the hash of each part.
     pub index: SubmissionIndex,
     pub(super) bytes: Vec<u8>,
 }
@@ -56,7 +56,7 @@ impl Packed {
         status
     }
 
-    /// The parts of its archive, with their numbers.
+    /// Returns the archive's parts with their numbers.
     pub fn parts(&self) -> impl Iterator<Item = (u32, &[u8])> {
         parts(&self.bytes)
     }

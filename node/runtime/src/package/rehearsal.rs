@@ -12,23 +12,25 @@ use super::allow_list::AllowList;
 use super::{ARCHIVES, Packed, install};
 use crate::submissions::Entry;
 
-/// The programs of a package in a clean installation. A command that it lacks is empty.
+/// The programs of a package in a clean installation. A command is empty if the package lacks that
+/// program.
 #[derive(Debug)]
 pub struct Rehearsal {
-    /// The command of its validator.
+    /// The command that starts the package's validator.
     pub validator: Vec<String>,
-    /// The command of its miner.
+    /// The command that starts the package's miner.
     pub miner: Vec<String>,
-    /// The sandbox with its runner.
+    /// The sandbox configured with the package's runner, if the package has one.
     pub sandbox: Option<Sandbox>,
-    /// How these run.
+    /// The level of confinement under which the programs run.
     pub enforcement: Enforcement,
 }
 
-/// Installs `packed` in the empty directory `scratch`. `home` has this machine's keys.
+/// Installs `packed` in the empty directory `scratch`. `home` is the Ganglion home directory, whose
+/// keys are hidden from a confined package.
 ///
 /// # Errors
-/// Why a node could not use the package.
+/// Returns the reason why a node could not use the package.
 pub async fn rehearse(packed: &Packed, home: &Path, scratch: &Path) -> Result<Rehearsal, String> {
     let (dir, allowed) = (scratch.join("package"), AllowList::without_node(home, scratch));
     let project = install::unpack(&packed.bytes[..], packed.index.size(), &dir)?;
@@ -41,19 +43,19 @@ pub async fn rehearse(packed: &Packed, home: &Path, scratch: &Path) -> Result<Re
 /// A copy of a package that a node of this machine has fetched.
 #[derive(Debug)]
 pub struct StoredPackage {
-    /// What its `ganglion.toml` says.
+    /// The package's parsed `ganglion.toml`.
     pub project: Project,
-    /// How it would run.
+    /// The level of confinement under which the package would run.
     pub enforcement: Enforcement,
     allowed: AllowList,
     dir: PathBuf,
 }
 
 impl StoredPackage {
-    /// Verifies the node's archive and unpacks it below `scratch`. This runs no code.
+    /// Verifies the node's archive and unpacks it below `scratch`, without running any of its code.
     ///
     /// # Errors
-    /// If the node lacks the package, or could not use it.
+    /// Fails if the node lacks the package or could not use it.
     pub fn unpack(config: &Config, digest: &Digest, scratch: &Path) -> Result<Self, String> {
         let entry = Entry::load(&config.data_dir.join(ARCHIVES).join(digest.to_hex()));
         let entry = entry.filter(|entry| entry.index.digest() == *digest).inspect(Entry::verify);
@@ -65,10 +67,11 @@ impl StoredPackage {
         Ok(Self { project, enforcement, allowed: allowed.moved_to(scratch), dir })
     }
 
-    /// Installs it under the node's confinement. The caller must have the user's consent.
+    /// Installs the package under the node's confinement rules. The caller must have the user's
+    /// consent.
     ///
     /// # Errors
-    /// If the installation fails.
+    /// Returns the reason why the installation failed.
     pub async fn install(self, sandbox: &Settings) -> Result<Rehearsal, String> {
         let installed = install::prepare(&self.project, &self.dir, (&self.allowed, sandbox), false);
         Ok(programs(installed.await?, self.enforcement))

@@ -47,13 +47,13 @@ impl Schedule {
         self.upgrades.first().filter(|upgrade| upgrade.is_decided)
     }
 
-    /// The packages that are or will be in force.
+    /// Returns the current package and the packages of approved upgrades.
     pub(super) fn decided(&self) -> impl Iterator<Item = PackageId> {
         let decided = self.upgrades.iter().filter(|upgrade| upgrade.is_decided);
         self.current.into_iter().chain(decided.map(|upgrade| upgrade.package))
     }
 
-    /// Every package that the ledger names.
+    /// Returns the current package and the packages of all approved or proposed upgrades.
     pub(super) fn all(&self) -> impl Iterator<Item = PackageId> {
         self.current.into_iter().chain(self.upgrades.iter().map(|upgrade| upgrade.package))
     }

@@ -1,4 +1,4 @@
-//! Nodes on a real loopback network, whose ledger names a package.
+//! Tests of package transfer and consent, with nodes on a loopback network.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -58,7 +58,7 @@ impl Subnet {
         of(&self.state).unwrap().digest
     }
 
-    /// A node with `package_worker`. Numbers 1 and 2 are validators.
+    /// Starts a node with `package_worker` set. Nodes 1 and 2 are validators.
     async fn node(&mut self, number: u8, conduct: PeerKind) -> Node {
         let dir = tempfile::tempdir().unwrap();
         if conduct != PeerKind::Newcomer {

@@ -17,7 +17,8 @@ use super::{LOG, Packages};
 use crate::submissions::{AppendError, Entry, Store, Turn, blocking};
 
 const REQUEST_TIME: Duration = Duration::from_secs(10);
-/// The transfer then moves on to the next peer, so that a slow peer cannot stall it.
+/// Limits on downloading from one peer before moving to the next, so that a slow peer cannot stall
+/// the transfer.
 const TURN: Turn = Turn { window: 2, parts_max: usize::MAX, time: Duration::from_secs(10) };
 /// Number of validators asked in one pass. `OTHERS_ASKED` other peers are asked too, since they may
 /// include the proposer's node.
@@ -32,7 +33,7 @@ const STALLED_AFTER: Duration = Duration::from_secs(60);
 /// full.
 const SKIPPED_MAX: usize = 256;
 
-/// Why a source did not deliver.
+/// The reason why an archive could not be obtained from a peer or a file.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum TransferError {
     Absent,
@@ -156,7 +157,7 @@ impl Packages {
         Ok(parts(&archive).try_for_each(|(number, part)| entry.append(number, part))?)
     }
 
-    /// A random choice of the connected peers, validators first.
+    /// Returns a random selection of the connected peers, validators first.
     fn sources(&self, skipped: &BTreeSet<Hotkey>) -> Vec<Hotkey> {
         let committee = self.0.view.state().committee();
         let connected = self.0.network.peers().into_iter().filter(|peer| peer.connected);

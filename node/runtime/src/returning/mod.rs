@@ -1,8 +1,9 @@
-//! Brings a node back after an absence so long that its peers have pruned what it missed.
+//! Recovers a node that was offline for so long that its peers have pruned the epochs that it
+//! missed. The node then *jumps*: it continues from a recent snapshot.
 //!
-//! The task searches for a snapshot while the participant keeps running, so that a peer's claim
-//! alone interrupts nothing. It hands a verified one to the driver thread, which stores it and
-//! restarts the participant.
+//! The search for a snapshot runs alongside the participant, so a peer cannot interrupt the node
+//! merely by claiming to be ahead. A verified snapshot goes to the driver thread, which stores it
+//! and restarts the participant.
 
 pub(crate) mod obstacle;
 pub(crate) mod sources;
@@ -33,17 +34,17 @@ use crate::driver::Driver;
 pub(crate) const LOG: &str = "ganglion::returning";
 
 const POLL: Duration = Duration::from_secs(1);
-/// A sync counts as stalled if it is too slow for this long. Otherwise a peer that claims to have
-/// the items and withholds them could prevent the jump.
+/// Time after which a sync that is not catching up counts as stalled. Without this limit, a peer
+/// that advertises the missed epochs but withholds them could prevent the jump to a snapshot.
 const STALL: Duration = Duration::from_secs(30);
 /// The pause after the first failed attempt. It doubles up to `RETRY_MAX`.
 const RETRY: Duration = Duration::from_secs(2);
 const RETRY_MAX: Duration = Duration::from_secs(120);
-/// Subnet time after the adopted cut for which a notice names it.
+/// Duration of the notice `jumped`, in milliseconds of ledger time since the snapshot's cut.
 const NOTICE_MS: u64 = 2 * 24 * 3_600_000;
 
-/// A snapshot on its way to the driver thread. A stop message follows it, which that thread then
-/// takes as the request to jump.
+/// A slot that passes a verified snapshot to the driver thread. While it is filled, the driver
+/// thread treats a stop message as a request to continue from that snapshot.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct PendingJump(Arc<Mutex<Option<Jump>>>);
 
@@ -54,7 +55,7 @@ impl PendingJump {
 
     fn send(&self, jump: Jump, driver: &Driver) {
         let waiting = self.0.lock().unwrap_or_else(PoisonError::into_inner).replace(jump);
-        // A second message for one snapshot would stop the node.
+        // Send only one stop message per pending snapshot, because a second would stop the node.
         if waiting.is_none() {
             driver.stop();
         }
@@ -73,7 +74,8 @@ impl Mark {
         Self { time: Instant::now(), epoch: view.state().epoch().get() }
     }
 
-    /// Whether the node has since stored epochs at over twice the rate at which they close.
+    /// Returns whether, since this sample, the node has synced epochs more than twice as fast as
+    /// the subnet produces them.
     fn is_catching_up(self, view: &View) -> bool {
         let state = view.state();
         let closed = self.time.elapsed().as_millis() / u128::from(state.timing().epoch_ms.max(1));
@@ -81,7 +83,7 @@ impl Mark {
     }
 }
 
-/// The task.
+/// The background task that detects a stalled sync and finds a snapshot to continue from.
 pub(crate) struct Returning {
     dir: PathBuf,
     bootnodes: BTreeSet<Hotkey>,
@@ -117,7 +119,7 @@ impl Returning {
         }
     }
 
-    /// Runs until it is aborted, which is safe at any point.
+    /// Monitors the sync until the task is aborted. Cancel safe.
     pub(crate) async fn run(mut self) {
         let mut mark = Mark::now(&self.view);
         self.report(Obstacle::read(&self.dir, mark.epoch, self.checkpoint));
@@ -181,12 +183,14 @@ impl Returning {
         };
         let found = Box::pin(jumper.attempt()).await;
         self.view.update(|view| view.joining = None);
-        // A peer that has the items may have connected meanwhile, and syncing leaves no gap.
+        // A peer with the missed epochs may have connected meanwhile. Syncing from it is preferred,
+        // because that leaves no gap in the history.
         let has_moved = self.view.state().epoch() > state.epoch();
         let is_served = has_moved && (began.is_catching_up(&self.view) || !self.is_behind());
         match found {
             Err(JumpError::Conflict(_)) => found,
-            // Restarting the participant would cost a node that keeps pace its round.
+            // The node has nearly reached the snapshot, and restarting the participant would lose
+            // its current round.
             Ok(jump) if has_moved && jump.fetched.0.cut.epoch <= self.view.state().next_epoch() => {
                 Err(JumpError::NotNeeded)
             }
@@ -195,7 +199,8 @@ impl Returning {
         }
     }
 
-    /// The cut after the store's last gap.
+    /// Returns the cut of the most recently adopted snapshot: the first cut after the store's last
+    /// gap.
     fn last_adopted(&self) -> Option<Cut> {
         let reader = self.reader.reader()?;
         let bytes = reader.cut(gaps(&reader).pop()?.end() + 1).ok()??;
@@ -216,8 +221,8 @@ impl Returning {
     }
 }
 
-/// Whether peers claim later epochs, and the node is neither frozen nor suspended. Anybody can make
-/// that claim, so it does not count while the node decides epochs itself.
+/// Returns whether peers claim to be ahead while this node is neither frozen nor suspended. The
+/// claim is unverified, so it is ignored while the node takes part in deciding epochs on time.
 fn is_behind(now: &Snapshot) -> bool {
     let length = Duration::from_millis(now.state.timing().epoch_ms);
     let keeps_pace = now.latencies.contains_key(&now.state.epoch())

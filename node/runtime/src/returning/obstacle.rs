@@ -1,5 +1,6 @@
-//! `jump.json`: why the node could not continue from a snapshot. `recover` reports it, and a
-//! conflict in it still stops the node after a restart.
+//! Records in `jump.json` why the node could not continue from a snapshot. `ganglion recover`
+//! reports the reason. A recorded conflict between histories blocks further attempts, even after a
+//! restart.
 
 use std::path::Path;
 
@@ -13,16 +14,17 @@ use super::LOG;
 const FILE_NAME: &str = "jump.json";
 const FILE_BYTES_MAX: u64 = 64 << 10;
 
-/// The reason why the last attempt to jump failed.
+/// The reason why the last attempt to continue from a snapshot failed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Obstacle {
-    /// The obstacle no longer applies once the node has this epoch.
+    /// The obstacle no longer applies once the node has stored this epoch.
     pub until: u64,
-    /// The configured checkpoint at that time. Another one also ends the obstacle.
+    /// The checkpoint that was configured when the attempt failed. Configuring a different one that
+    /// is ahead of the node clears the obstacle.
     pub checkpoint: Option<String>,
-    /// Whether peers proved two histories, which stops all further attempts.
+    /// Whether peers proved two conflicting histories, which blocks all further attempts.
     pub is_conflict: bool,
-    /// The cause, for the operator.
+    /// A description of the cause for the operator.
     pub cause: String,
     /// Whether the node's disk or its access to a chain failed, which the operator can repair.
     #[serde(skip)]
@@ -30,7 +32,7 @@ pub struct Obstacle {
 }
 
 impl Obstacle {
-    /// The remedy for every stored obstacle.
+    /// The advice shown to the operator for any obstacle that is stored in `jump.json`.
     pub const REMEDY: &str = "Stop the node and run `ganglion join` with a fresh invitation from \
         an operator whom you trust, or set `checkpoint` to the one in it. The node keeps its keys, \
         settings and history.";
@@ -59,7 +61,7 @@ impl Obstacle {
         Self { until: next, checkpoint, is_conflict: false, cause, is_local }
     }
 
-    /// The cause and its remedy.
+    /// Returns the notice text: the cause, followed by advice for the operator.
     pub(super) fn notice(&self) -> String {
         let remedy = match self.is_local {
             true => "Repair that; the node tries again by itself.",
@@ -68,8 +70,8 @@ impl Obstacle {
         format!("{}. {remedy}", self.cause)
     }
 
-    /// The obstacle recorded in a data directory, if it applies to a node with this last epoch and
-    /// checkpoint.
+    /// Reads the obstacle recorded in the data directory `dir`. Returns `None` unless it still
+    /// applies to a node with this last `epoch` and `checkpoint`.
     #[must_use]
     pub fn read(dir: &Path, epoch: u64, checkpoint: Option<Checkpoint>) -> Option<Self> {
         let bytes = files::read_bytes(&dir.join(FILE_NAME), FILE_BYTES_MAX).ok()?;
@@ -79,11 +81,12 @@ impl Obstacle {
         (epoch < stored.until && !is_answered).then_some(stored)
     }
 
-    /// Replaces or removes the record. A failure is only logged, because the notice remains.
+    /// Writes `jump.json`, or deletes it if the obstacle is absent or local. A write failure is
+    /// only logged, because the operator still sees the notice.
     pub(super) fn store(obstacle: Option<&Self>, dir: &Path) {
         let path = dir.join(FILE_NAME);
         let Some(obstacle) = obstacle.filter(|one| !one.is_local) else {
-            // A record that stays behind no longer applies.
+            // A failed deletion is ignored, because `read` skips a record that no longer applies.
             return drop(std::fs::remove_file(path));
         };
         let bytes = serde_json::to_vec_pretty(obstacle).unwrap_or_default();

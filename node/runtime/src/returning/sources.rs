@@ -1,4 +1,4 @@
-//! The peers and anchors of a running node, as a jump uses them.
+//! Gives the snapshot search access to a running node's peers and anchors.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -12,7 +12,7 @@ use ganglion_types::proto::{self, request::Request};
 use ganglion_types::{CutId, Epoch, Hotkey};
 use tokio::time::Instant;
 
-/// The real network, clock and status view.
+/// Implements `Surroundings` with the node's network, clock and status view.
 pub(crate) struct Peers {
     network: p2p::Handle,
     view: View,
@@ -53,7 +53,7 @@ impl Surroundings for Peers {
     }
 }
 
-/// The chain or the witness logs that the setting `anchor` names.
+/// Reads anchors from the chain or witness logs that the setting `anchor` selects.
 pub(super) struct ConfiguredAnchors(pub(super) Option<Anchors>);
 
 impl AnchorSource for ConfiguredAnchors {

@@ -1,32 +1,35 @@
-//! The part of a report that travels as JSON (`docs/spec/submissions.md`, "Reports").
+//! The JSON-encoded details of a validator's report on a submission (`docs/spec/submissions.md`,
+//! "Reports").
 
 use ganglion_api::scoreboard::MetricValue;
 use ganglion_worker::internal::{METRICS_MAX, Measure};
 use ganglion_worker::reasons::{REASONS_MAX, shortened};
 use serde::{Deserialize, Serialize};
 
-/// Maximum size of the JSON.
+/// Maximum size of the encoded details, in bytes.
 const DETAILS_BYTES: usize = 8 << 10;
 
 /// The scorer's reasons in one round, each with the number of tasks that it applies to.
 pub(super) type CountedReasons = Vec<(String, u32)>;
 
-/// Scores are millionths.
+/// The decoded `details` field of a submission report. Scores are in millionths.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Details {
-    /// The mean score in the trial alone.
+    /// The submission's mean score during its trial, excluding later rounds as leader.
     pub(super) trial_score: Option<i64>,
     /// The moving average of the score.
     pub(super) recent_score: Option<i64>,
     pub(super) metrics: Vec<Measure>,
     pub(super) problem_code: Option<String>,
-    /// The last round that had reasons, with its epoch. It is sent only to the author.
+    /// The scorer's most recent explanations, with their epoch. Sent only to the submission's
+    /// author.
     pub(super) reasons: Option<(u64, CountedReasons)>,
 }
 
 impl Details {
-    /// Reads a peer's details within their bounds. Returns `None` if it sent none or invalid ones.
+    /// Decodes a peer's details and truncates lists and texts to their limits. Returns `None` if
+    /// `bytes` is empty, oversized or invalid.
     pub(super) fn read(bytes: &[u8]) -> Option<Self> {
         let bytes = Some(bytes).filter(|bytes| bytes.len() <= DETAILS_BYTES)?;
         let mut details: Self = serde_json::from_slice(bytes).ok()?;
@@ -42,7 +45,7 @@ impl Details {
     }
 }
 
-/// Reads a peer's details as a node does, and returns their metrics. For the targets in `fuzz/`.
+/// Decodes a peer's report details and returns their metrics. Exposed for the fuzz targets.
 #[must_use]
 pub fn reported_metrics(bytes: &[u8]) -> Vec<Measure> {
     Details::read(bytes).unwrap_or_default().metrics

@@ -23,8 +23,8 @@ const INDEX: &str = "index";
 const ARCHIVE: &str = "archive.tar";
 /// Free disk space that is left to the ledger's store.
 pub(crate) const RESERVE_BYTES: u64 = 1 << 30;
-/// Number of parts between two syncs. Syncing an entire archive at once would delay the syncs of
-/// the agreement log.
+/// Number of parts written between two `fsync` calls. Flushing an entire archive at once would
+/// delay the flushes of the agreement log.
 const SYNC_PARTS: u32 = 16;
 
 /// Why a part was not stored.
@@ -54,7 +54,7 @@ pub(crate) struct Entry {
     content: Digest,
     /// Length of the archive's verified prefix, in bytes. Changed only while `stage` is locked.
     held: AtomicU64,
-    /// When its index was last stored, in unix milliseconds.
+    /// The time when the index was last written, in Unix milliseconds.
     stored_at_ms: AtomicU64,
     stage: Mutex<Stage>,
     /// The cached result of unpacking: the files, or the reason why the archive is invalid.
@@ -238,7 +238,7 @@ impl Entry {
         known.insert(unpacked).clone().map_err(Unavailable::Invalid)
     }
 
-    /// The archive as a stream of verified parts.
+    /// Returns a reader over the archive that verifies each part.
     pub(crate) fn reader(&self) -> impl Read {
         Parts { entry: self, next: 0, current: io::Cursor::default() }
     }

@@ -1,4 +1,4 @@
-//! The median by stake of validators' reports on one submission.
+//! Computes the stake-weighted medians of validators' reports on one submission.
 
 use ganglion_api::internal::Medians;
 use ganglion_types::proto;
@@ -7,19 +7,21 @@ use ganglion_worker::internal::{METRICS_MAX, Measure};
 
 use super::details::{Details, metric_value};
 
-/// The public figures of one report. Scores are millionths.
+/// The public scores and metrics of one validator's report. Scores are in millionths.
 #[derive(Debug)]
 pub(super) struct Figures {
     own: f64,
     leader: f64,
     recent: f64,
-    /// Whether `own` and `leader` cover exactly one trial. Those of 0.2.0 may cover several leaders.
+    /// Whether `own` and `leader` cover exactly one trial. In reports from release 0.2.0 they may
+    /// span several leaders.
     is_one_trial: bool,
     metrics: Vec<Measure>,
 }
 
 impl Figures {
-    /// `None` if the validator has not evaluated the submission.
+    /// Extracts the figures from a report. Returns `None` if the validator has not evaluated the
+    /// submission.
     pub(super) fn of(report: &proto::SubmissionReport) -> Option<Self> {
         let details = Details::read(&report.details).unwrap_or_default();
         let score = |score: i64| score.clamp(0, SCORE_ONE) as f64;
@@ -33,8 +35,9 @@ impl Figures {
     }
 }
 
-/// The highest value that over half of the reporting stake reaches. Returns `None` unless over a
-/// third of `total` reports one, so that a small validator cannot supply a figure alone.
+/// Returns the stake-weighted median: the highest value that validators with over half of the
+/// reporting stake meet or exceed. Returns `None` unless over a third of the `total` stake has
+/// reported, so that a small validator cannot determine a figure alone.
 fn median(values: impl Iterator<Item = (f64, u64)>, total: u64) -> Option<f64> {
     let mut values: Vec<_> = values.map(|(value, stake)| (value, u128::from(stake))).collect();
     values.sort_by(|one, other| other.0.total_cmp(&one.0));
@@ -79,7 +82,8 @@ mod tests {
 
     use super::*;
 
-    /// Without a metric, the report is one of 0.2.0.
+    /// Builds the figures of one report. Without `metric`, the report has no details, as in release
+    /// 0.2.0.
     fn figures(score: i64, metric: Option<(&str, f64)>) -> Figures {
         let mut report = proto::SubmissionReport::default();
         (report.rounds, report.score) = (1, score);

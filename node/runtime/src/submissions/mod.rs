@@ -59,7 +59,7 @@ pub(crate) enum Unavailable {
 /// The node's settings for submissions.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Options {
-    /// `submission_quota`; `None` is `auto`.
+    /// The setting `submission_quota` in bytes; `None` means `auto`.
     pub(crate) quota: Option<u64>,
     pub(crate) host_leader: bool,
 }
@@ -78,7 +78,7 @@ struct Shared {
     store: Store,
     reports: Reports,
     survey: Mutex<survey::Survey>,
-    /// When a download last asked for a row, by [`reports::key`].
+    /// The time of the last API download request for each submission, keyed by [`reports::key`].
     demands: Mutex<BTreeMap<String, Instant>>,
     /// Why this machine cannot store a row's archive, keyed by `reports::key`.
     machine_problems: Mutex<BTreeMap<String, String>>,
@@ -138,7 +138,7 @@ impl Submissions {
         .await
     }
 
-    /// The file in which a validator keeps each contestant's last result.
+    /// Returns the path of the file in which a validator keeps each contestant's last result.
     pub(crate) fn turns_file(&self) -> PathBuf {
         self.0.store.dir().join("turns.json")
     }
@@ -153,8 +153,9 @@ impl Submissions {
         Unavailable::Missing(format!("the submission has not arrived ({held} of {size}){reason}"))
     }
 
-    /// Adds evaluations to the reports, which show them once their weights are revealed. With
-    /// `only_codes`, no report keeps a submission's own text.
+    /// Adds evaluation results to the reports, which publish them once the round's weights are
+    /// revealed. If `only_codes` is set, error messages are replaced by their codes, since they may
+    /// quote a submission.
     pub(crate) fn note_rounds(&self, rounds: Vec<(&Submission, Round)>, only_codes: bool) {
         self.0.reports.add_rounds(rounds, only_codes);
         self.0.wake.notify_one();

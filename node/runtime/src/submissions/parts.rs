@@ -10,10 +10,10 @@ use tokio::time::Instant;
 use super::blocking;
 use super::entry::{AppendError, Entry};
 
-/// How much one peer is asked before the caller chooses a peer again.
+/// Limits on downloading from one peer before the caller selects a peer again.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Turn {
-    /// Parts in flight.
+    /// Maximum number of part requests in flight.
     pub(crate) window: usize,
     pub(crate) parts_max: usize,
     /// Time after which no further part is requested.
@@ -21,8 +21,8 @@ pub(crate) struct Turn {
 }
 
 impl Turn {
-    /// Requests the next missing parts with `ask`, and verifies and stores them in order. `stored`
-    /// gets the size of each.
+    /// Requests the next missing parts with `ask`, and verifies and stores them in order. Calls
+    /// `stored` with the size of each stored part.
     pub(crate) async fn fetch<E, F>(
         self,
         entry: &Arc<Entry>,

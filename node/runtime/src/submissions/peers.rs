@@ -24,9 +24,9 @@ pub(super) const REPORT_TIME: Duration = Duration::from_secs(3);
 pub(super) const REPORTS_TIME: Duration = Duration::from_secs(7);
 
 impl Submissions {
-    /// Answers a peer's submission request. The response is empty unless the certified state has a
-    /// matching row or former leader, and has no bytes that `peer` may not read. The connection
-    /// has authenticated `peer`.
+    /// Answers the submission request of an authenticated `peer`. The response is empty unless the
+    /// certified state has a matching submission or former leader. Private content is omitted
+    /// unless `peer` may read it.
     pub(crate) async fn answer(
         &self,
         peer: Hotkey,
@@ -38,7 +38,7 @@ impl Submissions {
                 && row.author.as_bytes()[..] == asked.author
         });
         let mut response = proto::SubmissionResponse::default();
-        // A node that has not certified the win yet answers for the row.
+        // If this node has not certified the win yet, fall through to the lookup by ledger row.
         if asked.won_at > 0
             && let Some(mut report) = self.0.reports.of_winner(asked.won_at, &asked.commitment)
         {
@@ -48,8 +48,8 @@ impl Submissions {
             response.content = Some(Content::Report(report));
             return response;
         }
-        // The author is whoever holds the row's uid now. After a rotation, `row.author` is a key
-        // that may have been stolen.
+        // Identify the author by the uid's current hotkey. After a rotation, `row.author` is the
+        // former hotkey, which may have been stolen.
         let rows = rows.map(|(uid, row)| (state.uid_of(&peer) == Some(*uid), row));
         let Some((is_author, row)) = rows.min_by_key(|(is_author, _)| !is_author) else {
             return response;

@@ -13,7 +13,7 @@ use tokio::time::timeout;
 use super::entry::{Entry, RESERVE_BYTES};
 use super::{LOG, Submissions, blocking, hosted, lock, reports};
 
-/// Longest time between two plans.
+/// Maximum interval between two passes of the planning loop.
 const REPLAN: Duration = Duration::from_secs(5);
 /// Lower bound of the quota when `submission_quota` is `auto`.
 const AUTO_QUOTA: u64 = 64 << 30;
@@ -49,7 +49,7 @@ impl Steps {
 }
 
 impl Submissions {
-    /// Follows the ledger for as long as the node runs.
+    /// Keeps the stored submissions in line with the ledger, for as long as the node runs.
     pub(crate) async fn follow_ledger(self) {
         self.warn_of_small_quota();
         let mut certified = self.0.view.certified();
@@ -185,7 +185,8 @@ impl Submissions {
         let job = |uid: Uid| {
             let (row, miner) = (state.submissions().get(&uid)?, state.participant(uid)?.hotkey);
             if !is_seated && !Privacy::of(state, row).admits(&self.0.me) {
-                // What it already has stays, since its seat may return after the author has left.
+                // This node may not fetch the submission, but keeps any stored copy: it may rejoin
+                // the committee after the author has gone offline.
                 return self.0.store.of(row).map(|_| Job { row: row.clone(), steps: Steps::KEEP });
             }
             let (unpack, is_demanded) =

@@ -1,4 +1,4 @@
-//! How private submissions affect hosting, evaluation and reports.
+//! Applies the rules for private submissions to hosting, evaluation and reports.
 
 use ganglion_api::internal::Privacy;
 use ganglion_consensus::ledger::{State, Submission};
@@ -8,8 +8,9 @@ use ganglion_types::{Uid, proto};
 use super::Submissions;
 use super::details::Details;
 
-/// Returns the submission that `host_leader` runs: the leader's or, while that is private, the last
-/// released one. This also binds nodes that hold the bytes, since answers can reveal a model.
+/// Returns the submission that `host_leader` runs: the leader's or, while that is private, the most
+/// recent former leader's that is public. This applies even to nodes that have the private archive,
+/// since a model's answers can reveal it.
 pub(crate) fn hosted(state: &State) -> Result<(Uid, &Submission), String> {
     let leader = state.leader_uid().and_then(|uid| state.submissions().get(&uid));
     let leader = leader.ok_or("no submission leads yet; see `ganglion leaderboard`")?;
@@ -32,8 +33,8 @@ pub(super) fn redact(report: &mut proto::SubmissionReport) {
 }
 
 impl Submissions {
-    /// Explains why missing bytes are not the author's fault, if this validator may not fetch them
-    /// or only recently could.
+    /// Returns the reason why a missing archive is not its author's fault: this validator may not
+    /// fetch private submissions, or gained that right only recently.
     pub(crate) fn excuse_for(&self, state: &State, row: &Submission) -> Option<&'static str> {
         if !Privacy::of(state, row).admits(&self.0.me) {
             return Some("submissions are private, and this validator lacks the seat or the stake");

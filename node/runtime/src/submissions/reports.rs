@@ -23,13 +23,13 @@ const FILE_BYTES: u64 = 64 << 20;
 /// The window of a leader's moving averages, in rounds.
 const RECENT_ROUNDS: u32 = 16;
 
-/// One evaluation. Scores are millionths.
+/// The result of evaluating a submission in one round. The score is in millionths.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Round {
     pub(crate) epoch: u64,
     pub(crate) score: i64,
-    /// It may quote the submission.
+    /// The evaluation's error message, which may quote the submission's output.
     pub(crate) problem: Option<String>,
     pub(crate) problem_code: Option<String>,
     pub(crate) reasons: CountedReasons,
@@ -58,12 +58,13 @@ struct Report {
     transfer_problem: Option<String>,
     /// The last certified epoch at which this validator was not allowed to fetch the submission.
     denied_at: Option<u64>,
-    /// The trial that the means belong to: its first epoch, and the one in which its leader won.
+    /// Identifies the trial that the means cover, by its first epoch and the epoch in which the
+    /// opposing leader won.
     trial: Option<(u64, Option<u64>)>,
-    /// Over the trial and the rounds as leader.
+    /// The submission's mean score over its trial and its rounds as leader.
     score: Mean,
     trial_score: Mean,
-    /// Over the trial.
+    /// The opposing leader's mean score over the trial.
     leader_score: Mean,
     recent_score: Option<i64>,
     metrics: Means,
@@ -79,11 +80,13 @@ struct Report {
     unrevealed: Vec<Round>,
 }
 
-/// The leader that the ledger compares a round with: the epoch in which it won, and its score.
+/// The leader against which a round is compared: the epoch in which it took the lead, and its score
+/// in that round.
 type Rival = (Option<u64>, Option<i64>);
 
 impl Report {
-    /// Adds a revealed round. Like the ledger, it restarts the means when the trial restarts.
+    /// Adds a round whose weights have been revealed. Resets the means when the trial restarts, as
+    /// the ledger does.
     fn publish(&mut self, row: &Submission, round: Round, (leader, leader_score): Rival) {
         let starts = row.starts.map_or(0, Epoch::get);
         if (starts..row.decided_at.map_or(u64::MAX, Epoch::get)).contains(&round.epoch) {
@@ -115,7 +118,8 @@ impl Report {
         self.last_epoch = round.epoch;
     }
 
-    /// Replaces the text of every problem in an evaluation with its code. 0.2.0 stored no codes.
+    /// Replaces each evaluation error message with its code, or with `failed` for reports that
+    /// release 0.2.0 stored without codes.
     fn keep_only_codes(&mut self) {
         let code = |code: &Option<String>| code.clone().unwrap_or_else(|| "failed".into());
         self.problem.iter_mut().for_each(|(_, text)| *text = code(&self.problem_code));
@@ -150,7 +154,8 @@ struct Table {
 }
 
 impl Table {
-    /// Records the submissions that `me` would fetch as a validator, if they were not private.
+    /// Sets `denied_at` on the active submissions if `me` is a validator that may not fetch them
+    /// because they are private.
     fn note_denied(&mut self, state: &State, me: &Hotkey) {
         let role = state.uid_of(me).and_then(|uid| state.participant(uid)).map(|one| one.role);
         if private_epochs(state) == 0 || role != Some(Role::Validator) || reads_all(state, me) {
@@ -226,7 +231,8 @@ pub(super) fn bounded(text: &str) -> String {
 }
 
 impl Reports {
-    /// Reads the file. A missing or damaged one means no reports, since nothing depends on them.
+    /// Loads the reports from `path`. Starts empty if the file is missing or damaged, since reports
+    /// are only informational.
     pub(super) fn open(path: PathBuf) -> Self {
         let bytes = files::read_bytes(&path, FILE_BYTES).unwrap_or_default();
         let reports = serde_json::from_slice(&bytes).unwrap_or_default();
@@ -251,7 +257,8 @@ impl Reports {
         lock(&self.table).reports.get(&key(row))?.denied_at
     }
 
-    /// Adds each round in place of an earlier one of the same epoch.
+    /// Records each submission's unrevealed result, replacing any earlier result for the same
+    /// epoch.
     pub(super) fn add_rounds(&self, rounds: Vec<(&Submission, Round)>, only_codes: bool) {
         let mut table = lock(&self.table);
         for (row, round) in rounds {
@@ -270,7 +277,7 @@ impl Reports {
         table.reports.get(&key(row)).map(|one| one.to_proto(is_for_author)).unwrap_or_default()
     }
 
-    /// The public report on the submission that took the lead in epoch `won_at`.
+    /// Returns the public report on the submission that took the lead in epoch `won_at`.
     pub(super) fn of_winner(
         &self,
         won_at: u64,
@@ -283,7 +290,8 @@ impl Reports {
         Some(report.to_proto(false))
     }
 
-    /// Brings the reports up to `state`, and writes the file if anything changed. Blocks.
+    /// Updates the reports to match `state`, and writes the file if anything changed. Blocks on
+    /// disk I/O.
     pub(super) fn update(&self, state: &State, me: &Hotkey) {
         let mut table = lock(&self.table);
         table.follow(state, me);

@@ -1,7 +1,7 @@
-//! Collects the validators' reports for the leaderboard.
+//! Collects the validators' reports for the leaderboard. One such collection is a *survey*.
 //!
-//! Readers get cached medians. A reader starts a survey only if the last one is old, so the number
-//! of requests does not depend on the number of readers, and a node that nobody reads sends none.
+//! API requests are served from cached medians, and start a survey only if the cache is stale. Peer
+//! traffic therefore does not grow with the number of API clients, and is zero without any.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -20,30 +20,37 @@ use super::medians::{Figures, medians};
 use super::peers::{REPORT_TIME, REPORTS_TIME, request};
 use super::{Submissions, blocking, lock};
 
-/// Maximum number of submissions with reported figures, and of those that one survey asks about.
+/// Maximum number of submissions whose reports are cached. One survey requests at most
+/// `ENTRIES_PER_SURVEY` reports from each validator.
 const ENTRIES_MAX: usize = 256;
 const ENTRIES_PER_SURVEY: usize = 48;
-/// Validators that are asked at once, and requests in flight to each.
+/// Number of validators that are queried concurrently, each with up to `REQUESTS_AT_ONCE` requests
+/// in flight.
 const VALIDATORS_AT_ONCE: usize = 16;
 const REQUESTS_AT_ONCE: usize = 2;
-/// The bounds of the pause after a survey, which lasts a quarter of an epoch or until the next one.
+/// Bounds on the interval between surveys, which is a quarter of an epoch. A new epoch shortens the
+/// interval to `PAUSE_MIN`.
 const PAUSE_MIN: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(30);
-/// Time for the validators to certify the epoch that this node has just certified.
+/// Delay before a survey, which lets the validators certify the epoch that this node has just
+/// certified.
 const HEAD_START: Duration = Duration::from_millis(100);
-/// How long readers wait for a survey while the cache is recent.
+/// Maximum time that an API request waits for a running survey if the cache is recent.
 const SHORT_WAIT: Duration = Duration::from_millis(600);
-/// Epochs after which a report is requested again although its submission is no longer evaluated.
+/// Number of epochs after which the report on a submission that is no longer evaluated is
+/// refreshed.
 const FINAL_EPOCHS: u64 = 64;
 
 /// The cached reports.
 #[derive(Debug, Default)]
 pub(super) struct Survey {
-    /// Each validator's answer, with the epoch of the request.
+    /// For each submission and validator, the epoch of the last request and the figures in its
+    /// response.
     answers: BTreeMap<EntryId, BTreeMap<Hotkey, (u64, Option<Figures>)>>,
-    /// `None` if `answers` has changed since they were computed.
+    /// The cached medians; `None` if `responses` has changed since they were computed.
     medians: Option<Arc<Reported>>,
-    /// The epoch of the last survey, and until when readers wait for it.
+    /// The epoch of the last survey, and the deadline until which API requests wait for its
+    /// results.
     last: Option<(u64, Instant)>,
     /// When the last survey ended.
     ended: Option<Instant>,
@@ -55,23 +62,27 @@ pub(super) struct Survey {
 struct Subject {
     id: EntryId,
     request: proto::SubmissionRequest,
-    /// The last epoch in which it was evaluated; `None` while it still is.
+    /// The last epoch in which the submission was evaluated; `None` while it is on trial or
+    /// leading.
     ended: Option<Epoch>,
 }
 
 impl Subject {
-    /// Whether a report that was requested in epoch `asked` includes the last round.
+    /// Returns whether a report requested in epoch `requested_at` includes the submission's last
+    /// round.
     fn is_final(&self, asked: u64) -> bool {
         self.ended.is_some_and(|ended| asked > ended.get() + 1)
     }
 }
 
-/// The submissions that are being evaluated, then former leaders, then the newest losers.
+/// Returns the submissions to survey, by priority: those being evaluated, then former leaders, then
+/// those that lost most recently.
 fn subjects(state: &State) -> Vec<Subject> {
     let rows = || state.submissions().iter().map(|(uid, row)| (EntryId::of(*uid, row), row));
     let winners = state.leader().into_iter().chain(state.former_leaders()).filter_map(|reign| {
         let id = EntryId::Won(reign.since, reign.submission?);
-        // Nodes of 0.2.0 ignore `won_at`, and must not answer for a later row with the same bytes.
+        // Nodes on release 0.2.0 ignore `won_at`. The author is therefore sent only while the
+        // winning row exists, or they could report on a later submission of the same archive.
         let row = rows().find(|(other, _)| *other == id);
         let mut request = request(&reign.hotkey, &reign.submission?, Wanted::Report(true));
         request.author = row.map(|(_, row)| row.author.as_bytes().to_vec()).unwrap_or_default();
@@ -92,7 +103,7 @@ fn subjects(state: &State) -> Vec<Subject> {
     all
 }
 
-/// The committee members that are asked, with their stake, by falling stake.
+/// Returns the committee members to query, with their stakes, in descending order of stake.
 fn validators(state: &State) -> Vec<(Hotkey, u64)> {
     let mut all: Vec<_> =
         state.committee().iter().map(|one| (one.hotkey, one.stake.get())).collect();
@@ -102,7 +113,8 @@ fn validators(state: &State) -> Vec<(Hotkey, u64)> {
 }
 
 impl Survey {
-    /// Drops outdated answers, and those on other submissions or of other validators.
+    /// Drops cached responses that are outdated, or whose submission or validator is no longer
+    /// surveyed.
     fn prune(&mut self, subjects: &[Subject], validators: &[(Hotkey, u64)], epoch: u64) {
         self.medians = None;
         self.answers.retain(|id, answers| {
@@ -115,7 +127,7 @@ impl Survey {
         });
     }
 
-    /// Keeps the answers on the leader's trial under its new id.
+    /// Moves the cached responses for a submission that has become the leader to its new `EntryId`.
     fn promote_leader(&mut self, state: &State) {
         if let Some(uid) = state.leader_uid()
             && let Some(row) = state.submissions().get(&uid)
@@ -175,7 +187,7 @@ impl Submissions {
             let this = self.clone();
             tokio::spawn(async move {
                 sleep_until(start).await;
-                // The answers that arrived before a timeout are kept.
+                // Responses that arrive before the timeout are kept.
                 let _ = timeout(REPORTS_TIME, this.survey(&state)).await;
                 lock(&this.0.survey).ended = Some(Instant::now());
                 drop(running);

@@ -1,4 +1,5 @@
-//! Nodes on a real loopback network, under a ledger whose epochs the test closes.
+//! Tests of submission transfer and storage, with nodes on a loopback network. Each test closes the
+//! ledger's epochs itself.
 
 use std::fs;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -27,7 +28,7 @@ const PART: usize = PART_BYTES as usize;
 /// Timeout for test conditions, with ample margin for a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Validators 1 and 2, and miners 3 to 6.
+/// A test subnet with validators 1 and 2, and miners 3 to 6.
 struct Subnet {
     state: Arc<State>,
     views: Vec<View>,
@@ -129,7 +130,8 @@ impl Subnet {
         self.views.iter().for_each(|view| view.update(|now| now.state = Arc::clone(&self.state)));
     }
 
-    /// Certifies a record in an epoch of its own, and returns its row.
+    /// Certifies an epoch that contains only miner `number`'s submit operation, and returns the
+    /// resulting ledger row.
     fn record(&mut self, number: u8, commitment: Digest, size: usize) -> Submission {
         let (subnet, author, size) = (*self.state.subnet(), hotkey(number), size as u64);
         let uid = self.state.uid_of(&author).unwrap();
@@ -194,7 +196,7 @@ fn index_of(bytes: &[u8]) -> SubmissionIndex {
     SubmissionIndex::new(bytes.len() as u64, hashes).unwrap()
 }
 
-/// An archive of three parts with one file, `model`, whose bytes are all `fill`.
+/// Builds an archive of three parts with one file, `model`, whose bytes are all `fill`.
 fn archive(fill: u8) -> Vec<u8> {
     let ([dir], mut bytes) = (dirs(), Vec::new());
     fs::write(dir.path().join("model"), vec![fill; 2 * PART + 100]).unwrap();

@@ -1,4 +1,4 @@
-//! Receives a package or a submission through the API. Both steps block on disk I/O.
+//! Receives uploads of packages and submissions from the API. All methods block on disk I/O.
 
 use ganglion_api::submissions::Holding;
 use ganglion_http::UploadError;
@@ -9,7 +9,7 @@ use super::Store;
 use super::entry::{AppendError, Entry, require_space};
 
 impl Store {
-    /// Creates or resumes the entry, if the disk has space for the rest of it.
+    /// Starts or resumes an upload. Fails if the disk lacks space for the remaining bytes.
     pub(crate) fn begin_upload(
         &self,
         name: Digest,

@@ -10,7 +10,7 @@ fn fail(service: &Service, miner: Hotkey, source: usize, reason: &str) {
     service.record(miner, source, Err((REJECTED, reason.into())));
 }
 
-/// A genesis state, and the next one, in which the miner with key 3 has moved to key 4.
+/// Returns a genesis state and the next state, in which a miner has rotated from hotkey 3 to 4.
 fn rotation() -> (Arc<State>, Arc<State>) {
     let mut manifest = Manifest::clone(genesis(true).manifest());
     manifest.hyperparameters.min_balance = Rao::ZERO;

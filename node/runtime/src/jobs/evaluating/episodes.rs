@@ -1,5 +1,5 @@
-//! A turn that consists of episodes, and who is blamed if the environment fails
-//! (`docs/spec/episodes.md`, "Limits and blame").
+//! Evaluates a submission in episodes, and attributes failures of the environment to the submission
+//! or to this machine (`docs/spec/episodes.md`, "Limits and blame").
 
 use std::io;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use crate::submissions::Unpacked;
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::submissions";
-/// The least time limit of a check.
+/// Minimum timeout for a health check of the environment.
 const CHECK_TIME: Duration = Duration::from_secs(2);
 
 impl Tasks for &RoundTasks {
@@ -48,7 +48,7 @@ impl Round<'_> {
         let mut run = match self.run(entry, files, slot, &mut episodes).await {
             Ok(run) => run,
             Err(stop) => {
-                // The round may have ended during a step.
+                // The round may have ended while the environment was still executing a step.
                 self.unblock_scorer().await;
                 self.history.suspect = matches!(stop, Stop::Failed(_)).then(|| entry.key());
                 return Err(stop);
@@ -60,7 +60,8 @@ impl Round<'_> {
             tracing::info!(target: LOG, %uid, task, error, "the environment failed in an episode");
             self.check_after_turn(entry, task).await?;
         } else if played.scores.last() == Some(&None) {
-            // Discarding the open episode must not use the next submission's time.
+            // Make the environment discard the unfinished episode now, so that the next submission
+            // is not charged for that time.
             self.check_after_turn(entry, 0).await?;
         }
         if let Some(failure) = run.failure {
@@ -87,12 +88,14 @@ impl Round<'_> {
         Ok(())
     }
 
-    /// Fails if the submission is not to blame for the environment's failure on `task`.
+    /// Checks the environment on `task` after a submission has used it. Returns an error if the
+    /// check fails and the failure is not attributed to the submission.
     async fn check_after_turn(&mut self, entry: &Entry<'_>, task: usize) -> Result<(), Stop> {
         self.unblock_scorer().await;
         let Err(stop) = self.check(task).await else { return Ok(()) };
         self.needs_check = true;
-        // The leader usually goes first, so it meets most outages.
+        // The leader is excused more often, because it usually runs first and so encounters most
+        // outages of the environment.
         let excuses = if entry.is_leader() { self.probation } else { VOID_VERDICTS };
         if self.history.of(&entry.key()).excuse(Excuse::Void, excuses) {
             return Err(stop);
@@ -101,9 +104,9 @@ impl Round<'_> {
         Ok(())
     }
 
-    /// Checks the environment on `task`, without any submission. After a failure it checks a new
-    /// process, since a submission may have damaged the old one. The turn is missed if the round
-    /// ends before any result.
+    /// Checks the environment on `task`, without any submission. After a failure, restarts the
+    /// environment and retries once, since a submission may have damaged the old process. Returns
+    /// `Stop::Missed` if the round ends before a check completes.
     async fn check(&mut self, task: usize) -> Result<(), Stop> {
         let task = self.made.task(task).await;
         let task = task.map_err(|error| Stop::Void(VoidRound::storage(error)))?;

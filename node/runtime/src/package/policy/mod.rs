@@ -14,7 +14,8 @@ use ganglion_worker::{Launch, Program};
 use super::install::Installed;
 use super::schedule::Schedule;
 
-/// Epochs before an upgrade at which its program is started, so that it loads in time.
+/// Number of epochs before an upgrade at which the new program is started, so that it loads in
+/// time.
 const PRELOAD_EPOCHS: u64 = 3;
 const BEING_FETCHED: &str = "the subnet's package is being fetched";
 
@@ -50,11 +51,11 @@ pub(super) struct Situation<'a> {
     pub(super) progress: &'a BTreeMap<Digest, Progress>,
     /// The package whose miner program ran last.
     pub(super) last_run: Option<Digest>,
-    /// Whether the last package that was in force and allowed declared `confined`.
+    /// Whether the most recent active package with the operator's consent declared `confined`.
     pub(super) was_confined: bool,
     /// The setting `confine_packages`.
     pub(super) confines_all: bool,
-    /// Selects this node in a suggested command.
+    /// The command-line flag that selects this node, appended to the commands that notices suggest.
     pub(super) node_flag: &'a str,
 }
 
@@ -69,12 +70,12 @@ impl Situation<'_> {
         self.hosts_leader || matches!(self.worker, Worker::Package(_))
     }
 
-    /// `None` until the package is unpacked.
+    /// Returns whether the package declares `confined`, or `None` if it is not unpacked yet.
     pub(super) fn declares_confined(&self, digest: &Digest) -> Option<bool> {
         Some(self.progress.get(digest)?.project.as_ref()?.confined)
     }
 
-    /// Whether a package would run unconfined after one that was confined.
+    /// Returns whether a package would run unconfined although its predecessor was confined.
     fn drops_confinement(&self, digest: &Digest) -> bool {
         let current = self.schedule.current.and_then(|id| self.declares_confined(&id.digest));
         (self.was_confined || current == Some(true))
@@ -83,14 +84,15 @@ impl Situation<'_> {
             && !self.confines_all
     }
 
-    /// Consent to all upgrades does not cover one that drops confinement.
+    /// Returns whether the operator has consented to a package. Consent to all upgrades does not
+    /// cover an upgrade that drops confinement.
     pub(super) fn allows(&self, digest: &Digest) -> bool {
         self.consents.names(digest)
             || (self.consents.allows(digest) && !self.drops_confinement(digest))
     }
 
-    /// Returns the previous package, whose miner program keeps running until that of the current
-    /// package can.
+    /// Returns the previous package's digest. A miner keeps running that package until the current
+    /// one can run.
     pub(super) fn fallback(&self) -> Option<Digest> {
         let is_miner = matches!(self.worker, Worker::Package(Role::Miner));
         self.last_run.filter(|digest| is_miner && self.consents.allows(digest))
@@ -101,7 +103,8 @@ impl Situation<'_> {
     pub(super) fn prepares(&self, digest: &Digest) -> bool {
         let is_due = self.schedule.decided().any(|id| id.digest == *digest);
         let is_needed = is_due || self.fallback() == Some(*digest);
-        // Whether it drops confinement is known only once the current package is.
+        // An upgrade cannot be checked for dropping confinement until the current package is
+        // unpacked.
         let is_known =
             self.schedule.current.is_none_or(|id| self.declares_confined(&id.digest).is_some())
                 || self.declares_confined(digest) == Some(true)
@@ -144,8 +147,9 @@ impl Situation<'_> {
         })
     }
 
-    /// Whether a validator with its own worker has to confirm that the worker fits this package.
-    /// Consent to all upgrades does not count, because that worker does not change by itself.
+    /// Returns whether a validator with its own worker must confirm that the worker fits this
+    /// package. Consent to all upgrades does not count, because such a worker is not upgraded
+    /// automatically.
     fn needs_confirmation(&self, id: PackageId) -> bool {
         let is_validator = matches!(self.worker, Worker::Own { is_validator: true, .. });
         let is_known = Some(id) == self.schedule.genesis || self.consents.names(&id.digest);
@@ -196,7 +200,7 @@ impl Situation<'_> {
         }
     }
 
-    /// The program of an upgrade that is about to take effect.
+    /// Returns the program of an upgrade that is about to take effect, so that it can be preloaded.
     pub(super) fn preload(&self) -> Option<Arc<Program>> {
         let (Worker::Package(role), upgrade) = (self.worker, self.schedule.upcoming()?) else {
             return None;

@@ -145,7 +145,8 @@ fn an_upgrade_that_drops_confinement_needs_consent_by_its_digest() {
         assert_eq!(case.at(5, VALIDATOR).prepares(&id(2).digest), is_named);
         let notice = case.at(5, VALIDATOR).upgrade_needs_consent();
         assert_eq!(notice.is_some_and(|(_, text)| text.contains("no longer confined")), !is_named);
-        // After the upgrade or a restart, only the stored flag tells.
+        // After the upgrade or a restart, only `was_confined` shows that the old package was
+        // confined.
         let later = |worker| Situation { was_confined: true, ..case.at(10, worker) };
         assert_eq!(runs(&later(VALIDATOR)).is_some(), is_named);
         assert_eq!(runs(&later(MINER)).unwrap(), if is_named { "m2" } else { "m1" });

@@ -1,4 +1,4 @@
-//! Private submissions, in a competition that validator 1 decides alone.
+//! Tests of private submissions. Validator 1 has enough stake to decide trials alone.
 
 use ganglion_api::internal::{Privacy, reads_all};
 use ganglion_consensus::internal::RoundScores;
@@ -13,7 +13,8 @@ use super::*;
 const PRIVATE_EPOCHS: u32 = 8;
 const UNIT: u64 = Rao::PER_UNIT;
 
-/// Adds validators 7 and 8 below the threshold. Only 8 keeps its seat, since it is the owner's.
+/// Creates a subnet with private submissions and two more validators, 7 and 8, whose stake is below
+/// the threshold. Only 8 stays in the committee, because it belongs to the subnet's owner.
 fn private_subnet() -> Subnet {
     let mut subnet = Subnet::with(|manifest| {
         for number in [7, 8] {
@@ -104,7 +105,8 @@ impl Node {
         self.submissions.answer(hotkey(peer), asked).await.content
     }
 
-    /// The peers among 1 to 9 that get the bytes of `row`. 9 is an observer.
+    /// Returns the peers among 1 to 9 that can download the archive of `row`. Peer 9 is an
+    /// observer.
     async fn readers(&self, row: &Submission) -> Vec<u8> {
         let mut readers = Vec::new();
         for peer in 1..=9 {
@@ -131,7 +133,7 @@ async fn only_the_author_and_staked_members_get_the_bytes_whatever_rivals_record
         assert_eq!(node.readers(&row).await, [1, 2, 3]);
         assert!(node.readers(&repeated).await.is_empty() && node.readers(&equal).await.is_empty());
     }
-    // The former hotkey registers again, and repeats its record.
+    // After a rotation, the former hotkey registers again and submits the same commitment.
     let id = *subnet.state.subnet();
     let consent = |cold, hot| {
         sign::sign(&key(hot), consent_hash(&id, &coldkey(cold), &hotkey(hot)).as_bytes())

@@ -1,4 +1,5 @@
-//! Reports and their medians, in a competition under rules 1 that validator 1 decides alone.
+//! Tests of reports and their medians under version 1 of the rules. Validator 1 has enough stake to
+//! decide trials alone.
 
 use ganglion_api::internal::EntryId;
 use ganglion_consensus::ledger::SubmissionStatus;
@@ -9,7 +10,7 @@ use ganglion_worker::internal::{Better, Measure};
 use super::super::details::Details;
 use super::*;
 
-/// The scores of miners 3 to 5. The last is a copy of the second.
+/// The scores of miners 3 to 5. Miner 5 submits a copy of miner 4's model.
 const SCORES: [u16; 3] = [10_000, 60_000, 60_000];
 
 struct Contest {
@@ -34,7 +35,8 @@ impl Contest {
         &self.subnet.state.submissions()[&Uid::new(miner - 1)]
     }
 
-    /// Evaluates the contestants, commits to their weights and reveals the last round's.
+    /// Evaluates the contestants, commits to this round's weights and reveals the previous round's
+    /// weights.
     fn round(&mut self) {
         let state = Arc::clone(&self.subnet.state);
         let (subnet, signer, epoch) = (*state.subnet(), hotkey(1), state.next_epoch());
@@ -79,7 +81,7 @@ impl Contest {
         self.validator.submissions.0.reports.update(&self.subnet.state, &hotkey(1));
     }
 
-    /// Plays until miner 4 has replaced miner 3, and its copy has lost.
+    /// Runs rounds until miner 4 has replaced miner 3 as leader, and miner 5's copy has lost.
     fn finish(&mut self) {
         (0..10).for_each(|_| self.round());
         assert_eq!(self.row(5).status, SubmissionStatus::Lost);
