@@ -59,7 +59,7 @@ fn measure(validators: u16, miners: u16, is_marking: bool) -> [f64; 3] {
             let written =
                 changed.iter().flat_map(|(_, _, row)| row).fold(0, |sum, row| sum + row.len());
             let each = [cut as f64 / 1e3, time.as_secs_f64() * 1e3, written as f64 / 1e3];
-            figures.iter_mut().zip(each).for_each(|(all, one)| all.push(one));
+            figures.iter_mut().zip(each).for_each(|(all, figure)| all.push(figure));
         }
     }
     figures.map(|mut all| {

@@ -422,14 +422,17 @@ mod tests {
 
     #[test]
     fn a_committee_sorts_and_leaves_out_the_stakeless() {
-        let one = Committee::new([member(1, 5), member(2, 0), member(3, 7)]).unwrap();
+        let committee = Committee::new([member(1, 5), member(2, 0), member(3, 7)]).unwrap();
         let two = Committee::new([member(3, 7), member(1, 5)]).unwrap();
-        assert_eq!(one, two);
-        assert_eq!(one.digest(), two.digest());
-        assert!(one.members().is_sorted_by(|a, b| a.hotkey < b.hotkey));
-        assert_eq!(one.stake_of(&member(3, 0).hotkey), Some(7));
-        assert_eq!(one.stake_of(&member(2, 0).hotkey), None);
-        assert_ne!(one.digest(), Committee::new([member(3, 7), member(1, 6)]).unwrap().digest());
+        assert_eq!(committee, two);
+        assert_eq!(committee.digest(), two.digest());
+        assert!(committee.members().is_sorted_by(|a, b| a.hotkey < b.hotkey));
+        assert_eq!(committee.stake_of(&member(3, 0).hotkey), Some(7));
+        assert_eq!(committee.stake_of(&member(2, 0).hotkey), None);
+        assert_ne!(
+            committee.digest(),
+            Committee::new([member(3, 7), member(1, 6)]).unwrap().digest()
+        );
     }
 
     #[test]

@@ -80,7 +80,8 @@ pub fn recover(
     manifest: &Arc<Manifest>,
 ) -> Result<State, RestartError> {
     let genesis = State::genesis(Arc::clone(manifest)).map_err(|violations| {
-        let rules = violations.iter().map(|one| format!("{} {}", one.field, one.rule));
+        let rules =
+            violations.iter().map(|violation| format!("{} {}", violation.field, violation.rule));
         RestartError::Manifest(rules.collect::<Vec<_>>().join("; "))
     })?;
     if let Some(epoch) = unfinished_jump(store.reader())? {

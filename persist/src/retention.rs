@@ -53,11 +53,11 @@ impl Compaction {
         let mut removed = Removed::default();
         let Some(through) = self.covered()? else { return Ok(removed) };
         let cut = |epoch: u64, bundle: &[u8]| self.without_items(epoch, bundle);
-        while let Some(one) = self.compactor.compact(through, cut)? {
-            let (first, last) = one.epochs;
+        while let Some(compacted) = self.compactor.compact(through, cut)? {
+            let (first, last) = compacted.epochs;
             removed.epochs = removed.epochs.saturating_add(last.saturating_sub(first) + 1);
-            removed.before = removed.before.saturating_add(one.before);
-            removed.after = removed.after.saturating_add(one.after);
+            removed.before = removed.before.saturating_add(compacted.before);
+            removed.after = removed.after.saturating_add(compacted.after);
         }
         Ok(removed)
     }

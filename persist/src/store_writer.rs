@@ -275,7 +275,10 @@ fn round_cut(value: Option<(Round, CutId)>) -> Option<RoundCut> {
 #[must_use]
 pub fn committee_of(state: &State) -> Option<Committee> {
     let members = state.committee().into_iter();
-    Committee::new(members.map(|one| Member { hotkey: one.hotkey, stake: one.stake.get() })).ok()
+    Committee::new(
+        members.map(|member| Member { hotkey: member.hotkey, stake: member.stake.get() }),
+    )
+    .ok()
 }
 
 /// Encodes a decided epoch for `Store::commit_epoch`.

@@ -125,7 +125,7 @@ pub fn verify(
 }
 
 fn report(verified: &mut Verified, part: &'static str, epoch: u64, what: impl Into<String>) {
-    if verified.wrong.iter().all(|one| one.part != part) {
+    if verified.wrong.iter().all(|finding| finding.part != part) {
         verified.wrong.push(Wrong { part, epoch, what: what.into() });
     }
 }

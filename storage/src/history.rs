@@ -64,7 +64,7 @@ impl Store {
         let end = before.min(self.applied.map_or(0, |applied| applied + 1));
         let (mut epochs, mut rows, mut step) = (0, 0, Step::default());
         for epoch in (from..end).take(PAGE) {
-            let count = self.reader.results.record(epoch)?.map_or(0, |one| one.row_count());
+            let count = self.reader.results.record(epoch)?.map_or(0, |record| record.row_count());
             (epochs, rows) = (epochs + 1, rows + usize::try_from(count).unwrap_or(0));
             step.put(&META, &MetaKey::ResultsFrom, (epoch + 1).to_be_bytes().to_vec());
         }

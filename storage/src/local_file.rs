@@ -98,7 +98,10 @@ mod tests {
             write(&paths, "scores", b"new").unwrap_err();
             disk.crash(Crash::LoseAll);
             let found = read(&paths, "scores").unwrap();
-            assert!([b"old", b"new"].iter().any(|one| found.as_deref() == Some(*one)), "{found:?}");
+            assert!(
+                [b"old", b"new"].iter().any(|value| found.as_deref() == Some(*value)),
+                "{found:?}"
+            );
         }
         write(&paths, "scores", b"new").unwrap();
         disk.crash(Crash::LoseAll);

@@ -91,7 +91,7 @@ impl Reader {
             }
             let parts = last_read.as_ref().and_then(|(_, bundle)| Parts::decode(bundle));
             if let Some((_, item)) =
-                parts.into_iter().flat_map(Parts::items).find(|one| one.0 == *id)
+                parts.into_iter().flat_map(Parts::items).find(|entry| entry.0 == *id)
             {
                 return Ok(Some((*epoch, item.to_vec())));
             }

@@ -220,7 +220,8 @@ impl<'a> Migration<'a> {
         let mut logged: Option<(u64, Vec<[u8; 32]>)> = None;
         old.walk(&ITEMS_BY_EPOCH, |key @ (epoch, id), size| {
             if logged.as_ref().is_none_or(|(of, _)| of != epoch) {
-                let bundle = self.logged(*epoch)?.filter(|one| matches!(one, Logged::Whole(_)));
+                let bundle =
+                    self.logged(*epoch)?.filter(|logged| matches!(logged, Logged::Whole(_)));
                 let parts = bundle.as_ref().and_then(|bundle| Parts::decode(bundle.bytes()));
                 let ids = parts.into_iter().flat_map(Parts::items).map(|(id, _)| id);
                 logged = Some((*epoch, ids.collect()));

@@ -223,7 +223,10 @@ impl Reader {
         }
         let rows = match self.schema {
             1 => self.results_in_tables(epoch),
-            _ => self.results.record(epoch).and_then(|one| one.map(|one| one.rows()).transpose()),
+            _ => self
+                .results
+                .record(epoch)
+                .and_then(|record| record.map(|record| record.rows()).transpose()),
         };
         // Checked last, because retention may remove the epoch while it is being read.
         if epoch < self.results_from()? {

@@ -299,8 +299,10 @@ impl Repair {
         let results = RealDisk.list(&dir.join(RESULTS_DIR))?;
         // Choose by modification time, because a rebuild also writes to earlier files.
         let results = results.into_iter().filter(|path| first_epoch_of(path).is_some());
-        paths
-            .extend(results.max_by_key(|path| path.metadata().and_then(|one| one.modified()).ok()));
+        paths.extend(
+            results
+                .max_by_key(|path| path.metadata().and_then(|metadata| metadata.modified()).ok()),
+        );
         let watermark = dir.join("watermark");
         paths.extend(watermark.try_exists()?.then_some(watermark));
         Ok(paths)

@@ -219,7 +219,7 @@ impl SigningHistory {
     /// has returned. Re-importing that same export does not prove that no other machine signs with
     /// the key.
     fn is_key_returning(&self, given: &Watermark) -> bool {
-        let progress = |one: &Watermark| (one.position(), one.item_seq_reserved);
+        let progress = |watermark: &Watermark| (watermark.position(), watermark.item_seq_reserved);
         let exported = self.exported.or(self.watermark()).filter(|_| self.is_retired());
         exported.is_some_and(|exported| progress(given) > progress(&exported))
     }

@@ -261,8 +261,10 @@ pub(crate) fn conflicting_message(
             let (kind, epoch, round) = (vote.vote_type, vote.epoch, vote.round);
             AgreementMessage::Vote(Vote::sign(subnet, kind, epoch, round, cut, key))
         }
-        AgreementMessage::Proposal(one) if twice.proposals && Some(one.signer) == ctx.me() => {
-            let mut second = Proposal::clone(one);
+        AgreementMessage::Proposal(original)
+            if twice.proposals && Some(original.signer) == ctx.me() =>
+        {
+            let mut second = Proposal::clone(original);
             second.cut.time = second.cut.time.saturating_add(1);
             let (epoch, round, cut) = (second.epoch, second.round, second.cut.id());
             let hash = agreement::proposal_hash(subnet, epoch, round, second.pol_round, &cut);

@@ -423,7 +423,7 @@ mod tests {
         let other = Evidence::of_votes(&vote(Some(2)), &vote(Some(3))).unwrap();
         assert_ne!(one, other);
         assert_eq!(one.id(&SUBNET), other.id(&SUBNET));
-        let mut ids: Vec<ItemId> = all().iter().map(|one| one.id(&SUBNET)).collect();
+        let mut ids: Vec<ItemId> = all().iter().map(|evidence| evidence.id(&SUBNET)).collect();
         ids.sort_unstable();
         ids.dedup();
         assert_eq!(ids.len(), 4, "the two pairs of proposals are one offence");

@@ -277,9 +277,9 @@ mod tests {
     fn ids_are_in_the_order_of_their_bytes() {
         let with = |at, byte| std::array::from_fn(|place| if place == at { byte } else { 7 });
         let all: Vec<[u8; 32]> = (0..32).flat_map(|at| [with(at, 0), with(at, 200)]).collect();
-        for one in &all {
+        for bytes in &all {
             for other in &all {
-                assert_eq!(Digest::new(*one).cmp(&Digest::new(*other)), one.cmp(other));
+                assert_eq!(Digest::new(*bytes).cmp(&Digest::new(*other)), bytes.cmp(other));
             }
         }
     }

@@ -155,8 +155,12 @@ pub(crate) fn chain(start: &Digest, walk: impl FnOnce() -> seed::Chain) -> seed:
 /// the chain.
 pub(crate) fn distance(start: &Digest, element: &Digest) -> Option<u64> {
     let search = || {
-        let chain = std::iter::successors(Some(*start), |one| Some(seed::step(one)));
-        (0..=seed::CHAIN_LENGTH).rev().zip(chain).find(|(_, one)| one == element).map(|(at, _)| at)
+        let chain = std::iter::successors(Some(*start), |element| Some(seed::step(element)));
+        (0..=seed::CHAIN_LENGTH)
+            .rev()
+            .zip(chain)
+            .find(|(_, candidate)| candidate == element)
+            .map(|(at, _)| at)
     };
     cached(|cache| &mut cache.distances, (*start, *element), search)
 }

@@ -179,8 +179,8 @@ mod tests {
             root([b"a", b"b", b"b"]),
             root([b"a", b"b", b"b", b"b"]),
         ];
-        for (at, one) in roots.iter().enumerate() {
-            assert!(roots[at + 1..].iter().all(|other| other != one), "{at}");
+        for (at, root) in roots.iter().enumerate() {
+            assert!(roots[at + 1..].iter().all(|other| other != root), "{at}");
         }
     }
 

@@ -152,7 +152,7 @@ impl ExternalRegistry {
         if hotkeys.len() != members.len() {
             return Err(DecodeError::field("hotkey", "must be unique"));
         }
-        let total = members.iter().try_fold(Rao::ZERO, |sum, one| sum.checked_add(one.stake));
+        let total = members.iter().try_fold(Rao::ZERO, |sum, member| sum.checked_add(member.stake));
         if total.is_none_or(|total| total >= Rao::SUPPLY_MAX) {
             return Err(DecodeError::field("stake", "must total less than 2^62"));
         }
@@ -293,7 +293,7 @@ mod tests {
         let members = vec![member(0, 10, 50), member(1, 11, 50), idle, member(3, 13, 0)];
         let proven: BTreeSet<Hotkey> = [10, 12, 13, 99].map(|key| Hotkey::new([key; 32])).into();
         let listed = registry(members.clone()).unwrap().listed(&proven);
-        let standings: Vec<PermitStatus> = listed.iter().map(|one| one.standing).collect();
+        let standings: Vec<PermitStatus> = listed.iter().map(|entry| entry.standing).collect();
         let expected = [
             PermitStatus::Permitted,
             PermitStatus::KeyUnproven,
@@ -302,8 +302,8 @@ mod tests {
         ];
         assert_eq!(standings, expected);
         // Every member is listed, with the chain's data unchanged.
-        assert!(listed.iter().map(|one| one.member).eq(members));
-        assert_eq!(listed.iter().filter(|one| one.permit()).count(), 1);
+        assert!(listed.iter().map(|entry| entry.member).eq(members));
+        assert_eq!(listed.iter().filter(|entry| entry.permit()).count(), 1);
     }
 
     #[test]

@@ -83,7 +83,8 @@ impl Chain {
     pub fn distance(&self, element: &Digest) -> Option<u64> {
         let mut element = *element;
         for steps in 0..SPACING {
-            if let Some(index) = self.checkpoints.iter().position(|one| *one == element) {
+            if let Some(index) = self.checkpoints.iter().position(|candidate| *candidate == element)
+            {
                 let distance = u64::try_from(index).ok()?.checked_mul(SPACING)?.checked_add(steps);
                 return distance.filter(|distance| *distance <= CHAIN_LENGTH);
             }
@@ -201,7 +202,7 @@ mod tests {
     fn checkpoints_give_the_same_elements_as_a_walk() {
         let start = Digest::new([3; 32]);
         let chain = Chain::new(&start);
-        let walked = std::iter::successors(Some(start), |one| Some(step(one)));
+        let walked = std::iter::successors(Some(start), |element| Some(step(element)));
         for (distance, element) in (0..=CHAIN_LENGTH).rev().zip(walked) {
             if [0, 1, 255, 256, 257, 40_000, CHAIN_LENGTH - 1, CHAIN_LENGTH].contains(&distance) {
                 assert_eq!(chain.element(distance), Some(element));

@@ -207,13 +207,14 @@ impl Canonical for Snapshot {
         if !tables.is_sorted_by(|a, b| a.0 < b.0) {
             return Err(DecodeError::field("tables", "must be strictly ascending"));
         }
-        let chunk = |one: proto::SnapshotChunk| {
-            let digest = codec::hash32("digest", &one.digest, Digest::new)?;
-            if usize::try_from(one.bytes).map_or(true, |bytes| bytes > limits::SNAPSHOT_CHUNK_BYTES)
+        let chunk = |chunk: proto::SnapshotChunk| {
+            let digest = codec::hash32("digest", &chunk.digest, Digest::new)?;
+            if usize::try_from(chunk.bytes)
+                .map_or(true, |bytes| bytes > limits::SNAPSHOT_CHUNK_BYTES)
             {
                 return Err(DecodeError::field("bytes", "must be at most 1 MiB"));
             }
-            Ok(ChunkInfo { bytes: one.bytes, digest })
+            Ok(ChunkInfo { bytes: chunk.bytes, digest })
         };
         let chunks: Vec<ChunkInfo> =
             proto.chunks.into_iter().map(chunk).collect::<Result<_, DecodeError>>()?;

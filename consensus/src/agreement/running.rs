@@ -109,7 +109,9 @@ impl RunningEpoch {
         let me = self.state.address().0;
         let signatures = inputs.iter().filter_map(|input| match input {
             Input::Vote(vote) if vote.message.voter.0 == me => Some(vote.signature.0),
-            Input::Proposal(one) if one.message.proposer.0 == me => Some(one.signature.0),
+            Input::Proposal(proposal) if proposal.message.proposer.0 == me => {
+                Some(proposal.signature.0)
+            }
             _ => None,
         });
         self.handler.own_signatures.extend(signatures);

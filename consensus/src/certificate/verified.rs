@@ -106,10 +106,15 @@ impl SignatureCache {
             AgreementMessage::Vote(vote) => {
                 self.insert(vote.signer.as_bytes(), &hash_of(subnet, vote), &vote.signature);
             }
-            AgreementMessage::Proposal(one) => {
-                let hash =
-                    proposal_hash(subnet, one.epoch, one.round, one.pol_round, &one.cut.id());
-                self.insert(one.signer.as_bytes(), &hash, &one.signature);
+            AgreementMessage::Proposal(proposal) => {
+                let hash = proposal_hash(
+                    subnet,
+                    proposal.epoch,
+                    proposal.round,
+                    proposal.pol_round,
+                    &proposal.cut.id(),
+                );
+                self.insert(proposal.signer.as_bytes(), &hash, &proposal.signature);
             }
             _ => {}
         }

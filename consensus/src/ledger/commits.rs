@@ -55,7 +55,8 @@ impl State {
     /// neither. Commits that expired or were closed by evidence do not count.
     #[must_use]
     pub fn last_statement(&self, uid: Uid) -> Epoch {
-        let row = self.participant(uid).map_or(Epoch::GENESIS, |one| one.last_update);
+        let row =
+            self.participant(uid).map_or(Epoch::GENESIS, |participant| participant.last_update);
         self.commits_of(uid).map(|(key, _)| key.epoch).fold(row, Epoch::max)
     }
 }

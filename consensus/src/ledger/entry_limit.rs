@@ -18,10 +18,11 @@ impl State {
     #[must_use]
     pub fn entry_room(&self, uid: Uid) -> Option<Rao> {
         let is_on = self.hyperparameters().extensions.committee.entry_limit && !self.follows();
-        let one = self.participant(uid).filter(|_| is_on && !self.is_founder(uid))?;
-        let members = self.committee().into_iter().filter(|other| other.hotkey != one.hotkey);
+        let participant = self.participant(uid).filter(|_| is_on && !self.is_founder(uid))?;
+        let members =
+            self.committee().into_iter().filter(|other| other.hotkey != participant.hotkey);
         let mut stakes: Vec<Rao> = members.map(|other| other.stake).collect();
-        if !one.is_member() {
+        if !participant.is_member() {
             // In a full committee, this validator would replace the smallest member.
             stakes.sort_unstable_by(|a, b| b.cmp(a));
             stakes.truncate(self.hyperparameters().max_validators.saturating_sub(1).into());
@@ -32,7 +33,7 @@ impl State {
         } else {
             others
         };
-        Some(Rao::new((others.saturating_sub(1) / 2).saturating_sub(one.stake.get())))
+        Some(Rao::new((others.saturating_sub(1) / 2).saturating_sub(participant.stake.get())))
     }
 
     /// The uid's [entry room](Self::entry_room) minus the amounts already queued to enter it.
@@ -49,13 +50,14 @@ impl State {
         let hotkeys: BTreeSet<Hotkey> = self.entering.keys().map(|(hotkey, _)| *hotkey).collect();
         for hotkey in hotkeys {
             let Some(uid) = self.uid_of(&hotkey) else { continue };
-            let Some((capacity, one)) = self.entry_room(uid).zip(self.participant(uid)) else {
+            let Some((capacity, participant)) = self.entry_room(uid).zip(self.participant(uid))
+            else {
                 continue;
             };
             let queued = self.entering.range(of_hotkey(hotkey));
             let (own, delegated): (Vec<_>, Vec<_>) = queued
                 .map(|((_, coldkey), amount)| (*coldkey, amount.get()))
-                .partition(|(coldkey, _)| *coldkey == one.coldkey);
+                .partition(|(coldkey, _)| *coldkey == participant.coldkey);
             let capacity = self.refund_above(hotkey, &own, capacity.get());
             self.refund_above(hotkey, &delegated, capacity);
         }

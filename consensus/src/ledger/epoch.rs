@@ -112,8 +112,8 @@ pub(super) fn close(
     let payments: Vec<Payment> =
         payout.iter().zip(&paid).map(|(share, paid)| Payment::of(state, share, *paid)).collect();
     let mut rows = Vec::with_capacity(payments.len());
-    rows.extend(state.participants().zip(&payments).filter_map(|((uid, one), payment)| {
-        result_row(uid, one, payment, &output, assessments.get(&uid).copied())
+    rows.extend(state.participants().zip(&payments).filter_map(|((uid, participant), payment)| {
+        result_row(uid, participant, payment, &output, assessments.get(&uid).copied())
     }));
     pay(state, &header, payments);
 
@@ -138,8 +138,10 @@ fn run(state: &State, rao_emission: u64) -> Result<EpochOutput, YumaError> {
     let field = |read: fn(&Participant) -> u64, vacant: u64| -> Vec<u64> {
         slots.clone().map(|slot| slot.as_ref().map_or(vacant, read)).collect()
     };
-    let permits: Vec<bool> =
-        slots.clone().map(|slot| slot.as_ref().is_some_and(|one| one.permit)).collect();
+    let permits: Vec<bool> = slots
+        .clone()
+        .map(|slot| slot.as_ref().is_some_and(|participant| participant.permit))
+        .collect();
     let commits = rules.commit_reveal_weights_enabled.then(|| oldest_commits(state));
     let mut stake = field(Participant::stake_weight, 0);
     for (uid, stake) in (0..=u16::MAX).map(Uid::new).zip(&mut stake) {
@@ -151,8 +153,8 @@ fn run(state: &State, rao_emission: u64) -> Result<EpochOutput, YumaError> {
         n: state.uid_count(),
         current_block: block,
         last_mechanism_step_block: state.chain.last_mechanism_step.get(),
-        last_update: &field(|one| one.last_update.get(), block),
-        block_at_registration: &field(|one| one.registered_at.get(), block),
+        last_update: &field(|participant| participant.last_update.get(), block),
+        block_at_registration: &field(|participant| participant.registered_at.get(), block),
         stake: &stake,
         stake_frac: None,
         owner_uid: state.owner_uid().filter(|uid| !state.is_unseated(*uid)).map(Uid::get),
@@ -215,9 +217,9 @@ fn grant_permits(state: &mut State, permits: &[bool]) {
     let is_oversized = permits.iter().filter(|permit| **permit).count() > limits::COMMITTEE;
     let refused = state.owner_uid().filter(|_| is_oversized).map(Uid::index);
     let permits = permits.iter().enumerate();
-    let permits: Vec<bool> = permits.map(|(at, one)| *one && Some(at) != refused).collect();
+    let permits: Vec<bool> = permits.map(|(at, permit)| *permit && Some(at) != refused).collect();
     let grant = |slot: &mut Option<Participant>, permit: bool| {
-        slot.as_mut().map(|one| std::mem::replace(&mut one.permit, permit))
+        slot.as_mut().map(|participant| std::mem::replace(&mut participant.permit, permit))
     };
     let former: Vec<bool> = state
         .slots
@@ -225,7 +227,7 @@ fn grant_permits(state: &mut State, permits: &[bool]) {
         .zip(permits)
         .map(|(slot, permit)| grant(slot, permit).unwrap_or(false))
         .collect();
-    if !state.participants().any(|(_, one)| one.is_member()) {
+    if !state.participants().any(|(_, participant)| participant.is_member()) {
         for (slot, permit) in state.slots.iter_mut().zip(former) {
             grant(slot, permit);
         }
@@ -234,7 +236,7 @@ fn grant_permits(state: &mut State, permits: &[bool]) {
 
 fn result_row(
     uid: Uid,
-    one: &Participant,
+    participant: &Participant,
     payment: &Payment,
     output: &EpochOutput,
     marking: Option<Assessment>,
@@ -242,8 +244,8 @@ fn result_row(
     let at = uid.index();
     Some(ResultRow {
         uid,
-        hotkey: one.hotkey,
-        coldkey: one.coldkey,
+        hotkey: participant.hotkey,
+        coldkey: participant.coldkey,
         paid: payment.paid,
         delegated: sum(payment.delegators.iter().map(|(_, amount)| *amount)),
         consensus: *output.consensus.get(at)?,
@@ -251,7 +253,7 @@ fn result_row(
         dividends: *output.dividends.get(at)?,
         validator_trust: *output.validator_trust.get(at)?,
         stake_weight: *output.stake_weight.get(at)?,
-        validator_permit: one.permit,
+        validator_permit: participant.permit,
         active: *output.active.get(at)?,
         server_emission: *output.server_emission.get(at)?,
         validator_emission: *output.validator_emission.get(at)?,
@@ -275,15 +277,16 @@ impl Payment {
     /// is divided between the owner and the delegators in proportion to stake.
     fn of(state: &State, share: &Share, paid: u64) -> Self {
         let uid = share.uid;
-        let one = state.participant(uid);
-        let owner = one.map(|one| one.coldkey).unwrap_or_default();
+        let participant = state.participant(uid);
+        let owner = participant.map(|participant| participant.coldkey).unwrap_or_default();
         let total = Rao::new(paid);
         let (coldkeys, stakes): (Vec<Coldkey>, Vec<Rao>) = state.delegations(uid).unzip();
         if coldkeys.is_empty() {
             return Self { uid, owner, paid: total, kept: total, delegators: Vec::new() };
         }
         let validating = split(paid, &[share.mining, share.validating]).pop().unwrap_or(0);
-        let take = fraction(validating, one.map_or(0, |one| one.take.into()));
+        let take =
+            fraction(validating, participant.map_or(0, |participant| participant.take.into()));
         let own = std::iter::once(state.own_stake(uid));
         let stakes: Vec<u64> = own.chain(stakes).map(Rao::get).collect();
         let parts = split(validating.saturating_sub(take), &stakes);
@@ -305,7 +308,7 @@ fn pay(state: &mut State, header: &ResultHeader, payments: Vec<Payment>) {
     };
     for payment in &payments {
         let restaking = state.participant(payment.uid).filter(|_| state.restakes(payment.uid));
-        match restaking.map(|one| one.hotkey) {
+        match restaking.map(|participant| participant.hotkey) {
             Some(hotkey) => add(&mut state.entering, (hotkey, payment.owner), payment.kept),
             None => credit(state, payment.owner, payment.kept),
         }
@@ -317,8 +320,8 @@ fn pay(state: &mut State, header: &ResultHeader, payments: Vec<Payment>) {
         state.credit(owner, header.owner_part);
     }
     for payment in payments {
-        if let Some(one) = state.participant_mut(payment.uid) {
-            one.emission = payment.paid;
+        if let Some(participant) = state.participant_mut(payment.uid) {
+            participant.emission = payment.paid;
         }
     }
     let emitted = state.chain.emitted.get().saturating_add(header.emitted.get());

@@ -60,15 +60,15 @@ impl State {
     /// win.
     pub(super) fn external_permits(&self) -> Option<Vec<bool>> {
         let external = self.external.as_ref()?;
-        let qualifies = |(uid, one): &(Uid, &Participant)| {
+        let qualifies = |(uid, participant): &(Uid, &Participant)| {
             external.permits.contains(uid)
-                && one.stake_weight() > 0
-                && !self.was_slashed(&one.hotkey)
+                && participant.stake_weight() > 0
+                && !self.was_slashed(&participant.hotkey)
                 && !self.is_unseated(*uid)
         };
         let permitted = self.participants().filter(qualifies);
         let mut ranked: Vec<(Reverse<u64>, Uid)> =
-            permitted.map(|(uid, one)| (Reverse(one.stake.get()), uid)).collect();
+            permitted.map(|(uid, member)| (Reverse(member.stake.get()), uid)).collect();
         ranked.sort_unstable();
         let mut permits = vec![false; self.slots.len()];
         for (_, uid) in ranked.into_iter().take(limits::COMMITTEE) {
@@ -88,7 +88,7 @@ impl State {
             let known = self.uid_of(&member.hotkey).and_then(|uid| self.participant(uid));
             member.permit
                 && !member.stake.is_zero()
-                && known.is_some_and(|one| one.role == Role::Validator)
+                && known.is_some_and(|participant| participant.role == Role::Validator)
                 && !self.was_slashed(&member.hotkey)
                 && self.is_present_as(&member.hotkey, member.uid)
         };
@@ -96,14 +96,14 @@ impl State {
             .acting_members(registry)
             .into_iter()
             .filter(member)
-            .map(|one| one.hotkey)
+            .map(|member| member.hotkey)
             .collect();
         if self.external.is_some() || !self.hyperparameters().extensions.links {
             return !remaining.is_empty();
         }
-        let kept = self.committee().into_iter().filter(|one| remaining.contains(&one.hotkey));
+        let kept = self.committee().into_iter().filter(|member| remaining.contains(&member.hotkey));
         let total = u128::from(self.committee_stake().get());
-        stake_of(kept.map(|one| one.stake.get())).saturating_mul(3) > total.saturating_mul(2)
+        stake_of(kept.map(|member| member.stake.get())).saturating_mul(3) > total.saturating_mul(2)
     }
 
     /// Whether the absence rule allows `hotkey` a permit at `next`, its uid in a snapshot. A hotkey
@@ -111,7 +111,7 @@ impl State {
     /// permit.
     fn is_present_as(&self, hotkey: &Hotkey, next: Uid) -> bool {
         self.uid_of(hotkey).is_some_and(|uid| {
-            let has_permit = self.participant(uid).is_some_and(|one| one.permit);
+            let has_permit = self.participant(uid).is_some_and(|participant| participant.permit);
             has_permit || self.absent_from(uid).is_none() || (uid == next && !self.is_unseated(uid))
         })
     }
@@ -135,8 +135,8 @@ impl State {
         self.slots.resize(slots, None);
         let uids = (0..=u16::MAX).map(Uid::new).take(slots);
         for uid in uids {
-            let hotkey = next.get(&uid).map(|one| one.hotkey);
-            if self.participant(uid).map(|one| one.hotkey) != hotkey {
+            let hotkey = next.get(&uid).map(|participant| participant.hotkey);
+            if self.participant(uid).map(|participant| participant.hotkey) != hotkey {
                 self.clear_uid_data(uid);
             }
             if let Some(slot) = self.slots.get_mut(uid.index()) {
@@ -145,16 +145,16 @@ impl State {
         }
         self.trim();
         self.uids = index(&self.slots);
-        for one in next.values() {
-            self.open_account(one.coldkey);
+        for participant in next.values() {
+            self.open_account(participant.coldkey);
         }
         let permitted = members.iter().filter(|member| member.permit);
         let permits = permitted.map(|member| member.uid).collect();
         self.external = Some(External { point: registry.point(), permits });
         let permits = self.external_permits().unwrap_or_default();
         for (slot, permit) in self.slots.iter_mut().zip(permits) {
-            if let Some(one) = slot {
-                one.permit = permit;
+            if let Some(participant) = slot {
+                participant.permit = permit;
             }
         }
     }
@@ -185,15 +185,15 @@ impl State {
     /// Builds the participant for a snapshot member, keeping the local data of a known hotkey.
     fn participant_for_member(&self, member: &ExternalMember, epoch: Epoch) -> Participant {
         let previous_uid = self.uid_of(&member.hotkey);
-        let mut one = match previous_uid.and_then(|uid| self.participant(uid)) {
+        let mut participant = match previous_uid.and_then(|uid| self.participant(uid)) {
             Some(known) => *known,
             None => Participant::newcomer(&newcomer(member), epoch),
         };
         if previous_uid.is_some_and(|uid| uid != member.uid) {
-            (one.registered_at, one.last_update) = (epoch, epoch);
+            (participant.registered_at, participant.last_update) = (epoch, epoch);
         }
-        (one.coldkey, one.stake) = (member.coldkey, member.stake);
-        one
+        (participant.coldkey, participant.stake) = (member.coldkey, member.stake);
+        participant
     }
 }
 
@@ -222,11 +222,11 @@ impl<'a> Observed<'a> {
         state: &State,
     ) -> Option<&'a ExternalRegistry> {
         let committee = before.committee();
-        let total = stake_of(committee.iter().map(|one| one.stake.get()));
+        let total = stake_of(committee.iter().map(|member| member.stake.get()));
         let stakes: BTreeMap<Hotkey, u64> =
-            committee.into_iter().map(|one| (one.hotkey, one.stake.get())).collect();
+            committee.into_iter().map(|member| (member.hotkey, member.stake.get())).collect();
         let candidate = |(point, members): (&ExternalPoint, &BTreeSet<Hotkey>)| {
-            let stake = stake_of(members.iter().filter_map(|one| stakes.get(one).copied()));
+            let stake = stake_of(members.iter().filter_map(|hotkey| stakes.get(hotkey).copied()));
             let registry = *self.snapshots.get(&point.digest)?;
             let is_agreed = stake.saturating_mul(3) > total && registry.point() == *point;
             let rank = (point.height, stake, Reverse(point.digest));

@@ -24,7 +24,7 @@ pub struct Former {
 impl State {
     /// Yields `hotkey`, then the hotkey that replaced it, if any.
     pub(super) fn successors(&self, hotkey: &Hotkey) -> impl Iterator<Item = Hotkey> {
-        let successor = self.former.get(hotkey).and_then(|one| one.successor);
+        let successor = self.former.get(hotkey).and_then(|former| former.successor);
         std::iter::once(*hotkey).chain(successor)
     }
 
@@ -44,15 +44,16 @@ impl State {
     /// Whether `hotkey` or its successor was slashed.
     #[must_use]
     pub fn was_slashed(&self, hotkey: &Hotkey) -> bool {
-        let slashed = |name| self.former.get(&name).is_some_and(|one| one.successor.is_none());
+        let slashed =
+            |name| self.former.get(&name).is_some_and(|former| former.successor.is_none());
         self.successors(hotkey).any(slashed)
     }
 
     /// The epoch at whose end a former hotkey's record is removed. By then its last signatures are
     /// too old to be evidence, and its proof-of-work registration can no longer be replayed.
-    pub(super) fn retention_end(&self, one: &Former) -> Epoch {
+    pub(super) fn retention_end(&self, former: &Former) -> Epoch {
         let wait = self.hyperparameters().unbonding_epochs.max(replay_window_epochs());
-        Epoch::new(one.epoch.get().saturating_add(wait))
+        Epoch::new(former.epoch.get().saturating_add(wait))
     }
 
     /// The first epoch in which a former hotkey may register again, under the current parameters.
@@ -67,8 +68,8 @@ impl State {
 
     /// The first epoch in which a hotkey may be replaced; `None` if its predecessors do not delay that.
     pub(super) fn earliest_rotation(&self, hotkey: &Hotkey) -> Option<Epoch> {
-        let before = self.former.values().filter(|one| one.successor == Some(*hotkey));
-        let mut ends: Vec<Epoch> = before.map(|one| self.retention_end(one).next()).collect();
+        let before = self.former.values().filter(|former| former.successor == Some(*hotkey));
+        let mut ends: Vec<Epoch> = before.map(|former| self.retention_end(former).next()).collect();
         ends.sort_unstable();
         let limit = if self.rules() >= Rules::V2 { PREDECESSORS_MAX } else { 1 };
         ends.get(ends.len().checked_sub(limit)?).copied()
@@ -77,12 +78,12 @@ impl State {
     /// Makes `to` the successor of the predecessors of `from`, which it replaces. Amounts that unbond
     /// under `from` move along, so that evidence against those predecessors still reaches them.
     pub(super) fn pass_on_liability(&mut self, from: &Hotkey, to: Hotkey) {
-        let precedes = |one: &Former| one.successor == Some(*from);
+        let precedes = |former: &Former| former.successor == Some(*from);
         if self.rules() < Rules::V2 || !self.former.values().any(precedes) {
             return;
         }
-        for one in self.former.values_mut().filter(|one| precedes(one)) {
-            one.successor = Some(to);
+        for former in self.former.values_mut().filter(|former| precedes(former)) {
+            former.successor = Some(to);
         }
         let moved: Vec<_> = self.unbonding.extract_if(.., |key, _| key.1 == *from).collect();
         for ((release, _, coldkey), amount) in moved {

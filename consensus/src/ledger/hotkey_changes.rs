@@ -70,5 +70,7 @@ fn adopted<'a>(before: &State, after: &State, items: &'a [Item]) -> Option<&'a E
 /// Whether the chain registered `uid` after block `since`, up to the snapshot's block.
 pub(super) fn registered_since(snapshot: &ExternalRegistry, uid: Uid, since: u64) -> bool {
     let member = snapshot.members().iter().find(|member| member.uid == uid);
-    member.is_some_and(|one| since < one.registered_at && one.registered_at <= snapshot.height())
+    member.is_some_and(|member| {
+        since < member.registered_at && member.registered_at <= snapshot.height()
+    })
 }

@@ -136,7 +136,9 @@ impl State {
         }
         let uid = self.uid_of(&holder).ok_or(ExtensionRefusal::NotOnChain)?;
         if op.revoke {
-            let remains = self.participants().any(|(other, one)| other != uid && one.is_member());
+            let remains = self
+                .participants()
+                .any(|(other, participant)| other != uid && participant.is_member());
             return if remains { Ok(()) } else { Err(ExtensionRefusal::LastLink) };
         }
         let is_used = self.uid_of(signer).is_some() || self.former.contains_key(signer);
@@ -175,10 +177,11 @@ impl State {
         if key.is_none() {
             self.clear_validator_state(uid);
         }
-        if let Some(one) = self.participant_mut(uid) {
-            (one.hotkey, one.nonce) = (to, first_nonce(epoch));
+        if let Some(participant) = self.participant_mut(uid) {
+            (participant.hotkey, participant.nonce) = (to, first_nonce(epoch));
             if key.is_none() {
-                (one.role, one.seed, one.seed_epoch) = (Role::Miner, Digest::ZERO, epoch);
+                (participant.role, participant.seed, participant.seed_epoch) =
+                    (Role::Miner, Digest::ZERO, epoch);
             }
         }
     }
@@ -204,16 +207,18 @@ impl State {
     pub(super) fn acting_members(&self, registry: &ExternalRegistry) -> Vec<ExternalMember> {
         let members = registry.members();
         let key_of = |member: &ExternalMember| self.links.get(&member.hotkey)?.key;
-        let replaced = self.former.iter().filter(|(_, one)| one.successor.is_some());
+        let replaced = self.former.iter().filter(|(_, former)| former.successor.is_some());
         let taken: BTreeSet<Hotkey> =
             members.iter().filter_map(key_of).chain(replaced.map(|(key, _)| *key)).collect();
         let free = members.iter().filter(|member| !taken.contains(&member.hotkey));
-        free.map(|one| ExternalMember { hotkey: self.acting_key(&one.hotkey), ..*one }).collect()
+        free.map(|member| ExternalMember { hotkey: self.acting_key(&member.hotkey), ..*member })
+            .collect()
     }
 
     /// Ends the links of hotkeys that are not in a snapshot.
     pub(super) fn end_absent_links(&mut self, registry: &ExternalRegistry) {
-        let present: BTreeSet<&Hotkey> = registry.members().iter().map(|one| &one.hotkey).collect();
+        let present: BTreeSet<&Hotkey> =
+            registry.members().iter().map(|member| &member.hotkey).collect();
         for (_, link) in self.links.iter_mut().filter(|(hotkey, _)| !present.contains(hotkey)) {
             link.key = None;
         }

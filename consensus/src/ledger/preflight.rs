@@ -140,5 +140,5 @@ fn revision_capacity_from(
         Failure::OwnRevisions { .. } => state.blocking_revisions(proposer),
         _ => state.revisions().values().collect(),
     };
-    blocking.into_iter().map(|one| state.revision_gone_from(one)).min()
+    blocking.into_iter().map(|revision| state.revision_gone_from(revision)).min()
 }

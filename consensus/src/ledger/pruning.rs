@@ -31,15 +31,18 @@ impl State {
         let (mut immune, mut others) = (Vec::new(), Vec::new());
         let (mut former, mut queued) = (Vec::new(), Vec::new());
         let mut exposed = BTreeSet::new();
-        for (uid, one) in self.participants() {
-            if one.is_member() || protected.contains(&uid) || epoch < one.earliest_exit() {
+        for (uid, participant) in self.participants() {
+            if participant.is_member()
+                || protected.contains(&uid)
+                || epoch < participant.earliest_exit()
+            {
                 continue;
             }
-            if self.is_freshly_carried(one) {
+            if self.is_freshly_carried(participant) {
                 continue;
             }
-            let age = epoch.get().saturating_sub(one.registered_at.get());
-            let key = (self.merit(uid), one.registered_at, uid);
+            let age = epoch.get().saturating_sub(participant.registered_at.get());
+            let key = (self.merit(uid), participant.registered_at, uid);
             match self.submissions.get(&uid) {
                 Some(entry) if entry.status == SubmissionStatus::OnTrial => {}
                 Some(entry) if entry.status == SubmissionStatus::Queued => {

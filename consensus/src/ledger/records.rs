@@ -20,7 +20,9 @@ impl State {
     /// A participant's records, ascending by name.
     pub fn records(&self, uid: Uid) -> impl Iterator<Item = (&str, &Record)> {
         let records = self.records.range((uid, String::new())..);
-        records.take_while(move |((of, _), _)| *of == uid).map(|(key, one)| (key.1.as_str(), one))
+        records
+            .take_while(move |((of, _), _)| *of == uid)
+            .map(|(key, record)| (key.1.as_str(), record))
     }
 
     /// Executes `set_record`.

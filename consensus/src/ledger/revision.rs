@@ -54,8 +54,8 @@ impl Revision {
         if self.task_params.is_some() {
             return ParameterClass::Owner;
         }
-        let classes = self.changes.iter().filter_map(|one| Parameter::of(one.parameter));
-        classes.map(|one| one.class).max().unwrap_or(ParameterClass::Committee)
+        let classes = self.changes.iter().filter_map(|change| Parameter::of(change.parameter));
+        classes.map(|parameter| parameter.class).max().unwrap_or(ParameterClass::Committee)
     }
 
     /// The first epoch in which the revision is no longer pending, assuming no further approvals and
@@ -78,7 +78,7 @@ pub fn closes_registration(changes: &[Change]) -> bool {
         Declaration::known("max_registrations_per_epoch").number,
     ];
     !changes.is_empty()
-        && changes.iter().all(|one| one.value == 0 && SWITCHES.contains(&one.parameter))
+        && changes.iter().all(|change| change.value == 0 && SWITCHES.contains(&change.parameter))
 }
 
 /// The notice, in epochs, of parameters that the owner changes alone, unless it closes registration.
@@ -131,10 +131,11 @@ impl State {
 
     /// The pending revisions that keep a coldkey from proposing another; empty if it may.
     pub(super) fn blocking_revisions(&self, by: &Coldkey) -> Vec<&Revision> {
-        let own = || self.revisions.values().filter(|one| one.proposer == *by);
+        let own = || self.revisions.values().filter(|revision| revision.proposer == *by);
         let is_owner = self.manifest.owner == Some(*by);
         // Under version 2, an approved revision does not block its proposer for the whole notice.
-        let blocks = |one: &&Revision| one.approved_at.is_none() || self.rules() < Rules::V2;
+        let blocks =
+            |revision: &&Revision| revision.approved_at.is_none() || self.rules() < Rules::V2;
         match own().find(blocks) {
             Some(open) if !is_owner => vec![open],
             _ if own().count() >= OWNER_REVISIONS_MAX => own().collect(),
@@ -188,19 +189,22 @@ impl State {
     /// Whether a coldkey may approve revisions: it owns a committee member.
     #[must_use]
     pub fn may_approve(&self, coldkey: &Coldkey) -> bool {
-        self.participants().any(|(_, one)| one.coldkey == *coldkey && one.is_member())
+        self.participants()
+            .any(|(_, participant)| participant.coldkey == *coldkey && participant.is_member())
     }
 
     /// The keys that may approve revisions.
     pub(super) fn eligible_voters(&self) -> BTreeSet<Coldkey> {
-        let members = self.participants().filter(|(_, one)| one.is_member());
-        members.flat_map(|(_, one)| voting_keys(self, one)).collect()
+        let members = self.participants().filter(|(_, participant)| participant.is_member());
+        members.flat_map(|(_, member)| voting_keys(self, member)).collect()
     }
 
     /// Removes the approvals of a node key whose link ends, because it may have been stolen.
     pub(super) fn drop_approvals(&mut self, key: &Hotkey) {
         if hotkeys_vote(self) {
-            for open in self.revisions.values_mut().filter(|one| one.approved_at.is_none()) {
+            for open in
+                self.revisions.values_mut().filter(|revision| revision.approved_at.is_none())
+            {
                 open.approvals.remove(&as_voter(key));
             }
         }
@@ -224,15 +228,18 @@ impl State {
     /// The total stake of the committee members that approve a revision. Each counts once.
     #[must_use]
     pub fn support(&self, revision: &Revision) -> Rao {
-        let members = self.participants().filter(|(_, one)| one.is_member());
-        let approving = members.filter(|(_, one)| approves(self, one, revision));
-        sum(approving.map(|(_, one)| one.stake))
+        let members = self.participants().filter(|(_, participant)| participant.is_member());
+        let approving = members.filter(|(_, member)| approves(self, member, revision));
+        sum(approving.map(|(_, member)| member.stake))
     }
 
     /// The total stake of the committee.
     #[must_use]
     pub fn committee_stake(&self) -> Rao {
-        sum(self.participants().filter(|(_, one)| one.is_member()).map(|(_, one)| one.stake))
+        sum(self
+            .participants()
+            .filter(|(_, participant)| participant.is_member())
+            .map(|(_, member)| member.stake))
     }
 
     /// The earliest epoch in which a revision can apply if it is approved at the end of `epoch`;
@@ -269,10 +276,13 @@ impl State {
     #[must_use]
     pub fn parameters_to_come(&self) -> Parameters {
         let due = self.next_epoch().next();
-        let approved = self.revisions.values().filter(|one| one.approved_at.is_some());
-        approved.filter(|one| one.effective <= due).fold(self.parameters, |parameters, one| {
-            self.with_changes(parameters, &one.changes).unwrap_or(parameters)
-        })
+        let approved = self.revisions.values().filter(|revision| revision.approved_at.is_some());
+        approved.filter(|revision| revision.effective <= due).fold(
+            self.parameters,
+            |parameters, revision| {
+                self.with_changes(parameters, &revision.changes).unwrap_or(parameters)
+            },
+        )
     }
 
     fn with_changes(&self, mut parameters: Parameters, changes: &[Change]) -> Option<Parameters> {

@@ -50,8 +50,11 @@ impl State {
 
     /// The epoch from which a validator's absence counts; `None` if it has never been present.
     fn last_present(&self, uid: Uid) -> Option<Epoch> {
-        let one = self.participant(uid)?;
-        self.seats.get(&uid).and_then(|seat| seat.heard).or(one.permit.then_some(one.registered_at))
+        let participant = self.participant(uid)?;
+        self.seats
+            .get(&uid)
+            .and_then(|seat| seat.heard)
+            .or(participant.permit.then_some(participant.registered_at))
     }
 
     /// The first epoch whose cut may contain a uid's next heartbeat. `None` if no heartbeat is
@@ -82,7 +85,7 @@ impl State {
     /// Whether a uid has no permit, and gets none until a cut contains its heartbeat.
     #[must_use]
     pub fn is_unseated(&self, uid: Uid) -> bool {
-        self.participant(uid).is_some_and(|one| !one.permit)
+        self.participant(uid).is_some_and(|participant| !participant.permit)
             && self.is_overdue(uid)
             && !injected::has(RuleBug::UnseatedReturns)
     }
@@ -93,17 +96,18 @@ impl State {
     /// than a third is therefore unseated per epoch, which also keeps the committee from becoming
     /// empty.
     pub(super) fn unseat_absent(&mut self) {
-        let members = self.participants().filter(|(_, one)| one.is_member());
+        let members = self.participants().filter(|(_, participant)| participant.is_member());
         let overdue =
             members.filter(|(uid, _)| self.is_overdue(*uid) && !injected::has(RuleBug::AbsentKept));
         let overdue: BTreeSet<_> =
-            overdue.map(|(uid, one)| (self.last_present(uid), uid, one.stake)).collect();
+            overdue.map(|(uid, member)| (self.last_present(uid), uid, member.stake)).collect();
         let (total, mut unseated) = (self.committee_stake().get(), 0_u64);
         for (_, uid, stake) in overdue {
             let more = unseated.saturating_add(stake.get());
-            if let Some(one) = self.participant_mut(uid).filter(|_| more.saturating_mul(3) < total)
+            if let Some(participant) =
+                self.participant_mut(uid).filter(|_| more.saturating_mul(3) < total)
             {
-                (one.permit, unseated) = (false, more);
+                (participant.permit, unseated) = (false, more);
             }
         }
     }
@@ -112,7 +116,8 @@ impl State {
     /// because its last heartbeat was timed for the old value.
     pub(super) fn restart_absence(&mut self) {
         let is_on = self.hyperparameters().extensions.committee.absence_epochs > 0;
-        let holders = self.participants().filter(|(_, one)| one.permit).map(|(uid, _)| uid);
+        let holders =
+            self.participants().filter(|(_, participant)| participant.permit).map(|(uid, _)| uid);
         let epoch = self.next_epoch();
         for uid in holders.collect::<Vec<_>>() {
             self.change_seat(uid, |seat| seat.heard = is_on.then_some(epoch));
@@ -125,8 +130,9 @@ impl State {
         if self.hyperparameters().extensions.committee.absence_epochs == 0 {
             return BTreeSet::new();
         }
-        let staked = self.participants().filter(|(_, one)| one.stake_weight() > 0);
-        let ranked: BTreeSet<_> = staked.map(|(uid, one)| (Reverse(one.stake), uid)).collect();
+        let staked = self.participants().filter(|(_, participant)| participant.stake_weight() > 0);
+        let ranked: BTreeSet<_> =
+            staked.map(|(uid, participant)| (Reverse(participant.stake), uid)).collect();
         let permits = self.hyperparameters().max_validators.into();
         ranked.into_iter().take(permits).map(|(_, uid)| uid).collect()
     }
@@ -134,7 +140,7 @@ impl State {
     /// Whether a uid is still held by a validator that had stake at genesis.
     #[must_use]
     pub fn is_founder(&self, uid: Uid) -> bool {
-        let is_of_genesis = |one: &Participant| one.registered_at == Epoch::GENESIS;
+        let is_of_genesis = |participant: &Participant| participant.registered_at == Epoch::GENESIS;
         self.participant(uid).is_some_and(is_of_genesis) && self.manifest.has_founder(uid)
     }
 
@@ -144,7 +150,7 @@ impl State {
     pub fn is_admitted(&self, uid: Uid) -> bool {
         !self.hyperparameters().extensions.committee.approval
             || self.is_founder(uid)
-            || self.participant(uid).is_some_and(|one| !one.stake.is_zero())
+            || self.participant(uid).is_some_and(|participant| !participant.stake.is_zero())
             || self.seats.get(&uid).is_some_and(|seat| seat.admitted)
     }
 
@@ -152,9 +158,9 @@ impl State {
     #[must_use]
     pub fn admission_support(&self, uid: Uid) -> Rao {
         let Some(seat) = self.seats.get(&uid) else { return Rao::ZERO };
-        let members = self.participants().filter(|(_, one)| one.is_member());
-        let approving = members.filter(|(_, one)| seat.approvals.contains(&one.coldkey));
-        sum(approving.map(|(_, one)| one.stake))
+        let members = self.participants().filter(|(_, participant)| participant.is_member());
+        let approving = members.filter(|(_, member)| seat.approvals.contains(&member.coldkey));
+        sum(approving.map(|(_, member)| member.stake))
     }
 
     /// Records an approval, and admits the uid if over 2/3 of the committee's stake now approves.
@@ -191,6 +197,6 @@ impl State {
         self.hyperparameters().extensions.rewards.restaking
             && !injected::has(RuleBug::RestakeIgnored)
             && self.seats.get(&uid).is_some_and(|seat| seat.restakes)
-            && self.participant(uid).is_some_and(|one| one.stake_weight() > 0)
+            && self.participant(uid).is_some_and(|participant| participant.stake_weight() > 0)
     }
 }

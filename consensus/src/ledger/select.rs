@@ -188,7 +188,7 @@ impl Pool {
     /// committee, which can be enough to adopt a snapshot.
     fn registry(&self, state: &State) -> Vec<ItemId> {
         let committee = state.committee();
-        let total = stake_of(committee.iter().map(|one| one.stake.get()));
+        let total = stake_of(committee.iter().map(|member| member.stake.get()));
         let mut observation_ids = Vec::new();
         let mut observed_stake: BTreeMap<Digest, u128> = BTreeMap::new();
         for member in committee {
@@ -230,9 +230,9 @@ impl Pool {
     fn heartbeats(&self, state: &State) -> Vec<ItemId> {
         let ranked = self.heartbeats.iter().filter_map(|(hotkey, id)| {
             let uid = state.uid_of(hotkey)?;
-            let one = state.participant(uid)?;
-            let deadline = state.absent_from(uid).filter(|_| one.is_member());
-            Some((deadline.is_none(), deadline, Reverse(one.stake), *id))
+            let participant = state.participant(uid)?;
+            let deadline = state.absent_from(uid).filter(|_| participant.is_member());
+            Some((deadline.is_none(), deadline, Reverse(participant.stake), *id))
         });
         let ranked: BTreeSet<_> = ranked.collect();
         let capacity =
@@ -317,7 +317,7 @@ mod tests {
         let chosen = select(&state, &[&serve[..], &transfers].concat());
         assert_eq!(chosen.len(), limits::LIST_OPERATIONS);
         assert_eq!(chosen[0], serve[0].id(), "the validator's");
-        assert!(transfers.iter().all(|one| chosen.contains(&one.id())));
+        assert!(transfers.iter().all(|item| chosen.contains(&item.id())));
     }
 
     #[test]
@@ -342,8 +342,8 @@ mod tests {
     fn one_solution_is_listed_once() {
         let subnet = subnet(1, 1);
         let state = genesis(&subnet);
-        let one = subnet.register(50, Role::Miner, state.head(), 1);
-        let Body::RegistryOp(op) = one.body() else { panic!() };
+        let registration = subnet.register(50, Role::Miner, state.head(), 1);
+        let Body::RegistryOp(op) = registration.body() else { panic!() };
         let again = |until| {
             let op = RegistryOp { valid_until: Epoch::new(until), ..op.clone() };
             subnet.item(Body::RegistryOp(op), &hot(50))
@@ -377,7 +377,7 @@ mod tests {
         assert_eq!(chosen.len(), limits::LIST_OPERATIONS);
         let registered = registrations.iter().map(Item::id).filter(|id| chosen.contains(id));
         assert_eq!(registered.count(), limits::LIST_OPERATIONS / 4);
-        assert!(chosen[..64].iter().all(|id| registrations.iter().any(|one| one.id() == *id)));
+        assert!(chosen[..64].iter().all(|id| registrations.iter().any(|item| item.id() == *id)));
     }
 
     #[test]
@@ -429,9 +429,9 @@ mod tests {
         let chosen = select(&state, &pool);
         assert_eq!(chosen.len(), limits::LIST_EVIDENCE);
         let first = |n: usize| &chosen[..n];
-        assert!(votes.iter().all(|one| first(3).contains(&one.id())));
+        assert!(votes.iter().all(|item| first(3).contains(&item.id())));
         let proposals = pool.iter().filter(
-            |one| matches!(one.body(), Body::Evidence(one) if one.kind() == Kind::Proposal),
+            |item| matches!(item.body(), Body::Evidence(item) if item.kind() == Kind::Proposal),
         );
         let lowest = proposals.map(Item::id).min().unwrap();
         assert!(first(3).contains(&lowest));

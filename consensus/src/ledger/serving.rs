@@ -42,14 +42,17 @@ impl State {
         if min_share == 0 {
             return None;
         }
-        let stakes = self.participants().map(|(_, one)| u128::from(one.stake_weight()));
+        let stakes =
+            self.participants().map(|(_, participant)| u128::from(participant.stake_weight()));
         let needed = stakes.fold(0, u128::saturating_add).saturating_mul(min_share.into());
         let needed = if injected::has(RuleBug::SmallValidatorServed) { 0 } else { needed };
         let has_enough = |stake: u64| u128::from(stake).saturating_mul(MILLION.into()) >= needed;
         let mut validators: Vec<_> = (self.participants())
-            .filter(|(_, one)| one.is_member() && has_enough(one.stake_weight()))
+            .filter(|(_, participant)| {
+                participant.is_member() && has_enough(participant.stake_weight())
+            })
             .collect();
-        validators.sort_by_key(|(_, one)| one.stake_weight());
+        validators.sort_by_key(|(_, validator)| validator.stake_weight());
         if injected::has(RuleBug::GatewayOfSmallest) {
             validators.reverse();
         }
@@ -58,7 +61,7 @@ impl State {
             .flat_map(|(uid, _)| self.gateways(*uid).into_iter().map(|gateway| (gateway, *uid)));
         let mut callers = BTreeMap::new();
         callers.extend(gateways);
-        callers.extend(validators.iter().map(|(uid, one)| (one.hotkey, *uid)));
+        callers.extend(validators.iter().map(|(uid, validator)| (validator.hotkey, *uid)));
         Some(callers)
     }
 }

@@ -171,7 +171,9 @@ pub fn stages(state: &State, result: &EpochResult) -> Vec<Stage> {
     let mut members: Vec<StageRow> = state
         .committee()
         .into_iter()
-        .map(|one| (one.hotkey.as_bytes().to_vec(), one.stake.get().to_be_bytes().to_vec()))
+        .map(|member| {
+            (member.hotkey.as_bytes().to_vec(), member.stake.get().to_be_bytes().to_vec())
+        })
         .collect();
     members.sort_unstable();
     stages.push(Stage { number: COMMITTEE, rows: members });

@@ -115,7 +115,7 @@ impl State {
     /// The part of a uid's stake that belongs to its owner.
     #[must_use]
     pub fn own_stake(&self, uid: Uid) -> Rao {
-        let stake = self.participant(uid).map_or(0, |one| one.stake.get());
+        let stake = self.participant(uid).map_or(0, |participant| participant.stake.get());
         Rao::new(stake.saturating_sub(self.delegated(uid).get()))
     }
 
@@ -123,7 +123,7 @@ impl State {
     #[must_use]
     pub fn staked_by(&self, uid: Uid, coldkey: &Coldkey) -> Rao {
         match self.participant(uid) {
-            Some(one) if one.coldkey == *coldkey => self.own_stake(uid),
+            Some(participant) if participant.coldkey == *coldkey => self.own_stake(uid),
             _ => self.delegations.get(&(uid, *coldkey)).copied().unwrap_or_default(),
         }
     }
@@ -171,14 +171,14 @@ impl State {
     #[must_use]
     pub fn at_stake(&self) -> BTreeMap<Hotkey, Rao> {
         let mut staked = BTreeMap::new();
-        for (_, one) in self.participants() {
-            add(&mut staked, one.hotkey, one.stake);
+        for (_, participant) in self.participants() {
+            add(&mut staked, participant.hotkey, participant.stake);
         }
         for ((_, hotkey, _), amount) in &self.unbonding {
             add(&mut staked, *hotkey, *amount);
         }
         let inherited =
-            |(name, one): (&Hotkey, &Former)| Some((*name, *staked.get(&one.successor?)?));
+            |(name, former): (&Hotkey, &Former)| Some((*name, *staked.get(&former.successor?)?));
         let inherited: Vec<(Hotkey, Rao)> = self.former.iter().filter_map(inherited).collect();
         for (name, amount) in inherited {
             add(&mut staked, name, amount);
@@ -192,11 +192,12 @@ impl State {
     pub fn priorities(&self, at_stake: &BTreeMap<Hotkey, Rao>) -> BTreeMap<Hotkey, Priority> {
         let committee = self.committee_stake().get();
         let dust = Rao::new(committee.checked_div(DUST_DIVISOR).unwrap_or(0));
-        let priority = |(_, one): (Uid, &Participant)| {
-            let staked = at_stake.get(&one.hotkey).copied().filter(|staked| *staked >= dust);
-            let parts: [&[u8]; 2] = [self.head.as_bytes(), one.hotkey.as_bytes()];
+        let priority = |(_, participant): (Uid, &Participant)| {
+            let staked =
+                at_stake.get(&participant.hotkey).copied().filter(|staked| *staked >= dust);
+            let parts: [&[u8]; 2] = [self.head.as_bytes(), participant.hotkey.as_bytes()];
             let tie_breaker = tagged_hash("ganglion/hotkey-turn", &parts);
-            (one.hotkey, (staked.unwrap_or_default(), Reverse(tie_breaker)))
+            (participant.hotkey, (staked.unwrap_or_default(), Reverse(tie_breaker)))
         };
         self.participants().map(priority).collect()
     }
@@ -214,7 +215,7 @@ impl State {
     pub(super) fn has_at_stake(&self, hotkey: &Hotkey, epoch: Epoch) -> bool {
         let member = self.uid_behind(hotkey).and_then(|uid| self.participant(uid));
         let is_liable =
-            member.and_then(|one| self.liable_from(one)).is_some_and(|from| from <= epoch);
+            member.and_then(|member| self.liable_from(member)).is_some_and(|from| from <= epoch);
         let unbonds =
             |name: Hotkey| self.unbonding.keys().any(|(_, staked_on, _)| *staked_on == name);
         is_liable || self.successors(hotkey).any(unbonds)
@@ -227,11 +228,13 @@ impl State {
     #[must_use]
     pub fn answering(&self) -> BTreeMap<Hotkey, Epoch> {
         let liable = self.participants();
-        let liable = liable.filter_map(|(_, one)| Some((one.hotkey, self.liable_from(one)?)));
+        let liable = liable.filter_map(|(_, participant)| {
+            Some((participant.hotkey, self.liable_from(participant)?))
+        });
         let mut from: BTreeMap<Hotkey, Epoch> = liable.collect();
         from.extend(self.unbonding.keys().map(|(_, hotkey, _)| (*hotkey, Epoch::GENESIS)));
         let inherited =
-            |(name, one): (&Hotkey, &Former)| Some((*name, *from.get(&one.successor?)?));
+            |(name, former): (&Hotkey, &Former)| Some((*name, *from.get(&former.successor?)?));
         let inherited: Vec<(Hotkey, Epoch)> = self.former.iter().filter_map(inherited).collect();
         for (name, epoch) in inherited {
             let first = from.entry(name).or_insert(epoch);
@@ -246,9 +249,9 @@ impl State {
     /// Offences from an earlier membership cost only the amounts still unbonding from it.
     /// Otherwise, raising `unbonding_epochs` would revive offences that were already settled. With
     /// an external registry nothing unbonds, so the stake is liable for every epoch.
-    fn liable_from(&self, one: &Participant) -> Option<Epoch> {
-        let from = if self.follows() { Epoch::GENESIS } else { one.registered_at.next() };
-        (!one.stake.is_zero()).then_some(from)
+    fn liable_from(&self, participant: &Participant) -> Option<Epoch> {
+        let from = if self.follows() { Epoch::GENESIS } else { participant.registered_at.next() };
+        (!participant.stake.is_zero()).then_some(from)
     }
 
     /// The total stake queued to leave a uid.
@@ -259,9 +262,9 @@ impl State {
     /// Each delegator's amount on a uid, including amounts that are still entering.
     pub(super) fn delegators(&self, uid: Uid) -> BTreeMap<Coldkey, Rao> {
         let mut staked: BTreeMap<Coldkey, Rao> = self.delegations(uid).collect();
-        let Some(one) = self.participant(uid) else { return staked };
-        for ((_, coldkey), amount) in self.entering.range(of_hotkey(one.hotkey)) {
-            if *coldkey != one.coldkey {
+        let Some(participant) = self.participant(uid) else { return staked };
+        for ((_, coldkey), amount) in self.entering.range(of_hotkey(participant.hotkey)) {
+            if *coldkey != participant.coldkey {
                 add(&mut staked, *coldkey, *amount);
             }
         }
@@ -271,13 +274,15 @@ impl State {
     /// Ends a coldkey's delegation to a uid. Its entering amount is refunded, and its stake starts
     /// to unbond immediately.
     pub(super) fn evict_delegator(&mut self, uid: Uid, coldkey: Coldkey, epoch: Epoch) {
-        let Some(hotkey) = self.participant(uid).map(|one| one.hotkey) else { return };
+        let Some(hotkey) = self.participant(uid).map(|participant| participant.hotkey) else {
+            return;
+        };
         if let Some(amount) = self.entering.remove(&(hotkey, coldkey)) {
             self.credit(coldkey, amount);
         }
         let staked = self.staked_by(uid, &coldkey);
-        if let Some(one) = self.participant_mut(uid) {
-            one.stake = Rao::new(one.stake.get().saturating_sub(staked.get()));
+        if let Some(participant) = self.participant_mut(uid) {
+            participant.stake = Rao::new(participant.stake.get().saturating_sub(staked.get()));
         }
         self.end_delegation(uid, hotkey, coldkey, epoch);
     }
@@ -293,8 +298,9 @@ impl State {
     /// excluded.
     #[must_use]
     pub fn holding(&self, coldkey: &Coldkey) -> Rao {
-        let staked = self.participants().map(|(uid, one)| {
-            let entering = self.entering.get(&(one.hotkey, *coldkey)).copied().unwrap_or_default();
+        let staked = self.participants().map(|(uid, participant)| {
+            let entering =
+                self.entering.get(&(participant.hotkey, *coldkey)).copied().unwrap_or_default();
             sum([self.staked_by(uid, coldkey), entering].into_iter())
         });
         sum(std::iter::once(self.account(coldkey).balance).chain(staked))
@@ -308,8 +314,8 @@ impl State {
         for (coldkey, account) in &self.accounts {
             add(&mut holdings, *coldkey, account.balance);
         }
-        for (uid, one) in self.participants() {
-            add(&mut holdings, one.coldkey, self.own_stake(uid));
+        for (uid, participant) in self.participants() {
+            add(&mut holdings, participant.coldkey, self.own_stake(uid));
         }
         let delegated = self.delegations.iter().map(|((_, coldkey), amount)| (coldkey, amount));
         let entering = self.entering.iter().map(|((_, coldkey), amount)| (coldkey, amount));
@@ -331,7 +337,7 @@ impl State {
     }
 
     fn stakes(&self) -> u128 {
-        total(self.participants().map(|(_, one)| &one.stake))
+        total(self.participants().map(|(_, participant)| &participant.stake))
     }
 
     /// The total supply in rao: balances, stakes, and entering and unbonding amounts.
@@ -371,25 +377,25 @@ impl State {
     /// its stake starts to unbond, unless it is on an external chain, and entering amounts are
     /// refunded.
     pub(super) fn vacate(&mut self, uid: Uid, epoch: Epoch) {
-        let Some(one) = self.participant(uid).copied() else { return };
+        let Some(participant) = self.participant(uid).copied() else { return };
         let own = self.own_stake(uid);
         let delegating: Vec<Coldkey> = self.delegations(uid).map(|(coldkey, _)| coldkey).collect();
-        self.refund_entering(one.hotkey);
+        self.refund_entering(participant.hotkey);
         for coldkey in delegating {
-            self.end_delegation(uid, one.hotkey, coldkey, epoch);
+            self.end_delegation(uid, participant.hotkey, coldkey, epoch);
         }
-        self.leaving.remove(&(uid, one.coldkey));
+        self.leaving.remove(&(uid, participant.coldkey));
         // Stake on an external chain stays there, so nothing unbonds.
         if !self.follows() {
-            self.unbond(one.hotkey, one.coldkey, own, epoch);
+            self.unbond(participant.hotkey, participant.coldkey, own, epoch);
         }
         // With an external registry the link is kept. Otherwise a slashed key could be replaced at
         // once.
         if self.external.is_none() && !injected::has(RuleBug::LinkInherited) {
-            self.move_link(&one.hotkey, None);
+            self.move_link(&participant.hotkey, None);
         }
         self.clear_uid_data(uid);
-        self.uids.remove(&one.hotkey);
+        self.uids.remove(&participant.hotkey);
         if let Some(slot) = self.slots.get_mut(uid.index()) {
             *slot = None;
         }

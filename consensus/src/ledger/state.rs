@@ -125,16 +125,16 @@ pub(super) struct Newcomer {
 
 impl Participant {
     /// The initial state of a participant that registers in `epoch`.
-    pub(super) fn newcomer(one: &Newcomer, epoch: Epoch) -> Self {
+    pub(super) fn newcomer(entrant: &Newcomer, epoch: Epoch) -> Self {
         Self {
-            hotkey: one.hotkey,
-            coldkey: one.coldkey,
-            role: one.role,
+            hotkey: entrant.hotkey,
+            coldkey: entrant.coldkey,
+            role: entrant.role,
             stake: Rao::ZERO,
             permit: false,
             last_update: epoch,
             registered_at: epoch,
-            seed: one.seed_tail.unwrap_or(Digest::ZERO),
+            seed: entrant.seed_tail.unwrap_or(Digest::ZERO),
             seed_epoch: epoch,
             nonce: first_nonce(epoch),
             take: TAKE_MAX,
@@ -228,16 +228,16 @@ impl State {
         let slots: Vec<Option<Participant>> = manifest
             .participants
             .iter()
-            .map(|one| {
+            .map(|participant| {
                 let newcomer = Newcomer {
-                    hotkey: one.hotkey,
-                    coldkey: one.coldkey,
-                    role: one.role,
-                    seed_tail: one.seed_tail,
+                    hotkey: participant.hotkey,
+                    coldkey: participant.coldkey,
+                    role: participant.role,
+                    seed_tail: participant.seed_tail,
                 };
                 Some(Participant {
-                    stake: one.stake,
-                    permit: one.role == Role::Validator,
+                    stake: participant.stake,
+                    permit: participant.role == Role::Validator,
                     ..Participant::newcomer(&newcomer, Epoch::GENESIS)
                 })
             })
@@ -467,19 +467,20 @@ impl State {
     #[must_use]
     pub fn owner_uid(&self) -> Option<Uid> {
         let owner = self.manifest.owner?;
-        let owned = self.participants().filter(|(uid, one)| {
-            let validates = one.coldkey == owner && one.role == Role::Validator;
+        let owned = self.participants().filter(|(uid, participant)| {
+            let validates = participant.coldkey == owner && participant.role == Role::Validator;
             validates && !self.own_stake(*uid).is_zero()
         });
-        owned.map(|(uid, one)| (one.registered_at, uid)).min().map(|(_, uid)| uid)
+        owned.map(|(uid, participant)| (participant.registered_at, uid)).min().map(|(_, uid)| uid)
     }
 
     /// The committee of the next epoch, sorted by hotkey: the validators with a permit and stake.
     #[must_use]
     pub fn committee(&self) -> Vec<Member> {
-        let members = self.participants().filter(|(_, one)| one.is_member());
-        let mut members: Vec<Member> =
-            members.map(|(_, one)| Member { hotkey: one.hotkey, stake: one.stake }).collect();
+        let members = self.participants().filter(|(_, participant)| participant.is_member());
+        let mut members: Vec<Member> = members
+            .map(|(_, member)| Member { hotkey: member.hotkey, stake: member.stake })
+            .collect();
         members.sort_unstable_by_key(|member| member.hotkey);
         members
     }
@@ -533,8 +534,8 @@ impl State {
                 row.clear();
             }
         }
-        if let Some(one) = self.participant_mut(uid) {
-            one.permit = false;
+        if let Some(participant) = self.participant_mut(uid) {
+            participant.permit = false;
         }
         self.commits.retain(|key, _| key.uid != uid);
     }
@@ -563,8 +564,11 @@ impl State {
 /// Builds the genesis accounts. Every participant's coldkey gets one, so that it can send
 /// operations.
 fn genesis_accounts(manifest: &Manifest) -> BTreeMap<Coldkey, Account> {
-    let mut accounts: BTreeMap<Coldkey, Account> =
-        manifest.participants.iter().map(|one| (one.coldkey, Account::default())).collect();
+    let mut accounts: BTreeMap<Coldkey, Account> = manifest
+        .participants
+        .iter()
+        .map(|participant| (participant.coldkey, Account::default()))
+        .collect();
     for (coldkey, balance) in &manifest.accounts {
         accounts.insert(*coldkey, Account { balance: *balance, nonce: 0 });
     }
@@ -591,9 +595,12 @@ mod tests {
         for number in 0..3 {
             let uid = state.uid_of(&hotkey(number)).unwrap();
             assert_eq!(uid, Uid::new(number));
-            let one = state.participant(uid).unwrap();
-            assert_eq!((one.permit, one.is_member()), (number < 2, number < 2));
-            assert_eq!((one.last_update, one.registered_at), (Epoch::GENESIS, Epoch::GENESIS));
+            let participant = state.participant(uid).unwrap();
+            assert_eq!((participant.permit, participant.is_member()), (number < 2, number < 2));
+            assert_eq!(
+                (participant.last_update, participant.registered_at),
+                (Epoch::GENESIS, Epoch::GENESIS)
+            );
         }
         assert_eq!(state.holding(&coldkey(0)), Rao::new(100 * Rao::PER_UNIT + 30));
         assert_eq!(state.supply(), u128::from(300 * Rao::PER_UNIT + 50));

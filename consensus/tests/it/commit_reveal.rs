@@ -104,9 +104,9 @@ fn assert_commit_invariants(state: &State, grace: u16) {
         assert!(key.epoch.get() + u64::from(grace) >= state.epoch().get(), "it is past its grace");
         assert_eq!(state.participant(key.uid).unwrap().hotkey, commit.hotkey);
     }
-    for (uid, one) in state.participants() {
+    for (uid, participant) in state.participants() {
         assert!(state.commits_of(uid).count() <= usize::from(grace) + 1);
-        assert!(one.seed_epoch <= state.epoch());
+        assert!(participant.seed_epoch <= state.epoch());
         for (target, _) in state.weights(uid) {
             assert!(state.participant(Uid::new(*target)).is_some());
         }
@@ -157,7 +157,7 @@ proptest! {
         let mut random = Random(seed);
         let mut state = State::genesis(subnet.manifest.clone()).unwrap();
         for specs in epochs {
-            let all: Vec<Item> = specs.iter().map(|one| sign(&subnet, &state, one)).collect();
+            let all: Vec<Item> = specs.iter().map(|spec| sign(&subnet, &state, spec)).collect();
             let after = decide(close(&state, &all, &mut random));
             assert_commit_invariants(&after, grace);
             let back = State::from_rows(after.manifest().clone(), after.head(), &after.rows());
@@ -186,7 +186,7 @@ fn every_outcome_comes_up_in_a_long_run() {
         let mut state = State::genesis(subnet.manifest.clone()).unwrap();
         for _ in 0..60 {
             let all = random_specs(&mut random);
-            let all: Vec<Item> = all.iter().map(|one| sign(&subnet, &state, one)).collect();
+            let all: Vec<Item> = all.iter().map(|spec| sign(&subnet, &state, spec)).collect();
             let all: Vec<Item> =
                 all.into_iter().filter(|item| admissible(&state, item).is_ok()).collect();
             let executed = close(&state, &all, &mut random);

@@ -172,8 +172,8 @@ fn amounts() -> impl Strategy<Value = u64> {
 fn item_specs() -> impl Strategy<Value = ItemSpec> {
     let entry = (0..9_u16, prop_oneof![Just(65_535_u16), any::<u16>()]);
     let rising = prop::collection::btree_map(
-        entry.clone().prop_map(|one| one.0),
-        entry.prop_map(|one| one.1),
+        entry.clone().prop_map(|entry| entry.0),
+        entry.prop_map(|entry| entry.1),
         0..6,
     );
     let row = rising.prop_map(|row| row.into_iter().collect::<Vec<_>>());
@@ -243,7 +243,7 @@ proptest! {
         let mut random = Random(seed);
         let mut state = State::genesis(subnet.manifest.clone()).unwrap();
         for specs in epochs {
-            let mut all: Vec<Item> = specs.iter().map(|one| sign(&subnet, &state, one)).collect();
+            let mut all: Vec<Item> = specs.iter().map(|spec| sign(&subnet, &state, spec)).collect();
             let time = state.chain().time + 1;
             let good: Vec<Item> =
                 all.iter().filter(|item| admissible(&state, item).is_ok()).cloned().collect();
@@ -252,7 +252,7 @@ proptest! {
                 let Err(ExecuteError::Inadmissible { item, reason }) = &refused else {
                     panic!("{refused:?}");
                 };
-                let named = all.iter().find(|one| one.id() == *item).unwrap();
+                let named = all.iter().find(|candidate| candidate.id() == *item).unwrap();
                 prop_assert_eq!(admissible(&state, named), Err(reason.clone()));
             }
             let executed = execute(&state, time, &good).unwrap();
@@ -300,7 +300,7 @@ proptest! {
         };
         let whole = Subnet::with(&[stake * unit, other * unit], 2, rules);
         let split = Subnet::with(&[first, other * unit, stake * unit - first], 2, rules);
-        let mut states = [&whole, &split].map(|one| State::genesis(one.manifest.clone()).unwrap());
+        let mut states = [&whole, &split].map(|subnet| State::genesis(subnet.manifest.clone()).unwrap());
         let (mut one, mut two) = (0_u64, 0_u64);
         for (at, (mine, others)) in rows.iter().enumerate() {
             let epoch = at as u64 + 1;

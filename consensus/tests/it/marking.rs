@@ -31,11 +31,11 @@ fn assessments(executed: &Executed) -> Vec<Assessment> {
 }
 
 fn factors(executed: &Executed) -> Vec<u16> {
-    assessments(executed).iter().map(|one| one.factor).collect()
+    assessments(executed).iter().map(|assessment| assessment.factor).collect()
 }
 
 fn hotkey_nonce(run: &MarkedSubnet, uid: u16) -> u64 {
-    run.state.participant(Uid::new(uid)).map_or(0, |one| one.nonce)
+    run.state.participant(Uid::new(uid)).map_or(0, |participant| participant.nonce)
 }
 
 fn paid(executed: &Executed) -> Vec<u64> {
@@ -51,7 +51,7 @@ fn a_copier_is_paid_nothing_and_the_other_validators_share_its_dividend() {
         [(&enforced, MarkingStatus::Enforced), (&observed, MarkingStatus::Observed)]
     {
         assert_eq!(factors(executed), [ONE, ONE, ONE, ONE, 0]);
-        assert!(assessments(executed).iter().all(|one| one.status == status));
+        assert!(assessments(executed).iter().all(|assessment| assessment.status == status));
     }
     let (with, without) = (paid(&enforced), paid(&observed));
     assert_eq!(with[4], 0);
@@ -91,7 +91,7 @@ fn scores_that_cannot_be_compared_penalise_nobody() {
     let flawless: Judge = |_, _, _| TOP_SCORE;
     let last = subnet().run_to(8, &[flawless; 5]);
     assert_eq!(factors(&last), [ONE; 5]);
-    assert!(assessments(&last).iter().all(|one| one.agreement.standing().is_none()));
+    assert!(assessments(&last).iter().all(|assessment| assessment.agreement.standing().is_none()));
 
     let unrelated: [Judge; 5] = [
         |seed, task, miner| honest(seed, task + 100, miner),
@@ -102,7 +102,9 @@ fn scores_that_cannot_be_compared_penalise_nobody() {
     ];
     let last = subnet().run_to(20, &unrelated);
     assert_eq!(factors(&last), [ONE; 5]);
-    assert!(assessments(&last).iter().all(|one| one.status == MarkingStatus::Suspended));
+    assert!(
+        assessments(&last).iter().all(|assessment| assessment.status == MarkingStatus::Suspended)
+    );
 }
 
 #[test]
@@ -193,7 +195,8 @@ fn a_bad_or_missing_sheet_costs_its_author_one_epoch_and_nobody_else_anything() 
 #[test]
 fn service_factors_count_only_where_the_manifest_allows_them() {
     let average = |is_allowed| {
-        let mut run = MarkedSubnet::new(&STAKES, 6, |one| rules(one).service_factors = is_allowed);
+        let mut run =
+            MarkedSubnet::new(&STAKES, 6, |manifest| rules(manifest).service_factors = is_allowed);
         let sheet = Sheet { service: vec![125; 6], ..run.sheet(0, honest) };
         run.close(vec![run.reveal(0, sheet.to_bytes())], Vec::new());
         run.close(Vec::new(), Vec::new());
@@ -229,7 +232,7 @@ fn a_rotation_keeps_a_copier_s_record_and_a_departure_deletes_it() {
 fn the_table_is_in_the_root_only_while_it_has_rows() {
     let mut run = subnet();
     let stages = |state: &State| stages::stages(state, &EpochResult::default());
-    let has_table = |state: &State| stages(state).iter().any(|one| one.number == 15);
+    let has_table = |state: &State| stages(state).iter().any(|stage| stage.number == 15);
     assert!(!has_table(&run.state));
     run.run_to(2, &HONEST);
     assert!(has_table(&run.state));
@@ -280,7 +283,7 @@ proptest! {
 
     #[test]
     fn any_sheets_conserve_the_supply_in_any_order(seed: u64) {
-        let mut run = MarkedSubnet::new(&[30, 25, 20, 15, 10], 3, |one| rules(one).warm_up = 1);
+        let mut run = MarkedSubnet::new(&[30, 25, 20, 15, 10], 3, |manifest| rules(manifest).warm_up = 1);
         let mut random = Random(seed);
         for _ in 0..10 {
             let mut items = random_epoch(&mut run, &mut random);

@@ -55,9 +55,10 @@ impl Clients<'_> {
     /// A hotkey that coldkey `number` delegates to, and the delegated amount.
     fn delegated_to(&self, number: u16) -> Option<(Hotkey, Rao)> {
         let coldkey = coldkey(number);
-        let staying = |(uid, one): (Uid, &Participant)| {
+        let staying = |(uid, participant): (Uid, &Participant)| {
             let amount = self.state.staying(uid, &coldkey);
-            (one.coldkey != coldkey && !amount.is_zero()).then_some((one.hotkey, amount))
+            (participant.coldkey != coldkey && !amount.is_zero())
+                .then_some((participant.hotkey, amount))
         };
         self.state.participants().find_map(staying)
     }
@@ -111,7 +112,7 @@ impl Clients<'_> {
 
     fn add_hotkey_operation(&mut self, by: u16) {
         let seat = self.state.uid_of(&hotkey(by)).and_then(|uid| self.state.participant(uid));
-        let Some(nonce) = seat.map(|one| one.nonce) else {
+        let Some(nonce) = seat.map(|participant| participant.nonce) else {
             let difficulty = self.state.chain().difficulty;
             let role = [Role::Miner, Role::Validator][self.random.below(2) as usize];
             let register = self.subnet.register(by, role, self.state.head(), difficulty);
@@ -142,16 +143,17 @@ fn check_bounds(state: &State) {
     assert!(!state.committee().is_empty());
     assert!(state.uid_count() <= state.hyperparameters().max_allowed_uids);
     assert!(state.revisions().len() <= REVISIONS_MAX);
-    let hotkeys: BTreeSet<Hotkey> = state.participants().map(|(_, one)| one.hotkey).collect();
+    let hotkeys: BTreeSet<Hotkey> =
+        state.participants().map(|(_, participant)| participant.hotkey).collect();
     assert_eq!(hotkeys.len(), state.participants().count());
-    for (uid, one) in state.participants() {
+    for (uid, participant) in state.participants() {
         assert!(state.delegations(uid).count() <= DELEGATORS_MAX);
-        assert!(state.delegated(uid) <= one.stake);
-        assert!(state.delegations(uid).all(|(coldkey, _)| coldkey != one.coldkey));
+        assert!(state.delegated(uid) <= participant.stake);
+        assert!(state.delegations(uid).all(|(coldkey, _)| coldkey != participant.coldkey));
         // A rotated-out hotkey is never registered. A slashed one, which has no successor, may
         // remain if the committee cannot spare it.
-        let former = state.former().get(&one.hotkey);
-        assert!(former.is_none_or(|one| one.successor.is_none()));
+        let former = state.former().get(&participant.hotkey);
+        assert!(former.is_none_or(|former| former.successor.is_none()));
     }
     for ((uid, coldkey), amount) in state.leaving() {
         assert!(*amount <= state.staked_by(*uid, coldkey) && !amount.is_zero());
@@ -160,7 +162,8 @@ fn check_bounds(state: &State) {
         let uid = state.uid_of(hotkey).unwrap();
         assert_eq!(state.participant(uid).unwrap().role, Role::Validator);
     }
-    let owners: BTreeSet<Coldkey> = state.participants().map(|(_, one)| one.coldkey).collect();
+    let owners: BTreeSet<Coldkey> =
+        state.participants().map(|(_, participant)| participant.coldkey).collect();
     assert!(owners.iter().all(|coldkey| state.accounts().contains_key(coldkey)));
     for coldkey in state.accounts().keys() {
         let unbonds = state.unbonding().keys().any(|key| key.2 == *coldkey);
@@ -175,17 +178,18 @@ fn check_bounds(state: &State) {
 /// so only uids that stayed registered are checked.
 fn check_churn(before: &State, after: &State) {
     let staying = |uid: &Uid| {
-        let [old, new] =
-            [before, after].map(|state| state.participant(*uid).map(|one| one.coldkey));
+        let [old, new] = [before, after]
+            .map(|state| state.participant(*uid).map(|participant| participant.coldkey));
         old.is_some() && old == new
     };
-    let registered = |state: &State, uid| state.participant(uid).map(|one| one.registered_at);
+    let registered =
+        |state: &State, uid| state.participant(uid).map(|participant| participant.registered_at);
     let (mut entered, mut left) = (0, 0);
-    for (uid, one) in before.participants().filter(|(uid, _)| staying(uid)) {
+    for (uid, participant) in before.participants().filter(|(uid, _)| staying(uid)) {
         if registered(before, uid) != registered(after, uid) {
             continue;
         }
-        let coldkeys: BTreeSet<Coldkey> = std::iter::once(one.coldkey)
+        let coldkeys: BTreeSet<Coldkey> = std::iter::once(participant.coldkey)
             .chain([before, after].into_iter().flat_map(|state| {
                 state.delegations(uid).map(|(coldkey, _)| coldkey).collect::<Vec<_>>()
             }))
@@ -206,11 +210,11 @@ fn check_churn(before: &State, after: &State) {
 
 /// The task params change only to those of the last approved revision that is due.
 fn check_task_params(before: &State, after: &State) {
-    let due = before
-        .revisions()
-        .values()
-        .filter(|one| one.approved_at.is_some() && one.effective == after.next_epoch());
-    let expected = due.rev().find_map(|one| one.task_params.as_ref()).or(before.task_params());
+    let due = before.revisions().values().filter(|revision| {
+        revision.approved_at.is_some() && revision.effective == after.next_epoch()
+    });
+    let expected =
+        due.rev().find_map(|revision| revision.task_params.as_ref()).or(before.task_params());
     assert_eq!(after.task_params(), expected);
 }
 
@@ -221,8 +225,8 @@ fn check_preflight(state: &State, item: &Item) {
     let executed = execute(state, state.chain().time, std::slice::from_ref(item)).unwrap();
     match (executed.receipts[0].outcome, predicted) {
         (Outcome::Applied, Preflight::Succeeds) => {}
-        (Outcome::Failed(one), Preflight::Fails { failure, .. }) => assert_eq!(one, failure),
-        (Outcome::Gap { next: one }, Preflight::Waits { next }) => assert_eq!(one, next),
+        (Outcome::Failed(actual), Preflight::Fails { failure, .. }) => assert_eq!(actual, failure),
+        (Outcome::Gap { next: actual }, Preflight::Waits { next }) => assert_eq!(actual, next),
         (outcome, predicted) => panic!("{outcome:?}, but predicted {predicted:?}"),
     }
 }
@@ -255,7 +259,7 @@ fn run(subnet: &Subnet, seed: u64, epochs: u64, many: u64) -> BTreeMap<&'static 
             check_preflight(&state, item);
         }
         let outcomes: BTreeMap<_, _> =
-            executed.receipts.iter().map(|one| (one.item, one.outcome)).collect();
+            executed.receipts.iter().map(|receipt| (receipt.item, receipt.outcome)).collect();
         count_applied(&mut applied, &items, |item| outcomes[&item.id()] == Outcome::Applied);
         random.shuffle(&mut items);
         assert_eq!(execute(&state, time, &items).as_ref(), Ok(&executed));

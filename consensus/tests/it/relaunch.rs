@@ -51,7 +51,7 @@ impl Run {
 
     fn nonce(&self, number: u16) -> u64 {
         let uid = self.state.uid_of(&hotkey(number));
-        uid.and_then(|uid| self.state.participant(uid)).map_or(0, |one| one.nonce)
+        uid.and_then(|uid| self.state.participant(uid)).map_or(0, |participant| participant.nonce)
     }
 
     fn operation(&self, number: u16, random: &mut Random) -> Item {
@@ -77,9 +77,10 @@ impl Run {
     fn random_epochs(&mut self, epochs: u64, random: &mut Random) {
         for _ in 0..epochs {
             let epoch = self.state.next_epoch().get();
-            let mut items: Vec<Item> = (0..14).map(|one| self.operation(one, random)).collect();
+            let mut items: Vec<Item> =
+                (0..14).map(|number| self.operation(number, random)).collect();
             let row = [(5 + random.number(4), u16::MAX)];
-            items.extend((0..3).map(|one| self.subnet.weights(one, epoch, epoch, &row)));
+            items.extend((0..3).map(|number| self.subnet.weights(number, epoch, epoch, &row)));
             items.retain(|item| admissible(&self.state, item).is_ok());
             let executed = execute(&self.state, self.state.chain().time + 1, &items).unwrap();
             check(&self.state, &executed, &items);
@@ -163,22 +164,23 @@ fn any_history_is_relaunched_with_its_ledger_and_continues() {
         // The second iteration relaunches a subnet that is itself a successor.
         for _ in 0..2 {
             run.random_epochs(2 + random.below(10), &mut random);
-            let members = run.state.committee().into_iter().skip(1).map(|one| one.hotkey);
+            let members = run.state.committee().into_iter().skip(1).map(|member| member.hotkey);
             let without: BTreeSet<Hotkey> = members.filter(|_| random.below(3) == 0).collect();
             let manifest = run.state.successor(&without, START).unwrap();
             assert_eq!(Manifest::from_bytes(&manifest.to_bytes(), 1 << 20).as_ref(), Ok(&manifest));
             assert_eq!(run.state.check_successor(&manifest), Ok(()));
-            seen.extend(manifest.succession().unwrap().amounts.iter().map(|one| one.kind.name()));
+            seen.extend(
+                manifest.succession().unwrap().amounts.iter().map(|carried| carried.kind.name()),
+            );
             let mut next = Run::of(manifest);
             assert_carried(&run.state, &next.state, &without);
-            let has_staked_miner = next
-                .state
-                .participants()
-                .any(|(_, one)| one.role == Role::Miner && one.stake.get() > 0);
+            let has_staked_miner = next.state.participants().any(|(_, participant)| {
+                participant.role == Role::Miner && participant.stake.get() > 0
+            });
             seen.extend(has_staked_miner.then_some("staked miner"));
             seen.extend(next.state.slots().contains(&None).then_some("vacancy"));
             seen.extend(next.state.was_slashed(&hotkey(3)).then_some("slashed"));
-            next.close(&[0, 1, 2].map(|one| renewal(&next.subnet, one)));
+            next.close(&[0, 1, 2].map(|number| renewal(&next.subnet, number)));
             run = next;
         }
         run.random_epochs(4, &mut random);
@@ -220,28 +222,32 @@ fn verification_names_what_was_tampered_with() {
         assert!(verdict.contains(expected), "{expected}: {verdict}");
     };
     let (victim, balance) = honest.accounts[0];
-    names(&format!("account {victim} owns"), &|one| {
-        one.accounts[0].1 = Rao::new(balance.get() + 1)
+    names(&format!("account {victim} owns"), &|manifest| {
+        manifest.accounts[0].1 = Rao::new(balance.get() + 1)
     });
-    names(&format!("account {} owns", coldkey(0)), &|one| one.participants[0].coldkey = coldkey(1));
-    names("emission is 5 instead of", &|one| one.hyperparameters.emission = Rao::new(5));
-    names("owner differs", &|one| one.owner = None);
-    names("uid 0 in table participants", &|one| {
-        one.participants[0].seed_tail = Some(Digest::new([1; 32]))
+    names(&format!("account {} owns", coldkey(0)), &|manifest| {
+        manifest.participants[0].coldkey = coldkey(1)
     });
-    names("uid 1 in table participants", &|one| tamper(one, |all| all.members[1].permit = false));
-    names("table unbonding", &|one| {
-        tamper(one, |all| {
+    names("emission is 5 instead of", &|manifest| manifest.hyperparameters.emission = Rao::new(5));
+    names("owner differs", &|manifest| manifest.owner = None);
+    names("uid 0 in table participants", &|manifest| {
+        manifest.participants[0].seed_tail = Some(Digest::new([1; 32]))
+    });
+    names("uid 1 in table participants", &|manifest| {
+        tamper(manifest, |all| all.members[1].permit = false)
+    });
+    names("table unbonding", &|manifest| {
+        tamper(manifest, |all| {
             all.amounts.last_mut().unwrap().kind = AmountKind::Unbonding(Epoch::new(99))
         });
     });
     // A validator cannot be left out silently.
-    names("uid 2 in table participants", &|one| tamper(one, |all| all.without.clear()));
-    names("the founders", &|one| tamper(one, |all| all.members[5].founder = true));
-    names("the age", &|one| tamper(one, |all| all.age += 1));
-    names("continues epoch 5", &|one| tamper(one, |all| all.epoch = Epoch::new(5)));
-    names("continues cut", &|one| one.parent = Some(ganglion_types::CutId::new([1; 32])));
-    names("is not a successor", &|one| one.extensions.succession = None);
+    names("uid 2 in table participants", &|manifest| tamper(manifest, |all| all.without.clear()));
+    names("the founders", &|manifest| tamper(manifest, |all| all.members[5].founder = true));
+    names("the age", &|manifest| tamper(manifest, |all| all.age += 1));
+    names("continues epoch 5", &|manifest| tamper(manifest, |all| all.epoch = Epoch::new(5)));
+    names("continues cut", &|manifest| manifest.parent = Some(ganglion_types::CutId::new([1; 32])));
+    names("is not a successor", &|manifest| manifest.extensions.succession = None);
     let other = Run::new(|manifest| manifest.salt = [1; 16]).state.check_successor(&honest);
     assert!(matches!(other, Err(SuccessorError::OtherParent { .. })), "{other:?}");
 }
@@ -256,7 +262,7 @@ fn a_manifest_with_an_inconsistent_ledger_has_no_genesis() {
         &|all| all.amounts[0].coldkey = coldkey(0),
         &|all| all.amounts[0].hotkey = hotkey(77),
         &|all| all.members.swap(0, 1),
-        &|all| all.members.iter_mut().for_each(|one| one.permit = false),
+        &|all| all.members.iter_mut().for_each(|member| member.permit = false),
         &|all| all.rows.push(ganglion_types::manifest::CarriedRow::new(2, vec![7; 32], vec![8, 1])),
     ];
     for (number, change) in changes.into_iter().enumerate() {
@@ -274,7 +280,10 @@ fn some_subnets_have_no_successor() {
     assert_eq!(refusal(Run::new(|_| {}), &[5]), RelaunchError::NoStake(hotkey(5)));
     assert_eq!(refusal(Run::new(|_| {}), &[0, 1, 2, 3, 4]), RelaunchError::NoCommittee);
     let source = RegistrySource { genesis: Digest::ZERO, netuid: 1, every: 1 };
-    assert_eq!(refusal(Run::new(|one| one.registry = Some(source)), &[0]), RelaunchError::Registry);
+    assert_eq!(
+        refusal(Run::new(|manifest| manifest.registry = Some(source)), &[0]),
+        RelaunchError::Registry
+    );
 }
 
 #[test]
@@ -283,7 +292,7 @@ fn a_named_validator_has_no_seat_and_gets_its_stake_back_after_unbonding() {
     for _ in 0..9 {
         assert_eq!(run.state.account(&coldkey(0)).balance.get(), 100 * UNIT);
         run.close(&[]);
-        assert!(run.state.committee().iter().all(|one| one.hotkey != hotkey(0)));
+        assert!(run.state.committee().iter().all(|member| member.hotkey != hotkey(0)));
     }
     assert_eq!(run.state.account(&coldkey(0)).balance.get(), 130 * UNIT);
 }

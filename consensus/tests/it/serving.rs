@@ -17,7 +17,7 @@ fn subnet(least_stake: u32) -> (Subnet, State) {
 }
 
 fn list(gateways: &[u16]) -> Vec<u8> {
-    let words: Vec<String> = gateways.iter().map(|one| hotkey(*one).to_string()).collect();
+    let words: Vec<String> = gateways.iter().map(|number| hotkey(*number).to_string()).collect();
     words.join(" ").into_bytes()
 }
 

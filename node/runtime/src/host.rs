@@ -570,7 +570,7 @@ impl NodeHost {
         // For an epoch fetched while syncing, only the certificate shows which members took part.
         let committee = self.view.state().committee();
         let has_signed = |hotkey: &Hotkey| {
-            certificate.signatures.binary_search_by_key(hotkey, |one| one.0).is_ok()
+            certificate.signatures.binary_search_by_key(hotkey, |entry| entry.0).is_ok()
         };
         let signers = committee.iter().filter(|member| has_signed(&member.hotkey));
         let signed = signers.fold(0_u64, |sum, member| sum.saturating_add(member.stake.get()));

@@ -131,8 +131,8 @@ impl Host {
         let state = self.view.state();
         let sandbox = self.runners.sandbox(&state);
         let target = sandbox.as_ref().ok().and_then(|(_, package)| target(&state, *package));
-        let is_current = |one: &Running| {
-            Some(&one.target) == target.as_ref() && one.instance.failure().is_none()
+        let is_current = |running: &Running| {
+            Some(&running.target) == target.as_ref() && running.instance.failure().is_none()
         };
         if !self.running.as_ref().is_some_and(is_current) {
             self.stop().await;

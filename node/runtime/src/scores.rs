@@ -56,7 +56,8 @@ async fn fetch(view: &View, network: &Network) {
     let mut committee = view.state().committee();
     committee.sort_by_key(|member| std::cmp::Reverse(member.stake));
     let wanted = committee.iter().take(VALIDATORS_MAX);
-    let wanted = wanted.filter_map(|one| Some((one.hotkey, first_wanted(view, &one.hotkey)?)));
+    let wanted =
+        wanted.filter_map(|member| Some((member.hotkey, first_wanted(view, &member.hotkey)?)));
     let peers = network.peers();
     let (connected, mut others): (Vec<_>, Vec<_>) = wanted.partition(|(validator, _)| {
         peers.iter().any(|peer| peer.hotkey == *validator && peer.connected)

@@ -78,7 +78,8 @@ impl CheckedEpochs {
     /// cached, and the participant finds the first invalid signature and blames the sender. Blocks.
     pub(crate) fn check(&self, messages: &[proto::EpochBundle], state: &State) {
         let messages = &messages[..messages.len().min(limits::RESPONSE_EPOCHS)];
-        let decoded = in_parallel(messages, |one| EpochBundle::from_proto(one.clone()).ok());
+        let decoded =
+            in_parallel(messages, |message| EpochBundle::from_proto(message.clone()).ok());
         let mut checked: Checked = messages.iter().cloned().zip(decoded).collect();
         checked.retain(|(_, bundle)| bundle.cut.epoch > state.epoch());
         checked.truncate(certified_prefix(&checked, state));
@@ -265,7 +266,8 @@ mod tests {
         }
         let mut forged = valid[2].clone();
         forged.items[0].signature[40] ^= 1;
-        let taken = [&valid[0], &forged, &valid[2], &valid[2]].map(|one| cache.take(one).is_some());
+        let taken =
+            [&valid[0], &forged, &valid[2], &valid[2]].map(|message| cache.take(message).is_some());
         assert_eq!(taken, [false, false, true, false]);
     }
 }

@@ -54,9 +54,9 @@ pub(crate) async fn watch(view: View, network: p2p::Handle, bootnodes: BTreeSet<
         if has_advanced {
             inquiries.clear();
         }
-        let best = inquiries.values().filter_map(|one| one.notice.clone()).max();
+        let best = inquiries.values().filter_map(|inquiry| inquiry.notice.clone()).max();
         view.notices().update("successor", best.map(|(_, text)| (Level::Problem, text)));
-        let is_halted = || view.notices().list().iter().any(|one| one.code == "halted");
+        let is_halted = || view.notices().list().iter().any(|notice| notice.code == "halted");
         if has_advanced || (view.condition().current && !is_halted()) {
             continue;
         }
@@ -66,7 +66,10 @@ pub(crate) async fn watch(view: View, network: p2p::Handle, bootnodes: BTreeSet<
                 last.fetched != Some(peer.invitation.subnet) && last.at.elapsed() >= RETRY
             })
         };
-        let all = network.mismatches().into_iter().filter_map(|one| moved(&state, &network, &one));
+        let all = network
+            .mismatches()
+            .into_iter()
+            .filter_map(|mismatch| moved(&state, &network, &mismatch));
         let all = all.filter(|peer| !peer.stake.is_zero() || bootnodes.contains(&peer.hotkey));
         if let Some(peer) = all.filter(is_due).min_by_key(|peer| last(peer).map(|last| last.at)) {
             let hotkey = peer.hotkey;
@@ -79,9 +82,11 @@ pub(crate) async fn watch(view: View, network: p2p::Handle, bootnodes: BTreeSet<
 fn moved(state: &State, network: &p2p::Handle, mismatch: &Mismatch) -> Option<Moved> {
     let MismatchKind::Subnet(subnet) = mismatch.kind else { return None };
     let peer = network.peers().into_iter().find(|peer| peer.peer_id == mismatch.peer_id)?;
-    let member = state.participants().find(|(_, one)| one.hotkey == peer.hotkey && one.is_member());
+    let member = state
+        .participants()
+        .find(|(_, participant)| participant.hotkey == peer.hotkey && participant.is_member());
     let (name, stake) = match member {
-        Some((uid, one)) => (format!("the validator with uid {uid}"), one.stake),
+        Some((uid, validator)) => (format!("the validator with uid {uid}"), validator.stake),
         None => (format!("the bootnode {}", mismatch.bootnode.as_ref()?), Rao::ZERO),
     };
     let others = peer.addresses.iter().filter(|place| Some(*place) != mismatch.bootnode.as_ref());

@@ -308,8 +308,8 @@ mod tests {
         let take = |caller: u8, registered| permits.take(Hotkey::new([caller; 32]), registered);
         let unregistered: Vec<_> = (0..32).filter_map(|caller| take(caller, false)).collect();
         assert_eq!(unregistered.len(), CALLS_UNREGISTERED);
-        let one: Vec<_> = (0..32).filter_map(|_| take(100, true)).collect();
-        assert_eq!(one.len(), CALLS_EACH);
+        let same_caller: Vec<_> = (0..32).filter_map(|_| take(100, true)).collect();
+        assert_eq!(same_caller.len(), CALLS_EACH);
         let others: Vec<_> = (101..200).filter_map(|caller| take(caller, true)).collect();
         assert_eq!(others.len(), CALLS - CALLS_UNREGISTERED - CALLS_EACH);
         drop(unregistered);

@@ -201,7 +201,7 @@ pub fn commit_of(loaded: &Loaded) -> EpochCommit {
 #[must_use]
 pub fn committee_of(state: &State) -> Vec<u8> {
     let members = state.committee().into_iter();
-    CommitteeMembers(members.map(|one| (one.hotkey, one.stake.get())).collect()).to_bytes()
+    CommitteeMembers(members.map(|member| (member.hotkey, member.stake.get())).collect()).to_bytes()
 }
 
 /// Decodes a committee; `None` if it is invalid.
@@ -209,7 +209,9 @@ pub fn committee_of(state: &State) -> Vec<u8> {
 pub fn read_committee(committee: &proto::CommitteeMembers) -> Option<Committee> {
     let members = committee.members.iter();
     let members: Option<Vec<Member>> = members
-        .map(|one| Some(Member { hotkey: Hotkey::from_slice(&one.hotkey)?, stake: one.stake }))
+        .map(|member| {
+            Some(Member { hotkey: Hotkey::from_slice(&member.hotkey)?, stake: member.stake })
+        })
         .collect();
     Committee::new(members?).ok()
 }

@@ -68,7 +68,9 @@ impl Compactor {
         let Shared { disk, dir, .. } = self.shared.as_ref();
         disk.sync_dir(dir).map_err(StoreError::io(dir))?;
         self.shared.change(|segments| {
-            if let Some(found) = segments.iter_mut().find(|one| one.ordinal == segment.ordinal) {
+            if let Some(found) =
+                segments.iter_mut().find(|listed| listed.ordinal == segment.ordinal)
+            {
                 found.last_cut = Some(last);
             }
         });

@@ -225,12 +225,12 @@ fn segments() -> (FaultyDisk, CertificateLog) {
 
 fn compact(log: &CertificateLog, through: u64) -> Result<Vec<(u64, u64)>, StoreError> {
     let mut gone = Vec::new();
-    while let Some(one) = log.compactor(None).compact(through, |epoch, bytes| {
+    while let Some(result) = log.compactor(None).compact(through, |epoch, bytes| {
         assert_eq!(bytes, bundle(epoch));
         Some(cut(epoch))
     })? {
-        assert!(one.after < one.before, "{one:?}");
-        gone.push(one.epochs);
+        assert!(result.after < result.before, "{result:?}");
+        gone.push(result.epochs);
     }
     Ok(gone)
 }

@@ -123,7 +123,10 @@ impl ResultFiles {
         if self.0.indexes_read.fetch_add(1, Ordering::Relaxed) >= INDEXES_MAX {
             self.0.indexes_read.store(0, Ordering::Relaxed);
             let files = lock(&self.0.files);
-            files.values().filter_map(|slot| slot.try_lock().ok()).for_each(|mut one| *one = None);
+            files
+                .values()
+                .filter_map(|slot| slot.try_lock().ok())
+                .for_each(|mut index| *index = None);
         }
     }
 

@@ -102,7 +102,7 @@ impl ResultWriter {
     /// Lists, by first epoch, the files that contain only epochs before `before`.
     pub(crate) fn files_before(&self, before: u64) -> Vec<u64> {
         let mut starts: Vec<u64> =
-            lock(&self.files.0.files).range(..=before).map(|one| *one.0).collect();
+            lock(&self.files.0.files).range(..=before).map(|entry| *entry.0).collect();
         starts.pop();
         starts
     }

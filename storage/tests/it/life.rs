@@ -129,7 +129,7 @@ fn damage_to_both_a_vote_and_its_watermark_slot_mutes_the_node() {
     store.persist(Position { round: 9, ..Position::default() }).unwrap();
     drop(store);
     let after = disk.content(&path("watermark")).unwrap();
-    let newer = before.iter().zip(&after).position(|(one, other)| one != other).unwrap();
+    let newer = before.iter().zip(&after).position(|(byte, other)| byte != other).unwrap();
     let log = path(THIRD);
     let last = disk.content(&log).unwrap().len() - 1;
     assert!(disk.flip(&path("watermark"), newer, 1));

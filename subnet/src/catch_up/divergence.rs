@@ -115,7 +115,7 @@ impl Divergence {
     }
 
     fn staged(&mut self, epoch: Epoch) -> Option<Arc<StagedEpoch>> {
-        let recent = self.recent.iter_mut().find(|one| one.decided.cut.epoch == epoch)?;
+        let recent = self.recent.iter_mut().find(|staged| staged.decided.cut.epoch == epoch)?;
         if recent.staged.is_none() {
             let (state, result) = recent.outcome.as_ref()?;
             recent.staged = Some(StagedEpoch::of(state, result));
@@ -374,8 +374,8 @@ impl Divergence {
     /// Freezes the node if `cut` is a second certified cut for a recent epoch. The node stores both
     /// cuts and never chooses between them.
     pub(crate) fn check_fork(&mut self, ctx: &mut Context, cut: &Cut, certificate: &Certificate) {
-        let held = self.recent.iter().find(|one| one.decided.cut.epoch == cut.epoch);
-        let Some(held) = held.map(|one| one.decided.clone()) else { return };
+        let held = self.recent.iter().find(|staged| staged.decided.cut.epoch == cut.epoch);
+        let Some(held) = held.map(|staged| staged.decided.clone()) else { return };
         let id = cut.id();
         if id == held.cut.id() || certificate.cut != id || cut.subnet != ctx.subnet() {
             return;
@@ -416,7 +416,9 @@ impl Divergence {
             return Some(ctx.committee().clone());
         }
         let mut recent = self.recent.iter();
-        recent.find(|one| one.decided.cut.epoch == epoch).map(|one| one.decided.committee.clone())
+        recent
+            .find(|staged| staged.decided.cut.epoch == epoch)
+            .map(|staged| staged.decided.committee.clone())
     }
 
     fn freeze(&mut self, ctx: &mut Context, fork: Fork) {

@@ -92,7 +92,8 @@ impl Close {
     /// members locked on that cut vote for no other, and the quorum may need their stake.
     fn supported_cut(&mut self, ctx: &mut Context, pool: &Pool) -> Option<Cut> {
         let (_, id) = self.messages_seen.newest_polka(ctx.committee())?;
-        let proposal = self.messages_seen.messages().find_map(|one| proposes(one, &id))?.clone();
+        let proposal =
+            self.messages_seen.messages().find_map(|message| proposes(message, &id))?.clone();
         (self.judge(ctx, pool, &proposal) == Some(true)).then_some(proposal.cut)
     }
 

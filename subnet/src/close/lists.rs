@@ -74,7 +74,7 @@ impl Close {
     /// could never validate that proposal.
     pub(crate) fn take_list(&mut self, ctx: &mut Context, item: &Item) {
         let id = item.id();
-        let cited = self.judging.iter().any(|one| one.cut.lists.contains(&id));
+        let cited = self.judging.iter().any(|proposal| proposal.cut.lists.contains(&id));
         self.store_list(ctx, item, cited);
     }
 

@@ -304,7 +304,7 @@ mod tests {
     }
 
     fn prevotes(round: u32, cut: CutId, signers: &[u8]) -> Vec<AgreementMessage> {
-        signers.iter().map(|one| vote(VoteType::Prevote, round, Some(cut), *one)).collect()
+        signers.iter().map(|signer| vote(VoteType::Prevote, round, Some(cut), *signer)).collect()
     }
 
     fn polka(round: u32, cut: CutId, signers: &[u8]) -> AgreementMessage {
@@ -312,7 +312,7 @@ mod tests {
             epoch: Epoch::new(1),
             round: Round::new(round),
             cut,
-            signatures: signers.iter().map(|one| (member(*one), UNSIGNED)).collect(),
+            signatures: signers.iter().map(|signer| (member(*signer), UNSIGNED)).collect(),
         })
     }
 
@@ -359,7 +359,10 @@ mod tests {
     /// Returns a nil prevote and a nil precommit from each of the four members.
     fn lost(round: u32) -> Vec<AgreementMessage> {
         let kinds = [VoteType::Prevote, VoteType::Precommit];
-        kinds.iter().flat_map(|kind| (1..=4).map(|one| vote(*kind, round, None, one))).collect()
+        kinds
+            .iter()
+            .flat_map(|kind| (1..=4).map(|signer| vote(*kind, round, None, signer)))
+            .collect()
     }
 
     fn newest(messages: &[Vec<AgreementMessage>]) -> Option<CutId> {
@@ -493,8 +496,8 @@ mod tests {
             };
             let (epoch, round) = (Epoch::new(1), Round::new(3));
             let votes = vec![vote];
-            let one = RoundCertificate { epoch, round, skip: false, votes };
-            AgreementMessage::RoundCertificate(one)
+            let certificate = RoundCertificate { epoch, round, skip: false, votes };
+            AgreementMessage::RoundCertificate(certificate)
         };
         assert_eq!(messages_seen.take(&certificate(1)), Ok(()));
         assert_eq!(messages_seen.take(&certificate(2)), Err(Rejection::Duplicate));

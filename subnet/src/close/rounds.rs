@@ -39,7 +39,7 @@ impl Close {
         self.judging.push(proposal);
         if self.judging.len() > JUDGING
             && let Some((_, furthest)) = (self.judging.iter().enumerate())
-                .map(|(at, one)| (one.round.get().abs_diff(current), at))
+                .map(|(at, proposal)| (proposal.round.get().abs_diff(current), at))
                 .max()
         {
             self.judging.remove(furthest);
@@ -49,8 +49,9 @@ impl Close {
     /// Drops pending proposals from earlier rounds, unless a member may be locked on their cut.
     fn forget_old_proposals(&mut self, round: Round) {
         let locked = self.messages_seen.polka();
-        self.judging
-            .retain(|one| one.round >= round || locked.is_some_and(|(_, cut)| one.cut.id() == cut));
+        self.judging.retain(|proposal| {
+            proposal.round >= round || locked.is_some_and(|(_, cut)| proposal.cut.id() == cut)
+        });
     }
 
     /// Drops the lists, bodies, fetched items and pending fetches that are no longer needed. Keeps
@@ -88,7 +89,7 @@ impl Close {
         let judged = self.judging.iter();
         judged
             .chain(locked)
-            .flat_map(|one| one.cut.lists.iter().chain(&one.cut.items))
+            .flat_map(|proposal| proposal.cut.lists.iter().chain(&proposal.cut.items))
             .copied()
             .collect()
     }

@@ -300,7 +300,10 @@ impl Context {
 /// The committee that closes the next epoch. The ledger never leaves it empty or over its bounds.
 pub(crate) fn committee_of(state: &State) -> Option<Committee> {
     let members = state.committee().into_iter();
-    Committee::new(members.map(|one| Member { hotkey: one.hotkey, stake: one.stake.get() })).ok()
+    Committee::new(
+        members.map(|member| Member { hotkey: member.hotkey, stake: member.stake.get() }),
+    )
+    .ok()
 }
 
 /// Returns the schedule of the next epoch to close, which a parameter revision may have changed.

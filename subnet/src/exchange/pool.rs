@@ -285,7 +285,7 @@ impl Holdings {
             let priority = standings.get(&state.acting_key(hotkey)).copied();
             standings.extend(priority.map(|priority| (*hotkey, priority)));
         }
-        let members = state.committee().into_iter().map(|one| one.hotkey).collect();
+        let members = state.committee().into_iter().map(|member| member.hotkey).collect();
         Self { accounts: state.holdings(), at_stake, standings, members }
     }
 

@@ -41,8 +41,12 @@ impl Validator {
             let score = each.clone().fold(0, i64::saturating_add).checked_div(tasks.into());
             let score = score.unwrap_or(0);
             let average = average::fold(0, score.unsigned_abs(), MILLION);
-            let content =
-                env.ctx.state().submissions().get(&uid).map_or(Digest::ZERO, |one| one.commitment);
+            let content = env
+                .ctx
+                .state()
+                .submissions()
+                .get(&uid)
+                .map_or(Digest::ZERO, |submission| submission.commitment);
             let leaf = |(task, score)| score_leaf(&ItemId::default(), task, uid, &content, score);
             env.round.scored.extend((0..tasks).zip(each).map(leaf));
             miners.push(MinerScore { hotkey, tasks, score, average });
@@ -66,7 +70,7 @@ impl Validator {
 
     /// The scores to reveal with `entries`, if the ledger takes them.
     pub(super) fn score_sheet(&self, ctx: &Context, entries: &[(u16, u16)]) -> Option<Vec<u8>> {
-        let scores = self.current.evaluated.as_ref().filter(|one| !one.means.is_empty())?;
+        let scores = self.current.evaluated.as_ref().filter(|scores| !scores.means.is_empty())?;
         let fits = scores.fits(entries, ctx.manifest().task.score_power);
         (fits && RoundScores::are_revealed(ctx.state())).then(|| scores.to_bytes())
     }
@@ -99,7 +103,8 @@ fn placeholder(state: &State) -> Option<u16> {
     let vacant = uids.rev().find(|uid| state.participant(Uid::new(*uid)).is_none());
     vacant.or_else(|| {
         let contestants = state.contestants();
-        let mut idle = state.participants().filter(|(_, one)| !one.permit).map(|(uid, _)| uid);
+        let mut idle =
+            state.participants().filter(|(_, participant)| !participant.permit).map(|(uid, _)| uid);
         idle.find(|uid| !contestants.contains(uid)).map(Uid::get)
     })
 }

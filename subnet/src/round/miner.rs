@@ -123,9 +123,9 @@ mod tests {
 
     #[test]
     fn copied_answers_fill_any_number_of_tasks() {
-        let one = |byte: u8| Payload::Inline(vec![byte]);
-        let miner = Miner { copied_answers: vec![one(1), one(2)] };
-        assert_eq!(miner.lazy_answers(3), [one(1), one(2), one(1)]);
+        let inline = |byte: u8| Payload::Inline(vec![byte]);
+        let miner = Miner { copied_answers: vec![inline(1), inline(2)] };
+        assert_eq!(miner.lazy_answers(3), [inline(1), inline(2), inline(1)]);
         assert!(Miner::default().lazy_answers(3).is_empty());
     }
 }

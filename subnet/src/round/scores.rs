@@ -124,8 +124,12 @@ impl Scores {
         answered: impl Iterator<Item = Hotkey>,
     ) -> bool {
         let held = answered.fold(0u64, |sum, hotkey| sum.saturating_add(self.effective(&hotkey)));
-        let all = self.averages.values().fold(0u64, |sum, one| sum.saturating_add(one.effective()));
-        let ignored = absent_leader.filter(|_| held > 0).map_or(0, |one| self.effective(&one));
+        let all = self
+            .averages
+            .values()
+            .fold(0u64, |sum, average| sum.saturating_add(average.effective()));
+        let ignored =
+            absent_leader.filter(|_| held > 0).map_or(0, |leader| self.effective(&leader));
         let all = all.saturating_sub(ignored);
         let counts = held.saturating_mul(2) >= all || self.void >= VOID_ROUNDS;
         self.void = if counts { 0 } else { self.void.saturating_add(1) };
@@ -294,8 +298,8 @@ mod tests {
     #[test]
     fn a_round_counts_if_the_responders_have_half_of_the_average_scores() {
         let mut scores = Scores::default();
-        let one = |byte| [hotkey(byte)].into_iter();
-        assert!(scores.counts(one(1)), "nobody has earned anything");
+        let only = |byte| [hotkey(byte)].into_iter();
+        assert!(scores.counts(only(1)), "nobody has earned anything");
         scores.fold(hotkey(1), 900_000, 1_000_000);
         scores.fold(hotkey(2), 500_000, 1_000_000);
         scores.fold(hotkey(3), 400_000, 1_000_000);
@@ -303,10 +307,10 @@ mod tests {
         for byte in 10..200 {
             scores.fold(hotkey(byte), 0, 1_000_000);
         }
-        assert!(scores.counts(one(1)), "exactly half");
+        assert!(scores.counts(only(1)), "exactly half");
         assert!(!scores.counts([hotkey(2)].into_iter().chain((10..200).map(hotkey))));
         scores.fold(hotkey(3), 400_001, 1_000_000);
-        assert!(!scores.counts(one(1)), "less than half");
+        assert!(!scores.counts(only(1)), "less than half");
     }
 
     #[test]

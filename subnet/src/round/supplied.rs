@@ -65,7 +65,8 @@ impl Supplied {
     /// Encodes the vector for the store.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
-        let mut bytes = [self.since, self.valid_until].map(|one| one.get().to_be_bytes()).concat();
+        let mut bytes =
+            [self.since, self.valid_until].map(|epoch| epoch.get().to_be_bytes()).concat();
         for (hotkey, value) in &self.values {
             bytes.extend(hotkey.as_bytes());
             bytes.extend(value.to_be_bytes());
@@ -79,7 +80,7 @@ impl Supplied {
         let (since, rest) = bytes.split_first_chunk()?;
         let (valid_until, rest) = rest.split_first_chunk()?;
         let [since, valid_until] =
-            [since, valid_until].map(|one| Epoch::new(u64::from_be_bytes(*one)));
+            [since, valid_until].map(|bytes| Epoch::new(u64::from_be_bytes(*bytes)));
         let (rows, []) = rest.as_chunks::<40>() else { return None };
         let entry = |row: &[u8; 40]| {
             let (hotkey, value) = row.split_last_chunk()?;
@@ -96,7 +97,7 @@ impl Validator {
     pub(crate) fn restore_supplied(&mut self, bytes: &[u8], state: &State) {
         let current = |(hotkey, value): (Hotkey, u64)| {
             let holder = state.uid_behind(&hotkey).and_then(|uid| state.participant(uid));
-            (holder.map_or(hotkey, |one| one.hotkey), value)
+            (holder.map_or(hotkey, |holder| holder.hotkey), value)
         };
         self.supplied = Supplied::from_bytes(bytes).map(|stored| Supplied {
             values: stored.values.into_iter().map(current).collect(),
@@ -172,7 +173,7 @@ impl Validator {
     /// a cut has included them, so that the leader rule counts each vector once.
     pub(super) fn supplied_row(&mut self, env: &mut RoundEnv<'_>, uid: Uid) -> Vec<(u16, u16)> {
         let (closing, rules) = (env.ctx.closing(), env.ctx.state().hyperparameters());
-        let Some(vector) = self.supplied.as_ref().filter(|one| !one.values.is_empty()) else {
+        let Some(vector) = self.supplied.as_ref().filter(|vector| !vector.values.is_empty()) else {
             return Vec::new();
         };
         if closing == vector.valid_until.next() {

@@ -546,6 +546,6 @@ mod tests {
             round.batch_from(&OutputBatch { signer, mechid: 0, epoch, seq: 2, round: 0, batches });
         }
         let counted = round.responses(&asked(2));
-        assert_eq!(counted.iter().map(|one| one.hotkey).collect::<Vec<_>>(), [hotkey(1)]);
+        assert_eq!(counted.iter().map(|response| response.hotkey).collect::<Vec<_>>(), [hotkey(1)]);
     }
 }

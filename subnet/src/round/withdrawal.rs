@@ -26,24 +26,26 @@ pub(super) fn withdrawal_row(state: &State, signer: Uid, silent_epochs: u64) -> 
 
 /// Whether enough stake abstains for `signer` to withdraw its weights.
 pub(super) fn should_withdraw(state: &State, signer: Uid, silent_epochs: u64) -> bool {
-    let members = || state.participants().filter(|(_, one)| one.is_member());
+    let members = || state.participants().filter(|(_, participant)| participant.is_member());
     if !members().any(|(uid, _)| pays_a_miner(state, uid)) {
         return false;
     }
     let lag = state.hyperparameters().weights_rate_limit.saturating_add(WEIGHTS_LAG);
-    let abstaining = members().filter(|(uid, one)| {
-        let is_stale = one.last_update.get().saturating_add(lag) < state.next_epoch().get();
+    let abstaining = members().filter(|(uid, member)| {
+        let is_stale = member.last_update.get().saturating_add(lag) < state.next_epoch().get();
         *uid == signer || is_stale || !pays_a_miner(state, *uid)
     });
-    let stake = abstaining.fold(0u128, |sum, (_, one)| sum.saturating_add(one.stake.get().into()));
+    let stake =
+        abstaining.fold(0u128, |sum, (_, member)| sum.saturating_add(member.stake.get().into()));
     let (part, whole) = if silent_epochs < MAJORITY_AFTER { (2, 3) } else { (1, 2) };
     let total = u128::from(state.committee_stake().get());
     stake.saturating_mul(whole) > total.saturating_mul(part)
 }
 
 fn pays_a_miner(state: &State, validator: Uid) -> bool {
-    let is_miner =
-        |uid| state.participant(Uid::new(uid)).is_some_and(|one| one.role == Role::Miner);
+    let is_miner = |uid| {
+        state.participant(Uid::new(uid)).is_some_and(|participant| participant.role == Role::Miner)
+    };
     state.weights(validator).iter().any(|(uid, weight)| *weight > 0 && is_miner(*uid))
 }
 

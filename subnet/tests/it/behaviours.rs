@@ -101,7 +101,10 @@ fn two_rows_or_commits_for_one_epoch_lose_that_epoch_and_nothing_else() {
         let offender = cluster.nodes[3].hotkey;
         let kind = if hidden { Kind::WeightCommit } else { Kind::Weights };
         let found = evidence(&cluster);
-        assert!(found.iter().all(|one| (one.1, one.2) == (kind, offender)), "{found:?}");
+        assert!(
+            found.iter().all(|offence| (offence.1, offence.2) == (kind, offender)),
+            "{found:?}"
+        );
         assert!(found.len() >= 3, "{found:?}");
         // The offender stays in the committee and keeps its stake, but earns nothing from then on.
         assert_eq!(cluster.state(0).uid_of(&offender), Some(Uid::new(3)));

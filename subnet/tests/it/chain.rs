@@ -89,7 +89,8 @@ fn certificate(cut: &Cut, keys: &[SigningKey]) -> Certificate {
 
 impl Chain {
     pub(crate) fn new(validators: u16, miners: u16, epochs: u64) -> Self {
-        let seeds: Vec<Vec<Digest>> = (0..validators).map(|one| elements(one, epochs)).collect();
+        let seeds: Vec<Vec<Digest>> =
+            (0..validators).map(|number| elements(number, epochs)).collect();
         let tails: Vec<Digest> = seeds.iter().map(|elements| elements[0]).collect();
         let manifest = Arc::new(manifest(validators, miners, &tails));
         let keys: Vec<SigningKey> = (0..validators).map(key).collect();
@@ -98,19 +99,19 @@ impl Chain {
         let mut bundles = Vec::new();
         for epoch in 1..=epochs {
             let weight = |uid: u16| if uid == uids - 1 { 65_535 } else { uid.wrapping_mul(40_503) };
-            let rows = (0..validators).map(|one| {
+            let rows = (0..validators).map(|number| {
                 let body = Weights {
-                    signer: sign::hotkey_of(&key(one)),
+                    signer: sign::hotkey_of(&key(number)),
                     mechid: 0,
                     epoch: Epoch::new(epoch),
                     seq: epoch,
                     entries: (0..uids)
-                        .filter(|uid| *uid != one)
+                        .filter(|uid| *uid != number)
                         .map(|uid| (uid, weight(uid)))
                         .collect(),
-                    task_preimage: seeds[usize::from(one)][usize::try_from(epoch).unwrap()],
+                    task_preimage: seeds[usize::from(number)][usize::try_from(epoch).unwrap()],
                 };
-                Item::sign(manifest.subnet_id(), Body::Weights(body), &keys[usize::from(one)])
+                Item::sign(manifest.subnet_id(), Body::Weights(body), &keys[usize::from(number)])
             });
             let mut items: Vec<Item> = rows.collect();
             items.sort_unstable_by_key(Item::id);
@@ -200,7 +201,7 @@ impl Chain {
                 let from = usize::try_from(asked.from - 1).unwrap();
                 let bundles = self.bundles.iter().skip(from).take(asked.max as usize);
                 Response::Epochs(proto::Epochs {
-                    epochs: bundles.map(|one| one.to_proto()).collect(),
+                    epochs: bundles.map(|bundle| bundle.to_proto()).collect(),
                 })
             }
             _ => return None,

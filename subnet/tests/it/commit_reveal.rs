@@ -244,7 +244,7 @@ fn a_validator_that_begins_another_seed_chain_while_it_runs_loses_no_dividend() 
         _ => None,
     };
     let opened: BTreeSet<u64> =
-        host.bundles.values().flat_map(|one| one.items.iter().filter_map(own)).collect();
+        host.bundles.values().flat_map(|bundle| bundle.items.iter().filter_map(own)).collect();
     assert!((1..=10).all(|epoch| opened.contains(&epoch)), "{opened:?}");
     assert!(entry(&cluster).seed_epoch >= Epoch::new(10), "the new chain is revealed");
     cluster.assert_one_cut_per_epoch();

@@ -47,7 +47,7 @@ fn every_node_certifies_the_same_rewards_epoch_after_epoch() {
         assert!(host.disagreed.is_empty(), "node {at}: {:?}", host.disagreed);
     }
     let proposals = |at: usize| cluster.host(at).signed_steps.get("proposal").copied();
-    let proposals = (0..STAKES.len()).filter_map(proposals).reduce(|one, two| one + two);
+    let proposals = (0..STAKES.len()).filter_map(proposals).reduce(|total, count| total + count);
     let proposals = proposals.unwrap_or_default();
     assert!((12..=13).contains(&proposals), "{proposals}");
     let result = &cluster.host(0).results[&12];

@@ -19,7 +19,7 @@ const EPOCH: Epoch = Epoch::new(3);
 fn order(cluster: &Cluster) -> Vec<usize> {
     let state = cluster.state(0);
     let members = state.committee().into_iter();
-    let members = members.map(|one| Member { hotkey: one.hotkey, stake: one.stake.get() });
+    let members = members.map(|member| Member { hotkey: member.hotkey, stake: member.stake.get() });
     let committee = Committee::new(members).unwrap();
     let order = proposer_order(state.subnet(), EPOCH, &state.head(), &committee);
     let node = |hotkey| cluster.nodes.iter().position(|node| node.hotkey == hotkey).unwrap();

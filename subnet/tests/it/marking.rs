@@ -42,7 +42,7 @@ fn assessments(cluster: &mut Cluster, epoch: u64) -> Vec<Assessment> {
 }
 
 fn factors(cluster: &mut Cluster, epoch: u64) -> Vec<u16> {
-    assessments(cluster, epoch).iter().map(|one| one.factor).collect()
+    assessments(cluster, epoch).iter().map(|assessment| assessment.factor).collect()
 }
 
 #[test]
@@ -130,7 +130,11 @@ fn a_revision_switches_marking_on_and_off_without_an_unpaid_epoch() {
             if (6..13).contains(&epoch) { 5 } else { 0 }
         );
     }
-    assert!(assessments(&mut cluster, 12).iter().all(|one| one.agreement.standing() == Some(ONE)));
+    assert!(
+        assessments(&mut cluster, 12)
+            .iter()
+            .all(|assessment| assessment.agreement.standing() == Some(ONE))
+    );
     assert_eq!(cluster.state(0).marking_record(Uid::new(0)), None);
 }
 

@@ -35,8 +35,8 @@ fn account(account: u16) -> [u8; 32] {
 /// little.
 fn manifest_with(accounts: impl Iterator<Item = (u16, u64)>) -> Manifest {
     let mut manifest = manifest(&[99, 1], 0);
-    let accounts =
-        accounts.map(|(one, units)| (Coldkey::new(account(one)), Rao::new(units * Rao::PER_UNIT)));
+    let accounts = accounts
+        .map(|(number, units)| (Coldkey::new(account(number)), Rao::new(units * Rao::PER_UNIT)));
     manifest.accounts = accounts.collect();
     manifest.accounts.sort_unstable();
     manifest
@@ -82,7 +82,7 @@ fn a_flood_of_operations_leaves_capacity_for_every_validators_weights() {
 fn a_full_pool_evicts_an_operation_of_the_poorest_account() {
     let (poor, rich) = (account(1_000), account(1_001));
     let equal: Vec<[u8; 32]> = (0..24).map(account).collect();
-    let accounts = (0..24).map(|one| (one, 10)).chain([(1_000, 9), (1_001, 11)]);
+    let accounts = (0..24).map(|number| (number, 10)).chain([(1_000, 9), (1_001, 11)]);
     let state = State::genesis(Arc::new(manifest_with(accounts))).unwrap();
 
     let mut pool = Pool::default();
@@ -198,7 +198,7 @@ fn early_list(subnet: SubnetId, member: &SigningKey) -> AgreementMessage {
 
 #[test]
 fn eviction_stops_at_the_nodes_own_inclusion_list_not_at_a_peers_early_one() {
-    let accounts = (0..24).map(|one| (one, 10)).chain([(1_000, 11), (1_001, 12)]);
+    let accounts = (0..24).map(|number| (number, 10)).chain([(1_000, 11), (1_001, 12)]);
     let mut cluster = Cluster::new(7, manifest_with(accounts), &[], 0);
     cluster.deaf.insert(0);
     cluster.run_until(3_000, |_| false);
@@ -206,19 +206,19 @@ fn eviction_stops_at_the_nodes_own_inclusion_list_not_at_a_peers_early_one() {
     let member = cluster.nodes[1].hotkey;
     cluster.inject(0, member, Channel::Agreement, early_list(subnet, &key(2)).to_bytes());
     cluster.run_until(10, |_| false);
-    let submit = |cluster: &mut Cluster, one, nonce, valid_until| {
+    let submit = |cluster: &mut Cluster, number, nonce, valid_until| {
         let operation = Operation::Transfer { to: Coldkey::new([1; 32]), amount: Rao::new(1) };
-        let (signer, valid_until) = (account(one), Epoch::new(valid_until));
+        let (signer, valid_until) = (account(number), Epoch::new(valid_until));
         let body = RegistryOp { signer, nonce, valid_until, operation };
-        let item = Item::sign(subnet, Body::RegistryOp(body), &account_key(one));
+        let item = Item::sign(subnet, Body::RegistryOp(body), &account_key(number));
         let before = cluster.host(0).submitted.len();
         cluster.submit(0, item.to_bytes());
         assert!(cluster.run_until(10, |cluster| cluster.host(0).submitted.len() > before));
         cluster.host(0).submitted.last().unwrap().clone()
     };
-    for one in 0..24 {
+    for number in 0..24 {
         for (nonce, until) in (0..16).flat_map(|nonce| [(nonce, 5), (nonce, 6)]) {
-            submit(&mut cluster, one, nonce, until).unwrap();
+            submit(&mut cluster, number, nonce, until).unwrap();
         }
     }
     submit(&mut cluster, 1_000, 0, 5).unwrap();

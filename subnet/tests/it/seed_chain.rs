@@ -179,7 +179,7 @@ fn a_chain_that_the_operator_registers_serves_for_one_epoch() {
     // later element.
     command(&mut cluster, serve(chain_start(SMALL)));
     run(&mut cluster, 10);
-    let elements: Vec<Digest> = weights(&cluster).into_iter().map(|(_, one)| one).collect();
+    let elements: Vec<Digest> = weights(&cluster).into_iter().map(|(_, element)| element).collect();
     assert_eq!((elements.len(), elements.iter().collect::<BTreeSet<_>>().len()), (10, 9));
     assert_eq!(member(&cluster).nonce, 4);
     assert_on_period_chain(&cluster, 2);

@@ -30,7 +30,8 @@ fn commit_reveal(manifest: &mut Manifest) {
 fn paid(cluster: &mut Cluster, epoch: u64) -> Vec<bool> {
     assert!(cluster.run_to_epoch(&[0], epoch, 3 * epoch * EPOCH_MS));
     let result = &cluster.host(0).results[&epoch];
-    let miners = cluster.state(0).participants().filter(|(_, one)| one.role == Role::Miner);
+    let miners =
+        cluster.state(0).participants().filter(|(_, participant)| participant.role == Role::Miner);
     miners.map(|(uid, _)| !result.row(uid).unwrap().paid.is_zero()).collect()
 }
 

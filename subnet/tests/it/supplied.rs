@@ -54,7 +54,7 @@ fn a_vector_is_published_across_restarts_until_it_expires_and_counts_once() {
     run(&mut cluster, 10);
     assert_eq!(weights(&cluster), (vec![(3, 16_384), (4, u16::MAX)], 6));
     let results = cluster.host(1).results.iter();
-    let counted = results.filter(|(_, one)| one.header.extensions.standings.unwrap().counted);
+    let counted = results.filter(|(_, result)| result.header.extensions.standings.unwrap().counted);
     assert_eq!(counted.map(|(epoch, _)| *epoch).collect::<Vec<_>>(), [3]);
     assert_eq!(cluster.host(1).odd.iter().filter(|note| note.contains("expired")).count(), 1);
     assert_eq!(cluster.workers.scored, (0, 0));
@@ -73,7 +73,7 @@ fn a_late_vector_counts_once_although_a_restart_repeats_the_epochs_publication()
     }
     run(&mut cluster, 8);
     let results = cluster.host(1).results.iter();
-    let counted = results.filter(|(_, one)| one.header.extensions.standings.unwrap().counted);
+    let counted = results.filter(|(_, result)| result.header.extensions.standings.unwrap().counted);
     assert_eq!(counted.map(|(epoch, _)| *epoch).collect::<Vec<_>>(), [4]);
 }
 

@@ -178,7 +178,7 @@ fn at_most_four_epoch_requests_are_in_flight() {
         now.mono += 1_000;
         let effects = node.step(now, Input::Timer(Timer::Follow));
         asked.extend(asks_for_epochs(&effects).iter().map(|ask| ask.1));
-        assert!(effects.iter().any(|one| matches!(one, Effect::SetTimer(Timer::Follow, _))));
+        assert!(effects.iter().any(|effect| matches!(effect, Effect::SetTimer(Timer::Follow, _))));
     }
     // Peers are asked in the order in which they connected.
     assert_eq!(asked, [1, 2, 3, 4].map(|byte| Hotkey::new([byte; 32])));
@@ -427,7 +427,8 @@ fn a_forged_or_swapped_item_and_a_forged_certificate_count_against_their_sender(
     for (change, expected) in cases {
         let mut epochs: Vec<_> = chain.bundles.iter().map(EpochBundle::to_proto).collect();
         change(&mut epochs);
-        let decoded = epochs.iter().filter_map(|one| EpochBundle::from_proto(one.clone()).ok());
+        let decoded =
+            epochs.iter().filter_map(|message| EpochBundle::from_proto(message.clone()).ok());
         let checked = decoded.filter(|bundle| check_signatures(bundle).is_some()).collect();
         let (mut node, effects) = surrounded(&chain, 1, now);
         node.use_signature_cache(Arc::new(Decoded(checked)));

@@ -13,12 +13,15 @@ impl Canonical for Manifest {
     type Proto = proto::Manifest;
 
     fn to_proto(&self) -> proto::Manifest {
-        let participants = self.participants.iter().map(|one| proto::GenesisParticipant {
-            hotkey: one.hotkey.as_bytes().to_vec(),
-            coldkey: one.coldkey.as_bytes().to_vec(),
-            role: one.role.number(),
-            stake: one.stake.get(),
-            seed_tail: one.seed_tail.map(|tail| tail.as_bytes().to_vec()).unwrap_or_default(),
+        let participants = self.participants.iter().map(|participant| proto::GenesisParticipant {
+            hotkey: participant.hotkey.as_bytes().to_vec(),
+            coldkey: participant.coldkey.as_bytes().to_vec(),
+            role: participant.role.number(),
+            stake: participant.stake.get(),
+            seed_tail: participant
+                .seed_tail
+                .map(|tail| tail.as_bytes().to_vec())
+                .unwrap_or_default(),
         });
         let accounts = self.accounts.iter().map(|(coldkey, balance)| proto::GenesisAccount {
             coldkey: coldkey.as_bytes().to_vec(),
@@ -46,18 +49,18 @@ impl Canonical for Manifest {
         if proto.version != PROTOCOL_VERSION {
             return Err(DecodeError::field("version", "must be 1"));
         }
-        let participants = proto.participants.into_iter().map(|one| {
+        let participants = proto.participants.into_iter().map(|participant| {
             Ok(GenesisParticipant {
-                hotkey: codec::hash32("hotkey", &one.hotkey, Hotkey::new)?,
-                coldkey: codec::hash32("coldkey", &one.coldkey, Coldkey::new)?,
-                role: Role::from_number(one.role)?,
-                stake: Rao::new(one.stake),
-                seed_tail: optional("seed_tail", &one.seed_tail, Digest::new)?,
+                hotkey: codec::hash32("hotkey", &participant.hotkey, Hotkey::new)?,
+                coldkey: codec::hash32("coldkey", &participant.coldkey, Coldkey::new)?,
+                role: Role::from_number(participant.role)?,
+                stake: Rao::new(participant.stake),
+                seed_tail: optional("seed_tail", &participant.seed_tail, Digest::new)?,
             })
         });
-        let accounts = proto.accounts.into_iter().map(|one| {
-            let coldkey = codec::hash32("coldkey", &one.coldkey, Coldkey::new)?;
-            Ok((coldkey, Rao::new(one.balance)))
+        let accounts = proto.accounts.into_iter().map(|account| {
+            let coldkey = codec::hash32("coldkey", &account.coldkey, Coldkey::new)?;
+            Ok((coldkey, Rao::new(account.balance)))
         });
         let missing = |field| DecodeError::field(field, "is missing");
         Ok(Self {

@@ -157,7 +157,7 @@ impl Manifest {
         let rules = &self.hyperparameters;
         // Stake grows, which must not prevent a relaunch.
         let founders = self.participants.iter().filter(|_| self.succession().is_none());
-        let stakes = founders.map(|one| one.stake.get());
+        let stakes = founders.map(|founder| founder.stake.get());
         let minimum = (stakes.fold(0, u64::saturating_add) / 100).max(1);
         let is_restricted =
             rules.extensions.committee.approval || rules.stake_threshold.get() >= minimum;
@@ -216,7 +216,11 @@ mod tests {
                 let parameter = Parameter::named(name).unwrap().number;
                 assert!(parameters.set(&Change { parameter, value }));
             }
-            parameters.violations(&manifest).into_iter().map(|one| one.field).collect::<String>()
+            parameters
+                .violations(&manifest)
+                .into_iter()
+                .map(|violation| violation.field)
+                .collect::<String>()
         };
         let (keep, load) = (("competition.keep_loaded", 1), ("competition.load_time", 15_000));
         assert_eq!(broken(&[keep]), "competition.load_time");
@@ -275,7 +279,11 @@ mod tests {
             let parameter = Parameter::named(name).unwrap().number;
             assert!(parameters.set(&Change { parameter, value }));
             let found = parameters.violations(&manifest);
-            assert_eq!(found.iter().map(|one| &one.field).collect::<Vec<_>>(), [field], "{name}");
+            assert_eq!(
+                found.iter().map(|violation| &violation.field).collect::<Vec<_>>(),
+                [field],
+                "{name}"
+            );
         }
     }
 
@@ -285,7 +293,7 @@ mod tests {
             let mut manifest = base;
             manifest.hyperparameters.extensions.external_weights = true;
             change(&mut manifest.hyperparameters);
-            manifest.violations().into_iter().map(|one| one.field).collect::<Vec<_>>()
+            manifest.violations().into_iter().map(|violation| violation.field).collect::<Vec<_>>()
         };
         let none: [&str; 0] = [];
         assert_eq!(broken(manifest(), |rules| rules.extensions.links = true), none);

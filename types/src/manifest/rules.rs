@@ -44,7 +44,7 @@ impl Manifest {
     }
     fn check_parameters(&self, found: &mut Vec<Violation>) {
         let parameters = Parameters::of(self);
-        found.extend(DECLARATIONS.iter().filter_map(|one| one.check(&parameters)));
+        found.extend(DECLARATIONS.iter().filter_map(|declaration| declaration.check(&parameters)));
         self.check_phases(found);
         self.check_hyperparameters(found);
         self.check_marking(found);
@@ -201,40 +201,40 @@ impl Manifest {
         // A successor continues a running ledger, which may have validators without stake or
         // permit, and miners with stake.
         let is_new = self.succession().is_none();
-        for (uid, one) in self.participants.iter().enumerate() {
+        for (uid, participant) in self.participants.iter().enumerate() {
             let mut bad = |field: &str, rule: &str, hint: &str| {
                 reject(found, &format!("participants[{uid}].{field}"), rule, hint);
             };
-            if !hotkeys.insert(one.hotkey) {
+            if !hotkeys.insert(participant.hotkey) {
                 bad("hotkey", "must not occur twice", "give each participant its own hotkey");
             }
-            if !is_sound_key(one.hotkey.as_bytes()) {
+            if !is_sound_key(participant.hotkey.as_bytes()) {
                 bad(
                     "hotkey",
                     "must be a valid ed25519 public key",
                     "use an address created with `ganglion keys new`",
                 );
             }
-            if !is_sound_key(one.coldkey.as_bytes()) {
+            if !is_sound_key(participant.coldkey.as_bytes()) {
                 bad(
                     "coldkey",
                     "must be a valid ed25519 public key",
                     "use an address created with `ganglion keys new`",
                 );
             }
-            match one.role {
+            match participant.role {
                 Role::Validator => {
                     validators = validators.saturating_add(1);
-                    if is_new && one.stake.is_zero() {
+                    if is_new && participant.stake.is_zero() {
                         bad("stake", "must be above 0 for a validator", "set a stake above 0");
                     }
-                    if one.seed_tail.is_none() {
+                    if participant.seed_tail.is_none() {
                         let hint = "use the value that `ganglion keys seed-tail` prints";
                         bad("seed_tail", "is required for a validator", hint);
                     }
                 }
                 Role::Miner => {
-                    if (is_new && !one.stake.is_zero()) || one.seed_tail.is_some() {
+                    if (is_new && !participant.stake.is_zero()) || participant.seed_tail.is_some() {
                         bad("stake", "a miner must not have stake or seed_tail", "remove them");
                     }
                 }
@@ -252,7 +252,9 @@ impl Manifest {
         if self.owner.is_some_and(|owner| !is_sound_key(owner.as_bytes())) {
             reject(found, "owner", "must be a valid ed25519 public key", hint);
         }
-        for (coldkey, _) in self.accounts.iter().filter(|one| !is_sound_key(one.0.as_bytes())) {
+        for (coldkey, _) in
+            self.accounts.iter().filter(|account| !is_sound_key(account.0.as_bytes()))
+        {
             reject(
                 found,
                 "accounts",
@@ -290,7 +292,10 @@ mod tests {
             let mut manifest = manifest();
             manifest.name = name.into();
             let violations = manifest.violations().into_iter();
-            violations.filter(|one| one.field == "name").map(|one| one.cure).collect()
+            violations
+                .filter(|violation| violation.field == "name")
+                .map(|violation| violation.cure)
+                .collect()
         };
         let ascii = ["use only ASCII letters, digits, punctuation and spaces"];
         assert_eq!(hints(""), ["give the subnet a name"]);
@@ -309,7 +314,7 @@ mod tests {
             let mut manifest = manifest();
             manifest.task.batch_size = batch_size;
             manifest.task.max_output_bytes = Some(limit);
-            manifest.violations().iter().any(|one| one.field == "task.max_output_bytes")
+            manifest.violations().iter().any(|violation| violation.field == "task.max_output_bytes")
         };
         assert!(!refused(64, 16 << 20) && !refused(1_024, 1));
         assert!(refused(65, 16 << 20) && refused(1, (16 << 20) + 1) && refused(1, 0));
@@ -322,7 +327,7 @@ mod tests {
             let mut manifest = manifest();
             manifest.registry = registry;
             manifest.hyperparameters.registry_max_uids = Some(uids);
-            manifest.violations().iter().any(|one| one.field == "registry.max_uids")
+            manifest.violations().iter().any(|violation| violation.field == "registry.max_uids")
         };
         assert!(!refused(Some(source), 1) && !refused(Some(source), 2_500));
         assert!(refused(Some(source), 0) && refused(Some(source), 2_501) && refused(None, 2_500));
@@ -341,7 +346,8 @@ mod tests {
         bad.accounts[0].1 = Rao::SUPPLY_MAX;
         bad.owner = Some(Coldkey::new([0; 32]));
         bad.accounts.insert(0, (Coldkey::new([0; 32]), Rao::ZERO));
-        let fields: Vec<String> = bad.violations().into_iter().map(|one| one.field).collect();
+        let fields: Vec<String> =
+            bad.violations().into_iter().map(|violation| violation.field).collect();
         assert_eq!(
             fields,
             [

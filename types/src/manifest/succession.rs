@@ -142,18 +142,21 @@ impl Succession {
     /// The entering and unbonding amounts, which are neither balance nor stake.
     pub fn in_transit(&self) -> impl Iterator<Item = Rao> {
         let counts = |kind| matches!(kind, AmountKind::Entering | AmountKind::Unbonding(_));
-        self.amounts.iter().filter(move |one| counts(one.kind)).map(|one| one.amount)
+        self.amounts
+            .iter()
+            .filter(move |carried| counts(carried.kind))
+            .map(|carried| carried.amount)
     }
 
     fn to_proto(&self) -> proto::Succession {
-        let members = self.members.iter().map(|one| proto::CarriedMember {
-            uid: one.uid.get().into(),
-            permit: one.permit,
-            take: one.take.into(),
-            founder: one.founder,
+        let members = self.members.iter().map(|member| proto::CarriedMember {
+            uid: member.uid.get().into(),
+            permit: member.permit,
+            take: member.take.into(),
+            founder: member.founder,
         });
-        let amounts = self.amounts.iter().map(|one| {
-            let (kind, release) = match one.kind {
+        let amounts = self.amounts.iter().map(|carried| {
+            let (kind, release) = match carried.kind {
                 AmountKind::Delegated => (1, 0),
                 AmountKind::Entering => (2, 0),
                 AmountKind::Leaving => (3, 0),
@@ -162,15 +165,15 @@ impl Succession {
             proto::CarriedAmount {
                 kind,
                 release,
-                hotkey: one.hotkey.as_bytes().to_vec(),
-                coldkey: one.coldkey.as_bytes().to_vec(),
-                amount: one.amount.get(),
+                hotkey: carried.hotkey.as_bytes().to_vec(),
+                coldkey: carried.coldkey.as_bytes().to_vec(),
+                amount: carried.amount.get(),
             }
         });
-        let rows = self.rows.iter().map(|one| proto::CarriedRow {
-            table: one.table.into(),
-            key: one.key.clone(),
-            value: one.value.clone(),
+        let rows = self.rows.iter().map(|row| proto::CarriedRow {
+            table: row.table.into(),
+            key: row.key.clone(),
+            value: row.value.clone(),
         });
         proto::Succession {
             subnet: self.subnet.as_bytes().to_vec(),
@@ -186,24 +189,24 @@ impl Succession {
 
     fn from_proto(proto: proto::Succession) -> Result<Self, DecodeError> {
         let uid = |number| codec::u16_field("uid", number).map(Uid::new);
-        let members = proto.members.into_iter().map(|one| {
-            let take = codec::u16_field("take", one.take)?;
-            Ok(CarriedMember::new(uid(one.uid)?, one.permit, take, one.founder))
+        let members = proto.members.into_iter().map(|member| {
+            let take = codec::u16_field("take", member.take)?;
+            Ok(CarriedMember::new(uid(member.uid)?, member.permit, take, member.founder))
         });
-        let amounts = proto.amounts.into_iter().map(|one| {
-            let kind = match one.kind {
+        let amounts = proto.amounts.into_iter().map(|carried| {
+            let kind = match carried.kind {
                 1 => AmountKind::Delegated,
                 2 => AmountKind::Entering,
                 3 => AmountKind::Leaving,
-                4 => AmountKind::Unbonding(Epoch::new(one.release)),
+                4 => AmountKind::Unbonding(Epoch::new(carried.release)),
                 _ => return Err(DecodeError::field("kind", "must be 1 to 4")),
             };
-            let hotkey = codec::hash32("hotkey", &one.hotkey, Hotkey::new)?;
-            let coldkey = codec::hash32("coldkey", &one.coldkey, Coldkey::new)?;
-            Ok(CarriedAmount::new(kind, hotkey, coldkey, Rao::new(one.amount)))
+            let hotkey = codec::hash32("hotkey", &carried.hotkey, Hotkey::new)?;
+            let coldkey = codec::hash32("coldkey", &carried.coldkey, Coldkey::new)?;
+            Ok(CarriedAmount::new(kind, hotkey, coldkey, Rao::new(carried.amount)))
         });
-        let rows = proto.rows.into_iter().map(|one| match u8::try_from(one.table) {
-            Ok(table) => Ok(CarriedRow::new(table, one.key, one.value)),
+        let rows = proto.rows.into_iter().map(|row| match u8::try_from(row.table) {
+            Ok(table) => Ok(CarriedRow::new(table, row.key, row.value)),
             Err(_) => Err(DecodeError::field("table", "must be below 256")),
         });
         Ok(Self {
@@ -247,8 +250,11 @@ impl Manifest {
     /// The genesis participants with their uids, which are their positions except in a successor.
     pub fn participants_by_uid(&self) -> impl Iterator<Item = (Uid, &GenesisParticipant)> {
         let members = self.succession().map_or(&[][..], |succession| &succession.members);
-        (0..=u16::MAX).zip(&self.participants).map(move |(index, one)| {
-            (members.get(usize::from(index)).map_or(Uid::new(index), |member| member.uid), one)
+        (0..=u16::MAX).zip(&self.participants).map(move |(index, participant)| {
+            (
+                members.get(usize::from(index)).map_or(Uid::new(index), |member| member.uid),
+                participant,
+            )
         })
     }
 
@@ -259,10 +265,10 @@ impl Manifest {
             return self
                 .participants
                 .get(uid.index())
-                .is_some_and(|one| one.role == Role::Validator);
+                .is_some_and(|participant| participant.role == Role::Validator);
         };
-        let index = members.binary_search_by_key(&uid, |one| one.uid).ok();
-        index.and_then(|index| members.get(index)).is_some_and(|one| one.founder)
+        let index = members.binary_search_by_key(&uid, |member| member.uid).ok();
+        index.and_then(|index| members.get(index)).is_some_and(|member| member.founder)
     }
 
     /// The number that `epoch` would have if no ancestor of this subnet had been relaunched.
@@ -274,7 +280,7 @@ impl Manifest {
     /// The sum of the stakes, balances and amounts in transit at genesis, in rao.
     #[must_use]
     pub fn genesis_supply(&self) -> u128 {
-        let stakes = self.participants.iter().map(|one| one.stake);
+        let stakes = self.participants.iter().map(|participant| participant.stake);
         let balances = self.accounts.iter().map(|account| account.1);
         let in_transit = self.succession().into_iter().flat_map(Succession::in_transit);
         let all = stakes.chain(balances).chain(in_transit);

@@ -15,17 +15,17 @@ impl Manifest {
         let rules = &self.hyperparameters;
         let pairs = self.participants.iter().zip(members);
         let seated = pairs
-            .filter(|(one, member)| {
-                member.permit && one.role == Role::Validator && !one.stake.is_zero()
+            .filter(|(participant, member)| {
+                member.permit && participant.role == Role::Validator && !participant.stake.is_zero()
             })
             .count();
         let has_uids = members.len() == self.participants.len()
             && members.is_sorted_by(|a, b| a.uid < b.uid)
-            && members.iter().all(|one| one.uid.get() < rules.max_allowed_uids);
+            && members.iter().all(|member| member.uid.get() < rules.max_allowed_uids);
         let has_amounts = amounts
             .is_sorted_by(|a, b| (a.kind, a.hotkey, a.coldkey) < (b.kind, b.hotkey, b.coldkey))
-            && amounts.iter().all(|one| {
-                !one.amount.is_zero() && one.kind != AmountKind::Unbonding(Epoch::GENESIS)
+            && amounts.iter().all(|carried| {
+                !carried.amount.is_zero() && carried.kind != AmountKind::Unbonding(Epoch::GENESIS)
             });
         let has_rows = rows.is_sorted_by(|a, b| (a.table, &a.key) < (b.table, &b.key))
             && rows.iter().all(|row| CarriedRow::is_allowed(row.table, &row.key));
@@ -63,14 +63,19 @@ impl Manifest {
     }
 
     fn covers_amounts(&self, succession: &Succession) -> bool {
-        let mut stakes: BTreeMap<Hotkey, Rao> =
-            self.participants.iter().map(|one| (one.hotkey, one.stake)).collect();
-        succession.amounts.iter().all(|one| match (one.kind, stakes.get_mut(&one.hotkey)) {
-            (AmountKind::Delegated, Some(stake)) => {
-                stake.checked_sub(one.amount).map(|rest| *stake = rest).is_some()
+        let mut stakes: BTreeMap<Hotkey, Rao> = self
+            .participants
+            .iter()
+            .map(|participant| (participant.hotkey, participant.stake))
+            .collect();
+        succession.amounts.iter().all(|carried| {
+            match (carried.kind, stakes.get_mut(&carried.hotkey)) {
+                (AmountKind::Delegated, Some(stake)) => {
+                    stake.checked_sub(carried.amount).map(|rest| *stake = rest).is_some()
+                }
+                (AmountKind::Unbonding(_), _) | (_, Some(_)) => true,
+                (_, None) => false,
             }
-            (AmountKind::Unbonding(_), _) | (_, Some(_)) => true,
-            (_, None) => false,
         })
     }
 }

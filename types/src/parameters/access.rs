@@ -179,7 +179,12 @@ macro_rules! payout {
 macro_rules! competition {
     ($field:ident) => {
         Access {
-            read: |all| all.hyperparameters.extensions.competition.map(|one| one.$field.to_word()),
+            read: |all| {
+                all.hyperparameters
+                    .extensions
+                    .competition
+                    .map(|competition| competition.$field.to_word())
+            },
             write: |all, word| {
                 let table = all.hyperparameters.extensions.competition.as_mut();
                 table.is_some_and(|rules| rules.$field.put(word))

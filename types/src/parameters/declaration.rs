@@ -214,10 +214,10 @@ impl Declaration {
     #[allow(clippy::panic, reason = "evaluated at compile time")]
     pub const fn known(name: &str) -> &'static Self {
         let mut all = DECLARATIONS;
-        while let [one, rest @ ..] = all {
+        while let [declaration, rest @ ..] = all {
             // `==` on strings is not available in constants.
-            if one.name.eq_ignore_ascii_case(name) {
-                return one;
+            if declaration.name.eq_ignore_ascii_case(name) {
+                return declaration;
             }
             all = rest;
         }
@@ -227,7 +227,7 @@ impl Declaration {
     /// The declaration with this number.
     #[must_use]
     pub fn of(number: u32) -> Option<&'static Self> {
-        DECLARATIONS.iter().find(|one| one.number == number)
+        DECLARATIONS.iter().find(|declaration| declaration.number == number)
     }
 
     /// The parameter's value; `None` if the subnet lacks its table and cannot add it.
@@ -324,13 +324,25 @@ mod tests {
         let mut defaults = default_parameters();
         defaults.hyperparameters.marking = Some(Marking::for_batch(64));
         defaults.hyperparameters.extensions.competition = Some(Competition::DEFAULT);
-        for one in DECLARATIONS {
-            assert_eq!(one.get(&defaults), Some(one.default_value), "{}", one.name);
-            assert_eq!(one.violation(one.default_value), None);
-            if one.bounds.max.is_some() {
-                let (mut changed, (min, max)) = (defaults, one.range);
-                assert!(one.set(&mut changed, min) && one.set(&mut changed, max), "{}", one.name);
-                assert!(one.violation(max).is_none() && one.violation(max + 1).is_some());
+        for declaration in DECLARATIONS {
+            assert_eq!(
+                declaration.get(&defaults),
+                Some(declaration.default_value),
+                "{}",
+                declaration.name
+            );
+            assert_eq!(declaration.violation(declaration.default_value), None);
+            if declaration.bounds.max.is_some() {
+                let (mut changed, (min, max)) = (defaults, declaration.range);
+                assert!(
+                    declaration.set(&mut changed, min) && declaration.set(&mut changed, max),
+                    "{}",
+                    declaration.name
+                );
+                assert!(
+                    declaration.violation(max).is_none()
+                        && declaration.violation(max + 1).is_some()
+                );
             }
         }
     }

@@ -78,7 +78,7 @@ impl Parameters {
     /// The value of the parameter with this number; `None` if the number is unknown.
     #[must_use]
     pub fn get(&self, number: u32) -> Option<u64> {
-        Declaration::of(number).map(|one| one.get(self).unwrap_or(0))
+        Declaration::of(number).map(|declaration| declaration.get(self).unwrap_or(0))
     }
 
     /// Applies one change. Returns `false` and changes nothing if the number is unknown, the value
@@ -86,7 +86,8 @@ impl Parameters {
     /// that omits it. Bounds are checked separately, by [`violations`](Self::violations).
     #[must_use]
     pub fn set(&mut self, change: &Change) -> bool {
-        Declaration::of(change.parameter).is_some_and(|one| one.set(self, change.value))
+        Declaration::of(change.parameter)
+            .is_some_and(|declaration| declaration.set(self, change.value))
     }
 
     /// Returns every rule that `manifest` would violate if it had these parameters.
@@ -133,13 +134,13 @@ impl Parameter {
     /// Looks up a parameter by its number.
     #[must_use]
     pub fn of(number: u32) -> Option<&'static Self> {
-        Self::ALL.iter().find(|one| one.number == number)
+        Self::ALL.iter().find(|parameter| parameter.number == number)
     }
 
     /// Looks up a parameter by its key in the manifest file, such as `kappa` or `phases.vote`.
     #[must_use]
     pub fn named(name: &str) -> Option<&'static Self> {
-        Self::ALL.iter().find(|one| one.name == name)
+        Self::ALL.iter().find(|parameter| parameter.name == name)
     }
 }
 
@@ -164,21 +165,24 @@ mod tests {
     #[test]
     fn every_parameter_is_read_as_it_is_written_and_touches_no_other() {
         assert!(Parameter::ALL.is_sorted_by(|a, b| a.number < b.number));
-        for one in Parameter::ALL {
+        for parameter in Parameter::ALL {
             let before = parameters();
             let mut after = before;
-            let lowest = Declaration::of(one.number).unwrap().range.0;
-            let value = lowest + u64::from(before.get(one.number) == Some(lowest));
-            assert!(after.set(&Change { parameter: one.number, value }), "{one:?}");
+            let lowest = Declaration::of(parameter.number).unwrap().range.0;
+            let value = lowest + u64::from(before.get(parameter.number) == Some(lowest));
+            assert!(after.set(&Change { parameter: parameter.number, value }), "{parameter:?}");
             for other in Parameter::ALL {
-                let expected = if other.number == one.number {
+                let expected = if other.number == parameter.number {
                     value
                 } else {
                     before.get(other.number).unwrap()
                 };
-                assert_eq!(after.get(other.number), Some(expected), "{one:?} and {other:?}");
+                assert_eq!(after.get(other.number), Some(expected), "{parameter:?} and {other:?}");
             }
-            assert_eq!(Parameter::named(one.name).map(|found| found.number), Some(one.number));
+            assert_eq!(
+                Parameter::named(parameter.name).map(|found| found.number),
+                Some(parameter.number)
+            );
         }
     }
 
@@ -191,13 +195,13 @@ mod tests {
             plain
         };
         let before = parameters().hyperparameters.to_proto().encode_to_vec();
-        for one in Parameter::ALL.iter().filter(|one| one.number < 100) {
+        for parameter in Parameter::ALL.iter().filter(|parameter| parameter.number < 100) {
             let mut changed = parameters();
-            let value = 1 - changed.get(one.number).unwrap().min(1);
-            assert!(changed.set(&Change { parameter: one.number, value }));
+            let value = 1 - changed.get(parameter.number).unwrap().min(1);
+            assert!(changed.set(&Change { parameter: parameter.number, value }));
             let after = changed.hyperparameters.to_proto().encode_to_vec();
             let first = before.iter().zip(&after).position(|(a, b)| a != b);
-            assert!(first.is_some() || before.len() != after.len(), "{one:?}");
+            assert!(first.is_some() || before.len() != after.len(), "{parameter:?}");
             let fields = |bytes: &[u8]| -> Vec<(u64, u64)> {
                 let mut bytes = bytes;
                 let mut found = Vec::new();
@@ -209,10 +213,16 @@ mod tests {
             };
             let (old, new) = (fields(&before), fields(&after));
             let differs = |from: &[(u64, u64)], to: &[(u64, u64)]| {
-                from.iter().filter(|one| !to.contains(one)).map(|one| one.0).collect::<Vec<_>>()
+                from.iter()
+                    .filter(|entry| !to.contains(entry))
+                    .map(|entry| entry.0)
+                    .collect::<Vec<_>>()
             };
             let touched = [differs(&old, &new), differs(&new, &old)].concat();
-            assert!(touched.iter().all(|number| *number == u64::from(one.number)), "{one:?}");
+            assert!(
+                touched.iter().all(|number| *number == u64::from(parameter.number)),
+                "{parameter:?}"
+            );
         }
     }
 

@@ -128,9 +128,13 @@ mod tests {
     }
 
     /// Asserts that `verify` and `verify_all` agree on a signature, and returns their result.
-    fn verdict(signer: &[u8; 32], one: Signed) -> bool {
-        let is_valid = verify(signer, &one.0, &one.1);
-        assert_eq!(verify_all(signer, &[one; SIGNATURES_MIN]), is_valid, "{signer:?} {one:?}");
+    fn verdict(signer: &[u8; 32], signed: Signed) -> bool {
+        let is_valid = verify(signer, &signed.0, &signed.1);
+        assert_eq!(
+            verify_all(signer, &[signed; SIGNATURES_MIN]),
+            is_valid,
+            "{signer:?} {signed:?}"
+        );
         is_valid
     }
 

@@ -77,8 +77,8 @@ pub(crate) fn every_change_is_named(lines: &[Line]) {
     let frozen = text(lines);
     for (at, line) in lines.iter().enumerate() {
         let mut changed = lines.to_vec();
-        let one = &mut changed[at];
-        let byte = one.bytes.last_mut().or(one.digest.last_mut()).unwrap();
+        let entry = &mut changed[at];
+        let byte = entry.bytes.last_mut().or(entry.digest.last_mut()).unwrap();
         *byte ^= 1;
         assert_eq!(differing(&frozen, &changed), std::slice::from_ref(&line.name));
     }

@@ -49,7 +49,8 @@ pub(in crate::ledger) fn forfeiture(state: &State, evidence: &Evidence) -> Optio
     let uid = state.uid_behind(offender).filter(|_| state.is_liable_for(offender, epoch))?;
     let mechid = u16::try_from(evidence.round()).ok()?;
     let key = CommitKey { uid, mechid, epoch };
-    let updated = state.participant(uid).is_some_and(|one| one.last_update == epoch);
+    let updated =
+        state.participant(uid).is_some_and(|participant| participant.last_update == epoch);
     Some(Forfeiture {
         uid,
         commit: state.commit(&key).map(|_| key),

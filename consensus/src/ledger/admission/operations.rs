@@ -275,10 +275,10 @@ impl Registration {
     }
 }
 
-fn admit_registration(state: &State, one: &Registration) -> Result<(), Inadmissible> {
+fn admit_registration(state: &State, registration: &Registration) -> Result<(), Inadmissible> {
     admit_new_participant(state)?;
-    admit_tail(one.role, one.seed_tail.as_ref())?;
-    let hotkey = one.hotkey;
+    admit_tail(registration.role, registration.seed_tail.as_ref())?;
+    let hotkey = registration.hotkey;
     if let Some(uid) = state.uid_of(&hotkey) {
         return Err(Inadmissible::AlreadyRegistered { hotkey, uid });
     }
@@ -289,13 +289,13 @@ fn admit_registration(state: &State, one: &Registration) -> Result<(), Inadmissi
     if state.is_full() {
         return Err(Inadmissible::Full { max: state.hyperparameters().max_allowed_uids });
     }
-    if !state.registration_cuts().any(|cut| cut == one.prev) {
-        return Err(Inadmissible::StaleWork { prev: one.prev });
+    if !state.registration_cuts().any(|cut| cut == registration.prev) {
+        return Err(Inadmissible::StaleWork { prev: registration.prev });
     }
     let difficulty = state.chain().difficulty;
-    if !one.challenge(state.subnet()).is_solved_by(one.pow_nonce, difficulty) {
+    if !registration.challenge(state.subnet()).is_solved_by(registration.pow_nonce, difficulty) {
         return Err(Inadmissible::LittleWork { difficulty });
     }
     admit_key("hotkey", hotkey.as_bytes())?;
-    admit_key("coldkey", one.coldkey.as_bytes())
+    admit_key("coldkey", registration.coldkey.as_bytes())
 }

@@ -169,7 +169,8 @@ impl RowRules {
 /// The number of participants registered before `epoch`, minus one for the signer. Counting stops
 /// at `min_allowed_weights`, because no vector needs more entries.
 fn count_other_participants(state: &State, rules: &Hyperparameters, epoch: Epoch) -> u16 {
-    let registered = state.participants().filter(|(_, one)| one.registered_at < epoch);
+    let registered =
+        state.participants().filter(|(_, participant)| participant.registered_at < epoch);
     let registered =
         registered.take(usize::from(rules.min_allowed_weights).saturating_add(1)).count();
     u16::try_from(registered).unwrap_or(u16::MAX).saturating_sub(1)

@@ -28,8 +28,9 @@ pub(in crate::ledger) fn redistribute(
         |share: &Share| Some(share.uid) != rules.burn_uid || injected::has(RuleBug::BurnUidPaid);
     let incentives: Vec<u64> =
         shares.iter().map(|share| if is_paid(share) { share.mining } else { 0 }).collect();
-    let rest =
-        part.saturating_sub(total(shares.iter().filter(|one| !is_paid(one)).map(|one| one.mining)));
+    let rest = part.saturating_sub(total(
+        shares.iter().filter(|share| !is_paid(share)).map(|share| share.mining),
+    ));
     let burn = if injected::has(RuleBug::BurnIgnored) { 0 } else { rules.burn };
     let kept = [MILLION.saturating_sub(burn), burn].map(u64::from);
     let kept = split(rest, &kept).first().copied().unwrap_or(0);

@@ -144,7 +144,7 @@ impl State {
         if self.hyperparameters().extensions.active_payout().is_some() {
             self.lead.incentives.get(&uid).copied().unwrap_or(0).into()
         } else {
-            self.participant(uid).map_or(0, |one| one.emission.get())
+            self.participant(uid).map_or(0, |participant| participant.emission.get())
         }
     }
 
@@ -189,7 +189,7 @@ impl State {
         // Leaders that come and go must not push out one that is still paid.
         if self.lead.former.len() > FORMER_LEADERS_MAX
             && self.rules() >= Rules::V2
-            && let Some(departed) = self.lead.former.iter().rposition(|one| one.uid.is_none())
+            && let Some(departed) = self.lead.former.iter().rposition(|reign| reign.uid.is_none())
         {
             self.lead.former.remove(departed);
         }
@@ -207,10 +207,12 @@ impl State {
         self.lead.score = scores.map(|scores| scores.own);
         let trials =
             self.submissions.values_mut().filter(|_| !injected::has(RuleBug::TrialsNotRestarted));
-        trials.filter(|one| one.status == SubmissionStatus::OnTrial).for_each(Submission::restart);
-        self.lead.leader = self.participant(uid).map(|one| Reign {
+        trials
+            .filter(|submission| submission.status == SubmissionStatus::OnTrial)
+            .for_each(Submission::restart);
+        self.lead.leader = self.participant(uid).map(|participant| Reign {
             uid: Some(uid),
-            hotkey: one.hotkey,
+            hotkey: participant.hotkey,
             since: self.next_epoch(),
             until: None,
             lead,
@@ -243,11 +245,13 @@ impl State {
     }
 
     fn voting_stake(&self, uid: Uid) -> u64 {
-        self.participant(uid).filter(|one| one.is_member()).map_or(0, |one| one.stake.get())
+        self.participant(uid)
+            .filter(|participant| participant.is_member())
+            .map_or(0, |member| member.stake.get())
     }
 
     fn is_miner(&self, uid: Uid) -> bool {
-        self.participant(uid).is_some_and(|one| one.role == Role::Miner)
+        self.participant(uid).is_some_and(|participant| participant.role == Role::Miner)
     }
 
     fn may_lead(&self, uid: Uid) -> bool {

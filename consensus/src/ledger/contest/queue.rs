@@ -131,10 +131,12 @@ impl State {
     /// The uids whose submissions are on trial or wait for it, in order.
     #[must_use]
     pub fn queue(&self) -> Vec<Uid> {
-        let pending = self.submissions.iter().filter(|(_, one)| one.status.is_pending());
+        let pending =
+            self.submissions.iter().filter(|(_, submission)| submission.status.is_pending());
         let carried = self.carried_queue_positions();
-        let mut queue: Vec<_> =
-            pending.map(|(uid, one)| (one.submitted_at, carried.get(uid), *uid)).collect();
+        let mut queue: Vec<_> = pending
+            .map(|(uid, submission)| (submission.submitted_at, carried.get(uid), *uid))
+            .collect();
         queue.sort_unstable();
         if injected::has(RuleBug::QueueByUid) {
             queue.sort_unstable_by_key(|(.., uid)| *uid);
@@ -154,7 +156,7 @@ impl State {
     #[must_use]
     pub fn submission_difficulty(&self) -> Option<u64> {
         let rules = self.hyperparameters().extensions.competition?;
-        let pending = self.submissions.values().filter(|one| one.status.is_pending());
+        let pending = self.submissions.values().filter(|submission| submission.status.is_pending());
         Some(rules.difficulty(pending.count()))
     }
 
@@ -165,7 +167,7 @@ impl State {
     }
 
     pub(in crate::ledger) fn submission_status(&self, uid: Uid) -> Option<SubmissionStatus> {
-        self.submissions.get(&uid).map(|one| one.status)
+        self.submissions.get(&uid).map(|submission| submission.status)
     }
 
     /// Executes `submit`.
@@ -219,24 +221,25 @@ impl State {
         let fetched = Epoch::new(next.get().saturating_add(rules.fetch_epochs.into()));
         let mut may_run = true;
         for (position, uid) in self.queue().into_iter().enumerate() {
-            let Some(one) = self.submissions.get_mut(&uid) else { continue };
+            let Some(submission) = self.submissions.get_mut(&uid) else { continue };
             if position < trials.saturating_mul(2) {
-                one.starts.get_or_insert(if injected::has(RuleBug::FetchTimeSkipped) {
+                submission.starts.get_or_insert(if injected::has(RuleBug::FetchTimeSkipped) {
                     next
                 } else {
                     fetched
                 });
             }
-            let is_due = one.starts.is_some_and(|starts| starts <= next);
+            let is_due = submission.starts.is_some_and(|starts| starts <= next);
             may_run &= position < trials && is_due;
-            match (one.status, may_run) {
+            match (submission.status, may_run) {
                 (SubmissionStatus::Queued, true) => {
-                    (one.status, one.starts) = (SubmissionStatus::OnTrial, Some(next));
+                    (submission.status, submission.starts) =
+                        (SubmissionStatus::OnTrial, Some(next));
                 }
                 // A revision has lowered `trials`.
                 (SubmissionStatus::OnTrial, false) => {
-                    one.status = SubmissionStatus::Queued;
-                    one.restart();
+                    submission.status = SubmissionStatus::Queued;
+                    submission.restart();
                 }
                 _ => {}
             }

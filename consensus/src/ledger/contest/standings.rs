@@ -45,16 +45,20 @@ pub struct Contender {
 
 impl ResultExtensions {
     pub(in crate::ledger) fn to_proto(self) -> Option<proto::ResultExtensions> {
-        let contender = |one: Contender| {
-            message!(Contender { uid: one.uid.get().into(), epochs: one.epochs, lead: one.lead })
+        let contender = |contender: Contender| {
+            message!(Contender {
+                uid: contender.uid.get().into(),
+                epochs: contender.epochs,
+                lead: contender.lead
+            })
         };
-        let table = self.standings.map(|one| {
+        let table = self.standings.map(|standings| {
             message!(Standings {
-                counted: one.counted,
-                margin: one.margin,
-                hold: one.hold.into(),
-                leader: one.leader.map(contender),
-                challenger: one.challenger.map(contender),
+                counted: standings.counted,
+                margin: standings.margin,
+                hold: standings.hold.into(),
+                leader: standings.leader.map(contender),
+                challenger: standings.challenger.map(contender),
             })
         });
         (self != Self::default()).then(|| {
@@ -65,17 +69,17 @@ impl ResultExtensions {
     /// Drops any field that is out of range. The caller re-encodes the value and compares the
     /// bytes, and so rejects such input.
     pub(in crate::ledger) fn from_proto(proto: proto::ResultExtensions) -> Self {
-        let contender = |one: proto::Contender| {
-            let uid = Uid::new(one.uid.try_into().ok()?);
-            Some(Contender { uid, epochs: one.epochs, lead: one.lead })
+        let contender = |contender: proto::Contender| {
+            let uid = Uid::new(contender.uid.try_into().ok()?);
+            Some(Contender { uid, epochs: contender.epochs, lead: contender.lead })
         };
-        let standings = proto.standings.and_then(|one| {
+        let standings = proto.standings.and_then(|standings| {
             Some(Standings {
-                counted: one.counted,
-                margin: one.margin,
-                hold: one.hold.try_into().ok()?,
-                leader: one.leader.and_then(contender),
-                challenger: one.challenger.and_then(contender),
+                counted: standings.counted,
+                margin: standings.margin,
+                hold: standings.hold.try_into().ok()?,
+                leader: standings.leader.and_then(contender),
+                challenger: standings.challenger.and_then(contender),
             })
         });
         Self { burned_pay: Rao::new(proto.burned_pay), standings }

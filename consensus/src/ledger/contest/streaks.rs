@@ -51,7 +51,7 @@ fn lead_of(state: &State, consensus: &[u16], uid: Uid) -> i32 {
 /// The tie-breaker between miners with equally long streaks. The greatest value wins: the highest
 /// consensus weight, then the earliest registration, then the lowest uid.
 fn rank(state: &State, consensus: &[u16], uid: Uid) -> impl Ord + use<> {
-    let registered = state.participant(uid).map(|one| one.registered_at);
+    let registered = state.participant(uid).map(|participant| participant.registered_at);
     (weight(consensus, uid), Reverse(registered), Reverse(uid))
 }
 

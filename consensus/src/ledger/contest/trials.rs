@@ -59,13 +59,14 @@ pub(super) fn advance(state: &mut State, rules: &PayoutRules, evaluations: &Eval
 fn count(state: &mut State, uid: Uid, evaluations: &Evaluations, cap: i32) {
     let Some(mut trial) = state.submissions.get(&uid).cloned() else { return };
     let (starts, leader) = (trial.starts, state.leader_uid());
-    let evaluators =
-        evaluations.iter().filter(|(_, one)| starts.is_some_and(|first| one.epoch >= first));
+    let evaluators = evaluations
+        .iter()
+        .filter(|(_, evaluation)| starts.is_some_and(|first| evaluation.epoch >= first));
     if !state.is_majority(evaluators.clone().map(|(validator, _)| *validator)) {
         return;
     }
     let has_scores = state.rules() >= Rules::V2;
-    let working = evaluators.clone().filter(|(_, one)| one.score(leader) > 0);
+    let working = evaluators.clone().filter(|(_, evaluation)| evaluation.score(leader) > 0);
     if has_scores && leader.is_some() && !state.is_majority(working.map(|(uid, _)| *uid)) {
         trial.leader_failures = trial.leader_failures.min(EXCUSED_FAILURES).saturating_add(1);
         if trial.leader_failures <= EXCUSED_FAILURES
@@ -131,7 +132,7 @@ fn mean_scores(state: &State, trial: &Submission) -> TrialScores {
 /// Moves the leader's recent score an eighth of the way to this epoch's median.
 fn update_leader_score(state: &mut State, evaluations: &Evaluations) {
     let Some(leader) = state.leader_uid().filter(|_| state.rules() >= Rules::V2) else { return };
-    let scores = evaluations.iter().map(|(uid, one)| (*uid, one.score(Some(leader))));
+    let scores = evaluations.iter().map(|(uid, evaluation)| (*uid, evaluation.score(Some(leader))));
     if let Some(new) = median(state, scores) {
         let old = state.lead.score.unwrap_or(new);
         state.lead.score = Some(old.saturating_mul(7).saturating_add(new) / 8);
@@ -162,10 +163,22 @@ impl State {
     /// measured. Evaluations of this epoch, which are revealed in the next, do not count either.
     pub(in crate::ledger) fn restart_revised_trials(&mut self, before: &Self) {
         let limits = |state: &Self| {
-            let one = state.hyperparameters().extensions.competition?;
-            let sizes = (one.max_bytes, one.memory_bytes, one.scratch_bytes);
-            let times = (one.time_limit_ms, one.load_time_ms, one.environment_time_ms);
-            Some((sizes, times, one.processes, one.cores, one.max_steps, one.keep_loaded))
+            let competition = state.hyperparameters().extensions.competition?;
+            let sizes =
+                (competition.max_bytes, competition.memory_bytes, competition.scratch_bytes);
+            let times = (
+                competition.time_limit_ms,
+                competition.load_time_ms,
+                competition.environment_time_ms,
+            );
+            Some((
+                sizes,
+                times,
+                competition.processes,
+                competition.cores,
+                competition.max_steps,
+                competition.keep_loaded,
+            ))
         };
         let is_same = self.rules() == before.rules()
             && limits(self) == limits(before)
@@ -177,7 +190,7 @@ impl State {
         self.lead.score = None;
         let starts = Some(self.next_epoch().next());
         let trials = self.submissions.values_mut();
-        for trial in trials.filter(|one| one.status == SubmissionStatus::OnTrial) {
+        for trial in trials.filter(|submission| submission.status == SubmissionStatus::OnTrial) {
             trial.restart();
             trial.starts = starts;
         }

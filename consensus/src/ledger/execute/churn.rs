@@ -41,13 +41,13 @@ impl Execution {
     fn remove_expired_hotkeys(&mut self) {
         let state = &self.state;
         let stays = |hotkey: &Hotkey| {
-            let one = state.uid_of(hotkey).and_then(|uid| state.participant(uid));
-            one.is_some_and(|one| !state.follows() || one.is_member())
+            let participant = state.uid_of(hotkey).and_then(|uid| state.participant(uid));
+            participant.is_some_and(|participant| !state.follows() || participant.is_member())
         };
         let old = state
             .former
             .iter()
-            .filter(|(hotkey, one)| state.retention_end(one) <= self.epoch && !stays(hotkey));
+            .filter(|(hotkey, former)| state.retention_end(former) <= self.epoch && !stays(hotkey));
         let old: Vec<Hotkey> = old.map(|(hotkey, _)| *hotkey).collect();
         for hotkey in old {
             self.state.former.remove(&hotkey);
@@ -58,13 +58,13 @@ impl Execution {
     /// passing one amount from key to key would leave a row behind at each step.
     fn close_accounts(&mut self) {
         let state = &mut self.state;
-        let empty = state.accounts.iter().filter(|(_, one)| one.balance.is_zero());
+        let empty = state.accounts.iter().filter(|(_, account)| account.balance.is_zero());
         let mut empty: BTreeSet<Coldkey> = empty.map(|(coldkey, _)| *coldkey).collect();
         if empty.is_empty() {
             return;
         }
-        for (_, one) in state.participants() {
-            empty.remove(&one.coldkey);
+        for (_, participant) in state.participants() {
+            empty.remove(&participant.coldkey);
         }
         let delegating = state.delegations.keys().map(|(_, coldkey)| coldkey);
         let entering = state.entering.keys().map(|(_, coldkey)| coldkey);
@@ -80,9 +80,9 @@ impl Execution {
     fn activate_stake(&mut self, hotkey: Hotkey, coldkey: Coldkey, amount: Rao) {
         // The uid exists, because ending a membership refunds its entering amounts.
         let Some(uid) = self.state.uid_of(&hotkey) else { return };
-        let Some(one) = self.state.participant_mut(uid) else { return };
-        one.stake = Rao::new(one.stake.get().saturating_add(amount.get()));
-        if one.coldkey != coldkey {
+        let Some(participant) = self.state.participant_mut(uid) else { return };
+        participant.stake = Rao::new(participant.stake.get().saturating_add(amount.get()));
+        if participant.coldkey != coldkey {
             add(&mut self.state.delegations, (uid, coldkey), amount);
         }
         take(&mut self.state.entering, &(hotkey, coldkey), amount);
@@ -91,20 +91,21 @@ impl Execution {
     /// Moves a leaving amount from stake to unbonding. An amount whose removal would empty the
     /// committee stays queued.
     fn withdraw_stake(&mut self, uid: Uid, coldkey: Coldkey, amount: Rao) {
-        let Some(one) = self.state.participant(uid).copied() else { return };
-        let rest = Rao::new(one.stake.get().saturating_sub(amount.get()));
-        let other = |(other, one): (Uid, &Participant)| other != uid && one.is_member();
-        if one.is_member() && rest.is_zero() && !self.state.participants().any(other) {
+        let Some(participant) = self.state.participant(uid).copied() else { return };
+        let rest = Rao::new(participant.stake.get().saturating_sub(amount.get()));
+        let other =
+            |(other, participant): (Uid, &Participant)| other != uid && participant.is_member();
+        if participant.is_member() && rest.is_zero() && !self.state.participants().any(other) {
             return;
         }
-        if let Some(one) = self.state.participant_mut(uid) {
-            one.stake = rest;
+        if let Some(participant) = self.state.participant_mut(uid) {
+            participant.stake = rest;
         }
-        if one.coldkey != coldkey {
+        if participant.coldkey != coldkey {
             take(&mut self.state.delegations, &(uid, coldkey), amount);
         }
         take(&mut self.state.leaving, &(uid, coldkey), amount);
-        self.state.unbond(one.hotkey, coldkey, amount, self.epoch);
+        self.state.unbond(participant.hotkey, coldkey, amount, self.epoch);
     }
 
     fn release(&mut self) {

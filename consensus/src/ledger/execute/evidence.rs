@@ -16,7 +16,7 @@ impl Execution {
     /// Applies evidence about weights first, then agreement evidence, which may end memberships.
     pub(super) fn apply_evidence(&mut self, all: &BTreeMap<ItemId, &Evidence>) {
         let mut first_evidence: BTreeMap<(Uid, u64, u32), ItemId> = BTreeMap::new();
-        for (id, evidence) in all.iter().filter(|(_, one)| !one.slashes()) {
+        for (id, evidence) in all.iter().filter(|(_, evidence)| !evidence.slashes()) {
             let outcome = match forfeiture(&self.state, evidence) {
                 Some(forfeited) => {
                     let key = (forfeited.uid, evidence.epoch().get(), evidence.round());
@@ -44,7 +44,7 @@ impl Execution {
     /// Slashes each offender once, whichever of its hotkeys signed the conflicting messages.
     fn slash(&mut self, all: &BTreeMap<ItemId, &Evidence>) {
         let mut offenders: BTreeMap<Hotkey, Offender> = BTreeMap::new();
-        for (id, evidence) in all.iter().filter(|(_, one)| one.slashes()) {
+        for (id, evidence) in all.iter().filter(|(_, evidence)| evidence.slashes()) {
             let hotkeys: Vec<Hotkey> = self.state.successors(evidence.offender()).collect();
             let last = hotkeys.last().copied().unwrap_or(*evidence.offender());
             let first = Offender { by: *id, hotkeys: BTreeSet::new() };
@@ -69,9 +69,10 @@ impl Execution {
     /// that case the evidence also cannot have been certified without the offenders' votes.
     fn can_remove_members(&self, offender_uids: &BTreeSet<Uid>) -> bool {
         let stake_of = |is_offender: bool| {
-            let members = self.state.participants().filter(|(_, one)| one.is_member());
+            let members =
+                self.state.participants().filter(|(_, participant)| participant.is_member());
             let members = members.filter(|(uid, _)| offender_uids.contains(uid) == is_offender);
-            sum(members.map(|(_, one)| one.stake))
+            sum(members.map(|(_, member)| member.stake))
         };
         let rest = stake_of(false);
         !rest.is_zero() && rest >= stake_of(true)
@@ -100,7 +101,7 @@ impl Execution {
     /// members have at least as much stake.
     pub(super) fn remove_slashed_members(&mut self) {
         let former = self.state.former.iter();
-        let slashed = former.filter(|(_, one)| one.successor.is_none());
+        let slashed = former.filter(|(_, former)| former.successor.is_none());
         let mut kept: BTreeSet<Uid> =
             slashed.filter_map(|(hotkey, _)| self.state.uid_of(hotkey)).collect();
         if self.state.follows() {
@@ -131,12 +132,12 @@ impl Execution {
             *amount = after_slash(*amount, fraction);
         }
         state.leaving.retain(|_, amount| !amount.is_zero());
-        let Some(one) = state.participant_mut(uid) else { return 0 };
-        let stake = one.stake.get();
+        let Some(participant) = state.participant_mut(uid) else { return 0 };
+        let stake = participant.stake.get();
         let maximum = if stays { stake.saturating_sub(1) } else { stake };
         let total = total.min(maximum);
         if !injected::is(Bug::SlashKept) {
-            one.stake = Rao::new(stake.saturating_sub(total));
+            participant.stake = Rao::new(stake.saturating_sub(total));
         }
         total
     }

@@ -129,7 +129,9 @@ fn participants_come_from_the_chain_and_permits_need_a_local_signature() {
     let state = close(&state, &items);
     let seats: Vec<(u16, Role, u64, bool)> = state
         .participants()
-        .map(|(uid, one)| (uid.get(), one.role, one.stake.get(), one.permit))
+        .map(|(uid, participant)| {
+            (uid.get(), participant.role, participant.stake.get(), participant.permit)
+        })
         .collect();
     let expected = [
         (0, Role::Validator, 20 * UNIT, true),
@@ -327,10 +329,10 @@ impl Random {
         let mut members: BTreeMap<u16, ExternalMember> = BTreeMap::new();
         for number in 0..10 {
             let stake = [0, 1, 5 * UNIT, 70 * UNIT][usize::from(self.number(4))];
-            let mut one = member(self.number(12), number, stake);
-            one.permit = self.below(4) > 0;
+            let mut entry = member(self.number(12), number, stake);
+            entry.permit = self.below(4) > 0;
             if self.below(5) > 0 {
-                members.insert(one.uid.get(), one);
+                members.insert(entry.uid.get(), entry);
             }
         }
         let members: Vec<ExternalMember> = members.into_values().collect();
@@ -344,7 +346,7 @@ impl Random {
         for number in 0..10 {
             let registry = &seen[usize::from(self.number(2))];
             let nonce = state.uid_of(&hotkey(number)).and_then(|uid| state.participant(uid));
-            let nonce = nonce.map_or(0, |one| one.nonce);
+            let nonce = nonce.map_or(0, |participant| participant.nonce);
             items.push(match self.below(7) {
                 0..3 => subnet.observe(number, epoch, registry),
                 3 => subnet.provide(number, epoch, registry),
@@ -397,15 +399,24 @@ fn any_observations_conserve_the_supply_and_follow_the_chain() {
                     },
                     _ => None,
                 });
-                for (uid, one) in next.participants() {
+                for (uid, participant) in next.participants() {
                     let listed = shown.unwrap().members().iter().find(|member| member.uid == uid);
                     let listed = listed.map(|listed| (listed.hotkey, listed.coldkey, listed.stake));
-                    assert_eq!(listed, Some((one.hotkey, one.coldkey, one.stake)), "seed {seed}");
+                    assert_eq!(
+                        listed,
+                        Some((participant.hotkey, participant.coldkey, participant.stake)),
+                        "seed {seed}"
+                    );
                 }
             }
-            for (uid, one) in next.participants().filter(|(_, one)| one.permit) {
+            for (uid, participant) in
+                next.participants().filter(|(_, participant)| participant.permit)
+            {
                 let allowed = next.external().is_none_or(|chain| chain.permits.contains(&uid));
-                assert!(allowed && one.role == Role::Validator, "seed {seed}: {one:?}");
+                assert!(
+                    allowed && participant.role == Role::Validator,
+                    "seed {seed}: {participant:?}"
+                );
                 members += 1;
             }
             state = next;

@@ -28,7 +28,7 @@ impl Execution {
         role: Role,
         seed_tail: Option<Digest>,
     ) -> Result<(), Failure> {
-        let was = self.state.participant(uid).map(|one| one.role);
+        let was = self.state.participant(uid).map(|participant| participant.role);
         if role == Role::Miner && was != Some(role) {
             self.check_not_last_member(uid, hotkey)?;
             self.state.clear_validator_state(uid);
@@ -38,10 +38,10 @@ impl Execution {
             self.state.withdraw_miner(uid);
         }
         let epoch = self.epoch;
-        if let Some(one) = self.state.participant_mut(uid) {
-            one.role = role;
-            one.seed = seed_tail.unwrap_or(Digest::ZERO);
-            one.seed_epoch = epoch;
+        if let Some(participant) = self.state.participant_mut(uid) {
+            participant.role = role;
+            participant.seed = seed_tail.unwrap_or(Digest::ZERO);
+            participant.seed_epoch = epoch;
         }
         Ok(())
     }
@@ -63,10 +63,10 @@ impl Execution {
             return Err(Failure::TooSoon { again });
         }
         let nonce = first_nonce(self.epoch);
-        if let Some(one) = self.state.participant_mut(uid) {
+        if let Some(participant) = self.state.participant_mut(uid) {
             // Restart the nonces, so that operations from an earlier membership of `to` cannot be
             // replayed.
-            (one.hotkey, one.nonce) = (*to, nonce);
+            (participant.hotkey, participant.nonce) = (*to, nonce);
         }
         self.state.uids.remove(from);
         self.state.uids.insert(*to, uid);
@@ -97,9 +97,13 @@ impl Execution {
     }
 
     fn check_not_last_member(&self, uid: Uid, hotkey: Hotkey) -> Result<(), Failure> {
-        let member = |uid| self.state.participant(uid).is_some_and(|one| one.is_member());
-        let others =
-            || self.state.participants().any(|(other, one)| other != uid && one.is_member());
+        let member =
+            |uid| self.state.participant(uid).is_some_and(|participant| participant.is_member());
+        let others = || {
+            self.state
+                .participants()
+                .any(|(other, participant)| other != uid && participant.is_member())
+        };
         if member(uid) && !others() { Err(Failure::LastMember { hotkey }) } else { Ok(()) }
     }
 }

@@ -36,7 +36,7 @@ impl Execution {
             Signer::Coldkey(coldkey) => Some(self.state.account(&coldkey).nonce),
             Signer::Hotkey(hotkey) => {
                 let uid = self.state.uid_of(&hotkey)?;
-                self.state.participant(uid).map(|one| one.nonce)
+                self.state.participant(uid).map(|participant| participant.nonce)
             }
         }
     }

@@ -79,8 +79,8 @@ impl Execution {
         chain.burn_price = rest.max(rules.min_burn).min(rules.max_burn);
     }
 
-    fn check_capacity(&self, one: &Newcomer) -> Result<(), Failure> {
-        self.check_new_hotkey(&one.hotkey)?;
+    fn check_capacity(&self, newcomer: &Newcomer) -> Result<(), Failure> {
+        self.check_new_hotkey(&newcomer.hotkey)?;
         let rules = self.state.hyperparameters();
         if self.registered >= rules.max_registrations_per_epoch {
             return Err(Failure::EpochLimit { max: rules.max_registrations_per_epoch });
@@ -91,10 +91,10 @@ impl Execution {
         Ok(())
     }
 
-    fn assign_uid(&mut self, one: &Newcomer) -> Result<(), Failure> {
+    fn assign_uid(&mut self, newcomer: &Newcomer) -> Result<(), Failure> {
         let uid = self.free_uid()?;
-        self.state.open_account(one.coldkey);
-        self.state.insert_participant(uid, Participant::newcomer(one, self.epoch));
+        self.state.open_account(newcomer.coldkey);
+        self.state.insert_participant(uid, Participant::newcomer(newcomer, self.epoch));
         self.registered = self.registered.saturating_add(1);
         Ok(())
     }

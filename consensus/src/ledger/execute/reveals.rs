@@ -40,7 +40,10 @@ impl Execution {
         }
         // The commit was open before this cut, so if it is missing, evidence in this cut closed it.
         let Some(commit) = self.state.commits.remove(&key) else { return Outcome::Equivocated };
-        let row = self.state.participant(key.uid).map_or(key.epoch, |one| one.last_update);
+        let row = self
+            .state
+            .participant(key.uid)
+            .map_or(key.epoch, |participant| participant.last_update);
         if key.epoch < row {
             return Outcome::Outdated { row };
         }

@@ -184,7 +184,7 @@ fn a_full_revision_queue_evicts_the_least_supported_proposal() {
     let large = subnet.revise(17, 0, 0, &[(EMISSION, 6)]);
     let after = done(&state, &[large]);
     assert_eq!(after.revisions().len(), 16);
-    let proposers: Vec<_> = after.revisions().values().map(|one| one.proposer).collect();
+    let proposers: Vec<_> = after.revisions().values().map(|revision| revision.proposer).collect();
     assert!(proposers.contains(&coldkey(17)) && !proposers.contains(&coldkey(1)));
 }
 

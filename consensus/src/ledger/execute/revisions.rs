@@ -46,8 +46,10 @@ impl Execution {
         if self.state.revisions.len() < REVISIONS_MAX {
             return Ok(());
         }
-        let open = self.state.revisions.iter().filter(|(_, one)| one.approved_at.is_none());
-        let weakest = open.map(|(number, one)| (self.state.support(one), Reverse(*number))).min();
+        let open =
+            self.state.revisions.iter().filter(|(_, revision)| revision.approved_at.is_none());
+        let weakest =
+            open.map(|(number, revision)| (self.state.support(revision), Reverse(*number))).min();
         match weakest {
             Some((support, Reverse(number))) if support < self.state.support(proposed) => {
                 self.state.revisions.remove(&number);
@@ -86,7 +88,8 @@ impl Execution {
         let (epoch, voters) = (self.epoch, self.state.eligible_voters());
         // A voting period that is adopted below applies only from the next epoch.
         let pending = self.state.revisions.iter();
-        let pending: Vec<_> = pending.map(|(id, one)| (*id, lapses_at(&self.state, one))).collect();
+        let pending: Vec<_> =
+            pending.map(|(id, revision)| (*id, lapses_at(&self.state, revision))).collect();
         for (number, lapses) in pending {
             let Some(mut revision) = self.state.revisions.remove(&number) else { continue };
             if revision.approved_at.is_none() {

@@ -114,15 +114,15 @@ impl Execution {
         let uid = self.owned_uid(by, hotkey)?;
         let epoch = self.epoch;
         let missing = Failure::NotRegistered { hotkey: *hotkey };
-        let one = self.state.participant_mut(uid).ok_or(missing)?;
-        if take > one.take {
-            let again = one.take_raised_at.get().saturating_add(TAKE_RAISE_EPOCHS);
-            if one.take_raised_at != Epoch::GENESIS && epoch.get() < again {
+        let participant = self.state.participant_mut(uid).ok_or(missing)?;
+        if take > participant.take {
+            let again = participant.take_raised_at.get().saturating_add(TAKE_RAISE_EPOCHS);
+            if participant.take_raised_at != Epoch::GENESIS && epoch.get() < again {
                 return Err(Failure::TakeRaise { again: Epoch::new(again) });
             }
-            one.take_raised_at = epoch;
+            participant.take_raised_at = epoch;
         }
-        one.take = take;
+        participant.take = take;
         Ok(())
     }
 
@@ -160,10 +160,10 @@ impl Execution {
     /// Whether `uid` is a committee member, and no member would have stake once `amount` of its
     /// stake and all queued amounts have left.
     fn is_last_stake(&self, uid: Uid, amount: Rao) -> bool {
-        let stays = |(other, one): (Uid, &Participant)| {
+        let stays = |(other, participant): (Uid, &Participant)| {
             let leaves = self.state.leaving_of(other).get();
             let leaves = if other == uid { leaves.saturating_add(amount.get()) } else { leaves };
-            one.is_member() && one.stake.get() > leaves
+            participant.is_member() && participant.stake.get() > leaves
         };
         let member = self.state.participant(uid).is_some_and(Participant::is_member);
         member && !self.state.participants().any(stays)
@@ -177,7 +177,7 @@ impl Execution {
 
     pub(super) fn check_validator(&self, uid: Uid, hotkey: &Hotkey) -> Result<(), Failure> {
         match self.state.participant(uid) {
-            Some(one) if one.role == Role::Validator => Ok(()),
+            Some(participant) if participant.role == Role::Validator => Ok(()),
             _ => Err(Failure::NotValidator { hotkey: *hotkey }),
         }
     }

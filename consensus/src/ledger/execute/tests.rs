@@ -288,7 +288,7 @@ fn a_chain_of_transfers_leaves_no_empty_accounts() {
 #[test]
 fn an_account_stays_as_long_as_it_owns_anything_anywhere() {
     let subnet = Subnet::with(&[30 * Rao::PER_UNIT, 10], 1, |m| {
-        m.accounts.retain(|one| one.0 == coldkey(2));
+        m.accounts.retain(|account| account.0 == coldkey(2));
         m.hyperparameters.emission = Rao::ZERO;
         m.hyperparameters.unbonding_epochs = 2;
     });
@@ -319,7 +319,7 @@ fn the_last_committee_member_keeps_some_stake() {
     let both = [subnet.unstake(0, 0, 30), subnet.unstake(1, 0, 10)];
     let executed = run(&state, &both);
     let mut outcomes = both.iter().map(|item| outcome(&executed, item)).collect::<Vec<_>>();
-    outcomes.sort_by_key(|one| *one != Outcome::Applied);
+    outcomes.sort_by_key(|outcome| *outcome != Outcome::Applied);
     assert_eq!(outcomes[0], Outcome::Applied);
     assert!(matches!(outcomes[1], Outcome::Failed(Failure::LastMember { .. })));
     assert_eq!(executed.state().committee().len(), 1);
@@ -346,7 +346,7 @@ fn permits_go_to_the_largest_stakes() {
     let state = close(&state, &[subnet.stake(7, 1 << 20, 20)]);
     assert_eq!(state.committee().len(), 2);
     let state = close(&state, &[]);
-    let members: Vec<u64> = state.committee().iter().map(|one| one.stake.get()).collect();
+    let members: Vec<u64> = state.committee().iter().map(|member| member.stake.get()).collect();
     assert_eq!(members.iter().copied().max(), Some(30));
     assert_eq!(members.iter().copied().min(), Some(20));
     assert!(!state.participant(Uid::new(1)).unwrap().permit);
@@ -388,10 +388,10 @@ fn of_two_registrations_of_a_hotkey_the_better_work_counts() {
         subnet.register(10, Role::Validator, state.head(), 1),
     ];
     let executed = run(&state, &twins);
-    let applied = twins.iter().filter(|one| outcome(&executed, one) == Outcome::Applied);
+    let applied = twins.iter().filter(|item| outcome(&executed, item) == Outcome::Applied);
     assert_eq!(applied.count(), 1);
     let taken = Failure::HotkeyTaken { hotkey: hotkey(10), uid: Uid::new(2) };
-    assert!(twins.iter().any(|one| outcome(&executed, one) == Outcome::Failed(taken)));
+    assert!(twins.iter().any(|item| outcome(&executed, item) == Outcome::Failed(taken)));
     assert_eq!(executed.state().uid_count(), 3);
 }
 

@@ -32,12 +32,16 @@ impl Execution {
     /// Records each signer's commit with the highest sequence number as open.
     pub(super) fn commit(&mut self, all: &ByUid<'_, WeightCommit>) {
         for ((uid, mechid), commits) in all {
-            let Some((id, one)) = self.select_version(*uid, commits, |one| &one.signer) else {
+            let Some((id, selected)) = self.select_version(*uid, commits, |commit| &commit.signer)
+            else {
                 continue;
             };
             let key = CommitKey { uid: *uid, mechid: *mechid, epoch: self.epoch };
-            let WeightCommit { signer: hotkey, commitment, seq, .. } = *one;
-            let chain = self.state.participant(*uid).map(|one| (one.seed, one.seed_epoch));
+            let WeightCommit { signer: hotkey, commitment, seq, .. } = *selected;
+            let chain = self
+                .state
+                .participant(*uid)
+                .map(|participant| (participant.seed, participant.seed_epoch));
             let (seed, seed_epoch) = chain.unwrap_or((Digest::ZERO, Epoch::GENESIS));
             let marks = self.state.hyperparameters().marking.map_or(0, |marking| marking.marks);
             let commit = Commit { hotkey, commitment, seq, seed, seed_epoch, marks };
@@ -58,7 +62,7 @@ impl Execution {
         let ((_, first), statement) = all.first_key_value()?;
         let unregistered = self.check_registered(uid, signer(statement)).err().map(Outcome::Failed);
         let keys = || all.keys();
-        let equivocated = keys().zip(keys().skip(1)).any(|(one, next)| one.0 == next.0);
+        let equivocated = keys().zip(keys().skip(1)).any(|(key, next)| key.0 == next.0);
         let rest = match unregistered {
             Some(unregistered) => unregistered,
             None if equivocated => Outcome::Equivocated,
@@ -89,7 +93,7 @@ impl Execution {
         let keys: Vec<CommitKey> = self.state.commits.keys().copied().filter(expired).collect();
         for key in keys {
             self.state.commits.remove(&key);
-            let row = self.state.participant(key.uid).map(|one| one.last_update);
+            let row = self.state.participant(key.uid).map(|participant| participant.last_update);
             if row.is_some_and(|updated| updated <= key.epoch) {
                 self.clear_weights(key.uid);
             }
@@ -107,7 +111,11 @@ impl Execution {
     /// against this compact copy, because the participants of a large subnet would not stay in the
     /// CPU cache.
     pub(super) fn registration_epochs(&self) -> Vec<Option<Epoch>> {
-        self.state.slots.iter().map(|slot| slot.as_ref().map(|one| one.registered_at)).collect()
+        self.state
+            .slots
+            .iter()
+            .map(|slot| slot.as_ref().map(|participant| participant.registered_at))
+            .collect()
     }
 
     /// Stores a uid's weight vector of `epoch`, and advances its seed to `preimage` if that is

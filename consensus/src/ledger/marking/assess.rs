@@ -53,7 +53,7 @@ pub(in crate::ledger) fn assess(state: &State) -> BTreeMap<Uid, Assessment> {
 /// Multiplies each validating share by its applied factor, then scales all of them back to their
 /// former sum. The shares stay unchanged if all would become 0.
 pub(in crate::ledger) fn withhold(shares: &mut [Share], assessments: &BTreeMap<Uid, Assessment>) {
-    if assessments.values().all(|one| one.applied_factor() == ONE) {
+    if assessments.values().all(|assessment| assessment.applied_factor() == ONE) {
         return;
     }
     let factor =
@@ -115,7 +115,7 @@ impl Committee<'_> {
         sides: impl Fn(Uid) -> Sides,
         thresholds: Thresholds,
     ) -> BTreeMap<Uid, Measure> {
-        let members = self.state.participants().filter(|(_, one)| one.is_member());
+        let members = self.state.participants().filter(|(_, participant)| participant.is_member());
         let mut measures: BTreeMap<Uid, Measure> = members
             .map(|(uid, _)| {
                 let (as_author, as_marker) = sides(uid);

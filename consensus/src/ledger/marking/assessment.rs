@@ -146,7 +146,9 @@ impl Assessment {
     #[must_use]
     pub fn from_proto(proto: proto::Assessment) -> Option<Self> {
         Some(Self {
-            status: MarkingStatus::ALL.into_iter().find(|one| one.number() == proto.status)?,
+            status: MarkingStatus::ALL
+                .into_iter()
+                .find(|status| status.number() == proto.status)?,
             factor: proto.factor.try_into().ok()?,
             completion: proto.completion.try_into().ok()?,
             agreement: Measure::from_proto(proto.agreement?)?,

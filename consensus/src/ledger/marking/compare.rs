@@ -251,7 +251,8 @@ fn distance(mut differences: Vec<i16>) -> u64 {
     }
     let median = *differences.select_nth_unstable(count / 2).1;
     let offset = median.clamp(-OFFSET_MAX, OFFSET_MAX);
-    let mut terms: Vec<u16> = differences.iter().map(|one| one.abs_diff(offset)).collect();
+    let mut terms: Vec<u16> =
+        differences.iter().map(|difference| difference.abs_diff(offset)).collect();
     let kept = count.saturating_sub(count / 8);
     if kept < count {
         terms.select_nth_unstable(kept);

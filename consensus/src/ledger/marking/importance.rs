@@ -17,7 +17,8 @@ pub(super) struct Importance {
 
 impl Importance {
     pub(super) fn of(state: &State) -> Self {
-        let miners = || state.participants().filter(|(_, one)| one.role == Role::Miner);
+        let miners =
+            || state.participants().filter(|(_, participant)| participant.role == Role::Miner);
         let is_paid = miners().any(|(uid, _)| state.merit(uid) > 0);
         let by_miner: BTreeMap<Uid, u64> =
             miners().map(|(uid, _)| (uid, if is_paid { state.merit(uid) } else { 1 })).collect();

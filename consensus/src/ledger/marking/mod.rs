@@ -58,10 +58,11 @@ impl State {
     fn active_members(&self) -> impl Iterator<Item = (Uid, u64)> {
         let (cutoff, epoch) = (self.hyperparameters().activity_cutoff, self.next_epoch().get());
         self.participants()
-            .filter(move |(_, one)| {
-                one.is_member() && one.last_update.get().saturating_add(cutoff) >= epoch
+            .filter(move |(_, participant)| {
+                participant.is_member()
+                    && participant.last_update.get().saturating_add(cutoff) >= epoch
             })
-            .map(|(uid, one)| (uid, one.stake.get()))
+            .map(|(uid, member)| (uid, member.stake.get()))
     }
 
     /// The committee's weight vectors; empty if the subnet has no marking table. They are returned
@@ -70,7 +71,7 @@ impl State {
         if self.hyperparameters().marking.is_none() {
             return Vec::new();
         }
-        let members = self.participants().filter(|(_, one)| one.is_member());
+        let members = self.participants().filter(|(_, participant)| participant.is_member());
         members.map(|(uid, _)| (uid, self.weights(uid).to_vec())).collect()
     }
 

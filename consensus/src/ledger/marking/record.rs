@@ -90,7 +90,9 @@ impl State {
         let old = |uid| before.and_then(|record| record.averages.get(&uid).copied()).unwrap_or(0);
         let miners: Vec<(Uid, u64)> = self
             .participants()
-            .filter(|(_, one)| one.role == Role::Miner && one.registered_at < epoch)
+            .filter(|(_, participant)| {
+                participant.role == Role::Miner && participant.registered_at < epoch
+            })
             .map(|(uid, _)| (uid, old(uid).into()))
             .collect();
         let fold = |(uid, old)| {

@@ -33,9 +33,13 @@ impl State {
 
     fn restore_members(&mut self, succession: &Succession) {
         let listed = std::mem::take(&mut self.slots).into_iter().flatten();
-        for (one, member) in listed.zip(&succession.members) {
+        for (participant, member) in listed.zip(&succession.members) {
             self.slots.resize(member.uid.index(), None);
-            self.slots.push(Some(Participant { permit: member.permit, take: member.take, ..one }));
+            self.slots.push(Some(Participant {
+                permit: member.permit,
+                take: member.take,
+                ..participant
+            }));
         }
         self.uids = index(&self.slots);
         self.weights = vec![SparseRow::new(); self.slots.len()];
@@ -43,11 +47,11 @@ impl State {
     }
 
     fn restore_amounts(&mut self, succession: &Succession) {
-        for one in &succession.amounts {
-            let (hotkey, coldkey, amount) = (one.hotkey, one.coldkey, one.amount);
+        for carried in &succession.amounts {
+            let (hotkey, coldkey, amount) = (carried.hotkey, carried.coldkey, carried.amount);
             // The manifest's rules ensure that only unbonding amounts can name a hotkey without a
             // uid.
-            match (one.kind, self.uid_of(&hotkey)) {
+            match (carried.kind, self.uid_of(&hotkey)) {
                 (AmountKind::Delegated, Some(uid)) => {
                     add(&mut self.delegations, (uid, coldkey), amount);
                 }
@@ -65,9 +69,11 @@ impl State {
     /// The position in the parent's queue of each carried submission that has not been replaced
     /// since.
     pub(in crate::ledger) fn carried_queue_positions(&self) -> BTreeMap<Uid, u16> {
-        let queue = self.manifest.succession().into_iter().flat_map(|one| &one.queue);
+        let queue = self.manifest.succession().into_iter().flat_map(|succession| &succession.queue);
         let is_carried = |uid: &Uid| {
-            self.submissions.get(uid).is_some_and(|one| one.submitted_at == Epoch::GENESIS)
+            self.submissions
+                .get(uid)
+                .is_some_and(|submission| submission.submitted_at == Epoch::GENESIS)
         };
         queue.copied().zip(0..=u16::MAX).filter(|(uid, _)| is_carried(uid)).collect()
     }

@@ -33,7 +33,9 @@ impl State {
         }
         let mut state = self.mutable_copy();
         for hotkey in without {
-            let staked = |uid: &Uid| self.participant(*uid).is_some_and(|one| !one.stake.is_zero());
+            let staked = |uid: &Uid| {
+                self.participant(*uid).is_some_and(|participant| !participant.stake.is_zero())
+            };
             let uid = self.uid_of(hotkey).filter(staked).ok_or(RelaunchError::NoStake(*hotkey))?;
             if !injected::has(RuleBug::RelaunchKeepsStake) {
                 state.unbond_all(uid);
@@ -42,9 +44,9 @@ impl State {
         if state.committee().is_empty() {
             return Err(RelaunchError::NoCommittee);
         }
-        let members = state.participants().map(|(uid, one)| {
-            let founder = self.is_founder(uid) && !without.contains(&one.hotkey);
-            CarriedMember::new(uid, one.permit, one.take, founder)
+        let members = state.participants().map(|(uid, participant)| {
+            let founder = self.is_founder(uid) && !without.contains(&participant.hotkey);
+            CarriedMember::new(uid, participant.permit, participant.take, founder)
         });
         let mut succession = Succession::default();
         (succession.subnet, succession.epoch) = (self.subnet, self.epoch());
@@ -55,7 +57,7 @@ impl State {
         succession.queue = state.queue();
         state.restart_epochs();
         succession.rows = state.carried_rows();
-        let balances = state.accounts.iter().map(|(coldkey, one)| (*coldkey, one.balance));
+        let balances = state.accounts.iter().map(|(coldkey, account)| (*coldkey, account.balance));
         Ok(Manifest {
             name: self.manifest.name.clone(),
             salt: self.manifest.salt,
@@ -82,16 +84,16 @@ impl State {
 
     /// Unbonds all stake on a uid and refunds its entering amounts. The uid stays registered.
     fn unbond_all(&mut self, uid: Uid) {
-        let Some(one) = self.participant(uid).copied() else { return };
+        let Some(participant) = self.participant(uid).copied() else { return };
         let (own, epoch) = (self.own_stake(uid), self.epoch());
         for coldkey in self.delegators(uid).into_keys() {
             self.evict_delegator(uid, coldkey, epoch);
         }
-        self.refund_entering(one.hotkey);
-        self.leaving.remove(&(uid, one.coldkey));
-        self.unbond(one.hotkey, one.coldkey, own, epoch);
-        if let Some(one) = self.participant_mut(uid) {
-            (one.stake, one.permit) = (Rao::ZERO, false);
+        self.refund_entering(participant.hotkey);
+        self.leaving.remove(&(uid, participant.coldkey));
+        self.unbond(participant.hotkey, participant.coldkey, own, epoch);
+        if let Some(participant) = self.participant_mut(uid) {
+            (participant.stake, participant.permit) = (Rao::ZERO, false);
         }
         self.change_seat(uid, |seat| (seat.admitted, seat.approvals) = (false, BTreeSet::new()));
     }
@@ -100,12 +102,12 @@ impl State {
     /// elements of the parent's seed chains may be public. No chain hashes to zero, so every
     /// validator's node registers a new chain in the first epoch.
     fn carried_participants(&self) -> Vec<GenesisParticipant> {
-        let carried = self.participants().map(|(_, one)| GenesisParticipant {
-            hotkey: one.hotkey,
-            coldkey: one.coldkey,
-            role: one.role,
-            stake: one.stake,
-            seed_tail: (one.role == Role::Validator).then_some(Digest::ZERO),
+        let carried = self.participants().map(|(_, participant)| GenesisParticipant {
+            hotkey: participant.hotkey,
+            coldkey: participant.coldkey,
+            role: participant.role,
+            stake: participant.stake,
+            seed_tail: (participant.role == Role::Validator).then_some(Digest::ZERO),
         });
         carried.collect()
     }
@@ -115,9 +117,10 @@ impl State {
             Some(CarriedAmount::new(kind, self.participant(*uid)?.hotkey, *coldkey, *amount))
         };
         let delegated = self.delegations.iter();
-        let delegated = delegated.filter_map(|(key, one)| on_uid(AmountKind::Delegated, key, one));
+        let delegated =
+            delegated.filter_map(|(key, amount)| on_uid(AmountKind::Delegated, key, amount));
         let leaving = self.leaving.iter();
-        let leaving = leaving.filter_map(|(key, one)| on_uid(AmountKind::Leaving, key, one));
+        let leaving = leaving.filter_map(|(key, amount)| on_uid(AmountKind::Leaving, key, amount));
         let entering = self.entering.iter().map(|((hotkey, coldkey), amount)| {
             CarriedAmount::new(AmountKind::Entering, *hotkey, *coldkey, *amount)
         });
@@ -136,19 +139,20 @@ impl State {
     /// Rebases the epochs in the carried rows to the successor's genesis, and drops the data that
     /// depends on the parent's weights.
     fn restart_epochs(&mut self) {
-        let restart = |one: &Reign| Reign { since: FIRST, until: one.until.map(|_| FIRST), ..*one };
+        let restart =
+            |reign: &Reign| Reign { since: FIRST, until: reign.until.map(|_| FIRST), ..*reign };
         self.lead = Lead {
             leader: self.lead.leader.as_ref().map(restart),
             former: self.lead.former.iter().map(restart).collect(),
             ..Lead::default()
         };
-        for one in self.submissions.values_mut() {
-            if one.status.is_pending() {
-                one.status = SubmissionStatus::Queued;
-                one.restart();
+        for submission in self.submissions.values_mut() {
+            if submission.status.is_pending() {
+                submission.status = SubmissionStatus::Queued;
+                submission.restart();
             }
-            (one.submitted_at, one.starts) = (Epoch::GENESIS, None);
-            one.decided_at = one.decided_at.map(|_| FIRST);
+            (submission.submitted_at, submission.starts) = (Epoch::GENESIS, None);
+            submission.decided_at = submission.decided_at.map(|_| FIRST);
         }
         // Each member gets a full absence period, and a validator without a permit needs a
         // heartbeat.
@@ -160,8 +164,8 @@ impl State {
         self.links.values_mut().for_each(|link| link.epoch = FIRST);
         // A rotated-out hotkey never signs for the successor, so its uid must not be liable for it
         // there.
-        self.former.retain(|_, one| one.successor.is_none());
-        self.former.values_mut().for_each(|one| one.epoch = Epoch::GENESIS);
+        self.former.retain(|_, former| former.successor.is_none());
+        self.former.values_mut().for_each(|former| former.epoch = Epoch::GENESIS);
     }
 
     fn carried_rows(&self) -> Vec<CarriedRow> {

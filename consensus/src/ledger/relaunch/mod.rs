@@ -51,9 +51,9 @@ impl State {
     }
 
     /// Whether a participant came with a relaunch and has had no chance to be paid since.
-    pub(super) fn is_freshly_carried(&self, one: &Participant) -> bool {
+    pub(super) fn is_freshly_carried(&self, participant: &Participant) -> bool {
         self.manifest.succession().is_some()
-            && one.registered_at == Epoch::GENESIS
+            && participant.registered_at == Epoch::GENESIS
             && self.next_epoch().get() <= UNPRUNED_EPOCHS
     }
 }

@@ -86,13 +86,14 @@ impl State {
 }
 
 fn field_differences(given: &Manifest, expected: &Manifest) -> Vec<String> {
-    let queue = |manifest: &Manifest| manifest.succession().map(|one| one.queue.clone());
+    let queue =
+        |manifest: &Manifest| manifest.succession().map(|succession| succession.queue.clone());
     let age = |manifest: &Manifest| manifest.age_at(Epoch::GENESIS);
     let is_founder_alike = |(uid, _)| given.has_founder(uid) == expected.has_founder(uid);
     let (ours, theirs) = (Parameters::of(expected), Parameters::of(given));
-    let parameters = Parameter::ALL.iter().filter_map(|one| {
-        let (ours, theirs) = (ours.get(one.number)?, theirs.get(one.number)?);
-        (ours != theirs).then(|| format!("{} is {theirs} instead of {ours}", one.name))
+    let parameters = Parameter::ALL.iter().filter_map(|parameter| {
+        let (ours, theirs) = (ours.get(parameter.number)?, theirs.get(parameter.number)?);
+        (ours != theirs).then(|| format!("{} is {theirs} instead of {ours}", parameter.name))
     });
     let fields = [
         ("name", given.name == expected.name),
@@ -115,7 +116,10 @@ fn ledger_differences(given: &Manifest, expected: &Manifest) -> Vec<String> {
     let (theirs, ours) = match (genesis(given), genesis(expected)) {
         (Ok(theirs), Ok(ours)) => (theirs, ours),
         (Err(broken), _) | (_, Err(broken)) => {
-            return broken.into_iter().map(|one| format!("{} {}", one.field, one.rule)).collect();
+            return broken
+                .into_iter()
+                .map(|violation| format!("{} {}", violation.field, violation.rule))
+                .collect();
         }
     };
     let mut found = Vec::new();

@@ -115,21 +115,25 @@ impl State {
         let lead = Some(&self.lead).filter(|lead| **lead != Lead::default());
         let lead = lead.map(|lead| (ExtensionKey::Lead, Cell::Lead(lead)));
         let submissions = self.submissions.iter();
-        let submissions =
-            submissions.map(|(uid, one)| (ExtensionKey::Submission(*uid), Cell::Submission(one)));
-        let records = self.records.iter().map(|((uid, name), one)| {
-            (ExtensionKey::Record(*uid, name.clone()), Cell::Record(one))
+        let submissions = submissions.map(|(uid, submission)| {
+            (ExtensionKey::Submission(*uid), Cell::Submission(submission))
         });
-        let links = self.links.iter().map(|(of, one)| (ExtensionKey::Link(*of), Cell::Link(one)));
-        let seats = self.seats.iter().map(|(uid, one)| (ExtensionKey::Seat(*uid), Cell::Seat(one)));
+        let records = self.records.iter().map(|((uid, name), record)| {
+            (ExtensionKey::Record(*uid, name.clone()), Cell::Record(record))
+        });
+        let links = self.links.iter().map(|(of, link)| (ExtensionKey::Link(*of), Cell::Link(link)));
+        let seats =
+            self.seats.iter().map(|(uid, seat)| (ExtensionKey::Seat(*uid), Cell::Seat(seat)));
         let rows = lead.into_iter().chain(submissions).chain(records).chain(links).chain(seats);
         Box::new(rows.map(|(key, value)| (key.to_bytes(), value)))
     }
 
     pub(super) fn check_extensions(&self) -> Result<(), StateError> {
-        let is_miner = |uid: Uid| self.participant(uid).is_some_and(|one| one.role == Role::Miner);
+        let is_miner = |uid: Uid| {
+            self.participant(uid).is_some_and(|participant| participant.role == Role::Miner)
+        };
         let is_vacant = |uid: &Uid| self.participant(*uid).is_none();
-        let reigns = self.lead.leader.iter().chain(&self.lead.former).filter_map(|one| one.uid);
+        let reigns = self.lead.leader.iter().chain(&self.lead.former).filter_map(|reign| reign.uid);
         if !reigns.chain(self.lead.streaks.keys().copied()).all(is_miner)
             || self.lead.incentives.keys().chain(&self.lead.evaluated).any(is_vacant)
             || self.lead.outages.keys().any(is_vacant)
@@ -137,11 +141,11 @@ impl State {
             return Err(ExtensionKey::Lead.error("names a uid that is vacant or not a miner"));
         }
         let is_competition = self.hyperparameters().extensions.competition.is_some();
-        for (uid, one) in &self.submissions {
-            let is_leading = one.status == SubmissionStatus::Leading;
+        for (uid, submission) in &self.submissions {
+            let is_leading = submission.status == SubmissionStatus::Leading;
             let rule = if !is_competition {
                 "is in a subnet without a competition"
-            } else if !is_miner(*uid) || one.tallies.keys().any(is_vacant) {
+            } else if !is_miner(*uid) || submission.tallies.keys().any(is_vacant) {
                 "names a uid that is vacant or not a miner"
             } else if is_leading != (self.leader_uid() == Some(*uid)) {
                 "contradicts the row of the leader"
@@ -202,7 +206,10 @@ impl Value for Reign {
             since: self.since.get(),
             until: self.until.map_or(0, Epoch::get),
             lead: self.lead,
-            submission: self.submission.map(|one| one.as_bytes().to_vec()).unwrap_or_default(),
+            submission: self
+                .submission
+                .map(|digest| digest.as_bytes().to_vec())
+                .unwrap_or_default(),
             scores: self.scores.as_ref().map(Value::to_proto),
         })
     }
@@ -220,13 +227,13 @@ impl Value for Reign {
     }
 }
 
-fn encode_outage((validator, one): (&Uid, &Outage)) -> proto::Outage {
+fn encode_outage((validator, outage): (&Uid, &Outage)) -> proto::Outage {
     message!(Outage {
         validator: validator.get().into(),
-        average: one.average,
-        missed: one.missed,
-        owed: one.owed,
-        excused: one.excused,
+        average: outage.average,
+        missed: outage.missed,
+        owed: outage.owed,
+        excused: outage.excused,
     })
 }
 
@@ -240,8 +247,12 @@ impl Value for Lead {
     type Proto = proto::LeadRow;
 
     fn to_proto(&self) -> proto::LeadRow {
-        let streaks = self.streaks.iter().map(|(uid, one)| {
-            message!(Streak { uid: uid.get().into(), epochs: one.epochs.into(), lead: one.lead })
+        let streaks = self.streaks.iter().map(|(uid, streak)| {
+            message!(Streak {
+                uid: uid.get().into(),
+                epochs: streak.epochs.into(),
+                lead: streak.lead
+            })
         });
         let sparse = (!self.incentives.is_empty()).then(|| proto::SparseRow {
             uids: self.incentives.keys().map(|uid| uid.get().into()).collect(),
@@ -259,15 +270,18 @@ impl Value for Lead {
     }
 
     fn from_proto(proto: proto::LeadRow) -> Option<Self> {
-        let streaks = proto.streaks.into_iter().filter(|one| one.epochs > 0).map(|one| {
-            Some((uid(one.uid)?, Streak { epochs: one.epochs.try_into().ok()?, lead: one.lead }))
+        let streaks = proto.streaks.into_iter().filter(|streak| streak.epochs > 0).map(|streak| {
+            Some((
+                uid(streak.uid)?,
+                Streak { epochs: streak.epochs.try_into().ok()?, lead: streak.lead },
+            ))
         });
         let proto::SparseRow { uids, values } = proto.incentives.unwrap_or_default();
         let incentives = uids.into_iter().zip(values).filter(|(_, value)| *value > 0);
         let incentives = incentives.map(|(of, value)| Some((uid(of)?, value.try_into().ok()?)));
         let former = proto.former.into_iter().take(FORMER_LEADERS_MAX).map(Reign::from_proto);
         Some(Self {
-            leader: proto.leader.and_then(Reign::from_proto).filter(|one| one.uid.is_some()),
+            leader: proto.leader.and_then(Reign::from_proto).filter(|reign| reign.uid.is_some()),
             former: former.collect::<Option<_>>()?,
             score: proto.score.filter(|score| *score <= MILLION),
             streaks: streaks.collect::<Option<_>>()?,
@@ -286,14 +300,14 @@ impl Value for Submission {
     type Proto = proto::SubmissionRow;
 
     fn to_proto(&self) -> proto::SubmissionRow {
-        let tallies = self.tallies.iter().map(|(uid, one)| {
+        let tallies = self.tallies.iter().map(|(uid, tally)| {
             message!(Tally {
                 validator: uid.get().into(),
-                epochs: one.epochs.into(),
-                sum: one.sum,
-                own: one.own,
-                leader: one.leader,
-                squares: one.squares
+                epochs: tally.epochs.into(),
+                sum: tally.sum,
+                own: tally.own,
+                leader: tally.leader,
+                squares: tally.squares
             })
         });
         message!(SubmissionRow {
@@ -301,7 +315,7 @@ impl Value for Submission {
             commitment: self.commitment.as_bytes().to_vec(),
             size: self.size,
             submitted_at: self.submitted_at.get(),
-            status: statuses().find(|one| one.1 == self.status).map_or(0, |one| one.0),
+            status: statuses().find(|entry| entry.1 == self.status).map_or(0, |entry| entry.0),
             starts: self.starts.map_or(0, Epoch::get),
             epochs: self.epochs.into(),
             lead: self.lead,
@@ -313,17 +327,17 @@ impl Value for Submission {
     }
 
     fn from_proto(proto: proto::SubmissionRow) -> Option<Self> {
-        let tallies = proto.tallies.into_iter().filter(|one| one.epochs > 0).map(|one| {
-            let proto::Tally { sum, own, leader, squares, .. } = one;
-            let epochs = one.epochs.try_into().ok()?;
-            Some((uid(one.validator)?, Tally { epochs, sum, own, leader, squares }))
+        let tallies = proto.tallies.into_iter().filter(|tally| tally.epochs > 0).map(|tally| {
+            let proto::Tally { sum, own, leader, squares, .. } = tally;
+            let epochs = tally.epochs.try_into().ok()?;
+            Some((uid(tally.validator)?, Tally { epochs, sum, own, leader, squares }))
         });
         Some(Self {
             author: Hotkey::from_slice(&proto.author)?,
             commitment: Digest::from_slice(&proto.commitment)?,
             size: Some(proto.size).filter(|size| *size > 0)?,
             submitted_at: Epoch::new(proto.submitted_at),
-            status: statuses().find(|one| one.0 == proto.status)?.1,
+            status: statuses().find(|entry| entry.0 == proto.status)?.1,
             starts: epoch(proto.starts),
             epochs: proto.epochs.try_into().ok()?,
             lead: proto.lead,
@@ -368,7 +382,7 @@ impl Value for Seat {
         message!(SeatRow {
             heard: self.heard.map_or(0, Epoch::get),
             admitted: self.admitted,
-            approvals: self.approvals.iter().map(|one| one.as_bytes().to_vec()).collect(),
+            approvals: self.approvals.iter().map(|coldkey| coldkey.as_bytes().to_vec()).collect(),
             restakes: self.restakes,
         })
     }
@@ -378,7 +392,7 @@ impl Value for Seat {
         Some(Self {
             heard: epoch(proto.heard),
             admitted: proto.admitted,
-            approvals: approvals.map(|one| Coldkey::from_slice(one)).collect::<Option<_>>()?,
+            approvals: approvals.map(|bytes| Coldkey::from_slice(bytes)).collect::<Option<_>>()?,
             restakes: proto.restakes,
         })
     }

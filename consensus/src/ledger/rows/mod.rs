@@ -347,7 +347,9 @@ impl State {
             Table::Accounts => rows_of(&self.accounts, Cell::Account),
             Table::Participants => {
                 let rows = self.participants();
-                Box::new(rows.map(|(uid, one)| (uid.to_key(), Cell::Participant(one))))
+                Box::new(
+                    rows.map(|(uid, participant)| (uid.to_key(), Cell::Participant(participant))),
+                )
             }
             Table::Weights => sparse_rows(&self.weights),
             Table::Bonds => sparse_rows(&self.bonds),

@@ -186,7 +186,7 @@ impl State {
         const UNEXPECTED: &str = "has task params, but the manifest has none";
         let row =
             |rule| StateError::Row { table: Table::Parameters, key: TASK_PARAMS.to_vec(), rule };
-        let proposed = self.revisions.iter().find(|(_, one)| one.task_params.is_some());
+        let proposed = self.revisions.iter().find(|(_, revision)| revision.task_params.is_some());
         match (&self.manifest.task.params, &self.task_params, proposed) {
             (Some(_), None, _) => Err(row("is missing")),
             (None, Some(_), _) => Err(row(UNEXPECTED)),
@@ -221,11 +221,11 @@ impl State {
         // `max_allowed_uids` does not bound the uids of an external registry.
         let own = usize::from(self.hyperparameters().max_allowed_uids);
         let limit = if self.follows() { limits::UIDS } else { own };
-        for (uid, one) in self.participants() {
+        for (uid, participant) in self.participants() {
             if uid.index() >= limit {
                 return Err(row_error(Table::Participants, &uid, UID_OUT_OF_RANGE));
             }
-            if self.uid_of(&one.hotkey) != Some(uid) {
+            if self.uid_of(&participant.hotkey) != Some(uid) {
                 return Err(row_error(Table::Participants, &uid, "has the hotkey of another uid"));
             }
         }
@@ -260,14 +260,14 @@ impl State {
                 None => {
                     return Err(row_error(Table::Delegations, key, "belongs to no participant"));
                 }
-                Some(one) if one.coldkey == key.1 => {
+                Some(participant) if participant.coldkey == key.1 => {
                     return Err(row_error(Table::Delegations, key, "is the owner's own stake"));
                 }
                 Some(_) => {}
             }
         }
-        for (uid, one) in self.participants() {
-            if self.delegated(uid) > one.stake {
+        for (uid, participant) in self.participants() {
+            if self.delegated(uid) > participant.stake {
                 let rule = "has less stake than was delegated to it";
                 return Err(row_error(Table::Participants, &uid, rule));
             }
@@ -301,9 +301,9 @@ fn slots(participants: BTreeMap<Uid, Participant>) -> Result<Vec<Option<Particip
         return Err(row_error(Table::Participants, uid, UID_OUT_OF_RANGE));
     }
     let mut slots = Vec::new();
-    for (uid, one) in participants {
+    for (uid, participant) in participants {
         slots.resize(uid.index(), None);
-        slots.push(Some(one));
+        slots.push(Some(participant));
     }
     Ok(slots)
 }

@@ -28,7 +28,7 @@ fn the_miners_part_is_burned_until_the_best_miner_leads() {
     assert_eq!(contest.burned(), 0);
     let standings = contest.standings();
     let challenger = standings.challenger.unwrap();
-    assert_eq!(standings.leader.map(|one| (one.uid.get(), one.epochs)), Some((A, 1)));
+    assert_eq!(standings.leader.map(|leader| (leader.uid.get(), leader.epochs)), Some((A, 1)));
     assert_eq!((challenger.uid.get(), challenger.epochs, challenger.lead / 1_000), (B, 0, -99));
 }
 

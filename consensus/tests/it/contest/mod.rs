@@ -81,7 +81,11 @@ impl Contest {
         if self.state.hyperparameters().extensions.competition.is_some() {
             return self.state.contestants();
         }
-        self.state.participants().filter(|(_, one)| !one.permit).map(|(uid, _)| uid).collect()
+        self.state
+            .participants()
+            .filter(|(_, participant)| !participant.permit)
+            .map(|(uid, _)| uid)
+            .collect()
     }
 
     /// The commits and reveals of an epoch. `score(validator, uid)` is `None` if the validator is absent.
@@ -161,8 +165,9 @@ impl Contest {
         items.extend_from_slice(operations);
         self.close(&items);
         let receipts = &self.last.as_ref().unwrap().receipts;
-        let outcome =
-            |item: &Item| receipts.iter().find(|one| one.item == item.id()).unwrap().outcome;
+        let outcome = |item: &Item| {
+            receipts.iter().find(|receipt| receipt.item == item.id()).unwrap().outcome
+        };
         operations.iter().map(outcome).collect()
     }
 
@@ -175,7 +180,7 @@ impl Contest {
 
     fn nonce(&self, number: u16) -> u64 {
         let uid = self.state.uid_of(&hotkey(number));
-        uid.and_then(|uid| self.state.participant(uid)).map_or(0, |one| one.nonce)
+        uid.and_then(|uid| self.state.participant(uid)).map_or(0, |participant| participant.nonce)
     }
 
     fn of_hotkey(&self, number: u16, operation: Operation) -> Item {
@@ -201,7 +206,11 @@ impl Contest {
     /// Has the committee decide a revision, and waits until it is in force.
     fn adopt(&mut self, scores: &[(u16, u64)], changes: &[(&str, u64)]) {
         for operations in self.revise(0, &[1, 2], changes) {
-            assert!(self.run_with(scores, &operations).iter().all(|one| *one == Outcome::Applied));
+            assert!(
+                self.run_with(scores, &operations)
+                    .iter()
+                    .all(|outcome| *outcome == Outcome::Applied)
+            );
         }
         self.run(1, scores);
     }

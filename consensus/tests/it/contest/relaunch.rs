@@ -13,8 +13,9 @@ use crate::relaunch::renewal;
 #[test]
 fn a_successor_keeps_the_leader_the_records_and_the_order_of_the_queue() {
     let scores = [(A, 1_000), (B, 1_100), (C, 1_100), (D, 1_100)];
-    let mut contest =
-        Contest::of_submissions(4, |one| one.hyperparameters.extensions.records_per_uid = 1);
+    let mut contest = Contest::of_submissions(4, |manifest| {
+        manifest.hyperparameters.extensions.records_per_uid = 1
+    });
     let record = ExtensionOp::SetRecord { name: "name".into(), value: b"Ada".to_vec() };
     let record = contest.of_hotkey(D, Operation::Extension(record));
     contest.run_with(&scores, &[contest.submit(A, 1), record]);
@@ -33,7 +34,7 @@ fn a_successor_keeps_the_leader_the_records_and_the_order_of_the_queue() {
     assert_eq!([A, C, D].map(|uid| contest.status(uid)), [Leading, Queued, Queued]);
     assert_eq!(contest.state.records(Uid::new(D)).next().unwrap().1.value, b"Ada");
 
-    let mut items = [0, 1, 2, 3].map(|one| renewal(&contest.subnet, one)).to_vec();
+    let mut items = [0, 1, 2, 3].map(|number| renewal(&contest.subnet, number)).to_vec();
     items.push(contest.submit(B, 3));
     contest.close(&items);
     assert_eq!(contest.state.queue(), [D, C, B].map(Uid::new));

@@ -184,7 +184,7 @@ fn pruning_takes_unqueued_uids_then_the_newest_entry_and_never_a_contestant() {
         .map(|number| contest.subnet.register(number, Role::Miner, contest.state.head(), 1))
         .collect();
     let outcomes = contest.run_with(&SCORES, &newcomers);
-    assert_eq!(outcomes.iter().filter(|one| **one == Outcome::Applied).count(), 2);
+    assert_eq!(outcomes.iter().filter(|outcome| **outcome == Outcome::Applied).count(), 2);
     assert_eq!(contest.state.submissions().keys().map(|uid| uid.get()).collect::<Vec<_>>(), [A, B]);
 }
 

@@ -60,7 +60,7 @@ fn epoch_proof(checkpoint: &Cut, steps: &[Step]) -> EpochProof {
     let last = steps.last().unwrap();
     let (at, row) = longest_row(last);
     let link = |step: &Step| {
-        let members = step.committee.iter().map(|one| (one.hotkey, one.stake.get()));
+        let members = step.committee.iter().map(|member| (member.hotkey, member.stake.get()));
         let mut members: Vec<_> = members.collect();
         members.sort_unstable();
         EpochLink {

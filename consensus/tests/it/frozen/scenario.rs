@@ -52,7 +52,7 @@ fn subnet() -> Subnet {
 fn operations_of(subnet: &Subnet, state: &State, epoch: u64) -> Vec<Item> {
     let nonce = |number: u16| {
         let participant = state.uid_of(&hotkey(number)).and_then(|uid| state.participant(uid));
-        participant.map_or(0, |one| one.nonce)
+        participant.map_or(0, |participant| participant.nonce)
     };
     match epoch {
         1 => vec![
@@ -122,7 +122,7 @@ fn certify(committee: &[Member], cut: &Cut) -> Certificate {
         (member.hotkey, vote.signature)
     };
     let mut signatures: Vec<_> = committee.iter().map(sign).collect();
-    signatures.sort_unstable_by_key(|one| one.0);
+    signatures.sort_unstable_by_key(|entry| entry.0);
     Certificate { epoch: cut.epoch, round, cut: id, signatures }
 }
 

@@ -20,8 +20,8 @@ pub(super) fn adopted() -> Linked {
 
 /// The uid, key and stake of each member.
 fn members(net: &Linked) -> Vec<(u16, Hotkey, u64)> {
-    let members = net.state.participants().filter(|(_, one)| one.is_member());
-    members.map(|(uid, one)| (uid.get(), one.hotkey, one.stake.get())).collect()
+    let members = net.state.participants().filter(|(_, participant)| participant.is_member());
+    members.map(|(uid, member)| (uid.get(), member.hotkey, member.stake.get())).collect()
 }
 
 #[test]
@@ -112,8 +112,11 @@ fn a_link_ends_when_it_is_revoked_or_its_hotkey_leaves_the_chain() {
     let mut net = adopted();
     net.wait();
     net.apply(&[net.revoke(0)]);
-    let one = net.state.participant(Uid::new(1)).unwrap();
-    assert_eq!((one.hotkey, one.role, one.permit), (wallet(0), Role::Miner, false));
+    let participant = net.state.participant(Uid::new(1)).unwrap();
+    assert_eq!(
+        (participant.hotkey, participant.role, participant.permit),
+        (wallet(0), Role::Miner, false)
+    );
     net.apply(&net.snapshot(&CHAIN[..3]));
     assert_eq!((net.linked(), members(&net).len()), (vec![(2, wallet(1))], 1));
     net.wait();

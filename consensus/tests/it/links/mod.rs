@@ -94,7 +94,7 @@ impl Linked {
         let height = self.state.next_epoch().get();
         let registry = ExternalRegistry::new(GENESIS, (height, GENESIS), 11, members).unwrap();
         let is_member =
-            |key: &u16| self.state.committee().iter().any(|one| one.hotkey == hotkey(*key));
+            |key: &u16| self.state.committee().iter().any(|member| member.hotkey == hotkey(*key));
         let keys: Vec<u16> = (0..30).filter(is_member).collect();
         let observe =
             |key: &u16| self.sign(*key, 0, Operation::ObserveRegistry { point: registry.point() });
@@ -106,7 +106,7 @@ impl Linked {
     fn close(&mut self, items: &[Item]) -> Vec<Outcome> {
         let executed = execute(&self.state, self.state.chain().time + 1, items).unwrap();
         let outcome = |item: &Item| {
-            executed.receipts.iter().find(|one| one.item == item.id()).unwrap().outcome
+            executed.receipts.iter().find(|receipt| receipt.item == item.id()).unwrap().outcome
         };
         let outcomes = items.iter().map(outcome).collect();
         self.state = decide(executed);
@@ -135,7 +135,7 @@ impl Linked {
 
     fn nonce(&self, key: u16) -> u64 {
         let uid = self.state.uid_of(&hotkey(key));
-        uid.and_then(|uid| self.state.participant(uid)).map_or(0, |one| one.nonce)
+        uid.and_then(|uid| self.state.participant(uid)).map_or(0, |participant| participant.nonce)
     }
 }
 

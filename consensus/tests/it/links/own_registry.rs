@@ -63,9 +63,9 @@ fn a_statement_has_expired_before_its_link_can_change_again() {
 fn a_hotkey_and_a_key_each_have_one_link() {
     let mut net = Linked::new(false);
     let outcomes = net.close(&[net.link(0, 3), net.link(0, 4), net.link(1, 3), net.link(1, 4)]);
-    assert_eq!(outcomes.iter().filter(|one| **one == Outcome::Applied).count(), 2);
-    let is_refused = |one: &Outcome| {
-        matches!(one, Outcome::Failed(Failure::Extension(ExtensionRefusal::LinkTooSoon { .. })))
+    assert_eq!(outcomes.iter().filter(|outcome| **outcome == Outcome::Applied).count(), 2);
+    let is_refused = |outcome: &Outcome| {
+        matches!(outcome, Outcome::Failed(Failure::Extension(ExtensionRefusal::LinkTooSoon { .. })))
     };
     assert_eq!((outcomes.into_iter().filter(is_refused).count(), net.linked().len()), (2, 2));
     net.wait();

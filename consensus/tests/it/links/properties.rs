@@ -47,7 +47,7 @@ fn links_stay_one_to_one_and_bounded_whatever_the_order() {
             changes +=
                 usize::from(*net.state.links() != before && outcomes.contains(&Outcome::Applied));
             let hotkeys: BTreeSet<_> =
-                net.state.participants().map(|(_, one)| one.hotkey).collect();
+                net.state.participants().map(|(_, participant)| participant.hotkey).collect();
             assert_eq!(hotkeys.len(), net.state.participants().count());
             assert!(!net.state.committee().is_empty());
             for (of, key) in net.state.links().iter().filter_map(|(of, link)| Some((of, link.key?)))

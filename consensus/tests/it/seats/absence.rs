@@ -107,7 +107,8 @@ fn a_full_committee_keeps_its_seats_although_lists_are_full_of_other_operations(
         pool.extend((0..257).map(|key| net.subnet.transfer(key, nonce(key), 257, 1)));
         let listed = select(&net.state, &pool);
         assert_eq!(listed.len(), limits::LIST_OPERATIONS);
-        let items: Vec<Item> = pool.into_iter().filter(|one| listed.contains(&one.id())).collect();
+        let items: Vec<Item> =
+            pool.into_iter().filter(|item| listed.contains(&item.id())).collect();
         net.apply(&items);
         assert_eq!(net.members().len(), 256);
     }

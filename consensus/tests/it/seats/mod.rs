@@ -104,7 +104,7 @@ impl Net {
     fn close(&mut self, items: &[Item]) -> Vec<Outcome> {
         let executed = execute(&self.state, self.state.chain().time + 1, items).unwrap();
         let outcome = |item: &Item| {
-            executed.receipts.iter().find(|one| one.item == item.id()).unwrap().outcome
+            executed.receipts.iter().find(|receipt| receipt.item == item.id()).unwrap().outcome
         };
         let outcomes = items.iter().map(outcome).collect();
         self.state = decide(executed);
@@ -129,7 +129,7 @@ impl Net {
     }
 
     fn members(&self) -> Vec<u16> {
-        let members = self.state.participants().filter(|(_, one)| one.is_member());
+        let members = self.state.participants().filter(|(_, participant)| participant.is_member());
         members.map(|(uid, _)| uid.get()).collect()
     }
 

@@ -140,8 +140,14 @@ mod tests {
     #[tokio::test]
     async fn answers_go_to_validators_only_and_not_before_their_release() {
         let state = genesis(true);
-        let of =
-            |permit| state.participants().find(|(_, one)| one.permit == permit).unwrap().1.hotkey;
+        let of = |permit| {
+            state
+                .participants()
+                .find(|(_, participant)| participant.permit == permit)
+                .unwrap()
+                .1
+                .hotkey
+        };
         let peers = [of(true), of(false), hotkey(200)];
         let (view, bundles) = (View::new(hotkey(1), state.clone()), Bundles::default());
         view.rounds().open(Round::new(&state, Some(Role::Miner)));

@@ -73,7 +73,9 @@ impl Prober {
             if verifying.is_empty() && worker.has_feature(REAL_CALLS) {
                 let miners = call_state.subnet.miners.iter();
                 query.verify.extend(
-                    miners.filter(|one| !resting.contains_key(&one.hotkey)).map(|one| one.uid),
+                    miners
+                        .filter(|miner| !resting.contains_key(&miner.hotkey))
+                        .map(|miner| miner.uid),
                 );
             }
             let asking = cursors.iter_mut().enumerate();
@@ -114,7 +116,7 @@ impl Prober {
         let mut pending = Vec::new();
         for call in sample.calls {
             let is_miner =
-                |key: &Hotkey| call_state.subnet.miners.iter().any(|one| one.hotkey == *key);
+                |key: &Hotkey| call_state.subnet.miners.iter().any(|miner| miner.hotkey == *key);
             let Some(miner) = call.miner.parse().ok().filter(is_miner) else { continue };
             // Offset the user number by the source, since equal numbers at two gateways are
             // different users.

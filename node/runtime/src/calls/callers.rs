@@ -19,13 +19,20 @@ pub(super) struct Callers {
 impl Callers {
     #[allow(clippy::cast_precision_loss, reason = "a share needs few digits")]
     pub(super) fn of(state: &State) -> Self {
-        let total: u128 = state.participants().map(|(_, one)| u128::from(one.stake_weight())).sum();
-        let validators = state.participants().filter(|(_, one)| one.stake_weight() > 0);
+        let total: u128 = state
+            .participants()
+            .map(|(_, participant)| u128::from(participant.stake_weight()))
+            .sum();
+        let validators =
+            state.participants().filter(|(_, participant)| participant.stake_weight() > 0);
         let validators: BTreeMap<Uid, Caller> = validators
-            .map(|(uid, one)| {
+            .map(|(uid, validator)| {
                 (
                     uid,
-                    Caller { hotkey: one.hotkey, stake: one.stake_weight() as f64 / total as f64 },
+                    Caller {
+                        hotkey: validator.hotkey,
+                        stake: validator.stake_weight() as f64 / total as f64,
+                    },
                 )
             })
             .collect();
@@ -84,8 +91,8 @@ mod tests {
         let validators = [validator(0, 0.5), validator(1, 0.25), validator(2, 0.25)].into();
         let callers = [(0, 0), (1, 1), (8, 0), (9, 0)].map(|(of, uid)| (key(of), Uid::new(uid)));
         let callers = Callers { known: shares(&validators, &callers.into()), is_open: false };
-        let seen =
-            [0, 1, 2, 8, 9].map(|of| callers.get(key(of)).map(|one| (one.hotkey, one.stake)));
+        let seen = [0, 1, 2, 8, 9]
+            .map(|of| callers.get(key(of)).map(|caller| (caller.hotkey, caller.stake)));
         let expected = [Some(0), Some(1), None, Some(9), Some(9)];
         assert_eq!(seen, expected.map(|of| of.map(|of| (key(of), 0.25))));
     }

@@ -41,17 +41,19 @@ impl CallState {
     fn of(now: &Snapshot) -> Self {
         let (state, manifest) = (&now.state, now.state.manifest());
         let params = state.task_params().map(params_json).unwrap_or_default();
-        let miners =
-            state.participants().filter(|(_, one)| one.role == Role::Miner).map(|(uid, one)| {
+        let miners = state
+            .participants()
+            .filter(|(_, participant)| participant.role == Role::Miner)
+            .map(|(uid, miner)| {
                 // After a restart there is no epoch result yet. A miner's emission is then used
                 // instead, since it is proportional to its incentive.
                 let incentive = match &now.result {
                     // The result still describes the uid's previous holder.
-                    Some(result) if one.registered_at >= result.header.epoch => 0,
+                    Some(result) if miner.registered_at >= result.header.epoch => 0,
                     Some(result) => result.row(uid).map_or(0, |row| row.incentive.into()),
-                    None => one.emission.get().min(u64::MAX / 100),
+                    None => miner.emission.get().min(u64::MAX / 100),
                 };
-                Miner { uid: uid.get(), hotkey: one.hotkey, incentive }
+                Miner { uid: uid.get(), hotkey: miner.hotkey, incentive }
             });
         let subnet = Subnet {
             id: *state.subnet(),

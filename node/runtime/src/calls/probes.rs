@@ -148,7 +148,7 @@ impl Prober {
         };
         hotkey
             .and_then(|key| call_state.callers.get(key))
-            .is_some_and(|one| one.stake >= GUARANTEED_STAKE)
+            .is_some_and(|caller| caller.stake >= GUARANTEED_STAKE)
     }
 
     async fn probe(&self, worker: &WorkerHandle, miner: Hotkey, source: usize) {

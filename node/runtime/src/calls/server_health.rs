@@ -136,7 +136,8 @@ pub(super) async fn watch(
         let every = if call_state.is_validator { REFERENCE_EVERY } else { MINER_EVERY };
         let is_due = generated.elapsed() >= every
             || (traffic.has_failed.load(Relaxed) && generated.elapsed() >= REACH_EVERY);
-        let (was_quiet, is_openai) = (is_quiet(), Route::ALL.iter().any(|one| one.task() == task));
+        let (was_quiet, is_openai) =
+            (is_quiet(), Route::ALL.iter().any(|route| route.task() == task));
         let generates = is_openai && (is_mute || (is_due && was_quiet));
         let result = match model.described().filter(|_| generates) {
             Some(described) => {

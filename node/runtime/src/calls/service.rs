@@ -87,7 +87,7 @@ struct Record {
 
 impl Record {
     fn worst_source(&self) -> Option<&Source> {
-        self.sources.values().min_by(|one, other| one.factor.total_cmp(&other.factor))
+        self.sources.values().min_by(|source, other| source.factor.total_cmp(&other.factor))
     }
 
     fn probe_factor(&self) -> f64 {
@@ -172,16 +172,17 @@ impl Service {
     ) {
         let mut records = self.records();
         let record = records.entry(miner).or_default();
-        let one = record.sources.entry(source).or_default();
+        let probes = record.sources.entry(source).or_default();
         match result {
             Ok(()) => {
-                one.factor += (1.0 - one.factor) * RECOVERY;
-                one.grace = (one.grace + GRACE_EACH).min(1.0);
+                probes.factor += (1.0 - probes.factor) * RECOVERY;
+                probes.grace = (probes.grace + GRACE_EACH).min(1.0);
                 record.outages.remove(&source);
             }
-            Err((ProbeFailure::Unserved, _)) if one.grace >= 1.0 => one.grace = 0.0,
+            Err((ProbeFailure::Unserved, _)) if probes.grace >= 1.0 => probes.grace = 0.0,
             Err((failure, reason)) => {
-                (one.factor, one.reason) = ((one.factor * AFTER_FAILURE).max(FACTOR_MIN), reason);
+                (probes.factor, probes.reason) =
+                    ((probes.factor * AFTER_FAILURE).max(FACTOR_MIN), reason);
                 record.failures.insert(failure);
                 self.changed.notify_one();
             }
@@ -273,7 +274,7 @@ impl Service {
         let mut records = self.records();
         let sources = records.values().flat_map(|record| &record.sources);
         let working: BTreeSet<usize> = sources
-            .filter(|(_, one)| one.factor > BROKEN_BELOW)
+            .filter(|(_, source)| source.factor > BROKEN_BELOW)
             .map(|(source, _)| *source)
             .collect();
         let has_rivals = records.values().filter(|record| !record.sources.is_empty()).count() > 1;
@@ -286,7 +287,8 @@ impl Service {
                 (record.sources, record.evidence) = Default::default();
             }
         }
-        let findings = audit::judge(&records.values().map(|one| &one.evidence).collect::<Vec<_>>());
+        let findings =
+            audit::judge(&records.values().map(|record| &record.evidence).collect::<Vec<_>>());
         records.values_mut().zip(findings).for_each(|(record, found)| record.finding = found);
         self.changed.notify_one();
     }
@@ -296,8 +298,8 @@ impl Service {
         let records = self.records();
         let lowest = records.get(miner).and_then(|record| {
             let probes = record.worst_source().filter(|source| source.factor < 1.0);
-            let probes =
-                probes.map(|one| (one.factor, format!("it failed probes: {}", one.reason)));
+            let probes = probes
+                .map(|source| (source.factor, format!("it failed probes: {}", source.reason)));
             record.deciding().or(probes)
         });
         lowest.unwrap_or((1.0, String::new()))

@@ -62,8 +62,10 @@ pub(crate) async fn ask(
         if subnet.miners.iter().all(|miner| miner.hotkey == subnet.me) {
             return Err(TaskError::NoMiners);
         }
-        let mut reasons: Vec<_> =
-            failures.iter().map(|one| format!("uid {}: {}", one.uid, one.reason)).collect();
+        let mut reasons: Vec<_> = failures
+            .iter()
+            .map(|failure| format!("uid {}: {}", failure.uid, failure.reason))
+            .collect();
         reasons.extend(failures.is_empty().then(|| "all miners are busy; try again".into()));
         return Err(TaskError::NoAnswer { asked: failures.len(), limit, reasons });
     }

@@ -97,7 +97,8 @@ impl Entry<'_> {
     }
 
     fn report(&self, epoch: u64) -> submissions::Round {
-        let (problem, problem_code) = self.problem.clone().map(|one| (one.text, one.code)).unzip();
+        let (problem, problem_code) =
+            self.problem.clone().map(|problem| (problem.text, problem.code)).unzip();
         let (reasons, metrics) = (self.reasons.most_frequent(), self.metrics.get());
         submissions::Round { epoch, score: self.mean(), problem, problem_code, reasons, metrics }
     }
@@ -195,8 +196,10 @@ impl JobContext {
     /// Adds each submission's result to the report for its author, and returns all scores.
     fn conclude(&self, entries: Vec<Entry<'_>>) -> Scores {
         if let Some(submissions) = self.workers.submissions() {
-            let only_codes = self.workers.running().is_none_or(|one| one.has_feature(ERROR_CODES));
-            let rounds = entries.iter().map(|one| (one.submission, one.report(self.epoch().get())));
+            let only_codes =
+                self.workers.running().is_none_or(|worker| worker.has_feature(ERROR_CODES));
+            let rounds =
+                entries.iter().map(|entry| (entry.submission, entry.report(self.epoch().get())));
             submissions.note_rounds(rounds.collect(), only_codes);
         }
         entries.into_iter().map(|entry| (entry.response.hotkey, entry.scores)).collect()
@@ -283,8 +286,8 @@ impl<'a> Round<'a> {
         self.history.begin(self.context.epoch().get(), conditions, &keys);
         self.context.plan_loading(&self.sandbox, &self.rules).await;
         let loaded = self.context.loaded.lock().await.uids();
-        entries.sort_by_key(|one| {
-            self.history.of(&one.key()).rank(loaded.contains(&one.response.uid))
+        entries.sort_by_key(|entry| {
+            self.history.of(&entry.key()).rank(loaded.contains(&entry.response.uid))
         });
         let mut missed = Vec::new();
         // Every submission gets the same time limit for scoring. Otherwise a copy of the leader
@@ -430,7 +433,8 @@ impl<'a> Round<'a> {
             return Err(Stop::Void(VoidRound::new(Cause::InputUnavailable, why.into())));
         }
         let record = self.history.of(&entry.key());
-        let hold = self.context.state.hyperparameters().extensions.payout.map_or(0, |one| one.hold);
+        let hold =
+            self.context.state.hyperparameters().extensions.payout.map_or(0, |payout| payout.hold);
         unpacked.map_err(|unavailable| match unavailable {
             Unavailable::Missing(why)
                 if entry.is_leader() && record.excuse(Excuse::Files, hold.into()) =>

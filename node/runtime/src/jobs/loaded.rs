@@ -69,9 +69,10 @@ struct Contestant {
 fn contestants(state: &State) -> BTreeMap<Uid, Contestant> {
     let leader = state.leader().and_then(|leader| leader.uid);
     let contestant = |uid| {
-        let one = state.submissions().get(&uid)?;
-        let trial = (one.status == SubmissionStatus::OnTrial).then_some((one.starts, leader));
-        Some((uid, Contestant { submitted_at: one.submitted_at, trial }))
+        let submission = state.submissions().get(&uid)?;
+        let trial =
+            (submission.status == SubmissionStatus::OnTrial).then_some((submission.starts, leader));
+        Some((uid, Contestant { submitted_at: submission.submitted_at, trial }))
     };
     state.contestants().into_iter().filter_map(contestant).collect()
 }
@@ -102,7 +103,8 @@ pub(super) struct Loaded {
 fn continuing(have_run: &BTreeMap<Uid, Contestant>, now: &BTreeMap<Uid, Contestant>) -> Vec<Uid> {
     let is_unchanged = |uid: &Uid| have_run.get(uid) == now.get(uid);
     // A new trial restarts the leader too, so that neither side has seen any earlier task.
-    let has_new_trial = now.iter().any(|(uid, one)| one.trial.is_some() && !is_unchanged(uid));
+    let has_new_trial =
+        now.iter().any(|(uid, contestant)| contestant.trial.is_some() && !is_unchanged(uid));
     let continues = |uid: &Uid| match now.get(uid) {
         Some(Contestant { submitted_at, trial: None }) => {
             !has_new_trial && *submitted_at == have_run[uid].submitted_at
@@ -115,7 +117,7 @@ fn continuing(have_run: &BTreeMap<Uid, Contestant>, now: &BTreeMap<Uid, Contesta
 impl Loaded {
     /// Returns the uids of the submissions that can resume without reloading.
     pub(super) fn uids(&self) -> Vec<Uid> {
-        let paused = self.kept.iter().filter(|(_, one)| one.resident.held_bytes() > 0);
+        let paused = self.kept.iter().filter(|(_, kept)| kept.resident.held_bytes() > 0);
         paused.map(|(uid, _)| *uid).collect()
     }
 
@@ -127,15 +129,15 @@ impl Loaded {
             self.unload_except(&[]).await;
             (self.conditions, self.is_keeping) = (conditions, None);
         }
-        let have_run = self.kept.iter().map(|(uid, one)| (*uid, one.contestant)).collect();
+        let have_run = self.kept.iter().map(|(uid, kept)| (*uid, kept.contestant)).collect();
         self.unload_except(&continuing(&have_run, &contestants(state))).await;
     }
 
     async fn unload_except(&mut self, uids: &[Uid]) {
-        for (_, mut one) in
+        for (_, mut kept) in
             self.kept.extract_if(.., |uid, _| !uids.contains(uid)).collect::<Vec<_>>()
         {
-            one.resident.unload().await;
+            kept.resident.unload().await;
         }
     }
 }
@@ -151,7 +153,7 @@ impl JobContext {
         }
         let size = |uid| Some(self.state.submissions().get(&uid)?.size.min(rules.max_bytes));
         let sizes: Vec<_> = self.state.contestants().into_iter().filter_map(size).collect();
-        let held = loaded.kept.values().map(|one| one.resident.held_bytes()).sum();
+        let held = loaded.kept.values().map(|kept| kept.resident.held_bytes()).sum();
         let decision = decide_loading(sandbox, rules, &sizes, held);
         if loaded.is_keeping.replace(decision.is_ok()) != Some(decision.is_ok()) {
             let (Ok(reason) | Err(reason)) = &decision;
@@ -220,9 +222,13 @@ mod tests {
 
     /// Builds a set of contestants. Each entry of `trials` is a uid and its trial's first epoch.
     fn field(leader: u16, trials: &[(u16, u64)]) -> BTreeMap<Uid, Contestant> {
-        let one = |uid, trial| (Uid::new(uid), Contestant { submitted_at: Epoch::new(1), trial });
+        let entry = |uid, trial| (Uid::new(uid), Contestant { submitted_at: Epoch::new(1), trial });
         let trial = |starts| Some((Some(Epoch::new(starts)), Some(Uid::new(leader))));
-        trials.iter().map(|(uid, at)| one(*uid, trial(*at))).chain([one(leader, None)]).collect()
+        trials
+            .iter()
+            .map(|(uid, at)| entry(*uid, trial(*at)))
+            .chain([entry(leader, None)])
+            .collect()
     }
 
     #[test]

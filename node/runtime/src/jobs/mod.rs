@@ -120,7 +120,9 @@ impl JobContext {
                 let deadline = after(self.schedule().commit);
                 let inputs = self.make_tasks(job, Draw { seed, round, count }, deadline).await;
                 let launch = self.workers.scorer().map(WorkerHandle::launch);
-                if inputs.is_empty() && launch.is_some_and(|one| !matches!(one, Launch::Run(_))) {
+                if inputs.is_empty()
+                    && launch.is_some_and(|launch| !matches!(launch, Launch::Run(_)))
+                {
                     Input::Extension(InputExtension::Abstain)
                 } else {
                     Input::TasksMade { job, inputs }

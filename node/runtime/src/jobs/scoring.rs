@@ -201,8 +201,9 @@ impl JobContext {
         if !has_probes && !service.has_calls() {
             return Vec::new();
         }
-        let answered =
-            responses.iter().filter(|one| one.outputs.iter().any(|output| !output.is_empty()));
+        let answered = responses
+            .iter()
+            .filter(|response| response.outputs.iter().any(|output| !output.is_empty()));
         let answered: BTreeSet<_> = answered.map(|response| response.hotkey).collect();
         service.round_scored(|miner| answered.contains(miner));
         let factor = |Response { hotkey, .. }: &Response| {
@@ -245,7 +246,8 @@ impl Scoring<'_> {
     /// serving only one of them.
     fn is_withheld(&self, task: usize, miner: usize) -> bool {
         let failed = self.fetched.get(task).is_some_and(|row| row[miner].error.is_some());
-        let offered = self.responses[miner].outputs.get(task).is_some_and(|one| !one.is_empty());
+        let offered =
+            self.responses[miner].outputs.get(task).is_some_and(|output| !output.is_empty());
         failed && offered && self.context.is_marking()
     }
 
@@ -253,7 +255,7 @@ impl Scoring<'_> {
         for (miner, response) in self.responses.iter().enumerate() {
             let offered = response.outputs.iter().filter(|output| !output.is_empty()).count();
             let errors =
-                self.fetched.iter().zip(&response.outputs).filter(|(_, one)| !one.is_empty());
+                self.fetched.iter().zip(&response.outputs).filter(|(_, output)| !output.is_empty());
             let errors: Vec<&String> =
                 errors.filter_map(|(row, _)| row[miner].error.as_ref()).collect();
             self.report(|round| {
@@ -410,7 +412,8 @@ impl Scoring<'_> {
         for ((miner, score), mut reason) in miners.into_iter().zip(scores).zip(reasons) {
             tally.scores[miner][task] = score.filter(|_| !self.is_withheld(task, miner));
             let Response { hotkey, uid, outputs, .. } = &self.responses[miner];
-            for rejection in findings.rejected.iter().filter(|one| one.uid == uid.get()) {
+            for rejection in findings.rejected.iter().filter(|rejection| rejection.uid == uid.get())
+            {
                 let explanation = reason.take().unwrap_or_else(|| rejection.reason.clone());
                 if rejection.disqualify && tally.disqualified.insert(miner) {
                     let explanation = format!("disqualified for the round: {explanation}");

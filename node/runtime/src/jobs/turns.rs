@@ -210,7 +210,9 @@ impl History {
 
     /// Shortens every suspension by one round. Called after each round that is not void.
     pub(super) fn count_round(&mut self) {
-        self.records.values_mut().for_each(|one| one.suspended = one.suspended.saturating_sub(1));
+        self.records
+            .values_mut()
+            .for_each(|record| record.suspended = record.suspended.saturating_sub(1));
     }
 
     pub(super) fn of(&mut self, key: &str) -> &mut Record {

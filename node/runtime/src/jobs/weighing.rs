@@ -72,7 +72,7 @@ impl JobContext {
     /// Logs a [`feature_conflict`] as soon as a validator's worker has started, before its first round.
     pub(super) async fn check_features(self) {
         let own = self.view.read(|now| now.uid()).and_then(|uid| self.state.participant(uid));
-        let is_validator = own.is_some_and(|one| one.role == Role::Validator);
+        let is_validator = own.is_some_and(|participant| participant.role == Role::Validator);
         let Some(worker) = self.workers.running().filter(|_| is_validator) else { return };
         if worker.ready(worker.limits().hello).await.is_ok()
             && let Some(conflict) = feature_conflict(worker, self.state.hyperparameters())
@@ -144,10 +144,13 @@ impl JobContext {
     /// address.
     fn weigh_call(&self, means: &BTreeMap<Hotkey, i64>) -> (Weigh, BTreeMap<String, Hotkey>) {
         let (mut miners, mut hotkeys) = (Vec::new(), BTreeMap::new());
-        for (uid, one) in self.state.participants().filter(|(_, one)| one.role == Role::Miner) {
-            let (address, since) = (one.hotkey.to_string(), one.registered_at.get());
-            let score = means.get(&one.hotkey).map(|mean| *mean as f64 / 1e6);
-            hotkeys.insert(address.clone(), one.hotkey);
+        for (uid, participant) in
+            self.state.participants().filter(|(_, participant)| participant.role == Role::Miner)
+        {
+            let (address, since) =
+                (participant.hotkey.to_string(), participant.registered_at.get());
+            let score = means.get(&participant.hotkey).map(|mean| *mean as f64 / 1e6);
+            hotkeys.insert(address.clone(), participant.hotkey);
             miners.push(WeighedMiner::new(uid.get(), address, since, score));
         }
         let burn = burn_hotkey(&self.state);

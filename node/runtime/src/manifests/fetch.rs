@@ -155,8 +155,11 @@ fn explain(
     let (dials, mismatches) = (p2p::internal::bootnode_failures(network), network.mismatches());
     let reason = |address: &String| {
         let (transport, id) = split(address);
-        let mismatch = mismatches.iter().find(|one| one.peer_id == id).map(|one| &one.kind);
-        match (mismatch, failed.get(id), dials.iter().find(|one| one.address == transport)) {
+        let mismatch = mismatches
+            .iter()
+            .find(|mismatch| mismatch.peer_id == id)
+            .map(|mismatch| &mismatch.kind);
+        match (mismatch, failed.get(id), dials.iter().find(|dial| dial.address == transport)) {
             (Some(MismatchKind::Subnet(other)), ..) => {
                 format!("{transport} now runs the subnet {other}")
             }

@@ -92,7 +92,7 @@ async fn watch_bootnodes(view: View, network: p2p::Handle, chosen: BTreeSet<Hotk
     while network.peers_changed().await {
         let mut failures = p2p::internal::bootnode_failures(&network);
         let has_peers = !failures.is_empty() && network.peers().iter().any(|peer| peer.subscribed);
-        failures.retain(|one| !has_peers || chosen.contains(&one.hotkey));
+        failures.retain(|failure| !has_peers || chosen.contains(&failure.hotkey));
         ganglion_services::internal::report_bootnodes(view.notices(), &failures, has_peers);
     }
 }

@@ -146,7 +146,7 @@ impl AllowList {
     fn check_programs(&self, python: Option<&Interpreter>) -> Result<(), String> {
         let libraries = python
             .iter()
-            .flat_map(|one| one.paths.iter().cloned().chain([one.user_base.join("lib")]));
+            .flat_map(|python| python.paths.iter().cloned().chain([python.user_base.join("lib")]));
         let all = path_entries().into_iter().chain(env::current_exe()).chain(libraries);
         let writable = real(self.settings.paths.clone());
         for program in all.filter(|path| path.is_absolute()) {
@@ -174,7 +174,8 @@ impl AllowList {
             let refuse = |why: String| format!("{} of `package_paths` {why}", given.display());
             let path =
                 given.canonicalize().map_err(|error| refuse(format!("is unusable: {error}")))?;
-            let overlaps = |one: &&PathBuf| one.starts_with(&path) || path.starts_with(one);
+            let overlaps =
+                |secret: &&PathBuf| secret.starts_with(&path) || path.starts_with(secret);
             if let Some(secret) = self.secrets.iter().find(overlaps) {
                 return Err(refuse(format!("would expose {}", secret.display())));
             }
@@ -199,7 +200,9 @@ impl AllowList {
         let mut wanted = path_entries();
         wanted.extend(SYSTEM.into_iter().chain(["/etc/resolv.conf"]).map(PathBuf::from));
         wanted.extend(READ_VARIABLES.iter().flat_map(env::var).flat_map(|text| paths_in(&text)));
-        wanted.extend(python.iter().flat_map(|one| one.paths.iter().chain(&one.sdk)).cloned());
+        wanted.extend(
+            python.iter().flat_map(|python| python.paths.iter().chain(&python.sdk)).cloned(),
+        );
         let mut read = self.without_secrets(wanted);
         read.extend(real(own.iter().cloned().chain([self.data_dir.join("packages/sdk")])));
         let mut write = real(private.iter().chain(&self.settings.paths).cloned());
@@ -207,7 +210,7 @@ impl AllowList {
         let mut env = outside_caches(&write);
         let text = |path: &Path| Some(path.canonicalize().ok()?.to_string_lossy().into_owned());
         env.extend([("HOME".into(), text(&private[0])), ("TMPDIR".into(), text(&private[1]))]);
-        env.extend(python.map(|one| ("PYTHONUSERBASE".into(), text(&one.user_base))));
+        env.extend(python.map(|python| ("PYTHONUSERBASE".into(), text(&python.user_base))));
         Ok(Confinement { read, write, env, dir: "/".into() })
     }
 
@@ -235,14 +238,14 @@ impl AllowList {
     /// only grant access, so a directory that contains a secret is replaced by its other entries.
     pub(super) fn without_secrets(&self, wanted: Vec<PathBuf>) -> Vec<PathBuf> {
         let (mut open, mut allowed) =
-            (real(wanted.into_iter().filter(|one| one.is_absolute())), Vec::new());
+            (real(wanted.into_iter().filter(|path| path.is_absolute())), Vec::new());
         while let Some(path) = open.pop() {
             if self.secrets.iter().chain(&allowed).any(|above| path.starts_with(above)) {
                 continue;
             }
             if self.secrets.iter().any(|secret| secret.starts_with(&path)) {
                 let entries = fs::read_dir(&path).into_iter().flatten().flatten();
-                open.extend(entries.map(|one| one.path()).filter(|one| !one.is_symlink()));
+                open.extend(entries.map(|entry| entry.path()).filter(|path| !path.is_symlink()));
             } else if path.to_str().is_some() {
                 allowed.push(path);
             }

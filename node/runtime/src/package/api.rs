@@ -58,9 +58,9 @@ impl PackageStore for Packages {
         let situation = self.situation(&state, &local, None);
         let (schedule, status) =
             (&situation.schedule, |id| status(&situation, &self.0.allowed, id));
-        let pending = |one: &Upgrade| {
-            let package = status(one.package);
-            PackageUpgrade::new(package, one.from_epoch, one.revision, one.is_decided)
+        let pending = |upgrade: &Upgrade| {
+            let package = status(upgrade.package);
+            PackageUpgrade::new(package, upgrade.from_epoch, upgrade.revision, upgrade.is_decided)
         };
         let mut packages = SubnetPackages::default();
         packages.current = schedule.current.map(status);

@@ -57,7 +57,7 @@ impl Persisted {
     }
 
     pub(super) fn add_upload(&mut self, digest: &Digest) {
-        self.uploads.retain(|one| *one != digest.to_hex());
+        self.uploads.retain(|upload| *upload != digest.to_hex());
         self.uploads.push(digest.to_hex());
         self.uploads.drain(..self.uploads.len().saturating_sub(UPLOADS_KEPT));
     }
@@ -304,7 +304,9 @@ impl Packages {
         self.update_persisted(|persisted| {
             persisted.last_run = mined.map(|id| id.digest.to_hex()).or(persisted.last_run.take());
             persisted.was_confined = is_confined.unwrap_or(persisted.was_confined);
-            persisted.uploads.retain(|one| current.is_none_or(|id| id.digest.to_hex() != *one));
+            persisted
+                .uploads
+                .retain(|upload| current.is_none_or(|id| id.digest.to_hex() != *upload));
         });
         self.0.store.retain(|entry| {
             let digest = entry.commitment.to_hex();

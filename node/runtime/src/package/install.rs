@@ -175,7 +175,8 @@ pub(super) async fn prepare(
     }
     let python = Interpreter::find(project.python).await;
     let python = if needs_venv { Some(python?) } else { python.ok() };
-    environment.bin = python.as_ref().and_then(|one| Some(one.executable.parent()?.to_owned()));
+    environment.bin =
+        python.as_ref().and_then(|python| Some(python.executable.parent()?.to_owned()));
     if is_confined {
         let mut rules = allowed
             .confinement(&[FILES, VENV, BUILD].map(|name| dir.join(name)), python.as_ref())?;

@@ -26,12 +26,13 @@ pub(super) struct Schedule {
 impl Schedule {
     pub(super) fn of(state: &State) -> Self {
         let current = super::of(state);
-        let revisions = state.revisions().iter().filter(|(_, one)| one.task_params.is_some());
-        let pending = |(number, one): (&u64, &Revision)| Pending {
-            is_proposal: one.approved_at.is_none(),
-            from_epoch: one.effective.get(),
+        let revisions =
+            state.revisions().iter().filter(|(_, revision)| revision.task_params.is_some());
+        let pending = |(number, revision): (&u64, &Revision)| Pending {
+            is_proposal: revision.approved_at.is_none(),
+            from_epoch: revision.effective.get(),
             revision: *number,
-            package: one.task_params.as_ref().and_then(PackageId::of),
+            package: revision.task_params.as_ref().and_then(PackageId::of),
         };
         Self {
             epoch: state.next_epoch().get(),
@@ -72,8 +73,8 @@ struct Pending {
 fn upgrades(current: Option<PackageId>, mut pending: Vec<Pending>) -> Vec<Upgrade> {
     pending.sort();
     let (mut in_force, mut upgrades) = (current, Vec::new());
-    for (at, one) in pending.iter().enumerate() {
-        let Pending { is_proposal, from_epoch, revision, package } = *one;
+    for (at, entry) in pending.iter().enumerate() {
+        let Pending { is_proposal, from_epoch, revision, package } = *entry;
         // If several revisions take effect in the same epoch, the ledger keeps only the newest.
         let next = pending.get(at + 1).filter(|next| !next.is_proposal);
         if package == in_force || next.is_some_and(|next| next.from_epoch == from_epoch) {
@@ -115,7 +116,8 @@ mod tests {
             pending(6, 40, 1, false),
         ];
         let found = upgrades(Some(id(1)), all);
-        let found: Vec<_> = found.iter().map(|one| (one.revision, one.is_decided)).collect();
+        let found: Vec<_> =
+            found.iter().map(|upgrade| (upgrade.revision, upgrade.is_decided)).collect();
         assert_eq!(found, [(4, true), (6, true), (1, false)]);
     }
 }

@@ -85,7 +85,7 @@ impl Obstacle {
     /// only logged, because the operator still sees the notice.
     pub(super) fn store(obstacle: Option<&Self>, dir: &Path) {
         let path = dir.join(FILE_NAME);
-        let Some(obstacle) = obstacle.filter(|one| !one.is_local) else {
+        let Some(obstacle) = obstacle.filter(|obstacle| !obstacle.is_local) else {
             // A failed deletion is ignored, because `read` skips a record that no longer applies.
             return drop(std::fs::remove_file(path));
         };

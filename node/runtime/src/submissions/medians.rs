@@ -40,7 +40,7 @@ impl Figures {
 /// reported, so that a small validator cannot determine a figure alone.
 fn median(values: impl Iterator<Item = (f64, u64)>, total: u64) -> Option<f64> {
     let mut values: Vec<_> = values.map(|(value, stake)| (value, u128::from(stake))).collect();
-    values.sort_by(|one, other| other.0.total_cmp(&one.0));
+    values.sort_by(|first, other| other.0.total_cmp(&first.0));
     let (reporting, mut sum) = (values.iter().map(|(_, stake)| stake).sum::<u128>(), 0);
     let found = values.into_iter().find(|(_, stake)| {
         sum += stake;
@@ -52,24 +52,24 @@ fn median(values: impl Iterator<Item = (f64, u64)>, total: u64) -> Option<f64> {
 /// Combines reports, each with its validator's stake. `total` is the committee's stake.
 pub(super) fn medians(reports: &[(&Figures, u64)], total: u64) -> Option<Medians> {
     let of = |value: &dyn Fn(&Figures) -> Option<f64>| {
-        median(reports.iter().filter_map(|(one, stake)| Some((value(one)?, *stake))), total)
+        median(reports.iter().filter_map(|(report, stake)| Some((value(report)?, *stake))), total)
     };
-    let recent = of(&|one| Some(one.recent))? as u32;
+    let recent = of(&|report| Some(report.recent))? as u32;
     let score = |value: fn(&Figures) -> f64| {
-        let exact = of(&|one| one.is_one_trial.then(|| value(one)));
-        exact.or_else(|| of(&|one| Some(value(one)))).unwrap_or_default() as u32
+        let exact = of(&|report| report.is_one_trial.then(|| value(report)));
+        exact.or_else(|| of(&|report| Some(value(report)))).unwrap_or_default() as u32
     };
     let mut metrics: Vec<Measure> = Vec::new();
-    for metric in reports.iter().flat_map(|(one, _)| &one.metrics) {
+    for metric in reports.iter().flat_map(|(report, _)| &report.metrics) {
         if metrics.len() < METRICS_MAX && metrics.iter().all(|known| known.name != metric.name) {
             let is_same = |other: &&Measure| other.is_same_metric(metric);
-            let value = of(&|one| Some(one.metrics.iter().find(is_same)?.value));
+            let value = of(&|report| Some(report.metrics.iter().find(is_same)?.value));
             metrics.extend(value.map(|value| Measure { value, ..metric.clone() }));
         }
     }
     let stake: u128 = reports.iter().map(|(_, stake)| u128::from(*stake)).sum();
     Some(Medians {
-        trial: (score(|one| one.own), score(|one| one.leader)),
+        trial: (score(|report| report.own), score(|report| report.leader)),
         recent,
         metrics: metrics.into_iter().filter_map(metric_value).collect(),
         stake_ppm: (stake * 1_000_000 / u128::from(total.max(1))) as u32,

@@ -157,7 +157,10 @@ impl Table {
     /// Sets `denied_at` on the active submissions if `me` is a validator that may not fetch them
     /// because they are private.
     fn note_denied(&mut self, state: &State, me: &Hotkey) {
-        let role = state.uid_of(me).and_then(|uid| state.participant(uid)).map(|one| one.role);
+        let role = state
+            .uid_of(me)
+            .and_then(|uid| state.participant(uid))
+            .map(|participant| participant.role);
         if private_epochs(state) == 0 || role != Some(Role::Validator) || reads_all(state, me) {
             return;
         }
@@ -204,7 +207,7 @@ impl Table {
         }
         let before = self.reports.len();
         self.reports.retain(|key, report| {
-            rows.contains_key(key) || reigns().any(|one| Some(one.since.get()) == report.won_at)
+            rows.contains_key(key) || reigns().any(|reign| Some(reign.since.get()) == report.won_at)
         });
         self.is_changed |= self.reports.len() < before;
     }
@@ -274,7 +277,11 @@ impl Reports {
 
     pub(super) fn of(&self, row: &Submission, is_for_author: bool) -> proto::SubmissionReport {
         let table = lock(&self.table);
-        table.reports.get(&key(row)).map(|one| one.to_proto(is_for_author)).unwrap_or_default()
+        table
+            .reports
+            .get(&key(row))
+            .map(|report| report.to_proto(is_for_author))
+            .unwrap_or_default()
     }
 
     /// Returns the public report on the submission that took the lead in epoch `won_at`.
@@ -285,7 +292,7 @@ impl Reports {
     ) -> Option<proto::SubmissionReport> {
         let table = lock(&self.table);
         let commitment = hex::encode(commitment);
-        let mut winners = table.reports.iter().filter(|(_, one)| one.won_at == Some(won_at));
+        let mut winners = table.reports.iter().filter(|(_, report)| report.won_at == Some(won_at));
         let (_, report) = winners.find(|(key, _)| key.split('/').nth(1) == Some(&commitment))?;
         Some(report.to_proto(false))
     }

@@ -98,7 +98,9 @@ fn subjects(state: &State) -> Vec<Subject> {
         ended: row.decided_at,
     });
     let mut all: Vec<_> = winners.chain(others).collect();
-    all.sort_by_key(|one| (one.ended.is_some(), one.request.won_at == 0, Reverse(one.ended)));
+    all.sort_by_key(|subject| {
+        (subject.ended.is_some(), subject.request.won_at == 0, Reverse(subject.ended))
+    });
     all.truncate(ENTRIES_MAX);
     all
 }
@@ -106,7 +108,7 @@ fn subjects(state: &State) -> Vec<Subject> {
 /// Returns the committee members to query, with their stakes, in descending order of stake.
 fn validators(state: &State) -> Vec<(Hotkey, u64)> {
     let mut all: Vec<_> =
-        state.committee().iter().map(|one| (one.hotkey, one.stake.get())).collect();
+        state.committee().iter().map(|member| (member.hotkey, member.stake.get())).collect();
     all.sort_by_key(|(_, stake)| Reverse(*stake));
     all.truncate(VALIDATORS_MAX);
     all
@@ -118,7 +120,9 @@ impl Survey {
     fn prune(&mut self, subjects: &[Subject], validators: &[(Hotkey, u64)], epoch: u64) {
         self.medians = None;
         self.answers.retain(|id, answers| {
-            let Some(subject) = subjects.iter().find(|one| one.id == *id) else { return false };
+            let Some(subject) = subjects.iter().find(|subject| subject.id == *id) else {
+                return false;
+            };
             answers.retain(|validator, (asked, _)| {
                 let is_current = *asked + 1 >= subject.ended.map_or(epoch, Epoch::get);
                 is_current && validators.iter().any(|(hotkey, _)| hotkey == validator)
@@ -206,9 +210,13 @@ impl Submissions {
 
     /// Requests one validator's reports, until a request fails.
     async fn survey_one(&self, validator: Hotkey, subjects: &[Subject], epoch: u64) {
-        let due = subjects.iter().filter(|one| lock(&self.0.survey).is_due(one, &validator, epoch));
-        let due: Vec<_> =
-            due.take(ENTRIES_PER_SURVEY).map(|one| (one.id, one.request.clone())).collect();
+        let due = subjects
+            .iter()
+            .filter(|subject| lock(&self.0.survey).is_due(subject, &validator, epoch));
+        let due: Vec<_> = due
+            .take(ENTRIES_PER_SURVEY)
+            .map(|subject| (subject.id, subject.request.clone()))
+            .collect();
         let ask =
             |(id, request)| async move { (id, self.send(validator, request, REPORT_TIME).await) };
         let mut answers = stream::iter(due).map(ask).buffered(REQUESTS_AT_ONCE);

@@ -230,7 +230,7 @@ async fn bytes_are_served_once_certified_and_pass_between_validators() {
     assert_eq!(fs::read(files.path().join("model")).unwrap(), vec![7; 2 * PART + 100]);
     let reports = second.submissions.reports(&row).await;
     assert!(
-        reports.len() == 2 && reports.iter().all(|one| one.held_bytes == row.size),
+        reports.len() == 2 && reports.iter().all(|report| report.held_bytes == row.size),
         "{reports:?}"
     );
 }

@@ -23,7 +23,8 @@ impl Workers {
                 format!("The worker cannot serve: {}. {hint}", fault.trim_end_matches('.'))
             };
             let fault = self.running().and_then(ganglion_worker::WorkerHandle::fault);
-            view.notices().update("worker_unhealthy", fault.map(|one| (Level::Problem, text(one))));
+            view.notices()
+                .update("worker_unhealthy", fault.map(|fault| (Level::Problem, text(fault))));
             tokio::time::sleep(EVERY).await;
         }
     }

@@ -58,7 +58,7 @@ impl Download {
     }
 
     fn missing(&self) -> VecDeque<usize> {
-        let missing = self.chunks.iter().enumerate().filter(|(_, one)| one.is_none());
+        let missing = self.chunks.iter().enumerate().filter(|(_, chunk)| chunk.is_none());
         missing.map(|(index, _)| index).collect()
     }
 

@@ -75,7 +75,7 @@ pub(super) fn falsify(
     let guess = |_, miner, _| published.get(&miner).copied().unwrap_or(0);
     let marked = marks.iter_mut().map(|(_, batch)| batch);
     match ctx.behaviour() {
-        Behaviour::Copier => own.into_iter().chain(marked).for_each(|one| one.replace(guess)),
+        Behaviour::Copier => own.into_iter().chain(marked).for_each(|batch| batch.replace(guess)),
         Behaviour::MarkGuesser => marked.for_each(|batch| batch.replace(guess)),
         Behaviour::HalfScorer => own.into_iter().for_each(|batch| {
             let half = batch.tasks.len() / 2;

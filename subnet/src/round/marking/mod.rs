@@ -136,7 +136,8 @@ impl MarkingRound {
         scores: &[(Hotkey, Vec<Option<i64>>)],
     ) {
         let mut targets = std::mem::take(&mut self.targets);
-        if let Some(target) = targets.iter_mut().find(|one| one.stage == Stage::Scoring(job)) {
+        if let Some(target) = targets.iter_mut().find(|target| target.stage == Stage::Scoring(job))
+        {
             let responses = env.round.responses_with(&env.ctx.miners(), &target.answers);
             let tasks = target.selection.tasks.clone();
             target.scored = target.seed.map(|seed| scored(env, seed, tasks, &responses, scores));
@@ -203,7 +204,7 @@ impl MarkingRound {
         let batches = || own.iter().chain(marks.iter().map(|(_, batch)| batch));
         let mut miners = ctx.miners();
         miners.retain(|(miner, _)| batches().any(|batch| batch.has(Uid::new(*miner))));
-        let factor = |miner| self.service.get(miner).map_or(TOP_SCORE, |one| quantize(*one));
+        let factor = |miner| self.service.get(miner).map_or(TOP_SCORE, |factor| quantize(*factor));
         let service: Vec<u8> = miners.iter().map(|(_, miner)| factor(miner)).collect();
         let miners: Vec<Uid> = miners.into_iter().map(|(miner, _)| Uid::new(miner)).collect();
         let marks = marks.iter().filter_map(|(author, batch)| {
@@ -211,7 +212,11 @@ impl MarkingRound {
         });
         Sheet {
             own: own.as_ref().and_then(|batch| batch.lines(&miners)),
-            service: if service.iter().all(|one| *one == TOP_SCORE) { Vec::new() } else { service },
+            service: if service.iter().all(|factor| *factor == TOP_SCORE) {
+                Vec::new()
+            } else {
+                service
+            },
             marks: marks.collect(),
             reset: self.reset,
             miners,

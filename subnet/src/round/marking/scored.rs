@@ -61,7 +61,7 @@ impl ScoredBatch {
         self.columns
             .get(miner)
             .and_then(|(_, scores)| scores.get(line))
-            .map_or(NO_SCORE, |one| *one)
+            .map_or(NO_SCORE, |score| *score)
     }
 
     /// The number of tasks with any score.
@@ -98,8 +98,9 @@ mod tests {
             latency_ms: 0,
         };
         let responses = [response(1, [b"a", b"b", b"c"]), response(2, [b"a", b"", b"d"])];
-        let scores =
-            responses.each_ref().map(|one| (one.hotkey, vec![Some(1_000_000), Some(0), None]));
+        let scores = responses
+            .each_ref()
+            .map(|response| (response.hotkey, vec![Some(1_000_000), Some(0), None]));
         let answers = ScoredAnswers { responses: &responses, scores: &scores };
         let batch = |is_shared| {
             let root = |_: &Hotkey| Some(Digest::ZERO);

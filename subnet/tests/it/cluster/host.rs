@@ -237,7 +237,7 @@ impl Host for TestHost {
             }
             Report::Odd(note) => self.odd.push(note),
             Report::Scored { miners, .. } => {
-                self.scored.push(miners.iter().map(|one| (one.hotkey, one.score)).collect());
+                self.scored.push(miners.iter().map(|miner| (miner.hotkey, miner.score)).collect());
             }
             Report::Work(event) => self.round_events.push(event),
             Report::Frozen(_) => self.frozen = true,

@@ -122,14 +122,16 @@ impl Cluster {
             Job::Mark { job, made, tasks, responses, .. } => {
                 self.workers.scored.1 += tasks.len() * responses.len();
                 let rights = &self.nodes[at].made[&made];
-                let scores = responses.iter().map(|one| (one.hotkey, score(one, rights)));
+                let scores =
+                    responses.iter().map(|response| (response.hotkey, score(response, rights)));
                 (50, Input::Scored { job, scores: scores.collect() })
             }
             Job::Score { job, made, responses, .. } => {
                 self.workers.scored.0 +=
-                    responses.iter().fold(0, |sum, one| sum + one.outputs.len());
+                    responses.iter().fold(0, |sum, response| sum + response.outputs.len());
                 let rights = self.nodes[at].made.get(&made).cloned().unwrap_or_default();
-                let scores = responses.iter().map(|one| (one.hotkey, score(one, &rights)));
+                let scores =
+                    responses.iter().map(|response| (response.hotkey, score(response, &rights)));
                 (50, Input::Scored { job, scores: scores.collect() })
             }
             Job::Feedback(_) => return,

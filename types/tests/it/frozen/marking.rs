@@ -26,7 +26,8 @@ fn sheet() -> Sheet {
 fn sample() -> Vec<u8> {
     let sample = Sample::new(&CutId::new([1; 32]), &digest(2));
     let selections = sample.select((0..10).map(Uid::new), 5, 64).into_iter();
-    let numbers = selections.flat_map(|one| [vec![one.author.index()], one.tasks].concat());
+    let numbers =
+        selections.flat_map(|selection| [vec![selection.author.index()], selection.tasks].concat());
     numbers.map(|number| number as u8).collect()
 }
 

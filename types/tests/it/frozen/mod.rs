@@ -215,7 +215,7 @@ fn proposal(pol_round: Option<Round>) -> Proposal {
 fn signatures() -> Vec<(Hotkey, Signature)> {
     let id = Some(cut().id());
     let mut all: Vec<_> = [1, 2].map(|byte| (hotkey(byte), vote(byte, id).signature)).to_vec();
-    all.sort_unstable_by_key(|one| one.0);
+    all.sort_unstable_by_key(|entry| entry.0);
     all
 }
 

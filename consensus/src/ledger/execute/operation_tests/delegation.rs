@@ -121,7 +121,7 @@ fn delegator_evictions_are_limited_by_the_churn_capacity() {
     let executed = run(&state, &[&items[..], &[leaving]].concat());
     let refused = Outcome::Failed(Failure::Delegators { hotkey: hotkey(0) });
     let mut outcomes = items.map(|item| outcome(&executed, &item));
-    outcomes.sort_by_key(|one| *one == refused);
+    outcomes.sort_by_key(|outcome| *outcome == refused);
     assert_eq!(outcomes, [Outcome::Applied, refused]);
     // The unstaked amount gets only the remainder of the epoch's capacity of one unit.
     assert_eq!(executed.state().supply_parts().unbonding, u128::from(UNIT));

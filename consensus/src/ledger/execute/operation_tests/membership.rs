@@ -92,17 +92,20 @@ fn a_hotkey_changes_its_role_and_its_chain() {
     let state = close(&genesis(&subnet), &rows);
     let items = [subnet.stake(1, 0, 50 * UNIT), subnet.serve(1, 0, Role::Miner)];
     let after = done(&state, &items);
-    let one = participant_of(&after, 1);
-    assert_eq!((one.role, one.permit, one.seed), (Role::Miner, false, Digest::ZERO));
+    let participant = participant_of(&after, 1);
+    assert_eq!(
+        (participant.role, participant.permit, participant.seed),
+        (Role::Miner, false, Digest::ZERO)
+    );
     // The new miner keeps its stake. Its entering amount is refunded, and its weights and bonds are
     // cleared.
-    assert_eq!((one.stake.get(), one.nonce), (20 * UNIT, 1));
+    assert_eq!((participant.stake.get(), participant.nonce), (20 * UNIT, 1));
     assert!(after.entering().is_empty() && after.committee().len() == 1);
     assert!(after.weights(Uid::new(1)).is_empty() && after.bonds(Uid::new(1)).is_empty());
     let after = done(&after, &[subnet.serve(1, 1, Role::Validator)]);
-    let one = participant_of(&after, 1);
+    let participant = participant_of(&after, 1);
     assert_eq!(
-        (one.role, one.seed, one.seed_epoch),
+        (participant.role, participant.seed, participant.seed_epoch),
         (Role::Validator, element(1, 0), Epoch::new(3))
     );
     // As a validator again, it earns a permit with that stake at the end of the next epoch.
@@ -129,11 +132,11 @@ fn a_rotated_hotkey_passes_everything_on() {
     let state = done(&state, &[subnet.rotate(0, 1, 0, 30)]);
     let uid = Uid::new(0);
     assert_eq!((state.uid_of(&hotkey(0)), state.uid_of(&hotkey(30))), (None, Some(uid)));
-    let one = participant_of(&state, 30);
-    assert_eq!((one.coldkey, one.registered_at), (before.coldkey, Epoch::GENESIS));
-    assert_eq!(one.nonce, 2 << 20);
+    let participant = participant_of(&state, 30);
+    assert_eq!((participant.coldkey, participant.registered_at), (before.coldkey, Epoch::GENESIS));
+    assert_eq!(participant.nonce, 2 << 20);
     let enters = u64::try_from(state.supply_parts().entering).unwrap();
-    assert_eq!(one.stake.get() + enters, before.stake.get() + waiting.get());
+    assert_eq!(participant.stake.get() + enters, before.stake.get() + waiting.get());
     assert!(state.entering().keys().all(|key| key.0 == hotkey(30)));
     assert_eq!(state.weights(uid), [(2, MAX)]);
     let former = Former { successor: Some(hotkey(30)), epoch: Epoch::new(2) };

@@ -56,8 +56,8 @@ fn rotated(state: &State, from: u16, to: u16) -> State {
 /// The fixture's miner `number`, as if the last cut had registered it.
 fn newcomer(state: &State, number: u16) -> Participant {
     let (hotkey, coldkey) = (hotkey(number), coldkey(number));
-    let one = Newcomer { hotkey, coldkey, role: Role::Miner, seed_tail: None };
-    Participant::newcomer(&one, state.epoch())
+    let miner = Newcomer { hotkey, coldkey, role: Role::Miner, seed_tail: None };
+    Participant::newcomer(&miner, state.epoch())
 }
 
 /// Vacates `uid`, as if the last cut had ended its membership.
@@ -232,7 +232,7 @@ fn reveals_are_executed_by_the_epoch_of_their_commits() {
     let state = close(&state, &[subnet.commit(0, 2, 2, &two)]);
     let reveals = [subnet.reveal(0, 2, 2, &two), subnet.reveal(0, 1, 9, &one)];
     let executed = run(&state, &reveals);
-    assert!(reveals.iter().all(|one| outcome(&executed, one) == Outcome::Applied));
+    assert!(reveals.iter().all(|item| outcome(&executed, item) == Outcome::Applied));
     assert_eq!(executed.state().weights(Uid::new(0)), two);
     assert_eq!(updated(executed.state(), 0), 2);
 }
@@ -280,7 +280,7 @@ fn two_commits_with_one_number_cost_the_epoch_and_not_the_row() {
         subnet.commit(0, epoch, 8, &[(4, MAX)]),
     ];
     let executed = run(&state, &twice);
-    assert!(twice.iter().all(|one| outcome(&executed, one) == Outcome::Equivocated));
+    assert!(twice.iter().all(|item| outcome(&executed, item) == Outcome::Equivocated));
     assert_eq!(executed.state().commits().count(), 0);
     assert_eq!(executed.state().weights(Uid::new(0)), row);
     assert_eq!((forfeits(&executed), paid(&executed, 0)), (vec![0], 0));
@@ -441,7 +441,7 @@ fn a_uid_that_changes_hands_anywhere_in_the_cycle_inherits_nothing() {
                     let items = cycle(&subnet, &state, delay, &row);
                     let executed = run(&state, &items);
                     let epoch = state.next_epoch().get();
-                    assert!(items.iter().all(|one| outcome(&executed, one) == Outcome::Applied));
+                    assert!(items.iter().all(|item| outcome(&executed, item) == Outcome::Applied));
                     assert!(forfeits(&executed).is_empty());
                     let earned = executed.result.row(Uid::new(3)).map(|row| row.paid.get());
                     state = executed.into_state(CutId::new([1; 32]));
@@ -459,8 +459,8 @@ fn a_uid_that_changes_hands_anywhere_in_the_cycle_inherits_nothing() {
                         inherits_nothing(&state, 3);
                     }
                     if epoch == came {
-                        let one = newcomer(&state, 50);
-                        state.insert_participant(Uid::new(3), one);
+                        let entrant = newcomer(&state, 50);
+                        state.insert_participant(Uid::new(3), entrant);
                         inherits_nothing(&state, 3);
                     }
                 }
@@ -483,12 +483,15 @@ fn removing_a_validator_deletes_its_weights_and_commits() {
             assert!(state.commits_of(Uid::new(1)).count() > 0);
             vacate(&mut state, 1);
             if replaced {
-                let one = newcomer(&state, 50);
-                state.insert_participant(Uid::new(1), Participant { role: Role::Validator, ..one });
+                let entrant = newcomer(&state, 50);
+                state.insert_participant(
+                    Uid::new(1),
+                    Participant { role: Role::Validator, ..entrant },
+                );
             }
             assert_eq!(state.commits_of(Uid::new(1)).count(), 0);
             assert!(state.weights(Uid::new(1)).is_empty() && state.bonds(Uid::new(1)).is_empty());
-            assert!(state.participant(Uid::new(1)).is_none_or(|one| !one.permit));
+            assert!(state.participant(Uid::new(1)).is_none_or(|participant| !participant.permit));
             let open = subnet.reveal(1, at, at, &row);
             assert_eq!(refusal(&state, &open), "not_registered");
             // The old commits are gone, so none expires and the uid's new participant forfeits
@@ -512,8 +515,8 @@ fn yuma_sees_the_oldest_open_commit() {
     let state = close(&genesis(&subnet), &[subnet.commit(0, 1, 1, &row)]);
     let mut state = close(&state, &[]);
     vacate(&mut state, 4);
-    let one = newcomer(&state, 50);
-    state.insert_participant(Uid::new(4), one);
+    let entrant = newcomer(&state, 50);
+    state.insert_participant(Uid::new(4), entrant);
     let state = close(&state, &[subnet.commit(0, 3, 3, &row)]);
     let (first, third) = (subnet.reveal(0, 1, 1, &row), subnet.reveal(0, 3, 3, &row));
     // A newer open commit does not hide the older one.
@@ -531,7 +534,7 @@ fn open_commits_can_be_revealed_after_commit_reveal_is_disabled() {
     state.parameters.hyperparameters.commit_reveal_weights_enabled = false;
     let items = [subnet.reveal(0, 1, 1, &row), subnet.weights(0, 2, 2, &[(3, MAX)])];
     let executed = run(&state, &items);
-    assert!(items.iter().all(|one| outcome(&executed, one) == Outcome::Applied));
+    assert!(items.iter().all(|item| outcome(&executed, item) == Outcome::Applied));
     assert_eq!(executed.state().weights(Uid::new(0)), [(3, MAX)]);
     assert_eq!(updated(executed.state(), 0), 2);
 }
@@ -563,7 +566,7 @@ fn the_owners_validator_has_a_permit_beyond_max_validators() {
         manifest.owner = owner.then(|| coldkey(2));
         state.manifest = std::sync::Arc::new(manifest);
         let after = close(&state, &[]);
-        after.participants().filter(|(_, one)| one.permit).count()
+        after.participants().filter(|(_, participant)| participant.permit).count()
     };
     assert_eq!((permits(false), permits(true)), (2, 3));
 }

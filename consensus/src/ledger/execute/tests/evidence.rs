@@ -236,7 +236,7 @@ fn items_of_a_validator_slashed_in_the_same_cut_have_no_effect() {
         let items = [&submitted[..], &[subnet.double_vote(2, 1)]].concat();
         let executed = run(&state, &items);
         let gone = Outcome::Failed(Failure::NotRegistered { hotkey: hotkey(2) });
-        assert!(submitted.iter().all(|one| outcome(&executed, one) == gone));
+        assert!(submitted.iter().all(|item| outcome(&executed, item) == gone));
         let after = executed.state();
         assert!(after.weights(Uid::new(2)).is_empty() && after.commits().count() == 0);
         let manifest = after.manifest().clone();
@@ -336,8 +336,8 @@ fn two_proofs_of_weight_equivocation_in_one_epoch_are_penalised_once() {
 #[test]
 fn all_stake_on_a_slashed_hotkey_loses_the_same_fraction() {
     let subnet = Subnet::with(&[30, 20, 10], 1, |m| {
-        for (at, one) in m.participants.iter_mut().enumerate().take(3) {
-            one.stake = Rao::new([30, 20, 10][at] * UNIT);
+        for (at, participant) in m.participants.iter_mut().enumerate().take(3) {
+            participant.stake = Rao::new([30, 20, 10][at] * UNIT);
         }
     });
     let part = |amount: u64| amount * 3_277 / 65_535;

@@ -79,8 +79,11 @@ impl FactorFile {
         for miner in stored.miners {
             let same = miner.hotkey.parse().ok().filter(|hotkey| state.uid_of(hotkey).is_some());
             let rotated = state.participant(Uid::new(miner.uid));
-            let rotated = rotated.filter(|one| one.registered_at.get() == miner.registered_at);
-            let Some(hotkey) = same.or(rotated.map(|one| one.hotkey)) else { continue };
+            let rotated = rotated
+                .filter(|participant| participant.registered_at.get() == miner.registered_at);
+            let Some(hotkey) = same.or(rotated.map(|participant| participant.hotkey)) else {
+                continue;
+            };
             let source = |(at, (factor, grace)): (usize, (f64, f64))| {
                 let url = stored.gateways.get(at)?;
                 let source = Source {
@@ -88,7 +91,7 @@ impl FactorFile {
                     grace: grace.clamp(0.0, 1.0),
                     reason: "before this validator restarted".into(),
                 };
-                Some((self.gateways.iter().position(|one| one == url)?, source))
+                Some((self.gateways.iter().position(|gateway| gateway == url)?, source))
             };
             let record = Record {
                 sources: miner.sources.into_iter().filter_map(source).collect(),
@@ -106,7 +109,8 @@ impl FactorFile {
         let Some(state) = service.state().clone() else { return };
         let miner = |(hotkey, record): (_, &Record)| {
             let uid = state.uid_of(hotkey).filter(|_| record.has_ever_answered)?;
-            let sources = record.sources.iter().map(|(at, one)| (*at, (one.factor, one.grace)));
+            let sources =
+                record.sources.iter().map(|(at, source)| (*at, (source.factor, source.grace)));
             Some(StoredMiner {
                 hotkey: ToString::to_string(hotkey),
                 uid: uid.get(),

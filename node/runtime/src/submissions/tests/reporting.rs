@@ -56,7 +56,9 @@ impl Contest {
         let rounds = entries.iter().map(|(uid, score)| (self.row(uid + 1), round(*score)));
         self.validator.submissions.note_rounds(rounds.collect(), self.only_codes);
         let top = entries.iter().map(|(_, score)| u32::from(*score)).max().unwrap();
-        entries.iter_mut().for_each(|(_, one)| *one = (u32::from(*one) * 65_535 / top) as u16);
+        entries
+            .iter_mut()
+            .for_each(|(_, weight)| *weight = (u32::from(*weight) * 65_535 / top) as u16);
         let reveal = WeightReveal {
             signer,
             mechid: 0,
