@@ -421,7 +421,7 @@ mod tests {
     }
 
     #[test]
-    fn a_committee_sorts_and_leaves_out_the_stakeless() {
+    fn a_committee_is_sorted_and_omits_members_without_stake() {
         let committee = Committee::new([member(1, 5), member(2, 0), member(3, 7)]).unwrap();
         let two = Committee::new([member(3, 7), member(1, 5)]).unwrap();
         assert_eq!(committee, two);
@@ -436,7 +436,7 @@ mod tests {
     }
 
     #[test]
-    fn impossible_committees_are_refused() {
+    fn rejects_invalid_committees() {
         assert_eq!(Committee::new([member(1, 0)]), Err(CommitteeError::Empty));
         let hotkey = member(1, 1).hotkey;
         assert_eq!(
@@ -458,7 +458,7 @@ mod tests {
     }
 
     #[test]
-    fn each_broken_rule_has_its_name() {
+    fn each_rule_violation_returns_its_own_error() {
         let committee = committee(&[10, 10, 10, 10]);
         let good = certificate(&[1, 2, 3]);
         assert_eq!(verify(&good, &committee), Ok(()));

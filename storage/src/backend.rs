@@ -110,7 +110,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn every_batch_reads_back_and_no_shortened_one_does(
+        fn batches_round_trip_and_truncated_batches_are_rejected(
             batch: Vec<(Vec<u8>, Option<Vec<u8>>)>, cut in 1_usize..40,
         ) {
             let bytes = encode_operations(&batch);

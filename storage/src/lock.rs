@@ -164,7 +164,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_second_lock_is_refused_with_the_holder_named_and_given_after_release() {
+    fn a_second_lock_reports_the_holder_and_succeeds_after_release() {
         let dir = tempfile::tempdir().unwrap();
         let lock = DirectoryLock::acquire(dir.path()).unwrap();
         let refused = DirectoryLock::acquire(dir.path()).unwrap_err();
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn removing_the_lock_file_frees_nothing() {
+    fn removing_the_lock_file_does_not_release_the_lock() {
         let dir = tempfile::tempdir().unwrap();
         let lock = DirectoryLock::acquire(dir.path()).unwrap();
         for _ in 0..2 {

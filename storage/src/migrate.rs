@@ -333,7 +333,7 @@ mod tests {
     }
 
     #[test]
-    fn an_old_copy_put_back_beside_the_present_log_replaces_nothing() {
+    fn a_restored_old_log_does_not_replace_the_current_log() {
         let name = Path::new(DIR).join("certificates.log");
         let disk = old();
         let copy = disk.content(&name).unwrap();
@@ -356,7 +356,7 @@ mod tests {
     }
 
     #[test]
-    fn a_torn_tail_is_cut_and_damage_inside_leaves_the_old_file() {
+    fn migration_truncates_a_torn_tail_and_keeps_a_damaged_file() {
         let name = Path::new(DIR).join("certificates.log");
         let disk = old();
         let log = disk.content(&name).unwrap();

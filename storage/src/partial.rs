@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn pieces_survive_a_restart_and_not_another_snapshot() {
+    fn pieces_survive_a_restart_but_are_discarded_for_another_snapshot() {
         let faulty = FaultyDisk::new();
         let disk: Arc<dyn Disk> = Arc::new(faulty.clone());
         assert_eq!(read_snapshot_id(disk.as_ref(), &path()).unwrap(), None);

@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn meta_names_read_back_and_other_lengths_do_not() {
+    fn meta_keys_round_trip_and_wrong_lengths_are_rejected() {
         use MetaKey::{Applied, Grouping, ItemSeq, ResultsFrom, Schema, StateSum, Subnet};
         for key in [Schema, Subnet, Applied, ItemSeq, StateSum, Grouping, ResultsFrom] {
             assert_eq!(MetaKey::read(&written(&key)), Some(key));

@@ -295,7 +295,7 @@ mod tests {
     }
 
     #[test]
-    fn no_changed_or_missing_byte_goes_unseen() {
+    fn detects_any_changed_or_missing_byte() {
         let parts = vec![b"header".to_vec(), vec![7; 20]];
         let bytes = encode(&parts);
         assert_eq!(decode(&bytes), Some(parts));

@@ -335,7 +335,7 @@ mod tests {
     }
 
     #[test]
-    fn damage_of_one_slot_cannot_bring_back_what_was_before_a_double_write() {
+    fn damage_to_one_slot_cannot_roll_back_a_double_write() {
         for slot in [0, SLOT_SPACING as usize] {
             let disk = FaultyDisk::new();
             let mut file = WatermarkFile::create(&disk, &path(), &at(1)).unwrap();
@@ -346,7 +346,7 @@ mod tests {
     }
 
     #[test]
-    fn a_missing_file_and_two_bad_slots_are_missing() {
+    fn a_missing_file_or_two_invalid_slots_read_as_a_missing_watermark() {
         let disk = FaultyDisk::new();
         assert!(read(&disk).is_none());
         WatermarkFile::create(&disk, &path(), &at(1)).unwrap();
@@ -355,7 +355,7 @@ mod tests {
     }
 
     #[test]
-    fn a_reopened_file_goes_on_alternating() {
+    fn a_reopened_file_keeps_alternating_slots() {
         let disk = FaultyDisk::new();
         WatermarkFile::create(&disk, &path(), &at(1)).unwrap();
         for record in 2..9 {
@@ -366,7 +366,7 @@ mod tests {
     }
 
     #[test]
-    fn a_slot_of_a_newer_release_is_refused_by_name() {
+    fn rejects_a_slot_with_a_newer_format() {
         let disk = FaultyDisk::new();
         WatermarkFile::create(&disk, &path(), &at(1)).unwrap();
         let mut slot = encode(3, &at(2));

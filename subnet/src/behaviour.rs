@@ -221,7 +221,7 @@ pub(crate) const fn withholds(ctx: &Context) -> bool {
 
 /// Applies `Behaviour::Damaged` when its epoch is reached: swaps two account rows in this
 /// process's in-memory state.
-pub(crate) fn take_damage(ctx: &mut Context) {
+pub(crate) fn inject_damage(ctx: &mut Context) {
     let Behaviour::Damaged { at } = ctx.behaviour() else { return };
     if ctx.closing() != at || ctx.first_epoch() >= at {
         return;
@@ -257,7 +257,7 @@ pub(crate) fn conflicting_message(
     let subnet = &ctx.subnet();
     let second = match original {
         AgreementMessage::Vote(vote) if twice.votes && Some(vote.signer) == ctx.me() => {
-            let cut = contrary(vote.cut, ctx.state().head());
+            let cut = conflicting_value(vote.cut, ctx.state().head());
             let (kind, epoch, round) = (vote.vote_type, vote.epoch, vote.round);
             AgreementMessage::Vote(Vote::sign(subnet, kind, epoch, round, cut, key))
         }
@@ -311,7 +311,7 @@ fn other_row(row: &[(u16, u16)]) -> Option<Vec<(u16, u16)>> {
 
 /// Returns a conflicting vote value: nil in place of a cut, and in place of nil `other`, which is
 /// not a cut of this epoch.
-const fn contrary(cut: Option<CutId>, other: CutId) -> Option<CutId> {
+const fn conflicting_value(cut: Option<CutId>, other: CutId) -> Option<CutId> {
     match cut {
         Some(_) => None,
         None => Some(other),
@@ -323,7 +323,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_behaviour_is_read_as_it_is_written() {
+    fn every_behaviour_round_trips_through_text() {
         for behaviour in [
             Behaviour::Honest,
             Behaviour::Copier,
@@ -378,7 +378,7 @@ mod tests {
     #[test]
     fn a_second_vote_differs_from_the_first() {
         let (cut, head) = (CutId::new([1; 32]), CutId::new([2; 32]));
-        assert_eq!(contrary(Some(cut), head), None);
-        assert_eq!(contrary(None, head), Some(head));
+        assert_eq!(conflicting_value(Some(cut), head), None);
+        assert_eq!(conflicting_value(None, head), Some(head));
     }
 }

@@ -103,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn units_are_read_and_shown_exactly() {
+    fn amounts_parse_and_format_exactly() {
         for (text, rao) in
             [("0", 0), ("1", 1_000_000_000), ("28.5", 28_500_000_000), ("0.000000001", 1)]
         {

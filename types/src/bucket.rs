@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn a_burst_passes_and_then_only_the_rate() {
+    fn allows_a_burst_and_then_limits_to_the_rate() {
         let mut bucket = TokenBucket::new(3, 2, SECOND);
         assert_eq!(drain(&mut bucket, START), 3);
         assert_eq!(drain(&mut bucket, Duration::from_nanos(499_999_999)), 0);

@@ -430,7 +430,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pair_has_one_order() {
+    fn an_evidence_pair_has_a_canonical_order() {
         assert_eq!(
             Evidence::of_votes(&vote(Some(2)), &vote(None)),
             Evidence::of_votes(&vote(None), &vote(Some(2)))

@@ -258,7 +258,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn hexadecimal_round_trips_and_refuses_the_rest() {
+    fn hex_round_trips_and_invalid_text_is_rejected() {
         let id = CutId::new([0xab; 32]);
         assert_eq!(CutId::from_hex(&id.to_hex()), Some(id));
         assert_eq!(CutId::from_hex(&format!("0x{id}")), Some(id));

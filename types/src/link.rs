@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_signs_for_the_neutral_point() {
+    fn rejects_signatures_for_the_identity_point() {
         // R is the neutral point and s is 0, which satisfies the equation for every message.
         let mut forged = [0; 64];
         forged[63] = 0x80;

@@ -94,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_body_has_one_form_and_one_digest() {
+    fn a_list_body_has_a_canonical_encoding_and_digest() {
         let ids = [3, 1, 2, 3].map(|byte| ItemId::new([byte; 32]));
         let body = ListBody::new(ids.to_vec()).unwrap();
         let other = ListBody::new(ids[..3].to_vec()).unwrap();

@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_hash_is_that_of_all_pieces_however_they_are_cut() {
+    fn the_hash_does_not_depend_on_how_the_input_is_split() {
         for length in [0, 1, 1_023, 1_024, 1_025, 2_048, 5_000] {
             let bytes: Vec<u8> = (0..251).cycle().take(length).collect();
             for size in [1, 7, 512, 1_024, 1_025] {

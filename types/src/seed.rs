@@ -223,7 +223,7 @@ mod tests {
     }
 
     #[test]
-    fn a_chain_ends() {
+    fn a_seed_chain_has_a_finite_length() {
         let start = Digest::new([3; 32]);
         assert_eq!(element(&start, CHAIN_LENGTH), Some(start));
         assert_eq!(element(&start, CHAIN_LENGTH + 1), None);

@@ -245,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn rows_come_back_from_chunks_of_at_most_a_mebibyte() {
+    fn rows_round_trip_through_chunks_of_at_most_one_mebibyte() {
         for (many, size) in [(0, 0), (1, 0), (3, 100), (300, 10_000)] {
             let rows = rows(many, size);
             let (header, chunks) = snapshot(&rows);
@@ -259,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn a_changed_missing_or_moved_byte_is_seen() {
+    fn detects_a_changed_missing_or_moved_byte() {
         let (header, chunks) = snapshot(&rows(300, 10_000));
         let mut changed = chunks.clone();
         changed[1][500] ^= 1;
@@ -269,9 +269,9 @@ mod tests {
         swapped.swap(0, 1);
         assert_eq!(header.rows(&swapped), Err(SnapshotError::Chunk(0)));
         // A header that lists the chunks in the swapped order is rejected too.
-        let mut lying = header.clone();
-        lying.chunks.swap(0, 1);
-        assert_eq!(lying.rows(&swapped), Err(SnapshotError::Order(1)));
+        let mut forged = header.clone();
+        forged.chunks.swap(0, 1);
+        assert_eq!(forged.rows(&swapped), Err(SnapshotError::Order(1)));
         let mut miscounted = header;
         miscounted.tables[0].1 += 1;
         assert_eq!(miscounted.rows(&chunks), Err(SnapshotError::Count));

@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn the_bytes_are_those_of_the_generic_encoder() {
+    fn the_encoding_matches_the_generic_encoder() {
         let short =
             (0..130).flat_map(|length| [vec![(0, 0); length], vec![(u16::MAX, 128); length]]);
         for row in short.chain([every_number()]) {

@@ -489,7 +489,7 @@ mod tests {
     }
 
     #[test]
-    fn a_score_leaf_has_its_fields_at_fixed_places() {
+    fn a_score_leaf_has_its_fields_at_fixed_offsets() {
         let batch = ItemId::new([1; 32]);
         let leaf = score_leaf(&batch, 2, Uid::new(3), &Digest::new([4; 32]), -5);
         assert_eq!(leaf[..32], [1; 32]);

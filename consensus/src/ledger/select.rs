@@ -273,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn a_list_names_the_highest_row_of_each_validator() {
+    fn a_list_includes_each_validators_latest_weight_vector() {
         let subnet = subnet(2, 1);
         let state = genesis(&subnet);
         let items = [
@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn accounts_take_turns_by_holding_and_nonce() {
+    fn accounts_are_selected_round_robin_by_holdings_and_nonce() {
         let subnet = subnet(1, 2);
         let state = genesis(&subnet);
         let poor = [0, 1].map(|nonce| subnet.transfer(1, nonce, 0, 1).clone());
@@ -354,7 +354,7 @@ mod tests {
     }
 
     #[test]
-    fn of_two_with_one_nonce_the_lower_id_is_listed() {
+    fn the_operation_with_the_lower_id_is_listed_when_nonces_are_equal() {
         let subnet = subnet(1, 1);
         let state = genesis(&subnet);
         let twins = [subnet.transfer(1, 0, 0, 1), subnet.transfer(1, 0, 0, 2)];
@@ -411,7 +411,7 @@ mod tests {
     }
 
     #[test]
-    fn a_list_names_one_piece_of_evidence_per_offender_that_of_agreement_first() {
+    fn a_list_includes_one_proof_per_offender_and_prefers_agreement_offences() {
         let many: u16 = 70;
         let subnet = Subnet::with(&vec![30; many.into()], 1, |m| {
             m.hyperparameters.max_validators = many;

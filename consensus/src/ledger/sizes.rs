@@ -265,7 +265,7 @@ mod tests {
     const MAX: u16 = 65_535;
 
     #[test]
-    fn a_cut_may_hold_four_times_a_list_of_each_kind_and_no_more() {
+    fn a_cut_is_limited_to_four_times_the_list_limit_of_each_kind() {
         let subnet = Subnet::new(&[30], 2);
         let rows: Vec<Item> = (1..=5).map(|seq| subnet.weights(0, 1, seq, &[(2, MAX)])).collect();
         assert_eq!(KindCounts::of(&rows[..4]).check(), Ok(()));

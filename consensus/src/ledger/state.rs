@@ -588,7 +588,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn genesis_is_the_manifest() {
+    fn the_genesis_state_matches_the_manifest() {
         let subnet = Subnet::new(&[30, 20], 1);
         let state = State::genesis(subnet.manifest.clone()).unwrap();
         assert_eq!(state.uid_count(), 3);

@@ -54,7 +54,7 @@ mod tests {
     const THIRD: Q = 1_431_655_765;
 
     #[test]
-    fn the_largest_budget_goes_whole_to_a_single_earner() {
+    fn a_single_earner_receives_all_of_the_largest_budget() {
         let paid = pay(&[0, ONE], &[0; 2], &[0; 2], &[ONE; 2], u64::MAX);
         assert_eq!(paid.server, [0, u64::MAX]);
         assert_eq!(paid.validator, [0, 0]);

@@ -27,11 +27,11 @@ fn item_specs() -> impl Strategy<Value = ItemSpec> {
     let number = 0..5_u16;
     let (seq, choice) = (0..2_u64, 0..3_u16);
     let common = (number.clone(), seq.clone(), choice.clone());
-    let spoken = |(number, seq, choice)| ItemSpec::Row { number, seq, choice };
+    let row_spec = |(number, seq, choice)| ItemSpec::Row { number, seq, choice };
     let hidden = |(number, seq, choice)| ItemSpec::Commit { number, seq, choice };
     let preimage = prop::bool::weighted(0.95);
     prop_oneof![
-        3 => common.clone().prop_map(spoken),
+        3 => common.clone().prop_map(row_spec),
         6 => common.prop_map(hidden),
         8 => (number.clone(), 1..5_u64, seq.clone(), 0..3_u64, choice, preimage).prop_map(
             |(number, back, seq, reveal_seq, choice, preimage)| {
@@ -178,7 +178,7 @@ proptest! {
 /// Shows that the property test above is not vacuous: over many epochs, every expected outcome of
 /// an item occurs.
 #[test]
-fn every_outcome_comes_up_in_a_long_run() {
+fn a_long_run_covers_every_outcome() {
     let mut seen: BTreeMap<&str, u32> = BTreeMap::new();
     for seed in 0..4 {
         let subnet = test_subnet(true, 2, 3_277);

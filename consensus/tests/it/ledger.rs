@@ -234,7 +234,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(128))]
 
     #[test]
-    fn any_items_are_executed_alike_or_refused_by_name(
+    fn random_items_execute_deterministically_or_are_identified_as_inadmissible(
         epochs in prop::collection::vec(prop::collection::vec(item_specs(), 0..14), 1..5),
         (owner, yuma3, liquid) in any::<(bool, bool, bool)>(),
         seed: u64,

@@ -206,7 +206,7 @@ fn service_factors_count_only_where_the_manifest_allows_them() {
 }
 
 #[test]
-fn a_rotation_keeps_a_copier_s_record_and_a_departure_deletes_it() {
+fn a_rotation_keeps_a_copiers_record_and_a_departure_deletes_it() {
     let mut run = subnet();
     run.run_to(8, &WITH_COPIER);
     let rotation = run.subnet.rotate(4, 0, 4, 40);

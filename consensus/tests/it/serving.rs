@@ -55,7 +55,7 @@ fn only_such_a_validator_authorises_gateways_and_it_can_revoke_them() {
 }
 
 #[test]
-fn a_list_is_bounded_and_may_hold_anything() {
+fn a_gateway_list_is_bounded_and_tolerates_arbitrary_content() {
     assert_eq!(gateways_in(&list(&[1; 10])).len(), GATEWAYS_MAX);
     assert_eq!(gateways_in(&[b"nobody\n", &list(&[7])[..]].concat()), [hotkey(7)]);
     assert_eq!(gateways_in(b"\xff"), []);

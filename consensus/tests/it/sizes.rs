@@ -11,7 +11,7 @@ use ganglion_types::{
 use crate::fixture::{Subnet, hot};
 
 /// Upper bound on the bytes of an encoded epoch, excluding its items.
-const AROUND_ITEMS: usize = 300 * 1024;
+const EPOCH_OVERHEAD_BYTES: usize = 300 * 1024;
 const VALIDATORS: u16 = 256;
 
 fn subnet() -> Subnet {
@@ -94,11 +94,14 @@ fn the_largest_cut_is_an_epoch_that_can_be_kept_and_sent() {
     assert!(bytes.len() <= limits::RPC_BYTES, "{} bytes", bytes.len());
     // The worst case is a cut with the maximum number of items, whose large items fill the byte
     // limit.
-    const { assert!(limits::CUT_BYTES + AROUND_ITEMS <= limits::RPC_BYTES) };
+    const { assert!(limits::CUT_BYTES + EPOCH_OVERHEAD_BYTES <= limits::RPC_BYTES) };
     let least = epoch_of(Vec::new()).encoded_len();
     // Each item adds its 32-byte id to the cut, two tags, and two length prefixes of one and three
     // bytes.
-    assert!(least + limits::CUT_ITEMS * (34 + 4) <= AROUND_ITEMS, "{least} bytes without items");
+    assert!(
+        least + limits::CUT_ITEMS * (34 + 4) <= EPOCH_OVERHEAD_BYTES,
+        "{least} bytes without items"
+    );
 }
 
 #[test]

@@ -90,7 +90,7 @@ fn a_miner_that_ignores_a_validator_lowers_no_factor() {
 }
 
 #[test]
-fn a_miner_that_ignores_it_from_time_to_time_lowers_no_factor() {
+fn a_miner_that_sometimes_ignores_a_validator_lowers_no_factor() {
     let ways: [Ignores; 3] = [
         |epoch, _, column| column == BEST && epoch % 2 == 0,
         |epoch, _, column| column == BEST && epoch % 4 != 0,

@@ -3,7 +3,7 @@
 use crate::cluster::{FOR_EVER, Plan, Role, safe_and_live};
 
 #[test]
-fn everything_at_once() {
+fn agreement_survives_all_faults_combined() {
     let (mut crashes, mut replayed) = (0, 0);
     for seed in 0..10 {
         // 29.5 % of the stake equivocates, and one member with 3.5 % is silent for the first
@@ -45,7 +45,7 @@ fn nodes_that_crash_never_contradict_themselves() {
 }
 
 #[test]
-fn equivocators_below_a_third_fork_nothing() {
+fn equivocators_below_a_third_cause_no_fork() {
     for seed in 0..20 {
         let plan = Plan { epochs: 10, ..Plan::new(&[16, 16, 14, 14, 14, 13, 13], 3_000 + seed) };
         let plan = plan.role(0, Role::Equivocator).role(1, Role::Equivocator);

@@ -217,7 +217,7 @@ mod tests {
         assert_eq!(blobs.wrap(vec![1; 10], 10).unwrap(), Payload::Inline(vec![1; 10]));
         let large = vec![7; limits::BLOB_PART_BYTES + 5];
         let Payload::Blob { digest, size } = blobs.wrap(large.clone(), usize::MAX).unwrap() else {
-            panic!("in line");
+            panic!("expected a blob");
         };
         let mut got = Vec::new();
         while got.len() < size as usize {
@@ -232,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn the_oldest_blob_goes_when_the_bound_is_reached() {
+    fn evicts_the_oldest_blob_when_the_cache_is_full() {
         let blobs = Blobs::default();
         let blob = |byte: u8| vec![byte; limits::BLOB_BYTES];
         let many = BYTES_MAX / limits::BLOB_BYTES;

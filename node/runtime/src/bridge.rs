@@ -15,7 +15,7 @@ use tokio::sync::mpsc;
 use tokio::time::MissedTickBehavior;
 
 use crate::driver::{Driver, DriverMessage};
-use crate::manifests::{ManifestServer, part_asked};
+use crate::manifests::{ManifestServer, requested_part};
 use crate::signatures::epochs_of;
 use crate::task_server::Calls;
 pub use crate::task_server::Server;
@@ -115,7 +115,9 @@ pub async fn run(
                     network.verdict(token, p2p::Verdict::Ignore);
                 }
             }
-            p2p::Event::Request { request, token, .. } if let Some(part) = part_asked(&request) => {
+            p2p::Event::Request { request, token, .. }
+                if let Some(part) = requested_part(&request) =>
+            {
                 manifest.serve(&network, &server.view, part, token);
             }
             p2p::Event::Request { from, request, token } => {
@@ -190,7 +192,7 @@ fn answer(
     };
     let admit = || calls.admit(from, server.view.state().uid_of(&from).is_some());
     // The number of spawned tasks is bounded, because the network limits unanswered requests.
-    let later = |response: BoxFuture<'static, Response>| {
+    let respond_async = |response: BoxFuture<'static, Response>| {
         let network = network.clone();
         tokio::spawn(async move {
             network.respond(token, proto::Response { response: Some(response.await) });
@@ -210,15 +212,15 @@ fn answer(
             });
         }
         Some(Request::Task(call)) => {
-            later(Box::pin(calls.clone().serve(server.clone(), from, call)))
+            respond_async(Box::pin(calls.clone().serve(server.clone(), from, call)))
         }
         Some(Request::Sample(asked)) => match admit() {
-            Some(permit) => later(Box::pin(server.clone().sample(asked, permit))),
+            Some(permit) => respond_async(Box::pin(server.clone().sample(asked, permit))),
             None => respond(refusal(refused::BUSY, "busy; try again")),
         },
         Some(Request::Bundle(asked)) => {
             let (bundles, view) = (server.blobs.bundles.clone(), server.view.clone());
-            later(Box::pin(async move {
+            respond_async(Box::pin(async move {
                 let absent = || refusal(refused::NO_BUNDLE, "no such bundle for this peer");
                 bundles.part(from, &asked, &view).await.map_or_else(absent, Response::Bundle)
             }));
@@ -229,7 +231,7 @@ fn answer(
         Some(Request::Extension(proto::ExtensionRequest { package: Some(asked), .. })) => {
             match server.workers.packages().cloned() {
                 Some(all) => {
-                    later(Box::pin(async move { Response::from(all.answer(asked).await) }))
+                    respond_async(Box::pin(async move { Response::from(all.answer(asked).await) }))
                 }
                 None => respond(refusal(refused::UNKNOWN, "the subnet has no package")),
             }
@@ -237,7 +239,7 @@ fn answer(
         Some(Request::Extension(proto::ExtensionRequest { submission: Some(asked), .. })) => {
             match server.workers.submissions().cloned() {
                 Some(submissions) => {
-                    later(Box::pin(async move {
+                    respond_async(Box::pin(async move {
                         Response::from(submissions.answer(from, asked).await)
                     }));
                 }

@@ -309,9 +309,9 @@ impl NodeHost {
     }
 }
 
-fn bounded_insert<T>(map: &mut BTreeMap<u64, T>, number: u64, value: T, most: usize) {
+fn bounded_insert<T>(map: &mut BTreeMap<u64, T>, number: u64, value: T, capacity: usize) {
     map.insert(number, value);
-    while map.len() > most {
+    while map.len() > capacity {
         map.pop_first();
     }
 }
@@ -655,14 +655,14 @@ mod tests {
     #[tokio::test]
     async fn the_number_of_responses_built_concurrently_is_bounded() {
         let permits = Arc::new(Semaphore::new(CONCURRENT_RESPONSES));
-        let (running, most) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicUsize::new(0)));
+        let (running, peak) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicUsize::new(0)));
         let together = Arc::new(Barrier::new(CONCURRENT_RESPONSES));
         let (done, mut ended) = mpsc::channel(8 * CONCURRENT_RESPONSES);
         for _ in 0..8 * CONCURRENT_RESPONSES {
-            let (running, most) = (Arc::clone(&running), Arc::clone(&most));
+            let (running, peak) = (Arc::clone(&running), Arc::clone(&peak));
             let (together, done) = (Arc::clone(&together), done.clone());
             spawn_limited(&tokio::runtime::Handle::current(), &permits, move || {
-                most.fetch_max(running.fetch_add(1, Ordering::SeqCst) + 1, Ordering::SeqCst);
+                peak.fetch_max(running.fetch_add(1, Ordering::SeqCst) + 1, Ordering::SeqCst);
                 together.wait();
                 running.fetch_sub(1, Ordering::SeqCst);
                 done.try_send(()).unwrap();
@@ -671,6 +671,6 @@ mod tests {
         for _ in 0..8 * CONCURRENT_RESPONSES {
             ended.recv().await.unwrap();
         }
-        assert_eq!(most.load(Ordering::SeqCst), CONCURRENT_RESPONSES);
+        assert_eq!(peak.load(Ordering::SeqCst), CONCURRENT_RESPONSES);
     }
 }

@@ -28,7 +28,7 @@ const RETRY: Duration = Duration::from_secs(20);
 const ADDRESSES: usize = 3;
 
 /// A bootnode or committee member that runs another subnet.
-struct Moved {
+struct MovedPeer {
     hotkey: Hotkey,
     stake: Rao,
     name: String,
@@ -60,8 +60,8 @@ pub(crate) async fn watch(view: View, network: p2p::Handle, bootnodes: BTreeSet<
         if has_advanced || (view.condition().current && !is_halted()) {
             continue;
         }
-        let last = |peer: &Moved| inquiries.get(&peer.hotkey);
-        let is_due = |peer: &Moved| {
+        let last = |peer: &MovedPeer| inquiries.get(&peer.hotkey);
+        let is_due = |peer: &MovedPeer| {
             last(peer).is_none_or(|last| {
                 last.fetched != Some(peer.invitation.subnet) && last.at.elapsed() >= RETRY
             })
@@ -79,7 +79,7 @@ pub(crate) async fn watch(view: View, network: p2p::Handle, bootnodes: BTreeSet<
     }
 }
 
-fn moved(state: &State, network: &p2p::Handle, mismatch: &Mismatch) -> Option<Moved> {
+fn moved(state: &State, network: &p2p::Handle, mismatch: &Mismatch) -> Option<MovedPeer> {
     let MismatchKind::Subnet(subnet) = mismatch.kind else { return None };
     let peer = network.peers().into_iter().find(|peer| peer.peer_id == mismatch.peer_id)?;
     let member = state
@@ -89,16 +89,17 @@ fn moved(state: &State, network: &p2p::Handle, mismatch: &Mismatch) -> Option<Mo
         Some((uid, validator)) => (format!("the validator with uid {uid}"), validator.stake),
         None => (format!("the bootnode {}", mismatch.bootnode.as_ref()?), Rao::ZERO),
     };
-    let others = peer.addresses.iter().filter(|place| Some(*place) != mismatch.bootnode.as_ref());
-    let places = mismatch.bootnode.iter().chain(others);
-    let addresses = places.filter_map(|place| PeerAddress::at(place, &peer.peer_id).ok());
+    let others =
+        peer.addresses.iter().filter(|address| Some(*address) != mismatch.bootnode.as_ref());
+    let candidates = mismatch.bootnode.iter().chain(others);
+    let addresses = candidates.filter_map(|address| PeerAddress::at(address, &peer.peer_id).ok());
     let invitation = Invitation::new(subnet, addresses.take(ADDRESSES).collect(), None).ok()?;
-    Some(Moved { hotkey: peer.hotkey, stake, name, invitation })
+    Some(MovedPeer { hotkey: peer.hotkey, stake, name, invitation })
 }
 
 /// Fetches the peer's manifest and checks whether it is a successor. Blocks for up to
 /// [`FETCH_TIME`].
-fn inquire(state: &State, peer: &Moved) -> Inquiry {
+fn inquire(state: &State, peer: &MovedPeer) -> Inquiry {
     let manifest = fetch(&peer.invitation);
     let text = manifest.as_ref().and_then(|manifest| notice(state, peer, manifest));
     Inquiry {
@@ -121,8 +122,8 @@ fn fetch(invitation: &Invitation) -> Option<Manifest> {
     Some(fetched.ok()?.ok()?.manifest)
 }
 
-fn notice(state: &State, peer: &Moved, manifest: &Manifest) -> Option<String> {
-    let (succession, Moved { name, invitation, .. }) = (manifest.succession()?, peer);
+fn notice(state: &State, peer: &MovedPeer, manifest: &Manifest) -> Option<String> {
+    let (succession, MovedPeer { name, invitation, .. }) = (manifest.succession()?, peer);
     let (subnet, epoch) = (invitation.subnet, succession.epoch);
     match state.check_successor(manifest) {
         Ok(()) => Some(format!(
@@ -147,13 +148,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_faithful_successor_of_the_last_epoch_is_offered() {
+    fn only_a_valid_successor_of_the_last_epoch_is_offered() {
         let before = genesis(true);
         let last = close(&before, Vec::new()).state;
         let successor = last.successor(&[hotkey(2)].into(), last.chain().time).unwrap();
         let address = PeerAddress::at("127.0.0.1:1", &p2p::peer_id(&hotkey(1)).unwrap()).unwrap();
         let invitation = Invitation::new(successor.subnet_id(), vec![address], None).unwrap();
-        let peer = Moved { hotkey: hotkey(1), stake: Rao::ZERO, name: "a".into(), invitation };
+        let peer = MovedPeer { hotkey: hotkey(1), stake: Rao::ZERO, name: "a".into(), invitation };
         let text = notice(&last, &peer, &successor).unwrap();
         assert_eq!(text.parse().as_ref(), Ok(&peer.invitation));
         assert!(notice(&before, &peer, &successor).unwrap().contains("cannot check"));

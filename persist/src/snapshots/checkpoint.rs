@@ -54,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_checkpoint_reads_as_it_is_written() {
+    fn a_checkpoint_round_trips_through_text() {
         let cut = Checkpoint::Cut(Epoch::new(1_280), CutId::new([0x9f; 32]));
         for checkpoint in [Checkpoint::Genesis, cut] {
             assert_eq!(checkpoint.to_string().parse(), Ok(checkpoint));

@@ -191,7 +191,7 @@ fn damage_found_when_reading_names_the_epoch() {
 }
 
 #[test]
-fn another_subnet_and_a_newer_format_are_named_as_such() {
+fn another_subnet_and_a_newer_format_give_distinct_errors() {
     let disk = log_of(1..=1);
     let refused = CertificateLog::open(&handle(&disk), &dir(), &[8; 32], 64, None).unwrap_err();
     assert!(matches!(refused, OpenError::OtherSubnet { .. }));
@@ -206,7 +206,7 @@ fn another_subnet_and_a_newer_format_are_named_as_such() {
 }
 
 #[test]
-fn a_bundle_over_the_bound_is_refused_and_one_at_it_kept() {
+fn accepts_a_bundle_at_the_size_limit_and_rejects_a_larger_one() {
     let disk = empty();
     let mut log = open(&disk, None).unwrap();
     let refused = log.append(1, &Logged::Whole(vec![0; BUNDLE_BYTES_MAX + 1])).unwrap_err();
@@ -376,7 +376,7 @@ fn a_power_loss_at_any_point_of_compaction_loses_no_epoch() {
 
 /// A failed write or sync during compaction leaves the old file, and the log stays usable.
 #[test]
-fn a_failing_disk_costs_no_epoch_either() {
+fn a_disk_failure_during_compaction_loses_no_epoch() {
     for nth in 0..8 {
         for sync in [false, true] {
             let (disk, log) = segments();

@@ -412,7 +412,7 @@ mod tests {
     }
 
     #[test]
-    fn a_changed_or_vanished_state_row_is_seen() {
+    fn detects_a_changed_or_missing_state_row() {
         let tables = open(&FaultyDisk::new());
         let mut step = Step::default();
         for number in 0..3 {

@@ -187,7 +187,7 @@ fn no_power_loss_loses_acknowledged_data_or_prevents_a_restart() {
 
 /// A second crash during recovery must be as harmless as the first.
 #[test]
-fn a_crash_during_the_restart_loses_nothing_either() {
+fn a_crash_during_recovery_loses_nothing() {
     let baseline = FaultyDisk::new();
     run(&baseline);
     for operation in (0..baseline.operations()).step_by(5) {
@@ -249,7 +249,7 @@ fn data_recovered_after_a_kill_survives_a_power_loss() {
 
 /// Shows that the crash check can fail: on a drive that ignores syncs, it detects lost writes.
 #[test]
-fn a_drive_that_lies_about_syncing_is_caught_by_the_same_check() {
+fn the_checker_detects_a_drive_that_ignores_syncs() {
     let baseline = FaultyDisk::new();
     run(&baseline);
     let trials = (0..baseline.operations()).step_by(3);

@@ -3,17 +3,17 @@
 
 mod bundled;
 mod crash;
-mod fail;
+mod file_system;
 mod frozen;
 mod history;
-mod life;
+mod lifecycle;
 mod migration;
 mod model;
-mod real;
 mod results;
 mod rewrite;
 #[path = "../../../types/tests/vectors/mod.rs"]
 mod vectors;
+mod write_failures;
 
 /// Whether this is the slow test binary, which runs many more trials.
 const SLOW: bool = false;

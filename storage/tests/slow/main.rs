@@ -2,10 +2,10 @@
 
 #[path = "../it/crash.rs"]
 mod crash;
+#[path = "../it/file_system.rs"]
+mod file_system;
 #[path = "../it/model.rs"]
 mod model;
-#[path = "../it/real.rs"]
-mod real;
 
 /// Whether this is the slow test binary, which runs many more trials.
 const SLOW: bool = true;

@@ -30,7 +30,7 @@ use crate::input::AskId;
 /// Number of recent epochs whose stages are served to peers.
 const RECENT: usize = 4;
 /// Maximum number of peers asked for their stage digests.
-const ASKED: usize = 16;
+const QUERIED_PEERS_MAX: usize = 16;
 /// Maximum number of rows in a stage that is compared; generous enough for any accounts table.
 const ROWS: u64 = 10_000_000;
 /// Maximum duration of the search for the differing row, in milliseconds.
@@ -248,7 +248,7 @@ impl Divergence {
         ours: Arc<StagedEpoch>,
     ) {
         ctx.report(Report::Disagreed(Disagreement::Certified));
-        let peers: Vec<Hotkey> = ctx.connected().iter().take(ASKED).copied().collect();
+        let peers: Vec<Hotkey> = ctx.connected().iter().take(QUERIED_PEERS_MAX).copied().collect();
         if peers.is_empty() {
             return ctx.halt(halt);
         }

@@ -9,7 +9,7 @@ use ganglion_types::{Certificate, Cut, CutId, Epoch, EpochBundle, Hotkey, Item, 
 
 use super::divergence::Divergence;
 use super::signatures::{SignatureCache, fingerprint};
-use crate::context::{Asked, Context};
+use crate::context::{Context, RequestKind};
 use crate::effect::{Disagreement, Report, Stranded, SyncProgress, Timer};
 use crate::exchange::arrival::{decode_epoch, defined_epoch};
 
@@ -76,13 +76,13 @@ const TRACKED_PEERS: usize = 1_024;
 const EPOCHS: u32 = 64;
 /// Epochs requested from an additional peer while another request is overdue. The number is small
 /// because the bottleneck may be this node's own connection.
-const EPOCHS_MEANWHILE: u32 = 1;
+const HEDGED_EPOCHS: u32 = 1;
 /// Maximum number of peers with an overdue request for epochs, besides the current sync peer.
 const SLOW: usize = 3;
 
 impl Sync {
     /// Returns the connected peers that claim to be ahead of `own` and can serve the next epoch.
-    fn able(&self, own: Epoch) -> impl Iterator<Item = (&Hotkey, &PeerClaim)> {
+    fn candidate_peers(&self, own: Epoch) -> impl Iterator<Item = (&Hotkey, &PeerClaim)> {
         let claims = self.claims.iter();
         claims.filter(move |(_, claim)| claim.last > own && claim.oldest <= own.next())
     }
@@ -91,8 +91,9 @@ impl Sync {
     /// Priority depends neither on the claimed epoch nor on a clean record, because anyone can
     /// claim any epoch and use a fresh key each time.
     fn best(&self, own: Epoch) -> Option<(Hotkey, Epoch)> {
-        let able = self.able(own).filter(|(peer, _)| !self.slow.contains(peer));
-        let best = able.min_by_key(|(_, claim)| claim.turn);
+        let candidate_peers =
+            self.candidate_peers(own).filter(|(peer, _)| !self.slow.contains(peer));
+        let best = candidate_peers.min_by_key(|(_, claim)| claim.turn);
         best.map(|(peer, claim)| (*peer, claim.last))
     }
 
@@ -100,7 +101,7 @@ impl Sync {
     /// outstanding.
     fn next(&self, ctx: &Context, own: Epoch) -> Option<Hotkey> {
         let busy_peers: BTreeSet<&Hotkey> = ctx.busy_peers().collect();
-        let free = self.able(own).filter(|(peer, _)| !busy_peers.contains(peer));
+        let free = self.candidate_peers(own).filter(|(peer, _)| !busy_peers.contains(peer));
         free.min_by_key(|(_, claim)| claim.turn).map(|(peer, _)| *peer)
     }
 
@@ -174,7 +175,7 @@ impl Sync {
         let counts = |(peer, claim): (&Hotkey, &PeerClaim)| {
             claim.turn.1 <= self.delivered_position && !self.failed_peers.contains(peer)
         };
-        self.fetching.is_some() && self.able(epoch).any(counts)
+        self.fetching.is_some() && self.candidate_peers(epoch).any(counts)
     }
 
     pub(crate) fn set_signature_cache(&mut self, cache: Arc<dyn SignatureCache>) {
@@ -230,7 +231,7 @@ impl Sync {
         if status.forked > 0 {
             // A claimed fork is unproven too. This node freezes only after verifying the proof.
             let request = proto::request::Request::Forks(proto::ForksRequest {});
-            ctx.ask_once(from, Asked::Forks, request);
+            ctx.ask_once(from, RequestKind::Forks, request);
         }
     }
 
@@ -262,7 +263,7 @@ impl Sync {
         let request = proto::EpochsRequest { from: first.get(), max };
         let request = proto::request::Request::Epochs(request);
         // The request goes first, so that the next epochs arrive while the last ones are stored.
-        ctx.prioritize(|ctx| ctx.ask_for(peer, Asked::Epochs(first), request));
+        ctx.prioritize(|ctx| ctx.ask_for(peer, RequestKind::Epochs(first), request));
         self.schedule_sync_timer(ctx);
     }
 
@@ -298,7 +299,7 @@ impl Sync {
         if self.slow.len() < SLOW {
             self.slow.insert(slow);
             self.fetching = None;
-            self.fetch_epochs(ctx, EPOCHS_MEANWHILE);
+            self.fetch_epochs(ctx, HEDGED_EPOCHS);
         }
         if self.fetching.is_none() {
             self.slow.remove(&slow);
@@ -384,7 +385,7 @@ pub(crate) fn schedule_status(ctx: &mut Context) {
 /// Returns whether this node is deciding epochs on time, in which case peers' claims of later
 /// epochs are not worth reporting.
 fn keeps_up(ctx: &Context) -> bool {
-    ctx.saw_last() && !is_late(ctx)
+    ctx.witnessed_last_close() && !is_late(ctx)
 }
 
 /// Returns whether the decision is overdue: the deadline passed over a quarter of an epoch ago.

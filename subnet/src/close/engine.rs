@@ -78,7 +78,7 @@ impl Close {
             return false;
         }
         let all = members.len() == ctx.committee().members().len();
-        let over = self.grace == Grace::Over || self.others_vote(ctx);
+        let over = self.grace == Grace::Over || self.has_third_voted(ctx);
         if all || (over && !injected::is(Bug::WaitsForAll)) {
             return true;
         }
@@ -92,7 +92,7 @@ impl Close {
 
     /// Returns whether more than 1/3 of stake has voted, which means that other members have
     /// stopped waiting for lists.
-    fn others_vote(&self, ctx: &Context) -> bool {
+    fn has_third_voted(&self, ctx: &Context) -> bool {
         let voters: BTreeSet<Hotkey> = self
             .messages_seen
             .messages()

@@ -8,9 +8,9 @@ use ganglion_consensus::ledger::select;
 use ganglion_types::injected::{self, Bug};
 use ganglion_types::{AgreementMessage, Body, InclusionList, Item, ItemId, ListBody};
 
-use super::kept::list_record;
+use super::persistence::list_record;
 use super::voting::SlashingProtection;
-use super::{Close, LISTS_EACH};
+use super::{Close, LISTS_PER_MEMBER};
 use crate::context::Context;
 use crate::effect::{Effect, Report};
 use crate::exchange::fetch::Want;
@@ -91,7 +91,7 @@ impl Close {
             0 => {
                 self.first.insert(list.signer, id);
             }
-            held if held < LISTS_EACH => {
+            held if held < LISTS_PER_MEMBER => {
                 self.second.insert(id);
                 let note =
                     format!("{} signed two inclusion lists for epoch {}", list.signer, list.epoch);
@@ -106,7 +106,7 @@ impl Close {
 
     /// Records the time at which lists from more than 1/3 of stake have arrived. Returns true only
     /// on the call that records it.
-    pub(crate) fn note_third(&mut self, ctx: &Context) -> bool {
+    pub(crate) fn record_third_received(&mut self, ctx: &Context) -> bool {
         let seen = self.stake_seen(ctx.committee());
         let is_reached = self.third_at.is_none() && ctx.committee().exceeds_third(seen);
         if is_reached {

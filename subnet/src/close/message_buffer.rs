@@ -117,7 +117,7 @@ impl MessageBuffer {
 
     /// Marks a message as seen without buffering it, so that later copies are dropped as
     /// duplicates.
-    pub(super) fn note_echo(&mut self, digest: Digest) {
+    pub(super) fn mark_seen(&mut self, digest: Digest) {
         self.echoes.insert(digest);
     }
 
@@ -128,7 +128,7 @@ impl MessageBuffer {
     /// The message's round is too far behind or ahead, or its slot is full.
     pub(super) fn has_capacity(&self, message: &AgreementMessage) -> Result<(), Rejection> {
         let round = message.round().unwrap_or(self.round);
-        if is_behind(round, self.round) && !self.matters_still(message) {
+        if is_behind(round, self.round) && !self.is_still_needed(message) {
             return Err(Rejection::Stale);
         }
         let single = matches!(message, AgreementMessage::Vote(_) | AgreementMessage::Proposal(_));
@@ -146,7 +146,7 @@ impl MessageBuffer {
     /// Returns whether a message from an old round is still needed. That applies to a prevote that
     /// could form a newer polka, to a missing proposal of the newest polka's cut (on which a member
     /// may be locked), and to any polka certificate.
-    fn matters_still(&self, message: &AgreementMessage) -> bool {
+    fn is_still_needed(&self, message: &AgreementMessage) -> bool {
         let newer = |round: Round| self.polka.is_none_or(|(newest, _)| round > newest);
         match message {
             AgreementMessage::Vote(vote) => {
@@ -183,13 +183,13 @@ impl MessageBuffer {
     }
 
     /// Advances to `round`, drops the messages that are no longer needed and returns their digests.
-    pub(super) fn round_begins(&mut self, round: Round, committee: &Committee) -> BTreeSet<Digest> {
+    pub(super) fn begin_round(&mut self, round: Round, committee: &Committee) -> BTreeSet<Digest> {
         self.round = round;
         self.polka = self.newest_polka(committee);
         let polka = self.polka;
         let mut proposed = false;
         let mut forgotten = BTreeSet::new();
-        let mut matters = |message: &AgreementMessage| {
+        let mut is_needed = |message: &AgreementMessage| {
             let Some(at) = message.round().filter(|at| is_behind(*at, round)) else { return true };
             let Some((newest, cut)) = polka else { return false };
             match message {
@@ -204,7 +204,7 @@ impl MessageBuffer {
             }
         };
         self.held.retain(|digest, message| {
-            let stays = matters(message);
+            let stays = is_needed(message);
             if !stays {
                 forgotten.insert(*digest);
             }
@@ -412,7 +412,7 @@ mod tests {
     fn the_buffer_keeps_a_sliding_window_of_rounds() {
         let mut messages_seen = MessageBuffer::default();
         for round in 0..2_000 {
-            messages_seen.round_begins(Round::new(round), &committee());
+            messages_seen.begin_round(Round::new(round), &committee());
             for message in lost(round) {
                 assert_eq!(messages_seen.take(&message), Ok(()), "round {round}");
             }
@@ -441,7 +441,7 @@ mod tests {
             messages_seen.take(&message).unwrap();
         }
         messages_seen.take(&vote(VoteType::Prevote, 3, Some(other), 2)).unwrap();
-        messages_seen.round_begins(Round::new(90), &committee());
+        messages_seen.begin_round(Round::new(90), &committee());
         assert_eq!(messages_seen.newest_polka(&committee()), Some((Round::new(2), cut)));
         // Three prevotes and one proposal.
         assert_eq!(messages_seen.held.len(), 4);
@@ -456,7 +456,7 @@ mod tests {
         for message in prevotes(4, other, &[1, 3, 4]) {
             assert_eq!(messages_seen.take(&message), Ok(()));
         }
-        messages_seen.round_begins(Round::new(91), &committee());
+        messages_seen.begin_round(Round::new(91), &committee());
         assert_eq!(messages_seen.newest_polka(&committee()), Some((Round::new(4), other)));
         assert_eq!(messages_seen.held.len(), 3);
         assert_eq!(messages_seen.take(&proposal(3, 8).1), Ok(()), "the cut of it");
@@ -471,12 +471,12 @@ mod tests {
         for message in [prevotes(0, OLD, &[1, 2, 4]), prevotes(1, NEW, &[1, 3, 4])].concat() {
             messages_seen.take(&message).unwrap();
         }
-        messages_seen.round_begins(Round::new(6), &committee());
+        messages_seen.begin_round(Round::new(6), &committee());
         assert_eq!(messages_seen.newest_polka(&committee()), Some((Round::new(1), NEW)));
         assert_eq!(messages_seen.take(&polka(0, OLD, &[1, 2, 4])), Ok(()));
         assert_eq!(messages_seen.take(&polka(0, OLD, &[1, 2, 3, 4])), Err(Rejection::Duplicate));
         // The old certificate is dropped when the next round starts.
-        messages_seen.round_begins(Round::new(7), &committee());
+        messages_seen.begin_round(Round::new(7), &committee());
         assert_eq!(messages_seen.held.len(), 3);
     }
 

@@ -119,7 +119,7 @@ impl Close {
 
     /// Detects a second process using this node's key: a list signed with that key must come from
     /// this process or its predecessor.
-    pub(crate) fn check_twin(
+    pub(crate) fn check_duplicate_signer(
         &self,
         ctx: &mut Context,
         signing: &mut SlashingProtection,
@@ -149,16 +149,16 @@ impl Close {
             if let Some(second) = conflicting_message(ctx, &message) {
                 // If the message comes back, it must not be mistaken for a second process using
                 // this key.
-                self.messages_seen.note_echo(message_digest(&second));
+                self.messages_seen.mark_seen(message_digest(&second));
                 ctx.send(Effect::Publish(Channel::Agreement, second.to_bytes()));
             }
-            self.send_again(message);
+            self.queue_resend(message);
             reconciliation.expedite_exchange(ctx);
         }
     }
 
     /// Keeps a message for the next push.
-    pub(crate) fn send_again(&mut self, message: AgreementMessage) {
+    pub(crate) fn queue_resend(&mut self, message: AgreementMessage) {
         if self.to_resend.contains(&message) {
             return;
         }

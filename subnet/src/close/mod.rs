@@ -10,10 +10,10 @@ mod complete_lists;
 mod cut;
 mod engine;
 pub mod evidence;
-mod kept;
 mod lists;
 mod message_buffer;
 mod messages;
+mod persistence;
 pub mod progress;
 mod rounds;
 mod transfer;
@@ -38,11 +38,11 @@ use crate::exchange::fetch::Fetch;
 use crate::exchange::pool::Pool;
 
 pub(crate) use self::engine::EngineResult;
-pub(crate) use self::kept::engine_record;
 pub(crate) use self::messages::{encoded_digest, kind_of, message_digest, rejection_of};
+pub(crate) use self::persistence::engine_record;
 
 /// Maximum number of proposals awaiting validation: one per round that can be current.
-const JUDGING: usize = 16;
+const PENDING_PROPOSALS_MAX: usize = 16;
 /// Capacity for items fetched by id, as a multiple of the largest cut.
 const FETCHED_CUTS: usize = 2;
 /// Maximum number of cached executions of candidate cuts at one height.
@@ -50,7 +50,7 @@ const EXECUTIONS: usize = 8;
 /// Maximum number of this node's own messages that are resent while the height is undecided.
 const RESENT_MESSAGES: usize = 16;
 /// Inclusion lists stored per member: the one that counts, and a second that shows equivocation.
-const LISTS_EACH: usize = 2;
+const LISTS_PER_MEMBER: usize = 2;
 
 /// The agreement state of the height being closed.
 #[derive(Debug)]

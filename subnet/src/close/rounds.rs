@@ -8,19 +8,19 @@ use std::collections::BTreeSet;
 
 use ganglion_types::{Canonical as _, Digest, ItemId, Proposal, Round};
 
-use super::{Close, JUDGING, proposes};
+use super::{Close, PENDING_PROPOSALS_MAX, proposes};
 use crate::context::Context;
 use crate::exchange::fetch::Want;
 use crate::exchange::reconciliation::Differences;
 
 impl Close {
-    pub(crate) fn round_begins(
+    pub(crate) fn begin_round(
         &mut self,
         ctx: &Context,
         reconciliation: &mut Differences,
         round: Round,
     ) {
-        let forgotten = self.messages_seen.round_begins(round, ctx.committee());
+        let forgotten = self.messages_seen.begin_round(round, ctx.committee());
         self.gossiped.retain(|digest| !forgotten.contains(digest));
         reconciliation.round_passed(&forgotten);
         self.forget_old_proposals(round);
@@ -34,10 +34,10 @@ impl Close {
 
     /// Queues a proposal for validation. If the queue is full, drops the proposal whose round is
     /// furthest from the current one.
-    pub(crate) fn judge_later(&mut self, proposal: Proposal) {
+    pub(crate) fn queue_validation(&mut self, proposal: Proposal) {
         let current = self.round().get();
         self.judging.push(proposal);
-        if self.judging.len() > JUDGING
+        if self.judging.len() > PENDING_PROPOSALS_MAX
             && let Some((_, furthest)) = (self.judging.iter().enumerate())
                 .map(|(at, proposal)| (proposal.round.get().abs_diff(current), at))
                 .max()

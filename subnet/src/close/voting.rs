@@ -147,7 +147,7 @@ impl SlashingProtection {
             Start::Torn(epoch) => self.set_voting(ctx, Voting::Mute(epoch)),
             Start::Unlogged if ctx.is_validator() && (late || !first) => self.listen(ctx, true),
             Start::Whole if ctx.is_validator() && !first => {
-                ctx.set_timer(Timer::Listen, ctx.now().mono.saturating_add(probing(ctx)));
+                ctx.set_timer(Timer::Listen, ctx.now().mono.saturating_add(probe_time(ctx)));
                 self.set_voting(ctx, Voting::Probing);
             }
             Start::Unlogged | Start::Whole => self.begin_signing(ctx),
@@ -171,7 +171,7 @@ impl SlashingProtection {
     /// Returns how long the current wait lasts, or `None` if this node is not waiting to sign.
     pub(crate) fn listening_time(&self, ctx: &Context) -> Option<u64> {
         match self.voting {
-            Voting::Probing => Some(probing(ctx)),
+            Voting::Probing => Some(probe_time(ctx)),
             Voting::Listening { .. } => Some(ctx.schedule().epoch),
             _ => None,
         }
@@ -184,11 +184,11 @@ impl SlashingProtection {
     /// certified epoch has this effect: if a peer's claim were enough, any Byzantine peer could
     /// silence a validator.
     pub(crate) fn epoch_passed(&mut self, ctx: &mut Context, closing: Epoch) {
-        let unwitnessed = !ctx.saw_last();
+        let unwitnessed = !ctx.witnessed_last_close();
         let unsure = unwitnessed && ctx.now().mono < self.unsure_until;
         if unsure {
             self.unsure_until = self.unsure_until.max(one_epoch_later(ctx));
-        } else if ctx.saw_last() {
+        } else if ctx.witnessed_last_close() {
             self.unsure_until = self.unsure_until.min(one_epoch_later(ctx));
         }
         match self.voting {
@@ -213,7 +213,7 @@ impl SlashingProtection {
 
     /// Returns whether this key may have signed messages at the open height that this node has no
     /// record of. The height's log is not started in that case.
-    pub(crate) fn is_unsure(&self) -> bool {
+    pub(crate) fn may_have_signed_unrecorded(&self) -> bool {
         self.voting == Voting::Listening { unsure: true }
     }
 
@@ -235,7 +235,7 @@ impl SlashingProtection {
         epoch: Epoch,
         has_recovered_log: bool,
     ) {
-        if self.is_unsure() {
+        if self.may_have_signed_unrecorded() {
             return self.set_voting(ctx, Voting::Mute(epoch));
         }
         let may_be_ours = match self.voting {
@@ -252,7 +252,7 @@ impl SlashingProtection {
 
 /// Returns the probing time: long enough for peers to connect and answer, but short relative to
 /// an epoch.
-const fn probing(ctx: &Context) -> u64 {
+const fn probe_time(ctx: &Context) -> u64 {
     ctx.schedule().epoch / 5
 }
 

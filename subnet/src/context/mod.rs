@@ -20,7 +20,7 @@ use crate::participant::Config;
 use crate::round::event::RoundEvent;
 use crate::schedule::{Now, Schedule};
 
-pub(crate) use self::peers::Asked;
+pub(crate) use self::peers::RequestKind;
 
 /// The number of item sequence numbers that one durable write reserves.
 const SEQ_BLOCK: u64 = 64;
@@ -46,7 +46,7 @@ struct Ledger {
     committee: Committee,
     schedule: Schedule,
     last_time: u64,
-    saw_last: bool,
+    witnessed_last_close: bool,
 }
 
 /// The time of the current step, and the position in the open epoch.
@@ -78,7 +78,7 @@ impl Context {
                 committee: committee_of(&state)?,
                 schedule: schedule_of(&state),
                 last_time: state.chain().time,
-                saw_last: false,
+                witnessed_last_close: false,
                 state,
             },
             clock: Clock {
@@ -150,8 +150,8 @@ impl Context {
 
     /// Whether this node witnessed the closing of the last epoch: it decided the epoch itself, or
     /// received inclusion lists from more than 1/3 of stake.
-    pub(crate) const fn saw_last(&self) -> bool {
-        self.ledger.saw_last
+    pub(crate) const fn witnessed_last_close(&self) -> bool {
+        self.ledger.witnessed_last_close
     }
 
     pub(crate) const fn now(&self) -> Now {
@@ -200,10 +200,10 @@ impl Context {
         self.config.oldest = epoch;
     }
 
-    /// Moves to the state after a cut whose time is `time`. See [`Self::saw_last`] for `witnessed`.
+    /// Moves to the state after a cut whose time is `time`. See [`Self::witnessed_last_close`] for `witnessed`.
     pub(crate) fn advance(&mut self, state: State, time: u64, witnessed: bool) {
         self.ledger.last_time = time;
-        self.ledger.saw_last = witnessed;
+        self.ledger.witnessed_last_close = witnessed;
         self.ledger.schedule = schedule_of(&state);
         if let Some(committee) = committee_of(&state)
             && !injected::is(Bug::CommitteeKept)

@@ -10,11 +10,11 @@ use crate::input::AskId;
 
 /// Maximum number of outstanding requests. The network layer completes or fails each within
 /// seconds.
-const ASKED: usize = 1_024;
+const IN_FLIGHT_MAX: usize = 1_024;
 
 /// The type of an outstanding request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Asked {
+pub(crate) enum RequestKind {
     Status,
     /// An anti-entropy request, with the id after which the response's ids start.
     Differences(Digest),
@@ -29,7 +29,7 @@ pub(crate) enum Asked {
     Forks,
 }
 
-impl Asked {
+impl RequestKind {
     const fn is_large(self) -> bool {
         matches!(self, Self::Epochs(_) | Self::Certificate | Self::Forks)
     }
@@ -38,7 +38,7 @@ impl Asked {
 #[derive(Debug, Default)]
 pub(super) struct Peers {
     connected: BTreeSet<Hotkey>,
-    outstanding: BTreeMap<AskId, (Hotkey, Asked)>,
+    outstanding: BTreeMap<AskId, (Hotkey, RequestKind)>,
     last_id: u64,
 }
 
@@ -65,8 +65,13 @@ impl Context {
     }
 
     /// Sends and records a request, unless too many are outstanding.
-    pub(crate) fn ask_for(&mut self, peer: Hotkey, asked: Asked, request: proto::request::Request) {
-        if self.peers.outstanding.len() >= ASKED {
+    pub(crate) fn ask_for(
+        &mut self,
+        peer: Hotkey,
+        asked: RequestKind,
+        request: proto::request::Request,
+    ) {
+        if self.peers.outstanding.len() >= IN_FLIGHT_MAX {
             return;
         }
         let id = self.ask(peer, request);
@@ -74,7 +79,7 @@ impl Context {
     }
 
     /// Removes an outstanding request and returns its type.
-    pub(crate) fn finish_request(&mut self, id: AskId) -> Option<Asked> {
+    pub(crate) fn finish_request(&mut self, id: AskId) -> Option<RequestKind> {
         self.peers.outstanding.remove(&id).map(|(_, asked)| asked)
     }
 
@@ -100,7 +105,7 @@ impl Context {
     pub(crate) fn ask_status(&mut self, peer: Hotkey, mine: &proto::Status) {
         let mine = Some(mine.clone());
         let request = proto::request::Request::Status(proto::StatusRequest { mine });
-        self.ask_for(peer, Asked::Status, request);
+        self.ask_for(peer, RequestKind::Status, request);
     }
 
     /// Exchanges statuses with every connected peer.
@@ -116,7 +121,7 @@ impl Context {
     pub(crate) fn ask_once(
         &mut self,
         peer: Hotkey,
-        asked: Asked,
+        asked: RequestKind,
         request: proto::request::Request,
     ) {
         if !self.busy_peers().any(|busy| *busy == peer) {
@@ -127,12 +132,12 @@ impl Context {
     /// Requests a peer's cut and certificate for an epoch that this node already has.
     pub(crate) fn ask_certificate(&mut self, peer: Hotkey, epoch: Epoch) {
         let request = proto::EpochsRequest { from: epoch.get(), max: 1 };
-        self.ask_once(peer, Asked::Certificate, proto::request::Request::Epochs(request));
+        self.ask_once(peer, RequestKind::Certificate, proto::request::Request::Epochs(request));
     }
 
     /// Sends agreement messages directly to a peer.
     pub(crate) fn push(&mut self, peer: Hotkey, messages: Vec<proto::AgreementMessage>) {
         let request = proto::request::Request::Push(proto::PushRequest { messages });
-        self.ask_for(peer, Asked::Push, request);
+        self.ask_for(peer, RequestKind::Push, request);
     }
 }

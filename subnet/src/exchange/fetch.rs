@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ganglion_types::injected::{self, Bug};
 use ganglion_types::{Digest, Hotkey, ItemId, limits, proto};
 
-use crate::context::{Asked, Context};
+use crate::context::{Context, RequestKind};
 use crate::effect::Timer;
 
 /// The identifier of a missing object.
@@ -35,7 +35,7 @@ struct Source {
 }
 
 /// Number of unsuccessful requests after which an entry may be evicted from a full table.
-const GIVE_UP: usize = 3;
+const ATTEMPTS_BEFORE_EVICTION: usize = 3;
 /// Maximum number of peers remembered per missing object.
 const PEERS: usize = 8;
 /// Maximum number of missing objects: more than the largest cut refers to.
@@ -64,7 +64,7 @@ impl Fetch {
     /// later. Returns whether there is capacity now.
     fn free_capacity(&mut self) -> bool {
         let most = self.wanted.values().map(|source| source.asked).max().unwrap_or(0);
-        if most >= GIVE_UP {
+        if most >= ATTEMPTS_BEFORE_EVICTION {
             self.wanted.retain(|_, source| source.asked < most);
         }
         self.wanted.len() < WANTED
@@ -188,8 +188,8 @@ impl Fetch {
         for (peer, request) in requests {
             let Some(request) = request.request else { continue };
             let asked = match request {
-                proto::request::Request::Items(_) => Asked::Items,
-                _ => Asked::Bodies,
+                proto::request::Request::Items(_) => RequestKind::Items,
+                _ => RequestKind::Bodies,
             };
             ctx.ask_for(peer, asked, request);
         }
@@ -262,7 +262,7 @@ mod tests {
             fetch.want(id(n), peer(1));
         }
         let connected = BTreeSet::from([peer(1)]);
-        for _ in 0..GIVE_UP {
+        for _ in 0..ATTEMPTS_BEFORE_EVICTION {
             assert!(!fetch.want(id(WANTED), peer(1)));
             fetch.requests(&connected, true);
         }

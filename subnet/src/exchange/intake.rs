@@ -337,7 +337,7 @@ mod tests {
     }
 
     #[test]
-    fn a_peer_is_slowed_to_its_rate() {
+    fn a_peer_is_rate_limited() {
         let mut rates = PeerRates::new();
         let peer = Hotkey::new([1; 32]);
         let burst = (0..10_000).take_while(|_| rates.take(peer, 0)).count();
@@ -361,7 +361,7 @@ mod tests {
     }
 
     #[test]
-    fn peers_that_have_left_unnoticed_make_room_for_new_ones() {
+    fn stale_peer_entries_are_evicted_for_new_peers() {
         let mut rates = PeerRates::new();
         let peer = |n: u16| {
             let mut bytes = [0; 32];

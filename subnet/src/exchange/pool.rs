@@ -95,7 +95,7 @@ impl Part {
     }
 
     /// Returns the maximum number of items per kind and signer or, for evidence, per offender.
-    const fn most_of_one(self) -> usize {
+    const fn quota_per_signer(self) -> usize {
         match self {
             Self::Weights => Pool::WEIGHTS,
             Self::Reveals => Pool::REVEALS,
@@ -154,7 +154,7 @@ impl Pool {
             return Err(Rejection::Duplicate);
         }
         let held = holders(item).filter_map(|holder| self.held.get(&holder)).max();
-        if held.copied().unwrap_or(0) >= Part::of(item).most_of_one() {
+        if held.copied().unwrap_or(0) >= Part::of(item).quota_per_signer() {
             return Err(Rejection::SignerRate);
         }
         if self.is_full(item) && !Part::of(item).is_ranked() {

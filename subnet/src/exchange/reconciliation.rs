@@ -26,7 +26,7 @@ use ganglion_types::{
 use super::intake::{PeerRates, Rejection};
 use super::pool::Pool;
 use crate::close::Close;
-use crate::context::{Asked, Context};
+use crate::context::{Context, RequestKind};
 use crate::effect::{Effect, Phase, Timer};
 use crate::round::tasks::Round;
 
@@ -395,7 +395,7 @@ impl Differences {
                 after: after.as_bytes().to_vec(),
             };
             let request = proto::request::Request::Differences(request);
-            ctx.ask_for(peer, Asked::Differences(after), request);
+            ctx.ask_for(peer, RequestKind::Differences(after), request);
         }
     }
 
@@ -425,7 +425,7 @@ impl Differences {
         for (section, theirs) in Section::ALL.into_iter().zip(&request.sums) {
             if self.sum(local, section).as_bytes().as_slice() != theirs.as_slice() {
                 let held = local.held(section);
-                let ids = circle(&held, after.as_bytes()).take(limits::SECTION_IDS);
+                let ids = ids_after(&held, after.as_bytes()).take(limits::SECTION_IDS);
                 let ids = ids.map(|id| id.to_vec()).collect();
                 sections.push(proto::Held { section: section.number(), ids });
             }
@@ -495,7 +495,7 @@ impl Differences {
         let epoch = ctx.closing().get();
         let ObjectBatch { items, messages, .. } = batch;
         let request = proto::TradeRequest { epoch, items, messages, wanted };
-        ctx.ask_for(from, Asked::Trade, proto::request::Request::Trade(request));
+        ctx.ask_for(from, RequestKind::Trade, proto::request::Request::Trade(request));
     }
 
     /// Compares one section with a peer's ids. Adds the ids to request to `wanted`, and the objects
@@ -575,7 +575,7 @@ fn sum(section: Section, ids: &BTreeSet<Id>) -> Digest {
 }
 
 /// Iterates over all ids in ascending order, starting after `after` and wrapping around.
-fn circle<'a>(ids: &'a BTreeSet<Id>, after: &Id) -> impl Iterator<Item = Id> + 'a {
+fn ids_after<'a>(ids: &'a BTreeSet<Id>, after: &Id) -> impl Iterator<Item = Id> + 'a {
     let behind = ids.range((Bound::Excluded(*after), Bound::Unbounded));
     let before = ids.range((Bound::Unbounded, Bound::Included(*after)));
     behind.chain(before).copied()
@@ -591,7 +591,7 @@ fn last_covered(ids: &BTreeSet<Id>, after: &Id) -> Option<Id> {
     if ids.len() < limits::SECTION_IDS {
         return None;
     }
-    circle(ids, after).last()
+    ids_after(ids, after).last()
 }
 
 #[cfg(test)]
@@ -613,7 +613,8 @@ mod tests {
     #[test]
     fn circular_iteration_begins_after_the_start_and_visits_each_id_once() {
         let ids = ids(&[1, 3, 5]);
-        let from = |start: u8| -> Vec<u8> { circle(&ids, &[start; 32]).map(|id| id[0]).collect() };
+        let from =
+            |start: u8| -> Vec<u8> { ids_after(&ids, &[start; 32]).map(|id| id[0]).collect() };
         assert_eq!(from(0), [1, 3, 5]);
         assert_eq!(from(3), [5, 1, 3]);
         assert_eq!(from(9), [1, 3, 5]);

@@ -97,9 +97,9 @@ impl Participant {
                     return Err(Rejection::BadSignature);
                 }
                 self.close.buffer(digest, &message);
-                self.close.check_twin(&mut self.ctx, &mut self.signing, item, &digest);
+                self.close.check_duplicate_signer(&mut self.ctx, &mut self.signing, item, &digest);
                 self.close.take_list(&mut self.ctx, item);
-                self.pursue_agreement();
+                self.advance_agreement();
             }
             _ => self.feed_engine(digest, &message)?,
         }
@@ -116,20 +116,20 @@ impl Participant {
         self.ctx.report_phase(Phase::Lists);
         self.close.sign_list(&mut self.ctx, &self.pool, &self.signing, &mut self.reconciliation);
         self.close.schedule_resend(&mut self.ctx);
-        self.pursue_agreement();
+        self.advance_agreement();
     }
 
     pub(super) fn on_grace(&mut self) {
         self.close.end_grace();
-        self.pursue_agreement();
+        self.advance_agreement();
     }
 
     /// Advances agreement as far as the available lists, bodies and items allow.
-    pub(super) fn pursue_agreement(&mut self) {
+    pub(super) fn advance_agreement(&mut self) {
         if self.close.is_idle() {
             return;
         }
-        if self.close.note_third(&self.ctx) && !self.close.is_past_deadline() {
+        if self.close.record_third_received(&self.ctx) && !self.close.is_past_deadline() {
             // More than 1/3 of stake has reached its deadline, so this node closes its window too.
             self.on_deadline();
             return;
@@ -154,7 +154,7 @@ impl Participant {
                 continue;
             }
             // The message was verified on arrival, so it does not matter if the engine ignores it.
-            let _ = self.give_engine(message.as_ref().clone());
+            let _ = self.pass_to_engine(message.as_ref().clone());
         }
     }
 
@@ -192,7 +192,7 @@ impl Participant {
             // The previous process had already reached this epoch's deadline.
             self.on_deadline();
         }
-        self.pursue_agreement();
+        self.advance_agreement();
     }
 
     fn unreadable_log(&mut self) {
@@ -212,11 +212,11 @@ impl Participant {
                 return Err(Rejection::BadSignature);
             }
             self.close.buffer(digest, message);
-            self.pursue_agreement();
+            self.advance_agreement();
             return Ok(());
         }
         let epoch = self.close.epoch();
-        self.give_engine(message.as_ref().clone())?;
+        self.pass_to_engine(message.as_ref().clone())?;
         // The message may have decided the epoch, and must not enter the next epoch's buffer.
         if self.close.epoch() == epoch {
             self.close.buffer(digest, message);
@@ -224,7 +224,7 @@ impl Participant {
         Ok(())
     }
 
-    fn give_engine(&mut self, message: AgreementMessage) -> Result<(), Rejection> {
+    fn pass_to_engine(&mut self, message: AgreementMessage) -> Result<(), Rejection> {
         let Some(received) = self.close.receive(message) else { return Ok(()) };
         match received {
             Ok(Received::Accepted(outputs)) => {
@@ -296,7 +296,7 @@ impl Participant {
                 Output::Send(message) => {
                     self.close.broadcast(&mut self.ctx, &mut self.reconciliation, message)
                 }
-                Output::Resend(message) => self.close.send_again(message),
+                Output::Resend(message) => self.close.queue_resend(message),
                 Output::Schedule(timer, after) => {
                     let after = u64::try_from(after.as_millis()).unwrap_or(u64::MAX);
                     self.ctx
@@ -305,11 +305,11 @@ impl Participant {
                 Output::Cancel(timer) => self.ctx.send(Effect::CancelTimer(Timer::Engine(timer))),
                 Output::CancelAll => self.ctx.send(Effect::CancelEngineTimers),
                 Output::RoundStarted { round, proposer, .. } => {
-                    self.close.round_begins(&self.ctx, &mut self.reconciliation, round);
+                    self.close.begin_round(&self.ctx, &mut self.reconciliation, round);
                     self.ctx.report(Report::Round { epoch, round: round.get(), proposer });
                 }
                 Output::Build { round } => self.close.request_cut(round),
-                Output::Judge(proposal) => self.close.judge_later(*proposal),
+                Output::Judge(proposal) => self.close.queue_validation(*proposal),
                 Output::Decided(decision) => return self.decided(*decision),
                 Output::Misbehaviour(_) if injected::is(Bug::EquivocatorSpared) => {}
                 Output::Misbehaviour(pairs) => {

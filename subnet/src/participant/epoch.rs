@@ -8,7 +8,7 @@ use ganglion_types::injected::{self, Bug};
 use ganglion_types::{Certificate, Cut, Epoch, EpochBundle, Item};
 
 use super::Participant;
-use crate::behaviour::take_damage;
+use crate::behaviour::inject_damage;
 use crate::catch_up::divergence::{Decided, differing_root};
 use crate::catch_up::sync::schedule_status;
 use crate::close::voting::is_cut_off;
@@ -66,8 +66,9 @@ impl Participant {
         // A node without peers, or one that is still syncing, cannot see messages signed with its
         // key at the open height, so it must keep waiting.
         self.sync.count_present();
-        let behind = !self.ctx.saw_last() && self.sync.is_behind(self.ctx.state().epoch());
-        if is_cut_off(&self.ctx) || (self.signing.is_unsure() && behind) {
+        let behind =
+            !self.ctx.witnessed_last_close() && self.sync.is_behind(self.ctx.state().epoch());
+        if is_cut_off(&self.ctx) || (self.signing.may_have_signed_unrecorded() && behind) {
             return self.ctx.set_timer(Timer::Listen, self.ctx.now().mono.saturating_add(wait));
         }
         self.signing.begin_signing(&mut self.ctx);
@@ -79,7 +80,7 @@ impl Participant {
 
     /// Opens the task window of the epoch being closed.
     pub(super) fn open_window(&mut self, opened: u64, deadline: u64) {
-        take_damage(&mut self.ctx);
+        inject_damage(&mut self.ctx);
         self.ctx.set_window(opened, deadline);
         self.round = Round::with_batch_size(self.ctx.manifest().task.batch_size);
         self.ctx.report_phase(Phase::Window);
@@ -102,7 +103,7 @@ impl Participant {
         self.signing.epoch_passed(&mut self.ctx, closing);
         let needs_log =
             !was_signing || !self.signing.may_sign(&self.ctx) || self.signing.keeps_log(&self.ctx);
-        if needs_log && !self.signing.is_unsure() {
+        if needs_log && !self.signing.may_have_signed_unrecorded() {
             self.ctx.send(Effect::ResetLog(closing));
         }
         self.close.advance(closing);
@@ -185,7 +186,7 @@ impl Participant {
         self.pool.settle(&settled, self.ctx.state());
         self.evidence.retry_evidence(&mut self.ctx, &mut self.pool, &self.close);
         // A node that is keeping up opens the next window even if a peer claims a later epoch.
-        if self.ctx.saw_last() || !self.sync.is_behind(self.ctx.state().epoch()) {
+        if self.ctx.witnessed_last_close() || !self.sync.is_behind(self.ctx.state().epoch()) {
             if let Some(feedback) = feedback {
                 self.ctx.send(Effect::Work(Job::Feedback(Box::new(feedback))));
             }

@@ -72,7 +72,7 @@ impl Participant {
             self.close.cancel_fetch(item.id());
             self.evidence.note_contradiction(&mut self.ctx, &mut self.pool, &self.close, &item);
             self.pool.insert(item);
-            self.pursue_agreement();
+            self.advance_agreement();
             return Ok(());
         }
         let id = item.id();

@@ -3,13 +3,13 @@
 use ganglion_types::{Hotkey, proto};
 
 use super::Participant;
-use crate::context::Asked;
+use crate::context::RequestKind;
 use crate::effect::Effect;
 use crate::input::{AnswerToken, AskId};
 
 /// The refusal code for a request that failed locally. Peers never send it (`docs/spec/network.md`,
 /// section 5).
-const OWN_FAULT: u32 = 0;
+const LOCAL_FAILURE: u32 = 0;
 
 impl Participant {
     pub(super) fn on_request(&mut self, from: Hotkey, token: AnswerToken, request: proto::Request) {
@@ -48,12 +48,14 @@ impl Participant {
                 // decision.
                 Response::Pushed(proto::Pushed { status: Some(self.status()) })
             }
-            Some(Request::Stages(asked)) => {
-                self.divergence.stages_for_peer(&asked).map_or_else(not_kept, Response::Stages)
-            }
-            Some(Request::StageRows(asked)) => {
-                self.divergence.rows_for_peer(&asked).map_or_else(not_kept, Response::StageRows)
-            }
+            Some(Request::Stages(asked)) => self
+                .divergence
+                .stages_for_peer(&asked)
+                .map_or_else(unavailable_response, Response::Stages),
+            Some(Request::StageRows(asked)) => self
+                .divergence
+                .rows_for_peer(&asked)
+                .map_or_else(unavailable_response, Response::StageRows),
             Some(Request::Forks(_)) => Response::Forks(self.divergence.forks_for_peer()),
             Some(Request::Differences(asked)) => self.on_differences_request(from, &asked),
             Some(Request::Trade(trade)) => self.on_reconciliation_request(from, trade),
@@ -100,54 +102,61 @@ impl Participant {
         let Some(asked) = self.ctx.finish_request(id) else { return };
         let answer = response.and_then(|response| response.response);
         match (asked, answer) {
-            (Asked::Status, Some(Response::Status(status)))
-            | (Asked::Push, Some(Response::Pushed(proto::Pushed { status: Some(status) }))) => {
+            (RequestKind::Status, Some(Response::Status(status)))
+            | (RequestKind::Push, Some(Response::Pushed(proto::Pushed { status: Some(status) }))) =>
+            {
                 self.sync.on_status(&mut self.ctx, &self.divergence, from, &status);
             }
-            (Asked::Items, Some(Response::Items(items))) => {
+            (RequestKind::Items, Some(Response::Items(items))) => {
                 let is_valid = self.close.on_items(&mut self.ctx, &mut self.pool, from, items);
                 if is_valid {
-                    self.pursue_agreement();
+                    self.advance_agreement();
                 }
             }
-            (Asked::Bodies, Some(Response::ListBodies(bodies))) => {
+            (RequestKind::Bodies, Some(Response::ListBodies(bodies))) => {
                 let is_valid = self.close.on_bodies(&mut self.ctx, &self.pool, from, bodies);
                 if is_valid {
-                    self.pursue_agreement();
+                    self.advance_agreement();
                 }
             }
-            (Asked::Differences(after), Some(Response::Differences(differences))) => {
+            (RequestKind::Differences(after), Some(Response::Differences(differences))) => {
                 self.reconciliation.answered(&from);
                 self.on_differences(from, after, differences);
             }
-            (Asked::Trade, Some(Response::Trade(trade))) => self.on_reconciliation(from, trade),
-            (Asked::Epochs(first), Some(Response::Epochs(epochs))) => {
+            (RequestKind::Trade, Some(Response::Trade(trade))) => {
+                self.on_reconciliation(from, trade)
+            }
+            (RequestKind::Epochs(first), Some(Response::Epochs(epochs))) => {
                 self.on_epochs(from, first, epochs);
             }
-            (Asked::Certificate, Some(Response::Epochs(epochs))) => {
+            (RequestKind::Certificate, Some(Response::Epochs(epochs))) => {
                 self.divergence.on_certificate(&mut self.ctx, from, epochs);
             }
-            (Asked::Forks, Some(Response::Forks(forks))) => {
+            (RequestKind::Forks, Some(Response::Forks(forks))) => {
                 self.divergence.on_forks(&mut self.ctx, forks)
             }
             // The request failed locally: there was no capacity for the response, or this node
             // exceeded its request rate for that peer.
-            (Asked::Epochs(_), Some(Response::Refused(refused))) if refused.code == OWN_FAULT => {
+            (RequestKind::Epochs(_), Some(Response::Refused(refused)))
+                if refused.code == LOCAL_FAILURE =>
+            {
                 self.sync.defer(&mut self.ctx, from);
             }
-            (Asked::Epochs(_), _) => self.fetch_elsewhere(from),
+            (RequestKind::Epochs(_), _) => self.fetch_elsewhere(from),
             // The request was refused or failed, or the response has the wrong type. The next timer
             // asks another peer.
             _ => {}
         }
-        if matches!(asked, Asked::Certificate | Asked::Forks) && !self.divergence.is_stopping() {
+        if matches!(asked, RequestKind::Certificate | RequestKind::Forks)
+            && !self.divergence.is_stopping()
+        {
             // The peer could not be asked for epochs while this request was outstanding.
             self.continue_sync();
         }
     }
 }
 
-fn not_kept() -> proto::response::Response {
+fn unavailable_response() -> proto::response::Response {
     let reason = "that epoch is not kept in memory here".into();
     proto::response::Response::Refused(proto::Refused { code: 20, reason })
 }

@@ -198,7 +198,7 @@ impl Validator {
             return Vec::new();
         }
         let row = vector.row(env.ctx.state(), uid);
-        let row = self.unless_unfit(env.ctx, row);
+        let row = self.admissible_or_empty(env.ctx, row);
         let leaf = |(uid, value): &(u16, u16)| {
             score_leaf(&ItemId::default(), 0, Uid::new(*uid), &Digest::ZERO, (*value).into())
         };
@@ -208,7 +208,7 @@ impl Validator {
 
     /// Returns the weights, or an empty vector if they are inadmissible. The reason is reported
     /// only when it changes.
-    fn unless_unfit(
+    fn admissible_or_empty(
         &mut self,
         ctx: &mut Context,
         row: Result<Vec<(u16, u16)>, Inadmissible>,

@@ -52,7 +52,7 @@ pub struct Round {
     /// Validator: every single score of the round, as the leaves of a score root.
     pub scored: Vec<[u8; SCORE_LEAF_BYTES]>,
     /// Miner: batches to answer.
-    asked: BTreeMap<ItemId, Asked>,
+    asked: BTreeMap<ItemId, ReceivedBatch>,
     /// Miner: the answers that it has committed to.
     committed: Option<Vec<BatchOutputs>>,
 }
@@ -71,7 +71,7 @@ pub struct Made {
 }
 
 #[derive(Clone, Debug)]
-struct Asked {
+struct ReceivedBatch {
     job: JobId,
     count: usize,
     outputs: Option<Vec<Payload>>,
@@ -173,7 +173,7 @@ impl Round {
             return false;
         }
         let count = self.count(&tasks.inputs);
-        self.asked.insert(batch, Asked { job, count, outputs: None });
+        self.asked.insert(batch, ReceivedBatch { job, count, outputs: None });
         true
     }
 
@@ -377,7 +377,8 @@ pub fn mean_scores(
         responses.iter().map(|response| (response.hotkey, response)).collect();
     let scores: BTreeMap<Hotkey, &Vec<Option<i64>>> =
         scores.iter().map(|(hotkey, scores)| (*hotkey, scores)).collect();
-    let sharers = if equal_answers_expected { BTreeMap::new() } else { sharers(responses) };
+    let answer_counts =
+        if equal_answers_expected { BTreeMap::new() } else { answer_counts(responses) };
     let mean = |hotkey: &Hotkey| -> (u32, i64) {
         let (Some(answer), Some(scores)) = (answers.get(hotkey), scores.get(hotkey)) else {
             return (0, 0);
@@ -385,7 +386,7 @@ pub fn mean_scores(
         let each = answer.outputs.iter().zip(scores.iter()).enumerate();
         let total = each.fold(0i64, |total, (at, (output, score))| {
             let score = score.unwrap_or(0).clamp(0, 1_000_000);
-            let shared = sharers.get(&(at, output.digest())).copied().unwrap_or(1).max(1);
+            let shared = answer_counts.get(&(at, output.digest())).copied().unwrap_or(1).max(1);
             total.saturating_add(score.checked_div(shared).unwrap_or(0))
         });
         let count = i64::try_from(answer.outputs.len()).unwrap_or(i64::MAX).max(1);
@@ -404,7 +405,7 @@ pub fn mean_scores(
 }
 
 /// Counts the miners that gave each distinct answer, by task index and answer digest.
-pub(super) fn sharers(responses: &[Response]) -> BTreeMap<(usize, Digest), i64> {
+pub(super) fn answer_counts(responses: &[Response]) -> BTreeMap<(usize, Digest), i64> {
     let mut counts: BTreeMap<(usize, Digest), i64> = BTreeMap::new();
     for response in responses {
         for (at, output) in response.outputs.iter().enumerate().filter(|(_, o)| !o.is_empty()) {

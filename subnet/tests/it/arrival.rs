@@ -247,8 +247,8 @@ fn every_kind_of_bad_input_is_refused_at_its_cheapest_check() {
             (cluster.host(PEER).last_item, cluster.participant(PEER).signatures_checked());
         let before = cluster.host(PEER).items_seen;
         cluster.inject(PEER, peer, channel, bytes);
-        let came = cluster.run_until(50, |cluster| cluster.host(PEER).items_seen > before);
-        assert!(came, "{name}: nothing was judged, last {seen:?}");
+        let arrived = cluster.run_until(50, |cluster| cluster.host(PEER).items_seen > before);
+        assert!(arrived, "{name}: nothing was judged, last {seen:?}");
         assert_eq!(cluster.host(PEER).last_item, Some(Err(expected)), "{name}");
         let cost = cluster.participant(PEER).signatures_checked() - checked;
         assert_eq!(cost > 0, costs_signature, "{name} cost {cost} signatures");

@@ -27,7 +27,7 @@ fn weights_of(cluster: &Cluster, at: usize) -> Vec<u64> {
 }
 
 #[test]
-fn a_copier_sets_weights_only_once_others_showed_theirs() {
+fn a_copier_sets_weights_only_after_others_have_published_theirs() {
     let cluster = cluster(&[(3, Behaviour::Copier)]);
     let (honest, copied) = (weights_of(&cluster, 0), weights_of(&cluster, 3));
     assert_eq!(honest.first(), Some(&1));
@@ -120,7 +120,7 @@ fn two_rows_or_commits_for_one_epoch_lose_that_epoch_and_nothing_else() {
 }
 
 #[test]
-fn hotkeys_that_are_only_registered_keep_nobody_from_earning() {
+fn idle_registered_hotkeys_do_not_prevent_others_from_earning() {
     // Eight miners never start and two work, so most miners are silent from genesis on.
     let skills = [50, 90, 0, 0, 0, 0, 0, 0, 0, 0];
     let mut cluster = Cluster::new(9, manifest(&STAKES, skills.len()), &skills, 0);
@@ -134,7 +134,7 @@ fn hotkeys_that_are_only_registered_keep_nobody_from_earning() {
 }
 
 #[test]
-fn an_equivocator_is_seen_punished_and_stops_nobody() {
+fn an_equivocator_is_detected_and_slashed_without_halting_the_subnet() {
     let cluster = cluster(&[(3, equivocator("votes"))]);
     let seen = |at: usize, epoch: u64| {
         let note = format!("in epoch {epoch}");
@@ -159,15 +159,15 @@ fn a_withholder_commits_and_its_row_never_counts() {
     let all: Vec<usize> = (0..7).collect();
     assert!(cluster.run_to_epoch(&all, 10, 12 * EPOCH_MS), "{:?}", cluster.cuts(0));
     cluster.assert_one_cut_per_epoch();
-    let of_it = |kind: Kind| {
+    let own_items = |kind: Kind| {
         let items = cluster.host(0).bundles.values().flat_map(|bundle| &bundle.items);
-        let is_its = |item: &&Item| {
+        let is_own = |item: &&Item| {
             item.kind() == kind && item.body().signer() == cluster.nodes[3].hotkey.as_bytes()
         };
-        items.filter(is_its).count()
+        items.filter(is_own).count()
     };
-    assert!(of_it(Kind::WeightCommit) >= 8);
-    assert_eq!(of_it(Kind::WeightReveal), 0);
+    assert!(own_items(Kind::WeightCommit) >= 8);
+    assert_eq!(own_items(Kind::WeightReveal), 0);
     assert!(cluster.state(0).weights(Uid::new(3)).is_empty());
     for epoch in 4..=10 {
         let result = &cluster.host(0).results[&epoch];

@@ -14,14 +14,14 @@ use crate::cluster::{Cluster, EPOCH_MS, key, manifest, next_chain_start};
 const STAKES: [u64; 4] = [28, 26, 24, 22];
 const VALIDATORS: [usize; 4] = [0, 1, 2, 3];
 
-fn hidden() -> Manifest {
+fn commit_reveal_manifest() -> Manifest {
     let mut manifest = manifest(&STAKES, 2);
     manifest.hyperparameters.commit_reveal_weights_enabled = true;
     manifest
 }
 
 fn cluster(seed: u64) -> Cluster {
-    Cluster::new(seed, hidden(), &[50, 90], 0)
+    Cluster::new(seed, commit_reveal_manifest(), &[50, 90], 0)
 }
 
 fn kinds(cluster: &Cluster, epoch: u64, kind: Kind) -> usize {
@@ -68,7 +68,7 @@ fn weights_meet_min_allowed_weights_even_with_fewer_miners() {
 
 #[test]
 fn validators_do_not_commit_to_inadmissible_weights() {
-    let mut manifest = hidden();
+    let mut manifest = commit_reveal_manifest();
     // With only two miners, no weight vector can limit each of them to a third.
     manifest.hyperparameters.max_weights_limit = 21_845;
     let mut cluster = Cluster::new(47, manifest, &[50, 90], 0);
@@ -177,7 +177,7 @@ fn two_votes_for_one_slot_are_proven_and_punished_in_the_next_cut() {
 }
 
 #[test]
-fn two_commits_under_one_number_lose_the_epoch_and_nothing_else() {
+fn commit_equivocation_forfeits_only_that_epoch() {
     let mut cluster = cluster(45);
     assert!(cluster.run_to_epoch(&VALIDATORS, 3, 6 * EPOCH_MS));
     let subnet = *cluster.state(0).subnet();

@@ -52,11 +52,11 @@ fn an_injected_divergence_stops_only_its_node_and_reports_stage_and_row() {
         (32, with_other_balance, false, "was modified; the first row that differs: accounts, 5"),
         (37, with_other_bonds, true, "the first row that differs: accounts, 5"),
     ];
-    for (seed, corrupt, forgetful, row) in cases {
+    for (seed, corrupt, loses_last_cut, row) in cases {
         let mut cluster = cluster(seed);
         cluster.kill(3);
         cluster.corrupt = Some(corrupt);
-        cluster.forgetful = forgetful;
+        cluster.loses_last_cut = loses_last_cut;
         cluster.start(3);
         let others = [0, 1, 2, 4, 5];
         assert!(cluster.run_to_epoch(&others, 6, 6 * EPOCH_MS), "the others go on");
@@ -82,7 +82,7 @@ fn a_diverged_node_stops_even_if_no_peer_identifies_the_row() {
     let mut cluster = cluster(33);
     cluster.kill(3);
     cluster.corrupt = Some(with_other_balance);
-    cluster.deaf_to_stages = true;
+    cluster.ignores_stage_requests = true;
     cluster.start(3);
     assert!(cluster.run_to_epoch(&[0, 1, 2, 4, 5], 5, 5 * EPOCH_MS));
     cluster.run_until(2 * EPOCH_MS, |cluster| !cluster.stopped.is_empty());

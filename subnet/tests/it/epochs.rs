@@ -80,7 +80,7 @@ fn a_validator_that_was_offline_syncs_every_epoch_and_signs_again() {
 }
 
 #[test]
-fn all_nodes_restarted_at_once_go_on_where_they_were() {
+fn all_nodes_resume_after_a_simultaneous_restart() {
     let mut cluster = cluster(3);
     let all: Vec<usize> = (0..10).collect();
     assert!(cluster.run_to_epoch(&all, 2, 4 * EPOCH_MS));
@@ -114,9 +114,9 @@ fn a_height_that_took_more_than_a_hundred_rounds_is_decided_once_proposals_arriv
     (manifest.phases.propose, manifest.phases.vote, manifest.phases.delta) = (20, 10, 5);
     let mut cluster = Cluster::new(8, manifest, &[], 0);
     assert!(cluster.run_to_epoch(&[0, 1, 2, 3], 2, 4 * EPOCH_MS));
-    cluster.unproposed = true;
+    cluster.drops_proposals = true;
     assert!(!cluster.run_to_epoch(&[0], 3, 170 * EPOCH_MS));
-    cluster.unproposed = false;
+    cluster.drops_proposals = false;
     // The current round's timeouts have grown with each of the earlier rounds.
     assert!(cluster.run_to_epoch(&[0, 1, 2, 3], 3, 4 * EPOCH_MS));
     let round = cluster.host(0).rounds[&3];

@@ -95,7 +95,7 @@ impl Byzantine {
 /// Two of seven members lock one member on a cut, and show the others a later polka for another cut
 /// that no engine counts. They then go silent, so the quorum needs all five honest members.
 #[test]
-fn two_of_seven_cannot_keep_an_epoch_open() {
+fn two_byzantine_members_of_seven_cannot_stall_an_epoch() {
     let manifest = manifest(&[10; 7], 0);
     let mut cluster = Cluster::new(61, manifest, &[], 0);
     assert!(cluster.run_to_epoch(&[0, 1, 2, 3, 4, 5, 6], 2, 5 * EPOCH_MS));

@@ -19,7 +19,7 @@ mod revision;
 mod rotation;
 mod rounds;
 mod seed_chain;
-mod silence;
 mod silent_miners;
+mod slashing_protection;
 mod supplied;
 mod syncing;

@@ -15,14 +15,14 @@ const ONE: u16 = u16::MAX;
 /// Number of the parameter `marking.marks`.
 const MARKS: u32 = 110;
 
-fn hidden() -> Manifest {
+fn commit_reveal_manifest() -> Manifest {
     let mut manifest = manifest(&STAKES, SKILLS.len());
     manifest.hyperparameters.commit_reveal_weights_enabled = true;
     manifest
 }
 
 fn marking() -> Manifest {
-    let mut manifest = hidden();
+    let mut manifest = commit_reveal_manifest();
     let defaults = Marking::for_batch(manifest.task.batch_size);
     manifest.hyperparameters.marking =
         Some(Marking { tolerance: 10_000, warm_up: 4, enforce: true, ..defaults });
@@ -109,7 +109,7 @@ fn silent_miners_lose_their_pay_and_no_validator_its_factor() {
 
 #[test]
 fn a_revision_switches_marking_on_and_off_without_an_unpaid_epoch() {
-    let mut manifest = hidden();
+    let mut manifest = commit_reveal_manifest();
     manifest.hyperparameters.revision_delay = 2;
     let mut cluster = Cluster::new(5, manifest, &SKILLS, 0);
     for (revision, proposed, marks) in [(1, 1, 5), (2, 8, 0)] {
@@ -140,7 +140,7 @@ fn a_revision_switches_marking_on_and_off_without_an_unpaid_epoch() {
 
 #[test]
 fn a_subnet_without_marking_neither_sends_nor_forwards_seeds() {
-    let mut cluster = Cluster::new(6, hidden(), &SKILLS, 0);
+    let mut cluster = Cluster::new(6, commit_reveal_manifest(), &SKILLS, 0);
     paid(&mut cluster, 2);
     assert_eq!(
         (cluster.workers.scored.1, cluster.host(0).rejected.get(&Rejection::Inadmissible)),

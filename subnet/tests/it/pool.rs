@@ -200,7 +200,7 @@ fn early_list(subnet: SubnetId, member: &SigningKey) -> AgreementMessage {
 fn eviction_stops_at_the_nodes_own_inclusion_list_not_at_a_peers_early_one() {
     let accounts = (0..24).map(|number| (number, 10)).chain([(1_000, 11), (1_001, 12)]);
     let mut cluster = Cluster::new(7, manifest_with(accounts), &[], 0);
-    cluster.deaf.insert(0);
+    cluster.without_gossip.insert(0);
     cluster.run_until(3_000, |_| false);
     let subnet = *cluster.state(0).subnet();
     let member = cluster.nodes[1].hotkey;

@@ -31,7 +31,7 @@ fn missed(cluster: &Cluster, at: usize, epochs: u64) -> Vec<u64> {
 }
 
 /// Returns the validators whose weights are in the cut of `epoch`.
-fn setters(cluster: &Cluster, epoch: u64) -> Vec<ganglion_types::Hotkey> {
+fn weight_setters(cluster: &Cluster, epoch: u64) -> Vec<ganglion_types::Hotkey> {
     let items: &[Item] = &cluster.host(0).bundles[&epoch].items;
     let rows = items.iter().filter(|item| item.kind() == Kind::Weights);
     rows.filter_map(|item| match item.body() {
@@ -50,7 +50,7 @@ fn longest_gap(cluster: &Cluster, at: usize) -> u64 {
 #[test]
 fn a_validator_without_gossip_misses_no_epoch_and_its_weights_and_votes_count() {
     let mut cluster = Cluster::new(31, manifest(&[40, 20, 20, 20], 4), &SKILLS, 0);
-    cluster.deaf.insert(0);
+    cluster.without_gossip.insert(0);
     let done = cluster.run_to_epoch(&ALL, 50, 70 * EPOCH_MS);
     assert!(done, "{:?}", cluster.host(0).certified_at);
     cluster.assert_one_cut_per_epoch();
@@ -59,7 +59,7 @@ fn a_validator_without_gossip_misses_no_epoch_and_its_weights_and_votes_count() 
     }
     let cut_off = cluster.nodes[0].hotkey;
     for epoch in 1..=50 {
-        assert!(setters(&cluster, epoch).contains(&cut_off), "its weights, epoch {epoch}");
+        assert!(weight_setters(&cluster, epoch).contains(&cut_off), "its weights, epoch {epoch}");
         let bundle = &cluster.host(1).bundles[&epoch];
         let signers = &bundle.certificate.signatures;
         assert!(signers.iter().any(|(signer, _)| *signer == cut_off), "its vote, epoch {epoch}");
@@ -72,8 +72,8 @@ fn a_validator_without_gossip_misses_no_epoch_and_its_weights_and_votes_count() 
         "one of four without gossip: longest gap {} ms, epochs by round {rounds:?}, {:?}, {} bytes \
          a node and epoch",
         longest_gap(&cluster, 1),
-        cluster.exchanged,
-        cluster.exchanged.per_node(8, 50)
+        cluster.traffic,
+        cluster.traffic.per_node(8, 50)
     );
     let result = &cluster.host(0).results[&50];
     let incentives: Vec<u16> =
@@ -92,13 +92,13 @@ fn without_any_gossip_every_epoch_is_certified() {
         assert_eq!(missed(&cluster, at, 30), Vec::<u64>::new(), "node {at}");
     }
     for epoch in 2..=30 {
-        assert_eq!(setters(&cluster, epoch).len(), 4, "epoch {epoch}");
+        assert_eq!(weight_setters(&cluster, epoch).len(), 4, "epoch {epoch}");
     }
     println!(
         "no gossip at all: longest gap {} ms, {:?}, {} bytes a node and epoch",
         longest_gap(&cluster, 1),
-        cluster.exchanged,
-        cluster.exchanged.per_node(8, 30)
+        cluster.traffic,
+        cluster.traffic.per_node(8, 30)
     );
 }
 
@@ -106,7 +106,7 @@ fn without_any_gossip_every_epoch_is_certified() {
 fn with_gossip_reconciliation_costs_under_32_kib_per_node_and_epoch() {
     let mut cluster = Cluster::new(33, manifest(&[28, 26, 24, 22], 4), &SKILLS, 0);
     assert!(cluster.run_to_epoch(&ALL, 20, 25 * EPOCH_MS));
-    let cost = cluster.exchanged;
+    let cost = cluster.traffic;
     let each = cost.per_node(8, 20);
     println!("with gossip: {cost:?}, {each} bytes a node and epoch");
     assert!(each < 32 * 1024, "{each} bytes a node and epoch");

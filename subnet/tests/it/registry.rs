@@ -74,11 +74,11 @@ fn every_node_adopts_the_snapshot_observed_by_over_a_third_in_the_same_cut() {
         assert!(cluster.run_to_epoch(&VALIDATORS, 1, 3 * EPOCH_MS));
         // Node 3 is offline. Node 2 reports a false registry and provides its contents.
         cluster.kill(3);
-        let (truth, lie) =
+        let (truth, stale_response) =
             (snapshot(300, [40, 30, 20, 10], None), snapshot(400, [1, 1, 500, 1], None));
         observe(&mut cluster, 0, &truth, true);
         observe(&mut cluster, 1, &truth, false);
-        observe(&mut cluster, 2, &lie, true);
+        observe(&mut cluster, 2, &stale_response, true);
         assert!(cluster.run_to_epoch(&[0, 1, 2], 2, 2 * EPOCH_MS));
         let bundle = &cluster.host(0).bundles[&2];
         assert_eq!(bundle.cut.registry, truth.digest(), "{:?}", cluster.host(0).submitted);
@@ -104,7 +104,7 @@ fn every_node_adopts_the_snapshot_observed_by_over_a_third_in_the_same_cut() {
 
 /// Returns a cluster node with an empty disk that has synced up to epoch `last` and knows of later
 /// epochs.
-fn led_to(cluster: &Cluster, at: usize, last: u64) -> Participant {
+fn synced_to(cluster: &Cluster, at: usize, last: u64) -> Participant {
     let config = Config {
         key: Some(key(at as u8 + 1)),
         manifest: Arc::clone(&cluster.manifest),
@@ -172,7 +172,7 @@ fn an_externally_registered_hotkey_joins_the_committee_after_its_serve_operation
     // With an empty disk, the node starts at an epoch in which it was not yet a validator. It must
     // still not sign as a validator, at whichever epoch a response ends.
     for last in 1..=8 {
-        let resynced = led_to(&cluster, newcomer, last);
+        let resynced = synced_to(&cluster, newcomer, last);
         assert_eq!(resynced.state().epoch().get(), last);
         let entry = resynced.state().participants().find(|(_, entry)| entry.hotkey == hotkey);
         let validator = entry.is_some_and(|(_, entry)| entry.role == Role::Validator);
@@ -188,7 +188,7 @@ fn an_externally_registered_hotkey_joins_the_committee_after_its_serve_operation
 }
 
 #[test]
-fn a_chain_that_nobody_can_read_leaves_the_last_snapshot() {
+fn an_unreadable_chain_leaves_the_last_snapshot_in_force() {
     let mut cluster = cluster(84);
     assert!(cluster.run_to_epoch(&VALIDATORS, 1, 3 * EPOCH_MS));
     let registry = snapshot(300, [10, 10, 10, 10], None);
@@ -224,7 +224,7 @@ fn a_snapshot_of_2500_uids_reaches_every_node_by_gossip_or_by_syncing() {
     let registry = ExternalRegistry::new(GENESIS, (300, Digest::ZERO), 11, members).unwrap();
     assert!(registry.to_bytes().len() > limits::ITEM_BYTES);
     cluster.kill(6);
-    cluster.deaf.insert(3);
+    cluster.without_gossip.insert(3);
     for at in [0, 1] {
         observe(&mut cluster, at, &registry, at == 0);
     }

@@ -154,7 +154,7 @@ fn the_largest_task_params_reach_every_node_in_their_epoch() {
     assert!(cluster.run_to_epoch(&VALIDATORS, 1, 3 * EPOCH_MS));
     // Node 3 is away meanwhile, and node 4 gets the operation by request instead of by gossip.
     cluster.kill(3);
-    cluster.deaf.insert(4);
+    cluster.without_gossip.insert(4);
     submit_op(&mut cluster, 0, revise_params());
     assert!(cluster.run_to_epoch(&[0], CHANGE - 2, 8 * EPOCH_MS));
     assert_eq!(cluster.state(0).task_params(), Some(&TaskParams::default()));
@@ -168,7 +168,7 @@ fn the_largest_task_params_reach_every_node_in_their_epoch() {
 }
 
 #[test]
-fn beside_a_chain_hotkeys_pass_the_largest_task_params_across_a_restart() {
+fn with_an_external_registry_hotkeys_approve_the_largest_task_params_across_a_restart() {
     let mut manifest = revisable(1);
     manifest.registry = Some(RegistrySource { genesis: Digest::new([7; 32]), netuid: 2, every: 1 });
     manifest.hyperparameters.extensions.rules = Rules::V2;

@@ -113,7 +113,7 @@ fn asks_for_epochs(effects: &[Effect]) -> Vec<(AskId, Hotkey, proto::Request, u3
 }
 
 /// Returns a new node connected to peers 1, 2, …, each of which has all epochs of the chain.
-fn surrounded(chain: &Chain, peers: u8, now: Now) -> (Participant, Vec<Effect>) {
+fn node_with_peers(chain: &Chain, peers: u8, now: Now) -> (Participant, Vec<Effect>) {
     let mut node = chain.newcomer();
     let mut effects = node.step(now, Input::Started);
     for peer in (1..=peers).map(|byte| Hotkey::new([byte; 32])) {
@@ -133,7 +133,7 @@ fn surrounded(chain: &Chain, peers: u8, now: Now) -> (Participant, Vec<Effect>) 
 fn a_slow_request_is_hedged_to_another_peer_and_its_late_response_is_used() {
     let chain = Chain::new(4, 5, 3);
     let mut now = Now { mono: 10, wall: chain.manifest.genesis_time + 10_000_000 };
-    let (mut node, effects) = surrounded(&chain, 2, now);
+    let (mut node, effects) = node_with_peers(&chain, 2, now);
     let first = asks_for_epochs(&effects);
     let [(late, slow, asked_of_slow, 64)] = first.as_slice() else { panic!("{first:?}") };
     let due = effects.iter().find_map(|effect| match effect {
@@ -172,7 +172,7 @@ fn a_slow_request_is_hedged_to_another_peer_and_its_late_response_is_used() {
 fn at_most_four_epoch_requests_are_in_flight() {
     let chain = Chain::new(1, 1, 1);
     let mut now = Now { mono: 10, wall: chain.manifest.genesis_time + 10_000_000 };
-    let (mut node, effects) = surrounded(&chain, 7, now);
+    let (mut node, effects) = node_with_peers(&chain, 7, now);
     let mut asked: Vec<Hotkey> = asks_for_epochs(&effects).iter().map(|ask| ask.1).collect();
     for _ in 0..9 {
         now.mono += 1_000;
@@ -232,11 +232,13 @@ fn stale_or_empty_responses_do_not_stall_syncing() {
             open.extend(asks_for_epochs(&effects));
             let (id, from, request, _) = open.remove(0);
             now.mono += 100;
-            let lie = chain.bundles.iter().take(old).map(|bundle| bundle.to_proto());
-            let lie = proto::response::Response::Epochs(proto::Epochs { epochs: lie.collect() });
+            let stale_response = chain.bundles.iter().take(old).map(|bundle| bundle.to_proto());
+            let stale_response = proto::response::Response::Epochs(proto::Epochs {
+                epochs: stale_response.collect(),
+            });
             let honest = from == Hotkey::new([1; 32]);
-            let lie = Some(proto::Response { response: Some(lie) });
-            let response = if honest { chain.answer(&request) } else { lie };
+            let stale_response = Some(proto::Response { response: Some(stale_response) });
+            let response = if honest { chain.answer(&request) } else { stale_response };
             effects = node.step(now, Input::Response { id, from, response });
             if !honest {
                 effects.extend(send_status(&mut node, now, from, claim(1_000_000)));
@@ -430,7 +432,7 @@ fn a_forged_or_swapped_item_and_a_forged_certificate_count_against_their_sender(
         let decoded =
             epochs.iter().filter_map(|message| EpochBundle::from_proto(message.clone()).ok());
         let checked = decoded.filter(|bundle| check_signatures(bundle).is_some()).collect();
-        let (mut node, effects) = surrounded(&chain, 1, now);
+        let (mut node, effects) = node_with_peers(&chain, 1, now);
         node.use_signature_cache(Arc::new(Decoded(checked)));
         let (id, from, ..) = asks_for_epochs(&effects).remove(0);
         let response = Some(proto::response::Response::Epochs(proto::Epochs { epochs }));
@@ -449,7 +451,7 @@ fn a_forged_or_swapped_item_and_a_forged_certificate_count_against_their_sender(
 fn a_request_that_this_node_refused_is_repeated_without_waiting_for_a_status() {
     let chain = Chain::new(1, 1, 2);
     let mut now = Now { mono: 10, wall: chain.manifest.genesis_time + 10_000_000 };
-    let (mut node, mut effects) = surrounded(&chain, 1, now);
+    let (mut node, mut effects) = node_with_peers(&chain, 1, now);
     for _ in 0..2 {
         let (id, from, ..) = asks_for_epochs(&effects).remove(0);
         let refused = proto::response::Response::Refused(proto::Refused::default());

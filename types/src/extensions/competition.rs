@@ -140,7 +140,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_figures_of_the_specification_hold() {
+    fn derived_values_match_the_specification() {
         let rules = Competition::DEFAULT;
         assert_eq!([0, 4, 96].map(|queued| rules.difficulty(queued) / rules.work), [1, 4, 625]);
         assert_eq!(rules.longest_wait(48, 99, 0), 1_628);

@@ -288,7 +288,7 @@ mod tests {
     }
 
     #[test]
-    fn external_weights_and_the_burn_uid_refuse_what_they_cannot_work_with() {
+    fn external_weights_and_the_burn_uid_reject_incompatible_rules() {
         let broken = |base: Manifest, change: fn(&mut crate::Hyperparameters)| {
             let mut manifest = base;
             manifest.hyperparameters.extensions.external_weights = true;

@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn every_parameter_is_read_as_it_is_written_and_touches_no_other() {
+    fn every_parameter_round_trips_without_affecting_others() {
         assert!(Parameter::ALL.is_sorted_by(|a, b| a.number < b.number));
         for parameter in Parameter::ALL {
             let before = parameters();

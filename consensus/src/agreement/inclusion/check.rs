@@ -261,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn each_broken_rule_has_its_name() {
+    fn each_rule_violation_returns_its_own_error() {
         let committee = committee(&[10, 10, 10]);
         let lists = [list(1, 90, &[1]), list(2, 100, &[1]), list(3, 110, &[1])];
         let good = cut(&lists, &[1], 100);

@@ -199,7 +199,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn header_and_body_belong_together() {
+    fn a_list_body_must_match_its_header() {
         let good = list(1, 100, &[1, 2]);
         let header = Body::InclusionList(good.header.clone());
         let item = Item::sign(SUBNET, header, &key(1));
@@ -229,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn of_two_lists_of_a_member_one_counts_once() {
+    fn a_member_with_two_lists_is_counted_once() {
         let committee = committee(&[10, 20]);
         let lists = [list(1, 100, &[1]), list(1, 101, &[2]), list(9, 100, &[]), list(2, 1, &[])];
         assert_eq!(stake_received(&committee, EPOCH, &lists[..3]), 10);

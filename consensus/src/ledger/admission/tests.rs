@@ -40,7 +40,7 @@ fn a_valid_weight_vector_is_admissible() {
 }
 
 #[test]
-fn rows_that_break_a_rule_are_refused_by_its_name() {
+fn invalid_weight_vectors_are_rejected_with_specific_errors() {
     let plain = |row: &[(u16, u16)]| with_row(|_| {}, row);
     assert_eq!(plain(&[(3, MAX), (3, 1)]), "not_rising");
     assert_eq!(plain(&[(4, MAX), (3, 1)]), "not_rising");
@@ -52,7 +52,7 @@ fn rows_that_break_a_rule_are_refused_by_its_name() {
 }
 
 #[test]
-fn a_row_needs_as_many_entries_as_the_subnet_asks_or_has() {
+fn a_weight_vector_needs_the_minimum_entry_count_capped_by_subnet_size() {
     let rule = |least| move |m: &mut Manifest| m.hyperparameters.min_allowed_weights = least;
     assert_eq!(with_row(rule(3), &[(3, 1), (4, MAX)]), "too_few_weights");
     assert_eq!(with_row(rule(3), &[(3, 1), (4, MAX), (5, 0)]), "admissible");
@@ -62,7 +62,7 @@ fn a_row_needs_as_many_entries_as_the_subnet_asks_or_has() {
 }
 
 #[test]
-fn one_weight_may_have_its_share_and_no_more() {
+fn rejects_a_weight_above_the_maximum_share() {
     let half = |m: &mut Manifest| m.hyperparameters.max_weights_limit = 32_768;
     assert_eq!(with_row(half, &[(3, MAX), (4, MAX)]), "admissible");
     assert_eq!(with_row(half, &[(3, MAX), (4, 65_534)]), "admissible");
@@ -165,7 +165,7 @@ fn operations_need_an_account_with_funds() {
 }
 
 #[test]
-fn nothing_is_sent_to_a_weak_key() {
+fn rejects_a_weak_key_as_recipient() {
     let subnet = subnet();
     let mut weak = [0; 32];
     weak[0] = 1;
@@ -192,7 +192,7 @@ fn registrations_are_bound_to_a_recent_cut_and_to_work() {
 }
 
 #[test]
-fn registrations_that_break_a_rule_are_refused_by_its_name() {
+fn invalid_registrations_are_rejected_with_specific_errors() {
     let subnet = subnet();
     let state = genesis(&subnet);
     let register = |number, role, seed_tail| {
@@ -216,7 +216,7 @@ fn registrations_that_break_a_rule_are_refused_by_its_name() {
 }
 
 #[test]
-fn a_full_or_closed_subnet_refuses_clearly() {
+fn a_full_or_closed_subnet_rejects_registrations() {
     // Every uid belongs to a committee member, and members are never pruned.
     let full = Subnet::with(&[30, 20], 0, |m| {
         m.hyperparameters.max_allowed_uids = 2;

@@ -12,7 +12,7 @@ use super::{Submission, Tally};
 const BEHIND_EPOCHS: i64 = 4;
 /// The epochs that a validator needs to be sure. It is also the least ratio of the squared sum of
 /// the deviations from the margin to the sum of their squares, which no fewer epochs can reach.
-const SURE_EPOCHS: u16 = 12;
+const CONFIDENT_EPOCHS: u16 = 12;
 /// From this many epochs, half of the deficit and weaker evidence make a submission clearly behind.
 const LONG_EPOCHS: u16 = 24;
 /// Under `rules = 2`, a trial skips this many epochs in which the leader fails.
@@ -54,7 +54,7 @@ pub(super) fn verdict(state: &State, trial: &Submission, terms: Terms) -> Option
         return Some(half(&|tally| tally.approves(margin, power)));
     }
     let is_clear = |has_won: bool| {
-        let sure = stake(&|tally| tally.sure_verdict(margin, power) == Some(has_won));
+        let sure = stake(&|tally| tally.confident_verdict(margin, power) == Some(has_won));
         sure.saturating_mul(3) > total.saturating_mul(2)
     };
     // A leader that is impaired for a while must not lose early to an entry that is worse than it
@@ -94,17 +94,18 @@ impl Tally {
     }
 
     /// This validator's verdict, if its scores are too far from the margin for sampling error.
-    fn sure_verdict(&self, margin: u32, power: u32) -> Option<bool> {
+    fn confident_verdict(&self, margin: u32, power: u32) -> Option<bool> {
         let (epochs, difference) = (i128::from(self.epochs), self.difference());
         let needed = self.needed(margin, power);
         let excess = difference.saturating_sub(epochs.saturating_mul(needed));
         let spread = i128::from(self.squares)
             .saturating_sub(needed.saturating_mul(difference).saturating_mul(2))
             .saturating_add(epochs.saturating_mul(square(needed)));
-        let is_sure = square(excess) >= spread.saturating_mul(SURE_EPOCHS.into())
+        let is_confident = square(excess) >= spread.saturating_mul(CONFIDENT_EPOCHS.into())
             || injected::has(RuleBug::SureDespiteNoise);
         let approves = self.approves(margin, power);
-        (self.epochs >= SURE_EPOCHS && is_sure && approves == (excess > 0)).then_some(approves)
+        (self.epochs >= CONFIDENT_EPOCHS && is_confident && approves == (excess > 0))
+            .then_some(approves)
     }
 
     /// Whether the submission is far behind, in its capped leads or in its scores.

@@ -167,7 +167,7 @@ fn participants_come_from_the_chain_and_permits_need_a_local_signature() {
 }
 
 #[test]
-fn the_newest_is_taken_and_an_older_one_is_not_admitted_after_it() {
+fn adopts_the_newest_snapshot_and_then_rejects_older_ones() {
     let subnet = external_subnet(&[10, 10, 10, 10, 10], 0);
     let state = genesis(&subnet);
     let members: Vec<ExternalMember> = (0..5).map(|n| member(n, n, 10)).collect();

@@ -112,7 +112,7 @@ fn approvals_of_former_members_do_not_count() {
 }
 
 #[test]
-fn revisions_that_break_a_rule_are_refused_or_fail_by_its_name() {
+fn invalid_revisions_are_rejected_or_fail_with_specific_errors() {
     let subnet = subnet();
     let state = genesis(&subnet);
     assert_eq!(refusal(&state, &subnet.revise(0, 0, 0, &[(KAPPA, 9)])), "admissible");

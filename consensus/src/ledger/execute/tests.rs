@@ -57,7 +57,7 @@ pub(super) fn all_paid(executed: &Executed) -> u64 {
 }
 
 #[test]
-fn an_empty_cut_pays_by_stake_and_moves_the_epoch_on() {
+fn an_empty_cut_pays_by_stake_and_advances_the_epoch() {
     let subnet = Subnet::new(&[30, 10], 1);
     let state = genesis(&subnet);
     let executed = run(&state, &[]);
@@ -94,7 +94,7 @@ fn weights_count_in_the_epoch_of_their_cut() {
 }
 
 #[test]
-fn a_row_lives_until_it_is_replaced() {
+fn a_weight_vector_persists_until_it_is_replaced() {
     let subnet = Subnet::new(&[30], 2);
     let mut state = close(&genesis(&subnet), &[subnet.weights(0, 1, 1, &[(1, MAX)])]);
     for _ in 0..3 {
@@ -108,7 +108,7 @@ fn a_row_lives_until_it_is_replaced() {
 }
 
 #[test]
-fn of_several_rows_the_highest_number_counts() {
+fn the_weight_vector_with_the_highest_sequence_number_wins() {
     let subnet = Subnet::new(&[30, 20], 2);
     let state = genesis(&subnet);
     let rows = [(1, 10), (2, 30), (3, 20)]
@@ -122,7 +122,7 @@ fn of_several_rows_the_highest_number_counts() {
 }
 
 #[test]
-fn two_rows_with_one_number_cost_the_row_and_the_dividend() {
+fn weight_equivocation_forfeits_the_weights_and_the_dividend() {
     let subnet = Subnet::new(&[30, 20], 2);
     let honest = [subnet.weights(0, 1, 1, &[(2, MAX)]), subnet.weights(1, 1, 1, &[(2, MAX)])];
     let state = close(&genesis(&subnet), &honest);
@@ -164,7 +164,7 @@ fn the_owner_gets_its_part_and_the_rest_is_shared() {
 }
 
 #[test]
-fn a_supply_that_would_reach_its_bound_grows_no_more() {
+fn emission_stops_at_the_supply_limit() {
     let subnet = Subnet::with(&[30], 1, |m| {
         m.accounts = vec![(coldkey(1), Rao::new(Rao::SUPPLY_MAX.get() - 1 - 30 - 1_000_000_006))];
     });
@@ -197,7 +197,7 @@ fn stake_moves_both_ways_after_the_payments() {
 }
 
 #[test]
-fn operations_that_cannot_be_done_use_up_their_nonce() {
+fn failed_operations_consume_their_nonce() {
     let subnet = Subnet::new(&[30, 10], 1);
     let state = genesis(&subnet);
     let operation = |operation| subnet.operation(0, 0, operation);
@@ -255,7 +255,7 @@ fn nonces_are_used_in_order_and_a_gap_waits() {
 }
 
 #[test]
-fn a_transfer_to_oneself_and_a_new_account_conserve() {
+fn transfers_to_self_and_to_a_new_account_conserve_the_supply() {
     let subnet = Subnet::new(&[30], 1);
     let state = genesis(&subnet);
     let own = subnet.transfer(1, 0, 1, 5);
@@ -380,7 +380,7 @@ fn registrations_are_applied_in_order_of_work_up_to_the_epoch_limit() {
 }
 
 #[test]
-fn of_two_registrations_of_a_hotkey_the_better_work_counts() {
+fn the_better_proof_of_work_wins_among_registrations_of_one_hotkey() {
     let subnet = Subnet::new(&[30], 1);
     let state = genesis(&subnet);
     let twins = [
@@ -457,7 +457,7 @@ fn a_vacant_uid_is_filled_first_and_inherits_nothing() {
 }
 
 #[test]
-fn one_bad_item_is_named_and_nothing_is_executed() {
+fn one_inadmissible_item_fails_the_cut_and_is_identified() {
     let subnet = Subnet::new(&[30], 1);
     let state = genesis(&subnet);
     let bad = subnet.weights(0, 2, 1, &[(1, MAX)]);

@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_digests_kept_by_each_epoch_are_those_of_its_rows() {
+    fn cached_digests_match_the_rows_after_each_epoch() {
         let subnet = Subnet::new(&[30, 20], 2);
         let mut state = State::genesis(subnet.manifest.clone()).unwrap();
         for epoch in 1..=3 {

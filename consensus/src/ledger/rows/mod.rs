@@ -434,7 +434,7 @@ mod tests {
     }
 
     #[test]
-    fn a_state_comes_back_from_its_rows() {
+    fn a_state_round_trips_through_its_rows() {
         let (_, state) = state();
         let rows = state.rows();
         assert!(rows.keys().any(|(table, _)| *table == 5), "there are bonds");

@@ -46,10 +46,10 @@ pub(super) struct Plan {
     pub(super) crash_per_mille: u64,
     /// Whether a crash loses the entire agreement log.
     pub(super) forget_log: bool,
-    /// Nodes that first judge every other node's cut invalid, and then valid after `doubt_ms`. If
-    /// `doubt_ms` is 0, they never change the verdict.
-    pub(super) doubters: Vec<usize>,
-    pub(super) doubt_ms: u64,
+    /// Nodes that first judge every other node's cut invalid, and then valid after `reject_ms`. If
+    /// `reject_ms` is 0, they never change the verdict.
+    pub(super) rejecting_nodes: Vec<usize>,
+    pub(super) reject_ms: u64,
     pub(super) until_ms: u64,
     /// Network partitions: start time, end time, and the number of nodes on the first side.
     pub(super) partitions: Vec<(u64, u64, usize)>,
@@ -68,8 +68,8 @@ impl Plan {
             loss_per_mille: 0,
             crash_per_mille: 0,
             forget_log: false,
-            doubters: vec![],
-            doubt_ms: 0,
+            rejecting_nodes: vec![],
+            reject_ms: 0,
             until_ms: 3_600_000,
             partitions: vec![],
             stakes_move: true,
@@ -104,9 +104,9 @@ enum Event {
     Status { to: usize, from: usize, epoch: u64 },
     StatusTick { node: usize },
     Timer { node: usize, timer: Timer, generation: u64 },
-    Built { node: usize, life: u64, epoch: u64, round: Round },
-    Checked { node: usize, life: u64, cut: Box<Cut>, again: bool },
-    Start { node: usize, life: u64 },
+    Built { node: usize, incarnation: u64, epoch: u64, round: Round },
+    Checked { node: usize, incarnation: u64, cut: Box<Cut>, again: bool },
+    Start { node: usize, incarnation: u64 },
     Restart { node: usize },
 }
 
@@ -115,7 +115,7 @@ struct Node {
     hotkey: Hotkey,
     role: Role,
     engine: Option<Engine>,
-    life: u64,
+    incarnation: u64,
     log: Vec<Vec<u8>>,
     durable: usize,
     timers: BTreeMap<Timer, u64>,
@@ -206,7 +206,7 @@ impl Cluster {
             hotkey: sign::hotkey_of(&key(node)),
             role: *role,
             engine: None,
-            life: 0,
+            incarnation: 0,
             log: vec![],
             durable: 0,
             timers: BTreeMap::new(),
@@ -295,21 +295,23 @@ impl Cluster {
                     self.call(node, |engine| engine.timeout(timer));
                 }
             }
-            Event::Built { node, life, epoch, round } => {
+            Event::Built { node, incarnation, epoch, round } => {
                 let previous = self.previous(node);
-                if self.nodes[node].life == life && previous.epoch.next().get() == epoch {
+                if self.nodes[node].incarnation == incarnation
+                    && previous.epoch.next().get() == epoch
+                {
                     let adds = self.rng.per_mille(500);
                     let cut = self.chain.build(node, &previous, adds, &mut self.rng);
                     self.call(node, |engine| engine.propose(round, cut));
                 }
             }
-            Event::Checked { node, life, cut, again } => {
-                if self.nodes[node].life == life {
-                    self.checked(node, life, *cut, again);
+            Event::Checked { node, incarnation, cut, again } => {
+                if self.nodes[node].incarnation == incarnation {
+                    self.checked(node, incarnation, *cut, again);
                 }
             }
-            Event::Start { node, life } => {
-                if self.nodes[node].life == life {
+            Event::Start { node, incarnation } => {
+                if self.nodes[node].incarnation == incarnation {
                     self.start(node);
                 }
             }
@@ -400,23 +402,23 @@ impl Cluster {
             self.report.errors.push(format!("node {node} at {}: {error}", self.now));
         }
         self.nodes[node].engine = None;
-        self.nodes[node].life += 1;
+        self.nodes[node].incarnation += 1;
     }
 
     fn carry_out(&mut self, node: usize, outputs: Vec<Output>) {
-        let life = self.nodes[node].life;
+        let incarnation = self.nodes[node].incarnation;
         for output in outputs {
             if self.plan.crash_per_mille > 0 && self.rng.per_mille(self.plan.crash_per_mille) {
                 self.crash(node);
             }
-            if self.nodes[node].life != life {
+            if self.nodes[node].incarnation != incarnation {
                 return;
             }
-            self.carry_out_one(node, life, output);
+            self.carry_out_one(node, incarnation, output);
         }
     }
 
-    fn carry_out_one(&mut self, node: usize, life: u64, output: Output) {
+    fn carry_out_one(&mut self, node: usize, incarnation: u64, output: Output) {
         match output {
             Output::Log(record) => self.nodes[node].log.push(record),
             Output::Sync(_) => {
@@ -439,64 +441,65 @@ impl Cluster {
             Output::Build { round } => {
                 let epoch = self.previous(node).epoch.next().get();
                 let wait = self.rng.between(5, 60);
-                self.at(wait, Event::Built { node, life, epoch, round });
+                self.at(wait, Event::Built { node, incarnation, epoch, round });
             }
             Output::Judge(proposal) => {
                 let wait = self.rng.between(5, 60);
                 let cut = Box::new(proposal.cut);
-                self.at(wait, Event::Checked { node, life, cut, again: false });
+                self.at(wait, Event::Checked { node, incarnation, cut, again: false });
             }
             Output::Misbehaviour(pairs) => {
                 for pair in pairs {
-                    let named = |it: &Node| it.hotkey == *pair.offender();
+                    let named = |target: &Node| target.hotkey == *pair.offender();
                     let offender = self.nodes.iter().position(named).unwrap();
                     self.report.offenders.insert(offender);
                 }
             }
-            Output::Decided(decision) => self.decided(node, life, *decision),
+            Output::Decided(decision) => self.decided(node, incarnation, *decision),
         }
     }
 
-    fn decided(&mut self, node: usize, life: u64, decision: Decision) {
+    fn decided(&mut self, node: usize, incarnation: u64, decision: Decision) {
         let committee = self.chain.committee(&self.previous(node).result_root);
         if self.nodes[node].role != Role::Equivocator {
             self.checker.decided(&committee, &decision);
         }
-        let it = &mut self.nodes[node];
-        it.decisions.push(Rc::new(decision));
-        it.log.clear();
-        it.durable = 0;
-        self.report.latencies_ms.push(self.now - it.started);
-        self.at(1_000, Event::Start { node, life });
+        let target = &mut self.nodes[node];
+        target.decisions.push(Rc::new(decision));
+        target.log.clear();
+        target.durable = 0;
+        self.report.latencies_ms.push(self.now - target.started);
+        self.at(1_000, Event::Start { node, incarnation });
     }
 
     fn crash(&mut self, node: usize) {
-        let it = &mut self.nodes[node];
+        let target = &mut self.nodes[node];
         self.report.crashes += 1;
-        self.report.verified += it.engine.take().map_or(0, |it| it.signatures_verified());
-        it.life += 1;
-        it.timers.clear();
-        it.kept.clear();
-        let (durable, written) = (it.durable, it.log.len());
+        self.report.verified +=
+            target.engine.take().map_or(0, |target| target.signatures_verified());
+        target.incarnation += 1;
+        target.timers.clear();
+        target.kept.clear();
+        let (durable, written) = (target.durable, target.log.len());
         // Records that were not synced may or may not have reached the disk.
         let low = u64::try_from(durable).unwrap();
         let high = u64::try_from(written).unwrap();
         let kept = usize::try_from(self.rng.between(low, high)).unwrap();
-        it.log.truncate(if self.plan.forget_log { 0 } else { kept });
-        it.durable = it.log.len();
+        target.log.truncate(if self.plan.forget_log { 0 } else { kept });
+        target.durable = target.log.len();
         let wait = self.rng.between(1, 1_500);
         self.at(wait, Event::Restart { node });
     }
 
-    fn checked(&mut self, node: usize, life: u64, cut: Cut, again: bool) {
+    fn checked(&mut self, node: usize, incarnation: u64, cut: Cut, again: bool) {
         let previous = self.previous(node);
         let mut valid = self.chain.is_valid(&previous, &cut);
-        if valid && !again && self.plan.doubters.contains(&node) {
+        if valid && !again && self.plan.rejecting_nodes.contains(&node) {
             valid = false;
-            if self.plan.doubt_ms > 0 {
+            if self.plan.reject_ms > 0 {
                 let cut = Box::new(cut.clone());
-                let event = Event::Checked { node, life, cut, again: true };
-                self.at(self.plan.doubt_ms, event);
+                let event = Event::Checked { node, incarnation, cut, again: true };
+                self.at(self.plan.reject_ms, event);
             }
         }
         let id = cut.id();
@@ -533,10 +536,10 @@ impl Cluster {
     }
 
     fn linked(&self, a: usize, b: usize) -> bool {
-        let parted = |&(from, until, side): &(u64, u64, usize)| {
+        let is_partitioned = |&(from, until, side): &(u64, u64, usize)| {
             (from..until).contains(&self.now) && (a < side) != (b < side)
         };
-        !self.plan.partitions.iter().any(parted)
+        !self.plan.partitions.iter().any(is_partitioned)
     }
 
     fn may_send(&self, node: usize) -> bool {
@@ -565,7 +568,7 @@ impl Cluster {
 
     /// Checks that an honest node's signature is in its durable log before the message is sent.
     fn check_durable(&mut self, node: usize, message: &AgreementMessage) {
-        let it = &self.nodes[node];
+        let target = &self.nodes[node];
         let (signer, signature) = match message {
             AgreementMessage::Vote(vote) => (vote.signer, vote.signature),
             AgreementMessage::Proposal(proposal) => (proposal.signer, proposal.signature),
@@ -574,7 +577,7 @@ impl Cluster {
         let holds = |record: &Vec<u8>| {
             record.windows(64).any(|bytes| bytes == signature.as_bytes().as_slice())
         };
-        if signer == it.hotkey && !it.log[..it.durable].iter().any(holds) {
+        if signer == target.hotkey && !target.log[..target.durable].iter().any(holds) {
             self.report.unsynced.push(format!("node {node}: {message:?}"));
         }
     }
@@ -609,8 +612,9 @@ impl Cluster {
                 // Keep the cuts in the order of the two halves, so that each half receives votes
                 // for the proposal that it saw.
                 self.bait.insert(slot, vec![proposal.cut.id(), other.cut.id()]);
-                let messages = [(**proposal).clone(), other]
-                    .map(|it| Rc::from(AgreementMessage::Proposal(Box::new(it)).to_bytes()));
+                let messages = [(**proposal).clone(), other].map(|target| {
+                    Rc::from(AgreementMessage::Proposal(Box::new(target)).to_bytes())
+                });
                 for to in 0..self.nodes.len() {
                     self.send(node, to, &messages[to % 2]);
                 }

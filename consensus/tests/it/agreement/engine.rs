@@ -143,7 +143,7 @@ fn the_engine_signs_the_same_hashes_as_the_types() {
 }
 
 #[test]
-fn records_come_first_then_the_sync_then_the_messages() {
+fn log_records_are_written_and_synced_before_messages_are_sent() {
     let (_, mut engine, outputs) = follower();
     let watermark =
         |step, locked, valid| Watermark { epoch: EPOCH, round: ZERO, step, locked, valid };
@@ -432,7 +432,7 @@ fn certificates_of_votes_are_checked_before_they_count() {
 }
 
 #[test]
-fn a_certificate_of_known_votes_is_not_handed_on_unverified() {
+fn a_certificate_of_known_votes_is_not_forwarded_unverified() {
     let (node, mut engine, _) = follower();
     let mut votes: Vec<Vote> =
         others(node).iter().map(|node| vote(*node, VoteType::Precommit, 0, None)).collect();
@@ -440,10 +440,10 @@ fn a_certificate_of_known_votes_is_not_handed_on_unverified() {
     for vote in &votes {
         accepted(&mut engine, AgreementMessage::Vote(vote.clone()));
     }
-    let true_one = RoundCertificate { epoch: EPOCH, round: ZERO, skip: false, votes };
-    let mut forged = true_one.clone();
+    let genuine = RoundCertificate { epoch: EPOCH, round: ZERO, skip: false, votes };
+    let mut forged = genuine.clone();
     forged.votes[0].signature = Signature::new([7; 64]);
-    for certificate in [forged, true_one] {
+    for certificate in [forged, genuine] {
         let message = AgreementMessage::RoundCertificate(certificate);
         assert_eq!(ignored(&mut engine, message), Ignored::Repeated);
     }
@@ -492,7 +492,7 @@ fn a_proposal_without_a_verdict_is_judged_after_the_crash() {
 }
 
 #[test]
-fn a_proposer_builds_after_the_crash_only_if_it_had_not() {
+fn a_restarted_proposer_builds_a_cut_only_if_it_had_not_proposed() {
     let proposer = order()[0];
     let mut engine = engine_of(Some(key(proposer)));
     let _ = engine.start(start(false), &[]).unwrap();
@@ -597,7 +597,7 @@ fn the_precommit_timeout_is_skipped_only_if_the_round_cannot_decide() {
 }
 
 #[test]
-fn a_restart_comes_back_to_the_round_after_a_lost_one() {
+fn a_restart_resumes_in_the_round_after_a_failed_round() {
     let (node, mut engine, outputs) = follower();
     let mut log = logged(&outputs);
     for other in others(node) {

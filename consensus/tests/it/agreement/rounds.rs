@@ -30,7 +30,7 @@ fn wait_for_precommits(outputs: &[Output]) -> Option<(Timer, Duration)> {
 /// All members immediately vote nil in every round, as happens when two releases compute different
 /// roots.
 #[test]
-fn a_day_of_lost_rounds_leaves_a_log_that_can_be_read_again() {
+fn the_log_can_be_replayed_after_a_day_of_failed_rounds() {
     let step = Duration::from_millis(10);
     let (propose, vote, delta, rebroadcast) = (step, step, step, step);
     let timeouts = Timeouts { propose, vote, delta, rebroadcast, max: EPOCH_LENGTH };
@@ -90,7 +90,7 @@ fn skip_to(engine: &mut Engine, node: usize, round: u32) {
 }
 
 #[test]
-fn a_polka_of_many_rounds_ago_lets_a_member_vote_for_what_another_is_locked_on() {
+fn an_old_polka_lets_a_member_vote_for_another_members_locked_cut() {
     let (node, mut engine, _) = follower();
     let cut = cut(1);
     skip_to(&mut engine, node, 8);
@@ -102,7 +102,7 @@ fn a_polka_of_many_rounds_ago_lets_a_member_vote_for_what_another_is_locked_on()
 }
 
 #[test]
-fn a_polka_older_than_the_own_lock_is_not_looked_at() {
+fn ignores_a_polka_older_than_the_local_lock() {
     let (node, mut engine, _) = follower();
     let cut = cut(1);
     skip_to(&mut engine, node, 4);

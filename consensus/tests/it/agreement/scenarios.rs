@@ -51,7 +51,7 @@ fn a_silent_proposer_costs_one_round() {
 }
 
 #[test]
-fn thirty_percent_silent_decides() {
+fn decides_with_thirty_percent_of_stake_offline() {
     let plan = Plan::new(&[30, 35, 35], 5).role(0, Role::SilentUntil(FOR_EVER));
     // Only the stakes of honest members can grow, so the silent share stays below 1/3.
     let report = run(plan);
@@ -60,7 +60,7 @@ fn thirty_percent_silent_decides() {
 }
 
 #[test]
-fn exactly_one_third_silent_decides_nothing() {
+fn does_not_decide_with_exactly_one_third_of_stake_offline() {
     let mut plan = Plan { until_ms: 300_000, ..Plan::new(&[1, 1, 1], 5) };
     plan.roles[2] = Role::SilentUntil(FOR_EVER);
     let report = run(plan);
@@ -69,7 +69,7 @@ fn exactly_one_third_silent_decides_nothing() {
 }
 
 #[test]
-fn half_silent_decides_nothing_and_resumes() {
+fn halts_with_half_of_the_stake_offline_and_then_resumes() {
     let plan = Plan { epochs: 5, ..Plan::new(&[25; 4], 6) };
     let halted = Plan { until_ms: 600_000, ..plan.clone() }
         .role(0, Role::SilentUntil(FOR_EVER))
@@ -120,7 +120,7 @@ fn nodes_that_lose_their_log_contradict_themselves() {
 }
 
 #[test]
-fn an_equivocator_forks_nothing_and_is_named() {
+fn an_equivocator_is_detected_and_causes_no_fork() {
     let mut named = 0;
     for seed in 0..8 {
         let plan = Plan { epochs: 10, ..Plan::new(&FOUR, 200 + seed) }.role(0, Role::Equivocator);
@@ -157,25 +157,25 @@ fn the_fault_bound_is_tight() {
 
 #[test]
 fn a_cut_first_judged_invalid_is_decided_once_the_verdict_changes() {
-    let doubting = |doubt_ms, until_ms| Plan {
+    let rejecting = |reject_ms, until_ms| Plan {
         epochs: 10,
-        doubters: vec![2, 3],
-        doubt_ms,
+        rejecting_nodes: vec![2, 3],
+        reject_ms,
         until_ms,
         stakes_move: false,
         ..Plan::new(&[16, 16, 34, 34], 8)
     };
     // Two members with 34 % each first judge every other member's cut invalid.
-    let report = safe_and_live(doubting(300, 3_600_000));
+    let report = safe_and_live(rejecting(300, 3_600_000));
     assert!(report.rounds.iter().any(|round| *round > 0), "{:?}", report.rounds);
     // If they never change their verdicts, nothing is decided.
-    let report = run(doubting(0, 300_000));
+    let report = run(rejecting(0, 300_000));
     report.assert_safe("stubborn");
     assert!(report.cuts.iter().all(Vec::is_empty), "{:?}", report.cuts);
 }
 
 #[test]
-fn a_seed_has_one_trace() {
+fn the_same_seed_gives_the_same_trace() {
     let plan = || {
         let plan = Plan { crash_per_mille: 10, loss_per_mille: 50, ..Plan::new(&SEVEN, 9) };
         Plan { epochs: 8, ..plan }.role(2, Role::Equivocator)

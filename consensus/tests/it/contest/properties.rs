@@ -55,7 +55,7 @@ fn run(mut contest: Contest, seed: u64) -> usize {
 }
 
 #[test]
-fn any_order_gives_one_state_and_supply_is_conserved() {
+fn execution_is_order_independent_and_conserves_the_supply() {
     let rules = |manifest: &mut Manifest| {
         (payout(manifest).hold, payout(manifest).burn) = (2, 123_457);
         payout(manifest).shares = [500_000, 200_001, 99_999, 7];

@@ -21,7 +21,7 @@ fn a_link_follows_a_rotation_and_ends_with_the_membership() {
 }
 
 #[test]
-fn each_refusal_has_its_name() {
+fn each_invalid_link_returns_its_own_error() {
     let mut net = Linked::new(false);
     net.apply(&[net.link(0, 3)]);
     for (item, name) in [
@@ -74,7 +74,7 @@ fn a_hotkey_and_a_key_each_have_one_link() {
 }
 
 #[test]
-fn a_participant_with_many_wallets_gets_one_place_in_a_list() {
+fn a_participant_with_many_wallets_gets_one_entry_in_a_list() {
     let net = Linked::new(false);
     let mut items: Vec<_> = (0..100).map(|of| net.link(of, 3)).collect();
     items.push(net.link(100, 4));

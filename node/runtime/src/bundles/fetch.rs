@@ -18,7 +18,7 @@ use super::{Bundle, Spool, SpoolError};
 /// Maximum number of concurrent part requests across all peers. Further requests wait for a permit.
 const PARTS: usize = 32;
 /// Maximum number of concurrent part requests for one bundle.
-const PARTS_EACH: usize = 2;
+const PARTS_PER_BUNDLE: usize = 2;
 /// A request that runs longer than this releases its permit and continues without one, so that slow
 /// peers cannot delay fast ones.
 const PERMIT_TIME: Duration = Duration::from_millis(250);
@@ -61,14 +61,14 @@ pub(crate) enum FetchError {
 pub(crate) struct Fetcher {
     network: Network,
     spool: Spool,
-    turns: Arc<Semaphore>,
+    permits: Arc<Semaphore>,
     slow_lane: Arc<Semaphore>,
 }
 
 impl Fetcher {
     pub(crate) fn new(network: Network, spool: Spool) -> Self {
-        let [turns, slow_lane] = [PARTS, SLOW_PARTS].map(|parts| Arc::new(Semaphore::new(parts)));
-        Self { network, spool, turns, slow_lane }
+        let [permits, slow_lane] = [PARTS, SLOW_PARTS].map(|parts| Arc::new(Semaphore::new(parts)));
+        Self { network, spool, permits, slow_lane }
     }
 
     pub(crate) async fn fetch(&self, wanted: Wanted) -> Result<Bundle, FetchError> {
@@ -87,7 +87,7 @@ impl Fetcher {
         let offsets = (BUNDLE_PART_BYTES..index.size()).step_by(BUNDLE_PART_BYTES);
         let rest = stream::iter(offsets)
             .map(|offset| self.part(wanted, offset, slow))
-            .buffered(PARTS_EACH);
+            .buffered(PARTS_PER_BUNDLE);
         let mut parts = stream::iter([Ok(first)]).chain(rest).enumerate();
         let mut body = self.spool.body(wanted.allowance);
         while let Some((number, part)) = parts.next().await {
@@ -110,9 +110,9 @@ impl Fetcher {
     ) -> Result<proto::BundlePart, FetchError> {
         let (mut pause, mut reason) = (RETRY_MIN, None);
         loop {
-            let asked =
+            let pending =
                 timeout_at(wanted.deadline, self.ask(wanted, offset, slow.load(Ordering::Relaxed)));
-            let response = asked.await.unwrap_or(Err(RequestError::TimedOut));
+            let response = pending.await.unwrap_or(Err(RequestError::TimedOut));
             slow.fetch_or(matches!(response, Err(RequestError::TimedOut)), Ordering::Relaxed);
             match response {
                 Ok(proto::response::Response::Bundle(part)) => return Ok(part),
@@ -141,14 +141,14 @@ impl Fetcher {
         let request = proto::BundleRequest { digest, offset: offset as u64 };
         let request = proto::Request { request: Some(proto::request::Request::Bundle(request)) };
         let _lane = if slow { self.slow_lane.acquire().await.ok() } else { None };
-        let turn = self.turns.acquire().await;
+        let permit = self.permits.acquire().await;
         let left = wanted.deadline.saturating_duration_since(Instant::now());
-        let mut asked = std::pin::pin!(self.network.ask(wanted.peer, request, left));
-        let within_permit = timeout(PERMIT_TIME, &mut asked).await;
-        drop(turn);
+        let mut pending = std::pin::pin!(self.network.ask(wanted.peer, request, left));
+        let within_permit = timeout(PERMIT_TIME, &mut pending).await;
+        drop(permit);
         let response = match within_permit {
             Ok(response) => response,
-            Err(_) => asked.await,
+            Err(_) => pending.await,
         };
         response?.response.ok_or(RequestError::Malformed)
     }

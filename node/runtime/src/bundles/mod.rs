@@ -69,7 +69,10 @@ impl BundleWriter {
     pub(crate) async fn put(&mut self, task: usize, bytes: Vec<u8>) -> Result<(), SpoolError> {
         let bytes = self.body.append(bytes).await?;
         let indexed = self.indexer.append(task, &bytes);
-        debug_assert!(indexed, "callers count their tasks, and the allowance bounds the size");
+        debug_assert!(
+            indexed,
+            "the task index must be in range, and the allowance bounds the size"
+        );
         Ok(())
     }
 

@@ -37,7 +37,7 @@ struct Offer {
 #[derive(Clone, Debug)]
 pub(crate) struct Bundles {
     pub(crate) spool: Spool,
-    held: Arc<Mutex<StoredBundles>>,
+    stored: Arc<Mutex<StoredBundles>>,
 }
 
 #[derive(Debug, Default)]
@@ -55,28 +55,28 @@ impl Default for Bundles {
 
 impl Bundles {
     pub(crate) fn new(spool: Spool) -> Self {
-        Self { spool, held: Arc::default() }
+        Self { spool, stored: Arc::default() }
     }
 
-    fn held(&self) -> MutexGuard<'_, StoredBundles> {
-        self.held.lock().unwrap_or_else(PoisonError::into_inner)
+    fn stored(&self) -> MutexGuard<'_, StoredBundles> {
+        self.stored.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Serves `bundle` to `audience` until `epoch` is certified. Returns the payload that
     /// references it in an item.
     pub(crate) fn offer(&self, epoch: Epoch, bundle: Arc<Bundle>, audience: Audience) -> Payload {
         let payload = bundle.index.payload();
-        self.held().offers.insert(payload.digest(), Offer { epoch, bundle, audience });
+        self.stored().offers.insert(payload.digest(), Offer { epoch, bundle, audience });
         payload
     }
 
     /// Drops the offers of `certified` and earlier epochs.
     pub(crate) fn expire(&self, certified: Epoch) {
-        self.held().offers.retain(|_, offer| offer.epoch > certified);
+        self.stored().offers.retain(|_, offer| offer.epoch > certified);
     }
 
     pub(crate) fn set_samples(&self, tasks: Arc<Bundle>) {
-        self.held().samples = Some(tasks);
+        self.stored().samples = Some(tasks);
     }
 
     /// Returns one of this validator's latest tasks, selected by `number` modulo the task count.
@@ -86,7 +86,7 @@ impl Bundles {
         number: u32,
         bytes_max: usize,
     ) -> Result<proto::Sample, &'static str> {
-        let tasks = self.held().samples.clone().ok_or("it has made no tasks yet")?;
+        let tasks = self.stored().samples.clone().ok_or("it has made no tasks yet")?;
         let count = u32::try_from(tasks.index.count()).unwrap_or(u32::MAX).max(1);
         let task = (number % count) as usize;
         if tasks.len(task) > bytes_max {
@@ -104,7 +104,7 @@ impl Bundles {
         request: &proto::BundleRequest,
         view: &View,
     ) -> Option<proto::BundlePart> {
-        let offer = self.held().offers.get(&Digest::from_slice(&request.digest)?).cloned()?;
+        let offer = self.stored().offers.get(&Digest::from_slice(&request.digest)?).cloned()?;
         let state = view.state();
         let permit = state.participant(state.uid_of(&peer)?)?.permit;
         if let Audience::Validators { from, .. } = offer.audience {

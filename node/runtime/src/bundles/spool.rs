@@ -86,11 +86,11 @@ impl Body {
         if offset + more > self.allowance {
             return Err(SpoolError::Quota(self.allowance));
         }
-        if let Location::Memory(held) = &mut self.location
+        if let Location::Memory(buffer) = &mut self.location
             && offset + more <= BODY_MEMORY_BYTES
             && self.spool.take_memory(more)
         {
-            held.extend_from_slice(&bytes);
+            buffer.extend_from_slice(&bytes);
             self.len += more;
             return Ok(bytes);
         }
@@ -104,14 +104,14 @@ impl Body {
     /// Returns the body's backing file. If the body is still in memory, moves it to a new file
     /// first.
     async fn file(&mut self) -> io::Result<Arc<File>> {
-        let held = match &self.location {
+        let buffer = match &self.location {
             Location::File(file) => return Ok(Arc::clone(file)),
-            Location::Memory(held) => held.clone(),
+            Location::Memory(buffer) => buffer.clone(),
         };
         let dir = self.spool.0.dir.clone();
         let file = blocking(move || {
             let file = tempfile::tempfile_in(dir)?;
-            file.write_all_at(&held, 0).map(|()| Arc::new(file))
+            file.write_all_at(&buffer, 0).map(|()| Arc::new(file))
         });
         let file = file.await?;
         self.location = Location::File(Arc::clone(&file));
@@ -123,8 +123,8 @@ impl Body {
     pub(super) async fn read(&self, range: Range<usize>) -> io::Result<Vec<u8>> {
         let file = match &self.location {
             Location::File(file) => Arc::clone(file),
-            Location::Memory(held) => {
-                let bytes = held.get(range).ok_or(io::ErrorKind::UnexpectedEof)?;
+            Location::Memory(buffer) => {
+                let bytes = buffer.get(range).ok_or(io::ErrorKind::UnexpectedEof)?;
                 return Ok(bytes.to_vec());
             }
         };

@@ -27,10 +27,10 @@ const EVERY_MAX: Duration = Duration::from_secs(5);
 /// Upper bound on the average number of answers verified per miner and epoch.
 const ANSWERS_PER_EPOCH: u32 = 8;
 /// Maximum number of answers taken for verification from one gateway reply.
-const ANSWERS_EACH: usize = 4;
+const ANSWERS_PER_REPLY: usize = 4;
 /// After each batch of verifications, the reference model is left idle for this multiple of the
 /// time that the batch took.
-const REST_FACTOR: u32 = 2;
+const IDLE_FACTOR: u32 = 2;
 
 /// An answer that waits to be verified.
 struct Pending {
@@ -51,7 +51,7 @@ struct Cursor {
 impl Prober {
     pub(super) async fn audit(self: Arc<Self>) {
         let mut cursors = vec![Cursor::default(); self.audits.len() + 1];
-        let (mut verifying, mut resting) = (JoinSet::new(), BTreeMap::new());
+        let (mut verifying, mut cooldowns) = (JoinSet::new(), BTreeMap::new());
         loop {
             let call_state = self.outbound.call_state();
             let epoch = call_state.subnet.epoch;
@@ -66,22 +66,22 @@ impl Prober {
                 // The delay is exponentially distributed, so that a miner cannot predict which of
                 // its answers is verified next.
                 let pause = (epoch / ANSWERS_PER_EPOCH).mul_f64(-(1.0 - fastrand::f64()).ln());
-                resting.insert(miner, Instant::now() + pause);
+                cooldowns.insert(miner, Instant::now() + pause);
             }
-            resting.retain(|_, until| Instant::now() < *until);
+            cooldowns.retain(|_, until| Instant::now() < *until);
             let mut query = self.workers.service().query(&call_state.subnet.miners);
             if verifying.is_empty() && worker.has_feature(REAL_CALLS) {
                 let miners = call_state.subnet.miners.iter();
                 query.verify.extend(
                     miners
-                        .filter(|miner| !resting.contains_key(&miner.hotkey))
+                        .filter(|miner| !cooldowns.contains_key(&miner.hotkey))
                         .map(|miner| miner.uid),
                 );
             }
-            let asking = cursors.iter_mut().enumerate();
-            let asking =
-                asking.map(|(source, cursor)| self.collect(source, cursor, &query, &call_state));
-            let pending: Vec<_> = join_all(asking).await.into_iter().flatten().collect();
+            let queries = cursors.iter_mut().enumerate();
+            let queries =
+                queries.map(|(source, cursor)| self.collect(source, cursor, &query, &call_state));
+            let pending: Vec<_> = join_all(queries).await.into_iter().flatten().collect();
             if !pending.is_empty() && !query.verify.is_empty() {
                 verifying.spawn(Arc::clone(&self).verify(pending, epoch.max(TIME_MIN)));
             }
@@ -123,7 +123,7 @@ impl Prober {
             let user = call.user.wrapping_add(u16::try_from(source).unwrap_or_default());
             call_audited(label(source), self.count(source, miner, user, &call, call_state));
             let (kind, content) =
-                (call.kind, call.content.filter(|_| pending.len() < ANSWERS_EACH));
+                (call.kind, call.content.filter(|_| pending.len() < ANSWERS_PER_REPLY));
             pending.extend(content.map(|content| Pending { miner, source, user, kind, content }));
         }
         pending
@@ -171,7 +171,7 @@ impl Prober {
             self.workers.service().record_answer(miner, kind, user, passed);
             judged.push(miner);
         }
-        sleep(began.elapsed() * REST_FACTOR).await;
+        sleep(began.elapsed() * IDLE_FACTOR).await;
         judged
     }
 }

@@ -85,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_validator_s_gateways_share_half_of_its_stake_as_one_caller() {
+    fn gateways_share_half_of_their_validators_stake_as_one_caller() {
         let key = |byte| Hotkey::new([byte; 32]);
         let validator = |uid: u8, stake| (Uid::new(uid.into()), Caller { hotkey: key(uid), stake });
         let validators = [validator(0, 0.5), validator(1, 0.25), validator(2, 0.25)].into();

@@ -17,10 +17,10 @@ use super::outbound::Outbound;
 use super::server_health::Traffic;
 
 const LOG: &str = "ganglion::calls";
-/// Intervals between requests for the server's description: `ASK_SOON` while the server is down,
-/// otherwise `ASK_EVERY`.
-const ASK_SOON: Duration = Duration::from_millis(500);
-const ASK_EVERY: Duration = Duration::from_secs(15);
+/// Intervals between requests for the server's description: `RETRY_INTERVAL` while the server is down,
+/// otherwise `REFRESH_INTERVAL`.
+const RETRY_INTERVAL: Duration = Duration::from_millis(500);
+const REFRESH_INTERVAL: Duration = Duration::from_secs(15);
 /// Interval at which a running round checks whether users' calls are blocking it.
 const GUARD_EVERY: Duration = Duration::from_millis(250);
 /// Minimum time that a call may wait for its first output before a round can evict it.
@@ -66,14 +66,14 @@ impl ModelServer {
             // Like the worker, keep using the current model when the server adds another.
             let known = self.described();
             let preferred = known.as_ref().map_or(&call_state.subnet.model, |known| &known.model);
-            let asking = self.server.describe(self.options.model.as_deref(), preferred);
-            let Ok(Ok(described)) = timeout(ASK_EVERY, asking).await else {
-                sleep(ASK_SOON).await;
+            let request = self.server.describe(self.options.model.as_deref(), preferred);
+            let Ok(Ok(described)) = timeout(REFRESH_INTERVAL, request).await else {
+                sleep(RETRY_INTERVAL).await;
                 continue;
             };
             *self.described.write().unwrap_or_else(PoisonError::into_inner) =
                 Some(Arc::new(described));
-            sleep(ASK_EVERY).await;
+            sleep(REFRESH_INTERVAL).await;
         }
     }
 

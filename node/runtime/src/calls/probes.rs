@@ -153,7 +153,7 @@ impl Prober {
 
     async fn probe(&self, worker: &WorkerHandle, miner: Hotkey, source: usize) {
         let gateway = self.gateway(source).map_or("this node", Server::url);
-        let (result, failure) = match self.judged(worker, miner, source).await {
+        let (result, failure) = match self.probe_and_score(worker, miner, source).await {
             Ok(Ok(())) => ("passed", None),
             Ok(Err(reason)) => ("rejected", Some((ProbeFailure::Rejected, reason))),
             Err(Unanswered::Loaded(failure, reason)) => ("unserved", Some((failure, reason))),
@@ -197,7 +197,7 @@ impl Prober {
 
     /// Sends probes until one is answered or the attempts run out. Each attempt uses a new request,
     /// so that the miner cannot recognise a retry.
-    async fn answered(
+    async fn send_with_retries(
         &self,
         worker: &WorkerHandle,
         miner: Hotkey,
@@ -220,20 +220,20 @@ impl Prober {
                 Err(fault) => faults.push(fault),
             }
         }
-        let are_most = 2 * faults.len() > ATTEMPTS as usize;
-        Err(faults.pop().filter(|_| are_most).unwrap_or(Unanswered::Excused))
+        let is_majority = 2 * faults.len() > ATTEMPTS as usize;
+        Err(faults.pop().filter(|_| is_majority).unwrap_or(Unanswered::Excused))
     }
 
     /// Probes a miner and returns the scorer's verdict. The inner error is the reason for a
     /// rejection.
-    async fn judged(
+    async fn probe_and_score(
         &self,
         worker: &WorkerHandle,
         miner: Hotkey,
         source: usize,
     ) -> Result<Result<(), String>, Unanswered> {
         let time = self.dispatcher.subnet().epoch.max(TIME_MIN);
-        let (probe, output) = self.answered(worker, miner, source, time).await?;
+        let (probe, output) = self.send_with_retries(worker, miner, source, time).await?;
         let (cut, output) =
             (output.reasons().is_err(), serde_json::from_slice(&output.to_result()));
         let call = ScoreProbe {

@@ -76,7 +76,10 @@ impl Admitted<'_> {
     }
 
     /// Awaits `work` while sending heartbeats to the caller.
-    pub(super) async fn during<T>(&self, work: impl Future<Output = T>) -> Result<T, Failure> {
+    pub(super) async fn with_heartbeats<T>(
+        &self,
+        work: impl Future<Output = T>,
+    ) -> Result<T, Failure> {
         let mut work = std::pin::pin!(work);
         loop {
             match timeout(HEARTBEAT, &mut work).await {
@@ -204,7 +207,8 @@ impl CallServer {
 
     async fn answer_task(&self, call: &Admitted<'_>, input: Bytes) -> Result<Ending, Failure> {
         let digest = request_digest(&call.from, call.head.nonce, &self.node.task, &input);
-        let output = call.during(self.node.forward(call.from, input.into(), call.limit)).await??;
+        let output =
+            call.with_heartbeats(self.node.forward(call.from, input.into(), call.limit)).await??;
         let receipt = self.sign(digest, &output);
         call.send(&Reply::Output(output.into())).await?;
         Ok(Ending::new(End { receipt, ..End::default() }, UsageDetails::default()))
@@ -241,12 +245,14 @@ async fn ask_server(
     let _running = model.traffic.begin();
     let (described, failure) =
         (model.described().ok_or(Failure::NotReady)?, |error| model.failure(&error));
-    let mut response =
-        call.during(model.server.ask(&request, &described.model)).await?.map_err(failure)?;
+    let mut response = call
+        .with_heartbeats(model.server.ask(&request, &described.model))
+        .await?
+        .map_err(failure)?;
     let is_stream = request.stream;
     drop(request);
     let (mut deltas, mut kept_alive_at) = (Vec::new(), Instant::now());
-    while call.during(response.step(output, &mut deltas)).await?.map_err(failure)? {
+    while call.with_heartbeats(response.step(output, &mut deltas)).await?.map_err(failure)? {
         if deltas.is_empty() && kept_alive_at.elapsed() >= HEARTBEAT / 4 {
             call.send_encoded(KEPT_ALIVE).await?;
             kept_alive_at = Instant::now();

@@ -91,9 +91,9 @@ async fn generate(server: &Server, task: &str, model: &str) -> Result<(), Server
     };
     let Ok(request) = Request::parse_input(task, input.as_bytes()) else { return Ok(()) };
     let mut output = Output::new(&request, OUTPUT_BYTES);
-    let asking = async { server.ask(&request, model).await?.finish(&mut output).await };
-    let silent = |_| ServerError::new(ServerErrorKind::Busy, "it does not answer");
-    match timeout(ANSWER_TIME, asking).await.map_err(silent)? {
+    let generation = async { server.ask(&request, model).await?.finish(&mut output).await };
+    let timed_out = |_| ServerError::new(ServerErrorKind::Busy, "it does not answer");
+    match timeout(ANSWER_TIME, generation).await.map_err(timed_out)? {
         Err(error) if error.kind == ServerErrorKind::Invalid => Ok(()),
         result => result.map_err(|error| {
             let message = format!("a request for one token or vector failed: {error}");
@@ -124,7 +124,7 @@ pub(super) async fn watch(
     let is_quiet = || worker.is_idle() && traffic.calls.load(Relaxed) == 0;
     // Set while generation checks are failing. Only a successful generation resets their failure
     // count.
-    let mut is_mute = false;
+    let mut is_generation_failing = false;
     loop {
         sleep(TICK).await;
         let call_state = outbound.call_state();
@@ -138,12 +138,12 @@ pub(super) async fn watch(
             || (traffic.has_failed.load(Relaxed) && generated.elapsed() >= REACH_EVERY);
         let (was_quiet, is_openai) =
             (is_quiet(), Route::ALL.iter().any(|route| route.task() == task));
-        let generates = is_openai && (is_mute || (is_due && was_quiet));
+        let generates = is_openai && (is_generation_failing || (is_due && was_quiet));
         let result = match model.described().filter(|_| generates) {
             Some(described) => {
                 traffic.has_failed.store(false, Relaxed);
                 let result = generate(&model.server, task, &described.model).await;
-                (is_mute, generated) = (result.is_err(), Instant::now());
+                (is_generation_failing, generated) = (result.is_err(), Instant::now());
                 result
             }
             None if strikes.0.is_some() || reached.elapsed() >= REACH_EVERY => {

@@ -29,7 +29,7 @@ const BROKEN_BELOW: f64 = 0.01;
 /// Service factor at or above which a miner is no longer notified of its failed probes.
 const RECOVERED: f64 = 0.99;
 /// Credit that each passed probe adds to `Source::grace`. A credit of 1 excuses one unserved probe.
-const GRACE_EACH: f64 = 1.0 / 16.0;
+const GRACE_PER_PROBE: f64 = 1.0 / 16.0;
 /// Maximum number of users' calls that count against a miner during one outage.
 const OUTAGE_CALLS: u8 = 3;
 /// While there are fewer sampled calls than this per miner, gateways are asked for all the calls
@@ -96,7 +96,7 @@ impl Record {
 
     /// Returns the factor and reason derived from users' calls, if that factor is lower than the
     /// one from probes.
-    fn deciding(&self) -> Option<(f64, String)> {
+    fn factor_from_calls(&self) -> Option<(f64, String)> {
         let found = self.finding.filter(|found| found.factor < self.probe_factor())?;
         let what = match found.fault {
             Fault::Wrong => "failed verification in",
@@ -176,7 +176,7 @@ impl Service {
         match result {
             Ok(()) => {
                 probes.factor += (1.0 - probes.factor) * RECOVERY;
-                probes.grace = (probes.grace + GRACE_EACH).min(1.0);
+                probes.grace = (probes.grace + GRACE_PER_PROBE).min(1.0);
                 record.outages.remove(&source);
             }
             Err((ProbeFailure::Unserved, _)) if probes.grace >= 1.0 => probes.grace = 0.0,
@@ -248,7 +248,7 @@ impl Service {
     pub(crate) fn summary(&self, miner: &Hotkey) -> Option<String> {
         let mut records = self.records();
         let record = records.get_mut(miner)?;
-        if let Some((factor, reason)) = record.deciding() {
+        if let Some((factor, reason)) = record.factor_from_calls() {
             return Some(format!("{reason}, so its scores are multiplied by {factor:.3}"));
         }
         let factor = record.probe_factor();
@@ -300,7 +300,7 @@ impl Service {
             let probes = record.worst_source().filter(|source| source.factor < 1.0);
             let probes = probes
                 .map(|source| (source.factor, format!("it failed probes: {}", source.reason)));
-            record.deciding().or(probes)
+            record.factor_from_calls().or(probes)
         });
         lowest.unwrap_or((1.0, String::new()))
     }

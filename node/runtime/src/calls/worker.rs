@@ -45,7 +45,7 @@ pub(super) async fn ask(
                 result = &mut forward => Either::Right(result),
             }
         };
-        let result = match call.during(next).await? {
+        let result = match call.with_heartbeats(next).await? {
             Either::Left(chunk) => {
                 output.parse_chunk(chunk.get().as_bytes(), &mut deltas).map_err(unusable)?;
                 call.send_deltas(&mut deltas).await?;

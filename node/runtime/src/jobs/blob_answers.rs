@@ -12,14 +12,14 @@ use super::JobContext;
 /// flight.
 const FETCHES: usize = 128;
 /// Maximum number of concurrent blob fetches from one miner.
-const FETCHES_EACH: usize = 8;
+const FETCHES_PER_MINER: usize = 8;
 /// Maximum total size in bytes of one round's answer blobs. Each miner gets an equal share, so that
 /// none can crowd out the others.
 const ANSWER_BLOBS: usize = 256 * 1024 * 1024;
 
 /// The limits shared by all blob fetches of one round.
 #[derive(Clone, Copy, Debug)]
-struct Fetching<'a> {
+struct FetchLimits<'a> {
     permits: &'a Semaphore,
     /// Maximum number of concurrent fetches from one miner.
     each: usize,
@@ -39,9 +39,9 @@ impl JobContext {
         deadline: tokio::time::Instant,
     ) -> Vec<Vec<Answer>> {
         let (miners, permits) = (responses.len().max(1), Semaphore::new(FETCHES));
-        let each = (FETCHES / miners).clamp(1, FETCHES_EACH);
+        let each = (FETCHES / miners).clamp(1, FETCHES_PER_MINER);
         let bytes = (ANSWER_BLOBS / miners) as u64;
-        let fetching = Fetching { permits: &permits, each, bytes, deadline };
+        let fetching = FetchLimits { permits: &permits, each, bytes, deadline };
         let miners = responses.iter().map(|response| self.answers_of(response, tasks, fetching));
         let miners = join_all(miners).await;
         let mut miners: Vec<_> = miners.into_iter().map(Vec::into_iter).collect();
@@ -53,7 +53,7 @@ impl JobContext {
         &self,
         response: &Response,
         tasks: usize,
-        fetching: Fetching<'_>,
+        fetching: FetchLimits<'_>,
     ) -> Vec<Answer> {
         let mut bytes_left = fetching.bytes;
         let mut answers = Vec::with_capacity(tasks);
@@ -71,7 +71,7 @@ impl JobContext {
         &self,
         response: &Response,
         offered: Result<&Payload, &'static str>,
-        fetching: Fetching<'_>,
+        fetching: FetchLimits<'_>,
     ) -> Answer {
         let fetched = match offered {
             Ok(Payload::Inline(bytes)) => Ok(bytes.clone()),
@@ -89,7 +89,7 @@ impl JobContext {
         &self,
         blob: &Payload,
         miner: Hotkey,
-        fetching: Fetching<'_>,
+        fetching: FetchLimits<'_>,
     ) -> Result<Vec<u8>, String> {
         let bytes = async {
             let _permit = fetching.permits.acquire().await;

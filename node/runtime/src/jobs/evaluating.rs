@@ -34,7 +34,7 @@ use crate::workers::conditions;
 
 /// Maximum number of times that a submission's last result is reused because the scorer declared
 /// its evaluation void.
-const VOID_VERDICTS: u32 = 2;
+const VOID_TURNS_MAX: u32 = 2;
 
 /// Why a round is void; `None` if the round report already contains the reason.
 struct VoidRound(Option<(Cause, String)>);
@@ -315,7 +315,7 @@ impl<'a> Round<'a> {
             }
         }
         self.context.report(|round| round.scored(self.scored));
-        missed.into_iter().try_for_each(|entry| self.repeat(entry))?;
+        missed.into_iter().try_for_each(|entry| self.reuse_last_result(entry))?;
         let is_broken = self.is_leader_unscored && self.scored == 0;
         let leader = entries.iter().find(|entry| is_broken && entry.is_leader());
         if leader.is_some_and(|leader| {
@@ -330,7 +330,7 @@ impl<'a> Round<'a> {
 
     /// Reuses the last result of a submission that was not evaluated in this round. Voids the round
     /// if the submission has no result yet.
-    fn repeat(&mut self, entry: &mut Entry<'_>) -> Result<(), VoidRound> {
+    fn reuse_last_result(&mut self, entry: &mut Entry<'_>) -> Result<(), VoidRound> {
         let uid = entry.response.uid;
         let text = |effect| {
             format!(
@@ -353,18 +353,18 @@ impl<'a> Round<'a> {
 
     /// Waits for the scorer, and returns whether it became ready in this round.
     async fn is_scorer_ready(&self) -> bool {
-        let unblocked = timeout_at(self.deadline, self.context.alone.read()).await.is_ok();
+        let unblocked = timeout_at(self.deadline, self.context.scorer_lock.read()).await.is_ok();
         unblocked && self.scorer.ready(self.left()).await.is_ok()
     }
 
     /// Clears abandoned calls from the scorer in the background. This may outlast the round, so the
     /// exclusive scorer lock is held meanwhile to protect other submissions' calls.
     async fn unblock_scorer(&self) {
-        let alone = Arc::clone(&self.context.alone).write_owned().await;
+        let exclusive = Arc::clone(&self.context.scorer_lock).write_owned().await;
         let unblocked = self.scorer.clone().unblock();
         tokio::spawn(async move {
             unblocked.await;
-            drop(alone);
+            drop(exclusive);
         });
     }
 
@@ -382,9 +382,9 @@ impl<'a> Round<'a> {
     /// Runs and scores one submission.
     async fn turn(&mut self, entry: &mut Entry<'_>, scoring_limit: Duration) -> Result<(), Stop> {
         if entry.submission.size > self.rules.max_bytes {
-            let (size, most) =
+            let (size, max_bytes) =
                 (show_bytes(entry.submission.size), show_bytes(self.rules.max_bytes));
-            let text = format!("it has {size}, and max_bytes was lowered to {most}");
+            let text = format!("it has {size}, and max_bytes was lowered to {max_bytes}");
             return Err(Stop::failed("too_large", text));
         }
         if self.history.of(&entry.key()).suspended > 0 {
@@ -530,7 +530,7 @@ impl<'a> Round<'a> {
         let is_excused = match tally {
             _ if has_crashed => false,
             Some(_) => is_slow && time < self.scoring_time && !record.interrupt(slot),
-            None => record.last.is_some() && record.excuse(Excuse::Void, VOID_VERDICTS),
+            None => record.last.is_some() && record.excuse(Excuse::Void, VOID_TURNS_MAX),
         };
         if is_excused {
             return Err(Stop::Missed);

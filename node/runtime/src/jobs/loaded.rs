@@ -79,7 +79,7 @@ fn contestants(state: &State) -> BTreeMap<Uid, Contestant> {
 
 /// A submission that has run at least once and is kept for the next round.
 #[derive(Debug)]
-struct Kept {
+struct LoadedSubmission {
     contestant: Contestant,
     resident: Resident,
     /// Declared after `resident`, so that the files are deleted only after its process has ended.
@@ -95,7 +95,7 @@ pub(super) struct Loaded {
     /// The epoch of the last round. `is_keeping` is whether that round kept submissions loaded.
     epoch: u64,
     is_keeping: Option<bool>,
-    kept: BTreeMap<Uid, Kept>,
+    kept: BTreeMap<Uid, LoadedSubmission>,
 }
 
 /// Returns the uids in `have_run` whose processes can continue without a restart, given the current
@@ -179,7 +179,11 @@ impl JobContext {
         let (mut loaded, mut once) = (self.loaded.lock().await, Resident::default());
         let resident = match contestants(&self.state).remove(&uid) {
             Some(contestant) if loaded.is_keeping == Some(true) => {
-                let new = Kept { contestant, resident: Resident::staying(), _files: files.clone() };
+                let new = LoadedSubmission {
+                    contestant,
+                    resident: Resident::staying(),
+                    _files: files.clone(),
+                };
                 &mut loaded.kept.entry(uid).or_insert(new).resident
             }
             _ => &mut once,
@@ -249,7 +253,7 @@ mod tests {
 
     #[cfg(target_os = "linux")]
     #[test]
-    fn all_stay_only_if_their_limits_fit() {
+    fn submissions_stay_loaded_only_if_all_their_limits_fit_in_memory() {
         let (mut rules, mut settings) = (Competition::DEFAULT, Settings::default());
         rules.memory_bytes = 1 << 50;
         let decide = |settings: &Settings, sizes: &[u64]| {

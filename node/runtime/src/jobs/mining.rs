@@ -26,7 +26,7 @@ struct Batch<'a> {
     deadline: Instant,
     /// Read guard on `JobContext::batches`, held until one of this batch's tasks crashes the
     /// worker. Its remaining tasks then wait for the batches that have not crashed the worker.
-    harmless: Mutex<Option<OwnedRwLockReadGuard<()>>>,
+    priority_guard: Mutex<Option<OwnedRwLockReadGuard<()>>>,
     crashed: AtomicBool,
 }
 
@@ -61,9 +61,9 @@ impl JobContext {
         };
         let worker = &worker.in_epoch(self.epoch().get());
         let mut answers = BundleWriter::new(&self.blobs.bundles.spool, count, self.allowance());
-        let harmless = Mutex::new(Arc::clone(&self.batches).try_read_owned().ok());
+        let priority_guard = Mutex::new(Arc::clone(&self.batches).try_read_owned().ok());
         let crashed = AtomicBool::new(false);
-        let mut batch = Batch { caller, inputs, bundle: None, deadline, harmless, crashed };
+        let mut batch = Batch { caller, inputs, bundle: None, deadline, priority_guard, crashed };
         match self.prepare(worker, &mut batch, count).await {
             Ok(concurrency) => tokio::select! {
                 () = self.answer_all(worker, &batch, count, concurrency, &mut answers) => {}
@@ -184,7 +184,7 @@ impl JobContext {
             }
             WorkerError::WentDown { reason } => {
                 batch.crashed.store(true, Ordering::Relaxed);
-                batch.harmless.lock().unwrap_or_else(PoisonError::into_inner).take();
+                batch.priority_guard.lock().unwrap_or_else(PoisonError::into_inner).take();
                 Failure::Crash(format!(
                     "the worker went down on a task of validator uid {}: {reason}. See the node's log",
                     batch.caller.uid

@@ -58,7 +58,7 @@ struct JobContext {
     made: Arc<Mutex<Vec<Arc<RoundTasks>>>>,
     /// Write-locked while the scorer handles a single answer in isolation, so that a crash can be
     /// attributed to that answer. Other scoring calls take the read lock.
-    alone: Arc<RwLock<()>>,
+    scorer_lock: Arc<RwLock<()>>,
     call_bytes: Arc<Semaphore>,
     /// Read-locked by each batch that a miner is answering, unless that batch has crashed the
     /// worker.
@@ -90,7 +90,7 @@ pub async fn run(
         blobs,
         fetcher,
         made,
-        alone: Arc::default(),
+        scorer_lock: Arc::default(),
         call_bytes,
         batches,
         history: Arc::default(),
@@ -105,7 +105,7 @@ pub async fn run(
     background.spawn(crate::scores::follow(context.view.clone(), context.network.clone()));
     while let Some(job) = jobs.recv().await {
         context.state = context.view.state();
-        context.workers.packages().inspect(|packages| packages.steer_worker());
+        context.workers.packages().inspect(|packages| packages.update_worker_program());
         context.blobs.bundles.expire(context.state.epoch());
         tokio::spawn(context.clone().run(job));
     }

@@ -324,7 +324,7 @@ impl Scoring<'_> {
     async fn score_some(&self, task: usize, miners: Vec<usize>) -> bool {
         let is_failing = |miner: &usize| self.tally().failing.contains(miner);
         let (mut singly, together): (Vec<_>, Vec<_>) = miners.into_iter().partition(is_failing);
-        let shared = self.context.alone.read().await;
+        let shared = self.context.scorer_lock.read().await;
         let result = self.call(task, &together).await;
         drop(shared);
         let mut crash = None;
@@ -353,7 +353,7 @@ impl Scoring<'_> {
     async fn score_singly(&self, task: usize, miner: usize, after_crash: bool) -> bool {
         let mut result = None;
         if !after_crash {
-            let _shared = self.context.alone.read().await;
+            let _shared = self.context.scorer_lock.read().await;
             let shared = self.call(task, &[miner]).await;
             result =
                 Some(shared).filter(|result| !result.as_ref().is_err_and(ScoreError::is_crash));
@@ -361,7 +361,7 @@ impl Scoring<'_> {
         let result = match result {
             Some(result) => result,
             None => {
-                let _alone = self.context.alone.write().await;
+                let _exclusive = self.context.scorer_lock.write().await;
                 let result = self.call(task, &[miner]).await;
                 if result.as_ref().is_err_and(ScoreError::is_crash) {
                     self.tally().excluded.insert(miner);

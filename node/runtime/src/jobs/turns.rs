@@ -107,10 +107,10 @@ impl Record {
 
     /// Records a failure and returns whether it is excused. Each cause is excused up to `limit`
     /// times.
-    pub(super) const fn excuse(&mut self, cause: Excuse, most: u32) -> bool {
+    pub(super) const fn excuse(&mut self, cause: Excuse, limit: u32) -> bool {
         self.clean = 0;
         let used = &mut self.incidents.excuses[cause as usize];
-        let is_excused = *used < most;
+        let is_excused = *used < limit;
         *used += is_excused as u32;
         is_excused
     }
@@ -275,14 +275,14 @@ mod tests {
     }
 
     #[test]
-    fn waiting_for_the_round_to_end_works_at_most_twice() {
+    fn stalling_until_the_round_ends_is_excused_at_most_twice() {
         let mut record = Record::default();
         assert!(!record.interrupt(Slot::Short) && !record.may_start(Slot::Short));
         assert!(!record.interrupt(Slot::Full) && record.interrupt(Slot::Full));
     }
 
     #[test]
-    fn a_rival_that_delays_every_round_neither_bars_nor_zeroes_an_interrupted_entry() {
+    fn delayed_slots_never_block_or_blame_an_interrupted_submission() {
         let mut record = Record::default();
         assert!(
             (0..9).all(|_| !record.interrupt(Slot::Delayed) && record.may_start(Slot::Delayed))
@@ -297,11 +297,11 @@ mod tests {
             assert!(record.excuse(Excuse::Void, 2));
             (0..20).for_each(|_| record.finish(1, None, 48));
         }
-        assert_eq!([2; 3].map(|most| record.excuse(Excuse::Void, most)), [true, true, false]);
+        assert_eq!([2; 3].map(|limit| record.excuse(Excuse::Void, limit)), [true, true, false]);
     }
 
     #[test]
-    fn only_an_outage_that_costs_a_round_suspends_and_a_revision_ends_that() {
+    fn an_outage_suspends_a_submission_only_if_a_round_is_lost_and_until_a_revision() {
         let (mut history, keys) = (History::default(), ["new", "proven"].map(String::from));
         (0..2).for_each(|_| history.of("proven").finish(1, None, 48));
         history.of("new").finish(0, None, 48);
@@ -317,7 +317,7 @@ mod tests {
     }
 
     #[test]
-    fn neither_a_restart_nor_one_good_turn_renews_an_excuse() {
+    fn excuse_counts_survive_a_restart_and_one_successful_evaluation() {
         let (dir, mut history) = (tempfile::tempdir().unwrap(), History::default());
         assert!(history.of("leader").excuse(Excuse::Files, 1));
         history.of("leader").finish(1, None, 2);

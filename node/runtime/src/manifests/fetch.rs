@@ -16,7 +16,7 @@ use tokio::time::{Instant, sleep};
 use super::BYTES_MAX;
 
 /// Timeout for one request.
-const ANSWER: Duration = Duration::from_secs(10);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// Maximum number of attempts per request to a busy or reconnecting peer. The delay between them
 /// grows by `PAUSE` each time.
 const ATTEMPTS: u32 = 4;
@@ -105,12 +105,12 @@ pub async fn fetch(
         ..p2p::Config::new(key, invitation.subnet)
     })
     .await?;
-    let visitor = network.clone();
+    let responder = network.clone();
     tokio::spawn(async move {
         while let Some(event) = events.recv().await {
             if let p2p::Event::Request { token, .. } = event {
                 let refusal = crate::bridge::refusal(p2p::refused::BUSY, "not a node yet");
-                visitor.respond(token, proto::Response { response: Some(refusal) });
+                responder.respond(token, proto::Response { response: Some(refusal) });
             }
         }
     });
@@ -122,7 +122,8 @@ pub async fn fetch(
             let peer = peers.iter().find(|peer| peer.connected && peer.peer_id == id)?;
             (!failed.contains_key(id)).then_some((address, peer.hotkey))
         });
-        let is_left = bootnodes.iter().any(|address| !failed.contains_key(split(address).1));
+        let has_untried_peer =
+            bootnodes.iter().any(|address| !failed.contains_key(split(address).1));
         match next {
             Some((address, peer)) => match download(&network, peer, invitation.subnet).await {
                 Ok(bytes) => break Some((bytes, is_pruned(&network, peer).await)),
@@ -131,7 +132,7 @@ pub async fn fetch(
                     failed.insert(split(address).1, error);
                 }
             },
-            None if is_left && Instant::now() < deadline => sleep(PAUSE).await,
+            None if has_untried_peer && Instant::now() < deadline => sleep(PAUSE).await,
             None => break None,
         }
     };
@@ -230,7 +231,7 @@ async fn ask(
 ) -> Result<proto::Response, RequestError> {
     let (request, mut attempt) = (proto::Request { request: Some(request) }, 1);
     loop {
-        match network.ask(peer, request.clone(), ANSWER).await {
+        match network.ask(peer, request.clone(), REQUEST_TIMEOUT).await {
             Err(error) if error.is_transient() && attempt < ATTEMPTS => {
                 sleep(PAUSE * attempt).await
             }

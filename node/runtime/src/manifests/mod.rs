@@ -16,7 +16,7 @@ use ganglion_types::{Canonical as _, submission};
 const BYTES_MAX: u64 = 64 << 20;
 
 /// Returns the requested part number if `request` is a manifest request.
-pub(crate) fn part_asked(request: &proto::Request) -> Option<u32> {
+pub(crate) fn requested_part(request: &proto::Request) -> Option<u32> {
     let Some(Request::Extension(extension)) = &request.request else { return None };
     extension.manifest.as_ref().map(|asked| asked.part)
 }

@@ -34,7 +34,7 @@ async fn peer(
         let pruned = || proto::Response { response: Some(crate::bridge::refusal(PRUNED, "old")) };
         while let Some(event) = events.recv().await {
             if let p2p::Event::Request { request, token, .. } = event {
-                network.respond(token, part_asked(&request).map_or_else(pruned, &serve));
+                network.respond(token, requested_part(&request).map_or_else(pruned, &serve));
             }
         }
     });
@@ -48,7 +48,7 @@ async fn fetch_from(subnet: SubnetId, peers: Vec<PeerAddress>) -> Result<Fetched
 }
 
 #[tokio::test]
-async fn a_manifest_of_several_parts_arrives_although_another_peer_lies() {
+async fn fetches_a_multipart_manifest_despite_a_byzantine_peer() {
     let (subnet, bytes) = (large().subnet_id(), large().to_bytes());
     let other = Manifest { name: "other".into(), ..large() }.to_bytes();
     let byzantine = peer(subnet, 1, move |part| response(&other, part)).await;

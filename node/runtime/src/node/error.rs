@@ -139,7 +139,7 @@ mod tests {
             path: "/d/watermark".into(),
             source: io::Error::from_raw_os_error(code),
         };
-        let database = |full| StoreError::Database { reason: "it says no".into(), full };
+        let database = |full| StoreError::Database { reason: "write failed".into(), full };
         for (error, code) in [
             (io(5), Code::DISK_FAILING),
             (io(28), Code::NO_ROOM),

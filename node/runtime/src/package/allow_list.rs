@@ -61,7 +61,7 @@ pub struct AllowList {
     data_dir: PathBuf,
 }
 
-fn real(paths: impl IntoIterator<Item = PathBuf>) -> Vec<PathBuf> {
+fn canonical(paths: impl IntoIterator<Item = PathBuf>) -> Vec<PathBuf> {
     paths.into_iter().filter_map(|path| path.canonicalize().ok()).collect()
 }
 
@@ -85,7 +85,7 @@ impl AllowList {
     pub fn of(config: &Config) -> Self {
         let named = config.private_paths().into_iter().filter(|path| path != config.home());
         let mut list = Self::without_node(config.home(), &config.data_dir);
-        list.secrets.extend(real(named));
+        list.secrets.extend(canonical(named));
         Self { settings: package_settings(config).clone(), ..list }
     }
 
@@ -99,7 +99,7 @@ impl AllowList {
         secrets.extend(env::var_os("CREDENTIALS_DIRECTORY").map(PathBuf::from));
         Self {
             settings: PackageSettings::default(),
-            secrets: real(secrets),
+            secrets: canonical(secrets),
             data_dir: data_dir.into(),
         }
     }
@@ -148,7 +148,7 @@ impl AllowList {
             .iter()
             .flat_map(|python| python.paths.iter().cloned().chain([python.user_base.join("lib")]));
         let all = path_entries().into_iter().chain(env::current_exe()).chain(libraries);
-        let writable = real(self.settings.paths.clone());
+        let writable = canonical(self.settings.paths.clone());
         for program in all.filter(|path| path.is_absolute()) {
             let program = program.canonicalize().unwrap_or(program);
             if let Some(path) =
@@ -204,8 +204,8 @@ impl AllowList {
             python.iter().flat_map(|python| python.paths.iter().chain(&python.sdk)).cloned(),
         );
         let mut read = self.without_secrets(wanted);
-        read.extend(real(own.iter().cloned().chain([self.data_dir.join("packages/sdk")])));
-        let mut write = real(private.iter().chain(&self.settings.paths).cloned());
+        read.extend(canonical(own.iter().cloned().chain([self.data_dir.join("packages/sdk")])));
+        let mut write = canonical(private.iter().chain(&self.settings.paths).cloned());
         write.extend(self.without_secrets(vec!["/dev/shm".into()]));
         let mut env = outside_caches(&write);
         let text = |path: &Path| Some(path.canonicalize().ok()?.to_string_lossy().into_owned());
@@ -238,7 +238,7 @@ impl AllowList {
     /// only grant access, so a directory that contains a secret is replaced by its other entries.
     pub(super) fn without_secrets(&self, wanted: Vec<PathBuf>) -> Vec<PathBuf> {
         let (mut open, mut allowed) =
-            (real(wanted.into_iter().filter(|path| path.is_absolute())), Vec::new());
+            (canonical(wanted.into_iter().filter(|path| path.is_absolute())), Vec::new());
         while let Some(path) = open.pop() {
             if self.secrets.iter().chain(&allowed).any(|above| path.starts_with(above)) {
                 continue;

@@ -14,7 +14,7 @@ use ganglion_types::submission::SubmissionIndex;
 
 use super::Packages;
 use super::allow_list::AllowList;
-use super::policy::{Progress, Situation};
+use super::policy::{PolicyInputs, Progress};
 use super::schedule::Upgrade;
 use crate::submissions::{blocking, lock};
 
@@ -34,9 +34,9 @@ pub(super) fn describe(status: &mut PackageStatus, project: &Project) {
     status.python = project.python.map(|version| version.to_string());
 }
 
-fn status(situation: &Situation<'_>, allowed: &AllowList, id: PackageId) -> PackageStatus {
-    let mut status = PackageStatus::new(id, situation.allows(&id.digest));
-    let Some(progress) = situation.progress.get(&id.digest) else { return status };
+fn status(policy: &PolicyInputs<'_>, allowed: &AllowList, id: PackageId) -> PackageStatus {
+    let mut status = PackageStatus::new(id, policy.allows(&id.digest));
+    let Some(progress) = policy.progress.get(&id.digest) else { return status };
     status.state = match progress {
         Progress { installed: Some(_), .. } if status.allowed => PackageState::Ready,
         Progress { failure: Some(_), .. } => PackageState::Failed,
@@ -55,9 +55,8 @@ fn status(situation: &Situation<'_>, allowed: &AllowList, id: PackageId) -> Pack
 impl PackageStore for Packages {
     fn status(&self) -> SubnetPackages {
         let (state, local) = (self.0.view.state(), lock(&self.0.local));
-        let situation = self.situation(&state, &local, None);
-        let (schedule, status) =
-            (&situation.schedule, |id| status(&situation, &self.0.allowed, id));
+        let policy = self.policy(&state, &local, None);
+        let (schedule, status) = (&policy.schedule, |id| status(&policy, &self.0.allowed, id));
         let pending = |upgrade: &Upgrade| {
             let package = status(upgrade.package);
             PackageUpgrade::new(package, upgrade.from_epoch, upgrade.revision, upgrade.is_decided)

@@ -96,7 +96,7 @@ impl Packages {
                 let work = || tasks.spawn(Box::pin(self.clone().work(step, id)));
                 running.entry((step, id)).or_insert_with(work);
             }
-            self.steer_worker();
+            self.update_worker_program();
             self.announce();
             let this = self.clone();
             blocking(move || this.remove_unreferenced()).await;
@@ -123,15 +123,11 @@ impl Packages {
     /// due.
     fn plan(&self) -> BTreeSet<(Step, PackageId)> {
         let (state, mut local) = (self.0.view.state(), lock(&self.0.local));
-        let situation = self.situation(&state, &local, None);
-        let old = situation.fallback().and_then(|digest| self.entry(&digest));
+        let policy = self.policy(&state, &local, None);
+        let old = policy.fallback().and_then(|digest| self.entry(&digest));
         let old = old.map(|entry| PackageId::of_index(&entry.index));
-        let wanted: BTreeMap<PackageId, bool> = situation
-            .schedule
-            .all()
-            .chain(old)
-            .map(|id| (id, situation.prepares(&id.digest)))
-            .collect();
+        let wanted: BTreeMap<PackageId, bool> =
+            policy.schedule.all().chain(old).map(|id| (id, policy.prepares(&id.digest))).collect();
         local.progress.retain(|digest, _| wanted.keys().any(|id| id.digest == *digest));
         let mut due = BTreeSet::new();
         for (id, prepares) in wanted {
@@ -215,7 +211,7 @@ impl Packages {
     fn announce(&self) {
         let (state, local, worker) =
             (self.0.view.state(), lock(&self.0.local), self.0.worker.get());
-        let situation = self.situation(&state, &local, worker.map(|(_, command)| command));
+        let policy = self.policy(&state, &local, worker.map(|(_, command)| command));
         let unreadable = local.consent_problem.as_ref().map(|problem| {
             let hint = "Remove the file, then run `ganglion package allow` again.";
             (Level::Problem, format!("No package is allowed: {problem}. {hint}"))
@@ -224,15 +220,15 @@ impl Packages {
         // `ganglion join` is about to ask for consent.
         let is_newcomer =
             self.provides_worker() && state.uid_of(&self.0.network.local_hotkey()).is_none();
-        let needs_consent = situation.upgrade_needs_consent();
+        let needs_consent = policy.upgrade_needs_consent();
         let needs_consent = needs_consent
             .map(|(level, text)| (if is_newcomer { Level::Info } else { level }, text));
         let all = [
-            ("upgrade_pending", situation.upgrade_pending()),
+            ("upgrade_pending", policy.upgrade_pending()),
             ("upgrade_needs_consent", unreadable.or(needs_consent)),
-            ("package_failed", situation.package_failed()),
+            ("package_failed", policy.package_failed()),
         ];
-        let (next, is_current) = (situation.preload(), !self.is_syncing());
+        let (next, is_current) = (policy.preload(), !self.is_syncing());
         drop(local);
         for (code, notice) in all {
             self.0.view.notices().update(code, notice.filter(|_| is_current));
@@ -288,16 +284,16 @@ impl Packages {
             return;
         }
         let (state, local) = (self.0.view.state(), lock(&self.0.local));
-        let situation = self.situation(&state, &local, None);
-        let current = situation.schedule.current;
+        let policy = self.policy(&state, &local, None);
+        let current = policy.schedule.current;
         let mined = current.filter(|id| {
             let has_miner = |ready: &Installed| ready.worker(Role::Miner).is_some();
-            matches!(situation.worker, Worker::Package(Role::Miner))
-                && situation.runnable(*id).is_ok_and(has_miner)
+            matches!(policy.worker, Worker::Package(Role::Miner))
+                && policy.runnable(*id).is_ok_and(has_miner)
         });
-        let allowed = current.filter(|id| situation.allows(&id.digest));
-        let is_confined = allowed.and_then(|id| situation.declares_confined(&id.digest));
-        let named = situation.schedule.all().map(|id| id.digest).chain(situation.fallback());
+        let allowed = current.filter(|id| policy.allows(&id.digest));
+        let is_confined = allowed.and_then(|id| policy.declares_confined(&id.digest));
+        let named = policy.schedule.all().map(|id| id.digest).chain(policy.fallback());
         let wanted: BTreeSet<String> =
             named.chain(local.progress.keys().copied()).map(|digest| digest.to_hex()).collect();
         drop(local);

@@ -38,7 +38,7 @@ use tokio::sync::Notify;
 
 use self::allow_list::AllowList;
 use self::follow::Persisted;
-use self::policy::{Progress, Situation, Worker};
+use self::policy::{PolicyInputs, Progress, Worker};
 use self::schedule::Schedule;
 use crate::sandbox::settings_of;
 use crate::submissions::{Store, lock};
@@ -149,7 +149,7 @@ impl Packages {
     /// consent.
     pub(crate) fn spawn_worker(&self, spec: WorkerSpec) -> WorkerHandle {
         let (state, command) = (self.0.view.state(), spec.command.clone());
-        let launch = self.situation(&state, &lock(&self.0.local), Some(&command)).launch();
+        let launch = self.policy(&state, &lock(&self.0.local), Some(&command)).launch();
         let worker = WorkerHandle::spawn_as(spec, launch);
         self.0.worker.get_or_init(|| (worker.clone(), command));
         worker
@@ -157,12 +157,12 @@ impl Packages {
 
     /// Switches the worker to the program that the certified state requires. This is called before
     /// each job, so that no round runs with another epoch's program.
-    pub(crate) fn steer_worker(&self) {
+    pub(crate) fn update_worker_program(&self) {
         let Some((worker, command)) = self.0.worker.get() else { return };
         // Read the state under the lock, so that a slower caller cannot apply an older state.
         let local = lock(&self.0.local);
         let state = self.0.view.state();
-        worker.set_launch(self.situation(&state, &local, Some(command)).launch());
+        worker.set_launch(self.policy(&state, &local, Some(command)).launch());
     }
 
     /// Returns the sandbox with the current package's runner, and that package's digest. Returns
@@ -173,7 +173,7 @@ impl Packages {
     pub(crate) fn sandbox(&self, state: &State) -> Result<Option<(Sandbox, Digest)>, String> {
         let Some(id) = of(state) else { return Ok(None) };
         let local = lock(&self.0.local);
-        match self.situation(state, &local, None).runnable(id) {
+        match self.policy(state, &local, None).runnable(id) {
             Ok(installed) => Ok(installed.sandbox.clone().map(|sandbox| (sandbox, id.digest))),
             Err(Launch::Wait(why) | Launch::Refuse(why)) => Err(why),
             Err(_) => Ok(None),
@@ -182,12 +182,12 @@ impl Packages {
 
     /// Collects the inputs for policy decisions. `command` is the command of the node's worker, if
     /// any.
-    fn situation<'a>(
+    fn policy<'a>(
         &'a self,
         state: &State,
         local: &'a LocalState,
         command: Option<&'a Vec<String>>,
-    ) -> Situation<'a> {
+    ) -> PolicyInputs<'a> {
         let me = state.uid_of(&self.0.network.local_hotkey());
         let role = me.and_then(|uid| state.participant(uid)).map(|me| me.role);
         let worker = match (self.0.package_worker, command) {
@@ -198,7 +198,7 @@ impl Packages {
             }
             (None, None) => Worker::None,
         };
-        Situation {
+        PolicyInputs {
             schedule: Schedule::of(state),
             worker,
             hosts_leader: self.0.hosts_leader,

@@ -163,7 +163,7 @@ fn equal_files_give_an_equal_digest_and_the_size_is_bounded() {
 }
 
 #[tokio::test]
-async fn a_peer_that_sends_other_bytes_is_skipped() {
+async fn skips_a_peer_that_sends_corrupt_data() {
     let large = "#".repeat(600_000);
     let mut subnet =
         Subnet::with(archive_of(&[("ganglion.toml", "description = 'd'"), ("a", &large)]));
@@ -216,7 +216,7 @@ async fn code_runs_only_while_it_has_consent() {
 }
 
 #[tokio::test]
-async fn a_failed_installer_is_quoted_by_its_last_lines_as_text() {
+async fn an_installer_error_quotes_its_last_output_lines_sanitised() {
     let mut command = tokio::process::Command::new("sh");
     command.args(["-c", r"seq 20000; printf '\033[2Jno https://u:secret@x.test/a\n' >&2; exit 1"]);
     let error = installer::run("cannot install r.txt", command).await.unwrap_err();

@@ -14,12 +14,13 @@ use tokio::time::{Instant, sleep};
 
 use super::pack::{index_of, parts};
 use super::{LOG, Packages};
-use crate::submissions::{AppendError, Entry, Store, Turn, blocking};
+use crate::submissions::{AppendError, Entry, Store, TransferLimits, blocking};
 
 const REQUEST_TIME: Duration = Duration::from_secs(10);
 /// Limits on downloading from one peer before moving to the next, so that a slow peer cannot stall
 /// the transfer.
-const TURN: Turn = Turn { window: 2, parts_max: usize::MAX, time: Duration::from_secs(10) };
+const PEER_LIMITS: TransferLimits =
+    TransferLimits { window: 2, parts_max: usize::MAX, time: Duration::from_secs(10) };
 /// Number of validators asked in one pass. `OTHERS_ASKED` other peers are asked too, since they may
 /// include the proposer's node.
 const VALIDATORS_ASKED: usize = 4;
@@ -179,7 +180,7 @@ impl Packages {
                 blocking(move || accept(&this.0.store, id, index)).await?
             }
         };
-        TURN.fetch(&entry, |number| self.ask(peer, id, Some(number)), drop).await
+        PEER_LIMITS.fetch(&entry, |number| self.ask(peer, id, Some(number)), drop).await
     }
 
     async fn ask(

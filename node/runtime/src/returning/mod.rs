@@ -64,12 +64,12 @@ impl PendingJump {
 
 /// The node's epoch at one moment, from which the speed of a sync is measured.
 #[derive(Clone, Copy)]
-struct Mark {
+struct SyncSample {
     time: Instant,
     epoch: u64,
 }
 
-impl Mark {
+impl SyncSample {
     fn now(view: &View) -> Self {
         Self { time: Instant::now(), epoch: view.state().epoch().get() }
     }
@@ -121,8 +121,8 @@ impl Returning {
 
     /// Monitors the sync until the task is aborted. Cancel safe.
     pub(crate) async fn run(mut self) {
-        let mut mark = Mark::now(&self.view);
-        self.report(Obstacle::read(&self.dir, mark.epoch, self.checkpoint));
+        let mut sample = SyncSample::now(&self.view);
+        self.report(Obstacle::read(&self.dir, sample.epoch, self.checkpoint));
         let (mut failures, mut retry_at) = (0, Instant::now());
         let mut adopted = self.last_adopted();
         loop {
@@ -136,12 +136,12 @@ impl Returning {
                 failures = 0;
             }
             sleep(POLL).await;
-            if !self.is_behind() || mark.is_catching_up(&self.view) {
-                mark = Mark::now(&self.view);
+            if !self.is_behind() || sample.is_catching_up(&self.view) {
+                sample = SyncSample::now(&self.view);
                 continue;
             }
             let is_stuck =
-                self.view.read(|now| now.stranded.is_some()) || mark.time.elapsed() >= STALL;
+                self.view.read(|now| now.stranded.is_some()) || sample.time.elapsed() >= STALL;
             let is_stopped = self.obstacle.as_ref().is_some_and(|known| known.is_conflict);
             if !is_stuck || is_stopped || Instant::now() < retry_at {
                 continue;
@@ -168,7 +168,7 @@ impl Returning {
     }
 
     async fn attempt(&self, failures: u32) -> Result<Jump, JumpError> {
-        let (state, began) = (self.view.state(), Mark::now(&self.view));
+        let (state, began) = (self.view.state(), SyncSample::now(&self.view));
         let files = self.reader.reader().ok_or(JumpError::NotNeeded)?.snapshots().clone();
         let jumper = Jumper {
             world: &self.peers,
@@ -252,7 +252,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn claims_do_not_send_a_node_that_keeps_pace_after_a_snapshot() {
+    fn a_node_that_decides_epochs_on_time_ignores_claims_that_it_is_behind() {
         let (mut now, time) =
             (View::new(hotkey(1), genesis(true)).now(), std::time::Instant::now());
         (now.behind, now.deadline) = (Some(Epoch::new(500)), Some(time + Duration::from_secs(600)));

@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fault_of_this_machine_asks_for_no_invitation() {
+    fn a_local_failure_does_not_suggest_a_new_invitation() {
         let asks = |error| Obstacle::new(&error, 5, None).notice().contains("invitation");
         assert!(asks(JumpError::NoSnapshot));
         assert!(!asks(JumpError::AnchorsUnreadable("refused".into())));

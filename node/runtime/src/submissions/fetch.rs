@@ -17,7 +17,7 @@ use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::entry::{AppendError, Entry};
-use super::{Submissions, Turn, blocking};
+use super::{Submissions, TransferLimits, blocking};
 
 /// Maximum number of parts in one run. A run also stops requesting parts after `RUN_TIME`.
 const RUN_PARTS: usize = 16;
@@ -202,10 +202,10 @@ impl Submissions {
     ) -> Result<Duration, RunError> {
         let is_slow = slow_peers.remove(&choice.peer);
         let _slow = if is_slow { self.0.fetch_permits.slow.acquire().await.ok() } else { None };
-        let turn = self.0.fetch_permits.all.acquire().await;
+        let permit = self.0.fetch_permits.all.acquire().await;
         let (began, mut run) = (Instant::now(), std::pin::pin!(self.run(row, choice)));
         let within_permit = timeout(RUN_TIME, &mut run).await;
-        drop(turn);
+        drop(permit);
         let ended = match within_permit {
             Ok(ended) => ended,
             Err(_) => run.await,
@@ -234,8 +234,8 @@ impl Submissions {
                 .increment(size);
             count += 1;
         };
-        let turn = Turn { window: choice.window, parts_max: RUN_PARTS, time: RUN_TIME };
-        turn.fetch(&entry, ask, stored).await?;
+        let limits = TransferLimits { window: choice.window, parts_max: RUN_PARTS, time: RUN_TIME };
+        limits.fetch(&entry, ask, stored).await?;
         Ok(began.elapsed() / u32::max(count, 1))
     }
 

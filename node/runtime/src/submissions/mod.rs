@@ -33,7 +33,7 @@ use ganglion_types::Hotkey;
 use tokio::sync::{Notify, Semaphore};
 use tokio::time::Instant;
 
-pub(crate) use self::parts::Turn;
+pub(crate) use self::parts::TransferLimits;
 pub(crate) use self::private::hosted;
 use self::reports::Reports;
 pub(crate) use self::reports::Round;
@@ -89,7 +89,7 @@ struct Shared {
     /// time.
     verifying: Semaphore,
     /// Limits the number of requests in flight for validators' reports.
-    asking: Semaphore,
+    report_permits: Semaphore,
 }
 
 impl Submissions {
@@ -110,7 +110,7 @@ impl Submissions {
             wake: Notify::new(),
             fetch_permits: fetch::FetchPermits::new(),
             verifying: Semaphore::new(1),
-            asking: Semaphore::new(peers::REPORT_REQUESTS),
+            report_permits: Semaphore::new(peers::REPORT_REQUESTS),
         }))
     }
 

@@ -12,7 +12,7 @@ use super::entry::{AppendError, Entry};
 
 /// Limits on downloading from one peer before the caller selects a peer again.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Turn {
+pub(crate) struct TransferLimits {
     /// Maximum number of part requests in flight.
     pub(crate) window: usize,
     pub(crate) parts_max: usize,
@@ -20,7 +20,7 @@ pub(crate) struct Turn {
     pub(crate) time: Duration,
 }
 
-impl Turn {
+impl TransferLimits {
     /// Requests the next missing parts with `ask`, and verifies and stores them in order. Calls
     /// `stored` with the size of each stored part.
     pub(crate) async fn fetch<E, F>(

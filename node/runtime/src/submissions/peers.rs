@@ -122,7 +122,7 @@ impl Submissions {
         committee.sort_by_key(|member| std::cmp::Reverse(member.stake));
         let asked = committee.iter().map(|member| {
             timeout_at(deadline, async {
-                let _permit = self.0.asking.acquire().await;
+                let _permit = self.0.report_permits.acquire().await;
                 self.ask(member.hotkey, row, Wanted::Report(true), REPORT_TIME).await
             })
         });

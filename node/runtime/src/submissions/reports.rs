@@ -82,12 +82,12 @@ struct Report {
 
 /// The leader against which a round is compared: the epoch in which it took the lead, and its score
 /// in that round.
-type Rival = (Option<u64>, Option<i64>);
+type LeaderResult = (Option<u64>, Option<i64>);
 
 impl Report {
     /// Adds a round whose weights have been revealed. Resets the means when the trial restarts, as
     /// the ledger does.
-    fn publish(&mut self, row: &Submission, round: Round, (leader, leader_score): Rival) {
+    fn publish(&mut self, row: &Submission, round: Round, (leader, leader_score): LeaderResult) {
         let starts = row.starts.map_or(0, Epoch::get);
         if (starts..row.decided_at.map_or(u64::MAX, Epoch::get)).contains(&round.epoch) {
             if self.trial.replace((starts, leader)) != Some((starts, leader)) {

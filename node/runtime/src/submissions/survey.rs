@@ -34,7 +34,7 @@ const PAUSE_MIN: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(30);
 /// Delay before a survey, which lets the validators certify the epoch that this node has just
 /// certified.
-const HEAD_START: Duration = Duration::from_millis(100);
+const START_DELAY: Duration = Duration::from_millis(100);
 /// Maximum time that an API request waits for a running survey if the cache is recent.
 const SHORT_WAIT: Duration = Duration::from_millis(600);
 /// Number of epochs after which the report on a submission that is no longer evaluated is
@@ -46,7 +46,7 @@ const FINAL_EPOCHS: u64 = 64;
 pub(super) struct Survey {
     /// For each submission and validator, the epoch of the last request and the figures in its
     /// response.
-    answers: BTreeMap<EntryId, BTreeMap<Hotkey, (u64, Option<Figures>)>>,
+    responses: BTreeMap<EntryId, BTreeMap<Hotkey, (u64, Option<Figures>)>>,
     /// The cached medians; `None` if `responses` has changed since they were computed.
     medians: Option<Arc<Reported>>,
     /// The epoch of the last survey, and the deadline until which API requests wait for its
@@ -70,8 +70,8 @@ struct Subject {
 impl Subject {
     /// Returns whether a report requested in epoch `requested_at` includes the submission's last
     /// round.
-    fn is_final(&self, asked: u64) -> bool {
-        self.ended.is_some_and(|ended| asked > ended.get() + 1)
+    fn is_final(&self, requested_at: u64) -> bool {
+        self.ended.is_some_and(|ended| requested_at > ended.get() + 1)
     }
 }
 
@@ -119,12 +119,12 @@ impl Survey {
     /// surveyed.
     fn prune(&mut self, subjects: &[Subject], validators: &[(Hotkey, u64)], epoch: u64) {
         self.medians = None;
-        self.answers.retain(|id, answers| {
+        self.responses.retain(|id, responses| {
             let Some(subject) = subjects.iter().find(|subject| subject.id == *id) else {
                 return false;
             };
-            answers.retain(|validator, (asked, _)| {
-                let is_current = *asked + 1 >= subject.ended.map_or(epoch, Epoch::get);
+            responses.retain(|validator, (requested_at, _)| {
+                let is_current = *requested_at + 1 >= subject.ended.map_or(epoch, Epoch::get);
                 is_current && validators.iter().any(|(hotkey, _)| hotkey == validator)
             });
             true
@@ -135,25 +135,28 @@ impl Survey {
     fn promote_leader(&mut self, state: &State) {
         if let Some(uid) = state.leader_uid()
             && let Some(row) = state.submissions().get(&uid)
-            && let Some(answers) = self.answers.remove(&EntryId::Submitted(uid, row.submitted_at))
+            && let Some(responses) =
+                self.responses.remove(&EntryId::Submitted(uid, row.submitted_at))
         {
-            self.answers.entry(EntryId::of(uid, row)).or_insert(answers);
+            self.responses.entry(EntryId::of(uid, row)).or_insert(responses);
             self.medians = None;
         }
     }
 
     fn is_due(&self, subject: &Subject, validator: &Hotkey, epoch: u64) -> bool {
-        let answer = self.answers.get(&subject.id).and_then(|all| all.get(validator));
-        answer.is_none_or(|(asked, _)| !subject.is_final(*asked) || asked + FINAL_EPOCHS <= epoch)
+        let response = self.responses.get(&subject.id).and_then(|all| all.get(validator));
+        response.is_none_or(|(requested_at, _)| {
+            !subject.is_final(*requested_at) || requested_at + FINAL_EPOCHS <= epoch
+        })
     }
 
     fn medians(&mut self, state: &State) -> Arc<Reported> {
         let compute = || {
             let validators = validators(state);
             let total = state.committee_stake().get();
-            let all = self.answers.iter().filter_map(|(id, answers)| {
+            let all = self.responses.iter().filter_map(|(id, responses)| {
                 let reports = validators.iter().filter_map(|(validator, stake)| {
-                    Some((answers.get(validator)?.1.as_ref()?, *stake))
+                    Some((responses.get(validator)?.1.as_ref()?, *stake))
                 });
                 Some((*id, medians(&reports.collect::<Vec<_>>(), total)?))
             });
@@ -182,7 +185,7 @@ impl Submissions {
             && let Ok(running) = Arc::clone(&survey.running).try_lock_owned()
         {
             // A syncing node passes many epochs per second, so even a new epoch needs a pause.
-            let start = survey.ended.map_or(now, |ended| ended + PAUSE_MIN).max(now + HEAD_START);
+            let start = survey.ended.map_or(now, |ended| ended + PAUSE_MIN).max(now + START_DELAY);
             let has_verdict =
                 state.submissions().values().any(|row| row.decided_at == Some(state.epoch()));
             let is_recent = age == 0 || (age == 1 && !has_verdict);
@@ -204,12 +207,12 @@ impl Submissions {
         let (subjects, validators, epoch) =
             (subjects(state), validators(state), state.epoch().get());
         lock(&self.0.survey).prune(&subjects, &validators, epoch);
-        let ask = |(validator, _)| self.survey_one(validator, &subjects, epoch);
+        let ask = |(validator, _)| self.survey_validator(validator, &subjects, epoch);
         stream::iter(validators).for_each_concurrent(VALIDATORS_AT_ONCE, ask).await;
     }
 
     /// Requests one validator's reports, until a request fails.
-    async fn survey_one(&self, validator: Hotkey, subjects: &[Subject], epoch: u64) {
+    async fn survey_validator(&self, validator: Hotkey, subjects: &[Subject], epoch: u64) {
         let due = subjects
             .iter()
             .filter(|subject| lock(&self.0.survey).is_due(subject, &validator, epoch));
@@ -219,14 +222,14 @@ impl Submissions {
             .collect();
         let ask =
             |(id, request)| async move { (id, self.send(validator, request, REPORT_TIME).await) };
-        let mut answers = stream::iter(due).map(ask).buffered(REQUESTS_AT_ONCE);
-        while let Some((id, Ok(answer))) = answers.next().await {
-            let figures = match &answer.content {
+        let mut responses = stream::iter(due).map(ask).buffered(REQUESTS_AT_ONCE);
+        while let Some((id, Ok(response))) = responses.next().await {
+            let figures = match &response.content {
                 Some(Content::Report(report)) => Figures::of(report),
                 _ => None,
             };
             let mut survey = lock(&self.0.survey);
-            survey.answers.entry(id).or_default().insert(validator, (epoch, figures));
+            survey.responses.entry(id).or_default().insert(validator, (epoch, figures));
             survey.medians = None;
         }
     }

@@ -236,7 +236,7 @@ async fn bytes_are_served_once_certified_and_pass_between_validators() {
 }
 
 #[tokio::test]
-async fn miners_that_withhold_lie_or_send_no_archive_fail_alone() {
+async fn withheld_corrupt_and_invalid_archives_do_not_affect_other_submissions() {
     let (mut subnet, [a, b, c, d, e]) = (Subnet::new(), dirs());
     let silent = subnet.node(3, &a, Options::default(), PeerKind::Silent).await;
     let corrupting = subnet.node(4, &b, Options::default(), PeerKind::Corrupting).await;
@@ -260,7 +260,7 @@ async fn miners_that_withhold_lie_or_send_no_archive_fail_alone() {
 }
 
 #[tokio::test]
-async fn a_rival_that_repeats_a_commitment_has_no_bytes_and_its_own_report() {
+async fn a_copied_commitment_gets_no_archive_and_a_separate_report() {
     let (mut subnet, [a, b]) = (Subnet::new(), dirs());
     let (miner, validator) = (subnet.honest(3, &a).await, subnet.honest(1, &b).await);
     let original = subnet.submit(3, &miner, &archive(7)).await;

@@ -47,7 +47,7 @@ pub(super) fn majority_scores(
         return None;
     }
     let mut majority: BTreeMap<usize, (i64, Digest)> = BTreeMap::new();
-    for ((task, answer), count) in super::super::tasks::sharers(responses) {
+    for ((task, answer), count) in super::super::tasks::answer_counts(responses) {
         let best = majority.entry(task).or_insert((count, answer));
         *best = (*best).max((count, answer));
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use ganglion_types::marking::{Lines, NO_SCORE, Tag, quantize, tag};
 use ganglion_types::{Digest, Hotkey, Uid};
 
-use super::super::tasks::sharers;
+use super::super::tasks::answer_counts;
 use crate::input::Response;
 
 /// The miners' answers and the worker's scores for them.
@@ -38,12 +38,13 @@ impl ScoredBatch {
     ) -> Self {
         let ScoredAnswers { responses, scores } = answers;
         let scores: BTreeMap<_, _> = scores.iter().map(|(miner, each)| (miner, each)).collect();
-        let sharers = is_shared.then(|| sharers(responses));
+        let answer_counts = is_shared.then(|| answer_counts(responses));
         let column = |response: &Response| {
             let scores = scores.get(&response.hotkey)?;
             let score = |task: &usize| {
                 let output = response.outputs.get(*task).filter(|output| !output.is_empty())?;
-                let shared = sharers.as_ref().and_then(|all| all.get(&(*task, output.digest())));
+                let shared =
+                    answer_counts.as_ref().and_then(|all| all.get(&(*task, output.digest())));
                 (*scores.get(*task)?)?.checked_div(shared.copied().unwrap_or(1)).map(quantize)
             };
             let scores = tasks.iter().map(|task| score(task).unwrap_or(NO_SCORE)).collect();

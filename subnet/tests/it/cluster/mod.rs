@@ -1,7 +1,7 @@
 //! A seeded simulation of the clock, network, disks and workers of a few participants.
 
-mod exchanged;
 mod host;
+mod traffic;
 mod workers;
 
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap, VecDeque};
@@ -24,8 +24,8 @@ use ganglion_types::{
     Hyperparameters, Manifest, Phases, Rao, Role, TaskSpec, proto, seed, sign,
 };
 
-use exchanged::Exchanged;
 use host::{Out, TestHost, lose_proposals};
+use traffic::Traffic;
 use workers::Workers;
 
 pub(crate) const EPOCH_MS: u64 = 10_000;
@@ -83,7 +83,7 @@ pub(crate) struct Node {
     runner: Option<Runner<TestHost>>,
     kept: Option<TestHost>,
     /// Counts restarts, so that events addressed to an earlier process are dropped.
-    life: u64,
+    incarnation: u64,
     /// The percentage of tasks that a miner answers correctly.
     pub(crate) skill: u64,
     asked: BTreeMap<AnswerToken, (usize, AskId, &'static str)>,
@@ -105,9 +105,9 @@ pub(crate) struct Cluster {
     /// Gossip deliveries lost per thousand.
     pub(crate) loss: u64,
     /// Nodes that neither receive nor deliver gossip.
-    pub(crate) deaf: BTreeSet<usize>,
+    pub(crate) without_gossip: BTreeSet<usize>,
     /// The anti-entropy traffic of all nodes, in requests and responses.
-    pub(crate) exchanged: Exchanged,
+    pub(crate) traffic: Traffic,
     pub(crate) stopped: Vec<(usize, String)>,
     /// A node whose statuses claim an epoch far ahead, which it never delivers.
     pub(crate) byzantine: Option<usize>,
@@ -118,18 +118,18 @@ pub(crate) struct Cluster {
     /// The state that every disk starts from, if it is not the genesis.
     origin: Option<State>,
     /// Whether the process with the corrupted state has also lost its last cut.
-    pub(crate) forgetful: bool,
+    pub(crate) loses_last_cut: bool,
     /// Whether all requests for stages go unanswered.
-    pub(crate) deaf_to_stages: bool,
+    pub(crate) ignores_stage_requests: bool,
     /// Whether all requests for list bodies go unanswered.
     pub(crate) withholds_bodies: bool,
     /// How far every wall clock is behind, in milliseconds.
     pub(crate) clock_lag: u64,
     /// Whether all proposals are dropped.
-    pub(crate) unproposed: bool,
+    pub(crate) drops_proposals: bool,
     pub(crate) workers: Workers,
     /// A node that answers its next request for epochs with these.
-    feign: Option<(usize, proto::Epochs)>,
+    forged_epochs: Option<(usize, proto::Epochs)>,
 }
 
 pub(crate) fn key(byte: u8) -> SigningKey {
@@ -219,7 +219,7 @@ impl Cluster {
                     key,
                     runner: None,
                     kept: Some(TestHost::fresh()),
-                    life: 0,
+                    incarnation: 0,
                     skill: at
                         .checked_sub(validators)
                         .and_then(|n| skills.get(n))
@@ -240,20 +240,20 @@ impl Cluster {
             random: Random(seed),
             cut: BTreeSet::new(),
             loss: 0,
-            deaf: BTreeSet::new(),
-            exchanged: Exchanged::default(),
+            without_gossip: BTreeSet::new(),
+            traffic: Traffic::default(),
             stopped: Vec::new(),
             byzantine: None,
             behaviours: behaviours.iter().copied().collect(),
             corrupt: None,
             origin: None,
-            forgetful: false,
-            deaf_to_stages: false,
+            loses_last_cut: false,
+            ignores_stage_requests: false,
             withholds_bodies: false,
             clock_lag: 0,
-            unproposed: false,
+            drops_proposals: false,
             workers: Workers::default(),
-            feign: None,
+            forged_epochs: None,
         };
         for at in 0..many {
             cluster.start(at);
@@ -268,7 +268,7 @@ impl Cluster {
             key,
             runner: None,
             kept: Some(TestHost::fresh()),
-            life: 0,
+            incarnation: 0,
             skill,
             asked: BTreeMap::new(),
             next_token: 0,
@@ -341,10 +341,10 @@ impl Cluster {
         };
         if let Some(corrupt) = self.corrupt.take() {
             state = corrupt(state);
-            last = last.filter(|_| !self.forgetful);
+            last = last.filter(|_| !self.loses_last_cut);
         }
         let node = &mut self.nodes[at];
-        node.life += 1;
+        node.incarnation += 1;
         let config = Config {
             key: Some(node.key.clone()),
             manifest: Arc::clone(&self.manifest),
@@ -358,8 +358,8 @@ impl Cluster {
         let mut participant = Participant::new(config, state, recovered).unwrap();
         participant.restore_supplied(host.local.get(LOCAL_SUPPLIED).map_or(&[], Vec::as_slice));
         node.runner = Some(Runner::new(participant, host));
-        let life = node.life;
-        self.push(0, Event::Input(at, life, Input::Started));
+        let incarnation = node.incarnation;
+        self.push(0, Event::Input(at, incarnation, Input::Started));
         for other in 0..self.nodes.len() {
             if other != at && self.is_running(other) {
                 self.connect(at, other);
@@ -369,7 +369,7 @@ impl Cluster {
 
     fn connect(&mut self, a: usize, b: usize) {
         let (ka, kb) = (self.nodes[a].hotkey, self.nodes[b].hotkey);
-        let (la, lb) = (self.nodes[a].life, self.nodes[b].life);
+        let (la, lb) = (self.nodes[a].incarnation, self.nodes[b].incarnation);
         self.push(50, Event::Input(a, la, Input::Connected(kb)));
         self.push(50, Event::Input(b, lb, Input::Connected(ka)));
     }
@@ -391,8 +391,8 @@ impl Cluster {
         self.nodes[at].made.clear();
         for other in 0..self.nodes.len() {
             if other != at && self.is_running(other) {
-                let life = self.nodes[other].life;
-                self.push(1, Event::Input(other, life, Input::Disconnected(hotkey)));
+                let incarnation = self.nodes[other].incarnation;
+                self.push(1, Event::Input(other, incarnation, Input::Disconnected(hotkey)));
             }
         }
     }
@@ -442,20 +442,20 @@ impl Cluster {
     }
 
     pub(crate) fn submit(&mut self, at: usize, bytes: Vec<u8>) {
-        let life = self.nodes[at].life;
-        self.push(0, Event::Input(at, life, Input::Submit { ticket: Ticket(1), bytes }));
+        let incarnation = self.nodes[at].incarnation;
+        self.push(0, Event::Input(at, incarnation, Input::Submit { ticket: Ticket(1), bytes }));
     }
 
     /// Gives one node gossip as if a peer had sent it.
     pub(crate) fn inject(&mut self, to: usize, from: Hotkey, channel: Channel, bytes: Vec<u8>) {
-        let (life, token) = (self.nodes[to].life, GossipToken(u64::MAX));
-        self.push(1, Event::Input(to, life, Input::Gossip { from, token, channel, bytes }));
+        let (incarnation, token) = (self.nodes[to].incarnation, GossipToken(u64::MAX));
+        self.push(1, Event::Input(to, incarnation, Input::Gossip { from, token, channel, bytes }));
     }
 
     /// Makes node `from` claim the cut of `bundle` to node `to`, and serve `bundle` when asked for
     /// it.
     pub(crate) fn answer_epochs(&mut self, to: usize, from: usize, bundle: &EpochBundle) {
-        self.feign = Some((from, proto::Epochs { epochs: vec![bundle.to_proto()] }));
+        self.forged_epochs = Some((from, proto::Epochs { epochs: vec![bundle.to_proto()] }));
         let (epoch, cut) = (bundle.cut.epoch.get(), bundle.cut.id().as_bytes().to_vec());
         let mine = Some(proto::Status { epoch, cut, oldest: 1, forked: 0 });
         let request = proto::request::Request::Status(proto::StatusRequest { mine });
@@ -530,8 +530,8 @@ impl Cluster {
 
     fn deliver(&mut self, event: Event) {
         match event {
-            Event::Input(at, life, input) => {
-                if self.nodes[at].life == life {
+            Event::Input(at, incarnation, input) => {
+                if self.nodes[at].incarnation == incarnation {
                     self.give(at, input);
                 }
             }
@@ -541,8 +541,8 @@ impl Cluster {
                     let answer = Event::Answer { from: to, to: from, id, response: None };
                     return self.push(9_000, answer);
                 }
-                if epochs && self.feign.as_ref().is_some_and(|(node, _)| *node == to) {
-                    let (_, epochs) = self.feign.take().unwrap();
+                if epochs && self.forged_epochs.as_ref().is_some_and(|(node, _)| *node == to) {
+                    let (_, epochs) = self.forged_epochs.take().unwrap();
                     let response = proto::response::Response::Epochs(epochs);
                     let response = Some(proto::Response { response: Some(response) });
                     return self.push(20, Event::Answer { from: to, to: from, id, response });
@@ -550,7 +550,7 @@ impl Cluster {
                 let stages = matches!(request.request, Some(proto::request::Request::Stages(_)));
                 let bodies =
                     matches!(request.request, Some(proto::request::Request::ListBodies(_)));
-                if (self.deaf_to_stages && stages) || (self.withholds_bodies && bodies) {
+                if (self.ignores_stage_requests && stages) || (self.withholds_bodies && bodies) {
                     return self.push(20, Event::Answer { from: to, to: from, id, response: None });
                 }
                 if !self.is_running(to) || self.cut.contains(&(from, to)) {
@@ -592,7 +592,7 @@ impl Cluster {
     }
 
     fn carry(&mut self, at: usize, mut out: Out) {
-        if self.unproposed && !lose_proposals(&mut out) {
+        if self.drops_proposals && !lose_proposals(&mut out) {
             return;
         }
         match out {
@@ -600,19 +600,21 @@ impl Cluster {
                 let from = self.nodes[at].hotkey;
                 for to in 0..self.nodes.len() {
                     let lost = self.loss > 0 && self.random.below(1_000) < self.loss;
-                    let lost = lost || self.deaf.contains(&at) || self.deaf.contains(&to);
+                    let lost = lost
+                        || self.without_gossip.contains(&at)
+                        || self.without_gossip.contains(&to);
                     if to == at || lost || self.cut.contains(&(at, to)) || !self.is_running(to) {
                         continue;
                     }
                     let (after, token, bytes) =
                         (self.delay(), GossipToken(self.order), bytes.clone());
-                    let life = self.nodes[to].life;
+                    let incarnation = self.nodes[to].incarnation;
                     let input = Input::Gossip { from, token, channel, bytes };
-                    self.push(after, Event::Input(to, life, input));
+                    self.push(after, Event::Input(to, incarnation, input));
                 }
             }
             Out::Ask(id, peer, request) => {
-                self.exchanged.request(&request);
+                self.traffic.request(&request);
                 let after = self.delay();
                 let to = self.nodes.iter().position(|node| node.hotkey == peer).unwrap();
                 self.push(after, Event::Ask { from: at, to, id, request });
@@ -636,7 +638,7 @@ impl Cluster {
                 if !matches!(response.response, Some(proto::response::Response::Refused(_))) {
                     assert_eq!(answered_kind(&response), kind);
                 }
-                self.exchanged.response(&response);
+                self.traffic.response(&response);
                 let after = self.delay();
                 self.push(after, Event::Answer { from: at, to, id, response: Some(response) });
             }

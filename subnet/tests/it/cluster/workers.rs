@@ -71,7 +71,8 @@ impl Cluster {
     pub(super) fn work(&mut self, at: usize, job: Job) {
         let bundled = self.manifest.task.uses_bundles();
         if let (Job::Score { job, .. }, Some(weigh)) = (&job, self.workers.weigh) {
-            self.push(40, Event::Input(at, self.nodes[at].life, Input::Extension(weigh(*job))));
+            let weighed = Input::Extension(weigh(*job));
+            self.push(40, Event::Input(at, self.nodes[at].incarnation, weighed));
         }
         let (after, input) = match job {
             Job::MakeTasks { job, .. } if self.workers.without_tasks.contains(&at) => {
@@ -136,6 +137,6 @@ impl Cluster {
             }
             Job::Feedback(_) => return,
         };
-        self.push(after, Event::Input(at, self.nodes[at].life, input));
+        self.push(after, Event::Input(at, self.nodes[at].incarnation, input));
     }
 }

@@ -410,7 +410,7 @@ fn a_changed_byte_is_reported_with_the_name_of_its_format() {
 }
 
 #[test]
-fn no_kind_and_no_operation_is_left_out() {
+fn frozen_vectors_cover_every_kind_and_operation() {
     let names: BTreeSet<String> = lines().into_iter().map(|line| line.name).collect();
     for kind in Kind::ALL {
         let name = match kind {

@@ -158,7 +158,7 @@ pub(super) fn lines() -> Vec<Line> {
 }
 
 #[test]
-fn no_request_and_no_response_is_left_out() {
+fn frozen_vectors_cover_every_request_and_response() {
     let proto = include_str!("../../../../docs/spec/proto/rpc.proto");
     for (of, held) in [("request", requests().len()), ("response", responses().len())] {
         let (_, fields) = proto.split_once(&format!("oneof {of} {{")).unwrap();

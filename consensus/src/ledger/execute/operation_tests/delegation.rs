@@ -47,7 +47,7 @@ fn undelegated_stake_leaves_like_any_other_and_never_as_dust() {
 }
 
 #[test]
-fn delegations_that_break_a_rule_fail_by_its_name() {
+fn invalid_delegations_fail_with_specific_errors() {
     let subnet = Subnet::new(&[30, 10], 1);
     let state = genesis(&subnet);
     let least = Rao::new(1_000_000);

@@ -124,7 +124,7 @@ fn a_hotkey_changes_its_role_and_its_chain() {
 }
 
 #[test]
-fn a_rotated_hotkey_passes_everything_on() {
+fn rotation_transfers_all_state_to_the_new_hotkey() {
     let subnet = Subnet::with(&[30 * UNIT, 20 * UNIT], 1, short_unbonding(4));
     let row = subnet.weights(0, 1, 1, &[(2, MAX)]);
     let state = close(&genesis(&subnet), &[row, subnet.stake(0, 0, 9 * UNIT)]);
@@ -162,7 +162,7 @@ fn rotating_to_a_former_hotkey_does_not_allow_replaying_its_operations() {
 }
 
 #[test]
-fn rotations_that_break_a_rule_fail_by_its_name() {
+fn invalid_rotations_fail_with_specific_errors() {
     let subnet = Subnet::new(&[30, 20], 1);
     let state = genesis(&subnet);
     assert_eq!(
@@ -192,7 +192,7 @@ fn rotations_that_break_a_rule_fail_by_its_name() {
 }
 
 #[test]
-fn a_uid_changes_its_hotkey_once_while_a_former_one_is_remembered() {
+fn a_uid_cannot_rotate_again_while_its_former_hotkey_is_retained() {
     let subnet = Subnet::with(&[30, 20], 1, short_unbonding(4));
     let state = done(&genesis(&subnet), &[subnet.rotate(1, 0, 1, 30)]);
     let early = Failure::TooSoon { again: Epoch::new(6) };
@@ -205,7 +205,7 @@ fn a_uid_changes_its_hotkey_once_while_a_former_one_is_remembered() {
 }
 
 #[test]
-fn a_slashed_hotkey_comes_back_when_its_offences_are_past() {
+fn a_slashed_hotkey_can_register_again_once_its_offences_expire() {
     let subnet = Subnet::with(&[30, 20], 1, short_unbonding(4));
     let offence = subnet.double_vote(1, 2);
     let state = done(&wait(genesis(&subnet), 1), std::slice::from_ref(&offence));

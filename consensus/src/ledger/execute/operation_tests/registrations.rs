@@ -38,7 +38,7 @@ fn the_burn_price_stays_within_its_bounds() {
 }
 
 #[test]
-fn registrations_by_burn_that_break_a_rule_fail_by_its_name() {
+fn invalid_burn_registrations_fail_with_specific_errors() {
     let subnet = Subnet::with(&[30], 2, |m| m.hyperparameters.max_registrations_per_epoch = 1);
     let state = genesis(&subnet);
     let max = Rao::new(UNIT - 1);

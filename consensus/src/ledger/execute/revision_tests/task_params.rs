@@ -46,7 +46,7 @@ fn a_member_needs_more_than_two_thirds_and_may_name_a_later_epoch() {
 }
 
 #[test]
-fn without_approval_it_lapses_and_changes_nothing() {
+fn an_unapproved_task_params_revision_lapses_without_effect() {
     let subnet = subnet();
     let mut state = done(&genesis(&subnet), &[subnet.revise_model(0, 0, 0, "second")]);
     state.chain.epoch = Epoch::new(1_000);
@@ -55,7 +55,7 @@ fn without_approval_it_lapses_and_changes_nothing() {
 }
 
 #[test]
-fn of_two_for_one_epoch_the_higher_number_stays_and_an_empty_table_can_be_revised() {
+fn the_later_revision_for_an_epoch_wins_and_empty_params_can_be_revised() {
     let subnet = subnet();
     let (effective, params) = (Epoch::GENESIS, TaskParams::default());
     let clear = subnet.operation(3, 1, Operation::ReviseTaskParams { effective, params });
@@ -66,7 +66,7 @@ fn of_two_for_one_epoch_the_higher_number_stays_and_an_empty_table_can_be_revise
 }
 
 #[test]
-fn it_shares_the_rules_and_bounds_of_other_revisions() {
+fn task_params_revisions_follow_the_rules_and_bounds_of_other_revisions() {
     let subnet = subnet();
     let state = genesis(&subnet);
     assert_eq!(refusal(&state, &subnet.revise_model(4, 0, 0, "x")), "no_voice");

@@ -238,7 +238,7 @@ fn reveals_are_executed_by_the_epoch_of_their_commits() {
 }
 
 #[test]
-fn of_several_reveals_of_one_commit_one_counts() {
+fn only_one_reveal_per_commit_counts() {
     let subnet = commit_reveal_subnet(1);
     let row = [(2, MAX)];
     let state = close(&genesis(&subnet), &[subnet.commit(0, 1, 1, &row)]);
@@ -251,7 +251,7 @@ fn of_several_reveals_of_one_commit_one_counts() {
 }
 
 #[test]
-fn of_several_commits_the_highest_number_counts() {
+fn the_commit_with_the_highest_sequence_number_wins() {
     let subnet = commit_reveal_subnet(1);
     let commits = [(1, 10), (3, 30), (2, 20)]
         .map(|(seq, value)| subnet.commit(0, 1, seq, &[(2, MAX), (3, value)]));
@@ -268,7 +268,7 @@ fn of_several_commits_the_highest_number_counts() {
 }
 
 #[test]
-fn two_commits_with_one_number_cost_the_epoch_and_not_the_row() {
+fn commit_equivocation_forfeits_the_epoch_but_keeps_stored_weights() {
     let subnet = commit_reveal_subnet(1);
     let row = [(2, MAX)];
     let state = close(&genesis(&subnet), &[0, 1].map(|n| subnet.commit(n, 1, 1, &row)));
@@ -321,7 +321,7 @@ fn a_commit_may_be_revealed_within_its_grace_and_then_expires() {
 }
 
 #[test]
-fn an_expired_commit_leaves_a_newer_row_alone() {
+fn an_expired_commit_does_not_delete_newer_weights() {
     let subnet = commit_reveal_subnet(1);
     let (old, new) = ([(2, MAX)], [(3, MAX)]);
     let state = close(&genesis(&subnet), &[subnet.commit(0, 1, 1, &old)]);

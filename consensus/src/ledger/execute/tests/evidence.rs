@@ -245,7 +245,7 @@ fn items_of_a_validator_slashed_in_the_same_cut_have_no_effect() {
 }
 
 #[test]
-fn two_rows_with_one_number_cost_the_row_also_when_seen_later() {
+fn late_evidence_of_weight_equivocation_still_forfeits_the_weights() {
     let subnet = subnet();
     let rows = [&[(3, MAX)][..], &[(4, MAX)]].map(|row| subnet.weights(1, 1, 7, row));
     let evidence = subnet.double_items(&rows[0], &rows[1]);
@@ -266,7 +266,7 @@ fn two_rows_with_one_number_cost_the_row_also_when_seen_later() {
 }
 
 #[test]
-fn two_commits_with_one_number_cost_the_epoch_until_it_is_past() {
+fn evidence_of_commit_equivocation_applies_until_its_epoch_has_passed() {
     let subnet = subnet_with(|m| m.hyperparameters.commit_reveal_weights_enabled = true);
     let (row, other) = ([(3, MAX)], [(4, MAX)]);
     let commits = [subnet.commit(1, 1, 7, &row), subnet.commit(1, 1, 7, &other)];

@@ -26,7 +26,7 @@ fn rotation() -> (Arc<State>, Arc<State>) {
 }
 
 #[test]
-fn a_gateway_that_fails_for_everybody_does_not_hide_what_the_others_show() {
+fn a_broken_gateway_does_not_mask_probe_results_from_other_gateways() {
     let (service, cheat) = (Service::default(), Hotkey::new([2; 32]));
     service.record(MINER, 0, Ok(()));
     fail(&service, cheat, 0, "");
@@ -45,7 +45,7 @@ fn a_penalty_ends_when_the_validator_may_no_longer_probe() {
 }
 
 #[test]
-fn a_miner_learns_that_probes_failed_and_nothing_of_the_call() {
+fn the_probe_summary_does_not_identify_the_failed_call() {
     let service = Service::default();
     service.record(MINER, 1, Err((ProbeFailure::Busy, "request 4711 was not served".into())));
     let summary = service.summary(&MINER).unwrap();
@@ -74,7 +74,7 @@ fn one_outage_is_forgiven_and_the_next_only_after_many_passed_probes() {
 }
 
 #[test]
-fn users_calls_lower_a_factor_and_the_miner_is_told_why() {
+fn failed_user_calls_lower_the_service_factor_with_an_explanation() {
     let (service, cheat) = (Service::default(), Hotkey::new([2; 32]));
     let miners = [(0, MINER), (1, cheat)].map(|(uid, hotkey)| Miner { uid, hotkey, incentive: 1 });
     for _ in 0..16 {

@@ -11,7 +11,7 @@ use ganglion_worker::MadeTask;
 use ganglion_worker::internal::Environment;
 use tokio::time::{Instant, timeout_at};
 
-use super::{Entry, Round, Stop, VOID_VERDICTS, VoidRound};
+use super::{Entry, Round, Stop, VOID_TURNS_MAX, VoidRound};
 use crate::jobs::turns::{Excuse, Problem, Slot};
 use crate::jobs::validating::RoundTasks;
 use crate::submissions::Unpacked;
@@ -96,7 +96,7 @@ impl Round<'_> {
         self.needs_check = true;
         // The leader is excused more often, because it usually runs first and so encounters most
         // outages of the environment.
-        let excuses = if entry.is_leader() { self.probation } else { VOID_VERDICTS };
+        let excuses = if entry.is_leader() { self.probation } else { VOID_TURNS_MAX };
         if self.history.of(&entry.key()).excuse(Excuse::Void, excuses) {
             return Err(stop);
         }

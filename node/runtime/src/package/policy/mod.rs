@@ -43,7 +43,7 @@ pub(super) enum Worker<'a> {
 
 /// The inputs to all package policy decisions.
 #[derive(Debug)]
-pub(super) struct Situation<'a> {
+pub(super) struct PolicyInputs<'a> {
     pub(super) schedule: Schedule,
     pub(super) worker: Worker<'a>,
     pub(super) hosts_leader: bool,
@@ -61,7 +61,7 @@ pub(super) struct Situation<'a> {
 
 type Notice = Option<(Level, String)>;
 
-impl Situation<'_> {
+impl PolicyInputs<'_> {
     fn progress(&self, id: PackageId) -> Option<&Progress> {
         self.progress.get(&id.digest)
     }

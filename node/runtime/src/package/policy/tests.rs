@@ -42,11 +42,11 @@ impl Case {
         }
     }
 
-    fn at<'a>(&'a self, epoch: u64, worker: Worker<'a>) -> Situation<'a> {
+    fn at<'a>(&'a self, epoch: u64, worker: Worker<'a>) -> PolicyInputs<'a> {
         let upgrade = Upgrade { package: id(2), revision: 7, from_epoch: 10, is_decided: true };
         let (current, upgrades) = if epoch < 10 { (1, vec![upgrade]) } else { (2, Vec::new()) };
         let (genesis, current) = (Some(id(1)), Some(id(current)));
-        Situation {
+        PolicyInputs {
             schedule: Schedule { epoch, epoch_ms: 60_000, genesis, current, upgrades },
             worker,
             hosts_leader: false,
@@ -60,8 +60,8 @@ impl Case {
     }
 }
 
-fn runs(situation: &Situation<'_>) -> Option<String> {
-    match situation.launch() {
+fn runs(policy: &PolicyInputs<'_>) -> Option<String> {
+    match policy.launch() {
         Launch::Run(program) => Some(program.command[0].clone()),
         _ => None,
     }
@@ -147,9 +147,9 @@ fn an_upgrade_that_drops_confinement_needs_consent_by_its_digest() {
         assert_eq!(notice.is_some_and(|(_, text)| text.contains("no longer confined")), !is_named);
         // After the upgrade or a restart, only `was_confined` shows that the old package was
         // confined.
-        let later = |worker| Situation { was_confined: true, ..case.at(10, worker) };
+        let later = |worker| PolicyInputs { was_confined: true, ..case.at(10, worker) };
         assert_eq!(runs(&later(VALIDATOR)).is_some(), is_named);
         assert_eq!(runs(&later(MINER)).unwrap(), if is_named { "m2" } else { "m1" });
-        assert_eq!(runs(&Situation { confines_all: true, ..later(VALIDATOR) }).unwrap(), "v2");
+        assert_eq!(runs(&PolicyInputs { confines_all: true, ..later(VALIDATOR) }).unwrap(), "v2");
     }
 }

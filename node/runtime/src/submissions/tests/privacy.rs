@@ -120,7 +120,7 @@ impl Node {
 }
 
 #[tokio::test]
-async fn only_the_author_and_staked_members_get_the_bytes_whatever_rivals_record() {
+async fn only_the_author_and_staked_members_can_download_a_private_submission() {
     let (mut subnet, [a, b]) = (private_subnet(), dirs());
     let (miner, validator) = (subnet.honest(3, &a).await, subnet.honest(1, &b).await);
     let bytes = archive(7);
@@ -150,7 +150,7 @@ async fn only_the_author_and_staked_members_get_the_bytes_whatever_rivals_record
 }
 
 #[tokio::test]
-async fn a_winner_is_released_and_hosted_after_its_time_or_its_lead_and_a_loser_never() {
+async fn winners_become_public_after_the_private_period_or_replacement_but_losers_never() {
     let (mut subnet, [a, b, c, d]) = (private_subnet(), dirs());
     let miners =
         [subnet.honest(3, &a).await, subnet.honest(4, &b).await, subnet.honest(5, &c).await];
@@ -162,7 +162,7 @@ async fn a_winner_is_released_and_hosted_after_its_time_or_its_lead_and_a_loser_
     let epoch = release(&subnet.state);
     assert!(hosted(&subnet.state).unwrap_err().contains(&format!("until epoch {epoch} ")));
     host.submissions.demand(&first);
-    assert!(host.submissions.plan().is_empty(), "it would keep asking");
+    assert!(host.submissions.plan().is_empty(), "a private submission must not be requested");
     for wanted in [Wanted::Index(true), Wanted::Part(0)] {
         let answer = host.submissions.ask(hotkey(3), &first, wanted, TIMEOUT).await;
         assert_eq!(answer.unwrap().content, None);
@@ -207,7 +207,7 @@ async fn a_new_member_has_a_bounded_time_to_fetch_and_loses_access_with_its_seat
     assert!(new.submissions.excuse_for(&subnet.state, &withheld).is_none());
     subnet.revise(0, "stake_threshold", 10 * UNIT);
     assert_eq!(old.readers(&row).await, [1, 2, 3]);
-    assert_eq!(new.submissions.plan().len(), 1, "it keeps what it has, and asks for nothing");
+    assert_eq!(new.submissions.plan().len(), 1, "only the stored submission keeps a job");
 }
 
 #[test]

@@ -120,7 +120,7 @@ fn cuts_are_gathered_from_peers_that_each_have_gaps() {
 }
 
 #[test]
-fn a_crowd_that_offers_an_old_snapshot_does_not_keep_the_node_behind() {
+fn many_offers_of_an_old_snapshot_do_not_keep_the_node_behind() {
     let (old, current) = (honest(33), honest(65));
     for number in [BOOTNODE, 50] {
         let start = MockNetwork::default().with(number, peer(&current));
@@ -172,9 +172,9 @@ fn an_unproven_objection_counts_only_from_bootnodes_or_a_third_of_the_former_com
         }
         attempt(&network).map(|jump| assert_eq!(jump.fetched.0.cut, cut_at(&real, 32)))
     };
-    let strangers: Vec<_> = (1..30).map(|peer| Hotkey::new([peer; 32])).collect();
+    let unregistered: Vec<_> = (1..30).map(|peer| Hotkey::new([peer; 32])).collect();
     let bootnode = Hotkey::new([BOOTNODE + 2; 32]);
-    outcome(&[BOOTNODE], &strangers).unwrap();
+    outcome(&[BOOTNODE], &unregistered).unwrap();
     outcome(&[BOOTNODE, BOOTNODE + 1], &[bootnode]).unwrap();
     assert!(matches!(outcome(&[1, 2, 3], &[bootnode]), Err(JumpError::Unconfirmed(_))));
     assert!(matches!(outcome(&[BOOTNODE], &[hotkey_of(&key())]), Err(JumpError::Unconfirmed(_))));
@@ -215,7 +215,7 @@ fn a_required_checkpoint_must_be_later_than_the_last_cut() {
 }
 
 #[test]
-fn a_strangers_claim_raises_no_alarm_while_the_committee_is_level() {
+fn an_unregistered_peers_claim_is_ignored_while_the_committee_is_not_ahead() {
     let (level, invented) = (honest(LEFT), forged(LEFT, 40, &outsider()));
     let mut network = MockNetwork::default().with(1, peer(&invented));
     network.peers.insert(hotkey_of(&key()), Box::new(peer(&level)));

@@ -4,14 +4,14 @@ use ganglion_types::proto;
 
 /// The anti-entropy requests and bytes so far.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Exchanged {
+pub(crate) struct Traffic {
     pub(crate) requests: usize,
     pub(crate) sums: usize,
     pub(crate) ids: usize,
     pub(crate) trades: usize,
 }
 
-impl Exchanged {
+impl Traffic {
     pub(super) fn request(&mut self, request: &proto::Request) {
         use proto::request::Request;
         let bytes = prost::Message::encoded_len(request) + 4;

@@ -85,7 +85,7 @@ fn a_second_store_on_one_directory_is_refused_until_the_last_reader_is_gone() {
 }
 
 #[test]
-fn a_directory_that_is_not_there_or_empty_is_not_initialised() {
+fn a_missing_or_empty_directory_is_reported_as_uninitialised() {
     let dir = tempfile::tempdir().unwrap();
     for path in [dir.path().to_owned(), dir.path().join("none")] {
         let refused = Store::open(&path, SUBNET).unwrap_err();
@@ -327,7 +327,7 @@ fn writer() {
 
 fn spawn_writer(dir: &Path) -> (Child, impl Iterator<Item = u64> + use<>) {
     let mut child = Command::new(std::env::current_exe().unwrap())
-        .args(["--exact", "real::writer", "--nocapture", "--test-threads=1"])
+        .args(["--exact", "file_system::writer", "--nocapture", "--test-threads=1"])
         .env(CHILD_DIR, dir)
         .stdout(Stdio::piped())
         .stderr(Stdio::inherit())

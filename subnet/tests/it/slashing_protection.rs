@@ -66,7 +66,7 @@ fn without_its_log_a_validator_is_mute_at_that_height_and_signs_again_later() {
 /// There is no listening period at the first height, so only the log keeps a validator from
 /// equivocating.
 #[test]
-fn a_validator_that_restarts_in_the_first_epoch_keeps_to_what_it_signed() {
+fn a_validator_that_restarts_in_the_first_epoch_does_not_equivocate() {
     let mut cluster = cluster(20);
     // Less than 2/3 of stake is online, so epoch 1 stays open and its signed messages still matter.
     cluster.kill(1);
@@ -126,13 +126,13 @@ fn an_epoch_decided_from_the_log_leaves_the_next_one_its_window() {
 fn a_proposer_that_restarts_waits_for_the_lists_of_a_quorum() {
     let mut cluster = cluster(27);
     assert!(cluster.run_to_epoch(&VALIDATORS, 3, 6 * EPOCH_MS));
-    cluster.unproposed = true;
+    cluster.drops_proposals = true;
     let voted = |cluster: &Cluster| {
         VALIDATORS.iter().all(|at| cluster.host(*at).timeouts.contains_key(&TimerKind::Propose))
     };
     assert!(cluster.run_until(4 * EPOCH_MS, voted));
     VALIDATORS.into_iter().for_each(|at| cluster.kill(at));
-    cluster.unproposed = false;
+    cluster.drops_proposals = false;
     VALIDATORS.into_iter().for_each(|at| cluster.start(at));
     assert!(cluster.run_to_epoch(&VALIDATORS, 4, 3 * EPOCH_MS));
     let odd = VALIDATORS.iter().flat_map(|at| &cluster.host(*at).odd);
@@ -315,7 +315,7 @@ fn a_key_without_slashing_protection_data_signs_nothing_in_the_open_epoch() {
 }
 
 #[test]
-fn a_vote_of_its_own_key_that_it_never_made_stops_a_validator() {
+fn a_validator_stops_on_seeing_a_foreign_vote_signed_with_its_key() {
     let mut cluster = cluster(23);
     assert!(cluster.run_to_epoch(&VALIDATORS, 1, 3 * EPOCH_MS));
     assert!(cluster.run_until(2 * EPOCH_MS, |cluster| cluster.host(0).sent_epochs.contains(&2)));

@@ -65,7 +65,7 @@ fn a_new_node_is_not_mute_and_begins_with_genesis_then_epoch_one() {
 }
 
 #[test]
-fn a_directory_with_anything_to_lose_is_not_initialised_again() {
+fn a_directory_with_data_is_not_reinitialised() {
     let disk = voting_in_the_third();
     let init =
         |disk: &FaultyDisk, subnet| Store::init_on(Arc::new(disk.clone()), Path::new(DIR), subnet);
@@ -142,7 +142,7 @@ fn damage_to_both_a_vote_and_its_watermark_slot_mutes_the_node() {
 }
 
 #[test]
-fn an_older_copy_of_the_watermark_gives_no_item_number_out_twice() {
+fn a_stale_watermark_does_not_reuse_item_sequence_numbers() {
     let disk = voting_in_the_third();
     open(&disk).0.reserve_item_seq(64).unwrap();
     let older = disk.content(&path("watermark")).unwrap();
@@ -219,7 +219,7 @@ fn a_certificate_log_behind_state_or_watermark_is_damage_with_the_epoch_named() 
 }
 
 #[test]
-fn a_state_that_is_gone_is_rebuilt_from_the_log_alone() {
+fn a_missing_state_is_rebuilt_from_the_log_alone() {
     let disk = voting_in_the_third();
     let bare = FaultyDisk::new();
     for kept in ["certificates-00000000.log", "watermark", THIRD] {
