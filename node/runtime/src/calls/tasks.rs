@@ -90,6 +90,7 @@ async fn exchange(
         }
         Err(Failure::Unsupported) => {
             client.request(miner.hotkey, task, left()).await.map_err(|error| {
+                // Released miners send one refusal code for all failures, so only the text differs.
                 let is_invalid = error.reason == Failure::Invalid.to_string();
                 let kind = if is_invalid { Failure::Invalid } else { Failure::Failed };
                 (if error.is_busy { Failure::Busy } else { kind }, error.reason)

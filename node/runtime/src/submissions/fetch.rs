@@ -17,7 +17,7 @@ use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::entry::{AppendError, Entry};
-use super::{Submissions, TransferLimits, blocking};
+use super::{MachineProblem, Submissions, TransferLimits, blocking};
 
 /// Maximum number of parts in one run. A run also stops requesting parts after `RUN_TIME`.
 const RUN_PARTS: usize = 16;
@@ -170,7 +170,7 @@ impl Submissions {
             match miss {
                 RunError::Disk(problem) => {
                     disk_failed = Some(Instant::now());
-                    self.set_machine_problem(row, Some(&problem));
+                    self.set_machine_problem(row, Some(&MachineProblem::Disk(problem)));
                 }
                 // This node reached its own request limit, which is not the miner's fault.
                 RunError::Request(RequestError::Busy) => {}

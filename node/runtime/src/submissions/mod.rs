@@ -56,6 +56,22 @@ pub(crate) enum Unavailable {
     Machine(String),
 }
 
+/// The reason why this machine cannot store or unpack an archive, with a message for the report.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum MachineProblem {
+    /// The planning loop found that the archive exceeds the quota or the free disk space.
+    NoCapacity(String),
+    /// Writing or unpacking the archive failed.
+    Disk(String),
+}
+
+impl MachineProblem {
+    fn message(&self) -> &str {
+        let (Self::NoCapacity(message) | Self::Disk(message)) = self;
+        message
+    }
+}
+
 /// The node's settings for submissions.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Options {
@@ -81,7 +97,7 @@ struct Shared {
     /// The time of the last API download request for each submission, keyed by [`reports::key`].
     demands: Mutex<BTreeMap<String, Instant>>,
     /// Why this machine cannot store a row's archive, keyed by `reports::key`.
-    machine_problems: Mutex<BTreeMap<String, String>>,
+    machine_problems: Mutex<BTreeMap<String, MachineProblem>>,
     /// Wakes the `plan` loop for another pass.
     wake: Notify,
     fetch_permits: fetch::FetchPermits,
@@ -131,7 +147,8 @@ impl Submissions {
             // A part damaged on disk counts as this machine's fault, not the author's, until it is
             // refetched.
             let is_machine = matches!(unpacked, Err(Unavailable::Machine(_)));
-            this.set_machine_problem(&row, problem.as_deref().filter(|_| is_machine));
+            let disk_problem = problem.clone().filter(|_| is_machine).map(MachineProblem::Disk);
+            this.set_machine_problem(&row, disk_problem.as_ref());
             this.0.reports.set_transfer_problem(&row, problem.as_deref());
             unpacked
         })
@@ -145,7 +162,7 @@ impl Submissions {
 
     fn why_missing(&self, row: &Submission) -> Unavailable {
         if let Some(problem) = self.machine_problem(row) {
-            return Unavailable::Machine(problem);
+            return Unavailable::Machine(problem.message().into());
         }
         let (held, size) = (show_bytes(self.0.store.held(row)), show_bytes(row.size));
         let problem = self.0.reports.transfer_problem(row);
@@ -161,18 +178,19 @@ impl Submissions {
         self.0.wake.notify_one();
     }
 
-    fn machine_problem(&self, row: &Submission) -> Option<String> {
+    fn machine_problem(&self, row: &Submission) -> Option<MachineProblem> {
         lock(&self.0.machine_problems).get(&reports::key(row)).cloned()
     }
 
     /// Sets or clears the reason why this machine cannot store the archive of `row`.
-    fn set_machine_problem(&self, row: &Submission, problem: Option<&str>) {
+    fn set_machine_problem(&self, row: &Submission, problem: Option<&MachineProblem>) {
         let (mut problems, key) = (lock(&self.0.machine_problems), reports::key(row));
         let before = match problem {
-            Some(problem) => problems.insert(key, problem.into()),
+            Some(problem) => problems.insert(key, problem.clone()),
             None => problems.remove(&key),
         };
-        if before.as_deref() != problem {
+        if before.as_ref() != problem {
+            let problem = problem.map(MachineProblem::message);
             self.0.reports.set_transfer_problem(row, problem);
             if let Some(problem) = problem {
                 tracing::warn!(target: LOG, commitment = %row.commitment, problem, "cannot hold a submission");

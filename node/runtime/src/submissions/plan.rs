@@ -11,7 +11,7 @@ use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::timeout;
 
 use super::entry::{Entry, RESERVE_BYTES};
-use super::{LOG, Submissions, blocking, hosted, lock, reports};
+use super::{LOG, MachineProblem, Submissions, blocking, hosted, lock, reports};
 
 /// Maximum interval between two passes of the planning loop.
 const REPLAN: Duration = Duration::from_secs(5);
@@ -240,8 +240,8 @@ impl Submissions {
                 job.steps.fetch_from = None;
             }
             if !(is_admitted || (stays && archive == size)) {
-                self.set_machine_problem(&job.row, Some(&full));
-            } else if self.machine_problem(&job.row).is_some_and(|old| old.starts_with(NO_SPACE)) {
+                self.set_machine_problem(&job.row, Some(&MachineProblem::NoCapacity(full.clone())));
+            } else if let Some(MachineProblem::NoCapacity(_)) = self.machine_problem(&job.row) {
                 self.set_machine_problem(&job.row, None);
             }
         }
