@@ -15,6 +15,7 @@
 pub mod agreement;
 pub mod certificate;
 pub mod chain;
+mod compat;
 #[doc(hidden)]
 pub mod internal;
 pub mod ledger;

@@ -20,6 +20,7 @@
 
 pub mod answer;
 pub mod archive;
+mod compat;
 pub mod history;
 #[doc(hidden)]
 pub mod internal;
@@ -30,13 +31,11 @@ pub mod store_writer;
 pub mod stored;
 pub mod verify;
 
-#[deprecated(note = "renamed to `store_writer`")]
-pub use store_writer as keeper;
+#[allow(deprecated, reason = "released name")]
+pub use compat::{Keeper, keeper};
 
 pub use answer::stored_answer;
 pub use restart::{KnownFork, RestartError};
 pub use retention::{Compaction, Removed};
-#[allow(deprecated, reason = "released name")]
-pub use store_writer::Keeper;
 pub use store_writer::{StoreWriter, committee_of, epoch_commit};
 pub use stored::StoredResult;

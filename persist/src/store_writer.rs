@@ -22,6 +22,9 @@ use ganglion_types::{
 use crate::retention::{self, Compaction};
 use crate::{history, snapshots, stored};
 
+#[allow(deprecated, reason = "released name")]
+pub use crate::compat::Keeper;
+
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion_persist::keeper";
 
@@ -54,10 +57,6 @@ pub struct StoreWriter {
     /// The epochs of the last group commit.
     group: Range<u64>,
 }
-
-/// Former name of [`StoreWriter`].
-#[deprecated(note = "renamed to `StoreWriter`")]
-pub type Keeper = StoreWriter;
 
 impl StoreWriter {
     /// Wraps a store. With `archive`, the items of every epoch are kept.

@@ -43,22 +43,8 @@ impl Store {
         self.write(|store| store.remove_results(before)).map(|(epochs, rows)| epochs + rows)
     }
 
-    /// Like [`Store::prune_history`], but returns only the number of rows. Cuts and certificates
-    /// are kept.
-    ///
-    /// # Errors
-    /// Returns any I/O or database error.
-    pub fn prune_results(&mut self, before: u64) -> Result<usize, StoreError> {
-        loop {
-            match self.write(|store| store.remove_results(before))? {
-                (1.., 0) => {}
-                (_, rows) => return Ok(rows),
-            }
-        }
-    }
-
     /// Returns the numbers of epochs and rows removed.
-    fn remove_results(&mut self, before: u64) -> Result<(usize, usize), StoreError> {
+    pub(crate) fn remove_results(&mut self, before: u64) -> Result<(usize, usize), StoreError> {
         let Some(oldest) = self.reader.results.first_epoch() else { return Ok((0, 0)) };
         let from = self.reader.results_from()?.max(oldest);
         let end = before.min(self.applied.map_or(0, |applied| applied + 1));

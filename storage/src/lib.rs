@@ -43,6 +43,7 @@ mod begin;
 mod bundle;
 pub mod certificate_log;
 mod codec;
+mod compat;
 mod database;
 pub mod disk;
 mod error;
@@ -79,11 +80,7 @@ mod table;
 pub mod watermark;
 
 #[allow(deprecated, reason = "released name")]
-pub use crate::repair::Mended;
-#[allow(deprecated, reason = "released name")]
-pub use crate::repair::Workshop;
-#[allow(deprecated, reason = "released name")]
-pub use crate::store::Standing;
+pub use crate::compat::{Mended, Standing, Workshop};
 pub use crate::{
     aged::{BLOBS_BYTES_MAX, ITEMS_BYTES_MAX, LISTS_BYTES_MAX},
     agreement_log::Entry,

@@ -168,13 +168,6 @@ impl Reader {
         self.certificates.whole_from()
     }
 
-    /// Former name of [`Self::complete_from`].
-    #[deprecated(note = "renamed to `complete_from`")]
-    #[must_use]
-    pub fn whole_from(&self) -> Option<u64> {
-        self.complete_from()
-    }
-
     /// The result row of one uid in one epoch; `None` if there is no such row or it was pruned.
     pub fn result(&self, epoch: u64, uid: u16) -> Result<Option<Vec<u8>>, StoreError> {
         Ok(self.results_of(epoch..=epoch, &BTreeSet::from([uid]))?.pop().map(|(_, (_, row))| row))

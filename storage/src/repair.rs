@@ -50,10 +50,6 @@ pub struct Repair {
     lock: Option<DirectoryLock>,
 }
 
-/// Former name of [`Repair`].
-#[deprecated(note = "renamed to `Repair`")]
-pub type Workshop = Repair;
-
 /// The result of checking a certificate log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogState {
@@ -83,10 +79,6 @@ pub struct RepairedLog {
     /// The directory in which the old files are quarantined; `None` if there were none.
     pub aside: Option<PathBuf>,
 }
-
-/// Former name of [`RepairedLog`].
-#[deprecated(note = "renamed to `RepairedLog`")]
-pub type Mended = RepairedLog;
 
 impl Repair {
     /// Locks a data directory.
@@ -165,12 +157,6 @@ impl Repair {
         move_to_quarantine(&self.dir, name).map_err(OpenError::io(&self.dir.join(name)))
     }
 
-    /// Former name of [`Self::quarantine`].
-    #[deprecated(note = "renamed to `quarantine`")]
-    pub fn set_aside(&self, name: &str) -> Result<Option<PathBuf>, OpenError> {
-        self.quarantine(name)
-    }
-
     /// Replaces the certificate log with the part that `keep` selects, and quarantines the old
     /// files in a separate directory. If no epoch is kept, the results are quarantined too.
     ///
@@ -201,12 +187,6 @@ impl Repair {
             .map_err(OpenError::io(&staging))?;
         let aside = self.end_repair()?;
         Ok(RepairedLog { kept: self.log_state()?.whole, aside })
-    }
-
-    /// Former name of [`Self::repair_log`].
-    #[deprecated(note = "renamed to `repair_log`")]
-    pub fn mend_log(&self, keep: Keep) -> Result<RepairedLog, OpenError> {
-        self.repair_log(keep)
     }
 
     /// Whether a repair of the log was interrupted while it moved files. Needs no lock.

@@ -69,10 +69,6 @@ pub enum SigningStatus {
     MuteUnknown,
 }
 
-/// Former name of [`SigningStatus`].
-#[deprecated(note = "renamed to `SigningStatus`")]
-pub use SigningStatus as Standing;
-
 impl SigningStatus {
     /// The status of a node whose slashing-protection data was exported: it signs at no epoch.
     pub(crate) const RETIRED: Self = Self::MuteThrough { epoch: u64::MAX };

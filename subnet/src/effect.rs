@@ -15,6 +15,9 @@ use crate::exchange::intake::Rejection;
 use crate::input::{AnswerToken, AskId, Channel, GossipToken, Job, Ticket};
 use crate::round::event::RoundEvent;
 
+#[allow(deprecated, reason = "released name")]
+pub use crate::compat::Following;
+
 /// The participant's timers. At most one of each is pending; setting it again reschedules it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Timer {
@@ -309,10 +312,6 @@ pub struct SyncProgress {
     /// Epochs verified per 1,000 seconds; `None` until a rate has been measured.
     pub per_kilosecond: Option<u64>,
 }
-
-/// Former name of [`SyncProgress`].
-#[deprecated(note = "renamed to `SyncProgress`")]
-pub type Following = SyncProgress;
 
 impl SyncProgress {
     /// Returns the number of epochs left to fetch, according to peers' claims.

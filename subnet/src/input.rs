@@ -5,6 +5,9 @@ use ganglion_types::{Digest, Epoch, Fork, Hotkey, Payload, Uid, proto};
 use crate::effect::Timer;
 use crate::round::supplied::Supplied;
 
+#[allow(deprecated, reason = "released name")]
+pub use crate::compat::Standing;
+
 /// Identifies a received gossip message to the network layer until its verdict is reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct GossipToken(pub u64);
@@ -304,7 +307,3 @@ pub struct EpochPerformance {
     /// Rank by incentive; 1 is the highest.
     pub rank: u16,
 }
-
-/// Former name of [`EpochPerformance`].
-#[deprecated(note = "renamed to `EpochPerformance`")]
-pub type Standing = EpochPerformance;

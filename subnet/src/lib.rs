@@ -19,6 +19,7 @@
 pub mod behaviour;
 mod catch_up;
 pub mod close;
+mod compat;
 mod context;
 pub mod effect;
 mod exchange;
@@ -33,21 +34,15 @@ pub use close::{evidence, voting};
 pub use exchange::{fetch, intake, pool, reconciliation};
 pub use round::{commit_reveal, event as round_event, scores, supplied, tasks};
 
-#[deprecated(note = "renamed to `commit_reveal`")]
-pub use commit_reveal as hidden;
-#[deprecated(note = "renamed to `reconciliation`")]
-pub use reconciliation as differences;
+#[allow(deprecated, reason = "released name")]
+pub use compat::{Following, Standing, differences, hidden};
 
 pub use behaviour::{Behaviour, Twice};
 pub use catch_up::signatures::{SignatureCache, check_signatures};
-#[allow(deprecated, reason = "released name")]
-pub use effect::Following;
 pub use effect::{
     Certified, Commit, Disagreement, Effect, Halt, MinerScore, Phase, Report, Spoken, Stranded,
     SyncProgress, Timer, Verdict,
 };
-#[allow(deprecated, reason = "released name")]
-pub use input::Standing;
 pub use input::{
     AnswerToken, AskId, Caller, Channel, EpochPerformance, Feedback, GossipToken, Input,
     InputExtension, Job, JobId, Response, Ticket,

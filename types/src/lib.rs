@@ -27,6 +27,7 @@ pub mod average;
 pub mod bucket;
 pub mod bundle;
 pub mod codec;
+mod compat;
 pub mod cut;
 pub mod evidence;
 pub mod extensions;
@@ -61,8 +62,8 @@ pub mod task;
 pub mod task_params;
 pub mod weights;
 
-#[deprecated(note = "renamed to `injected`")]
-pub use injected as planted;
+#[allow(deprecated, reason = "released name")]
+pub use compat::{Standing, planted};
 
 /// The protobuf messages generated from `docs/spec/proto`. These wire types are not validated.
 #[allow(missing_docs, clippy::all, clippy::pedantic, reason = "generated code")]
@@ -92,8 +93,6 @@ pub use op::{Operation, RegistryOp};
 pub use parameters::{Change, Parameter, ParameterClass, Parameters};
 pub use peer::PeerRecord;
 pub use proof::{CommitteeMembers, EpochLink, EpochProof, Fork};
-#[allow(deprecated, reason = "released name")]
-pub use registry::Standing;
 pub use registry::{
     ExternalMember, ExternalPoint, ExternalRegistry, ListedMember, PermitStatus, RegistrySource,
 };

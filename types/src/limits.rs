@@ -1,5 +1,8 @@
 //! Size and count limits for network messages. `docs/spec/limits.md` shows how they are derived.
 
+#[allow(deprecated, reason = "released name")]
+pub use crate::compat::TRADE_BYTES;
+
 /// Maximum size in bytes of a signed item, such as an output batch with inline payloads. Only a
 /// registry snapshot may be larger.
 pub const ITEM_BYTES: usize = 128 * 1024;
@@ -106,10 +109,6 @@ pub const SECTION_IDS: usize = 1_024;
 /// Maximum size in bytes of the items and messages sent in each direction of one reconciliation
 /// exchange: four times the largest item.
 pub const RECONCILIATION_BYTES: usize = 1024 * 1024;
-
-/// Former name of [`RECONCILIATION_BYTES`].
-#[deprecated(note = "renamed to `RECONCILIATION_BYTES`")]
-pub const TRADE_BYTES: usize = RECONCILIATION_BYTES;
 
 /// Maximum size of a snapshot chunk in bytes.
 pub const SNAPSHOT_CHUNK_BYTES: usize = 1024 * 1024;

@@ -326,13 +326,6 @@ impl PowChallenge {
         let limit = u128::MAX.checked_div(difficulty.into()).unwrap_or(u128::MAX);
         u128::from_be_bytes(*head) <= limit
     }
-
-    /// Former name of [`Self::is_solved_by`].
-    #[deprecated(note = "renamed to `is_solved_by`")]
-    #[must_use]
-    pub fn holds(&self, nonce: u64, difficulty: u64) -> bool {
-        self.is_solved_by(nonce, difficulty)
-    }
 }
 
 impl Canonical for RegistryOp {

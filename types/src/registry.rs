@@ -19,6 +19,9 @@ use crate::ids::{Coldkey, Digest, Hotkey, Uid};
 use crate::sign::tagged_hash;
 use crate::{Rao, limits, proto};
 
+#[allow(deprecated, reason = "released name")]
+pub use crate::compat::Standing;
+
 /// Identifies the external registry that a subnet follows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RegistrySource {
@@ -105,10 +108,6 @@ pub enum PermitStatus {
     /// this and acts only through a linked key.
     KeyUnproven,
 }
-
-/// Former name of [`PermitStatus`].
-#[deprecated(note = "renamed to `PermitStatus`")]
-pub use PermitStatus as Standing;
 
 /// A member of an external registry, with its permit status in this subnet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -221,13 +221,6 @@ impl Engine {
         })
     }
 
-    /// Former name of [`Self::stake_seen`].
-    #[deprecated(note = "renamed to `stake_seen`")]
-    #[must_use]
-    pub fn stake_heard(&self) -> u64 {
-        self.stake_seen()
-    }
-
     /// The proposer of `round` in the current epoch; `None` before the first start.
     #[must_use]
     pub fn proposer(&self, round: Round) -> Option<Hotkey> {

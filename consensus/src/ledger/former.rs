@@ -34,13 +34,6 @@ impl State {
         self.successors(hotkey).find_map(|name| self.uid_of(&name))
     }
 
-    /// Former name of [`Self::uid_behind`].
-    #[deprecated(note = "renamed to `uid_behind`")]
-    #[must_use]
-    pub fn seat_behind(&self, hotkey: &Hotkey) -> Option<Uid> {
-        self.uid_behind(hotkey)
-    }
-
     /// Whether `hotkey` or its successor was slashed.
     #[must_use]
     pub fn was_slashed(&self, hotkey: &Hotkey) -> bool {

@@ -88,10 +88,11 @@ pub use select::{propose_items, select};
 pub use serving::{GATEWAYS_MAX, GATEWAYS_RECORD, gateways_in};
 pub use sizes::{CutSize, KindCounts, required};
 pub use split::split;
-#[allow(deprecated, reason = "released name")]
-pub use stake::Standing;
 pub use stake::{Priority, Supply};
 pub use state::{Account, Chain, Participant, RECENT_CUTS, State, TAKE_MAX};
+
+#[allow(deprecated, reason = "released name")]
+pub use crate::compat::Standing;
 
 /// Builds a generated protobuf message that is `#[non_exhaustive]`, which rules out a struct
 /// literal.

@@ -57,17 +57,6 @@ impl Revision {
         let classes = self.changes.iter().filter_map(|change| Parameter::of(change.parameter));
         classes.map(|parameter| parameter.class).max().unwrap_or(ParameterClass::Committee)
     }
-
-    /// The first epoch in which the revision is no longer pending, assuming no further approvals and
-    /// the default voting period.
-    #[deprecated(note = "use `State::revision_gone_from`, which knows the subnet's voting period")]
-    #[must_use]
-    pub fn gone_from(&self) -> Epoch {
-        match self.approved_at {
-            Some(_) => self.effective,
-            None => Epoch::new(self.proposed_at.get().saturating_add(REVISION_EPOCHS)).next(),
-        }
-    }
 }
 
 /// Whether the changes close registration and do nothing else.

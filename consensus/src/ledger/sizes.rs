@@ -155,13 +155,6 @@ impl KindCounts {
         }
     }
 
-    /// Former name of [`Self::has_capacity_for`].
-    #[deprecated(note = "renamed to `has_capacity_for`")]
-    #[must_use]
-    pub fn has_room_for(&self, item: &Item) -> bool {
-        self.has_capacity_for(item)
-    }
-
     /// Checks the counts against the limits of a cut: [`limits::CUT_FACTOR`] times an inclusion
     /// list's limit for each kind, and [`limits::CUT_BYTES`] in total.
     ///

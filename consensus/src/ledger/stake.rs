@@ -37,10 +37,6 @@ const DUST_DIVISOR: u64 = 1_024;
 /// list, and permanently exclude hotkeys without stake.
 pub type Priority = (Rao, Reverse<Digest>);
 
-/// Former name of [`Priority`].
-#[deprecated(note = "renamed to `Priority`")]
-pub type Standing = Priority;
-
 /// The total supply in rao, broken down into balances, stakes and amounts in transit.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Supply {
@@ -200,13 +196,6 @@ impl State {
             (participant.hotkey, (staked.unwrap_or_default(), Reverse(tie_breaker)))
         };
         self.participants().map(priority).collect()
-    }
-
-    /// Former name of [`Self::priorities`].
-    #[deprecated(note = "renamed to `priorities`")]
-    #[must_use]
-    pub fn standings(&self, at_stake: &BTreeMap<Hotkey, Rao>) -> BTreeMap<Hotkey, Priority> {
-        self.priorities(at_stake)
     }
 
     /// Whether agreement evidence from `epoch` would slash anything of `hotkey` or its successor:

@@ -90,22 +90,8 @@ impl Blobs {
         Ok(Payload::Blob { digest, size })
     }
 
-    /// Returns a payload's bytes, fetching a blob from `peer` if it is not cached. A blob larger
-    /// than any worker accepts is not requested.
-    ///
-    /// # Errors
-    /// Returns a [`BlobError`] if the blob is too large, the peer does not serve it, the bytes do
-    /// not match the digest, or the payload is a bundle.
-    pub async fn unwrap(
-        &self,
-        payload: &Payload,
-        peer: Hotkey,
-        network: &ganglion_p2p::Handle,
-    ) -> Result<Vec<u8>, BlobError> {
-        self.unwrap_until(payload, peer, network, Instant::now()).await
-    }
-
-    /// Like [`Self::unwrap`], but retries failed requests until `deadline`.
+    /// Returns a payload's bytes, fetching a blob from `peer` if it is not cached. Retries failed
+    /// requests until `deadline`.
     pub(crate) async fn unwrap_until(
         &self,
         payload: &Payload,

@@ -22,6 +22,9 @@ use crate::host::NodeHost;
 use crate::returning::PendingJump;
 use crate::signatures::CheckedEpochs;
 
+#[allow(deprecated, reason = "released name")]
+pub use crate::compat::Mail;
+
 pub use ganglion_services::clock::Clock;
 
 /// Capacity of the driver's mailbox. With 64 peers that each send 500 messages per second, it fills
@@ -83,10 +86,6 @@ pub enum DriverMessage {
     Stop,
 }
 
-/// Former name of [`DriverMessage`].
-#[deprecated(note = "renamed to `DriverMessage`")]
-pub use DriverMessage as Mail;
-
 /// The reason why a submitted operation was not accepted.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SubmitError {
@@ -123,12 +122,6 @@ impl Driver {
             }
             Err(TrySendError::Disconnected(_)) => false,
         }
-    }
-
-    /// Former name of [`Self::send`].
-    #[deprecated(note = "renamed to `send`")]
-    pub fn mail(&self, message: DriverMessage) -> bool {
-        self.send(message)
     }
 
     /// Tries to send a message without blocking, and returns whether it was queued. A failure is

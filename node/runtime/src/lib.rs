@@ -8,6 +8,7 @@ pub mod blobs;
 pub mod bridge;
 mod bundles;
 mod calls;
+mod compat;
 pub mod driver;
 pub mod host;
 mod hosting;

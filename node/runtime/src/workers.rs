@@ -135,29 +135,8 @@ pub struct Workers {
 }
 
 impl Workers {
-    /// Starts the configured worker. If there is none, uses the manifest's scorer, which starts
-    /// immediately only if `role` is validator.
-    ///
-    /// `program` is the path of this binary, which runs built-in workers as subcommands. `dir` is
-    /// the directory in which a worker may keep state.
-    ///
-    /// # Errors
-    /// Fails if the settings name an unknown built-in worker, or if the manifest does and this node
-    /// is a validator without a configured worker.
-    pub fn new(
-        worker: &Worker,
-        manifest: &Manifest,
-        role: Option<Role>,
-        program: &Path,
-        dir: &Path,
-    ) -> Result<Self, UnknownBuiltin> {
-        let params = manifest.task.params.as_ref();
-        let startup_timeout = STARTUP_TIMEOUT;
-        let setup = Setup { role, hotkey: None, params, startup_timeout, packages: None };
-        Self::start(worker, manifest, setup, program, dir)
-    }
-
-    /// Like [`Self::new`], with the hotkey, current parameters and packages from `setup`.
+    /// Starts the configured worker or, for a validator without one, the manifest's scorer.
+    /// `program` is this binary, which runs built-in workers. `dir` is the worker's state directory.
     pub(crate) fn start(
         worker: &Worker,
         manifest: &Manifest,

@@ -157,13 +157,6 @@ impl Close {
         self.third_at
     }
 
-    /// Former name of [`Self::third_received_at`].
-    #[deprecated(note = "renamed to `third_received_at`")]
-    #[must_use]
-    pub const fn third_held_at(&self) -> Option<u64> {
-        self.third_received_at()
-    }
-
     /// Returns whether the previous process left a log of this height that has not been replayed
     /// yet.
     #[must_use]

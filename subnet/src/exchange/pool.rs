@@ -136,9 +136,6 @@ impl Pool {
     /// to revise that decision.
     pub const MEMBERSHIP_OPS: usize = 4;
 
-    /// Former name of [`Self::MEMBERSHIP_OPS`].
-    #[deprecated(note = "renamed to `MEMBERSHIP_OPS`")]
-    pub const TENANCY: usize = Self::MEMBERSHIP_OPS;
     /// Operations per committee member about another chain's registry: an observation and a
     /// snapshot, for each of two blocks.
     pub const REGISTRY: usize = 4;
@@ -161,12 +158,6 @@ impl Pool {
             return Err(Rejection::Full);
         }
         Ok(())
-    }
-
-    /// Former name of [`Self::has_capacity`].
-    #[deprecated(note = "renamed to `has_capacity`")]
-    pub fn room(&self, item: &Item) -> Result<(), Rejection> {
-        self.has_capacity(item)
     }
 
     /// Returns whether the part that this item belongs to is full.
@@ -205,12 +196,6 @@ impl Pool {
         if let Some(id) = last.map(|(id, _)| *id) {
             self.remove(&id);
         }
-    }
-
-    /// Former name of [`Self::evict_for`].
-    #[deprecated(note = "renamed to `evict_for`")]
-    pub fn make_room(&mut self, item: &Item, state: &State) {
-        self.evict_for(item, state);
     }
 
     /// Returns whether the offender has anything that this agreement offence could slash. The

@@ -49,13 +49,6 @@ impl SealedRows {
         self.rows.contains_key(&epoch)
     }
 
-    /// Former name of [`Self::contains`].
-    #[deprecated(note = "renamed to `contains`")]
-    #[must_use]
-    pub fn holds(&self, epoch: Epoch) -> bool {
-        self.contains(epoch)
-    }
-
     /// Encodes the reveals for the store: each as its length (u32 BE), followed by its canonical
     /// bytes.
     #[must_use]

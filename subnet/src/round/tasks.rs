@@ -131,12 +131,6 @@ impl Round {
         }
     }
 
-    /// Former name of [`Self::has_capacity`].
-    #[deprecated(note = "renamed to `has_capacity`")]
-    pub fn room(&self, kind: Kind, signer: Hotkey, id: ItemId) -> Result<(), Rejection> {
-        self.has_capacity(kind, signer, id)
-    }
-
     /// Records an authenticated round item, and keeps a copy for peers if it fits within
     /// `KEPT_BYTES`.
     pub fn note(&mut self, signer: Hotkey, item: &Item) {

@@ -18,6 +18,9 @@ pub use check::{CutContext, CutError, check_cut};
 
 use crate::certificate::Committee;
 
+#[allow(deprecated, reason = "released name")]
+pub use crate::compat::stake_held;
+
 /// The reason why a header and a body do not form an inclusion list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ListError {
@@ -105,17 +108,6 @@ pub fn stake_received<'a>(
     lists: impl IntoIterator<Item = &'a List>,
 ) -> u64 {
     committee.stake_of_all(by_member(committee, epoch, lists).keys())
-}
-
-/// Former name of [`stake_received`].
-#[deprecated(note = "renamed to `stake_received`")]
-#[must_use]
-pub fn stake_held<'a>(
-    committee: &Committee,
-    epoch: Epoch,
-    lists: impl IntoIterator<Item = &'a List>,
-) -> u64 {
-    stake_received(committee, epoch, lists)
 }
 
 /// Ids of the items listed by more than 1/3 of the committee's stake. At least one honest member
