@@ -193,6 +193,19 @@ pub struct Proven {
 ///
 /// # Errors
 /// Returns the first check that fails, in the order given in `docs/spec/proofs.md`.
+///
+/// # Examples
+/// ```
+/// use ganglion_consensus::proof::{self, Checkpoint};
+/// use ganglion_types::{CutId, Epoch, EpochProof};
+///
+/// fn report(received: &EpochProof, genesis: CutId) {
+///     match proof::verify(received, Checkpoint { epoch: Epoch::GENESIS, cut: genesis }) {
+///         Ok(proven) => println!("verified uid {} in epoch {}", proven.uid, proven.epoch),
+///         Err(error) => eprintln!("invalid proof: {error}"),
+///     }
+/// }
+/// ```
 pub fn verify(proof: &EpochProof, checkpoint: Checkpoint) -> Result<Proven, ProofError> {
     let start = Checkpoint { epoch: proof.checkpoint.epoch, cut: proof.checkpoint.id() };
     if start != checkpoint {

@@ -74,6 +74,22 @@ pub enum RestartError {
 ///
 /// # Errors
 /// See [`RestartError`].
+///
+/// # Examples
+/// ```
+/// use std::{error::Error, path::Path, sync::Arc};
+///
+/// use ganglion_consensus::ledger::State;
+/// use ganglion_persist::restart;
+/// use ganglion_storage::Store;
+/// use ganglion_types::Manifest;
+///
+/// /// Loads the ledger from the data directory of a stopped node.
+/// fn load(dir: &Path, manifest: &Arc<Manifest>) -> Result<State, Box<dyn Error>> {
+///     let (mut store, recovered) = Store::open(dir, *manifest.subnet_id().as_bytes())?;
+///     Ok(restart::recover(&mut store, &recovered, manifest)?)
+/// }
+/// ```
 pub fn recover(
     store: &mut Store,
     found: &Found,

@@ -157,6 +157,21 @@ pub struct Position {
 ///
 /// After any failed write or sync the store rejects further writes ([`StoreError::Poisoned`]). The
 /// durability of later writes could not be guaranteed, so the process must stop signing.
+///
+/// # Examples
+/// ```
+/// use ganglion_storage::Store;
+///
+/// let (dir, subnet) = (tempfile::tempdir()?, [1; 32]);
+/// Store::init(dir.path(), subnet)?;
+/// let (mut store, _recovered) = Store::open(dir.path(), subnet)?;
+/// store.put_local("note", b"hello")?;
+/// drop(store);
+///
+/// let (store, _recovered) = Store::open(dir.path(), subnet)?;
+/// assert_eq!(store.reader().local("note")?, Some(b"hello".to_vec()));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug)]
 pub struct Store {
     pub(crate) paths: Paths,

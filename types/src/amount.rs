@@ -3,6 +3,17 @@
 use std::fmt;
 
 /// An amount in rao; one unit is 10^9 rao. Amounts are displayed in units and stored in rao.
+///
+/// # Examples
+/// ```
+/// use ganglion_types::Rao;
+///
+/// let stake: Rao = "12.5".parse()?;
+/// assert_eq!(stake.get(), 12_500_000_000);
+/// assert_eq!(Rao::new(1).to_string(), "0.000000001");
+/// assert_eq!(Rao::ZERO.checked_sub(stake), None);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Rao(u64);
 

@@ -246,6 +246,29 @@ impl Body {
 
 /// A signed message in one subnet. Decoding validates only its form; [`Item::verify`] checks the
 /// signature.
+///
+/// # Examples
+/// ```
+/// use ed25519_dalek::SigningKey;
+/// use ganglion_types::{
+///     Body, Canonical, Epoch, Item, Operation, RegistryOp, SubnetId, limits, sign,
+/// };
+///
+/// // A real key must come from a secure random source.
+/// let key = SigningKey::from_bytes(&[7; 32]);
+/// let body = Body::RegistryOp(RegistryOp {
+///     signer: *sign::hotkey_of(&key).as_bytes(),
+///     nonce: 0,
+///     valid_until: Epoch::new(10),
+///     operation: Operation::Deregister,
+/// });
+/// let item = Item::sign(SubnetId::new([1; 32]), body, &key);
+///
+/// let received = Item::from_bytes(&item.to_bytes(), limits::ITEM_BYTES)?;
+/// assert!(received.verify());
+/// assert_eq!(received.id(), item.id());
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Item {
     subnet: SubnetId,

@@ -19,6 +19,17 @@ use crate::{Digest, proto};
 pub const PROOF_NODES_MAX: usize = 64;
 
 /// Proof that a leaf is at a given index of a tree, which anyone with the root can verify.
+///
+/// # Examples
+/// ```
+/// use ganglion_types::merkle;
+///
+/// let leaves = ["a", "b", "c"];
+/// let root = merkle::root(leaves);
+/// let proof = merkle::prove(leaves, 1).expect("the index is in range");
+/// assert!(merkle::verify_proof(&root, b"b", &proof));
+/// assert!(!merkle::verify_proof(&root, b"c", &proof));
+/// ```
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MerkleProof {
     /// The index of the leaf, starting at 0.

@@ -92,6 +92,45 @@ pub struct EpochOutput {
 ///
 /// # Errors
 /// [`YumaError`] when the input is malformed or leaves the range of the specified arithmetic.
+///
+/// # Examples
+/// ```
+/// use ganglion_consensus::yuma::{self, EpochInput, Hyperparameters};
+///
+/// // Validator 0 gives miner 1 three times the weight of miner 2.
+/// let output = yuma::run(&EpochInput {
+///     n: 3,
+///     current_block: 360,
+///     last_mechanism_step_block: 0,
+///     last_update: &[300, 0, 0],
+///     block_at_registration: &[0; 3],
+///     stake: &[1_000, 0, 0],
+///     stake_frac: None,
+///     owner_uid: None,
+///     validator_permit: &[true, false, false],
+///     weights: &[vec![(1, 65_535), (2, 21_845)], vec![], vec![]],
+///     bonds: &[vec![], vec![], vec![]],
+///     commit_blocks: None,
+///     rao_emission: 1_000_000_000,
+///     parameters: Hyperparameters {
+///         tempo: 360,
+///         activity_cutoff: 5_000,
+///         stake_threshold: 0,
+///         max_allowed_validators: 64,
+///         kappa: 32_767,
+///         bonds_penalty: 65_535,
+///         bonds_moving_average: 900_000,
+///         yuma3: false,
+///         liquid_alpha: false,
+///         alpha_low: 45_875,
+///         alpha_high: 58_982,
+///         alpha_sigmoid_steepness: 1_000,
+///     },
+/// })?;
+/// assert_eq!(output.incentive, [0, 49_151, 16_383]);
+/// assert_eq!(output.dividends, [65_535, 0, 0]);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 pub fn run(input: &EpochInput<'_>) -> Result<EpochOutput, YumaError> {
     run_with_mode(input, ConsensusMode::Current, &[])
 }

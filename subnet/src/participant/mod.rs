@@ -76,6 +76,30 @@ pub struct Config {
 }
 
 /// The state machine of a validator, miner or observer: turns inputs into effects.
+///
+/// # Examples
+/// ```
+/// use ganglion_consensus::ledger::State;
+/// use ganglion_subnet::{Behaviour, Config, Effect, Input, Now, Participant, Recovered};
+/// use ganglion_types::Epoch;
+///
+/// /// Starts an observer at genesis. The caller must carry out the effects in order.
+/// fn observe(genesis: State, now: Now) -> Option<(Participant, Vec<Effect>)> {
+///     let config = Config {
+///         key: None,
+///         manifest: genesis.manifest().clone(),
+///         seed_chains: Vec::new(),
+///         oldest: Epoch::GENESIS,
+///         behaviour: Behaviour::Honest,
+///         last: None,
+///         forks: Vec::new(),
+///         frozen: false,
+///     };
+///     let mut observer = Participant::new(config, genesis, Recovered::default())?;
+///     let effects = observer.step(now, Input::Started);
+///     Some((observer, effects))
+/// }
+/// ```
 #[derive(Debug)]
 pub struct Participant {
     ctx: Context,

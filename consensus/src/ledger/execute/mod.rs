@@ -157,6 +157,19 @@ impl Executed {
 /// # Errors
 /// `ExecuteError::Inadmissible` names the inadmissible item with the lowest id. The other errors
 /// indicate a broken ledger invariant, which no input is known to cause.
+///
+/// # Examples
+/// ```
+/// use ganglion_consensus::ledger::{self, State};
+/// use ganglion_types::EpochBundle;
+///
+/// /// Replays an epoch whose certificate and signatures have been verified.
+/// fn replay(state: &State, epoch: &EpochBundle) -> Option<State> {
+///     let executed = ledger::execute(state, epoch.cut.time, &epoch.items).ok()?;
+///     let next = executed.into_state(epoch.cut.id());
+///     (next.root() == epoch.cut.state_root).then_some(next)
+/// }
+/// ```
 pub fn execute(state: &State, time: u64, items: &[Item]) -> Result<Executed, ExecuteError> {
     let inputs = Inputs::sort(state, items)?;
     let mut run = Execution::new(state, time);

@@ -184,6 +184,16 @@ fn restore_participant(
 ///
 /// # Errors
 /// Returns the error that prevented the node from starting or forced it to stop.
+///
+/// # Examples
+/// ```
+/// use ganglion_runtime::node::{self, NodeError, Start};
+///
+/// /// Runs a node until Ctrl-C or SIGTERM.
+/// async fn serve(start: Start) -> Result<(), NodeError> {
+///     node::run(start, node::asked_to_stop(false)).await
+/// }
+/// ```
 pub async fn run(start: Start, shutdown: impl Future<Output = ()> + Send) -> Result<(), NodeError> {
     run_with(start, |_| http::Router::new(), shutdown).await
 }
