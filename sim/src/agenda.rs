@@ -5,7 +5,7 @@ use std::collections::{BinaryHeap, VecDeque};
 
 #[derive(Debug)]
 struct Entry<T> {
-    /// Time, and how many were planned before.
+    /// The due time, then the insertion number, which breaks ties.
     place: (u64, u64),
     event: T,
 }
@@ -34,19 +34,19 @@ impl<T> Ord for Entry<T> {
 #[derive(Debug)]
 pub(crate) struct Agenda<T> {
     heap: BinaryHeap<Reverse<Entry<T>>>,
-    /// What waits for the `usual` time comes in order by itself.
+    /// Events with the usual delay. They are inserted in order, so they need no heap.
     line: VecDeque<Entry<T>>,
     usual: u64,
     planned: u64,
 }
 
 impl<T> Agenda<T> {
-    /// An empty one, most of whose events will wait for the `usual` time.
+    /// Creates an empty queue that is fastest for events whose delay is `usual`.
     pub(crate) const fn new(usual: u64) -> Self {
         Self { heap: BinaryHeap::new(), line: VecDeque::new(), usual, planned: 0 }
     }
 
-    /// Plans an event. `now` never goes back.
+    /// Schedules an event at `now + after`. `now` must never decrease between calls.
     pub(crate) fn push(&mut self, now: u64, after: u64, event: T) {
         let entry = Entry { place: (now + after, self.planned), event };
         self.planned += 1;
@@ -61,12 +61,11 @@ impl<T> Agenda<T> {
         self.heap.peek().map(|Reverse(entry)| entry).into_iter().chain(self.line.front()).min()
     }
 
-    /// The time of the next event.
+    /// Returns the due time of the next event.
     pub(crate) fn due(&self) -> Option<u64> {
         self.first().map(|entry| entry.place.0)
     }
 
-    /// Takes the next event.
     pub(crate) fn pop(&mut self) -> Option<T> {
         let entry = if self.first() == self.line.front() {
             self.line.pop_front()?

@@ -1,10 +1,9 @@
 //! The amnesia attack: validators sign one vote per slot but ignore their locks.
 //!
-//! ```text
-//! round 0   half + forgetful prevote and precommit a cut ─► the half decides it
-//!           other half: no proposal, no polka in sight, only votes of the forgetful ─► nil, round 1
-//! round r   the other half proposes another cut; the forgetful prevote and precommit it ─► decided as well
-//! ```
+//! In round 0, the attackers and one half of the honest nodes decide a cut. The other half sees
+//! only the attackers' votes, with no proposal or polka, so it votes nil. In a later round it
+//! proposes another cut, the attackers vote for that too, and both cuts are certified.
+//!
 //! No key signs twice for one slot, so the two certificates are the only evidence. An honest
 //! validator could show the polka that released its lock, but nothing here requests it.
 
@@ -17,8 +16,10 @@ use crate::byzantine::{ALL, Brain, ByzantineNode, Send};
 use crate::plan::Trick;
 
 impl ByzantineNode {
-    /// What its process says, as far as it contradicts nothing that was said: proposals to one half only,
-    /// certificates to nobody, for they would show the other half why it is wrong.
+    /// Filters an outgoing agreement message so that the node never signs two votes for one slot.
+    ///
+    /// Proposals go to only one half of the nodes. Certificates are dropped, because they would
+    /// tell the other half that a cut is already decided.
     pub(crate) fn once(&mut self, brain: &Brain, bytes: Vec<u8>) -> Vec<Send> {
         let message = AgreementMessage::from_bytes(&bytes, limits::AGREEMENT_BYTES);
         let to = match message {
@@ -36,8 +37,8 @@ impl ByzantineNode {
         if to == 0 { Vec::new() } else { vec![(to, Channel::Agreement, bytes)] }
     }
 
-    /// What it says to a message that it hears: after round 0 it votes for whatever is proposed, and nil
-    /// with whoever votes nil, whatever it precommitted before.
+    /// Returns the votes sent in reply to a received message. After round 0 the node ignores its
+    /// lock: it votes for every proposal and echoes every nil vote.
     pub(crate) fn unlocked(&mut self, channel: Channel, bytes: &[u8]) -> Vec<Send> {
         if channel != Channel::Agreement || !self.does(Trick::Unlock) {
             return Vec::new();

@@ -27,7 +27,7 @@ pub(crate) fn planted(arguments: &Arguments, name: &str) -> ExitCode {
         bug.choose();
         return crate::trace(arguments, seed);
     }
-    // A panic is a finding like any other, and is told as one.
+    // Silence the panic hook, since panics are reported as violations.
     std::panic::set_hook(Box::new(|_| {}));
     let seeds = Seeds { range: arguments.seeds(), known_first: arguments.known };
     let began = Instant::now();
@@ -36,7 +36,7 @@ pub(crate) fn planted(arguments: &Arguments, name: &str) -> ExitCode {
         let hunt = hunt(bug, &seeds, arguments.jobs());
         progress(&hunt, began);
         hunts.push(hunt);
-        // After each bug, so that an interrupted search keeps its results.
+        // Save after each bug, so that an interrupted search keeps its results.
         if let Some(path) = &arguments.save
             && let Err(error) = std::fs::write(path, known_seeds(&hunts))
         {

@@ -9,7 +9,7 @@ use crate::checkers::rounds::{Process, Step};
 use crate::plan::{Fault, Serving};
 use crate::simulation::{Event, Simulation};
 
-/// Milliseconds between two attempts.
+/// Milliseconds between two attempts to fetch a bundle.
 const RETRY_MS: u64 = 250;
 
 /// A bundle as it is sent. Each payload is one byte.
@@ -20,7 +20,7 @@ pub(crate) struct Bundle {
 }
 
 impl Bundle {
-    /// The payloads in task order, if this is the bundle with that digest.
+    /// Returns the payloads in task order, or `None` if the bundle does not match `digest`.
     fn open(&self, digest: &Digest) -> Option<Vec<u8>> {
         let index = BundleIndex::from_bytes(&self.index).ok()?;
         if index.digest() != *digest || !index.verifies(0, &self.body) {
@@ -30,7 +30,7 @@ impl Bundle {
     }
 }
 
-/// What a bundle holds.
+/// The kind of payloads in a bundle.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Purpose {
     Tasks,
@@ -47,17 +47,17 @@ pub(crate) struct Transfer {
     purpose: Purpose,
     digest: Digest,
     serving: Serving,
-    /// True time at which it is given up.
+    /// The simulation time at which the fetch times out.
     until: u64,
 }
 
 impl Simulation {
-    /// Payloads of one byte each: inline in format 1, and mostly as a bundle in format 2.
+    /// Packs one-byte payloads: inline in round format 1, and usually as a bundle in format 2.
     pub(crate) fn pack(&mut self, at: usize, payloads: &[u8]) -> Vec<Payload> {
         if self.plan.bundles.is_none() || self.random.permille(200) {
             return payloads.iter().map(|byte| Payload::Inline(vec![*byte])).collect();
         }
-        // The order in the body is free.
+        // Append in reverse, since a bundle's body may list its payloads in any order.
         let mut indexer = BundleIndexer::new(payloads.len());
         let appended = payloads.iter().enumerate().rev();
         let appended = appended.filter(|(task, byte)| indexer.append(*task, &[**byte]));
@@ -129,7 +129,7 @@ impl Simulation {
         }
     }
 
-    /// One request and its response: how long they take, and what arrives.
+    /// Simulates one request. Returns the round-trip time and the bundle, or `None` on failure.
     fn request(&mut self, transfer: &Transfer) -> Option<(u64, Bundle)> {
         let Transfer { to, from, .. } = *transfer;
         let source = Some(&self.nodes[from]).filter(|node| node.paused <= self.now)?;
@@ -152,7 +152,7 @@ impl Simulation {
         Some((after, bundle))
     }
 
-    /// Shows the checker a step of an honest node's round, in format 2.
+    /// Passes a step of an honest node to the `rounds` checker, if the run uses round format 2.
     pub(crate) fn check_round(&mut self, at: usize, step: impl FnOnce() -> Step) {
         let node = self.nodes.get(at).filter(|node| node.is_honest());
         let Some(node) = node.filter(|_| self.plan.bundles.is_some()) else { return };

@@ -22,31 +22,31 @@ use crate::random::Random;
 use crate::spoil;
 use crate::untimely::Height;
 
-/// A message, and the set of nodes, by bit, that it is sent to.
+/// An outgoing message: the bit mask of its recipients, its channel and its bytes.
 pub(crate) type Send = (u64, Channel, Vec<u8>);
 
-/// Messages kept to be said again much later.
+/// The number of received messages that are kept for later replay.
 const HEARD: usize = 64;
-/// The way to lie that answers with an old epoch, a true one.
+/// The corruption mode that responds with a valid but old epoch.
 const OLD: u64 = 7;
-/// Everybody.
+/// The recipient mask that selects every node.
 pub(crate) const ALL: u64 = u64::MAX;
 
-/// Every third node.
+/// Three disjoint recipient masks, each selecting every third node.
 const THIRDS: [u64; 3] = [0x9249_2492_4924_9249, 0x2492_4924_9249_2492, 0x4924_9249_2492_4924];
 
-/// What the dishonest know together.
+/// State shared by all Byzantine nodes.
 #[derive(Debug, Default)]
 pub(crate) struct Brain {
-    /// Two cuts of one round.
+    /// The two conflicting cuts that were proposed in each round.
     pub(crate) pairs: BTreeMap<(Epoch, Round), (CutId, CutId)>,
-    /// The half that is told the first of two things.
+    /// The mask of the nodes that receive the first of two conflicting messages.
     pub(crate) half: u64,
-    /// Whether they now and then tell everybody both.
+    /// Whether equivocators sometimes send both conflicting votes to every node.
     pub(crate) careless: bool,
 }
 
-/// One dishonest node.
+/// The misbehaviour of one Byzantine node, applied to the output of its production code.
 #[derive(Debug)]
 pub(crate) struct ByzantineNode {
     pub(crate) key: SigningKey,
@@ -54,24 +54,25 @@ pub(crate) struct ByzantineNode {
     pub(crate) subnet: SubnetId,
     tricks: Vec<Trick>,
     begins: Begin,
-    /// Whether it has begun to lie; before that it keeps to the rules.
+    /// Whether the node has started to misbehave. Until then it follows the protocol.
     pub(crate) lies: bool,
-    /// The tricks that have changed or added a message, and whether they still did in the calm.
+    /// The tricks that changed or added a message, each with whether it did so after the faults
+    /// stopped.
     pub(crate) acted: BTreeMap<Trick, bool>,
-    /// Whether the faults have stopped.
     calm: bool,
-    /// Keys of the honest, for what they signed in another subnet.
+    /// The honest validators' keys, used to name them in forgeries and to sign votes for another
+    /// subnet.
     others: Vec<SigningKey>,
     heard: VecDeque<(Channel, Vec<u8>)>,
     pub(crate) items: BTreeMap<ItemId, Item>,
-    /// Signer, clock and epoch of lists heard of.
+    /// The signer, timestamp and epoch of each received inclusion list.
     pub(crate) lists: BTreeMap<ItemId, (Hotkey, u64, Epoch)>,
-    /// What it has heard of the height that is open.
+    /// The agreement messages received for the open epoch.
     pub(crate) height: Height,
     friends: u64,
-    /// The first epoch that it stored, and the number of the last.
+    /// The first epoch that the node stored, and the number of the latest one.
     stored: Option<(EpochBundle, u64)>,
-    /// What it voted for in each slot, if it may forget its locks.
+    /// The node's vote in each slot. Only [`Trick::Unlock`] uses it.
     pub(crate) voted: BTreeMap<(Epoch, Round, VoteType), Option<CutId>>,
 }
 
@@ -89,7 +90,7 @@ impl ByzantineNode {
             me,
             subnet,
             begins,
-            // Who flees says so before it offends.
+            // With `Flight`, wait for a new epoch, so that the role change precedes the offence.
             lies: begins == Begin::After(0) && !tricks.contains(&Trick::Flight),
             acted: BTreeMap::new(),
             calm: false,
@@ -105,22 +106,22 @@ impl ByzantineNode {
         }
     }
 
-    /// Whether it breaks the rules in this way now.
+    /// Returns whether the node has this trick and has started to misbehave.
     pub(crate) fn does(&self, trick: Trick) -> bool {
         self.lies && self.is_meant(trick)
     }
 
-    /// Whether it does so sooner or later.
+    /// Returns whether the node has this trick, even if it has not started to misbehave.
     pub(crate) fn is_meant(&self, trick: Trick) -> bool {
         self.tricks.contains(&trick)
     }
 
-    /// A trick has changed or added a message.
+    /// Records that a trick changed or added a message.
     pub(crate) fn acts(&mut self, trick: Trick) {
         *self.acted.entry(trick).or_insert(false) |= self.calm;
     }
 
-    /// Keeps what it hears, for later.
+    /// Stores a received message for tricks that replay it or build on it.
     pub(crate) fn hears(&mut self, channel: Channel, bytes: &[u8], random: &mut Random) {
         if matches!(channel, Channel::Weights | Channel::Ops) {
             if let Ok(item) = Item::from_bytes(bytes, limits::ITEM_BYTES) {
@@ -146,13 +147,14 @@ impl ByzantineNode {
         }
     }
 
-    /// The faults have stopped: at the latest it lies from the next epoch on.
+    /// Records that the faults have stopped. The node misbehaves from the next epoch at the latest.
     pub(crate) const fn is_calm(&mut self) {
         self.calm = true;
         self.begins = Begin::After(0);
     }
 
-    /// Begins to lie when it is time. Keeps the first epoch that it stores, for whoever asks for later ones.
+    /// Starts the misbehaviour if its epoch has come. Also keeps the first stored epoch, as a stale
+    /// response to requests for later ones.
     pub(crate) fn stores(&mut self, committed: &Committed) {
         self.lies |= matches!(self.begins, Begin::After(epoch) if committed.epoch >= epoch);
         if let Some((_, last)) = &mut self.stored {
@@ -168,7 +170,7 @@ impl ByzantineNode {
         }
     }
 
-    /// Claims epochs that there are not, and now and then two cuts of the one that is open.
+    /// Makes a status claim epochs that do not exist, and sometimes a fork of the open epoch.
     fn claim(status: &mut proto::Status, random: &mut Random) {
         if random.permille(200) {
             status.forked = status.epoch + 1;
@@ -176,7 +178,7 @@ impl ByzantineNode {
         status.epoch += random.between(1, 1_000);
     }
 
-    /// What leaves instead of one message.
+    /// Returns the messages to send in place of one that the production code published.
     pub(crate) fn publish(
         &mut self,
         brain: &mut Brain,
@@ -246,7 +248,8 @@ impl ByzantineNode {
         if self.does(Trick::Votes) {
             let other = if vote.cut.is_some() { None } else { Some(state.head()) };
             let (one, two) = pair.map_or((vote.cut, other), |(one, two)| (Some(*one), Some(*two)));
-            // Its own proposal may be about to be two: then the others will be told of the second.
+            // If this node is about to propose two cuts, it sends the second vote with the second
+            // proposal.
             let early = pair.is_none()
                 && vote.cut.is_some()
                 && self.does(Trick::Proposals)
@@ -324,7 +327,7 @@ impl ByzantineNode {
         sends
     }
 
-    /// A list of nothing, long before the deadline.
+    /// Signs an empty inclusion list, to be sent long before the deadline.
     pub(crate) fn early_list(&mut self, epoch: Epoch, time: u64) -> Vec<u8> {
         self.acts(Trick::Early);
         let body = ListBody::default().digest();
@@ -333,7 +336,7 @@ impl ByzantineNode {
         AgreementMessage::List(item).to_bytes()
     }
 
-    /// Two votes in the name of an honest member that it never signed.
+    /// Forges evidence against an honest validator, from two votes that it never signed.
     fn false_evidence(&self, state: &State) -> Option<Vec<u8>> {
         let victim = sign::hotkey_of(self.others.first()?);
         let epoch = state.epoch();
@@ -367,7 +370,7 @@ impl ByzantineNode {
                 commit.commitment = Digest::new([3; 32]);
                 Body::WeightCommit(commit)
             }
-            // Another row than it committed to.
+            // Reveal weights that differ from the commitment.
             Body::WeightReveal(mut reveal) => {
                 reveal.entries.iter_mut().for_each(|entry| entry.1 = u16::MAX);
                 Body::WeightReveal(reveal)
@@ -384,7 +387,7 @@ impl ByzantineNode {
         ]
     }
 
-    /// Its own row in the name of an honest member.
+    /// Copies this node's weights or weight commit, with an honest validator as the claimed signer.
     fn forged_row(&self, bytes: &[u8]) -> Option<Send> {
         let item = Item::from_bytes(bytes, limits::ITEM_BYTES).ok()?;
         let signer = sign::hotkey_of(self.others.first().filter(|_| self.does(Trick::Forged))?);
@@ -396,7 +399,7 @@ impl ByzantineNode {
         Some((ALL, Channel::Weights, Item::sign(self.subnet, body, &self.key).to_bytes()))
     }
 
-    /// Junk and old messages beside what is said.
+    /// Adds replayed and malformed messages to `sends`.
     fn noise(
         &mut self,
         bytes: &[u8],
@@ -427,14 +430,14 @@ impl ByzantineNode {
         }
     }
 
-    /// What it asks; `None` for nothing.
+    /// Alters an outgoing request, or returns `None` to drop it.
     pub(crate) fn ask(
         &mut self,
         mut request: proto::Request,
         random: &mut Random,
     ) -> Option<proto::Request> {
         let pushes = matches!(request.request, Some(Request::Push(_) | Request::Trade(_)));
-        // What was said to some must not reach the others by the way of requests.
+        // Requests must not leak a message to the nodes that it was withheld from.
         if (pushes && self.two_faced()) || (self.does(Trick::Withhold) && random.permille(500)) {
             return None;
         }
@@ -448,7 +451,8 @@ impl ByzantineNode {
         Some(request)
     }
 
-    /// One of eight ways to lie. Most of them are of one mind for ever, so that nobody gets through to the truth.
+    /// Selects one of eight ways to corrupt a response. Most nodes always use the same one, so
+    /// retrying them never yields a valid response.
     const fn mind(&self, random: &mut Random) -> u64 {
         match self.friends % 12 {
             mind @ 0..7 => mind,
@@ -457,12 +461,13 @@ impl ByzantineNode {
         }
     }
 
-    /// Whether it tells those who join the truth, but as slowly as it can, on the way to a snapshot that will never be.
+    /// Returns whether the node stalls joining peers: it offers a snapshot of an unreachable epoch,
+    /// and serves valid cuts as slowly as possible.
     fn dawdles(&self) -> bool {
         self.does(Trick::Liar) && self.friends % 12 == 11
     }
 
-    /// How long it waits with an answer, in milliseconds.
+    /// Returns the delay before a response is sent, in milliseconds.
     pub(crate) fn delay(&self, response: &proto::Response) -> u64 {
         let is_late = self.dawdles() && matches!(response.response, Some(Response::Cuts(_)));
         if is_late { 9_000 } else { 0 }
@@ -485,7 +490,7 @@ impl ByzantineNode {
         faces.into_iter().any(|trick| self.does(trick))
     }
 
-    /// What it answers; `None` for nothing.
+    /// Alters an outgoing response, or returns `None` to drop it.
     pub(crate) fn answer(
         &self,
         mut response: proto::Response,
@@ -501,7 +506,7 @@ impl ByzantineNode {
                 Self::claim(status, random);
                 status.cut = vec![1; 32];
             }
-            // Nor is the other half told that the epoch is closed.
+            // Hide the certified epoch from the half that has not decided it.
             Some(Response::Epochs(epochs)) if self.does(Trick::Unlock) => epochs.epochs.clear(),
             Some(Response::Epochs(epochs)) if self.does(Trick::Liar) => {
                 match (self.mind(random), &self.stored) {

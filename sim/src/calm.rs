@@ -1,4 +1,4 @@
-//! Actions and observations in the phase after faults have stopped.
+//! Checks that run only after the faults have stopped.
 
 use ganglion_subnet::Channel;
 use ganglion_types::{AgreementMessage, Canonical as _, limits};
@@ -9,8 +9,9 @@ use crate::plan::EPOCH_MS;
 use crate::simulation::Simulation;
 
 impl Simulation {
-    /// Takes the power from an honest validator that has committed to a row, before the cut that holds the commit. It
-    /// must open it all the same: gives the last epoch in which it may.
+    /// Cuts the power of an honest validator whose weight commit is sent but not yet certified.
+    ///
+    /// The validator must still reveal its weights. Returns the last epoch in which it may do so.
     pub(crate) fn interrupt(&mut self) -> Option<u64> {
         if !self.plan.hidden || self.plan.miners == 0 {
             return None;
@@ -24,13 +25,14 @@ impl Simulation {
         Some(epoch + 1 + self.checkers.reveal_grace())
     }
 
-    /// Whether a vote is no junk, which proves nothing.
+    /// Returns whether `bytes` is a validly signed vote, and so usable as evidence.
     fn is_signed(&self, bytes: &[u8]) -> bool {
         let message = AgreementMessage::from_bytes(bytes, limits::AGREEMENT_BYTES);
         matches!(message, Ok(AgreementMessage::Vote(vote)) if vote.verify(&self.subnet))
     }
 
-    /// A message arrives at a node: checkers are told of votes that every honest one may hear in time.
+    /// Reports a Byzantine vote to the checkers if it reaches an honest node that is still closing
+    /// the vote's epoch.
     pub(crate) fn overhear(&mut self, to: usize, channel: Channel, bytes: &[u8]) {
         if self.troubled || channel != Channel::Agreement {
             return;

@@ -15,10 +15,10 @@ use crate::node::{NoStart, Node};
 use crate::plan::{EPOCH_MS, Fault, Mode, Trick};
 use crate::simulation::{Event, Simulation};
 
-/// Trouble may come this often.
+/// The mean interval between opportunities to inject a fault, in milliseconds.
 const TICK: u64 = EPOCH_MS / 4;
 
-/// Kinds that come one at a time, when their moment is drawn.
+/// Faults that occur as single events at random times.
 const SUDDEN: [Fault; 10] = [
     Fault::Partition,
     Fault::OneWay,
@@ -32,18 +32,18 @@ const SUDDEN: [Fault; 10] = [
     Fault::Jump,
 ];
 
-/// Connections that fail in the midst of agreement, again and again, each for about as long as a round waits: so some lock on a
-/// cut, few or none decide it, and rounds follow.
+/// Connections that fail repeatedly during agreement, each for about one round timeout. Some nodes
+/// then lock on a cut that few or none decide, which forces further rounds.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Ambush {
-    /// How often they will.
+    /// The number of failures that remain.
     left: u64,
-    /// Messages that pass before they do.
+    /// The number of votes and proposals until the next failure.
     after: u64,
 }
 
 impl Simulation {
-    /// An epoch begins at a node: if it is to list early, it does.
+    /// Publishes an inclusion list at the start of an epoch, if the node has [`Trick::Early`].
     pub(crate) fn list_early(&mut self, at: usize, epoch: u64) {
         let Some(node) = self.nodes.get_mut(at).filter(|node| node.does(Trick::Early)) else {
             return;
@@ -71,14 +71,14 @@ impl Simulation {
             self.push(TICK, Event::Chaos);
             return self.split();
         }
-        // Else it would always be the same moments of an epoch.
+        // Jitter keeps faults from always hitting the same points of an epoch.
         let after = TICK / 2 + self.random.below(TICK);
         self.push(after, Event::Chaos);
         let sudden: Vec<Fault> =
             SUDDEN.into_iter().filter(|fault| self.plan.faults.contains(fault)).collect();
         if self.random.permille(self.plan.unrest)
             && let Some(fault) = self.random.pick(&sudden).copied()
-            // It costs much time in which little happens.
+            // Stop all nodes less often, since little is tested while they are down.
             && (fault != Fault::AllDown || self.random.permille(350))
         {
             self.strike(fault);
@@ -99,7 +99,8 @@ impl Simulation {
         self.revise_marking();
     }
 
-    /// Above the bound: the halves hear nothing of each other, so that each may be told something else.
+    /// Partitions the honest nodes into halves, so that attackers above the fault bound can send
+    /// each half a different cut.
     fn split(&mut self) {
         let honest = self.nodes.iter().enumerate().filter(|(_, node)| node.is_honest());
         let honest = honest.fold(0, |mask, (at, _)| mask | 1u64 << (at % 64));
@@ -125,7 +126,7 @@ impl Simulation {
             }
             Fault::Kill | Fault::PowerLoss => {
                 let crash = if fault == Fault::Kill { Crash::Killed } else { self.crash() };
-                // Agreement is a short part of an epoch, and the one that matters most.
+                // Agreement is short but critical, so delay half of the crashes until it runs.
                 if self.nodes[at].signing && self.random.permille(500) {
                     self.nodes[at].doomed = Some(crash);
                 } else {
@@ -160,7 +161,7 @@ impl Simulation {
         }
     }
 
-    /// A node proposes or votes: connections that waited for that fail now, each one way or both.
+    /// Counts an outgoing vote or proposal, and breaks random connections if [`Ambush`] is due.
     pub(crate) fn spring(&mut self, at: usize, bytes: &[u8]) {
         let Some(ambush) = self.ambush.as_mut().filter(|_| self.troubled) else { return };
         if !matches!(wire::message(bytes), Some(Message::Vote(_) | Message::Proposal(_))) {
@@ -183,7 +184,7 @@ impl Simulation {
         self.line(at, || "connections fail".into());
     }
 
-    /// A node says something in agreement: if it was to end then, it will in a moment.
+    /// Schedules a node's pending crash shortly after it sends a vote, proposal or certificate.
     pub(crate) fn doom(&mut self, at: usize, bytes: &[u8]) {
         let Some(node) = self.nodes.get_mut(at) else { return };
         let Some(crash) = node.doomed else { return };
@@ -204,21 +205,22 @@ impl Simulation {
         }
     }
 
-    /// What becomes of a disk on which something failed. A cut in the middle of a write may have been a killed process.
+    /// Draws the kind of crash that follows a disk failure. An interrupted write may also stand for
+    /// a killed process, whose unsynced data survives.
     pub(crate) fn failed(&mut self, at: usize) -> Crash {
         let crash = self.crash();
         let killed = self.nodes[at].disk.is_cut_off() && self.random.permille(500);
         if killed { Crash::Killed } else { crash }
     }
 
-    /// Ends a process, settles its disk, and has it start again.
+    /// Ends a node's process, applies `crash` to its disk and schedules a restart.
     pub(crate) fn kill(&mut self, at: usize, crash: Crash) {
         if self.is_running(at) {
             self.end(at, crash);
         }
     }
 
-    /// The same, if it is still that process.
+    /// Kills a node's process, unless it has restarted since the kill was scheduled.
     pub(crate) fn kill_process(&mut self, (at, life): (usize, u64), crash: Crash) {
         if self.nodes.get(at).is_some_and(|node| node.life == life) {
             self.kill(at, crash);
@@ -233,7 +235,7 @@ impl Simulation {
         node.disk.crash(crash);
         if node.does(Trick::Amnesia) {
             node.liar.iter_mut().for_each(|liar| liar.acts(Trick::Amnesia));
-            // It forgets, and says that it is new.
+            // Wipe the disk, so that the node restarts with no record of what it signed.
             node.disk = FaultyDisk::new();
             let _ = node.init(&self.subnet);
         }
@@ -254,10 +256,10 @@ impl Simulation {
         }
     }
 
-    /// A write or sync failed: the process ends by itself.
+    /// Ends a process whose write or sync failed, as a real node would exit.
     pub(crate) fn store_failed(&mut self, at: usize, error: &StoreError) {
         self.line(at, || format!("store failed: {error}"));
-        // No fault of a disk explains these.
+        // These errors indicate a bug, since no disk fault can cause them.
         let is_misused =
             matches!(error, StoreError::OutOfOrder { .. } | StoreError::TooLarge { .. });
         if is_misused && self.nodes[at].is_honest() && self.checkers.safety {
@@ -268,7 +270,7 @@ impl Simulation {
         self.kill(at, crash);
     }
 
-    /// A participant said that going on would be wrong.
+    /// Retires a node whose participant halted. For an honest node this is a violation.
     pub(crate) fn halted(&mut self, at: usize, why: &str) {
         self.break_off(at);
         let node = &mut self.nodes[at];
@@ -283,7 +285,7 @@ impl Simulation {
         self.tell_all(at, |_| Input::Disconnected(hotkey));
     }
 
-    /// Starts a process, unless it runs.
+    /// Starts a node's process, unless it is running or retired.
     pub(crate) fn start(&mut self, at: usize) {
         if self.is_running(at) || self.nodes[at].retired {
             return;
@@ -321,7 +323,7 @@ impl Simulation {
         }
     }
 
-    /// A participant begins where its node stands.
+    /// Checks the state that a node recovered, and starts its participant.
     pub(crate) fn goes_on(&mut self, at: usize) {
         let node = &self.nodes[at];
         let (epoch, head) = node.head().unwrap_or_default();
@@ -335,7 +337,8 @@ impl Simulation {
         self.give(at, Input::Started);
     }
 
-    /// The disk failed while it was read, or what it holds cannot be gone on from.
+    /// Handles a failed start: retries after an IO error, and retires the node if its data is
+    /// unusable.
     pub(crate) fn not_started(&mut self, at: usize, error: &NoStart) {
         self.line(at, || format!("did not start: {error:?}"));
         let node = &mut self.nodes[at];
@@ -361,7 +364,8 @@ impl Simulation {
         self.push(after, Event::Start(at));
     }
 
-    /// A machine keeps its clock, however often it starts; the monotonic one begins anew.
+    /// Returns the clock for a new process. Skew and drift survive restarts; the monotonic origin
+    /// does not.
     fn draw_clock(&mut self, at: usize) -> Clock {
         let origin = self.random.below(1 << 40);
         let node = &self.nodes[at];
@@ -380,7 +384,7 @@ impl Simulation {
         Clock::new(self.now, origin, rate, if self.troubled { ahead } else { 0 })
     }
 
-    /// A machine that was not there at genesis.
+    /// Adds a node that joins after genesis, if the plan allows one.
     fn newcomer(&mut self) {
         let wanted = [Fault::LateJoiner, Fault::Snapshot];
         let wanted: Vec<Fault> =

@@ -17,13 +17,14 @@ use crate::node::Node;
 use crate::plan::Trick;
 use crate::simulation::{Event, Simulation};
 
-/// What the owners remember.
+/// The state of the simulated coldkey owners.
 #[derive(Debug)]
 pub(crate) struct Client {
     validators: usize,
-    /// Positions of the keys of nodes that were not there at genesis.
+    /// The key indices of the nodes that joined after genesis.
     pub(crate) newcomers: Vec<usize>,
-    /// The coldkeys of the hotkeys that miners have registered or rotated to, in order.
+    /// The coldkey index of each hotkey that a miner registered or rotated to, in order of
+    /// creation.
     pub(crate) fresh_owners: Vec<usize>,
 }
 
@@ -33,8 +34,8 @@ impl Client {
     }
 }
 
-/// Parameters that revisions change, by number, with the values between which they are drawn. Timing stays as it is: the
-/// checkers go by it.
+/// The number, minimum and maximum of each parameter that revisions change. Timing parameters are
+/// left out, because the checkers assume fixed values.
 const CHANGES: [(u32, u64, u64); 12] = [
     (1, 50 * Rao::PER_UNIT, 150 * Rao::PER_UNIT), // emission
     (2, 20_000, 45_000),                          // kappa
@@ -49,18 +50,19 @@ const CHANGES: [(u32, u64, u64); 12] = [
     (28, 2, 20),                                  // unbonding_epochs
     (29, 1_000, 30_000),                          // slash_fraction
 ];
-/// The parameter that says how many sit on the committee.
+/// The number of the parameter that limits the committee's size.
 const MAX_VALIDATORS: u32 = 12;
-/// From here on keys belong to nobody's machine.
+/// The first key index that no node uses.
 const NOBODY: usize = 40;
 
 impl Simulation {
-    /// One operation, or one of each who agrees to a revision, through an honest node.
+    /// Submits one random operation, or all missing approvals of a revision, through an honest
+    /// node.
     pub(crate) fn operate(&mut self) {
         self.submit(Self::draw_operations);
     }
 
-    /// A revision of the task params, or the approvals of a revision that waits.
+    /// Submits a revision of the task params, or the approvals of a pending revision.
     pub(crate) fn revise_params(&mut self) {
         self.submit(Self::of_params);
     }
@@ -85,7 +87,8 @@ impl Simulation {
         }
     }
 
-    /// An operation as it is sent, with the nonce that is due after `earlier` others of its signer.
+    /// Signs and encodes an operation. Its nonce skips the `earlier` operations of the same signer
+    /// in this batch.
     fn signed(
         &self,
         state: &State,
@@ -116,7 +119,7 @@ impl Simulation {
         Item::sign(self.subnet, Body::RegistryOp(op), &key).to_bytes()
     }
 
-    /// Whose operations, and which.
+    /// Draws operations, each with its signer's key index.
     fn draw_operations(&mut self, state: &State) -> Vec<(usize, Operation)> {
         match self.random.below(13) {
             0..9 => self.of_stake(state).into_iter().collect(),
@@ -130,7 +133,7 @@ impl Simulation {
         let other = self.random.index(self.client.validators);
         let hotkey_at = |at: usize| sign::hotkey_of(&hotkey(at));
         let amount = Rao::new(self.random.between(1, 5) * Rao::PER_UNIT);
-        // Now and then much at once: more than one epoch may take in.
+        // Occasionally exceed the churn limit of one epoch.
         let much = if self.random.permille(200) { 40 * Rao::PER_UNIT } else { amount.get() };
         let much = Rao::new(much);
         let honest = self.nodes.get(other).is_some_and(Node::is_honest);
@@ -149,7 +152,7 @@ impl Simulation {
                 let take = u16::try_from(self.random.below(11_000)).unwrap_or(0);
                 (validator, Operation::SetTake { hotkey: hotkey_at(validator), take })
             }
-            // One stays, or there is nobody to weigh.
+            // Keep at least one miner for validators to weigh.
             7 if self.plan.miners > 1 && self.random.permille(200) => {
                 (self.client.validators + 1, Operation::Deregister)
             }
@@ -159,12 +162,12 @@ impl Simulation {
         })
     }
 
-    /// Positions of the coldkeys that may propose and approve revisions.
+    /// Returns the indices of the coldkeys that may propose and approve revisions.
     pub(crate) fn voters(&self, state: &State) -> Vec<usize> {
         (0..self.client.validators).filter(|at| state.may_approve(&owner(*at))).collect()
     }
 
-    /// The missing approvals of the first revision that is not approved yet, if there is one.
+    /// Returns the missing approvals of the first unapproved revision, if there is one.
     pub(crate) fn approvals(&self, state: &State) -> Option<Vec<(usize, Operation)>> {
         let (number, revision) =
             state.revisions().iter().find(|(_, one)| one.approved_at.is_none())?;
@@ -173,7 +176,8 @@ impl Simulation {
         Some(owners.into_iter().map(|at| (at, Operation::Approve { revision: *number })).collect())
     }
 
-    /// New task params, one in three of nearly the largest size.
+    /// Approves a pending revision or proposes new task params, a third of them close to the size
+    /// limit.
     fn of_params(&mut self, state: &State) -> Vec<(usize, Operation)> {
         if let Some(approvals) = self.approvals(state) {
             return approvals;
@@ -192,13 +196,13 @@ impl Simulation {
         self.random.pick(&owners).map(|at| (*at, revise)).into_iter().collect()
     }
 
-    /// A revision, or the word of everybody who has not agreed yet to the one that waits.
+    /// Proposes a parameter revision, or approves or withdraws a pending one.
     fn of_rules(&mut self, state: &State) -> Vec<(usize, Operation)> {
         if state.hyperparameters().extensions.rules >= Rules::V2
             && let Some(&revision) = state.revisions().keys().next()
             && self.random.permille(300)
         {
-            // Every voter tries, but only the proposer may.
+            // Every voter tries to withdraw it, but only the proposer should succeed.
             let withdraw = |at| (at, Operation::Extension(ExtensionOp::Withdraw { revision }));
             return self.voters(state).into_iter().map(withdraw).collect();
         }
@@ -208,7 +212,7 @@ impl Simulation {
         let owners = self.voters(state);
         let (parameter, low, high) = match self.random.pick(&CHANGES) {
             Some(change) if self.random.permille(800) || !self.may_leave(state) => *change,
-            // Whoever has least stake loses its seat.
+            // Shrinking the committee unseats the member with the least stake.
             _ => {
                 let members = state.committee().len() as u64;
                 (MAX_VALIDATORS, members - 1, members)
@@ -219,7 +223,7 @@ impl Simulation {
         self.random.pick(&owners).map(|at| (*at, revise)).into_iter().collect()
     }
 
-    /// What a validator is, and under which name.
+    /// Draws a role change or a key rotation for a validator.
     fn of_seats(&mut self, state: &State) -> Option<(usize, Operation)> {
         let at = self.random.index(self.client.validators);
         let node = self.nodes.get(at)?;
@@ -233,18 +237,18 @@ impl Simulation {
             return Some((at, Operation::RotateHotkey { from, to, consent }));
         }
         let may_leave = honest && self.may_leave(state) && self.random.permille(200);
-        // Who has offended tries to save its stake.
+        // An equivocator tries to escape slashing by becoming a miner.
         let leaves = offends || may_leave;
         let serve = if leaves && seat.role == Role::Validator {
             Operation::Serve { role: Role::Miner, seed_tail: None }
         } else {
-            // Its chain of task seeds begins anew.
+            // This restarts the validator's chain of task seeds.
             Operation::Serve { role: Role::Validator, seed_tail: tail(at) }
         };
         Some((at, serve))
     }
 
-    /// A newcomer's machine without a seat that keeps up, and so can go on for a validator.
+    /// Finds an unregistered newcomer that is in sync, to whose hotkey a validator can rotate.
     fn successor(&self, state: &State) -> Option<usize> {
         let keeps_up = |node: &Node| node.epoch().is_some_and(|at| at + 1 >= state.epoch().get());
         self.client.newcomers.iter().copied().find(|position| {
@@ -258,14 +262,16 @@ impl Simulation {
         self.nodes.iter().find(|node| node.hotkey == *hotkey)
     }
 
-    /// A hotkey's word that it belongs to a coldkey.
+    /// Signs a hotkey's consent to being owned by a coldkey.
     pub(crate) fn consent(&self, cold: usize, hot: usize) -> Signature {
         let hash = consent_hash(&self.subnet, &owner(cold), &sign::hotkey_of(&hotkey(hot)));
         sign::sign(&hotkey(hot), hash.as_bytes())
     }
 
-    /// Brings a newcomer in, then gives it stake, unless it still waits for a snapshot: what it holds would be as
-    /// mute as that of the dishonest, and might make a third with it.
+    /// Registers a newcomer, or stakes on one that is registered.
+    ///
+    /// A newcomer that still waits for a snapshot gets no stake. It cannot vote, so together with
+    /// the Byzantine nodes it could block a quorum.
     pub(crate) fn newcomer_operation(&mut self, state: &State) -> Option<(usize, Operation)> {
         let position = *self.random.pick(&self.client.newcomers)?;
         let hotkey = sign::hotkey_of(&hotkey(position));
@@ -292,8 +298,10 @@ impl Simulation {
         Some((position, Operation::BurnRegister { hotkey, role, seed_tail, max_price, consent }))
     }
 
-    /// Whether honest stake may go without the dishonest coming near to a third. A tenth of all stake
-    /// may leave in one epoch, and what waits to leave is not counted here: hence the room.
+    /// Returns whether honest stake can leave without the Byzantine share nearing a third.
+    ///
+    /// The threshold is a quarter, because a tenth of all stake may leave per epoch and pending
+    /// withdrawals are not counted here.
     fn may_leave(&self, state: &State) -> bool {
         let committee = state.committee();
         let total: u64 = committee.iter().map(|one| one.stake.get()).sum();
@@ -305,7 +313,8 @@ impl Simulation {
         committee.len() > 4 && dishonest * 4 < total
     }
 
-    /// An epoch begins at a node: if it is to sign two votes and get away with it, it says now that it is a miner.
+    /// Makes a node with [`Trick::Flight`] switch to mining at the start of an epoch, to try to
+    /// escape slashing.
     pub(crate) fn flee(&mut self, at: usize) {
         let Some(node) = self.nodes.get(at).filter(|node| node.does(Trick::Flight)) else { return };
         let Some(runner) = &node.runner else { return };

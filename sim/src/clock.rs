@@ -2,17 +2,17 @@
 
 use ganglion_subnet::Now;
 
-/// The clocks of one machine: both run too fast or too slow by the same rate, the wall clock is
-/// wrong and may jump. All in milliseconds.
+/// The clocks of one machine, in milliseconds. The monotonic clock drifts; the wall clock has an
+/// offset and may jump.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Clock {
-    /// True time at which this process began.
+    /// The simulation time at which the process started.
     began: u64,
-    /// Its monotonic clock then: any number.
+    /// The arbitrary reading of the monotonic clock at that start.
     origin: u64,
-    /// Thousandths of a second that pass in a true second.
+    /// Monotonic milliseconds per second of simulation time.
     rate: u64,
-    /// By how much the wall clock is ahead.
+    /// The wall clock's offset from simulation time.
     ahead: i64,
 }
 
@@ -21,7 +21,7 @@ impl Clock {
         Self { began, origin, rate, ahead }
     }
 
-    /// The clock of the same machine for a process that begins now.
+    /// Returns this machine's clock for a process that starts at `began`.
     pub(crate) const fn restarted(self, began: u64, origin: u64) -> Self {
         Self { began, origin, ..self }
     }
@@ -31,7 +31,8 @@ impl Clock {
         Now { mono: self.origin + passed, wall: truth.saturating_add_signed(self.ahead) }
     }
 
-    /// The true time at which the monotonic clock shows `mono`, or now if it does already.
+    /// Returns the simulation time at which the monotonic clock reaches `mono`, but no earlier than
+    /// `now`.
     pub(crate) const fn truth_of(&self, mono: u64, now: u64) -> u64 {
         let passed = (mono.saturating_sub(self.origin) * 1_000).div_ceil(self.rate);
         let at = self.began + passed;
@@ -43,7 +44,7 @@ impl Clock {
         self.ahead = self.ahead.saturating_add(by);
     }
 
-    /// Whether both run as they should.
+    /// Resets the wall clock's offset. The drift remains.
     pub(crate) const fn mend(&mut self) {
         self.ahead = 0;
     }

@@ -57,7 +57,7 @@ const REQUIRED: &[&str] = &[
 ];
 
 impl Contests {
-    /// The required events that have not occurred.
+    /// Returns the required events that have not occurred.
     #[must_use]
     pub fn missing(&self) -> Vec<&'static str> {
         REQUIRED.iter().copied().filter(|event| self.get(event) == 0).collect()

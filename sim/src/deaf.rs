@@ -13,7 +13,7 @@ use crate::checkers::medium::numbered;
 use crate::checkers::seats::heartbeat_of;
 use crate::checkers::wire;
 
-/// Leaves out of an input what is signed with this key; `None` if nothing stays.
+/// Removes the messages signed by `key` from an input. Returns `None` if nothing remains.
 pub(crate) fn without(key: &[u8; 32], mut input: Input) -> Option<Input> {
     match &mut input {
         Input::Gossip { channel: Channel::Agreement, bytes, .. } => {
@@ -34,7 +34,7 @@ pub(crate) fn without(key: &[u8; 32], mut input: Input) -> Option<Input> {
             _ => {}
         },
         Input::Response { response: Some(response), .. } => {
-            // Items that it has asked for by name stay: without them it could judge no cut that holds them.
+            // Items requested by id are kept, since the node needs them to validate cuts.
             if let Some(Response::Trade(trade)) = &mut response.response {
                 strip(key, &mut trade.messages);
                 trade.items.retain(|item| !is_of(key, item));
@@ -45,7 +45,7 @@ pub(crate) fn without(key: &[u8; 32], mut input: Input) -> Option<Input> {
     Some(input)
 }
 
-/// Leaves the victim's heartbeats out of an input, except out of certified epochs.
+/// Removes the victim's heartbeats from an input, except from certified epochs.
 pub(crate) fn without_heartbeats(victim: Option<Hotkey>, mut input: Input) -> Option<Input> {
     let Some(victim) = victim else { return Some(input) };
     let stays = |item: &proto::Item| heartbeat_of(item).as_ref() != Some(victim.as_bytes());

@@ -13,11 +13,11 @@ use crate::node::Node;
 use crate::plan::Trick;
 use crate::simulation::{BROKEN_MS, Event, Simulation};
 
-/// A request without an answer fails after this long, as in the binary.
+/// The request timeout, the same as in a real node.
 pub(crate) const EXPIRES_MS: u64 = 10_000;
 
 impl Simulation {
-    /// A message arrives by gossip.
+    /// Delivers a gossip message to a node.
     pub(crate) fn gossip(
         &mut self,
         to: usize,
@@ -45,7 +45,7 @@ impl Simulation {
         self.give(to, Input::Gossip { from: hotkey, token, channel, bytes: bytes.to_vec() });
     }
 
-    /// Sends what a process gave out, or what a liar makes of it.
+    /// Carries out a process's output, after a Byzantine node has altered it.
     pub(crate) fn carry(&mut self, at: usize, out: Out) {
         match out {
             Out::Publish(channel, bytes) => self.publish(at, channel, bytes),
@@ -93,7 +93,7 @@ impl Simulation {
         sends.into_iter().for_each(|send| self.say(at, send));
     }
 
-    /// A message leaves a node.
+    /// Traces, checks and gossips an outgoing message.
     pub(crate) fn say(&mut self, at: usize, (to, channel, bytes): Send) {
         let honest = self.nodes.get(at).is_some_and(Node::is_honest);
         self.trace.note(self.now, at, "publish", &bytes);
@@ -115,7 +115,8 @@ impl Simulation {
         self.spread(at, to, channel, bytes.into());
     }
 
-    /// Gossip brings a message that an honest node has taken to all others, also if whoever made it told only some.
+    /// Forwards to all nodes a message that an honest node accepted, although its author sent it to
+    /// only some.
     pub(crate) fn relay(&mut self, at: usize, channel: Channel, bytes: &[u8]) {
         let honest = self.nodes.get(at).is_some_and(Node::is_honest);
         if honest && self.plan.relays && self.relayed.insert(bytes.to_vec()) {
@@ -142,7 +143,7 @@ impl Simulation {
         }
     }
 
-    /// Whom a process that ends owes an answer, sees its connection break.
+    /// Fails the requests that a stopping process has not answered, as a broken connection would.
     pub(crate) fn break_off(&mut self, at: usize) {
         let Some(node) = self.nodes.get_mut(at) else { return };
         for (to, life, id) in std::mem::take(&mut node.asked).into_values() {
@@ -177,7 +178,7 @@ impl Simulation {
         }
     }
 
-    /// Shows checkers what travels in a request.
+    /// Passes the agreement messages in a request to the checkers.
     fn watch_request(&mut self, request: &proto::Request, honest: bool) {
         use proto::request::Request;
         match &request.request {

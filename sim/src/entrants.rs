@@ -15,11 +15,11 @@ use crate::genesis::{hotkey, is_upgraded, owner, tail};
 use crate::plan::contest::{Feature, draw_leader_rule};
 use crate::simulation::Simulation;
 
-/// Positions of the hotkeys that miners without a machine register or rotate to.
+/// The key indices that miners register or rotate to. No node runs with these hotkeys.
 const FRESH_KEYS: std::ops::Range<usize> = 60..100;
-/// More names than any simulated subnet allows for one uid.
+/// Record names. There are more than any simulated subnet allows per uid.
 const NAMES: [&str; 4] = ["name", "address", "url", "about"];
-/// The `hold` of long trials.
+/// The value of `payout.hold` in runs with long trials.
 const LONG_HOLD: u16 = 18;
 /// Limits of a competition, each with a valid value that revisions multiply.
 const LIMITS: [(&str, u64); 6] = [
@@ -31,7 +31,7 @@ const LIMITS: [(&str, u64); 6] = [
     ("competition.cores", 1),
 ];
 
-/// A miner's key positions and uid.
+/// A miner's hotkey index, coldkey index and uid.
 #[derive(Clone, Copy, Debug)]
 struct Entrant {
     hot: usize,
@@ -42,7 +42,7 @@ struct Entrant {
 type Operations = Vec<(usize, Operation)>;
 
 impl Simulation {
-    /// What the users of the optional rules do in a quarter of an epoch.
+    /// Submits random operations for the optional rules. Runs about four times per epoch.
     pub(crate) fn use_optional_rules(&mut self) {
         let Some(contest) = self.contest else { return };
         if self.random.permille(250) {
@@ -74,7 +74,7 @@ impl Simulation {
         self.contest.is_some_and(|contest| contest.has_long_trials)
     }
 
-    /// One of those that began as miners; the leader more often than the others.
+    /// Picks a participant that started as a miner, favouring the leader.
     fn entrant(&mut self, state: &State) -> Option<Entrant> {
         let first = self.plan.validators.len();
         let initial = (first..first + self.plan.miners).map(|at| (at, at));
@@ -88,19 +88,20 @@ impl Simulation {
         leader.or_else(|| self.random.pick(&seated)).copied()
     }
 
-    /// The position of an entrant's hotkey.
+    /// Returns the hotkey index of a random entrant.
     pub(crate) fn entrant_key(&mut self, state: &State) -> Option<usize> {
         self.entrant(state).map(|one| one.hot)
     }
 
-    /// The position of an unused hotkey, which belongs to this coldkey from now on.
+    /// Assigns an unused hotkey to a coldkey, and returns its index.
     fn fresh_key(&mut self, cold: usize) -> Option<usize> {
         let hot = FRESH_KEYS.clone().nth(self.client.fresh_owners.len())?;
         self.client.fresh_owners.push(cold);
         Some(hot)
     }
 
-    /// Up to four changes by one participant, some of them to the same record or beyond the limit.
+    /// Draws up to four record changes by one participant. They may repeat a name or exceed the
+    /// limit.
     fn of_records(&mut self, state: &State) -> Operations {
         let validator = self.random.index(self.plan.validators.len());
         let entrant = self.entrant(state).filter(|_| self.random.permille(800));
@@ -114,7 +115,8 @@ impl Simulation {
         (0..1 + state.epoch().get() % 4).map(change).collect()
     }
 
-    /// A submission whose quality, in percent, is the first byte of its commitment. Later ones tend to be better.
+    /// Draws a submission. The first byte of its commitment is its quality in percent, which tends
+    /// to rise over the run.
     fn of_submission(&mut self, state: &State) -> Operations {
         let Some(Entrant { hot, uid, .. }) = self.entrant(state) else { return Vec::new() };
         // Miners that always submitted again would never reach the head of the queue.
@@ -136,7 +138,8 @@ impl Simulation {
         let (commitment, size) = (Digest::new(bytes), self.random.between(1, 1 << 20));
         let work =
             PowChallenge::for_submission(&self.subnet, &seat.hotkey, seat.nonce, &commitment, size);
-        // The queue may grow before a cut takes it.
+        // Double the work, since the difficulty rises if the queue grows before the submission is
+        // included.
         let difficulty = 2 * state.submission_difficulty().unwrap_or(1);
         let pow_nonce = (0..).find(|nonce| work.is_solved_by(*nonce, difficulty)).unwrap_or(0);
         vec![(hot, Operation::Extension(ExtensionOp::Submit { commitment, size, pow_nonce }))]
@@ -187,7 +190,7 @@ impl Simulation {
         Some((hot, Operation::Register { coldkey, role, seed_tail: None, prev, pow_nonce }))
     }
 
-    /// A revision of the optional rules, or the approvals of a revision that waits.
+    /// Proposes a revision of the optional rules, or approves a pending one.
     fn of_optional_rules(&mut self, state: &State) -> Operations {
         if let Some(approvals) = self.approvals(state) {
             return approvals;
@@ -211,7 +214,7 @@ impl Simulation {
         ];
         let is_scored = has_rules_2(state) && state.submission_difficulty().is_some();
         let changes = match self.random.below(4) {
-            // The rule stays on until it has had a leader.
+            // Keep the leader rule on until it has produced a leader.
             _ if switches && is_on && state.leader().is_none() => return Vec::new(),
             kind if switches || kind == 0 => leader_rule.to_vec(),
             _ if is_scored && self.random.permille(600) => {
@@ -227,20 +230,20 @@ impl Simulation {
         self.propose_changes(state, changes)
     }
 
-    /// The revision to rules 2, once a contest has had time to begin.
+    /// Proposes or approves the revision to rules 2, once a contest has had time to begin.
     fn of_upgrade(&mut self, state: &State) -> Operations {
         let is_due = !has_rules_2(state) && state.epoch().get() >= 3;
         self.pursue_change(state, is_due.then_some(("rules", 2)))
     }
 
-    /// The revision to long trials, once they have a leader to compare with.
+    /// Proposes or approves the revision to [`LONG_HOLD`], once there is a leader to challenge.
     fn of_long_hold(&mut self, state: &State) -> Operations {
         let rules = state.hyperparameters().extensions.leader_rule();
         let is_due = state.leader().is_some() && rules.is_some_and(|rules| rules.hold < LONG_HOLD);
         self.pursue_change(state, is_due.then_some(("payout.hold", LONG_HOLD.into())))
     }
 
-    /// Approves the revisions that wait, then proposes a change, if there is one.
+    /// Proposes `change`, or first approves the pending revision. Does nothing without a change.
     fn pursue_change(&mut self, state: &State, change: Option<(&str, u64)>) -> Operations {
         match change {
             Some(change) if state.revisions().is_empty() => {
@@ -261,7 +264,7 @@ impl Simulation {
         self.random.pick(&owners).map(|at| (*at, revise)).into_iter().collect()
     }
 
-    /// A dishonest validator publishes tasks in a competition, where no miner answers any.
+    /// Makes a Byzantine validator publish tasks in a competition, where no miner answers them.
     fn publish_stray_tasks(&mut self) {
         let Some(at) = self.plan.validators.iter().position(|one| !one.is_honest()) else { return };
         let Some(runner) = &self.nodes[at].runner else { return };
@@ -279,7 +282,8 @@ impl Simulation {
         self.spread(at, ALL, Channel::Tasks, bytes.into());
     }
 
-    /// A validator's scores for the contestants: their quality with some noise. One round in 25 is void.
+    /// Returns a validator's scores for the contestants: their quality plus noise. One round in 25
+    /// is void.
     pub(crate) fn evaluate(
         &mut self,
         at: usize,
@@ -305,10 +309,11 @@ pub(crate) fn has_rules_2(state: &State) -> bool {
     state.hyperparameters().extensions.rules >= Rules::V2
 }
 
-/// A submission's expected score in this round, in thousandths.
+/// Returns a submission's expected score in this round, in thousandths.
 ///
-/// Under rules 2, a third of the submissions fail in every third round and excel in the others. With
-/// `is_uneven` those others are harder, so an entry can win most rounds and still have the lower mean.
+/// Under rules 2, a third of the submissions fail in every third round and excel in the others.
+/// With `is_uneven` those other rounds are harder, so an entry can win most rounds and still have
+/// the lower mean.
 fn performance(state: &State, commitment: &Digest, is_uneven: bool) -> i64 {
     let [quality, kind, ..] = *commitment.as_bytes();
     let usual = 10 * i64::from(quality);
@@ -324,8 +329,10 @@ fn performance(state: &State, commitment: &Digest, is_uneven: bool) -> i64 {
     }
 }
 
-/// The expected score of the leader, and of the two thirds of the challengers that are tuned against it:
-/// far ahead in hard rounds, and slightly behind in the easy ones, which decide the mean.
+/// Returns the expected score of the leader or of a challenger tuned against it, in thousandths.
+///
+/// Two thirds of the challengers are tuned: far ahead in hard rounds, but slightly behind in the
+/// easy ones, which dominate the mean.
 fn tuned_performance(state: &State, uid: Uid) -> Option<i64> {
     let (leader, is_easy) = (state.leader_uid()?, state.epoch().get().is_multiple_of(2));
     let [_, kind, ..] = *state.submissions().get(&uid)?.commitment.as_bytes();

@@ -16,22 +16,23 @@ use crate::plan::{Begin, EPOCH_MS, Mode, Plan, Trick, Validator};
 use crate::random::Random;
 use crate::simulation::GENESIS;
 
-/// The position of the coldkey of a subnet's owner, which has no participant.
+/// The key index of the subnet owner's coldkey, which has no participant.
 pub(crate) const OWNER: usize = 39;
 
-/// The key whose secret repeats a byte. Deriving its public half is slow, so each is derived once.
+/// Returns the key whose secret is `byte` repeated. Keys are cached, since deriving the public key
+/// is slow.
 fn key(byte: usize) -> SigningKey {
     static KEYS: [OnceLock<SigningKey>; 256] = [const { OnceLock::new() }; 256];
     let byte = u8::try_from(byte).unwrap_or(u8::MAX);
     KEYS[usize::from(byte)].get_or_init(|| SigningKey::from_bytes(&[byte; 32])).clone()
 }
 
-/// Hotkeys are the same in every world, by position: what is slow to make is made once.
+/// Returns the hotkey with this index. All runs use the same keys, so that they can be cached.
 pub(crate) fn hotkey(at: usize) -> SigningKey {
     key(at + 1)
 }
 
-/// The owner of a hotkey.
+/// Returns the coldkey that owns the hotkey with this index.
 pub(crate) fn coldkey(at: usize) -> SigningKey {
     key(at + 101)
 }
@@ -40,7 +41,7 @@ pub(crate) fn owner(at: usize) -> Coldkey {
     Coldkey::new(coldkey(at).verifying_key().to_bytes())
 }
 
-/// The start of a validator's chain of task seeds.
+/// Returns the start of a validator's chain of task seeds.
 pub(crate) fn chain(at: usize) -> Digest {
     Digest::new([u8::try_from(at + 50).unwrap_or(u8::MAX); 32])
 }
@@ -49,8 +50,8 @@ pub(crate) fn tail(at: usize) -> Option<Digest> {
     seed::element(&chain(at), 0)
 }
 
-/// What a validator remembers of miners that have worked before this world began, in the form of
-/// [`ganglion_subnet::scores::Scores`]: so it weighs them without a task.
+/// Draws initial score averages, encoded as [`ganglion_subnet::scores::Scores`], so that a
+/// validator sets weights without running tasks.
 fn scores(plan: &Plan, random: &mut Random) -> Vec<u8> {
     let miners = plan.validators.len()..plan.validators.len() + plan.miners;
     let rows = miners.map(|miner| {
@@ -61,7 +62,8 @@ fn scores(plan: &Plan, random: &mut Random) -> Vec<u8> {
     rows.into_iter().flat_map(|(hotkey, average)| hotkey.into_iter().chain(average)).collect()
 }
 
-/// Two fifths of the seeds have `rules = 2`. The ranges avoid the seeds known to expose injected bugs.
+/// Returns a seed's rules version, which is 2 for two fifths of the seeds. The ranges avoid the
+/// seeds known to expose injected bugs.
 pub(crate) const fn rules(seed: u64) -> Rules {
     if matches!(seed % 500, 160..250 | 380..490) { Rules::V2 } else { Rules::V1 }
 }
@@ -150,7 +152,7 @@ fn with_optional_rules(mut manifest: Manifest, plan: &Plan) -> Manifest {
     manifest
 }
 
-/// Machines that may come later.
+/// The maximum number of nodes that join after genesis.
 pub(crate) const NEWCOMERS: usize = 4;
 
 pub(crate) fn nodes(plan: &Plan, subnet: &SubnetId, random: &mut Random) -> Vec<Node> {
@@ -164,7 +166,7 @@ pub(crate) fn nodes(plan: &Plan, subnet: &SubnetId, random: &mut Random) -> Vec<
         if !plan.working {
             node.scores = Some(scores(plan, random));
         }
-        // Whoever falls far behind must find all epochs somewhere.
+        // At least one honest node is an archive, so that lagging nodes can always catch up.
         node.archive = random.permille(300)
             || plan.validators.iter().position(Validator::is_honest) == Some(at);
         if !one.is_honest() {
@@ -191,7 +193,7 @@ pub(crate) fn nodes(plan: &Plan, subnet: &SubnetId, random: &mut Random) -> Vec<
     nodes
 }
 
-/// A set of honest nodes with about half of the honest stake.
+/// Returns a mask of honest nodes that hold about half of the honest stake.
 pub(crate) fn half(plan: &Plan, nodes: &[Node]) -> u64 {
     let honest = (0..nodes.len()).filter(|at| nodes[*at].is_honest());
     let stake = |at: &usize| plan.validators.get(*at).map_or(0, |one| one.stake);

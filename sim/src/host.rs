@@ -20,13 +20,13 @@ use ganglion_types::{Canonical as _, Epoch, Fork, Hotkey, ItemId, Uid, proto};
 use crate::checkers::medium::Medium;
 use crate::checkers::rounds::Step;
 
-/// Where a node keeps its files on its disk.
+/// A node's data directory on its simulated disk.
 pub(crate) const HOME: &str = "/node";
 
-/// A row of state that changes: table, key, value.
+/// A change to a state row: the table, the key, and the new value or `None` for a deletion.
 pub(crate) type RowChange = (u8, Vec<u8>, Option<Vec<u8>>);
 
-/// What leaves a process.
+/// A message or worker job that a process emits.
 #[derive(Debug)]
 pub(crate) enum Out {
     Publish(Channel, Vec<u8>),
@@ -35,38 +35,40 @@ pub(crate) enum Out {
     Work(Job),
 }
 
-/// What a process did that checkers look at, in order. Bytes and numbers, none of our types.
+/// An action of a process. Variants for the checkers carry only bytes and numbers, not production
+/// types.
 #[derive(Debug)]
 pub(crate) enum Note {
     /// A record of the agreement log was written.
     Logged(Vec<u8>),
-    /// An epoch was stored: the call returned.
+    /// An epoch was committed successfully.
     Committed(Box<Committed>),
-    /// An epoch was to be stored, and the call failed: the next process tells whether it was.
+    /// An epoch's commit failed. The next restart shows whether it became durable anyway.
     Attempted(Box<Committed>),
-    /// So many epochs are stored together.
+    /// A group commit of this many epochs began.
     Grouped(usize),
     /// The proof of two certified cuts was stored.
     Forked(u64),
-    /// The sender of this message was blamed for it.
+    /// The gossip message with this token was rejected, which penalizes its sender.
     Refused(u64, Arc<[u8]>),
-    /// A peer was blamed.
+    /// A peer was penalized for this reason.
     Blamed([u8; 32], &'static str),
-    /// Something left the process that the medium does not hold.
+    /// A message was sent before it was durable.
     Early(String),
-    /// A message was taken that only some were told, so gossip brings it to all, or that a dishonest node has made.
+    /// A gossip message was accepted that must be relayed to other nodes, or that came from a
+    /// Byzantine node.
     Accepted(Heard),
-    /// Items may leave the certificate log, on a thread of its own.
+    /// A compaction of the certificate log is due. A real node runs it on another thread.
     Compaction(Box<Compaction>),
-    /// The oldest epoch that the store can give has changed.
+    /// The oldest epoch that the store can serve has changed.
     Oldest(u64),
-    /// Whether it signs.
+    /// The node started or stopped signing, for this reason.
     Signing(bool, &'static str),
-    /// A step of a round of tasks.
+    /// An event in the scoring round.
     Round(Step),
-    /// For people.
+    /// A line for the readable trace.
     Line(String),
-    /// Something left the process.
+    /// The process emitted a message or a worker job.
     Out(Out),
 }
 
@@ -95,7 +97,7 @@ pub(crate) struct SimHost {
     pub(crate) notes: Vec<Note>,
     snapshot_every: u64,
     with_lines: bool,
-    /// The oldest epoch with items, as the participant was told.
+    /// The oldest epoch that still has its items, as last reported to the participant.
     oldest: u64,
     seen: Vec<(GossipToken, Heard)>,
 }
@@ -105,9 +107,9 @@ pub(crate) struct SimHost {
 pub(crate) struct Heard {
     pub(crate) channel: Channel,
     pub(crate) bytes: Arc<[u8]>,
-    /// Whether others were not told.
+    /// Whether the sender addressed only some nodes.
     pub(crate) to_some: bool,
-    /// Whether a dishonest node has sent it.
+    /// Whether the sender is Byzantine.
     pub(crate) is_a_lie: bool,
 }
 
@@ -132,7 +134,7 @@ impl SimHost {
         }
     }
 
-    /// What is behind a token, so that the verdict can be looked at.
+    /// Remembers the message of a gossip token, so that the participant's verdict can be checked.
     pub(crate) fn arrives(&mut self, token: GossipToken, heard: Heard) {
         if self.seen.len() >= 64 {
             self.seen.remove(0);
@@ -150,7 +152,8 @@ impl SimHost {
         }
     }
 
-    /// As the binary does after each epoch.
+    /// Reports the oldest served epoch and schedules any due compaction, as a real node does after
+    /// each epoch.
     fn compact(&mut self, commit: &Commit) {
         let oldest = snapshots::serve::oldest(self.keeper.reader());
         if oldest != self.oldest {
@@ -161,7 +164,7 @@ impl SimHost {
         self.notes.extend(due.map(|due| Note::Compaction(Box::new(due))));
     }
 
-    /// Messages and items leave in a trade.
+    /// Checks that the messages and items in an outgoing anti-entropy exchange are durable.
     fn trades(&mut self, messages: &[proto::AgreementMessage], items: &[proto::Item]) {
         let early = messages.iter().filter_map(|one| self.medium.message_leaves(one));
         self.notes.extend(early.map(Note::Early));

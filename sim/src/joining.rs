@@ -21,7 +21,7 @@ use crate::simulation::Simulation;
 pub(crate) struct Joining {
     future: Task<Result<Fetched, JoinError>>,
     outside: Outside,
-    /// What the process goes on with when it has joined.
+    /// The open store, which the participant takes over once the join completes.
     pub(crate) opened: (Store, Recovered),
 }
 
@@ -45,7 +45,7 @@ impl Joining {
         Self { future, outside, opened }
     }
 
-    /// Takes an input, and goes on as far as that leads.
+    /// Delivers an input and polls the join.
     pub(crate) fn give(&mut self, now: Now, input: Input) -> Poll<Result<Fetched, JoinError>> {
         if let Some(Input::Request { token, .. }) = self.outside.receive(input) {
             let response = Some(Response::Refused(join::not_yet()));
@@ -54,12 +54,12 @@ impl Joining {
         self.go_on(now)
     }
 
-    /// Goes on with what waits for this moment.
+    /// Fires the timers that are due and polls the join.
     pub(crate) fn go_on(&mut self, now: Now) -> Poll<Result<Fetched, JoinError>> {
         self.outside.poll(now, &mut self.future)
     }
 
-    /// When something waits for a moment next.
+    /// Returns the monotonic time of the next timer.
     pub(crate) fn next_timer(&self) -> Option<u64> {
         self.outside.next_timer()
     }
@@ -87,7 +87,7 @@ impl Simulation {
         }
     }
 
-    /// Joining by a snapshot has come to an end.
+    /// Starts the participant after a successful join, or handles the error.
     fn joined(&mut self, at: usize, result: Result<Fetched, JoinError>) {
         let (keeping, now) = (self.plan.keeping, self.now);
         let node = &mut self.nodes[at];
@@ -113,7 +113,7 @@ impl Simulation {
         }
     }
 
-    /// Whoever runs the node starts it again.
+    /// Restarts a node whose join failed, as its operator would.
     fn not_joined(&mut self, at: usize, error: &JoinError) {
         self.line(at, || format!("did not join: {error}"));
         let crash = match error {
@@ -126,12 +126,12 @@ impl Simulation {
         self.end(at, crash);
     }
 
-    /// Whether every honest node that joins by a snapshot has joined.
+    /// Returns whether every honest node is running and has finished joining.
     pub(crate) fn all_joined(&self) -> bool {
         self.honest().all(|(_, node)| node.joining.is_none() && node.runner.is_some())
     }
 
-    /// A cut that somebody who joins was told by an honest node: its last, or the first of all.
+    /// Draws the checkpoint for a joining node: genesis, or an honest node's latest cut.
     pub(crate) fn trusted_cut(&mut self) -> Checkpoint {
         let heads: Vec<_> = self.honest().filter_map(|(_, node)| node.head()).collect();
         match self.random.pick(&heads).copied() {

@@ -2,11 +2,11 @@
 //! code runs on in-memory clocks, network and disks with injected faults.
 //!
 //! ```text
-//! seed ─► Plan ─► World ─► Outcome: trace hash, violations, figures
+//! seed ─► Plan ─► Simulation ─► Outcome: trace hash, violations, statistics
 //! ```
-//! One generator decides everything, so one seed is one run, on every machine and in every build. The
-//! invariants are checked by [`checkers`], which share no code with the node. `docs/TESTING.md`
-//! has the fault model and how to replay a seed.
+//! A seed determines the entire run, on every machine and in every build. The invariants are
+//! checked by [`checkers`], which share no code with the node. `docs/TESTING.md` describes the
+//! fault model and how to replay a seed.
 
 mod agenda;
 mod amnesia;
@@ -62,58 +62,60 @@ use crate::plan::{EPOCH_MS, Mode, Plan};
 use crate::report::{Contests, Counts};
 use crate::simulation::Simulation;
 
-/// What came of a world.
+/// The result of one simulation run.
 #[derive(Clone, Debug, Default)]
 pub struct Outcome {
-    /// Hash of everything that happened.
+    /// The hash of the run's trace.
     pub hash: [u8; 32],
-    /// What must not be, first one first.
+    /// The violations, in order of detection.
     pub violations: Vec<Violation>,
     /// Epochs certified.
     pub epochs: u64,
-    /// Whether progress was demanded once the faults had stopped.
+    /// Whether liveness was checked after the faults stopped.
     pub demanded: bool,
-    /// Whether it came in time.
+    /// Whether the liveness check passed.
     pub progressed: bool,
-    /// Whether dishonest and mute stake reached a third: then nothing is claimed.
+    /// Whether Byzantine and silent stake reached a third, in which case the run proves nothing.
     pub beyond: bool,
     /// The first fork.
     pub fork: Option<Fork>,
-    /// Items that had to be in a cut.
+    /// The number of mandatory items in all cuts.
     pub mandatory: u64,
-    /// Faults and figures.
+    /// Counts of faults and other events.
     pub counts: Counts,
     /// Milliseconds of virtual time.
     pub time: u64,
-    /// What happened, for people, if it was asked for.
+    /// The readable trace, if it was requested.
     pub lines: Vec<String>,
 }
 
 /// Two certified cuts of one epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Fork {
-    /// The epoch.
+    /// The epoch that forked.
     pub epoch: u64,
-    /// Whether a node keeps both certificates.
+    /// Whether some node stored both certificates as proof.
     pub proved: bool,
-    /// Stake of those who signed two things of one slot of that epoch.
+    /// The stake of the validators that equivocated in that epoch.
     pub named: u64,
-    /// Stake of all.
+    /// The committee's total stake.
     pub total: u64,
 }
 
-/// Longest time with faults, in epoch lengths.
+/// The maximum duration of the fault phase, in epoch lengths.
 const TROUBLED: u64 = 45;
-/// The same above the fault bound: an attack that has not forked the subnet by then will not.
+/// The duration of an attack above the fault bound, in epoch lengths. An attack that has not forked
+/// the subnet by then never will.
 const ATTACKED: u64 = 15;
-/// Epochs that are left for the time without faults.
+/// The number of a plan's epochs that are reserved for the fault-free phase.
 const CALM: u64 = 5;
-/// Epoch lengths within which progress is demanded once all is well.
+/// Epoch lengths within which every honest node must advance once the faults have stopped.
 const WITHIN: u64 = 2;
-/// The same for joining by a snapshot: each dishonest peer may be silent for a while before the next is asked.
+/// Epoch lengths allowed for joining from a snapshot. Each Byzantine peer may cost a timeout before
+/// the next peer is tried.
 const JOIN_WITHIN: u64 = 10;
 
-/// Runs a plan to its end. A panic, of a node or of this code, is a violation like any other.
+/// Runs a plan to its end. A panic in a node or in the simulator is reported as a violation.
 #[must_use]
 pub fn run(plan: Plan, with_lines: bool) -> Outcome {
     run_counting(plan, with_lines, &mut Contests::default())
@@ -164,18 +166,19 @@ fn run_to_end(plan: Plan, with_lines: bool, contests: &mut Contests) -> Outcome 
     Outcome { fork, ..finish(world, began, progressed) }
 }
 
-/// A fork: once the halves hear of each other, somebody must keep both certificates, and the wire must
-/// name signers of more than 1/3 of stake.
+/// Checks accountability after a fork. Once the partition heals, a node must store both
+/// certificates, and equivocators with more than 1/3 of the stake must be identifiable.
 fn account(world: &mut Simulation, epoch: u64) -> Fork {
     world.calm();
     let until = world.now + 3 * EPOCH_MS;
-    // Of that epoch, or of a later one if each side went on.
+    // The proof may be of a later epoch, if both sides kept certifying.
     let proved = world.run_until(until, |world| world.proved.range(epoch..).next().is_some());
     let (named, total) = world.checkers.named(epoch);
     let accounted = match world.plan.mode {
         Mode::Bounded => true,
         Mode::Equivocators => proved && checkers::is_third(named, total),
-        // Whoever forgets a lock signs nothing twice: there is a proof of the fork, and none of who made it.
+        // Ignoring a lock needs no double signature, so the fork is provable but its culprits are
+        // not.
         Mode::Amnesia => proved && named == 0,
     };
     if !accounted {
@@ -185,12 +188,12 @@ fn account(world: &mut Simulation, epoch: u64) -> Fork {
     Fork { epoch, proved, named, total }
 }
 
-/// Ends the faults and demands progress, again and again until there are epochs enough; whether it came. `None` if
-/// operations that were on their way made a third of stake dishonest meanwhile: then nothing is claimed.
+/// Stops the faults and checks liveness until epoch `goal`. Returns whether the check passed, or
+/// `None` if operations still in flight raised the Byzantine stake to a third.
 fn progress(world: &mut Simulation, mut goal: u64) -> Option<bool> {
     world.calm();
     world.demand_jumps();
-    // The slowest clock runs a twentieth too slow.
+    // Allow for clocks that run up to 5 % slow.
     let within = WITHIN * EPOCH_MS * 21 / 20;
     let to_join = world.now + JOIN_WITHIN * EPOCH_MS;
     let mut base = world.checkers.last();
@@ -250,24 +253,25 @@ fn finish(mut world: Simulation, began: u64, progressed: Option<bool>) -> Outcom
     }
 }
 
-/// Remembers signatures on this thread from now on; see [`ganglion_types::memo`].
+/// Enables the signature cache on this thread; see [`ganglion_types::memo`].
 pub fn remember() {
     ganglion_types::memo::begin();
 }
 
-/// Runs a seed twice; the first outcome, and whether both left one trace.
+/// Runs a seed twice. Returns its plan, the first outcome, and whether both traces are equal.
 #[must_use]
 pub fn run_twice(seed: u64, mode: Mode, epochs: u64) -> (Plan, Outcome, bool) {
     run_plan_twice(Plan::draw(seed, mode, epochs))
 }
 
-/// Runs a plan twice; the first outcome, and whether both left one trace.
+/// Runs a plan twice. Returns the plan, the first outcome, and whether both traces are equal.
 #[must_use]
 pub fn run_plan_twice(plan: Plan) -> (Plan, Outcome, bool) {
     run_plan_twice_counting(plan, &mut Contests::default())
 }
 
-/// As [`run_plan_twice`], and adds what the first run did with the optional rules to `contests`.
+/// Runs a plan twice, and adds the first run's event counts to `contests`. Returns the plan, the
+/// first outcome, and whether both traces are equal.
 #[must_use]
 pub fn run_plan_twice_counting(plan: Plan, contests: &mut Contests) -> (Plan, Outcome, bool) {
     let first = run_once_counting(plan.clone(), contests);
@@ -276,7 +280,7 @@ pub fn run_plan_twice_counting(plan: Plan, contests: &mut Contests) -> (Plan, Ou
     (plan, first, same)
 }
 
-/// As [`run_plan_twice_counting`], without the second run.
+/// Runs a plan once, and adds its event counts to `contests`.
 #[must_use]
 pub fn run_once_counting(plan: Plan, contests: &mut Contests) -> Outcome {
     ganglion_types::memo::forget();

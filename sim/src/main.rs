@@ -15,11 +15,11 @@ use ganglion_sim::{leader, marking, remember, run, seats, size};
 mod bugs;
 mod many;
 
-/// Worlds allocate and free small things all the time.
+/// Simulations make many small allocations, for which mimalloc is faster.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// What is tried for a planted bug if nothing is said: all that are known are found by fewer.
+/// The default seeds of a search for an injected bug.
 const HUNT: Range<u64> = 0..2000;
 
 /// Simulate subnets with faults, from seeds. Exits with 1 if an invariant is violated
@@ -59,7 +59,7 @@ struct Arguments {
     /// Skip the seeds that have no cross-marking, and fail if no mark is compared
     #[arg(long, requires = "seeds", conflicts_with_all = ["planted", "mode"])]
     marking: bool,
-    /// Have no archives, and switch nodes off until their peers have pruned. Fail if none jumps
+    /// Run without archives, and stop nodes until their peers have pruned. Fail if none jumps
     #[arg(long, conflicts_with = "planted")]
     long_absences: bool,
     /// Run only every N-th seed a second time to compare the traces

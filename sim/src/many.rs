@@ -16,21 +16,20 @@ use serde::Serialize;
 
 use crate::Arguments;
 
-/// Pause between two lines of progress.
+/// The minimum interval between two progress lines.
 const TOLD_EVERY: Duration = Duration::from_secs(10);
 
 /// From this many seeds on, a run fails unless it has exercised every rule.
 const CAMPAIGN_SEEDS: u64 = 1_000;
 
-/// A seed that did not hold.
+/// A seed that violated an invariant.
 #[derive(Debug, Serialize)]
 struct Finding {
     seed: u64,
-    /// What the checkers said.
     violations: Vec<String>,
-    /// The world that was drawn.
+    /// A description of the seed's plan.
     plan: String,
-    /// The command that shows all that happens in it.
+    /// The command that replays the seed with a trace.
     replay: String,
 }
 
@@ -41,7 +40,7 @@ impl fmt::Display for Finding {
     }
 }
 
-/// What came of all seeds, for programs.
+/// The combined result of all seeds, printed as text or JSON.
 #[derive(Debug, Serialize)]
 struct Outcome {
     #[serde(flatten)]
@@ -71,7 +70,7 @@ struct SoFar {
     told: Instant,
 }
 
-/// Simulates all seeds, in as many threads as are wanted.
+/// Simulates the selected seeds on `--jobs` threads and prints the summary.
 pub(crate) fn simulate(arguments: &Arguments) -> ExitCode {
     let (seeds, threads, began) = (arguments.seeds(), arguments.jobs(), Instant::now());
     let (summary, contests) = Default::default();
@@ -123,7 +122,7 @@ pub(crate) fn simulate(arguments: &Arguments) -> ExitCode {
     }
 }
 
-/// Whether the seeds were enough, and drawn freely enough, for every rule to have occurred.
+/// Returns whether enough unfiltered seeds ran that every required event must have occurred.
 fn is_campaign(arguments: &Arguments, seeds: u64) -> bool {
     let is_filtered = arguments.optional_rules
         || arguments.seat_rules

@@ -3,7 +3,7 @@
 use crate::plan::{EPOCH_MS, Weather};
 use crate::random::Random;
 
-/// A wall between two sides, as sets of nodes by bit, until it falls.
+/// Blocks messages from one set of nodes to another until a given time. Both sets are bit masks.
 #[derive(Clone, Copy, Debug)]
 struct Wall {
     from: u64,
@@ -11,7 +11,7 @@ struct Wall {
     until: u64,
 }
 
-/// The network.
+/// The current loss, delay and partitions of the network.
 #[derive(Clone, Debug)]
 pub(crate) struct Net {
     weather: Weather,
@@ -27,7 +27,8 @@ impl Net {
         Self { weather, walls: Vec::new() }
     }
 
-    /// Cuts a set of nodes off from all others, both ways or only what it sends.
+    /// Partitions `side` from all other nodes: in both directions if `both`, else only for its
+    /// outgoing messages.
     pub(crate) fn part(&mut self, side: u64, both: bool, until: u64) {
         self.walls.push(Wall { from: side, to: !side, until });
         if both {
@@ -35,18 +36,18 @@ impl Net {
         }
     }
 
-    /// Nothing passes from these nodes to those.
+    /// Blocks messages from the nodes in `from` to those in `to`.
     pub(crate) fn sever(&mut self, from: u64, to: u64, until: u64) {
         self.walls.push(Wall { from, to, until });
     }
 
-    /// Cuts two sets of nodes off from each other; others reach both.
+    /// Partitions two sets of nodes from each other. All other nodes still reach both.
     pub(crate) fn between(&mut self, one: u64, other: u64, until: u64) {
         self.walls.push(Wall { from: one, to: other, until });
         self.walls.push(Wall { from: other, to: one, until });
     }
 
-    /// Everything passes again, and in time.
+    /// Removes all partitions, loss, replay and extra delay.
     pub(crate) fn mend(&mut self) {
         self.walls.clear();
         self.weather = Weather::FAIR;
@@ -57,7 +58,8 @@ impl Net {
         !self.walls.iter().any(|wall| wall.from & bit(from) != 0 && wall.to & bit(to) != 0)
     }
 
-    /// After how many milliseconds a message arrives, once, twice or not at all.
+    /// Draws the delays of a message and of its duplicate, in milliseconds. `None` means no
+    /// delivery.
     pub(crate) fn fate(
         &mut self,
         from: usize,

@@ -23,54 +23,56 @@ use crate::joining::Joining;
 use crate::plan::{Keeping, Trick};
 use crate::returning::Returning;
 
-/// The tables, on its disk.
+/// The journal file of a node's tables.
 const TABLES: &str = "state.journal";
 
-/// What a node is, for as long as the world lasts.
+/// A simulated machine, which outlives the restarts of its process.
 #[derive(Debug)]
 pub(crate) struct Node {
     pub(crate) hotkey: Hotkey,
     pub(crate) key: SigningKey,
     pub(crate) disk: FaultyDisk,
     pub(crate) runner: Option<Runner<SimHost>>,
-    /// The process, while it joins by a snapshot.
+    /// The join in progress, while the node starts from a snapshot.
     pub(crate) joining: Option<Joining>,
     pub(crate) returning: Returning,
-    /// The epochs that it has tried to skip, through each snapshot's own.
+    /// The epoch ranges that the node tried to skip by jumping, each including the snapshot's
+    /// epoch.
     pub(crate) skipped: Vec<RangeInclusive<u64>>,
-    /// The cut that it trusts for that, if it is a node that joins by a snapshot.
+    /// The trusted checkpoint, if the node joins from a snapshot.
     pub(crate) joins_from: Option<Checkpoint>,
-    /// The first epoch that it has executed; nothing before that is here if it has joined by a snapshot.
+    /// The first epoch that the node executed after joining from a snapshot, or 0. It stores none
+    /// before that.
     pub(crate) since: u64,
-    /// When it had joined; 0 before.
+    /// The time of the node's last join or jump, or 0.
     pub(crate) joined: u64,
-    /// Counts processes, so that what was meant for a former one is lost.
+    /// Increases with every start, so that events for an earlier process are dropped.
     pub(crate) life: u64,
     pub(crate) clock: Clock,
-    /// How it ends once it votes or proposes.
+    /// A crash to inject when the node next votes or proposes.
     pub(crate) doomed: Option<Crash>,
-    /// Stands still until then.
+    /// The simulation time until which the process is paused.
     pub(crate) paused: u64,
-    /// None for an honest node.
+    /// The node's misbehaviour, or `None` if it is honest.
     pub(crate) liar: Option<ByzantineNode>,
-    /// The production code's own misbehaviour.
+    /// A cheating behaviour that the production code implements itself.
     pub(crate) behaviour: Behaviour,
-    /// True time of the next timer.
+    /// The simulation time of the next timer.
     pub(crate) due: Option<u64>,
-    /// Never runs again.
+    /// Whether the node has stopped permanently.
     pub(crate) retired: bool,
-    /// Whether it signs, as it says itself.
+    /// Whether the participant reports that it is signing.
     pub(crate) signing: bool,
     pub(crate) seeds: Vec<Digest>,
-    /// What it remembers of miners if its disk holds nothing about them.
+    /// Initial score averages, used if the disk has none.
     pub(crate) scores: Option<Vec<u8>>,
-    /// Whether it keeps the items of every epoch.
+    /// Whether the node keeps the items of every epoch.
     pub(crate) archive: bool,
-    /// The node whose key it has too, and which it waits for to begin to lie.
+    /// The node whose key this one duplicates. The twin starts once that node begins to misbehave.
     pub(crate) twin_of: Option<usize>,
-    /// Percent of tasks that a miner answers rightly.
+    /// The percentage of tasks that a miner answers correctly.
     pub(crate) skill: u64,
-    /// Whether it tells people what it does.
+    /// Whether the node emits lines for the readable trace.
     pub(crate) with_lines: bool,
     pub(crate) asked: BTreeMap<AnswerToken, (usize, u64, AskId)>,
     pub(crate) pending: BTreeSet<AskId>,
@@ -80,7 +82,7 @@ pub(crate) struct Node {
     pub(crate) bundles: BTreeMap<Digest, Bundle>,
 }
 
-/// Why a process did not begin.
+/// The reason why a process failed to start.
 #[derive(Debug)]
 pub(crate) enum NoStart {
     Open(OpenError),
@@ -139,7 +141,7 @@ impl Node {
         self.clock.now(truth)
     }
 
-    /// The last epoch of the running process.
+    /// Returns the last certified epoch of the running process.
     pub(crate) fn epoch(&self) -> Option<u64> {
         self.runner.as_ref().map(|runner| runner.participant().state().epoch().get())
     }
@@ -149,7 +151,7 @@ impl Node {
         Some((state.epoch(), state.head()))
     }
 
-    /// Reads off when the next timer is due.
+    /// Updates `due` from the process's next timer.
     pub(crate) fn set_due(&mut self, truth: u64) {
         let timer = match &self.joining {
             Some(joining) => joining.next_timer(),
@@ -159,12 +161,12 @@ impl Node {
         self.due = timer.map(|mono| self.clock.truth_of(mono, truth).max(self.paused));
     }
 
-    /// Makes the data directory of a new node.
+    /// Creates the data directory of a new node.
     pub(crate) fn init(&mut self, subnet: &SubnetId) -> Result<(), OpenError> {
         Store::init_on(Arc::new(self.disk.clone()), &home(), *subnet.as_bytes())
     }
 
-    /// Starts a process on what the disk holds, in the order of the binary.
+    /// Starts a process from the contents of the disk, with the same steps as a real node.
     pub(crate) fn start(
         &mut self,
         manifest: &Arc<Manifest>,
@@ -180,7 +182,7 @@ impl Node {
         self.begin((store, found), None, manifest, keeping).map_err(NoStart::Restart)
     }
 
-    /// Goes on as a node of the subnet, with what it has joined with.
+    /// Starts the participant from a fetched snapshot.
     pub(crate) fn has_joined(
         &mut self,
         opened: (Store, Recovered),
@@ -188,7 +190,7 @@ impl Node {
         manifest: &Arc<Manifest>,
         keeping: Keeping,
     ) -> Result<(), NoStart> {
-        // What was asked before is of no use to what runs now.
+        // Discard the responses to requests that were sent while joining.
         self.life += 1;
         self.pending.clear();
         self.since = fetched.0.state.epoch().get() + 1;
@@ -232,15 +234,16 @@ impl Node {
         Ok(())
     }
 
-    /// Opens the store. The binary would rebuild damaged tables, but no simulated fault may damage them.
+    /// Opens the store. A real node would rebuild damaged tables, but here damage is an error,
+    /// since no simulated fault should cause it.
     fn open(&self, subnet: &SubnetId, segment: u64) -> Result<(Store, Recovered), OpenError> {
         let (disk, hotkey) = (Arc::new(self.disk.clone()), Some(self.hotkey.as_bytes()));
         Store::open_with_segments(disk, &home(), *subnet.as_bytes(), hotkey, segment)
     }
 
-    /// Takes the tables from a machine whose process does not run.
+    /// Deletes the tables of a stopped node.
     pub(crate) fn lose_tables(&self) {
-        // One that has never run has none.
+        // The file is missing if the node has never run.
         let _ = self.disk.remove(&home().join(TABLES));
         let _ = self.disk.sync_dir(&home());
     }
@@ -249,7 +252,7 @@ impl Node {
         if self.is_meant(Trick::Unopened) { Behaviour::Withholder } else { self.behaviour }
     }
 
-    /// Ends the process; what it had open is gone.
+    /// Ends the process and drops its in-memory state.
     pub(crate) fn end(&mut self) {
         self.runner = None;
         self.joining = None;

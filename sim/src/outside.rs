@@ -25,10 +25,10 @@ type Answer = Result<proto::Response, String>;
 struct Desk {
     mono: u64,
     connected: BTreeSet<Hotkey>,
-    /// Counts questions and waits.
+    /// The last id given to a request or timer.
     last: u64,
     asked: BTreeMap<AskId, oneshot::Sender<Answer>>,
-    /// By the moment that each waits for.
+    /// Timers by due time and id.
     waits: BTreeMap<(u64, u64), oneshot::Sender<()>>,
     notes: Vec<Note>,
 }
@@ -37,7 +37,8 @@ struct Desk {
 pub(crate) struct Outside(Arc<Mutex<Desk>>);
 
 impl Outside {
-    /// Numbers its requests from `first` on, apart from those of a participant that runs too.
+    /// Creates an instance whose request ids follow `first`, so that they do not collide with a
+    /// running participant's.
     pub(crate) fn numbering_from(first: u64) -> Self {
         Self(Arc::new(Mutex::new(Desk { last: first, ..Desk::default() })))
     }
@@ -58,7 +59,7 @@ impl Outside {
         Some(input)
     }
 
-    /// Ends the timers that are due, and polls the future.
+    /// Fires the timers that are due, and polls the future.
     pub(crate) fn poll<T>(&self, now: Now, future: &mut Task<T>) -> Poll<T> {
         let mut desk = self.desk();
         desk.mono = now.mono;

@@ -15,67 +15,73 @@ pub use bundles::{Bundles, Format, Serving};
 
 /// Epoch length of every simulated subnet, in milliseconds of virtual time.
 pub const EPOCH_MS: u64 = 10_000;
-/// Epochs that every world closes at least.
+/// The minimum number of epochs in a run.
 pub const EPOCHS: u64 = 20;
 
-/// A way to break the rules. All are carried out outside of the production code: a dishonest node runs
-/// it as it is, and what leaves the node is changed, added to or held back.
+/// A Byzantine behaviour. The node runs unmodified production code, and the simulator alters, adds
+/// or drops its outgoing messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Trick {
-    /// Two votes of one slot, one to each half of the others; together with its like, for the same two cuts.
+    /// Sends conflicting votes to the two halves of the nodes. All equivocators vote for the same
+    /// two cuts.
     Votes,
-    /// Two valid proposals of one round, one to each half.
+    /// Sends a different valid proposal for one round to each half of the nodes.
     Proposals,
-    /// Two rows or commits of weights with one number, and another row than it committed to.
+    /// Signs two weight vectors or commits with one sequence number, and reveals weights that it
+    /// did not commit to.
     Items,
-    /// Two lists of one epoch, one to each half; or six, two to each third.
+    /// Signs several inclusion lists for one epoch: one for each half of the nodes, or two for each
+    /// third.
     Lists,
-    /// Half of what it should send is not sent, half of the requests get no answer.
+    /// Drops half of its messages, requests and responses.
     Withhold,
-    /// Only some of the others hear of it.
+    /// Gossips to only a fixed subset of the nodes.
     Selective,
-    /// Says again what it said epochs ago, its own and others'.
+    /// Replays its own and others' messages from earlier epochs.
     Stale,
-    /// Votes, lists and rows of epochs and rounds to come.
+    /// Sends votes for future epochs and rounds.
     Future,
-    /// Says things in the name of honest nodes, with a signature that does not hold.
+    /// Sends messages that name an honest signer but have an invalid signature.
     Forged,
-    /// Votes and items that it signed for another subnet.
+    /// Sends votes that were validly signed for another subnet.
     OtherSubnet,
-    /// Junk: messages over the size limit, cut short, or with bits turned over.
+    /// Sends oversized, truncated or bit-flipped messages.
     Junk,
-    /// Proposes cuts with roots that its inputs do not give.
+    /// Proposes cuts whose roots do not follow from their items.
     WrongResult,
-    /// Proposes cuts without items that must be in.
+    /// Proposes cuts that omit mandatory items.
     Censor,
     /// Runs two processes on one key.
     Twin,
-    /// Forgets at restart what it signed.
+    /// Loses its record of signed messages at every restart.
     Amnesia,
-    /// Claims epochs that there are not, and answers with wrong ones.
+    /// Claims to have epochs that do not exist, and serves corrupt ones.
     Liar,
-    /// Says nothing at all in agreement.
+    /// Sends no agreement messages.
     Mute,
-    /// Shows evidence of offences that nobody committed.
+    /// Publishes forged evidence against an honest validator.
     FalseEvidence,
-    /// Never opens what it committed to.
+    /// Never reveals the weights that it committed to.
     Unopened,
-    /// Proposes for all rounds to come as soon as there is a cut, or before: to one node, to some, to others later.
+    /// Proposes for future rounds as soon as a cut is known or predictable, reaching different
+    /// nodes at different times.
     Ahead,
-    /// Proposals that rest on a polka of their own round, of a later one, or of one that had none.
+    /// Sends proposals that cite a polka from the same round, a later round, or a round without
+    /// one.
     FalsePolka,
-    /// Certificates of rounds that are long over, of nil and of votes that are none, to one node or to some.
+    /// Sends some nodes certificates of past rounds, including ones built from nil votes or too few
+    /// votes.
     OldPolka,
-    /// Makes itself a miner in the cut of the epoch in which it begins to sign two votes.
+    /// Becomes a miner in the epoch in which it starts to equivocate, to try to escape slashing.
     Flight,
-    /// Signs a list of nothing as soon as an epoch begins.
+    /// Signs an empty inclusion list as soon as an epoch begins.
     Early,
-    /// Signs one vote per slot, and forgets in every round what it locked on in the ones before.
+    /// Signs only one vote per slot, but ignores its locks from earlier rounds.
     Unlock,
 }
 
 impl Trick {
-    /// All that are drawn below the fault bound.
+    /// The tricks from which each Byzantine validator draws below the fault bound.
     pub const ALL: [Self; 24] = [
         Self::Votes,
         Self::Proposals,
@@ -103,14 +109,14 @@ impl Trick {
         Self::Unlock,
     ];
 
-    /// Those that cost a liar its seat, sooner or later.
+    /// The tricks that eventually get a validator slashed.
     const SLASHED: [Self; 6] =
         [Self::Votes, Self::Proposals, Self::Future, Self::Twin, Self::Amnesia, Self::Flight];
 
-    /// Those that change what is said of weights, or what a cut holds: in vain where nobody weighs anybody.
+    /// The tricks that act on weights or on a cut's items, and so need at least one miner.
     const ON_ITEMS: [Self; 3] = [Self::Items, Self::Censor, Self::Unopened];
 
-    /// A word for it.
+    /// Returns the trick's name in plans and reports.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -143,49 +149,49 @@ impl Trick {
     }
 }
 
-/// A kind of fault of network, disk, clock or process, or a change that comes from outside.
+/// A network, disk, clock or process fault, or a change of stake or membership.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Fault {
     /// Messages are lost.
     Loss,
     /// Messages arrive more than once.
     Replay,
-    /// Messages take long.
+    /// Messages are delayed.
     Delay,
-    /// Messages overtake each other by far.
+    /// Some messages are delayed by up to half an epoch, and so arrive out of order.
     Reorder,
-    /// Nothing passes between two sides.
+    /// The network is partitioned in both directions.
     Partition,
-    /// Nothing passes from one side to the other.
+    /// The network is partitioned in one direction.
     OneWay,
-    /// A process ends; what it wrote survives.
+    /// A process is killed. Its unsynced writes survive.
     Kill,
-    /// A machine loses power; what was not synced is lost, or survives in part.
+    /// A machine loses power. Its unsynced writes are partly or entirely lost.
     PowerLoss,
-    /// The same in the middle of a write, a sync or a rename.
+    /// A machine loses power during a write, sync or rename.
     TornWrite,
     /// A write or a sync fails.
     DiskError,
-    /// A process ends, and its tables are gone: they are made anew from the certificate log.
+    /// A process crashes and loses its tables, which it must rebuild from the certificate log.
     LostTables,
-    /// All processes end at once.
+    /// All machines crash at once.
     AllDown,
-    /// A process stands still and goes on.
+    /// A process is paused and later resumed.
     Pause,
-    /// Clocks run at other speeds and show other times.
+    /// Clocks drift and have offsets.
     Skew,
     /// A wall clock jumps.
     Jump,
-    /// Stake moves, validators come and go.
+    /// Users move stake, revise parameters, and add or remove validators.
     Operations,
-    /// A node that was not there at genesis follows from it.
+    /// A new node joins and syncs from genesis.
     LateJoiner,
-    /// A node joins by a snapshot.
+    /// A new node joins from a snapshot.
     Snapshot,
 }
 
 impl Fault {
-    /// All of them.
+    /// All kinds of faults.
     pub const ALL: [Self; 18] = [
         Self::Loss,
         Self::Replay,
@@ -207,7 +213,7 @@ impl Fault {
         Self::Snapshot,
     ];
 
-    /// A word for it.
+    /// Returns the fault's name in plans and reports.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -233,7 +239,7 @@ impl Fault {
     }
 }
 
-/// What is asked of a world.
+/// The fault model of a run, and its expected outcome.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Mode {
     /// Byzantine stake below 1/3: every invariant must hold.
@@ -244,108 +250,110 @@ pub enum Mode {
     Amnesia,
 }
 
-/// When somebody begins to break the rules. Who equivocates is slashed soon after, so that the rest of the world would not
-/// see it.
+/// The point at which a validator starts to misbehave. Equivocators are soon slashed, so late
+/// starts are needed to cover the later phases of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Begin {
-    /// With the first epoch that is closed after this one.
+    /// Once the validator has stored this epoch.
     After(u64),
     /// Once the faults have stopped.
     Calm,
 }
 
-/// One validator.
+/// The stake and behaviour of one validator.
 #[derive(Clone, Debug)]
 pub struct Validator {
-    /// In units.
+    /// The genesis stake, in units.
     pub stake: u64,
-    /// How it breaks the rules; empty if it does not.
+    /// The validator's Byzantine behaviours. Empty if it is honest.
     pub tricks: Vec<Trick>,
-    /// From when on.
+    /// The point at which the tricks start.
     pub begins: Begin,
 }
 
 impl Validator {
-    /// Whether it keeps to the rules.
+    /// Returns whether the validator has no tricks.
     #[must_use]
     pub const fn is_honest(&self) -> bool {
         self.tricks.is_empty()
     }
 }
 
-/// How the network treats a message while there are faults.
+/// The network conditions during the fault phase.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Weather {
-    /// Lost, of a thousand.
+    /// Messages lost per thousand.
     pub loss: u64,
-    /// Delivered again, of a thousand.
+    /// Messages duplicated per thousand.
     pub replay: u64,
-    /// Shortest and longest way in milliseconds.
+    /// The minimum and maximum delay, in milliseconds.
     pub delay: (u64, u64),
-    /// Of a thousand, those that take up to half an epoch.
+    /// Messages per thousand that are delayed by up to half an epoch.
     pub late: u64,
 }
 
 impl Weather {
-    /// Without faults.
+    /// The conditions of a network without faults.
     pub const FAIR: Self = Self { loss: 0, replay: 0, delay: (5, 65), late: 0 };
 }
 
-/// What nodes keep on their disks, in numbers that matter within a world. In the binary they are far larger.
+/// Retention settings, far smaller than a real node's so that pruning occurs within a run.
 #[derive(Clone, Copy, Debug)]
 pub struct Keeping {
     /// Epochs between snapshots.
     pub snapshot_every: u64,
-    /// Epochs whose items are kept at least, but by archives.
+    /// The minimum number of epochs whose items a node keeps. Archive nodes keep all.
     pub retained: u64,
     /// Epochs in a file of the certificate log.
     pub segment: u64,
 }
 
-/// Everything drawn before a world begins.
+/// The configuration of a run, drawn from its seed.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// The seed it was drawn from.
+    /// The seed from which the plan was drawn.
     pub seed: u64,
-    /// What is asked of it.
+    /// The fault model and the expected outcome.
     pub mode: Mode,
-    /// Validators, uid by position.
+    /// The validators, indexed by uid.
     pub validators: Vec<Validator>,
-    /// Miners, after them.
+    /// The number of miners, whose uids follow the validators'.
     pub miners: usize,
-    /// Whether the miners are machines that answer tasks. Else validators weigh them by scores of former days.
+    /// Whether miners run nodes and answer tasks. Otherwise validators derive weights from preset
+    /// scores.
     pub working: bool,
-    /// Whether rows of weights are committed to first.
+    /// Whether weights use commit-reveal.
     pub hidden: bool,
-    /// The kinds of faults that there will be.
+    /// The kinds of faults to inject.
     pub faults: BTreeSet<Fault>,
-    /// The network meanwhile.
+    /// The network conditions during the fault phase.
     pub weather: Weather,
-    /// Of a thousand quarters of an epoch, how many bring one more fault of a process or a partition.
+    /// The chance of a process fault or partition in each quarter of an epoch, in thousandths.
     pub unrest: u64,
-    /// What nodes keep on their disks.
+    /// The nodes' retention settings.
     pub keeping: Keeping,
-    /// Whether honest nodes hand on by gossip what they were told and others were not.
+    /// Whether honest nodes forward gossip that its author sent to only some nodes.
     pub relays: bool,
-    /// Epochs to be closed.
+    /// The minimum number of epochs to certify.
     pub epochs: u64,
     /// How miners serve bundles in round format 2; `None` in format 1.
     pub bundles: Option<Bundles>,
-    /// See [`Plan::with_long_absences`].
+    /// Whether nodes stay offline until their peers have pruned; see [`Plan::with_long_absences`].
     pub long_absences: bool,
 }
 
 impl Plan {
-    /// The plan of a seed.
+    /// Draws the plan of a seed.
     #[must_use]
     pub fn draw(seed: u64, mode: Mode, epochs: u64) -> Self {
         Self::draw_with_format(seed, mode, epochs, None)
     }
 
-    /// The plan of a seed in round format 1.
+    /// Draws the base plan of a seed, in round format 1.
     fn draw_format_1(seed: u64, mode: Mode, epochs: u64) -> Self {
         let mut random = Random::new(seed);
-        // A world costs the square of its validators, and most faults need few.
+        // Prefer small committees: the cost of a run is quadratic in their size, and most bugs need
+        // few.
         let count = match random.below(40) {
             0..34 => random.between(4, 6),
             34..39 => random.between(7, 9),
@@ -361,7 +369,8 @@ impl Plan {
         match mode {
             Mode::Bounded => {
                 below_a_third(&mut validators, &mut random);
-                // One alone ends no window.
+                // All Byzantine validators list early together, since one alone cannot end a
+                // window.
                 let early = random.permille(60);
                 let liars = validators.iter_mut().filter(|one| early && !one.is_honest());
                 liars.for_each(|one| one.tricks.push(Trick::Early));
@@ -401,13 +410,13 @@ impl Plan {
         plan
     }
 
-    /// Kinds of trouble: faults, and ways in which somebody breaks the rules.
+    /// Counts the distinct faults and tricks in the plan.
     #[must_use]
     pub fn troubles(&self) -> usize {
         self.faults.len() + self.tricks().len()
     }
 
-    /// Every way in which somebody breaks the rules.
+    /// Returns the tricks of all validators.
     #[must_use]
     pub fn tricks(&self) -> BTreeSet<Trick> {
         self.validators.iter().flat_map(|one| one.tricks.iter().copied()).collect()
@@ -456,7 +465,7 @@ fn total(validators: &[Validator]) -> u64 {
     validators.iter().map(|one| one.stake).sum()
 }
 
-/// Makes some dishonest, in most worlds as much stake as stays below 1/3.
+/// Makes some validators Byzantine, usually with just under 1/3 of the stake.
 fn below_a_third(validators: &mut [Validator], random: &mut Random) {
     if random.permille(250) {
         return;
@@ -473,10 +482,10 @@ fn below_a_third(validators: &mut [Validator], random: &mut Random) {
         dishonest += one.stake;
         one.tricks = draw_tricks(random);
         one.begins = match random.below(10) {
-            // Nobody takes its seat for it.
+            // Tricks that are never slashed can run from the start.
             _ if !one.tricks.iter().any(|trick| Trick::SLASHED.contains(trick)) => Begin::After(0),
             0..3 => Begin::After(0),
-            // What is forgotten is forgotten at a restart, and there are none in the calm.
+            // Amnesia needs restarts, which stop with the faults.
             7.. if !one.tricks.contains(&Trick::Amnesia) => Begin::Calm,
             _ => Begin::After(random.between(1, 14)),
         };
@@ -501,18 +510,18 @@ fn draw_tricks(random: &mut Random) -> Vec<Trick> {
             tricks.push(*trick);
         }
     }
-    // It says one thing to all.
+    // `Unlock` must never equivocate, so it excludes the other tricks.
     if tricks.contains(&Trick::Unlock) {
         return vec![Trick::Unlock];
     }
-    // It flees from what it has done.
+    // `Flight` needs an offence to escape from.
     if tricks.contains(&Trick::Flight) && !tricks.contains(&Trick::Votes) {
         tricks.push(Trick::Votes);
     }
     tricks
 }
 
-/// Where somebody makes two proposals, all of the dishonest vote for both.
+/// If any validator proposes two cuts, makes all Byzantine validators vote for both.
 fn conspire(validators: &mut [Validator]) {
     let proposes = |one: &&Validator| one.tricks.contains(&Trick::Proposals);
     let Some(begins) = validators.iter().find(proposes).map(|one| one.begins) else { return };
@@ -523,7 +532,8 @@ fn conspire(validators: &mut [Validator]) {
     }
 }
 
-/// Makes stake of more than 1/3 and, where the stakes allow it, at most 3/5 dishonest in this way.
+/// Gives `tricks` to validators with more than 1/3 of the stake and, if the stakes allow, at most
+/// 3/5.
 fn above_a_third(validators: &mut [Validator], tricks: &[Trick], random: &mut Random) {
     let all = total(validators);
     let goal = all * random.between(360, 480) / 1_000;

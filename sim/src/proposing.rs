@@ -13,10 +13,10 @@ use ganglion_types::{
 use crate::byzantine::{ALL, Brain, ByzantineNode, Send};
 use crate::plan::Trick;
 
-/// A list that a cut cites: its clock, and the stake behind it.
+/// An inclusion list that a cut cites: its id, its timestamp and its signer's stake.
 type Cited = (ItemId, u64, u64);
 
-/// The time of a cut that cites these lists.
+/// Computes the time of a cut that cites these lists.
 fn median(state: &State, lists: &[Cited]) -> Option<u64> {
     let cited: u64 = lists.iter().map(|list| list.2).sum();
     let mut times: Vec<(u64, u64)> = lists.iter().map(|list| (list.1, list.2)).collect();
@@ -30,7 +30,7 @@ fn median(state: &State, lists: &[Cited]) -> Option<u64> {
 }
 
 impl ByzantineNode {
-    /// Whether a round of the open epoch is its own to propose in.
+    /// Returns whether this node is the proposer of a round of the open epoch.
     pub(crate) fn proposes(&self, state: &State, round: Round) -> bool {
         let Some(committee) = committee_of(state) else { return false };
         let order = proposer_order(&self.subnet, state.next_epoch(), &state.head(), &committee);
@@ -38,7 +38,7 @@ impl ByzantineNode {
         order.get(turn) == Some(&self.me)
     }
 
-    /// A proposal of its own.
+    /// Signs a proposal with this node's key.
     pub(crate) fn propose(&self, round: Round, pol_round: Option<Round>, cut: Cut) -> Proposal {
         let (epoch, signer) = (cut.epoch, self.me);
         let hash = agreement::proposal_hash(&self.subnet, epoch, round, pol_round, &cut.id());
@@ -46,13 +46,13 @@ impl ByzantineNode {
         Proposal { epoch, round, pol_round, cut, signer, signature }
     }
 
-    /// The same proposal with another cut.
+    /// Signs a copy of `proposal` with a different cut.
     fn proposing(&self, proposal: &Proposal, cut: Cut) -> AgreementMessage {
         let proposal = self.propose(proposal.round, proposal.pol_round, cut);
         AgreementMessage::Proposal(Box::new(proposal))
     }
 
-    /// A cut with these items and this time, and the roots that they give.
+    /// Returns a copy of `cut` with these items and this time, and with recomputed roots.
     fn executed(&self, state: &State, cut: &Cut, items: Vec<ItemId>, time: u64) -> Option<Cut> {
         let bodies: Option<Vec<Item>> =
             items.iter().map(|id| self.items.get(id).cloned()).collect();
@@ -67,7 +67,7 @@ impl ByzantineNode {
         })
     }
 
-    /// What it says in place of a proposal that its process made.
+    /// Returns the messages to send in place of a proposal from the production code.
     pub(crate) fn proposal(
         &mut self,
         brain: &mut Brain,
@@ -75,7 +75,8 @@ impl ByzantineNode {
         proposal: &Proposal,
     ) -> Vec<Send> {
         let cut = &proposal.cut;
-        // So that somebody else proposes the cut that it has proposed for later rounds.
+        // Skip round 0, so that another node proposes the cut that this one proposed for later
+        // rounds.
         if self.does(Trick::Ahead) && proposal.round == Round::new(0) {
             return Vec::new();
         }
@@ -120,7 +121,7 @@ impl ByzantineNode {
         vec![Self::said(&honest, ALL)]
     }
 
-    /// Another valid cut: it cites one list less, if the rest is still a quorum.
+    /// Builds a second valid cut by dropping one cited list, if the rest still form a quorum.
     fn with_fewer_lists(&self, state: &State, cut: &Cut) -> Option<Cut> {
         let stakes: BTreeMap<Hotkey, u64> =
             state.committee().iter().map(|one| (one.hotkey, one.stake.get())).collect();
@@ -144,7 +145,8 @@ impl ByzantineNode {
         self.executed(state, &other, cut.items.clone(), median(state, &lists)?)
     }
 
-    /// The cut that an honest proposer is about to make, if everybody has heard what this node has.
+    /// Predicts the honest proposer's cut, assuming that it has received the same messages as this
+    /// node.
     pub(crate) fn foreseen(&self, state: &State) -> Option<Cut> {
         let epoch = state.next_epoch();
         let mut lists: BTreeMap<Hotkey, Cited> = BTreeMap::new();

@@ -1,43 +1,42 @@
 //! The random generator from which a simulation run draws every choice.
 
-/// `SplitMix64`: small, fast, and one number is its whole state.
+/// A `SplitMix64` generator, which is fast and has a single word of state.
 #[derive(Clone, Debug)]
 pub(crate) struct Random(u64);
 
 impl Random {
-    /// A generator for a seed.
     #[must_use]
     pub(crate) const fn new(seed: u64) -> Self {
-        // Neighbouring seeds must not give neighbouring worlds.
+        // Mix the seed, so that consecutive seeds give unrelated runs.
         Self(seed.wrapping_mul(0x2545_f491_4f6c_dd1d) ^ 0x9e37_79b9_7f4a_7c15)
     }
 
-    /// The next 64 bits.
+    /// Returns the next 64 random bits.
     pub(crate) const fn next(&mut self) -> u64 {
         ganglion_types::splitmix::next(&mut self.0)
     }
 
-    /// Below `bound`; 0 for a bound of 0.
+    /// Draws a number below `bound`, or 0 if `bound` is 0.
     pub(crate) const fn below(&mut self, bound: u64) -> u64 {
         if bound == 0 { 0 } else { self.next() % bound }
     }
 
-    /// From `low` to `high`, both included.
+    /// Draws a number in `low..=high`.
     pub(crate) const fn between(&mut self, low: u64, high: u64) -> u64 {
         low + self.below(high.saturating_sub(low) + 1)
     }
 
-    /// True so many times in a thousand.
+    /// Returns true with a probability of `times` in 1,000.
     pub(crate) const fn permille(&mut self, times: u64) -> bool {
         times > 0 && self.below(1_000) < times
     }
 
-    /// A place in a list of this length.
+    /// Draws an index into a list of this length.
     pub(crate) fn index(&mut self, length: usize) -> usize {
         usize::try_from(self.below(length as u64)).unwrap_or(0)
     }
 
-    /// One of a list; `None` of an empty one.
+    /// Picks a random element, or `None` if the list is empty.
     pub(crate) fn pick<'a, T>(&mut self, list: &'a [T]) -> Option<&'a T> {
         let at = self.index(list.len());
         list.get(at)

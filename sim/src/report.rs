@@ -7,10 +7,10 @@ use serde::Serialize;
 
 use crate::plan::{Fault, Plan, Trick};
 
-/// What happened in one world.
+/// The event counts of one simulation run.
 #[derive(Clone, Debug, Default)]
 pub struct Counts {
-    /// Faults injected, by kind; of the weather of the network, worlds that had it.
+    /// Injected faults by kind. Continuous faults, such as message loss, count once per run.
     pub faults: BTreeMap<&'static str, u64>,
     /// Messages lost.
     pub lost: u64,
@@ -18,25 +18,26 @@ pub struct Counts {
     pub replayed: u64,
     /// Epochs stored, by all nodes together.
     pub commits: u64,
-    /// Nodes that joined by a snapshot.
+    /// Nodes that joined from a snapshot.
     pub joined: u64,
-    /// Proofs of forks that nodes kept.
+    /// Fork proofs that nodes stored.
     pub forks: u64,
-    /// Epochs whose items left a certificate log.
+    /// Epochs whose items were pruned from a certificate log.
     pub compacted: u64,
     /// Operations sent, by kind.
     pub operations: BTreeMap<&'static str, u64>,
-    /// Equivocators that everybody knew of, and that were slashed for it.
+    /// Witnessed equivocators that were slashed.
     pub punished: u64,
-    /// Prevotes of honest members that were locked on a cut, and those of them in rounds with a proposal of another one.
+    /// The number of honest prevotes cast under a lock, and how many of them faced a proposal of
+    /// another cut.
     pub locked: (u64, u64),
-    /// Ways in which somebody broke the rules, as far as that changed or added a message.
+    /// The tricks that changed or added at least one message.
     pub acted: BTreeSet<Trick>,
-    /// Dishonest validators that lied, and those of them that still did once the faults had stopped.
+    /// The number of nodes that misbehaved, and how many of them did so after the faults stopped.
     pub liars: (u64, u64),
-    /// Transfers of bundles, by how they ended.
+    /// Bundle transfers, by outcome.
     pub bundles: BTreeMap<&'static str, u64>,
-    /// Rounds in format 2 that honest validators scored, and those that were void.
+    /// The numbers of scored and of void rounds of honest validators, in round format 2.
     pub rounds: (u64, u64),
     /// Revisions of task params that took effect.
     pub params_revised: u64,
@@ -54,7 +55,7 @@ impl Counts {
 pub struct Contests(BTreeMap<&'static str, u64>);
 
 impl Contests {
-    /// How often an event occurred.
+    /// Returns how often an event occurred.
     #[must_use]
     pub fn get(&self, event: &str) -> u64 {
         self.0.get(event).copied().unwrap_or(0)
@@ -79,62 +80,62 @@ impl fmt::Display for Contests {
     }
 }
 
-/// Figures of many worlds.
+/// Totals over many simulation runs.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Summary {
-    /// Worlds.
+    /// The number of runs.
     pub seeds: u64,
     /// Epochs certified.
     pub epochs: u64,
     /// Epochs stored by nodes.
     pub stored: u64,
-    /// Nodes that joined by a snapshot.
+    /// Nodes that joined from a snapshot.
     pub joined: u64,
-    /// Items that had to be in a cut, and were.
+    /// Mandatory items in all cuts.
     pub mandatory: u64,
     /// Messages lost.
     pub lost: u64,
     /// Messages that arrived twice.
     pub replayed: u64,
-    /// Worlds in which progress was demanded.
+    /// Runs in which liveness was checked.
     pub demanded: u64,
-    /// Those of them in which it was given.
+    /// Runs that passed the liveness check.
     pub given: u64,
-    /// Worlds in which dishonest stake reached a third by operations: nothing is claimed there.
+    /// Runs that prove nothing, because operations raised the Byzantine stake to a third.
     pub beyond: u64,
-    /// Worlds with a fork.
+    /// Runs with a fork.
     pub forks: u64,
-    /// Those of them in which more than a third of stake was named for it.
+    /// Runs with a proved fork that implicates more than a third of the stake.
     pub named: u64,
-    /// Injected, by kind.
+    /// Injected faults, by kind.
     pub faults: BTreeMap<&'static str, u64>,
-    /// Worlds by way in which somebody broke the rules, and did: it changed or added a message.
+    /// For each trick, the runs in which it changed or added a message.
     pub tricks: BTreeMap<&'static str, u64>,
-    /// Worlds by way in which somebody was meant to.
+    /// For each trick, the runs whose plan included it.
     pub meant: BTreeMap<&'static str, u64>,
-    /// Dishonest validators that lied.
+    /// Nodes that misbehaved.
     pub liars: u64,
-    /// Those of them that still did once the faults had stopped.
+    /// Nodes that misbehaved after the faults had stopped.
     pub late_liars: u64,
-    /// Equivocators that everybody knew of, and that were slashed for it.
+    /// Witnessed equivocators that were slashed.
     pub punished: u64,
     /// Prevotes of honest members that were locked on a cut.
     pub locked: u64,
-    /// Those of them in rounds with a proposal of another one.
+    /// Prevotes cast under a lock in a round in which another cut was proposed.
     pub tempted: u64,
     /// Operations, by kind.
     pub operations: BTreeMap<&'static str, u64>,
-    /// Epochs whose items left a certificate log.
+    /// Epochs whose items were pruned from a certificate log.
     pub compacted: u64,
-    /// Worlds by number of kinds of trouble.
+    /// Runs by their number of distinct faults and tricks.
     pub troubles: BTreeMap<usize, u64>,
-    /// Worlds by validators.
+    /// Runs by their number of validators.
     pub validators: BTreeMap<usize, u64>,
     /// Virtual time, in milliseconds.
     pub time: u64,
-    /// Worlds in round format 2.
+    /// Runs in round format 2.
     pub format_2: u64,
-    /// Transfers of bundles, by how they ended.
+    /// Bundle transfers, by outcome.
     pub bundles: BTreeMap<&'static str, u64>,
     /// Rounds in format 2 that honest validators scored.
     pub scored_rounds: u64,
@@ -145,7 +146,7 @@ pub struct Summary {
 }
 
 impl Summary {
-    /// Takes a world in.
+    /// Adds one run to the totals.
     pub fn add(&mut self, plan: &Plan, outcome: &crate::Outcome) {
         self.seeds += 1;
         self.epochs += outcome.epochs;

@@ -1,5 +1,5 @@
-//! Long absences in a subnet without archives: nodes return with the production jump, which runs
-//! beside their participant.
+//! Long absences in a subnet without archive nodes. A returning node runs the production code for
+//! jumping to a snapshot, concurrently with its participant.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -25,7 +25,8 @@ const RETURN_WITHIN: u64 = 40;
 const RETRY: Duration = Duration::from_secs(2);
 
 impl Plan {
-    /// The same plan without archives, and with absences that outlast the retained items.
+    /// Removes the plan's archive nodes, and adds absences that are longer than the retention of
+    /// items.
     #[must_use]
     pub fn with_long_absences(self) -> Self {
         let snapshot_every = self.keeping.snapshot_every.min(4);
@@ -57,7 +58,7 @@ impl Returning {
 }
 
 impl Simulation {
-    /// Now and then switches off a node that the subnet can spare.
+    /// Occasionally switches off a node that is not needed for a quorum.
     pub(crate) fn use_long_absences(&mut self) {
         if !self.plan.long_absences {
             return;
@@ -70,7 +71,7 @@ impl Simulation {
         }
     }
 
-    /// Starts or continues an attempt, after the process has handled an input or a timer.
+    /// Starts or polls an attempt to jump, after the process has handled an input or a timer.
     pub(crate) fn pursue_return(&mut self, at: usize) {
         if !self.plan.long_absences {
             return;
@@ -112,7 +113,7 @@ impl Simulation {
             Poll::Ready(Err(error @ JumpError::Conflict(_))) if honest && self.checkers.safety => {
                 self.checkers.report("chain", format!("node {at} refuses to jump: {error}"));
             }
-            // No process outlives a power cut.
+            // The error came from a power cut, so the process must end.
             Poll::Ready(Err(JumpError::Store(error))) if self.nodes[at].disk.is_cut_off() => {
                 self.store_failed(at, &error);
             }
@@ -145,7 +146,7 @@ impl Simulation {
         }
     }
 
-    /// Once the faults have stopped, every honest node must catch up with no help.
+    /// Checks that every honest node catches up unaided once the faults have stopped.
     pub(crate) fn demand_jumps(&mut self) {
         let is_done = |world: &Self| {
             let last = world.checkers.last();

@@ -5,7 +5,7 @@ use prost::Message as _;
 
 use crate::checkers::wire::{self, short};
 
-/// A message of another channel.
+/// Describes an encoded item.
 pub(crate) fn item(bytes: &[u8]) -> String {
     let Ok(item) = proto::Item::decode(bytes) else {
         return format!("says {} bytes of junk", bytes.len());
@@ -24,7 +24,7 @@ pub(crate) fn item(bytes: &[u8]) -> String {
     }
 }
 
-/// A message of agreement.
+/// Describes an encoded agreement message.
 pub(crate) fn message(bytes: &[u8]) -> String {
     let Some(message) = wire::message(bytes) else {
         return format!("says {} bytes of junk", bytes.len());

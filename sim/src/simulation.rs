@@ -1,12 +1,12 @@
 //! The event loop of one subnet in virtual time.
 //!
 //! ```text
-//! Plan ─► World ─► advance: the next event or timer ─► Runner (production) ─► notes ─► checkers
-//!           ▲                                             └─► out ─► Byzantine? ─► Net ─► events
-//!           └ chaos: faults, operations, newcomers
+//! Plan ─► Simulation ─► next event or timer ─► Runner (production) ─► notes ─► checkers
+//!           ▲                                     └─► out ─► Byzantine? ─► Net ─► events
+//!           └ faults, operations, newcomers
 //! ```
-//! A run has two phases. While there are faults, only safety is required. Then every process is up, the
-//! network heals, and each honest node must certify a new epoch within two epoch lengths.
+//! A run has two phases. While there are faults, only safety is required. Then every process is up,
+//! the network heals, and each honest node must certify a new epoch within two epoch lengths.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -41,29 +41,29 @@ use crate::random::Random;
 use crate::report::Counts;
 use crate::trace::Trace;
 
-/// When simulated subnets begin, in unix milliseconds.
+/// The genesis time of simulated subnets, in Unix milliseconds.
 pub(crate) const GENESIS: u64 = 1_800_000_000_000;
-/// Events and timers of a world: a hundred times what the busiest ones need.
+/// The limit on events and timers in one run, about 100 times what the busiest runs need.
 const STEPS: u64 = 50_000_000;
-/// A lost request is told as failed after this long, as by a connection that breaks.
+/// The delay after which a lost request fails, as if its connection had broken.
 pub(crate) const BROKEN_MS: u64 = 2_000;
 
-/// Something on its way.
+/// A scheduled event.
 #[derive(Debug)]
 pub(crate) enum Event {
-    /// For one process.
+    /// An input for one process, which is dropped if the node has restarted since.
     Input {
         to: usize,
         life: u64,
         input: Box<Input>,
     },
-    /// For whatever runs there then.
+    /// A gossip message, which is delivered even if the node has restarted since.
     Gossip {
         to: usize,
         from: usize,
         channel: Channel,
         bytes: Arc<[u8]>,
-        /// Whether others were not told.
+        /// Whether the sender addressed only some nodes.
         to_some: bool,
     },
     Ask {
@@ -82,26 +82,26 @@ pub(crate) enum Event {
     },
     /// One attempt to fetch a bundle.
     Transfer(Box<Transfer>),
-    /// A node is started, if it does not run.
+    /// Starts a node, unless it is running.
     Start(usize),
-    /// The time for trouble.
+    /// Draws the next faults and operations.
     Chaos,
-    /// A moment at which a liar sends what no honest node would.
+    /// Makes a Byzantine node send mistimed proposals or certificates.
     Plot(usize),
-    /// What a liar has held back leaves.
+    /// Sends a message that a Byzantine node delayed.
     Late {
         at: usize,
         to: u64,
         channel: Channel,
         bytes: Vec<u8>,
     },
-    /// This process ends.
+    /// Kills a process.
     Kill {
         at: usize,
         life: u64,
         crash: Crash,
     },
-    /// Items may leave the certificate log of this process.
+    /// Prunes old items from a process's certificate log.
     Compact {
         at: usize,
         life: u64,
@@ -116,7 +116,7 @@ pub struct Simulation {
     pub(crate) contest: Option<Contest>,
     pub(crate) seat_rules: Option<SeatRules>,
     pub(crate) markers: Option<Markers>,
-    /// By machine, the epoch until which it stays switched off.
+    /// The epoch until which each absent node stays switched off.
     pub(crate) away: BTreeMap<usize, u64>,
     pub(crate) manifest: Arc<Manifest>,
     pub(crate) subnet: SubnetId,
@@ -130,19 +130,19 @@ pub struct Simulation {
     pub(crate) checkers: Checkers,
     pub(crate) trace: Trace,
     pub(crate) counts: Counts,
-    /// Whether there are faults.
+    /// Whether the run is in its fault phase.
     pub(crate) troubled: bool,
-    /// Whether dishonest stake has reached a third: see [`World::is_beyond`].
+    /// Whether the Byzantine stake has ever reached a third.
     beyond: bool,
-    /// Messages that only some were told, and that an honest node has handed on.
+    /// Messages sent to only some nodes that an honest node has already forwarded to all.
     pub(crate) relayed: BTreeSet<Vec<u8>>,
-    /// Epochs of which a node has kept two certificates.
+    /// The epochs for which a node has stored a fork proof.
     pub(crate) proved: BTreeSet<u64>,
     agenda: Agenda<Event>,
     steps: u64,
-    /// A partition that waits for a vote.
+    /// Pending connection failures, which are triggered by votes and proposals.
     pub(crate) ambush: Option<Ambush>,
-    /// Counts what arrives by gossip.
+    /// The number of gossip messages delivered, used to make their tokens unique.
     pub(crate) gossiped: u64,
     pub(crate) by_hotkey: BTreeMap<Hotkey, usize>,
 }
@@ -152,7 +152,7 @@ pub struct Simulation {
 pub type World = Simulation;
 
 impl Simulation {
-    /// The world of a plan, before its genesis.
+    /// Sets up the simulation of a plan, shortly before its genesis time.
     #[must_use]
     pub fn new(plan: Plan, with_lines: bool) -> Self {
         let rules = plan.seat_rules();
@@ -236,7 +236,7 @@ impl Simulation {
         at
     }
 
-    /// Violations found so far.
+    /// Returns the violations found so far.
     #[must_use]
     pub fn violations(&self) -> &[Violation] {
         self.checkers.found()
@@ -254,7 +254,8 @@ impl Simulation {
         self.nodes.get(at).is_some_and(|node| node.runner.is_some() || node.joining.is_some())
     }
 
-    /// Runs until the next event lies behind `end`, or a violation is found.
+    /// Runs until `done` is true, the time `end` is reached or a violation is found. Returns
+    /// whether `done` became true.
     pub(crate) fn run_until(&mut self, end: u64, mut done: impl FnMut(&Self) -> bool) -> bool {
         while self.checkers.found().is_empty() {
             if done(self) {
@@ -268,7 +269,7 @@ impl Simulation {
         false
     }
 
-    /// The next event or timer, whichever is first.
+    /// Handles the earliest event or timer. Returns false if none is due by `end`.
     fn advance(&mut self, end: u64) -> bool {
         let event = self.agenda.due().unwrap_or(u64::MAX);
         let timers = self.nodes.iter().enumerate();
@@ -369,7 +370,7 @@ impl Simulation {
         self.nodes.get(at).map_or(Hotkey::new([0; 32]), |node| node.hotkey)
     }
 
-    /// Gives a running process an input, and does what follows from it.
+    /// Delivers an input to a running process, and carries out its effects.
     pub(crate) fn give(&mut self, at: usize, input: Input) {
         self.trace.note(self.now, at, "input", &[]);
         if let Input::Fetched { job, outputs } = &input {
@@ -497,7 +498,7 @@ impl Simulation {
         }
     }
 
-    /// Removes items from a certificate log, beside whatever the process does.
+    /// Runs a compaction of a certificate log, as a real node's background thread would.
     fn compact(&mut self, at: usize, life: u64, compaction: &Compaction) {
         let runs = self.nodes.get(at).is_some_and(|node| node.life == life);
         if !runs || !self.is_running(at) {
@@ -513,18 +514,19 @@ impl Simulation {
         }
     }
 
-    /// Honest nodes that may be asked for progress.
+    /// Iterates over the honest nodes that have not stopped permanently.
     pub(crate) fn honest(&self) -> impl Iterator<Item = (usize, &Node)> {
         let nodes = self.nodes.iter().enumerate();
         nodes.filter(|(_, node)| node.is_honest() && !node.retired)
     }
 
-    /// The epoch after the last one that anybody stored.
+    /// Returns the open epoch, which follows the last one that any honest node stored.
     pub(crate) fn closing(&self) -> Epoch {
         Epoch::new(self.checkers.last() + 1)
     }
 
-    /// Ends all trouble but liars: every machine is up, and an epoch length later the network is fair.
+    /// Ends the fault phase: starts every node, and heals the network one epoch length later.
+    /// Byzantine nodes keep misbehaving.
     pub(crate) fn calm(&mut self) {
         self.troubled = false;
         for at in 0..self.nodes.len() {
@@ -546,8 +548,8 @@ impl Simulation {
         self.line(99, || "the network is mended".into());
     }
 
-    /// Whether dishonest and mute stake has reached a third of the committee that closes now: then
-    /// nothing is claimed. Operations may do that, or a disk that lost what was signed.
+    /// Returns whether operations have raised the Byzantine and silent stake to a third of a
+    /// committee, in which case the run proves nothing.
     pub(crate) const fn is_beyond(&self) -> bool {
         self.beyond
     }
@@ -558,15 +560,15 @@ impl Simulation {
         self.beyond |= third && self.plan.mode == Mode::Bounded;
     }
 
-    /// Whether every honest node has an epoch later than this one; of nodes that join by a snapshot, those that had
-    /// joined before `since`.
+    /// Returns whether every honest node is past epoch `base`, ignoring nodes that had not joined
+    /// by the time `since`.
     pub(crate) fn all_beyond(&self, base: u64, since: u64) -> bool {
         let mut asked =
             self.honest().filter(|(_, node)| node.joining.is_none() && node.joined <= since);
         asked.all(|(_, node)| node.epoch().is_some_and(|epoch| epoch > base))
     }
 
-    /// Looks at what an honest node holds: nothing certified may be missing.
+    /// Checks that an honest node's store has every cut, item and result that it must retain.
     pub(crate) fn look_at_store(&mut self, at: usize) {
         let Some(node) = self.nodes.get(at).filter(|node| node.is_honest()) else { return };
         let Some((runner, last)) = node.runner.as_ref().zip(node.epoch()) else { return };
@@ -574,7 +576,8 @@ impl Simulation {
         let retained = (last + 1).saturating_sub(self.plan.keeping.retained);
         let whole = if node.archive { 0 } else { retained }.max(node.since);
         let from = node.since;
-        // Also after a rebuild. The epoch of the snapshot that a node joined with has no results.
+        // Results must survive a rebuild too. Only the epoch of the snapshot that a node joined
+        // from has none.
         let has_results = |epoch: &u64| {
             reader.results(*epoch).ok().flatten().is_some_and(|rows| !rows.is_empty())
         };
@@ -592,7 +595,7 @@ impl Simulation {
         self.checkers.holds(at, (from, whole), held);
     }
 
-    /// Figures that stand at the end only.
+    /// Collects the final statistics into `counts`.
     pub(crate) fn count(&mut self) {
         self.counts.punished = self.checkers.punished();
         self.counts.locked = self.checkers.locked();
@@ -605,7 +608,7 @@ impl Simulation {
         }
     }
 
-    /// Where every node stands, for people.
+    /// Describes each node's epoch and status, for violation messages.
     pub(crate) fn stand(&self) -> String {
         let each = self.nodes.iter().enumerate().map(|(at, node)| {
             let signs = if node.signing { "" } else { " silent" };

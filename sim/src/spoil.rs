@@ -1,4 +1,4 @@
-//! Corrupts valid responses, each in one of seven ways.
+//! Corrupts the responses of Byzantine nodes. The argument `how` selects the kind of corruption.
 
 use ed25519_dalek::SigningKey;
 use ganglion_consensus::certificate::{Committee, Member};
@@ -11,7 +11,7 @@ use ganglion_types::{
 
 use crate::random::Random;
 
-/// Epochs for one who follows.
+/// Corrupts or drops the epochs sent to a syncing node.
 pub(crate) fn epochs(told: &mut proto::Epochs, how: u64, random: &mut Random) {
     let at = random.index(told.epochs.len());
     let Some(bundle) = told.epochs.get_mut(at) else { return };
@@ -26,7 +26,8 @@ pub(crate) fn epochs(told: &mut proto::Epochs, how: u64, random: &mut Random) {
     }
 }
 
-/// Two cuts of an epoch that nobody certified, with the signatures under one of another epoch.
+/// Forges a fork proof from two invented cuts, reusing the signatures of another epoch's
+/// certificate.
 pub(crate) fn fork(certified: &EpochBundle, epoch: u64) -> proto::Fork {
     let epoch = Epoch::new(epoch);
     let side = |time| {
@@ -37,7 +38,7 @@ pub(crate) fn fork(certified: &EpochBundle, epoch: u64) -> proto::Fork {
     Fork::new(side(1), side(2)).to_proto()
 }
 
-/// One signature among items.
+/// Flips a bit in the signature of one item.
 pub(crate) fn signature(told: &mut proto::Items, random: &mut Random) {
     let at = random.index(told.items.len());
     if let Some(byte) = told.items.get_mut(at).and_then(|item| item.signature.first_mut()) {
@@ -45,12 +46,12 @@ pub(crate) fn signature(told: &mut proto::Items, random: &mut Random) {
     }
 }
 
-/// Certified cuts for one who joins.
+/// Corrupts or drops the certified cuts sent to a joining node.
 pub(crate) fn cuts(told: &mut proto::Cuts, how: u64, random: &mut Random) {
     let at = random.index(told.cuts.len());
     let Some(certified) = told.cuts.get_mut(at) else { return };
     match how {
-        // A committee of one's own.
+        // Reduce the committee to one member.
         0 => {
             if let Some(committee) = &mut certified.committee {
                 committee.members.truncate(1);
@@ -65,13 +66,13 @@ pub(crate) fn cuts(told: &mut proto::Cuts, how: u64, random: &mut Random) {
     }
 }
 
-/// Certified cuts of another history, with the certificates of the true one.
+/// Changes the state root of every cut, but keeps the real certificates.
 pub(crate) fn copied_history(told: &mut proto::Cuts) {
     told.cuts.iter_mut().for_each(|certified| state_root(certified.cut.as_mut()));
 }
 
-/// Certified cuts of another history, each built on the one before and certified by a committee of this key alone. The
-/// first is true: it may be the one that is trusted.
+/// Replaces the cuts with a forged chain that `key` alone certifies. The first cut is kept, since
+/// it may be the joiner's checkpoint.
 pub(crate) fn history(told: &mut proto::Cuts, key: &SigningKey) {
     let me = sign::hotkey_of(key);
     let Ok(committee) = Committee::new([Member { hotkey: me, stake: 1 }]) else { return };
@@ -93,14 +94,14 @@ pub(crate) fn history(told: &mut proto::Cuts, key: &SigningKey) {
     }
 }
 
-/// Snapshots that are offered.
+/// Corrupts a list of offered snapshots.
 pub(crate) fn offers(told: &mut proto::Snapshots, how: u64, random: &mut Random) {
     let Some(header) = told.snapshots.first_mut() else { return };
     match how {
-        // Of an epoch that is still to come.
+        // Claim a future epoch.
         0 => header.epoch += random.between(1, 50),
         1 => header.cut = vec![5; 32],
-        // Of other rows, in a chunk that is made up.
+        // List a forged chunk.
         2 => {
             if let Some(chunk) = header.chunks.first_mut() {
                 chunk.digest = blake3::hash(&MADE_UP).as_bytes().to_vec();
@@ -113,21 +114,21 @@ pub(crate) fn offers(told: &mut proto::Snapshots, how: u64, random: &mut Random)
             }
         }
         3 => told.snapshots.clear(),
-        // True: what follows is not.
+        // Keep the offer valid. These modes corrupt the chunks instead.
         _ => {}
     }
 }
 
-/// A snapshot of an epoch that nobody here will live to see.
+/// Offers a single snapshot, of an epoch that the run never reaches.
 pub(crate) fn far_offer(told: &mut proto::Snapshots) {
     told.snapshots.truncate(1);
     told.snapshots.iter_mut().for_each(|header| header.epoch = 1_000_000_000);
 }
 
-/// What is in the chunk that a false header lists.
+/// The contents of the chunk that a forged snapshot header lists.
 const MADE_UP: [u8; 64] = [7; 64];
 
-/// A piece of a snapshot.
+/// Corrupts a snapshot chunk.
 pub(crate) fn chunk(chunk: &mut proto::Chunk, how: u64, random: &mut Random) {
     let at = random.index(chunk.bytes.len());
     match how {
@@ -139,7 +140,7 @@ pub(crate) fn chunk(chunk: &mut proto::Chunk, how: u64, random: &mut Random) {
                 *byte ^= 1;
             }
         }
-        // They lie before it comes to that.
+        // The other modes corrupt an earlier response.
         _ => {}
     }
 }
@@ -156,7 +157,7 @@ fn certificate(certificate: Option<&mut proto::Certificate>, how: u64) {
     match how {
         2 => certificate.signatures.truncate(1),
         3 => first.signature = Signature::new([1; 64]).as_bytes().to_vec(),
-        // As many signatures as before, all of one signer.
+        // Replace every signature with a copy of the first.
         _ => {
             let first = first.clone();
             certificate.signatures.iter_mut().for_each(|one| *one = first.clone());

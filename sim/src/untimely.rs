@@ -18,35 +18,36 @@ use crate::plan::{EPOCH_MS, Trick};
 use crate::random::Random;
 use crate::simulation::{Event, Simulation};
 
-/// The tricks of this kind.
+/// The tricks that this module implements.
 const TRICKS: [Trick; 3] = [Trick::Ahead, Trick::FalsePolka, Trick::OldPolka];
-/// Rounds to come that are thought of.
+/// The number of rounds for which proposals are made in advance.
 const ROUNDS: u32 = 11;
-/// Moments of an epoch at which something of this kind is sent.
+/// How many times per epoch a node sends mistimed messages.
 const MOMENTS: usize = 3;
 
 /// Round, type and cut of votes.
 type Slot = (Round, VoteType, Option<CutId>);
 
-/// What a liar has heard of the height that is open.
+/// The agreement messages that a Byzantine node has seen in the open epoch.
 #[derive(Debug, Default)]
 pub(crate) struct Height {
     epoch: Epoch,
     /// The cut that was proposed last.
     cut: Option<Cut>,
-    /// What it has proposed itself, one cut a round: who proposes two is slashed, and does so no more.
+    /// The node's own proposal for each round. It never proposes two, since being slashed would end
+    /// the attack.
     pub(crate) proposed: BTreeMap<Round, Cut>,
     votes: BTreeMap<Slot, BTreeMap<Hotkey, Vote>>,
-    /// Who has listed.
+    /// The signers of the inclusion lists received.
     listed: BTreeSet<Hotkey>,
-    /// Whether it has spoken before the cut of round 0 was proposed.
+    /// Whether the node has already acted ahead of the proposal for round 0.
     forestalled: bool,
-    /// What it has sent to some, for others.
+    /// The last mistimed message, kept to be resent to other nodes.
     sent: Option<AgreementMessage>,
 }
 
 impl ByzantineNode {
-    /// Keeps what such messages are made of.
+    /// Records the open epoch's proposals, lists and votes, from which mistimed messages are built.
     pub(crate) fn follow(&mut self, channel: Channel, bytes: &[u8]) {
         if channel != Channel::Agreement || !TRICKS.iter().any(|trick| self.is_meant(*trick)) {
             return;
@@ -69,7 +70,7 @@ impl ByzantineNode {
         }
     }
 
-    /// One or a few messages for now.
+    /// Returns new mistimed messages, or sometimes repeats the last one.
     fn plot(&mut self, state: &State, random: &mut Random) -> Vec<AgreementMessage> {
         if let Some(again) = self.height.sent.take().filter(|_| random.permille(500)) {
             return vec![again];
@@ -91,7 +92,8 @@ impl ByzantineNode {
         messages
     }
 
-    /// Proposals for rounds in which it may propose: of the cut that was proposed before or will be, or of one that cannot be.
+    /// Builds proposals for this node's rounds, using the last proposed cut, a predicted cut or an
+    /// invalid one.
     fn proposals(
         &mut self,
         state: &State,
@@ -119,7 +121,7 @@ impl ByzantineNode {
         let foreseen = || self.foreseen(state).filter(|_| self.height.forestalled);
         let cut = match self.height.cut.clone().or_else(foreseen) {
             Some(cut) => cut,
-            // It would spoil the round for the cut that is to come.
+            // An invalid cut would use up the rounds in which the real cut is to be proposed.
             None if trick == Trick::Ahead => return Vec::new(),
             None => made_up(),
         };
@@ -139,7 +141,8 @@ impl ByzantineNode {
         rounds.into_iter().filter_map(propose).collect()
     }
 
-    /// A certificate of votes that it has heard, whatever they come to.
+    /// Builds a certificate from the received votes of a random slot, even if they are not a
+    /// quorum.
     fn certificate(&self, random: &mut Random) -> Option<AgreementMessage> {
         let slots: Vec<&Slot> = self.height.votes.keys().collect();
         let slot = **random.pick(&slots)?;
@@ -157,7 +160,7 @@ impl ByzantineNode {
 }
 
 impl Simulation {
-    /// An epoch begins at a node: if it is to send such messages, their moments are drawn.
+    /// Schedules a node's mistimed messages at the start of an epoch, if it has one of [`TRICKS`].
     pub(crate) fn scheme(&mut self, at: usize) {
         let Some(node) = self.nodes.get_mut(at) else { return };
         if TRICKS.iter().any(|trick| node.does(*trick)) {
@@ -172,7 +175,8 @@ impl Simulation {
         }
     }
 
-    /// The own list of a liar waits until it has said what it has to say before the cut of round 0 is proposed.
+    /// Delays the inclusion list of a node with [`Trick::Ahead`], so that its early proposals
+    /// precede the proposal for round 0.
     pub(crate) fn hold_back(&mut self, at: usize, sends: &mut Vec<Send>) {
         let is_list = |send: &Send| matches!(wire::message(&send.2), Some(Message::List(_)));
         if self.nodes[at].does(Trick::Ahead) && sends.iter().any(is_list) {
@@ -183,7 +187,8 @@ impl Simulation {
         }
     }
 
-    /// Once all have listed, the cut of round 0 is about to be proposed: whoever can propose it for later rounds does so now.
+    /// Makes a node with [`Trick::Ahead`] propose for later rounds as soon as it has all lists,
+    /// just before round 0 is proposed.
     pub(crate) fn forestall(&mut self, at: usize) {
         let Some(node) = self.nodes.get_mut(at).filter(|node| node.does(Trick::Ahead)) else {
             return;
@@ -198,7 +203,7 @@ impl Simulation {
         }
     }
 
-    /// Such a moment: messages for one node, for some or for all, by gossip or in requests.
+    /// Sends mistimed messages to one, some or all nodes, by gossip or in requests.
     pub(crate) fn plot(&mut self, at: usize) {
         let many = self.nodes.len();
         let Some(node) = self.nodes.get_mut(at) else { return };
@@ -229,7 +234,7 @@ impl Simulation {
         };
         for to in (0..many).filter(|other| *other != at && to >> (other % 64) & 1 == 1) {
             if let [Some(after), _] = self.net.fate(at, to, self.now, &mut self.random) {
-                // Nobody waits for the answer.
+                // Use a dummy id, since the response is ignored.
                 let id = AskId(u64::MAX);
                 let request = Box::new(proto::Request { request: Some(request.clone()) });
                 self.push(after, Event::Ask { from: at, life, to, id, request });

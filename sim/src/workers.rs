@@ -14,7 +14,7 @@ impl Simulation {
     pub(crate) fn work(&mut self, at: usize, job: Job) {
         let Some(job) = self.work_marked(at, job) else { return };
         match job {
-            // Nobody would answer.
+            // Without working miners, no tasks are needed.
             Job::MakeTasks { .. } if !self.plan.working && !self.is_competition() => {}
             Job::MakeTasks { job, seed, count, .. } => {
                 let digits = seed.as_bytes().iter().map(|byte| byte % 10);
@@ -43,7 +43,7 @@ impl Simulation {
                 self.fetch(at, (job, Purpose::Answers), (miner, digest), deadline_ms);
             }
             Job::Score { job, made, responses, .. } => self.score(at, job, made, &responses),
-            // `work_marked` takes the jobs of cross-marking.
+            // `work_marked` has already handled the jobs of cross-marking.
             Job::Feedback(_) | Job::Redraw { .. } | Job::Mark { .. } => {}
         }
     }
@@ -57,7 +57,8 @@ impl Simulation {
         self.push(after, Event::Input { to: at, life, input: Box::new(input) });
     }
 
-    /// A miner answers tasks that reach it in `delay` and are due in `left` milliseconds.
+    /// Schedules a miner's answers to tasks that arrive after `delay` and are due in `left`
+    /// milliseconds.
     pub(crate) fn answer(
         &mut self,
         at: usize,
@@ -69,7 +70,7 @@ impl Simulation {
         let answer = |task: &u8| if self.random.below(100) < skill { *task } else { WRONG };
         let answers: Vec<u8> = tasks.iter().map(answer).collect();
         let outputs = self.pack(at, &answers);
-        // A job that is cut off at its deadline returns a little later, in time for the commit or not.
+        // A job that times out returns slightly after its deadline, and may miss the commit.
         let cut_off = self.plan.bundles.is_some() && self.random.permille(50);
         let after = if cut_off { left + self.random.below(400) } else { delay + 100 };
         self.finish_job(at, after, Input::Forwarded { job, outputs });

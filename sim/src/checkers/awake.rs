@@ -21,7 +21,7 @@ fn key(number: u8) -> Key {
     [number; 32]
 }
 
-/// Four members with 100 each; the fourth is dishonest.
+/// Returns checkers for four validators with a stake of 100 each. The fourth is Byzantine.
 fn checkers() -> Checkers {
     let mut rows = BTreeMap::new();
     for number in 1..=4u8 {
@@ -53,7 +53,8 @@ fn found(checkers: &Checkers) -> Vec<&'static str> {
     names.into_iter().collect()
 }
 
-/// Three lists with one body, a cut that holds what they name, and its root right.
+/// A valid epoch: its cut cites three equal lists, contains their item and has the right state
+/// root.
 struct Epoch {
     cut: proto::Cut,
     signers: Vec<u8>,
@@ -124,7 +125,7 @@ fn vote_for(checkers: &mut Checkers, one: &Epoch) {
     checkers.settle();
 }
 
-/// Stores the epoch, whatever was said before.
+/// Stores the epoch without first sending votes for it.
 fn store(checkers: &mut Checkers, node: usize, one: &Epoch) {
     checkers.note(node, &Note::Committed(Box::new(committed_of(one))));
 }
@@ -194,7 +195,6 @@ fn a_certified_epoch_that_is_lost_is_found() {
     assert_eq!(found(&checkers), ["chain"]);
 }
 
-/// Seeds 12713 and 18282: every honest node failed on the tables behind a record that was durable.
 #[test]
 fn a_node_that_holds_a_hole_or_another_cut_or_no_items_is_found() {
     let mut checkers = checkers();
@@ -257,7 +257,8 @@ fn rows_with_another_root_and_rao_out_of_nothing_are_found() {
     assert!(printed.found().iter().any(|one| one.facts.contains("rao are there")));
 }
 
-/// The account of key 5 with 1 rao and nonce 7, then an epoch that holds its operation 7 and makes `after` of it.
+/// Returns the violations of an epoch that executes nonce 7 of an account with 1 rao, and leaves
+/// that account as `after`.
 fn after_an_operation(after: Option<proto::AccountRow>) -> Vec<String> {
     let mut checkers = checkers();
     let mut ledger = super::ledger::Ledger::new(BTreeMap::from([
@@ -393,7 +394,7 @@ fn a_precommit_without_a_polka_is_found() {
     assert_eq!(found(&checkers), ["signatures"]);
 }
 
-/// Of four, number 4 is dishonest: it sends its prevote to nobody but the one that makes a certificate of it.
+/// Byzantine validator 4 sends its prevote only to the node that builds the certificate.
 #[test]
 fn a_prevote_that_travels_in_a_certificate_alone_makes_a_polka() {
     let signed =
@@ -409,7 +410,7 @@ fn a_prevote_that_travels_in_a_certificate_alone_makes_a_polka() {
         (polka(&[1, 2, 4]), vec![]),
         (Message::RoundCertificate(certificate), vec![]),
         (polka(&[1, 2]), vec!["signatures"]),
-        // An honest key counts by what it has said itself.
+        // An honest validator's vote counts only if it was also sent directly.
         (polka(&[1, 2, 3]), vec!["signatures"]),
     ] {
         let mut checkers = checkers();
@@ -578,7 +579,8 @@ fn a_list_of_another_epoch_and_another_time_than_the_median_are_found() {
         cut: cut.encode_to_vec(),
         ..Committed::default()
     };
-    // Clocks 38, 39 and 40 in lists of this epoch; what is said of a cut of epoch 2 with this time.
+    // Checks a cut of epoch 2 with this time, which cites lists of epoch `of` with times 38, 39 and
+    // 40.
     let cite = |of: u64, time: u64| {
         let mut inclusion = super::inclusion::Inclusion::default();
         let first = proto::Cut { epoch: 1, time: 5, ..Default::default() };

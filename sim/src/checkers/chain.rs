@@ -10,11 +10,11 @@ use super::signatures::Signatures;
 use super::{Key, is_quorum, stake_of, wire};
 use crate::host::Committed;
 
-/// What has been certified.
+/// The certified cuts, and each node's progress in storing them.
 #[derive(Debug)]
 pub struct Chain {
     subnet: Key,
-    /// Cut by epoch, and who stored it first.
+    /// Each epoch's cut, with the node that stored it first.
     cuts: BTreeMap<u64, (Vec<u8>, usize)>,
     /// Last epoch that each node has stored durably.
     stored: BTreeMap<usize, u64>,
@@ -65,7 +65,7 @@ impl Chain {
         facts
     }
 
-    /// What is wrong with the cut's place in the chain.
+    /// Returns a violation if the cut has the wrong epoch, subnet or predecessor.
     fn link(&self, committed: &Committed) -> Option<String> {
         let cut = proto::Cut::decode(committed.cut.as_slice()).ok()?;
         if cut.epoch != committed.epoch || cut.subnet != self.subnet {
@@ -94,7 +94,8 @@ impl Chain {
     }
 }
 
-/// What is wrong with a certificate: too little stake, or a precommit that its signer never made.
+/// Returns a violation if a certificate is malformed, lacks a quorum, or has a precommit that its
+/// honest signer never sent.
 fn certificate(
     committed: &Committed,
     ledger: &Ledger,

@@ -7,18 +7,19 @@ use prost::Message as _;
 
 use super::{Key, wire};
 
-/// Evidence seen.
+/// The offenders named in the evidence seen so far.
 #[derive(Debug, Default)]
 pub struct Evidence {
     /// Offenders named by honest nodes or in cuts.
     pub(crate) named: BTreeSet<Key>,
 }
 
-/// Kind of evidence among items.
+/// The item kind of evidence.
 const EVIDENCE: u32 = 5;
 
 impl Evidence {
-    /// An item that an honest node says or a cut holds.
+    /// Checks an item from an honest node or a cut. Returns a violation if it accuses an honest
+    /// key.
     pub(crate) fn item(&mut self, bytes: &[u8], honest: &BTreeSet<Key>) -> Option<String> {
         let item = proto::Item::decode(bytes).ok()?;
         if item.kind != EVIDENCE {

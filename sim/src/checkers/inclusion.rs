@@ -1,7 +1,9 @@
-//! Checker: what more than 1/3 of stake listed is in the cut, and the cut cites a quorum.
+//! Checker: a cut cites a quorum's inclusion lists, and contains every item that more than 1/3 of
+//! the stake listed.
 //!
-//! An item counts as admissible if an honest member lists it: honest members list nothing else, and
-//! more than 1/3 of stake always includes one. So the rules of admission need not be restated here.
+//! An item counts as admissible if an honest member lists it. Honest members list nothing else, and
+//! more than 1/3 of the stake always includes one, so the admission rules need not be restated
+//! here.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,30 +13,30 @@ use prost::Message as _;
 use super::{Key, Stakes, is_quorum, is_third, stake_of, wire};
 use crate::host::Committed;
 
-/// Kind of the header of a list.
+/// The item kind of an inclusion list's header.
 pub(super) const LIST: u32 = 20;
 
-/// What a list says of itself.
+/// The signed header of an inclusion list.
 #[derive(Clone, Copy, Debug)]
 struct Header {
     signer: Key,
     epoch: u64,
-    /// The signer's clock.
+    /// The signer's wall-clock time.
     time: u64,
     /// Digest of the body.
     body: Key,
 }
 
-/// Lists and their bodies, as they were seen.
+/// The inclusion lists and list bodies seen so far.
 #[derive(Debug, Default)]
 pub struct Inclusion {
-    /// By item id.
+    /// List headers by item id.
     lists: BTreeMap<Key, Header>,
     /// Time of each cut.
     times: BTreeMap<u64, u64>,
     bodies: BTreeMap<Key, Vec<Key>>,
     checked: BTreeSet<u64>,
-    /// Items that had to be in a cut.
+    /// The number of mandatory items in all checked cuts.
     pub(crate) mandatory: u64,
 }
 
@@ -54,8 +56,8 @@ impl Inclusion {
             .or_insert_with(|| body.ids.iter().map(|id| wire::key(id)).collect());
     }
 
-    /// A record of a node's own agreement log; if it is a list, its body is in it:
-    /// `1 ‖ length u32 BE ‖ item ‖ body`.
+    /// Extracts a list and its body from an agreement log record of the form
+    /// `1 ‖ length u32 BE ‖ item ‖ body`. Ignores other records.
     pub(crate) fn record(&mut self, record: &[u8]) {
         let Some((1, rest)) = record.split_first() else { return };
         let Some((length, rest)) = rest.split_first_chunk::<4>() else { return };
@@ -129,8 +131,8 @@ impl Inclusion {
         facts
     }
 
-    /// A cut's time is the lowest clock that members with at least half of the cited stake do not exceed,
-    /// and later than the cut before.
+    /// Checks that a cut's time is the stake-weighted lower median of the cited lists' times, and
+    /// later than the previous cut's.
     fn time(&mut self, cut: &proto::Cut, mut clocks: Vec<(u64, u64)>) -> Option<String> {
         self.times.insert(cut.epoch, cut.time);
         let before = *self.times.get(&cut.epoch.checked_sub(1)?)?;

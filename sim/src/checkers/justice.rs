@@ -12,41 +12,44 @@ use ganglion_types::proto::{self, agreement_message::Message};
 use super::ledger::Ledger;
 use super::{Key, Stakes, wire};
 
-/// Epochs from the offence to the first committee without the offender: evidence is listed for the next cut, and that
-/// one decides who closes the epoch after it.
+/// Epochs from an offence to the first committee without the offender. The evidence enters the next
+/// cut, which determines the committee of the epoch after it.
 const WITHIN: u64 = 3;
 
-/// Honest nodes that know of both votes: each of them alone would tell all others, if it lives to do so.
+/// Honest nodes that must receive both votes. One alone could crash before it publishes the
+/// evidence.
 const WITNESSES: usize = 2;
 
-/// Votes further ahead of a node's round are dropped unread: `docs/spec/limits.md`.
+/// Nodes drop votes that are more than this many rounds ahead (`docs/spec/limits.md`).
 const ROUNDS_AHEAD: u32 = 10;
 
-/// Signer, epoch, round, type.
+/// A vote's signer, epoch, round and type.
 type Slot = (Key, u64, u32, u32);
 
-/// Votes of the dishonest, and who has heard them.
+/// Tracks which honest nodes received each Byzantine vote.
 #[derive(Debug, Default)]
 pub struct Justice {
-    /// Nodes by slot and cut, of the epochs that are being closed.
+    /// The nodes that received each vote, by slot and cut. Only open epochs are kept.
     heard: BTreeMap<Slot, BTreeMap<Vec<u8>, BTreeSet<usize>>>,
-    /// The highest round that an honest member has voted in, of the same epochs.
+    /// The highest round in which an honest member voted, for each open epoch.
     reached: BTreeMap<u64, u32>,
-    /// Offenders that all know of, with the epoch of the offence.
+    /// Offenders with enough witnesses that are not yet slashed, each with the epoch of its
+    /// offence.
     guilty: BTreeMap<Key, u64>,
-    /// Those of them that were punished.
+    /// The number of witnessed offenders that were slashed.
     pub(crate) punished: u64,
 }
 
 impl Justice {
-    /// An honest member votes.
+    /// Records the round of an honest member's vote.
     pub(crate) fn honest_vote(&mut self, vote: &proto::Vote) {
         let Some(body) = &vote.body else { return };
         let reached = self.reached.entry(body.epoch).or_default();
         *reached = body.round.max(*reached);
     }
 
-    /// A vote of a member arrives at an honest node, one of `all`, that closes its epoch.
+    /// Records that a member's vote reached an honest node during the vote's epoch. `all` is the
+    /// number of running honest nodes.
     pub(crate) fn arrives(&mut self, node: usize, vote: &proto::Vote, all: usize) {
         let Some(body) = &vote.body else { return };
         let reached = self.reached.get(&body.epoch).copied().unwrap_or_default();
@@ -66,21 +69,23 @@ impl Justice {
         }
     }
 
-    /// The epoch by which all known offenders must be out.
+    /// Returns the epoch by which all witnessed offenders must have left the committee.
     pub(crate) fn due(&self) -> u64 {
         self.guilty.values().max().map_or(0, |epoch| epoch + WITHIN)
     }
 
-    /// An epoch is certified.
+    /// Returns a violation for each offender whose punishment is overdue after this certified
+    /// epoch.
     pub(crate) fn committed(&mut self, epoch: u64, ledger: &Ledger) -> Vec<String> {
-        // Others may still be closing it.
+        // Keep this epoch, since other nodes may still be closing it.
         self.heard.retain(|(_, of, _, _), _| *of >= epoch);
         self.reached.retain(|of, _| *of >= epoch);
         let next = ledger.committee(epoch + 1);
         next.map_or_else(Vec::new, |next| self.late(epoch, next, |who| ledger.is_slashed(who)))
     }
 
-    /// Who should have been slashed by now, and have no seat among those that close the epoch after this one.
+    /// Returns a violation for each overdue offender that is unslashed or still in the `next`
+    /// committee.
     pub(super) fn late(
         &mut self,
         epoch: u64,
@@ -101,7 +106,7 @@ impl Justice {
     }
 }
 
-/// The vote of a message of agreement.
+/// Decodes an agreement message, if it is a vote.
 pub(crate) fn vote(bytes: &[u8]) -> Option<proto::Vote> {
     match wire::message(bytes)? {
         Message::Vote(vote) => Some(vote),

@@ -22,25 +22,25 @@ const UNBONDING: u8 = 10;
 const FORMER: u8 = 11;
 const PARAMETERS: u8 = 12;
 const TABLES: u8 = 13;
-/// Number of a role.
+/// The role number of validators.
 const VALIDATOR: u32 = 1;
-/// Kind of the items that hold operations.
+/// The item kind of operations.
 const OPERATION: u32 = 4;
 /// One unit, in rao.
 const UNIT: u64 = 1_000_000_000;
 
-/// A mirror of the state, kept from what nodes write.
+/// A copy of the ledger state, rebuilt from the rows that nodes write.
 #[derive(Debug)]
 pub struct Ledger {
     rows: Rows,
     epoch: u64,
-    /// Amounts that were there at genesis.
+    /// The total supply at genesis, in rao.
     genesis: u128,
-    /// Epochs after the first that a hidden row may be shown in, by the rules of the last epoch.
+    /// Extra epochs allowed for a weight reveal, under the rules of the last epoch.
     reveal_grace: u64,
-    /// Who closes an epoch.
+    /// The committee of each epoch.
     committees: BTreeMap<u64, Stakes>,
-    /// What each epoch changed, by whoever stored it first.
+    /// Each epoch's row changes, from the first node that stored it.
     changes: BTreeMap<u64, Vec<RowChange>>,
 }
 
@@ -58,12 +58,12 @@ impl Ledger {
         ledger
     }
 
-    /// The state after the last epoch.
+    /// Returns the state after the last epoch.
     pub(super) const fn rows(&self) -> &Rows {
         &self.rows
     }
 
-    /// Who closes an epoch, with stake.
+    /// Returns the stakes of an epoch's committee.
     pub(crate) fn committee(&self, epoch: u64) -> Option<&Stakes> {
         self.committees.get(&epoch)
     }
@@ -73,7 +73,7 @@ impl Ledger {
         self.participants().any(|(_, row)| row.hotkey == hotkey && row.role == VALIDATOR)
     }
 
-    /// Whether a hotkey was slashed, or one that took its place.
+    /// Returns whether a hotkey, or a key that it rotated to, was slashed.
     pub(crate) fn is_slashed(&self, hotkey: &super::Key) -> bool {
         let mut key = hotkey.to_vec();
         while let Some(row) = self.rows.get(&(FORMER, key)) {
@@ -85,7 +85,7 @@ impl Ledger {
         false
     }
 
-    /// Epochs after the first that a hidden row may be shown in, by the rules of the last epoch.
+    /// Returns the extra epochs allowed for a weight reveal, under the rules of the last epoch.
     pub(crate) const fn reveal_grace(&self) -> u64 {
         self.reveal_grace
     }
@@ -96,7 +96,7 @@ impl Ledger {
         rules.unwrap_or_default().reveal_grace.into()
     }
 
-    /// Validators with a permit and stake.
+    /// Returns the validators that have a permit and stake.
     fn next_committee(&self) -> Stakes {
         table(&self.rows, PARTICIPANTS)
             .filter_map(|(_, row)| proto::ParticipantRow::decode(row.as_slice()).ok())
@@ -112,7 +112,7 @@ impl Ledger {
             let facts = format!("two nodes changed other rows in epoch {epoch}");
             return if same { Vec::new() } else { vec![facts] };
         }
-        // A node that began with a snapshot may be the first seen to go on; nobody else is behind it.
+        // The copy of the state can advance only one epoch at a time.
         if epoch != self.epoch + 1 {
             return vec![format!("epoch {epoch} was stored before epoch {}", self.epoch + 1)];
         }
@@ -150,9 +150,11 @@ impl Ledger {
         self.participants().map(|(_, row)| (wire::key(&row.hotkey), row.stake)).collect()
     }
 
-    /// No more becomes stake in one epoch than a tenth of the committee's, which is at most that of all
-    /// (`docs/spec/operations.md`, "Stake in transit"). A hotkey may be another one's successor, so what
-    /// left under one name makes room for what came under another.
+    /// Checks that stake grows by at most a tenth per epoch (`docs/spec/operations.md`, "Stake in
+    /// transit").
+    ///
+    /// The total stake serves as an upper bound of the committee's. A key rotation looks like new
+    /// stake, so the stake of hotkeys that disappeared is added to the limit.
     fn churn(&self, before: &Stakes) -> Option<String> {
         let now = self.stakes();
         let renamed: u64 =
@@ -166,7 +168,7 @@ impl Ledger {
         (grown > most).then(|| format!("epoch {epoch}: {grown} rao became stake, {most} may"))
     }
 
-    /// Nothing stands about a uid that was said before its holder came.
+    /// Checks that no weight or bond of a uid survives from before its current holder registered.
     fn seats(&self) -> Option<String> {
         let held: BTreeMap<u32, u64> =
             self.participants().map(|(uid, row)| (uid, row.registered_at)).collect();
@@ -183,7 +185,7 @@ impl Ledger {
         })
     }
 
-    /// The number of the next operation of an account, or of a hotkey that holds a uid.
+    /// Returns the next nonce of an account or of a registered hotkey.
     fn nonce(&self, signer: &[u8]) -> Option<u64> {
         let Some(row) = self.rows.get(&(ACCOUNTS, signer.to_vec())) else {
             let mut seats = self.participants();
@@ -192,7 +194,7 @@ impl Ledger {
         proto::AccountRow::decode(row.as_slice()).ok().map(|row| row.nonce)
     }
 
-    /// Signer and nonce of the operations that are the next ones of their accounts.
+    /// Returns the signer and nonce of each operation that carries its signer's next nonce.
     fn due(&self, items: &[Vec<u8>]) -> Vec<(Vec<u8>, u64)> {
         let items = items.iter().filter_map(|item| proto::Item::decode(item.as_slice()).ok());
         items
@@ -204,7 +206,8 @@ impl Ledger {
             .collect()
     }
 
-    /// An operation that was due uses up its nonce, done or not, else anybody could send it again.
+    /// Checks that each due operation consumed its nonce even if it failed, so that it cannot be
+    /// replayed.
     fn repeatable(&self, due: &[(Vec<u8>, u64)]) -> Option<String> {
         let stays = |(signer, nonce): &&(Vec<u8>, u64)| {
             self.nonce(signer).is_some_and(|next| next <= *nonce)
@@ -214,11 +217,11 @@ impl Ledger {
         Some(format!("epoch {epoch}: operation {nonce} of {who} can be executed again"))
     }
 
-    /// Accounts go when their coldkeys own nothing and no participant, and not before
+    /// Checks that an account is removed exactly when its coldkey has no funds and no participant
     /// (`docs/spec/operations.md`, "Stake in transit").
     fn accounts(&self, changes: &[RowChange]) -> Option<String> {
         let owners = self.participants().map(|(_, row)| row.coldkey);
-        // Keys of amounts end with the coldkey.
+        // The keys of these tables end with the coldkey.
         let amounts = [DELEGATIONS, ENTERING, UNBONDING].into_iter();
         let amounts = amounts.flat_map(|number| table(&self.rows, number));
         let owners: BTreeSet<Vec<u8>> = owners
@@ -242,7 +245,7 @@ impl Ledger {
         proto::ChainRow::decode(row).unwrap_or_default()
     }
 
-    /// The root of the mirror is the one that was certified.
+    /// Checks that the copy of the state has the certified root.
     fn root(&self, committed: &Committed) -> Option<String> {
         let cut = proto::Cut::decode(committed.cut.as_slice()).ok()?;
         let epoch = committed.epoch;
@@ -250,7 +253,7 @@ impl Ledger {
         differs.then(|| format!("the rows of epoch {epoch} give another root"))
     }
 
-    /// The root after some more changes.
+    /// Returns the state root after applying `changes`.
     #[cfg(test)]
     pub(crate) fn root_with(&self, changes: &[RowChange]) -> [u8; 32] {
         let mut rows = self.rows.clone();
@@ -260,7 +263,7 @@ impl Ledger {
         root(&rows)
     }
 
-    /// Δ(balances + stakes + entering + unbonding) = emitted − burned − slashed.
+    /// Checks the supply: Δ(balances + stakes + entering + unbonding) = emitted − burned − slashed.
     fn amounts(&self, before: &proto::ChainRow, committed: &Committed) -> Vec<String> {
         let epoch = committed.epoch;
         let now = self.chain();
@@ -286,7 +289,7 @@ impl Ledger {
     }
 }
 
-/// Registrations, heartbeats and links have no nonce.
+/// Returns whether an operation consumes a nonce. Registrations, heartbeats and links do not.
 pub(super) fn uses_nonce(op: &proto::RegistryOp) -> bool {
     use extension_op::Op::{Heartbeat, Link};
     match &op.op {
@@ -300,7 +303,7 @@ pub(super) fn table(rows: &Rows, number: u8) -> impl Iterator<Item = (&Vec<u8>, 
     rows.range((number, Vec::new())..(number + 1, Vec::new())).map(|((_, key), row)| (key, row))
 }
 
-/// State root of `docs/spec/ledger.md`.
+/// Computes the state root (`docs/spec/ledger.md`).
 fn root(rows: &Rows) -> [u8; 32] {
     let last = rows.keys().next_back().map_or(TABLES, |(number, _)| TABLES.max(*number));
     let stages = (1..=last).map(|number| {

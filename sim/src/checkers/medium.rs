@@ -13,15 +13,15 @@ use prost::Message as _;
 
 use super::wire;
 
-/// The medium of one process.
+/// Checks one process's outgoing messages against the durable contents of its disk.
 #[derive(Debug)]
 pub(crate) struct Medium {
     disk: FaultyDisk,
     home: PathBuf,
     me: Option<[u8; 32]>,
-    /// Numbers below this one are known to be reserved.
+    /// Item sequence numbers below this one are known to be durably reserved.
     reserved: u64,
-    /// Signatures found on the medium: what is durable stays so while the process lives.
+    /// A cache of the signatures found on disk, which stay durable for the life of the process.
     found: HashSet<Vec<u8>>,
 }
 
@@ -34,12 +34,12 @@ impl Medium {
         Self { disk, home, me, reserved: 0, found: HashSet::default() }
     }
 
-    /// An encoded message of agreement leaves.
+    /// Decodes and checks an outgoing agreement message.
     pub(crate) fn vote_leaves(&mut self, bytes: &[u8]) -> Option<String> {
         self.message_leaves(&proto::AgreementMessage::decode(bytes).ok()?)
     }
 
-    /// A message of agreement leaves; why it must not.
+    /// Returns a violation if an outgoing agreement message of this node is not yet durable.
     pub(crate) fn message_leaves(&mut self, message: &proto::AgreementMessage) -> Option<String> {
         let (what, epoch, signer, signature) = match message.message.as_ref()? {
             Message::Vote(vote) => {
@@ -67,7 +67,8 @@ impl Medium {
             .then(|| format!("{what} of epoch {epoch} left before its record was durable"))
     }
 
-    /// Whether the next height has begun on the medium: then this one is certified and its log may go.
+    /// Returns whether the next epoch's log exists on disk. If so, `epoch` is certified and its log
+    /// may have been deleted.
     fn is_certified(&self, epoch: u64) -> bool {
         self.disk.look_at_durable(&self.log(epoch + 1), |_| ()).is_some()
     }
@@ -76,12 +77,12 @@ impl Medium {
         self.home.join(format!("agreement-{epoch:020}.log"))
     }
 
-    /// An encoded item leaves.
+    /// Decodes and checks an outgoing item.
     pub(crate) fn encoded_item_leaves(&mut self, bytes: &[u8]) -> Option<String> {
         self.item_leaves(&proto::Item::decode(bytes).ok()?)
     }
 
-    /// An item leaves; why it must not.
+    /// Returns a violation if the sequence number of an outgoing item is not yet durably reserved.
     pub(crate) fn item_leaves(&mut self, item: &proto::Item) -> Option<String> {
         let (signer, seq) = numbered(item)?;
         if self.me.is_none_or(|me| me.as_slice() != signer) || seq < self.reserved {
@@ -96,7 +97,7 @@ impl Medium {
     }
 }
 
-/// Signer and number of an item that has one.
+/// Returns an item's signer and sequence number, if its kind has one.
 pub(crate) fn numbered(item: &proto::Item) -> Option<(Vec<u8>, u64)> {
     let body = item.body.as_slice();
     Some(match item.kind {
@@ -110,7 +111,7 @@ pub(crate) fn numbered(item: &proto::Item) -> Option<(Vec<u8>, u64)> {
     })
 }
 
-/// Looks from the end, where the newest record is.
+/// Searches a log for a signature, starting at the newest record.
 fn contains(log: &[u8], signature: &[u8]) -> bool {
     !signature.is_empty()
         && log
@@ -119,7 +120,8 @@ fn contains(log: &[u8], signature: &[u8]) -> bool {
             .any(|bytes| bytes[0] == signature[0] && bytes == signature)
 }
 
-/// The number below which items are reserved, by whichever slot says more.
+/// Reads the end of the reserved sequence numbers from a watermark file, taking the higher of its
+/// two slots.
 fn reserved(file: &[u8]) -> Option<u64> {
     let of = |slot: usize| {
         let slot = file.get(slot..slot + SLOT_BYTES)?;

@@ -5,17 +5,17 @@
 //!
 //! | checker | invariant |
 //! |---|---|
-//! | [`chain`] | one cut per epoch, on every honest node, with the same rows; a certificate of a quorum of real precommits; nothing certified is lost |
-//! | [`ledger`] | the rows lead to the cut's state root; amounts are conserved; what is emitted is the budget or nothing; stake moves within its bound; nothing outlives the holder of a uid; no operation can be executed again; accounts exist only for owners |
+//! | [`chain`] | all honest nodes store the same cut for each epoch, certified by a quorum of real precommits, and never lose it |
+//! | [`ledger`] | the rows lead to the cut's state root; amounts are conserved; the emission is the full budget or zero; stake moves within its bound; a reassigned uid inherits no weights or bonds; no operation can be executed again; accounts exist only for owners |
 //! | [`reveals`] | weights revealed in a cut match their commitment |
-//! | [`signatures`] | no honest key contradicts itself or its lock, whatever restarts there were |
-//! | [`inclusion`] | cited lists are of a quorum and of the epoch, what more than 1/3 of stake listed is in, the time is their median |
+//! | [`signatures`] | no honest key equivocates or violates its lock, even across restarts |
+//! | [`inclusion`] | a cut cites a quorum's lists of its epoch, contains every item that more than 1/3 of the stake listed, and uses their median time |
 //! | `secrecy` | no honest node reveals weights before their commit is certified |
-//! | [`opening`] | an honest validator opens what it has committed to |
-//! | [`evidence`] | only the guilty are named, in evidence and in blame |
+//! | [`opening`] | an honest validator reveals the weights that it committed to |
+//! | [`evidence`] | only Byzantine nodes are accused or penalized |
 //! | [`justice`] | a public equivocator is slashed and leaves the committee |
 //! | `medium` | nothing is sent before it is durable |
-//! | `window` | no honest node lists long before its time, unless more than 1/3 of stake did |
+//! | `window` | no honest node sends its inclusion list early, unless more than 1/3 of stake did |
 //! | `rounds` | in round format 2, a bundle is fetched after the commit deadline, scored if it arrives, and scores 0 if not |
 //! | `params` | task params change only as proposed, and not before their epoch |
 //! | `pay`, `leader`, `trials`, `queue`, `records`, `links`, `serving`, `admission`, `restaking`, `revisions` | the optional rules hold; see `contest` |
@@ -57,12 +57,12 @@ use prost::Message as _;
 
 use crate::host::{Committed, Note};
 
-/// Something that must not be.
+/// A broken invariant.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
-    /// Who found it.
+    /// The name of the checker that reported it.
     pub checker: &'static str,
-    /// What it saw.
+    /// A description of what the checker observed.
     pub facts: String,
 }
 
@@ -74,25 +74,25 @@ impl fmt::Display for Violation {
 
 /// A public key.
 pub(crate) type Key = [u8; 32];
-/// Who closes an epoch, with stake.
+/// The stake of each member of a committee.
 pub(crate) type Stakes = BTreeMap<Key, u64>;
 
-/// More than 2/3 of a whole.
+/// Returns whether `held` is more than 2/3 of `total`.
 pub(crate) fn is_quorum(held: u64, total: u64) -> bool {
     u128::from(held) * 3 > u128::from(total) * 2
 }
 
-/// More than 1/3 of a whole.
+/// Returns whether `held` is more than 1/3 of `total`.
 pub(crate) fn is_third(held: u64, total: u64) -> bool {
     u128::from(held) * 3 > u128::from(total)
 }
 
-/// Stake of some of a committee.
+/// Sums the stakes of the given keys.
 pub(crate) fn stake_of<'a>(stakes: &Stakes, some: impl IntoIterator<Item = &'a Key>) -> u64 {
     some.into_iter().filter_map(|key| stakes.get(key)).sum()
 }
 
-/// All checkers of a world.
+/// All checkers of one simulation run.
 #[derive(Debug)]
 pub struct Checkers {
     honest: BTreeSet<Key>,
@@ -111,26 +111,27 @@ pub struct Checkers {
     pub(crate) seats: seats::Seats,
     pub(crate) supplied: supplied::Supplied,
     pub(crate) marking: marking::Marking,
-    /// True time of what is told.
+    /// The simulation time of the events being reported.
     pub(crate) now: u64,
-    /// By node, the epoch that its last process failed to store, or stored and did not live to say so.
+    /// The epochs whose commit returned an error, by node. They may be durable nevertheless.
     attempted: BTreeMap<usize, Vec<Committed>>,
-    /// Who first judged a message of a dishonest node, and whether it took it.
+    /// For each Byzantine message, the first honest node to validate it and whether it accepted it.
     verdicts: HashMap<Vec<u8>, (usize, bool)>,
-    /// Votes, lists and items of cuts that were looked at. They come by again and again, and show nothing new then.
+    /// Votes, lists and certified items that were already checked, so that duplicates can be
+    /// skipped.
     votes: HashSet<proto::Vote>,
     lists: HashSet<proto::Item>,
     decided: HashSet<Vec<u8>>,
     found: Vec<Violation>,
-    /// In a world above the fault bound, safety is not claimed.
+    /// Whether safety is required, which is only the case below the fault bound.
     pub(crate) safety: bool,
 }
 
-/// Violations kept: the first one is what matters.
+/// The maximum number of violations to keep. Usually only the first matters.
 const KEPT: usize = 32;
 
 impl Checkers {
-    /// Checkers of a world with these honest keys, whose state begins with these rows.
+    /// Creates the checkers for a run with these honest keys and genesis rows.
     pub(crate) fn new(
         subnet: Key,
         honest: BTreeSet<Key>,
@@ -171,7 +172,7 @@ impl Checkers {
         }
     }
 
-    /// What was found so far.
+    /// Returns the violations found so far.
     #[must_use]
     pub fn found(&self) -> &[Violation] {
         &self.found
@@ -183,12 +184,12 @@ impl Checkers {
         }
     }
 
-    /// A key that takes part from now on, and keeps to the rules.
+    /// Registers the key of an honest node that joins during the run.
     pub(crate) fn honest_key(&mut self, key: Key) {
         self.honest.insert(key);
     }
 
-    /// Stake of the dishonest and of all, of the committee that closes an epoch.
+    /// Returns the Byzantine stake and the total stake of an epoch's committee.
     pub(crate) fn dishonest_stake(&self, epoch: u64) -> Option<(u64, u64)> {
         let stakes = self.ledger.committee(epoch)?;
         let honest = stake_of(stakes, &self.honest);
@@ -196,47 +197,49 @@ impl Checkers {
         Some((total - honest, total))
     }
 
-    /// A hotkey's stake in the committee that closes an epoch.
+    /// Returns a hotkey's stake in an epoch's committee.
     pub(crate) fn member_stake(&self, epoch: u64, hotkey: &Key) -> u64 {
         self.ledger.committee(epoch).map_or(0, |stakes| stake_of(stakes, [hotkey]))
     }
 
-    /// The last epoch that any node has stored.
+    /// Returns the last epoch that any honest node has stored.
     pub(crate) fn last(&self) -> u64 {
         self.chain.last()
     }
 
-    /// Items that had to be in a cut.
+    /// Returns the number of mandatory items in all checked cuts.
     pub(crate) const fn mandatory(&self) -> u64 {
         self.inclusion.mandatory
     }
 
-    /// Prevotes of honest members that were locked on a cut, and those of them in rounds with a proposal of another one.
+    /// Returns the number of honest prevotes cast under a lock, and how many of them faced a
+    /// proposal of another cut.
     pub(crate) const fn locked(&self) -> (u64, u64) {
         self.signatures.locked
     }
 
-    /// Equivocators that everybody knew of, and that were slashed for it.
+    /// Returns the number of witnessed equivocators that were slashed.
     pub(crate) const fn punished(&self) -> u64 {
         self.justice.punished
     }
 
-    /// Every honest node has gone on since the faults stopped.
+    /// Records that every honest node has made progress since the faults stopped.
     pub(crate) fn fair(&mut self) {
         self.opening.fair();
     }
 
-    /// An honest signer of a commit that no cut holds yet, with its epoch.
+    /// Returns the epoch and signer of a weight commit that an honest node sent and no cut contains
+    /// yet.
     pub(crate) fn under_way(&self) -> Option<(u64, Key)> {
         self.opening.under_way()
     }
 
-    /// Epochs after the first that a hidden row may be shown in.
+    /// Returns the extra epochs allowed for a weight reveal.
     pub(crate) const fn reveal_grace(&self) -> u64 {
         self.ledger.reveal_grace()
     }
 
-    /// The epoch by which everybody that all know to be guilty must have lost its seat.
+    /// Returns the epoch by which all witnessed equivocators must have lost their seats.
     pub(crate) fn due(&self) -> u64 {
         self.justice.due()
     }
@@ -245,7 +248,8 @@ impl Checkers {
         self.honest.contains(&wire::key(signer))
     }
 
-    /// A vote of a dishonest signer arrives at an honest node that closes its epoch, one of `all`.
+    /// Records that a Byzantine vote reached an honest node during the vote's epoch. `all` is the
+    /// number of running honest nodes.
     pub(crate) fn vote_arrives(&mut self, node: usize, vote: &proto::Vote, all: usize) {
         let epoch = vote.body.as_ref().map_or(0, |body| body.epoch);
         let committee = self.ledger.committee(epoch);
@@ -254,24 +258,26 @@ impl Checkers {
         }
     }
 
-    /// The first epoch with two cuts.
+    /// Returns the first epoch with two certified cuts.
     pub(crate) const fn forked(&self) -> Option<u64> {
         self.chain.forked
     }
 
-    /// Signers that contradicted themselves, with their votes on the wire as proof.
+    /// Returns the keys that sent conflicting votes or proposals in an epoch.
     pub(crate) fn contradictors(&self, epoch: u64) -> BTreeSet<Key> {
         self.signatures.contradictors(epoch)
     }
 
-    /// Of the stake that closed an epoch, what is named by contradictions, and all of it.
+    /// Returns the stake that provably equivocated in an epoch, and the committee's total stake.
     pub(crate) fn named(&self, epoch: u64) -> (u64, u64) {
         let Some(stakes) = self.ledger.committee(epoch) else { return (0, 0) };
         (stake_of(stakes, &self.contradictors(epoch)), stakes.values().sum())
     }
 
-    /// A message of agreement leaves a node. Checkers check no signatures: what a dishonest node says in
-    /// the name of an honest one is either a repetition or a forgery, so it counts for nothing.
+    /// Checks an outgoing agreement message.
+    ///
+    /// Checkers verify no signatures. A message with an honest signer from a Byzantine sender is
+    /// either a duplicate or a forgery, so it is ignored.
     pub(crate) fn said(&mut self, bytes: &[u8], honest: bool) {
         let Some(message) = wire::message(bytes) else { return };
         self.message(&message, honest);
@@ -295,7 +301,7 @@ impl Checkers {
         self.extend("signatures", facts);
     }
 
-    /// An honest node publishes a message of agreement.
+    /// Checks that an honest node does not publish its inclusion list too early.
     pub(crate) fn publishes(&mut self, node: usize, bytes: &[u8]) {
         let Some(message) = wire::message(bytes).filter(|_| self.safety) else { return };
         let stakes = |epoch| self.ledger.committee(epoch).cloned();
@@ -304,13 +310,13 @@ impl Checkers {
         }
     }
 
-    /// A process has done all that follows from one event: what it said may be judged together.
+    /// Checks the votes that a process sent while handling one event. Call this after each event.
     pub(crate) fn settle(&mut self) {
         let facts = self.signatures.settle(&self.ledger);
         self.extend("signatures", facts);
     }
 
-    /// An item is on the wire.
+    /// Checks an item that an honest node publishes.
     pub(crate) fn item(&mut self, bytes: &[u8]) {
         self.opening.item(bytes);
         let facts = self.signatures.item(bytes, &self.honest);
@@ -323,14 +329,14 @@ impl Checkers {
         }
     }
 
-    /// An item is given to whoever asked for it; a list may travel so.
+    /// Records an item from a response, if it is an inclusion list.
     pub(crate) fn held_item(&mut self, item: &proto::Item) {
         if item.kind == inclusion::LIST {
             self.inclusion.list(item);
         }
     }
 
-    /// A list body is on the wire.
+    /// Records the body of an inclusion list from a response.
     pub(crate) fn body(&mut self, body: &proto::ListBody) {
         self.inclusion.body(body);
     }
@@ -341,7 +347,7 @@ impl Checkers {
         }
     }
 
-    /// What an honest process did.
+    /// Checks an action of an honest process.
     pub(crate) fn note(&mut self, node: usize, note: &Note) {
         match note {
             Note::Logged(record) => self.inclusion.record(record),
@@ -411,8 +417,8 @@ impl Checkers {
         }
     }
 
-    /// An honest node judges a message that a dishonest one made: it blames whoever brought it, or hands it on. If two
-    /// judge differently, the one is blamed by the other.
+    /// Checks that honest nodes agree on whether a Byzantine message is valid. Otherwise one would
+    /// forward it and be penalized by another.
     pub(crate) fn judges(&mut self, node: usize, bytes: &[u8], accepts: bool) {
         let (by, first) = *self.verdicts.entry(bytes.to_vec()).or_insert((node, accepts));
         if first != accepts && self.safety {
@@ -423,7 +429,8 @@ impl Checkers {
         }
     }
 
-    /// What an honest node holds of the epochs from `from` on: the cut of each, and its items from `whole` on.
+    /// Checks that an honest node's store has every cut from epoch `from`, and all items from epoch
+    /// `whole`.
     pub(crate) fn holds(
         &mut self,
         node: usize,
@@ -440,8 +447,10 @@ impl Checkers {
         }
     }
 
-    /// A process begins with this epoch as its last: an epoch was stored once its record was durable,
-    /// even if the process before failed on what follows that. Returns whether it was.
+    /// Checks the epoch and head cut with which a process restarts.
+    ///
+    /// A commit that returned an error still counts if its record had become durable. Returns
+    /// whether the restart recovered such an epoch.
     pub(crate) fn restarted(&mut self, node: usize, epoch: u64, head: Key) -> bool {
         let attempted = self.attempted.remove(&node).unwrap_or_default();
         let stored =
@@ -456,16 +465,16 @@ impl Checkers {
     }
 }
 
-/// Notes a thing; whether that is the first time. It is copied only then.
+/// Inserts a value and returns whether it is new, cloning it only in that case.
 fn is_new<T: Clone + Eq + Hash>(seen: &mut HashSet<T>, thing: &T) -> bool {
     !seen.contains(thing) && seen.insert(thing.clone())
 }
 
-/// Kind of the item that shows a hidden row.
+/// The item kind of weight reveals.
 const REVEAL: u32 = 3;
 
-/// An honest node shows a hidden row once the commit to it is certified, not before: else it could be
-/// copied in time.
+/// Returns a violation if weights are revealed before their commit is certified, while others could
+/// still copy them.
 fn secrecy(bytes: &[u8], certified: u64) -> Option<String> {
     let item = proto::Item::decode(bytes).ok().filter(|item| item.kind == REVEAL)?;
     let reveal = proto::WeightReveal::decode(item.body.as_slice()).ok()?;

@@ -13,30 +13,31 @@ use super::ledger::Ledger;
 use super::{Key, REVEAL, wire};
 use crate::host::Committed;
 
-/// Kind of the item that hides a row.
+/// The item kind of weight commits.
 const COMMIT: u32 = 2;
 
-/// Hidden rows of honest validators.
+/// Tracks the weight commits of honest validators until they are revealed.
 #[derive(Debug, Default)]
 pub struct Opening {
-    /// Epoch and signer of commits that a cut holds and none has opened.
+    /// The epoch and signer of each certified commit that is not yet revealed.
     open: BTreeSet<(u64, Key)>,
     /// The newest commit that an honest node has sent.
     sent: Option<(u64, Key)>,
     /// The first commitment that each signer sent in each epoch.
     commitments: BTreeMap<(u64, Key), Vec<u8>>,
-    /// Epoch and signer of other commitments, until the next cut. Honest nodes relay everyone's.
+    /// The epoch and signer of each conflicting commitment since the last cut. Includes Byzantine
+    /// signers, whose items honest nodes relay.
     changed: BTreeSet<(u64, Key)>,
-    /// The last epoch that was looked at.
+    /// The last checked epoch.
     last: u64,
-    /// The first epoch whose cut is made without faults from its beginning on.
+    /// The first epoch that is free of faults from start to end.
     fair: Option<u64>,
-    /// Commits that had to be opened, and were.
+    /// The number of commits that were revealed in fault-free epochs.
     pub(crate) opened: u64,
 }
 
 impl Opening {
-    /// An item leaves an honest node.
+    /// Records an item that an honest node publishes, if it is a weight commit.
     pub(crate) fn item(&mut self, bytes: &[u8]) {
         let item = proto::Item::decode(bytes).ok().filter(|item| item.kind == COMMIT);
         let commit = item.and_then(|item| proto::WeightCommit::decode(item.body.as_slice()).ok());
@@ -48,14 +49,14 @@ impl Opening {
         }
     }
 
-    /// Who has sent a commit that no cut holds yet, and its epoch.
+    /// Returns the epoch and signer of the newest commit, if its epoch is not yet certified.
     pub(crate) fn under_way(&self) -> Option<(u64, Key)> {
         self.sent.filter(|(epoch, _)| *epoch > self.last)
     }
 
-    /// Every honest node has gone on since the faults stopped.
+    /// Records that every honest node has made progress since the faults stopped.
     pub(crate) fn fair(&mut self) {
-        // The next epoch is in its midst on some nodes.
+        // Skip the next epoch, which has already begun on some nodes.
         self.fair.get_or_insert(self.last + 2);
     }
 
@@ -84,7 +85,7 @@ impl Opening {
                 self.opened += u64::from(known && is_fair);
             }
         }
-        // The last cut that may open a commit of `c` is `c + 1 + reveal_grace`.
+        // A commit of epoch `c` must be revealed by cut `c + 1 + reveal_grace`.
         let grace = ledger.reveal_grace();
         let expired: Vec<(u64, Key)> =
             self.open.iter().copied().filter(|(of, _)| of + 1 + grace <= epoch).collect();
@@ -96,7 +97,7 @@ impl Opening {
         }
         for (of, signer) in expired {
             self.open.remove(&(of, signer));
-            // Who left, or is a miner now, has nothing to lose.
+            // A signer that left or became a miner has no reason to reveal.
             if is_fair && ledger.is_validator(&signer) {
                 let who = wire::short(&signer);
                 facts.push(format!("{who} never opened its commit of epoch {of}"));

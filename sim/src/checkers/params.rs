@@ -11,18 +11,18 @@ use crate::host::Committed;
 /// The table of parameters, and the key of the task params in it (`docs/spec/ledger.md`).
 const PARAMETERS: u8 = 12;
 const TASK_PARAMS: [u8; 1] = [1];
-/// Kind of the items that hold operations.
+/// The item kind of operations.
 const OPERATION: u32 = 4;
 
-/// The revisions of task params that cuts have held.
+/// Tracks the certified proposals to revise the task params.
 #[derive(Debug)]
 pub(crate) struct Params {
     /// The `revision_delay` of genesis; no simulated client revises it.
     delay: u64,
     epoch: u64,
-    /// By their encoding, the first epoch in which proposed params may apply.
+    /// The first epoch in which each proposed value may apply, keyed by its encoding.
     earliest: BTreeMap<Vec<u8>, u64>,
-    /// Revisions that took effect.
+    /// The number of revisions that took effect.
     pub(crate) revised: u64,
 }
 

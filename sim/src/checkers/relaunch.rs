@@ -9,7 +9,7 @@ use prost::Message;
 use super::ledger::{Rows, table};
 use super::wire;
 
-/// Tables.
+/// Ledger table numbers.
 const CHAIN: u8 = 1;
 const ACCOUNTS: u8 = 2;
 const PARTICIPANTS: u8 = 3;
@@ -18,11 +18,12 @@ const ENTERING: u8 = 8;
 const LEAVING: u8 = 9;
 const UNBONDING: u8 = 10;
 const PARAMETERS: u8 = 12;
-/// Weights, bonds, commits, revisions and cross-marking.
+/// The tables that a relaunch clears: weights, bonds, commits, revisions and cross-marking.
 const DROPPED: [u8; 5] = [4, 5, 6, 13, 15];
 
 type Hotkeys = BTreeSet<Vec<u8>>;
-/// Table, release epoch, hotkey and coldkey. An owner's own stake is under the table of participants.
+/// Identifies an amount by table, release epoch, hotkey and coldkey. An owner's own stake uses the
+/// number of the participants table.
 type Place = (u8, u64, Vec<u8>, Vec<u8>);
 
 fn decode<T: Message + Default>(bytes: &[u8]) -> T {
@@ -60,7 +61,7 @@ fn participants(rows: &Rows) -> BTreeMap<&[u8], proto::ParticipantRow> {
     table(rows, PARTICIPANTS).map(|(uid, row)| (uid.as_slice(), decode(row))).collect()
 }
 
-/// Every amount above 0.
+/// Collects every nonzero amount in a state.
 fn amounts(rows: &Rows) -> BTreeMap<Place, u64> {
     let participants = participants(rows);
     let own =
@@ -92,7 +93,7 @@ fn amounts(rows: &Rows) -> BTreeMap<Place, u64> {
     all
 }
 
-/// The amounts that the successor must have.
+/// Computes the amounts that the successor must have.
 fn carried_amounts(parent: &Rows, epoch: u64, without: &Hotkeys) -> BTreeMap<Place, u64> {
     let parameters: proto::ParametersRow = decode(&parent[&(PARAMETERS, Vec::new())]);
     let wait = parameters.hyperparameters.unwrap_or_default().unbonding_epochs;
@@ -110,7 +111,7 @@ fn carried_amounts(parent: &Rows, epoch: u64, without: &Hotkeys) -> BTreeMap<Pla
     carried
 }
 
-/// What each uid keeps.
+/// Returns the participant fields that a relaunch preserves, by uid.
 fn members(rows: &Rows, without: &Hotkeys) -> Vec<(Vec<u8>, proto::ParticipantRow)> {
     let kept = participants(rows).into_iter().map(|(uid, one)| {
         let permit = one.permit && !without.contains(&one.hotkey);
@@ -123,7 +124,7 @@ fn members(rows: &Rows, without: &Hotkeys) -> Vec<(Vec<u8>, proto::ParticipantRo
     kept.collect()
 }
 
-/// What the rows of the optional rules keep, by key. Rows that keep nothing are left out.
+/// Returns the parts of the optional rules' rows that a relaunch preserves, omitting empty ones.
 fn optional(rows: &Rows, without: &Hotkeys) -> BTreeMap<Vec<u8>, Vec<u8>> {
     let participants = participants(rows);
     let kept = table(rows, CHAIN).map(|(key, row)| {

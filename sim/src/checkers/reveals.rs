@@ -8,14 +8,14 @@ use prost::Message as _;
 use super::{Key, REVEAL, wire};
 use crate::host::Committed;
 
-/// Kind of the item that hides a row.
+/// The item kind of weight commits.
 const COMMIT: u32 = 2;
 
-/// Commits of decided cuts.
+/// The weight commits in certified cuts.
 #[derive(Debug)]
 pub struct Reveals {
     subnet: Key,
-    /// Number and commitment of the one that counts, by who signed it, mechanism and epoch.
+    /// The sequence number and commitment of the latest commit, by signer, mechanism and epoch.
     commits: BTreeMap<(Key, u32, u64), (u64, Key)>,
     checked: BTreeSet<u64>,
 }
@@ -58,7 +58,7 @@ impl Reveals {
     }
 }
 
-/// `docs/spec/items.md`, "Commitments".
+/// Computes the commitment of a reveal (`docs/spec/items.md`, "Commitments").
 pub(super) fn commitment_of(subnet: &Key, reveal: &proto::WeightReveal) -> Key {
     let short = |number: &u32| u16::try_from(*number).unwrap_or(u16::MAX).to_be_bytes();
     let entries = reveal.uids.iter().zip(&reveal.values);

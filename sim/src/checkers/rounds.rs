@@ -9,44 +9,45 @@ use prost::Message as _;
 use super::{Key, wire};
 use crate::plan::EPOCH_MS;
 
-/// From the opening of the window to the commit deadline (`docs/spec/epoch.md`).
+/// Milliseconds from the start of the window to the commit deadline (`docs/spec/epoch.md`).
 const COMMIT_DEADLINE: u64 = EPOCH_MS * 35 / 100;
-/// From the opening to the start of scoring, with 2 ms for the rounding of a skewed clock.
+/// Milliseconds from the start of the window to scoring, plus 2 for the rounding of a skewed clock.
 const SCORING: u64 = EPOCH_MS / 2 + 2;
-/// Kinds of items.
+/// Item kinds.
 const TASK_BATCH: u32 = 16;
 const OUTPUT_BATCH: u32 = 18;
 
-/// The honest process that takes a step.
+/// The honest process to which a [`Step`] belongs.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Process {
-    /// Node, and the number of its process.
+    /// The node's index and its incarnation.
     pub(crate) id: (usize, u64),
     pub(crate) key: Key,
-    /// Its monotonic clock.
+    /// The time on the process's monotonic clock.
     pub(crate) now: u64,
-    /// Whether it may have been paused, so that its timers fire late.
+    /// Whether the run pauses processes, which makes timers fire late.
     pub(crate) may_pause: bool,
 }
 
-/// What a process did or was given.
+/// An event in one process's scoring round.
 #[derive(Clone, Debug)]
 pub(crate) enum Step {
-    /// Its window opened at this time of its clock.
+    /// The window opened at this monotonic time.
     Opened { at: u64 },
-    /// It sent an item.
+    /// The process sent an item.
     Sent(Vec<u8>),
-    /// It began to fetch a bundle: miner and digest. Only what an honest miner announces is known here.
+    /// A fetch began for the bundle with this miner and digest. The checker sees a miner's
+    /// announcements only if it is `honest`.
     Fetch { job: u64, bundle: (Key, Key), honest: bool },
     /// A fetch ended.
     Fetched { job: u64, intact: bool },
-    /// It passed these miners' answers to its scorer, which gives these scores.
+    /// Scoring began. Contains the scores that the scorer will return, by miner.
     Scoring(BTreeMap<Key, Vec<i64>>),
-    /// It stored its averages: hotkey and u64 BE each.
+    /// The score averages were stored, each as a hotkey and a big-endian `u64`.
     Saved(Vec<u8>),
-    /// It reported these mean scores.
+    /// The round ended with these mean scores.
     Scored(BTreeMap<Key, i64>),
-    /// It reported the round as void.
+    /// The round ended as void.
     Void,
 }
 
@@ -54,7 +55,7 @@ pub(crate) enum Step {
 #[derive(Debug, Default)]
 struct Round {
     opened: u64,
-    /// Miners by job.
+    /// The miner of each fetch, by job id.
     fetches: BTreeMap<u64, Key>,
     /// Miners whose bundle has arrived intact.
     arrived: BTreeSet<Key>,
@@ -70,9 +71,10 @@ pub(crate) struct Rounds {
     batches: BTreeMap<Key, Key>,
     /// Bundles that miners have announced: validator, then miner and digest.
     announced: BTreeSet<(Key, (Key, Key))>,
-    /// Ids of output batches. A restarted miner forwards its own when a peer hands it back.
+    /// The ids of published output batches. Only the first publication is checked, since a
+    /// restarted miner forwards its own batch when a peer sends it back.
     published: BTreeSet<Key>,
-    /// Rounds that were scored, and void ones.
+    /// The numbers of scored rounds and of void rounds.
     pub(crate) counted: (u64, u64),
 }
 
@@ -120,7 +122,8 @@ impl Rounds {
         }
     }
 
-    /// Notes task batches and announced bundles; `Some` if the sender publishes a new output batch.
+    /// Records task batches and announced bundles. Returns `Some` if the sender publishes a new
+    /// output batch.
     fn sent(&mut self, by: &Process, bytes: &[u8]) -> Option<()> {
         let item = proto::Item::decode(bytes).ok()?;
         if item.kind == TASK_BATCH {
@@ -141,7 +144,7 @@ impl Rounds {
 }
 
 impl Round {
-    /// No fetch keeps scoring from beginning at its time.
+    /// Checks that pending fetches have not delayed the start of scoring.
     fn is_on_time(&self, by: &Process) -> Result<(), String> {
         let waits = !self.fetches.is_empty() && self.scoring.is_none() && !by.may_pause;
         let elapsed = by.now.saturating_sub(self.opened);
@@ -166,7 +169,7 @@ impl Round {
         Ok(())
     }
 
-    /// Each miner gets the mean of its own scores, and 0 without answers.
+    /// Checks that each miner gets the mean of its own scores, or 0 if it did not answer.
     fn scored(&self, means: &BTreeMap<Key, i64>) -> Result<(), String> {
         let scores = self.scoring.as_ref().ok_or("reports scores without scoring")?;
         for miner in means.keys().chain(scores.keys()).chain(self.fetches.values()) {
@@ -180,8 +183,8 @@ impl Round {
         Ok(())
     }
 
-    /// A round with answers is void only if those who answered, or announced a bundle, hold less than
-    /// half of all averages.
+    /// Checks that a round with answers is void only if the miners that answered or announced a
+    /// bundle hold less than half of the sum of all score averages.
     fn void(&self, averages: &[u8]) -> Result<(), String> {
         let Some(answered) = self.scoring.as_ref().filter(|all| !all.is_empty()) else {
             return Ok(());

@@ -17,10 +17,10 @@ const PARTICIPANTS: u8 = 3;
 const PARAMETERS: u8 = 12;
 const OPERATION: u32 = 4;
 const VALIDATOR: u32 = 1;
-/// Certificates with a member's precommit, since its heartbeat was due, that show it to be connected.
+/// A member counts as connected if it signed this many certificates since its heartbeat was due.
 const CONNECTED: u64 = 3;
 
-/// The signer of an item, if it is a heartbeat.
+/// Returns the signer of an item, if it is a heartbeat.
 pub(crate) fn heartbeat_of(item: &proto::Item) -> Option<Key> {
     let op = proto::RegistryOp::decode(item.body.as_slice()).ok()?;
     (item.kind == OPERATION && is_heartbeat(&op)).then(|| wire::key(&op.signer))
@@ -35,7 +35,7 @@ fn is_heartbeat(op: &proto::RegistryOp) -> bool {
 #[derive(Debug, Default)]
 struct View {
     rules: proto::Hyperparameters,
-    /// By uid and epoch of registration, which identify a membership.
+    /// Participants by uid and registration epoch, which together identify a membership.
     participants: BTreeMap<(Vec<u8>, u64), proto::ParticipantRow>,
 }
 
@@ -67,12 +67,12 @@ impl View {
     }
 }
 
-/// What is known of one membership.
+/// The signs of activity of one participant.
 #[derive(Clone, Copy, Debug, Default)]
 struct Presence {
-    /// The epoch from which its absence counts.
+    /// The epoch from which absence is counted, usually that of the last heartbeat.
     heard: Option<u64>,
-    /// Certificates that it signed since its heartbeat was due.
+    /// The number of certificates that the participant signed since its heartbeat was due.
     signed: u64,
     is_founder: bool,
 }
@@ -99,7 +99,7 @@ impl Seats {
         Some((one, self.presence.get(id).copied().unwrap_or_default()))
     }
 
-    /// The epoch of a hotkey's last heartbeat.
+    /// Returns the epoch of a hotkey's last heartbeat.
     pub(crate) fn heard(&self, hotkey: &Key) -> u64 {
         self.find(hotkey).and_then(|(_, presence)| presence.heard).unwrap_or(0)
     }
@@ -113,7 +113,7 @@ impl Seats {
         })
     }
 
-    /// Checks an epoch, after which the state has these rows.
+    /// Checks an epoch against the state `rows` after it.
     pub(super) fn committed(
         &mut self,
         committed: &Committed,
@@ -146,7 +146,7 @@ impl Seats {
         let interval = u64::from(before.committee().absence_epochs.div_ceil(4));
         for (id, one) in &before.participants {
             let presence = self.presence.entry(id.clone()).or_default();
-            // Genesis stands in for a heartbeat only while the permit lasts.
+            // Genesis counts as a first heartbeat only until the validator loses its permit.
             presence.heard = presence.heard.filter(|heard| *heard > 0 || one.permit);
             let is_due = presence.heard.is_some_and(|heard| heard + interval <= self.epoch);
             presence.signed +=
@@ -181,14 +181,15 @@ impl Seats {
                 (true, true, true) => spared.push((was.stake, who)),
                 (false, true, true) => facts.push(format!("{who} is seated without a heartbeat")),
                 (false, true, false) => self.events.count("validators seated", 1),
-                // Serving as a miner and as a validator again in one cut also ends a permit.
+                // Compare nonces, since switching to miner and back in one cut also ends a permit.
                 (_, false, false) if has_room && was.nonce == now.nonce => {
                     facts.push(format!("{who} is heard, but unseated"))
                 }
                 _ => {}
             }
         }
-        // Members that left or were slashed in this epoch have used a part of the bound.
+        // Skip this check if members left or were slashed, since their stake also counts against
+        // the limit on unseating.
         let stay = |id| self.view.participants.get(id).is_some_and(is_staked);
         if before.participants.iter().all(|(id, one)| !is_member(one) || stay(id)) {
             let fits = |stake: u64| (unseated + stake) * 3 < before.committee_stake();
@@ -198,7 +199,8 @@ impl Seats {
         facts
     }
 
-    /// A validator that was no founder grows only while it stays below half of the other members.
+    /// Checks that a validator that joined after genesis gains stake only while it has less than
+    /// half as much as all other members together.
     fn entry(&mut self, before: &View) -> Vec<String> {
         let mut facts = Vec::new();
         for (id, now) in self.view.participants.iter().filter(|_| before.committee().entry_limit) {
@@ -223,7 +225,8 @@ impl Seats {
         facts
     }
 
-    /// A revision sets a random emission, which is neither the last one nor its half.
+    /// Checks that the emission halves exactly when due. Revisions draw a random emission, which is
+    /// assumed to equal neither the previous value nor its half.
     fn halving(&mut self, before: &View) -> Option<String> {
         let rewards = before.rules.extensions.and_then(|all| all.rewards).unwrap_or_default();
         let is_due = self.epoch.checked_rem(rewards.halving_epochs.into()) == Some(0);

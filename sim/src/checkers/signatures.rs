@@ -12,24 +12,25 @@ use super::{Key, is_quorum, stake_of, wire};
 const PREVOTE: u32 = 1;
 const PRECOMMIT: u32 = 2;
 
-/// Epoch, round, type.
+/// A vote's epoch, round and type.
 type Slot = (u64, u32, u32);
-/// Cut, and the round of its polka plus one.
+/// A proposal's cut id, and its polka round plus one.
 type Proposed = (Vec<u8>, u32);
 
-/// Everything that was signed on the wire.
+/// All signed messages seen on the network.
 #[derive(Debug, Default)]
 pub struct Signatures {
-    /// What each signer voted for in each slot; empty is nil.
+    /// The cuts that each signer voted for in each slot. An empty id means nil.
     votes: BTreeMap<Key, BTreeMap<Slot, BTreeSet<Vec<u8>>>>,
     /// Voters by slot and cut.
     voters: BTreeMap<(Slot, Vec<u8>), BTreeSet<Key>>,
     proposals: BTreeMap<(Key, u64, u32), BTreeSet<Proposed>>,
     lists: BTreeMap<(Key, u64), Key>,
     items: BTreeMap<(Key, u32, u64), Key>,
-    /// Votes for cuts that are not judged yet.
+    /// Non-nil votes that are not yet checked against the locking rules.
     waiting: Vec<(Key, Slot, Vec<u8>)>,
-    /// Prevotes of honest members that were locked on a cut, and those of them in rounds with a proposal of another one.
+    /// The number of honest prevotes cast under a lock, and how many of them faced a proposal of
+    /// another cut.
     pub(crate) locked: (u64, u64),
 }
 
@@ -41,7 +42,8 @@ impl Signatures {
         slot.is_some_and(|cuts| cuts.contains(cut.as_slice()))
     }
 
-    /// Who signed two votes for one slot of this epoch, or two proposals of one round.
+    /// Returns the keys that signed two votes for one slot, or two proposals for one round, in an
+    /// epoch.
     pub(crate) fn contradictors(&self, epoch: u64) -> BTreeSet<Key> {
         let voters = self.votes.iter().filter(|(_, slots)| {
             slots.range((epoch, 0, 0)..(epoch + 1, 0, 0)).any(|(_, cuts)| cuts.len() > 1)
@@ -73,8 +75,8 @@ impl Signatures {
         }
     }
 
-    /// Votes of the dishonest that travel in a certificate, maybe nowhere else: whoever withholds votes gives them to
-    /// the node that makes the certificate alone. Honest nodes have said their votes before anybody certifies them.
+    /// Records the Byzantine votes in a certificate, which may have been sent only to the node that
+    /// built it. Honest votes are always seen directly first.
     fn carried<'a>(
         &mut self,
         slot: Slot,
@@ -87,8 +89,8 @@ impl Signatures {
         self.voters.entry((slot, cut.to_vec())).or_default().extend(dishonest);
     }
 
-    /// Judges votes for cuts by the rules of locks. Within one event a node may send a precommit before
-    /// the prevote that it rests on, so this waits for the end of it.
+    /// Checks the pending votes against the locking rules. This runs at the end of an event, during
+    /// which a node may send a precommit before the prevote that justifies it.
     pub(crate) fn settle(&mut self, ledger: &Ledger) -> Vec<String> {
         let waiting = std::mem::take(&mut self.waiting);
         let judged = waiting.iter().filter_map(|(signer, slot, cut)| {
@@ -128,7 +130,7 @@ impl Signatures {
         facts
     }
 
-    /// The last round before this one in which it precommitted a cut, and that cut.
+    /// Returns the round and cut of the signer's last non-nil precommit before `round`.
     fn locked_on(&self, signer: &Key, epoch: u64, round: u32) -> Option<(u32, &BTreeSet<Vec<u8>>)> {
         let slots = self.votes.get(signer)?.range((epoch, 0, 0)..(epoch, round, 0)).rev();
         let mut locks = slots.filter(|((_, _, kind), _)| *kind == PRECOMMIT);
@@ -137,7 +139,7 @@ impl Signatures {
         Some((*locked, value))
     }
 
-    /// Counts a prevote that a lock had to do with.
+    /// Updates the statistics if the signer of a prevote was locked.
     fn counts(&mut self, signer: &Key, (epoch, round, _): Slot) {
         let Some((_, value)) = self.locked_on(signer, epoch, round) else { return };
         let proposed =
@@ -147,7 +149,7 @@ impl Signatures {
         self.locked.1 += u64::from(another);
     }
 
-    /// What is wrong with a vote for a cut, by the rules of locks.
+    /// Returns a violation if a non-nil vote breaks the locking rules.
     fn lock(&self, signer: &Key, slot: Slot, cut: &[u8], ledger: &Ledger) -> Option<String> {
         let (epoch, round, kind) = slot;
         if kind == PRECOMMIT {
@@ -168,7 +170,8 @@ impl Signatures {
         (!freed.contains(&true)).then_some(what)
     }
 
-    /// Whether more than 2/3 have prevoted a cut; `None` for a committee that is not known.
+    /// Returns whether more than 2/3 of the stake prevoted a cut, or `None` if the committee is
+    /// unknown.
     fn polka(&self, epoch: u64, round: u32, cut: &[u8], ledger: &Ledger) -> Option<bool> {
         let stakes = ledger.committee(epoch)?;
         let voters = self.voters.get(&((epoch, round, PREVOTE), cut.to_vec()));
@@ -196,7 +199,7 @@ impl Signatures {
         twice.then(|| format!("{} signed two lists of epoch {}", wire::short(&signer), list.epoch))
     }
 
-    /// An item of an honest signer that a cut holds, and nobody has heard of.
+    /// Returns a violation if a certified item names an honest signer that never sent it.
     pub(crate) fn forged(&self, item: &proto::Item, honest: &BTreeSet<Key>) -> Option<String> {
         let (signer, seq) = numbered(item)?;
         let signer = wire::key(&signer);
@@ -206,7 +209,7 @@ impl Signatures {
         (!held).then(|| format!("{who} never sent its item of kind {kind} with number {seq}"))
     }
 
-    /// Two bodies of one honest signer with one number.
+    /// Returns a violation if an honest signer reuses a sequence number for a different item.
     pub(crate) fn item(&mut self, bytes: &[u8], honest: &BTreeSet<Key>) -> Vec<String> {
         let item = proto::Item::decode(bytes).ok();
         let Some(item) = item else { return Vec::new() };

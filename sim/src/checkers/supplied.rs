@@ -13,23 +13,24 @@ use crate::host::Committed;
 use crate::report::Contests;
 
 const PARTICIPANTS: u8 = 3;
-/// Kinds of items.
+/// Item kinds.
 const WEIGHTS: u32 = 1;
 const REVEAL: u32 = 3;
 
 /// A uid and the epoch of its registration.
 type Membership = (u32, u64);
 
-/// A vector that a program gave to its node.
+/// A weight vector that a validator's program supplied to its node.
 #[derive(Clone, Debug)]
 pub(crate) struct Vector {
     pub(crate) values: BTreeMap<Membership, u64>,
-    /// The epochs in which it may be published.
+    /// The epochs in which the vector may be published.
     pub(crate) epochs: RangeInclusive<u64>,
 }
 
 impl Vector {
-    /// Whether these weights are its values for the participants that remain, scaled to 65535.
+    /// Returns whether `weights` equal this vector, restricted to the `remaining` participants and
+    /// scaled to a maximum of 65535.
     fn gives(&self, weights: &BTreeMap<u32, u32>, remaining: &BTreeSet<Membership>) -> bool {
         let values = self.values.iter().filter(|(whose, _)| remaining.contains(whose));
         let largest = values.clone().map(|(_, value)| *value).max().unwrap_or(1);
@@ -42,7 +43,7 @@ impl Vector {
     }
 }
 
-/// Weights in a cut.
+/// Plain or revealed weights from a cut.
 struct Statement {
     author: Key,
     epoch: u64,
@@ -68,10 +69,10 @@ fn statement(bytes: &[u8]) -> Option<Statement> {
     Some(Statement { author: wire::key(&author), epoch, weights, has_score_root })
 }
 
-/// The vectors of a run. Without external weights it checks nothing.
+/// The weight vectors supplied during a run. The checker is inactive without external weights.
 #[derive(Debug, Default)]
 pub(crate) struct Supplied {
-    /// By validator, each vector and whether it has counted as a new evaluation.
+    /// Each validator's vectors, with whether each has already counted as a new evaluation.
     vectors: BTreeMap<Key, Vec<(Vector, bool)>>,
     /// The participants after each epoch, from genesis on.
     participants: Vec<BTreeSet<Membership>>,
@@ -93,7 +94,7 @@ impl Supplied {
         self.events.count("vectors supplied", 1);
     }
 
-    /// Checks an epoch, after which the state has these rows.
+    /// Checks an epoch against the state `rows` after it.
     pub(super) fn committed(
         &mut self,
         committed: &Committed,

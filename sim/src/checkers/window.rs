@@ -10,15 +10,15 @@ use prost::Message as _;
 use super::{Key, Stakes, is_third, stake_of, wire};
 use crate::plan::EPOCH_MS;
 
-/// Milliseconds from storing an epoch to the own list of the next one.
+/// The minimum milliseconds between storing an epoch and publishing the next inclusion list.
 const LEAST: u64 = EPOCH_MS * 6 / 10;
 
-/// When epochs began, and whose lists are out.
+/// Tracks when each node's epoch began, and which inclusion lists have been sent.
 #[derive(Debug, Default)]
 pub(crate) struct Windows {
-    /// By node, the last epoch that it stored, and when.
+    /// Each node's last stored epoch, with the time at which it was stored.
     stored: BTreeMap<usize, (u64, u64)>,
-    /// Signers by epoch.
+    /// The signers of the lists sent so far, by epoch.
     listed: BTreeMap<u64, BTreeSet<Key>>,
 }
 
@@ -27,14 +27,14 @@ impl Windows {
         self.stored.insert(node, (epoch, now));
     }
 
-    /// A list is on the wire.
+    /// Records an inclusion list seen on the network.
     pub(crate) fn list(&mut self, item: &proto::Item) {
         if let Ok(list) = proto::InclusionList::decode(item.body.as_slice()) {
             self.listed.entry(list.epoch).or_default().insert(wire::key(&list.signer));
         }
     }
 
-    /// An honest node sends a message of its own; why it should not yet.
+    /// Returns a violation if an honest node's outgoing message is a premature inclusion list.
     pub(crate) fn leaves(
         &self,
         node: usize,
@@ -48,7 +48,7 @@ impl Windows {
         let nobody = BTreeSet::new();
         let listed = self.listed.get(&list.epoch).unwrap_or(&nobody);
         let lasted = now.saturating_sub(since);
-        // What is said again after a restart was in time before.
+        // A list that is resent after a restart was checked when it was first sent.
         if list.epoch != epoch + 1 || listed.contains(&wire::key(&list.signer)) || lasted >= LEAST {
             return None;
         }

@@ -3,7 +3,7 @@
 use ganglion_types::proto;
 use prost::Message as _;
 
-/// `blake3(tag ‖ 0 ‖ each part after its length, u64 BE)`.
+/// Computes `blake3(tag ‖ 0 ‖ parts)`, with each part prefixed by its length as a big-endian `u64`.
 pub(crate) fn hash(tag: &str, parts: &[&[u8]]) -> [u8; 32] {
     let mut bytes = tag.as_bytes().to_vec();
     bytes.push(0);
@@ -14,39 +14,38 @@ pub(crate) fn hash(tag: &str, parts: &[&[u8]]) -> [u8; 32] {
     *blake3::hash(&bytes).as_bytes()
 }
 
-/// The id of a signed item: the hash that its signature covers.
+/// Computes the id of an item, which is the hash that its signature covers.
 pub(crate) fn item_id(item: &proto::Item) -> [u8; 32] {
     let (version, kind) = (1u32.to_be_bytes(), item.kind.to_be_bytes());
     let bytes = [b"ganglion/item".as_slice(), &version, &item.subnet, &kind, &item.body].concat();
     *blake3::hash(&bytes).as_bytes()
 }
 
-/// The id of a cut.
 pub(crate) fn cut_id(cut: &[u8]) -> [u8; 32] {
     hash("ganglion/cut", &[cut])
 }
 
-/// What list headers name a body by.
+/// Computes the digest by which a list header refers to its body.
 pub(crate) fn body_digest(body: &[u8]) -> [u8; 32] {
     hash("ganglion/list-body", &[body])
 }
 
-/// 32 bytes of a field; zero if it has another length.
+/// Converts a field to 32 bytes, or to zeros if it has another length.
 pub(crate) fn key(bytes: &[u8]) -> [u8; 32] {
     bytes.try_into().unwrap_or([0; 32])
 }
 
-/// First bytes of a hash or key, for people.
+/// Formats the first four bytes of a hash or key as hex.
 pub(crate) fn short(bytes: &[u8]) -> String {
     bytes.iter().take(4).map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// What a message of agreement is, as far as checkers care.
+/// Decodes an agreement message.
 pub(crate) fn message(bytes: &[u8]) -> Option<proto::agreement_message::Message> {
     proto::AgreementMessage::decode(bytes).ok()?.message
 }
 
-/// Who signed a message, if one key did.
+/// Returns the signer of a message, or `None` for a certificate.
 pub(crate) fn signer(message: &proto::agreement_message::Message) -> Option<[u8; 32]> {
     use proto::agreement_message::Message;
     match message {
@@ -60,7 +59,7 @@ pub(crate) fn signer(message: &proto::agreement_message::Message) -> Option<[u8;
     }
 }
 
-/// Merkle root of `docs/spec/ledger.md`.
+/// Computes a Merkle root (`docs/spec/ledger.md`).
 pub(crate) fn merkle(leaves: &[Vec<u8>]) -> [u8; 32] {
     let leaf = |bytes: &Vec<u8>| blake3::Hasher::new().update(&[0]).update(bytes).finalize();
     let mut level: Vec<[u8; 32]> = leaves.iter().map(|bytes| *leaf(bytes).as_bytes()).collect();
@@ -86,7 +85,6 @@ mod tests {
 
     use super::*;
 
-    /// The documents are restated above; here both readings meet.
     #[test]
     fn the_restated_hashes_are_those_of_the_documents() {
         for count in 0..9u8 {

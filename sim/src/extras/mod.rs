@@ -24,17 +24,17 @@ use crate::simulation::Simulation;
 
 type Operations = Vec<(usize, Operation)>;
 
-/// Separates the users' generator from the run's.
+/// Gives the simulated users a random stream that is independent of the run's.
 const SALT: u64 = 0x41f_0000_0000;
-/// Hotkeys that validators list as gateways, by position. The first few are validators themselves.
+/// Validators pick their gateways from this many hotkeys. The first few are validators themselves.
 const GATEWAYS: usize = 24;
 
-/// The state of these users in one run.
+/// The state of the simulated users in one run.
 #[derive(Debug)]
 pub(crate) struct Users {
     rules: Extras,
     random: Random,
-    /// By uid, the merit in percent that validators' own programs measure.
+    /// Each miner's quality in percent, as measured by the validators' own programs.
     merits: BTreeMap<u16, u64>,
     pub(crate) events: Contests,
 }
@@ -56,7 +56,7 @@ impl Users {
 }
 
 impl Simulation {
-    /// What these users do in a quarter of an epoch.
+    /// Performs the simulated users' random actions. Runs about four times per epoch.
     pub(crate) fn use_extras(&mut self) {
         let rules = self.users.rules;
         if rules.has_links && self.users.random.permille(500) {
@@ -79,7 +79,7 @@ impl Simulation {
         }
     }
 
-    /// A validator's list of up to ten gateways, some with a word that is no hotkey.
+    /// Draws a validator's list of up to ten gateways, which may include invalid addresses.
     fn of_gateways(&mut self, _: &State) -> Operations {
         let random = &mut self.users.random;
         let length = random.below(11);
@@ -92,7 +92,7 @@ impl Simulation {
         vec![(random.index(self.plan.validators.len()), Operation::Extension(record))]
     }
 
-    /// A revision that makes the leader the burn uid, or the approvals of a revision that waits.
+    /// Proposes making the leader the burn uid, or approves a pending revision.
     fn of_burn_uid(&mut self, state: &State) -> Operations {
         if let Some(approvals) = self.approvals(state) {
             return approvals;
@@ -107,7 +107,7 @@ impl Simulation {
         self.users.random.pick(&voters).map(|at| (*at, revise)).into_iter().collect()
     }
 
-    /// The owner proposes task params that name another package.
+    /// Makes the owner propose task params that name a new package.
     fn of_package(&mut self, state: &State) -> Operations {
         let digest = ParamValue::Text(format!("{:064x}", self.users.random.next()));
         let entry = [("digest".into(), digest), ("size".into(), ParamValue::Integer(10_240))];
@@ -116,7 +116,8 @@ impl Simulation {
         vec![(OWNER, Operation::ReviseTaskParams { effective: state.next_epoch(), params })]
     }
 
-    /// Now and then a member's own program supplies a vector, which is valid for up to five epochs.
+    /// Occasionally supplies a committee member with a weight vector that is valid for up to five
+    /// epochs.
     fn supply_weights(&mut self, at: usize) {
         let (node, Users { random, merits, .. }) = (&self.nodes[at], &mut self.users);
         let Some(runner) = node.runner.as_ref().filter(|_| node.paused <= self.now) else { return };

@@ -9,10 +9,11 @@ use super::Operations;
 use crate::genesis::hotkey;
 use crate::simulation::Simulation;
 
-/// So few that links are often replaced.
+/// The number of wallets, kept small so that links are often replaced.
 const WALLETS: u64 = 5;
 
-/// Replaces the entropy of signing, whose nonce still depends on the key and the message.
+/// A constant generator that makes signing deterministic. The nonce still depends on the key and
+/// the message.
 struct Zeros;
 
 impl rand_core::CryptoRng for Zeros {}
@@ -41,13 +42,13 @@ fn wallet(number: u64) -> Keypair {
     secret.expand_to_keypair(ExpansionMode::Ed25519)
 }
 
-/// The `valid_until` of a link that is made in this state.
+/// Returns the `valid_until` for a link that is created in this state.
 pub(crate) fn link_valid_until(state: &State) -> Epoch {
     Epoch::new(state.next_epoch().get() + 3)
 }
 
 impl Simulation {
-    /// A link or its revocation, mostly by a miner. One in ten is signed by the wrong wallet.
+    /// Draws a link or a revocation, usually by a miner. One in ten is signed by the wrong wallet.
     pub(super) fn of_links(&mut self, state: &State) -> Operations {
         let miner = self.entrant_key(state);
         let random = &mut self.users.random;

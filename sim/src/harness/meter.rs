@@ -6,12 +6,12 @@ use foldhash::HashSet;
 use ganglion_subnet::Channel;
 use ganglion_types::{Signature, proto};
 
-/// Bytes around a gossip message: its topic, and the gossipsub, Yamux and Noise frames.
+/// Overhead bytes of a gossip message: its topic, and the gossipsub, Yamux and Noise frames.
 const GOSSIP_FRAMING: u64 = 128;
-/// Bytes around a request or a response: the negotiation of its stream, and the same frames.
+/// Overhead bytes of a request or response: stream negotiation, and the Yamux and Noise frames.
 const STREAM_FRAMING: u64 = 200;
 
-/// What bytes are spent on.
+/// A category of traffic: a gossip topic or a kind of request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Traffic {
     Gossip(&'static str),
@@ -44,7 +44,7 @@ impl Traffic {
         })
     }
 
-    /// Bytes on the wire for a message of this length.
+    /// Returns the size on the wire of a message of this length.
     pub(crate) const fn framed(self, length: usize) -> u64 {
         length as u64
             + if matches!(self, Self::Gossip(_)) { GOSSIP_FRAMING } else { STREAM_FRAMING }
@@ -54,23 +54,23 @@ impl Traffic {
 /// The cost of one epoch at one node.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Cost {
-    /// Gossip is counted once here.
+    /// Bytes received, counting one copy of each gossip message.
     pub(crate) received: BTreeMap<Traffic, u64>,
-    /// Without the gossip that is forwarded.
+    /// Bytes sent, excluding forwarded gossip.
     pub(crate) sent: BTreeMap<Traffic, u64>,
     pub(crate) checks: u64,
     /// Checks of a signature that this node had checked before.
     pub(crate) repeated_checks: u64,
-    /// From the node's deadline to its certificate.
+    /// The time from the node's deadline until it had the certificate.
     pub(crate) latency_ms: Option<u64>,
-    /// Answers that it scored.
+    /// The number of answers that the node scored.
     pub(crate) answers: u64,
 }
 
 /// The costs of all nodes.
 #[derive(Debug)]
 pub(crate) struct Meter {
-    /// By node, and by the epoch that it was closing.
+    /// Costs by node, and by the epoch that was open at that node.
     pub(crate) costs: Vec<BTreeMap<u64, Cost>>,
     checked: Vec<HashSet<[u8; 64]>>,
 }

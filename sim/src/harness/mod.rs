@@ -23,7 +23,7 @@ pub(crate) fn node(at: usize) -> Node {
     Node::new(key("hotkey", at), vec![secret("chain", at)])
 }
 
-/// The genesis entry of a node: a validator if it has stake, and otherwise a miner.
+/// Returns a node's genesis entry: a validator if it has stake, and otherwise a miner.
 pub(crate) fn participant(at: usize, stake: Rao) -> GenesisParticipant {
     let is_validator = !stake.is_zero();
     GenesisParticipant {

@@ -16,31 +16,31 @@ use crate::plan::Keeping;
 use crate::random::Random;
 use crate::simulation::{BROKEN_MS, GENESIS};
 
-/// Enough for a node to catch up after a restart, and little enough for long runs.
+/// Retains enough for a node to catch up after a restart, but bounds memory in long runs.
 const KEEPING: Keeping = Keeping { snapshot_every: 50, retained: 100, segment: 50 };
 
-/// How the network treats every message.
+/// The latency and loss of every connection.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Link {
     pub(crate) round_trip_ms: u64,
     pub(crate) loss_permille: u64,
 }
 
-/// What a node did that the network leaves to its caller.
+/// An action of a node that the caller of [`Network::next_notice`] handles.
 #[derive(Debug)]
 pub(crate) enum Notice {
     Work(Job),
-    /// It gossiped this for the first time.
+    /// The node gossiped a message for the first time.
     Published(Channel, Arc<[u8]>),
     Committed(Box<Committed>),
 }
 
 #[derive(Debug)]
 enum Event {
-    /// For the process with this number.
+    /// An input for the process with this incarnation number.
     Input(u64, Box<Input>),
     Start,
-    /// Stale unless the node's next timer is still due now.
+    /// A timer, which is ignored if the node has rescheduled it since.
     Timer,
     Gossip {
         from: Hotkey,
@@ -67,10 +67,10 @@ pub(crate) struct Network {
     peers: Vec<BTreeSet<usize>>,
     agenda: Agenda<(usize, Event)>,
     notices: VecDeque<(usize, Notice)>,
-    /// Requests that a node has yet to answer: the sender, its id and the kind.
+    /// The sender, id and traffic category of each unanswered request.
     asked: BTreeMap<AnswerToken, (usize, AskId, Traffic)>,
     tokens: u64,
-    /// Hashes of all gossip.
+    /// The hashes of all messages gossiped so far.
     published: BTreeSet<[u8; 32]>,
 }
 
@@ -130,7 +130,7 @@ impl Network {
         self.agenda.push(self.now, down_ms, (at, Event::Start));
     }
 
-    /// Runs until a node does something for the caller; `None` if nothing happens until `end`.
+    /// Runs until a node produces a [`Notice`]. Returns `None` if the time `end` is reached first.
     pub(crate) fn next_notice(&mut self, end: u64) -> Result<Option<(usize, Notice)>, String> {
         while self.notices.is_empty() {
             let Some(due) = self.agenda.due().filter(|due| *due <= end) else {
@@ -157,7 +157,7 @@ impl Network {
         self.agenda.push(self.now, after, (at, Event::Input(self.nodes[at].life, Box::new(input))));
     }
 
-    /// The counters of the epoch that a node is closing.
+    /// Returns the counters of a node's open epoch.
     pub(crate) fn cost(&mut self, at: usize) -> &mut Cost {
         self.meter.cost(at, self.nodes[at].epoch().unwrap_or(0) + 1)
     }
@@ -266,8 +266,8 @@ impl Network {
         }
     }
 
-    /// Sends a message to the node's peers, from where it reaches the others in a second hop. No
-    /// further copy makes up for a lost one.
+    /// Sends a message to the node's peers in one hop, and to all other nodes in two. Lost messages
+    /// are not resent.
     fn publish(&mut self, from: usize, channel: Channel, bytes: &Arc<[u8]>) {
         if !self.published.insert(*blake3::hash(bytes).as_bytes()) {
             return self.republish(from, channel, bytes);
@@ -292,7 +292,8 @@ impl Network {
         }
     }
 
-    /// A message that gossip has carried before goes no further than the node's peers.
+    /// Sends an already gossiped message to the node's direct peers, which do not forward
+    /// duplicates.
     fn republish(&mut self, from: usize, channel: Channel, bytes: &Arc<[u8]>) {
         for to in self.peers[from].clone() {
             if let Some(after) = self.transmit((from, to), Traffic::REPUBLISHED, bytes.len()) {

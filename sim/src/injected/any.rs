@@ -1,4 +1,4 @@
-//! One type for both lists of injected bugs.
+//! A common type for [`Bug`] and [`RuleBug`].
 
 use ganglion_types::{injected, sign};
 
@@ -7,13 +7,13 @@ use super::{Bug, Origin, RuleBug, known, origin, rules};
 use crate::genesis::hotkey;
 use crate::plan::{Begin, Fault, Plan, Trick};
 
-/// A bug of either list.
+/// Any injected bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum AnyBug {
-    /// In agreement, storage, syncing or the basic ledger.
+    /// A bug in agreement, storage, syncing or the basic ledger.
     Core(Bug),
-    /// In the optional rules, bundles or group commits.
+    /// A bug in the optional rules, bundles or group commits.
     Rule(RuleBug),
 }
 
@@ -30,12 +30,12 @@ impl From<RuleBug> for AnyBug {
 }
 
 impl AnyBug {
-    /// All of them.
+    /// Iterates over all injected bugs.
     pub fn all() -> impl Iterator<Item = Self> {
         Bug::ALL.iter().copied().map(Self::Core).chain(RuleBug::ALL.iter().copied().map(Self::Rule))
     }
 
-    /// Its name on the command line.
+    /// Returns the bug's name on the command line.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -44,7 +44,7 @@ impl AnyBug {
         }
     }
 
-    /// The mistake, in a sentence.
+    /// Describes the bug in one sentence.
     #[must_use]
     pub fn what(self) -> &'static str {
         match self {
@@ -53,7 +53,7 @@ impl AnyBug {
         }
     }
 
-    /// Its file, its source and its known seed.
+    /// Returns the bug's file, source report and known seed.
     #[must_use]
     pub fn origin(self) -> Origin {
         match self {
@@ -64,7 +64,7 @@ impl AnyBug {
         }
     }
 
-    /// Injects it on this thread, in place of any other.
+    /// Injects the bug on this thread, replacing any other.
     pub fn choose(self) {
         match self {
             Self::Core(bug) => injected::choose(Some(bug)),
@@ -72,13 +72,13 @@ impl AnyBug {
         }
     }
 
-    /// Whether a run is worth searching for it. Searches skip other seeds.
+    /// Returns whether a plan is likely to expose the bug. Searches skip other seeds.
     #[must_use]
     pub fn suits(self, plan: &Plan) -> bool {
         match self {
-            // Only these runs often give a uid to another miner.
+            // Only runs with optional rules often reassign a uid.
             Self::Core(Bug::BondsInherited) => plan.has_optional_rules(),
-            // Other runs cost several times as much.
+            // Skip optional rules and marking, which make a run several times slower.
             Self::Core(bug) => {
                 !plan.has_optional_rules() && !plan.has_marking() && provokes(plan, bug)
             }
@@ -105,7 +105,8 @@ fn provokes(plan: &Plan, bug: Bug) -> bool {
     }
 }
 
-/// Whether nodes join by a snapshot, and the peer that they ask first, the one with the lowest hotkey, has a trick.
+/// Returns whether nodes join from a snapshot and their first peer, the one with the lowest hotkey,
+/// has `trick`.
 fn misleads_joiners(plan: &Plan, trick: Trick) -> bool {
     let machines = plan.validators.len() + if plan.working { plan.miners } else { 0 };
     let first = (0..machines).min_by_key(|at| sign::hotkey_of(&hotkey(*at)));

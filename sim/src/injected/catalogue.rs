@@ -2,22 +2,22 @@
 
 use super::{Bug, known};
 
-/// Where a bug comes from.
+/// The location and provenance of an injected bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Origin {
-    /// File of the production code in which it is made.
+    /// The production source file that contains the bug.
     pub place: &'static str,
-    /// Who had it, or one like it: a repository with the number of an issue, a change or an advisory, a commit of ours, or that
-    /// it is our own invention.
+    /// The report that the bug is modelled on: an issue, pull request, advisory or commit, or "own
+    /// invention".
     pub source: &'static str,
-    /// A seed that found it.
+    /// A seed that exposes the bug.
     pub seed: u64,
 }
 
-/// The place and the source.
+/// A bug's source file, and the report that it is modelled on.
 type Entry = (&'static str, &'static str);
 
-/// Where a bug comes from.
+/// Returns the location and provenance of a bug.
 #[must_use]
 pub const fn origin(bug: Bug) -> Origin {
     let (place, source) = match bug {

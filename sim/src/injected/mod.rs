@@ -24,34 +24,34 @@ use crate::checkers::Violation;
 use crate::plan::{EPOCHS, Mode, Plan};
 use crate::{remember, run};
 
-/// What came of one bug.
+/// The result of the search for one bug.
 #[derive(Clone, Debug)]
 pub struct Hunt<B = Bug> {
-    /// The bug.
+    /// The injected bug.
     pub bug: B,
-    /// Seeds simulated in order, the one that found it included.
+    /// The number of seeds tried, including the one that exposed the bug.
     pub seeds: u64,
-    /// The seed that found it, and what the checker said.
+    /// The seed that exposed the bug, and the violation that was reported.
     pub found: Option<(u64, Violation)>,
 }
 
-/// Which seeds are tried.
+/// The seeds to try in a search.
 #[derive(Clone, Debug)]
 pub struct Seeds {
-    /// These, in order.
+    /// The range of seeds, tried in order.
     pub range: Range<u64>,
-    /// Before them the one that is known to find the bug.
+    /// Whether to start with the seed that is known to expose the bug.
     pub known_first: bool,
 }
 
-/// The bug of a name.
+/// Looks up a bug by name.
 #[must_use]
 pub fn named(name: &str) -> Option<Bug> {
     Bug::ALL.iter().copied().find(|bug| bug.name() == name)
 }
 
-/// Simulates worlds with a bug until one shows it, in as many threads as `jobs`. The first seed counts, whichever
-/// thread is done first.
+/// Runs seeds with an injected bug on `jobs` threads until one exposes it. Reports the lowest such
+/// seed, regardless of which thread finishes first.
 #[must_use]
 pub fn hunt<B: Into<AnyBug> + Copy>(bug: B, seeds: &Seeds, jobs: usize) -> Hunt<B> {
     let any: AnyBug = bug.into();
@@ -99,7 +99,7 @@ fn on_a_thread(bug: AnyBug, seed: u64) -> Option<Violation> {
     thread.join().ok().flatten()
 }
 
-/// One world with a bug.
+/// Runs one seed with an injected bug, and returns its first violation.
 fn simulate(bug: AnyBug, seed: u64) -> Option<Violation> {
     remember();
     ganglion_types::memo::forget();

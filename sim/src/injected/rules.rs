@@ -1,4 +1,5 @@
-//! The location of each [`RuleBug`], and the runs that can show it. All are our own inventions.
+//! The location of each [`RuleBug`], and the plans that can expose it. None is modelled on an
+//! outside report.
 
 use ganglion_types::Extensions;
 use ganglion_types::internal::Rules;
@@ -7,7 +8,7 @@ use super::RuleBug;
 use crate::genesis;
 use crate::plan::Plan;
 
-/// Whether a run has what a bug needs to show.
+/// A predicate for the plans that can expose a bug.
 pub(super) type Needs = fn(&Plan) -> bool;
 
 #[rustfmt::skip]
@@ -82,7 +83,7 @@ const ENTRIES: &[(RuleBug, &str, Needs)] = &[
     (RuleBug::QueueOutlastsImmunity, "consensus/src/ledger/pruning.rs", Plan::has_long_queue),
 ];
 
-/// The file and the needs of a bug. A test fails if one has no entry.
+/// Returns a bug's source file and its predicate for plans. A test fails if a bug has no entry.
 pub(super) fn entry(bug: RuleBug) -> (&'static str, Needs) {
     let entry = ENTRIES.iter().find(|entry| entry.0 == bug);
     entry.map_or(("", any), |(_, place, needs)| (*place, *needs))

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::{AnyBug, Hunt};
 
-/// A Markdown table with a line for each bug, and the figures below it.
+/// Formats the results as a Markdown table with one row per bug, followed by a summary.
 #[must_use]
 pub fn show<B: Into<AnyBug> + Copy>(hunts: &[Hunt<B>]) -> String {
     let mut text = String::from(
@@ -40,7 +40,7 @@ pub fn show<B: Into<AnyBug> + Copy>(hunts: &[Hunt<B>]) -> String {
     text
 }
 
-/// The same for programs: an array with an object for each bug.
+/// Formats the results as a JSON array with one object per bug.
 #[must_use]
 pub fn json<B: Into<AnyBug> + Copy>(hunts: &[Hunt<B>]) -> String {
     let rows = hunts.iter().map(|hunt| {
@@ -60,7 +60,7 @@ pub fn json<B: Into<AnyBug> + Copy>(hunts: &[Hunt<B>]) -> String {
     format!("{:#}", rows.collect::<Value>())
 }
 
-/// The text of `known.rs` with the seeds that these searches found. Other bugs keep theirs.
+/// Generates `known.rs` with the seeds that these searches found. Other bugs keep their seeds.
 #[must_use]
 pub fn known_seeds(hunts: &[Hunt<AnyBug>]) -> String {
     let (mut core, mut rules) = (String::new(), String::new());

@@ -13,16 +13,16 @@ use crate::random::Random;
 
 /// One validator's round. Scores are in millionths, and probabilities in thousandths.
 struct Round<'a> {
-    /// Counted from the start of the trial, and `None` before it.
+    /// The round's number within the trial, or `None` before the trial starts.
     number: Option<u64>,
     tasks: u64,
-    /// A number below 1,000 that all validators share in this epoch.
+    /// A random number below 1,000 that all validators share in this epoch.
     shared: u64,
     random: &'a mut Random,
 }
 
 impl Round<'_> {
-    /// The score of a model that passes each task with this probability.
+    /// Draws the score of a model that passes each task with probability `accuracy`.
     fn model(&mut self, accuracy: u64) -> u64 {
         let passed = (0..self.tasks).filter(|_| self.random.permille(accuracy)).count();
         passed as u64 * PERFECT / self.tasks
@@ -32,13 +32,13 @@ impl Round<'_> {
         if self.random.permille(probability) { first } else { second }
     }
 
-    /// The score of a 95 % model that keeps only `percent` of it in these rounds.
+    /// Draws the score of a 95 % model, scaled to `percent` during the given rounds.
     fn impaired(&mut self, rounds: Range<u64>, percent: u64) -> u64 {
         let is_impaired = self.number.is_some_and(|number| rounds.contains(&number));
         self.model(950) * if is_impaired { percent } else { 100 } / 100
     }
 
-    /// Scores of models whose accuracies all fall to between 20 and 100 % of the given ones.
+    /// Draws two scores after scaling both accuracies by the epoch's common factor of 20 to 100 %.
     fn varying(&mut self, accuracies: [u64; 2]) -> [u64; 2] {
         let ease = 200 + self.shared * 4 / 5;
         accuracies.map(|accuracy| self.model(accuracy * ease / 1_000))
@@ -48,11 +48,11 @@ impl Round<'_> {
 /// The contestants of a scenario.
 #[derive(Clone, Copy)]
 pub(super) struct Duel {
-    /// The scores of the challenger and of the leader.
+    /// Draws the scores of the challenger and of the leader.
     draw: fn(&mut Round<'_>) -> [u64; 2],
     /// Whether the challenger has the higher mean. A cartel then opposes it, and otherwise helps it.
     is_better: bool,
-    /// The score of an entry behind the challenger, from the challenger's and the leader's.
+    /// Computes the score of a third, later entry from the challenger's and the leader's scores.
     third: Option<fn(u64, u64) -> u64>,
 }
 
@@ -108,18 +108,18 @@ struct Run {
     /// The challenger, the leader and the third entry.
     uids: [Uid; 3],
     validators: u16,
-    /// The first validators, which lie during the trial.
+    /// The number of validators, counted from uid 0, that report false scores during the trial.
     cartel: u16,
     tasks: u64,
     random: Random,
 }
 
 impl Run {
-    /// A competition in which the challenger's trial begins with the next epoch.
+    /// Sets up a competition in which the challenger's trial begins with the next epoch.
     fn new(duel: Duel, setting: Setting, options: &Options) -> Result<Self, String> {
         let validators = options.validators;
         let cartel = if setting.cartel() == 0 { 0 } else { (validators * 3 / 10).max(1) };
-        // A cartel holds exactly 30 %.
+        // Choose the stakes so that a cartel holds exactly 30 %.
         let parts = |at| if at < cartel { 3 * (validators - cartel) } else { 7 * cartel.max(1) };
         let stakes: Vec<u64> = (0..validators).map(|at| 100 * u64::from(parts(at))).collect();
         let subnet = Subnet::with_stakes(&stakes, 3, options.competition(setting))?;
@@ -155,7 +155,8 @@ impl Run {
         self.subnet.evaluate(&means.collect::<Vec<_>>())
     }
 
-    /// Whether the challenger wins, and the number of rounds that were revealed until the verdict.
+    /// Runs the trial. Returns whether the challenger won, and the number of rounds revealed until
+    /// the verdict.
     fn verdict(mut self) -> Result<(bool, u64), String> {
         let mut rounds = 0;
         loop {

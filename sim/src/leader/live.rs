@@ -1,4 +1,5 @@
-//! Live miners: a party's share of the miners' pay, beside models of 95, 93 and 62 % accuracy.
+//! Measures the share of the miners' pay that a group of live miners, the party, earns against
+//! models of 95, 93 and 62 % accuracy.
 
 use std::ops::Range;
 
@@ -24,13 +25,13 @@ const HARD: u64 = 250;
 /// The miners of a scenario.
 #[derive(Debug)]
 pub(super) struct Field {
-    /// The first three, and any others that answer by themselves.
+    /// The three models of [`FIELD`], then any rivals that have their own model.
     models: Vec<Model>,
-    /// Further miners, which give the incumbent's answers.
+    /// The number of additional miners that copy the incumbent's answers.
     relays: usize,
     /// The miners whose pay is measured.
     party: Vec<usize>,
-    /// The miners that a cartel weighs.
+    /// The miners to which a cartel gives all its weight.
     favoured: Vec<usize>,
     scenario: Scenario,
 }
@@ -72,7 +73,7 @@ impl Field {
         self.party.iter().any(|at| miner(*at) == uid)
     }
 
-    /// One validator's scores in one epoch, by miner.
+    /// Draws one validator's scores for one epoch, by miner.
     fn scores(&self, epoch: u64, random: &mut Random) -> Vec<u64> {
         let mut scores: Vec<u64> = self.models.iter().map(|model| model.score(random)).collect();
         let is_hard = matches!(self.scenario, Scenario::RivalSkips | Scenario::LeaderSkips)
@@ -94,7 +95,8 @@ impl Field {
         scores.into_iter().map(|score| if is_hard { score / 2 } else { score }).collect()
     }
 
-    /// The moving averages at the start. A model that is better than the incumbent has just improved.
+    /// Returns the initial moving averages. They are capped at the incumbent's, as if a better
+    /// model had only just improved.
     fn averages(&self) -> Vec<u64> {
         let accuracies = self.models.iter().map(|model| model.accuracy.min(INCUMBENT));
         let accuracies = accuracies.chain(std::iter::repeat_n(INCUMBENT, self.relays));
@@ -102,12 +104,12 @@ impl Field {
     }
 }
 
-/// Sums over all runs of a scenario: the party's, and that of all miners.
+/// Totals over all runs of a scenario. Each pair holds the party's amount and that of all miners.
 #[derive(Debug, Default)]
 struct Sums {
-    /// What Yuma gives, which a subnet without the rule pays.
+    /// Yuma's emission, which miners would be paid without the leader rule.
     proportional: (f64, f64),
-    /// Burned pay counts toward the whole.
+    /// The actual pay. The total includes burned pay.
     paid: (f64, f64),
     changes: u64,
     /// For each run in which the party took the lead, the epochs until it did.

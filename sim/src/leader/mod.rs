@@ -20,7 +20,8 @@ use ganglion_types::{Competition, Extensions, PayoutRules};
 
 pub use self::report::{Figures, Outcome, Report, Spread};
 
-/// Who competes. The incumbent has an accuracy of 95 %, unless another is given.
+/// The competing miners or submissions. The incumbent has an accuracy of 95 % unless stated
+/// otherwise.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum, serde::Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -45,13 +46,13 @@ pub enum Scenario {
     Better,
     /// A submission of 97 %, and one epoch later a copy with the same answers
     ExactCopy,
-    /// The same, but the copy's errors are independent
+    /// Like `exact-copy`, but the copy's errors are independent
     NoisyCopy,
     /// The leader submits the bytes of a 97 % challenger with its own hotkey
     AdoptOwn,
-    /// It does so with a second hotkey
+    /// Like `adopt-own`, but with a second hotkey
     AdoptSecond,
-    /// It does so with a second hotkey that was queued before the challenger
+    /// Like `adopt-second`, but that hotkey was queued before the challenger
     AdoptWaiting,
     /// The leader deregisters one epoch before the verdict on a 97 % challenger
     LeaderLeaves,
@@ -73,9 +74,9 @@ pub enum Scenario {
     LeaderRare,
     /// Duel: 0.56, but 0 in a third of the rounds, against 0.50
     CrashesOften,
-    /// Duel: the same in 15 % of the rounds
+    /// Duel: 0.56, but 0 in 15 % of the rounds, against 0.50
     CrashesSeldom,
-    /// Duel: the same in 15 % of the epochs, on all validators at once
+    /// Duel: like `crashes-seldom`, but on all validators at once
     CrashesTogether,
     /// Duel: 0.90, but 0 in a third of the rounds, against 0.50
     CrashesBetter,
@@ -97,7 +98,7 @@ pub enum Scenario {
     Behind,
     /// Duel: 95 against 95 %
     Level,
-    /// Duel: the same, and the leader scores 0 for 3 epochs
+    /// Duel: 95 against 95 %, and the leader scores 0 for 3 epochs
     LeaderDown,
     /// Duel: 80 against 95 %, and the leader's score is halved for 15 epochs
     LeaderHalved,
@@ -113,7 +114,7 @@ pub enum Scenario {
     ThirdDwarfs,
 }
 
-/// The margin, and whether some validators lie.
+/// The leader rule's margin, and whether a cartel of validators reports false scores.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum, serde::Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -122,9 +123,9 @@ pub enum Setting {
     Default,
     /// The margin at its floor of 1 %
     Floor,
-    /// 30 % of the stake weigh only the attacker, or the rivals of an honest party
+    /// 30 % of the stake gives weight only to the attacker, or to the rivals of an honest party
     Cartel,
-    /// Both
+    /// Both `floor` and `cartel`
     FloorCartel,
 }
 
@@ -137,20 +138,20 @@ impl Setting {
         rules
     }
 
-    /// The number of validators in the cartel.
+    /// Returns the number of validators in the cartel.
     const fn cartel(self) -> usize {
         if matches!(self, Self::Cartel | Self::FloorCartel) { 3 } else { 0 }
     }
 }
 
-/// The runs to make: each scenario in each setting.
+/// The options of `ganglion-sim leader`, which runs each scenario in each setting.
 #[derive(Clone, Debug, clap::Parser, serde::Serialize)]
 #[non_exhaustive]
 pub struct Options {
     /// Scenarios to run [default: all]
     #[arg(long, value_enum, value_delimiter = ',')]
     pub scenario: Vec<Scenario>,
-    /// Settings to run them in
+    /// Settings in which to run each scenario
     #[arg(long, value_enum, value_delimiter = ',', default_value = "default,floor-cartel")]
     pub setting: Vec<Setting>,
     /// Epochs of a run with live miners
@@ -177,7 +178,7 @@ pub struct Options {
 }
 
 impl Options {
-    /// The rules of a subnet with live miners.
+    /// Returns the rules for a subnet with live miners.
     fn extensions(&self, setting: Setting) -> Extensions {
         let mut extensions = Extensions::default();
         extensions.rules = if self.rules == 1 { Rules::V1 } else { Rules::V2 };
@@ -185,7 +186,7 @@ impl Options {
         extensions
     }
 
-    /// The rules of a competition whose submissions cost no work.
+    /// Returns the rules for a competition whose submissions need only trivial proof of work.
     fn competition(&self, setting: Setting) -> Extensions {
         let (mut extensions, mut competition) = (self.extensions(setting), Competition::DEFAULT);
         competition.work = 1;
@@ -206,7 +207,7 @@ fn run(options: &Options, scenario: Scenario, setting: Setting) -> Result<Figure
     }
 }
 
-/// Makes all runs on `threads` threads, and calls `progress` with the numbers of finished and all scenarios.
+/// Runs all scenarios on `threads` threads, calling `progress` with the finished and total counts.
 ///
 /// # Errors
 /// The ledger refused a cut, or a run did not end.

@@ -1,4 +1,5 @@
-//! A long queue: how long each submission waits for its trial, beside the bound of the specification.
+//! Measures how long each submission in a long queue waits for its trial, against the specified
+//! bound.
 
 use ganglion_consensus::ledger::SubmissionStatus;
 use ganglion_types::Competition;
@@ -9,12 +10,12 @@ use super::subnet::miner;
 use super::trials::Arena;
 use super::{Options, Scenario, Setting};
 
-/// The leader's model, followed by those of the queue in order.
+/// Returns the leader's model, followed by the queued models in order.
 pub(super) fn models(scenario: Scenario, queued: u16) -> Option<Vec<Model>> {
     let accuracy: fn(u16) -> f64 = match scenario {
         Scenario::QueueEqual => |_| INCUMBENT,
         Scenario::QueueBroken => |place| if place == 0 { INCUMBENT } else { 0.0 },
-        // The nine after each improvement equal it, so that their trials take the full time.
+        // Each improvement is followed by nine equal models, whose trials take the full time.
         Scenario::QueueImproving => |place| (0.62 + 0.04 * f64::from(place / 10)).min(1.0),
         _ => return None,
     };

@@ -30,65 +30,65 @@ impl Spread {
     }
 }
 
-/// What the runs of one scenario show.
+/// The measurements of one scenario.
 #[derive(Clone, Debug, PartialEq, serde::Serialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Figures {
-    /// A party of live miners.
+    /// The pay of the measured group of live miners, called the party.
     #[non_exhaustive]
     Pay {
-        /// Its share of Yuma's incentive, by which a subnet without the rule pays miners.
+        /// The party's share of Yuma's incentive, which it would be paid without the leader rule.
         without_rule: f64,
-        /// Its share of the miners' part, which includes burned pay.
+        /// The party's share of the miners' emission, counting burned pay in the total.
         with_rule: f64,
-        /// Runs.
+        /// The number of runs.
         runs: u64,
-        /// Runs in which it took the lead from the incumbent.
+        /// Runs in which the party took the lead from the incumbent.
         took_lead: u64,
-        /// The epochs that this took.
+        /// Epochs until the party took the lead.
         epochs_to_lead: Option<Spread>,
         /// Changes of leader in all runs.
         changes: u64,
     },
-    /// One challenging submission.
+    /// The results of one challenging submission.
     #[non_exhaustive]
     Trials {
-        /// Runs.
+        /// The number of runs.
         runs: u64,
-        /// Runs in which it took the lead.
+        /// Runs in which the challenger took the lead.
         won: u64,
-        /// The epochs from its record until it did.
+        /// Epochs from the challenger's submission until it took the lead.
         epochs_to_lead: Option<Spread>,
-        /// Runs in which its copy led and it never did.
+        /// Runs in which a copy took the lead before the challenger.
         overtaken: u64,
-        /// Runs in which it led until its copy won a trial against it.
+        /// Runs in which the challenger led and then lost the lead to a copy.
         replaced: u64,
         /// Submissions that the ledger refused.
         refused: u64,
     },
-    /// A queue that was submitted in one epoch.
+    /// The waiting times of submissions that were all queued in one epoch.
     #[non_exhaustive]
     Queue {
         /// Submissions whose trial began.
         tried: u64,
-        /// The epochs for which the last one waited.
+        /// Epochs that the last submission waited.
         longest_wait: u64,
-        /// The specification's bound for that one.
+        /// The specified bound on the last submission's wait, in epochs.
         bound: u64,
         /// Submissions that waited longer than their own bound.
         late: u64,
-        /// Changes of leader meanwhile.
+        /// Changes of leader while the queue drained.
         changes: u64,
     },
     /// One submission's trial against the leader.
     #[non_exhaustive]
     Duel {
-        /// Runs.
+        /// The number of runs.
         runs: u64,
-        /// Runs in which it took the lead.
+        /// Runs in which the challenger took the lead.
         won: u64,
-        /// The length of its trials, won or lost.
+        /// The length of the trials in epochs, whether won or lost.
         epochs_to_verdict: Option<Spread>,
     },
 }
@@ -97,9 +97,9 @@ pub enum Figures {
 #[derive(Clone, Debug, serde::Serialize)]
 #[non_exhaustive]
 pub struct Outcome {
-    /// Who competes.
+    /// The scenario that was run.
     pub scenario: Scenario,
-    /// The margin and the cartel.
+    /// The margin and cartel setting.
     pub setting: Setting,
     /// The results.
     #[serde(flatten)]
@@ -107,7 +107,8 @@ pub struct Outcome {
 }
 
 impl Outcome {
-    /// The target that it misses. Outside the default setting, only the queue has one, and shares must be finite.
+    /// Describes the target that this outcome misses, if any. Outside the default setting, only the
+    /// queue's bound and finite shares are required.
     fn missed(&self) -> Option<&'static str> {
         use Scenario::{Best, BestCloned, Equal, Improver, LeaderLeaves, SlightlyBetter};
         let is_slow = |led, runs, epochs: Option<Spread>| {
@@ -145,13 +146,13 @@ impl Outcome {
     }
 }
 
-/// All outcomes.
+/// The result of `ganglion-sim leader`.
 #[derive(Clone, Debug, serde::Serialize)]
 #[non_exhaustive]
 pub struct Report {
-    /// What was run.
+    /// The options of the measurement.
     pub options: Options,
-    /// One for each scenario and setting.
+    /// One outcome for each scenario and setting.
     pub outcomes: Vec<Outcome>,
     /// The targets that were missed.
     pub missed: Vec<String>,
@@ -170,7 +171,7 @@ fn name(value: &impl ValueEnum) -> String {
 }
 
 impl Figures {
-    /// The table's title, and each column's title and cell.
+    /// Returns the table's title, and each column's title and cell.
     fn columns(&self) -> (&'static str, Vec<(&'static str, String)>) {
         let percent = |share: &f64| format!("{:.1} %", 100.0 * share);
         let spread = |epochs: &Option<Spread>| {

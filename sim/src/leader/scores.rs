@@ -36,7 +36,7 @@ impl Model {
         Self { accuracy, errors: errors.collect() }
     }
 
-    /// The mean score of one round, in millionths.
+    /// Draws the mean score of one round, in millionths.
     pub(super) fn score(&self, random: &mut Random) -> u64 {
         let drawn = (random.next() >> 11) as f64 / (1u64 << 53) as f64;
         let wrong = self.errors.partition_point(|sum| *sum <= drawn) as u64;
@@ -44,13 +44,14 @@ impl Model {
     }
 }
 
-/// An honest validator's weights for averages in billionths, with the default `score_power`.
+/// Derives an honest validator's weights from averages in billionths, with the default
+/// `score_power`.
 pub(super) fn weights(averages: impl Iterator<Item = (Uid, u64)>) -> Vec<(u16, u16)> {
     let averages = averages.map(|(uid, average)| (uid.get(), average));
     average::weights(averages, TaskSpec::default().score_power, u16::MAX)
 }
 
-/// Equal weights for these uids, and none for any other.
+/// Returns equal weights for these uids, and none for any other.
 pub(super) fn only(uids: impl Iterator<Item = Uid>) -> Vec<(u16, u16)> {
     weights(uids.map(|uid| (uid, average::ONE)))
 }

@@ -16,7 +16,7 @@ use crate::harness::participant;
 use crate::simulation::GENESIS;
 
 pub(crate) const VALIDATORS: usize = 10;
-/// No run has more epochs.
+/// The maximum length of a run.
 const EPOCHS_MAX: usize = 16_000;
 
 /// The elements of the task-seed chain by epoch. The ledger lets all validators share one.
@@ -27,7 +27,7 @@ static SEEDS: LazyLock<Vec<Digest>> = LazyLock::new(|| {
     elements
 });
 
-/// The uid of a miner, counted from 0.
+/// Returns the uid of the miner with this index.
 pub(crate) const fn miner(number: usize) -> Uid {
     Uid::new((VALIDATORS + number) as u16)
 }
@@ -44,12 +44,12 @@ pub(crate) struct Subnet {
 }
 
 impl Subnet {
-    /// A subnet with [`VALIDATORS`] validators of equal stake.
+    /// Creates a subnet with [`VALIDATORS`] validators of equal stake.
     pub(crate) fn new(miners: usize, extensions: Extensions) -> Result<Self, String> {
         Self::with_stakes(&[100; VALIDATORS], miners, extensions)
     }
 
-    /// A subnet whose first uids are validators with these stakes, in units.
+    /// Creates a subnet whose first uids are validators with these stakes, in units.
     pub(super) fn with_stakes(
         stakes: &[u64],
         miners: usize,
@@ -81,7 +81,7 @@ impl Subnet {
         Ok(Self { state, cut: Vec::new(), refused: 0, pending: Vec::new() })
     }
 
-    /// Puts an operation of a uid's hotkey in the next cut.
+    /// Adds an operation by a uid's hotkey to the next cut.
     pub(crate) fn operate(&mut self, uid: Uid, operation: Operation) {
         let Some(one) = self.state.participant(uid) else { return };
         let (signer, valid_until) = (*one.hotkey.as_bytes(), self.state.next_epoch());

@@ -18,18 +18,18 @@ const OLD: u8 = 0;
 const NEW: u8 = 1;
 const ALTERED: u8 = 2;
 
-/// A competition whose validators evaluate what the ledger tells them to.
+/// A competition whose validators score the ledger's current contestants.
 #[derive(Clone, Debug)]
 pub(super) struct Arena<'a> {
     pub(super) subnet: Subnet,
-    /// By content. Submissions with the same content get the same scores.
+    /// Models, indexed by a submission's content byte. Equal contents get equal scores.
     models: &'a [Model],
     cartel: usize,
     random: Random,
 }
 
 impl<'a> Arena<'a> {
-    /// A competition in which [`LEADER`] has just taken the lead with the first model.
+    /// Sets up a competition in which [`LEADER`] has just taken the lead with the first model.
     pub(super) fn new(
         miners: usize,
         models: &'a [Model],
@@ -45,7 +45,8 @@ impl<'a> Arena<'a> {
         Ok(arena)
     }
 
-    /// One epoch. A cartel weighs only the contestants that it favours, or else the leader.
+    /// Runs one epoch. A cartel scores only the contestants that it favours, or the leader if there
+    /// are none.
     pub(super) fn close(&mut self, is_favoured: impl Fn(Uid) -> bool) -> Result<(), String> {
         let state = &self.subnet.state;
         let contestants = state.contestants();
@@ -71,10 +72,10 @@ impl<'a> Arena<'a> {
     }
 }
 
-/// What happened in one run.
+/// The result of one run.
 #[derive(Debug, Default)]
 struct Attempt {
-    /// Epochs from the challenger's record to its lead.
+    /// Epochs from the challenger's submission until it took the lead.
     won_after: Option<u64>,
     /// Whether a copy led before the challenger did.
     overtaken: bool,
@@ -119,7 +120,7 @@ fn attempt(scenario: Scenario, mut arena: Arena<'_>) -> Result<Attempt, String> 
     }
     arena.subnet.submit(CHALLENGER, NEW);
     arena.close(is_favoured)?;
-    // The challenger's record is certified, so its bytes are public from here on.
+    // The challenger's submission is now certified, so others can copy its bytes.
     match scenario {
         Scenario::ExactCopy | Scenario::AdoptSecond | Scenario::AdoptWaiting => {
             arena.subnet.submit(RIVAL, NEW);
@@ -128,7 +129,7 @@ fn attempt(scenario: Scenario, mut arena: Arena<'_>) -> Result<Attempt, String> 
         Scenario::AdoptOwn => arena.subnet.submit(LEADER, NEW),
         _ => {}
     }
-    // A cartel that helps the leader weighs both of its hotkeys.
+    // A cartel that helps the leader favours both of the leader's hotkeys.
     let adopts = matches!(scenario, Scenario::AdoptSecond | Scenario::AdoptWaiting);
     let (mut attempt, mut epochs) = (Attempt::default(), 0);
     while !arena.subnet.state.queue().is_empty() {

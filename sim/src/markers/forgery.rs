@@ -1,4 +1,5 @@
-//! Lies that the production code cannot tell: false task seeds, and sheets with any field changed.
+//! Cheats that the production code has no behaviour for: false task seeds, and sheets with altered
+//! fields.
 
 use ganglion_subnet::Channel;
 use ganglion_subnet::hidden::LOCAL_SEALED;
@@ -17,12 +18,13 @@ use crate::simulation::Simulation;
 #[derive(Debug)]
 pub(super) struct Forged {
     reveal: WeightReveal,
-    /// The first epoch in which it is sent.
+    /// The first epoch in which the reveal is sent.
     due: u64,
 }
 
 impl Simulation {
-    /// What a Byzantine node sends in place of one of its items; `None` if it sends the item.
+    /// Returns the forgery that a Byzantine node sends in place of an item, or `None` to send it
+    /// unchanged.
     pub(super) fn falsified(&mut self, at: usize, bytes: &[u8]) -> Option<Vec<u8>> {
         let item = Item::from_bytes(bytes, limits::ITEM_BYTES).ok()?;
         if item.body().signer() != self.hotkey(at).as_bytes() {
@@ -48,7 +50,8 @@ impl Simulation {
         Some(Item::sign(self.subnet, body, &self.nodes[at].key).to_bytes())
     }
 
-    /// A commit to a changed sheet. Its number is higher, so it counts even if the real one is listed too.
+    /// Creates a commit to a forged sheet. Its higher sequence number overrides the real commit if
+    /// both are listed.
     fn forged_commit(&mut self, at: usize, commit: &WeightCommit) -> Option<WeightCommit> {
         let key = (at, commit.epoch);
         if !self.markers.as_ref()?.forged.contains_key(&key) {
@@ -67,7 +70,7 @@ impl Simulation {
         Some(WeightCommit { seq: commit.seq + 1, commitment, ..commit.clone() })
     }
 
-    /// The reveal that a node has stored for its commit of an epoch.
+    /// Reads the reveal that a node stored for its commit of an epoch.
     fn sealed(&self, at: usize, epoch: Epoch) -> Option<WeightReveal> {
         let stored = self.nodes[at].runner.as_ref()?.host().reader().local(LOCAL_SEALED).ok()??;
         let mut rest = stored.as_slice();
@@ -94,7 +97,7 @@ impl Simulation {
     }
 }
 
-/// Tells one lie. The last two can make the sheet inadmissible.
+/// Applies one random alteration to a sheet. The last two kinds can make it inadmissible.
 fn forge(sheet: &mut Sheet, random: &mut Random) {
     let columns = sheet.miners.len();
     let lie = random.below(13);
@@ -125,7 +128,7 @@ fn forge(sheet: &mut Sheet, random: &mut Random) {
         7 => sheet.own = None,
         8 => sheet.reset = true,
         9 => sheet.service = (0..columns).map(|_| random.below(251) as u8).collect(),
-        // The first column then names a validator.
+        // Shift the uids, so that the first column names a validator.
         10 => sheet.miners.iter_mut().for_each(|uid| *uid = Uid::new(uid.get().saturating_sub(1))),
         11 => sheet.own.iter_mut().for_each(|own| own.scores.extend(vec![0; columns])),
         _ => sheet.marks.iter_mut().for_each(|marks| marks.lines.scores.extend(vec![0; columns])),

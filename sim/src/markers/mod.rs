@@ -1,5 +1,5 @@
-//! Cross-marking in runs with faults: the workers' part, the validators that cheat, and the revisions.
-//! [`crate::marking`] measures its incentives instead.
+//! Cross-marking in runs with faults: worker jobs, cheating validators and revisions. For the
+//! measurement of its incentives, see [`crate::marking`].
 
 mod forgery;
 #[cfg(test)]
@@ -25,14 +25,14 @@ const STAYS_ON: u64 = 3;
 #[derive(Debug)]
 pub(crate) struct Markers {
     plan: MarkingPlan,
-    /// Node, process and job that drew another validator's tasks.
+    /// The node, incarnation and id of each job that redrew another validator's tasks.
     redrawn: BTreeSet<(usize, u64, JobId)>,
-    /// The sheets that a node has committed to in place of its own.
+    /// The forged sheets that nodes have committed to, by node and epoch.
     forged: BTreeMap<(usize, Epoch), Forged>,
 }
 
 impl Markers {
-    /// Also gives the cheating validators their behaviours.
+    /// Creates the state, and assigns the cheating validators their behaviours.
     pub(crate) fn new(plan: MarkingPlan, nodes: &mut [Node]) -> Self {
         for (at, cheat) in &plan.cheats {
             if let Cheat::Scores(behaviour) = cheat {
@@ -44,7 +44,7 @@ impl Markers {
 }
 
 impl Simulation {
-    /// Now and then proposes or approves a revision of `[marking]`.
+    /// Occasionally proposes or approves a revision of `[marking]`.
     pub(crate) fn revise_marking(&mut self) {
         let Some(markers) = &self.markers else { return };
         if self.random.permille(if markers.plan.is_switched { 500 } else { 120 }) {
@@ -100,7 +100,8 @@ impl Simulation {
         }
     }
 
-    /// An item leaves a process. Returns it, or what a cheat sends in its place.
+    /// Checks an honest node's outgoing item, or lets a Byzantine node forge it. Returns the bytes
+    /// to send.
     pub(crate) fn publish_marked(
         &mut self,
         at: usize,

@@ -6,7 +6,7 @@ use crate::plan::marking::Cheat;
 use crate::plan::{Begin, EPOCHS, Mode, Plan, Trick, Validator, Weather};
 use crate::report::Contests;
 
-/// Four equal validators, of which the first is Byzantine.
+/// Returns a fault-free plan with four equal validators, of which the first is Byzantine.
 fn without_faults(seed: u64) -> Plan {
     let validator = |tricks| Validator { stake: 100, tricks, begins: Begin::After(0) };
     let validators = [vec![Trick::Stale], vec![], vec![], vec![]].map(validator).into();

@@ -9,7 +9,8 @@ use crate::entrants::has_rules_2;
 use crate::simulation::Simulation;
 
 impl Simulation {
-    /// Does a job that is different with marking, and returns any other.
+    /// Handles the jobs that cross-marking adds or changes. Returns the job if it still needs
+    /// normal handling.
     pub(crate) fn work_marked(&mut self, at: usize, job: Job) -> Option<Job> {
         let Some(markers) = &mut self.markers else { return Some(job) };
         let life = self.nodes[at].life;
@@ -18,7 +19,7 @@ impl Simulation {
                 markers.redrawn.insert((at, life, job));
                 self.redraw(at, job, (&seed, count), as_bundle);
             }
-            // The checker of rounds knows only a validator's own tasks.
+            // Bypass the `rounds` checker, which models only a validator's own tasks.
             Job::Fetch { job, made, miner, digest, deadline_ms, .. }
                 if markers.redrawn.contains(&(at, life, made)) =>
             {
@@ -33,7 +34,7 @@ impl Simulation {
                 };
                 self.finish_job(at, 100, Input::Forwarded { job: id, outputs });
             }
-            // That checker also knows no service factors.
+            // The `rounds` checker does not model service factors, so only round format 1 has them.
             Job::Score { job: id, ref responses, .. } if self.plan.bundles.is_none() => {
                 let factor =
                     |one: &Response| (one.hotkey, self.random.between(500_000, 1_000_000) as i64);
@@ -83,7 +84,7 @@ impl Simulation {
         self.finish_job(at, after, Input::Scored { job, scores: scores.collect() });
     }
 
-    /// Under rules 2 the leader answers nobody in every fifth epoch.
+    /// Returns whether a miner is down. Under rules 2, the leader is down in every fifth epoch.
     fn has_outage(&self, at: usize) -> bool {
         let node = &self.nodes[at];
         node.runner.as_ref().map(|runner| runner.participant().state()).is_some_and(|state| {
@@ -93,7 +94,8 @@ impl Simulation {
         })
     }
 
-    /// The answers of a miner that ignores this validator or skips some of its tasks.
+    /// Returns the answers of a miner that ignores this validator or skips tasks, or `None` if it
+    /// answers normally.
     fn neglect(&mut self, at: usize, caller: &Hotkey, inputs: &[Payload]) -> Option<Vec<Payload>> {
         let plan = &self.markers.as_ref()?.plan;
         let is_last = at + 1 == self.plan.validators.len() + self.plan.miners;

@@ -18,7 +18,8 @@ pub(super) struct Validator {
     pub(super) stake: Rao,
 }
 
-/// Stakes vary by up to a third. The cheats come last, and a group of them has 30 % of the stake.
+/// Draws the validators. Honest stakes vary by up to a third. Cheats come last, and a group of them
+/// holds 30 % of the stake.
 pub(super) fn validators(
     options: &Options,
     scenario: Scenario,

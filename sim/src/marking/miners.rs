@@ -14,16 +14,17 @@ use super::scorer::Task;
 use crate::harness::{self, Network};
 use crate::random::Random;
 
-/// From the first tasks of an epoch to the commits, and from those to the answers.
+/// The delays from an epoch's first tasks to the miners' commits, and from the commits to the
+/// answers.
 const COMMIT_MS: u64 = 2_500;
 const OPEN_MS: u64 = 1_500;
 
 #[derive(Debug)]
 struct Miner {
     key: SigningKey,
-    /// Its chance of solving the easiest task, in thousandths.
+    /// The miner's chance of solving the easiest task, in thousandths.
     skill: u64,
-    /// Whether it gives the victim other answers than everybody else.
+    /// Whether the miner sends the victim different answers than the other validators.
     equivocates: bool,
 }
 
@@ -37,14 +38,14 @@ pub(super) struct Miners {
     all: Vec<Miner>,
     epoch: Epoch,
     batches: Vec<(ItemId, Vec<Task>)>,
-    /// The answers, between their commit and their release.
+    /// Answers that are committed but not yet revealed.
     answers: Vec<Message>,
-    /// When the miners next send something.
+    /// The time at which the miners next send commits or answers.
     pub(super) due: Option<u64>,
 }
 
 impl Miners {
-    /// The miners with these uids, of which the first `equivocators` equivocate.
+    /// Creates the miners with these uids, of which the first `equivocators` equivocate.
     pub(super) fn new(
         subnet: SubnetId,
         uids: std::ops::Range<usize>,
@@ -71,7 +72,7 @@ impl Miners {
         }
     }
 
-    /// Sends the commits, or the answers if those were sent.
+    /// Sends the commits on the first call in an epoch, and the answers on the second.
     pub(super) fn send(&mut self, network: &mut Network) {
         let is_committed = !self.answers.is_empty();
         self.due = (!is_committed).then_some(network.now + OPEN_MS);

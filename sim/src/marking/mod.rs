@@ -20,15 +20,15 @@ pub use self::report::{Outcome, Report};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum, serde::Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Scenario {
-    /// One invents its sheet from the others' averages
+    /// One validator invents its sheet from the others' averages
     Copier,
-    /// One scores its own tasks and guesses its marks
+    /// One validator scores its own tasks and guesses its marks
     MarkGuesser,
-    /// One scores half of its tasks and invents the rest
+    /// One validator scores half of its tasks and invents the rest
     HalfScorer,
-    /// One takes the most common answer for the right one
+    /// One validator treats the most common answer as correct
     MajorityVoter,
-    /// 30 % of stake copy, and their marks match each other's inventions
+    /// 30 % of the stake copies, and confirms each other's invented scores
     Ring,
     /// 30 % of stake frame validator 0, and an eighth of the miners show it other answers
     Cartel,
@@ -44,7 +44,7 @@ pub enum Scorer {
     Noisy,
 }
 
-/// The runs to make: each scenario with each scorer and seed.
+/// The options of `ganglion-sim marking`, which runs each scenario with each scorer and seed.
 #[derive(Clone, Debug, clap::Parser, serde::Serialize)]
 pub struct Options {
     /// Scenarios to run [default: all]
@@ -71,7 +71,7 @@ pub struct Options {
     /// Seeds for each scenario and scorer, counted from 0
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=10_000))]
     pub seeds: u64,
-    /// Messages lost, of a thousand
+    /// Messages lost per thousand
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u64).range(..=200))]
     pub loss_permille: u64,
     /// Restarts of each validator in a thousand epochs
@@ -82,7 +82,7 @@ pub struct Options {
     pub no_enforce: bool,
 }
 
-/// One run.
+/// The parameters of one run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Case {
     scenario: Scenario,
@@ -106,7 +106,7 @@ impl Options {
     }
 }
 
-/// Makes all runs on `threads` threads, and calls `progress` with the numbers of finished and all runs.
+/// Runs all cases on `threads` threads, calling `progress` with the finished and total counts.
 ///
 /// # Errors
 /// A node stopped, or the subnet made no progress.

@@ -9,7 +9,7 @@ use ganglion_subnet::Behaviour;
 use super::genesis::{VICTIM, Validator};
 use super::{Case, Options, Scenario, Scorer};
 
-/// The most that a cheat may earn for its stake, if honest validators earn 1.
+/// The most that a cheat may earn per stake, relative to honest validators.
 const PAY_MAX: f64 = 0.25;
 /// The largest share of honest validator-epochs with a factor below 1.
 const PENALISED_MAX: f64 = 0.001;
@@ -17,14 +17,14 @@ const PENALISED_MAX: f64 = 0.001;
 /// Sums over the measured epochs of one run.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Tally {
-    /// Rao paid and rao at stake, of the honest validators and of the cheats.
+    /// Rao paid and rao staked, first for the honest validators and then for the cheats.
     pay: [(f64, f64); 2],
     honest_epochs: u64,
     penalised: u64,
     victim_penalised: u64,
-    /// The sum of the standards of agreement, over `honest_epochs`.
+    /// The committee's agreement standard, summed over `honest_epochs`.
     standard: f64,
-    /// Over the whole run.
+    /// This and the following counts include the warm-up.
     pub(super) restarts: u64,
     pub(super) own_answers: u64,
     pub(super) marked_answers: u64,
@@ -60,17 +60,17 @@ pub struct Outcome {
     pub scenario: Scenario,
     /// How answers are scored.
     pub scorer: Scorer,
-    /// What the cheats earn for their stake, if honest validators earn 1; the highest of any seed.
+    /// The cheats' pay per stake relative to honest validators, for the seed where it is highest.
     pub cheat_pay: f64,
     /// Honest validator-epochs after the warm-up.
     pub honest_epochs: u64,
-    /// Of those, how many had a factor below 1.
+    /// Honest validator-epochs with a factor below 1.
     pub penalised: u64,
-    /// Of those, how many were of validator 0, which is slow most often and which a cartel frames.
+    /// Penalised epochs of validator 0, which is slow most often and which a cartel frames.
     pub victim_penalised: u64,
-    /// The mean standard of agreement.
+    /// The mean agreement standard, against which each validator's agreement is judged.
     pub standard: f64,
-    /// Answers that validators were asked to mark, for each answer to their own tasks.
+    /// The ratio of answers scored for marking to answers scored for validators' own tasks.
     pub extra_scoring: f64,
     /// Restarts of validators.
     pub restarts: u64,
@@ -99,12 +99,12 @@ impl Outcome {
     }
 }
 
-/// All outcomes.
+/// The result of `ganglion-sim marking`.
 #[derive(Clone, Debug, serde::Serialize)]
 pub struct Report {
-    /// What was run.
+    /// The options of the measurement.
     pub options: Options,
-    /// One for each scenario and scorer.
+    /// One outcome for each scenario and scorer.
     pub outcomes: Vec<Outcome>,
     /// The targets that were missed.
     pub missed: Vec<String>,
@@ -121,7 +121,7 @@ impl Report {
             if ![one.cheat_pay, one.standard, one.extra_scoring].into_iter().all(f64::is_finite) {
                 missed.push(format!("{case}: a figure is not a finite number"));
             }
-            // A cartel does all of its work, so it is paid.
+            // A cartel scores all its tasks and so earns its pay. Only its victim is checked.
             if one.scenario == Scenario::Cartel {
                 missed.extend(
                     (one.victim_penalised > 0).then(|| format!("{case}: the victim is penalised")),

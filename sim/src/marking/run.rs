@@ -20,7 +20,8 @@ use crate::simulation::GENESIS;
 
 /// Duration of every worker call.
 const WORK_MS: u64 = 100;
-/// Of a thousand epochs, those in which a scorer finishes only half of its tasks and marks.
+/// The share of epochs, in thousandths, in which a scorer finishes only half of its tasks and
+/// marks.
 const SLOW_PERMILLE: u64 = 20;
 const VICTIM_SLOW_PERMILLE: u64 = 200;
 /// The first sheets are compared in this epoch, from which the warm-up counts.
@@ -40,7 +41,7 @@ struct Run<'a> {
     validators: Vec<Validator>,
     workers: Vec<Worker>,
     miners: Miners,
-    /// When, and which validator. At most one is planned or down at a time.
+    /// The time and validator of the next restart. At most one is scheduled or in progress.
     restart: Option<(u64, usize)>,
     /// The last epoch that any node has certified.
     epoch: u64,
@@ -73,7 +74,7 @@ impl<'a> Run<'a> {
         let workers = validators.iter().enumerate().map(|(at, validator)| {
             let judge = Judge::new(case.scorer, &mut random);
             let judge = match validator.behaviour {
-                // This raises the standard that the victim has to meet.
+                // Noiseless scores raise the agreement standard that the victim has to meet.
                 Behaviour::Framer { .. } => judge.without_noise(),
                 _ if at == VICTIM => judge.noisiest(),
                 _ => judge,

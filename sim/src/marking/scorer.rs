@@ -33,8 +33,9 @@ impl Task {
         Payload::Inline(self.0.to_vec())
     }
 
-    /// A miner's option. It is right with a chance of `skill` less the task's difficulty, in
-    /// thousandths. Half of the mistakes are the same one, so the majority is wrong on hard tasks.
+    /// Draws a miner's answer, which is correct with probability `skill` minus the task's
+    /// difficulty, in thousandths. Half of all mistakes pick option 1, so the majority is wrong on
+    /// hard tasks.
     pub(super) fn answer(self, skill: u64, random: &mut Random) -> Payload {
         let difficulty = u64::from(self.0[0]).pow(2) * 600 / (255 * 255);
         let option = if random.permille(skill.saturating_sub(difficulty)) {
@@ -47,7 +48,8 @@ impl Task {
         Payload::Inline(vec![option])
     }
 
-    /// For a judge, in millionths: 0.7 for the right option and 0.4 for others, each ± 0.25.
+    /// Returns an option's true quality in millionths: 0.7 if it is correct and 0.4 otherwise, ±
+    /// 0.25.
     fn quality(self, option: u8) -> i64 {
         let mut state = u64::from(u32::from_be_bytes(self.0)) << 8 | u64::from(option);
         let spread = (splitmix::next(&mut state) % 500_001) as i64 - 250_000;
@@ -59,19 +61,20 @@ impl Task {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Judge {
     scorer: Scorer,
-    /// In millionths: the standard deviation of its noise, and how much more lenient it is than others.
+    /// The standard deviation of the judge's noise. It and `bias`, a constant offset, are in
+    /// millionths.
     noise: i64,
     bias: i64,
 }
 
 impl Judge {
-    /// Judges differ by up to a tenth in noise, and by up to 0.04 in strictness.
+    /// Draws a judge whose noise is within 10 % of [`NOISE`] and whose bias is within ± 0.04.
     pub(super) fn new(scorer: Scorer, random: &mut Random) -> Self {
         let noise = NOISE * random.between(900, 1_100) as i64 / 1_000;
         Self { scorer, noise, bias: random.between(0, 80_000) as i64 - 40_000 }
     }
 
-    /// The noisiest judge that [`Self::new`] can draw.
+    /// Sets the noise to the maximum that [`Self::new`] can draw.
     pub(super) const fn noisiest(self) -> Self {
         Self { noise: NOISE * 11 / 10, ..self }
     }

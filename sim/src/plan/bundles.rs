@@ -6,12 +6,12 @@ use std::fmt;
 use super::{Mode, Plan};
 use crate::random::Random;
 
-/// Separates this generator from the plan's.
+/// Makes this random stream independent of the base plan's.
 const SALT: u64 = 0x17e_0000_0000;
-/// Of a thousand seeds below the fault bound, those in format 2.
+/// The share of [`Mode::Bounded`] seeds that use format 2, in thousandths.
 const SHARE: u64 = 200;
 
-/// How tasks and answers travel.
+/// The round format, which determines how tasks and answers are transferred.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Format {
     /// Every answer is in a gossiped item.
@@ -25,20 +25,20 @@ pub enum Format {
 /// How a miner serves its bundles.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Serving {
-    /// At once and intact.
+    /// Serves them promptly and intact.
     Honest,
-    /// Not at all.
+    /// Never responds.
     Withholds,
-    /// With an index or a body that does not match the digest.
+    /// Serves an index or a body that does not match the digest.
     Corrupts,
-    /// So slowly that about half arrive after scoring has begun.
+    /// Responds so slowly that about half of the bundles arrive after scoring has begun.
     Slow,
 }
 
 impl Serving {
     const ALL: [Self; 4] = [Self::Honest, Self::Withholds, Self::Corrupts, Self::Slow];
 
-    /// Name for plans and reports.
+    /// Returns the name used in plans and reports.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -53,9 +53,9 @@ impl Serving {
 /// The faults of a run in round format 2.
 #[derive(Clone, Debug)]
 pub struct Bundles {
-    /// By miner; the first is honest.
+    /// Each miner's behaviour. The first miner is always honest.
     pub serving: Vec<Serving>,
-    /// Of a thousand fetches, those in which a miner misbehaves in its way.
+    /// The share of fetches in which a miner misbehaves, in thousandths.
     pub misbehaves: u64,
 }
 
@@ -67,7 +67,7 @@ impl fmt::Display for Bundles {
 }
 
 impl Plan {
-    /// The plan of a seed in the given round format, or in the one that the seed selects.
+    /// Draws the plan of a seed in the given round format, or in the one that the seed selects.
     #[must_use]
     pub fn draw_with_format(seed: u64, mode: Mode, epochs: u64, format: Option<Format>) -> Self {
         let plan = Self::draw_format_1(seed, mode, epochs).fitted_to_seats();

@@ -1,5 +1,5 @@
-//! The optional rules of a plan: records, burn, the leader rule and competitions. They are drawn from
-//! a generator of their own, so a seed without them has the plan that it would have if they did not exist.
+//! The optional rules of a plan: records, burn, the leader rule and competitions. They use a
+//! separate random stream, so they do not affect the plans of other seeds.
 
 use std::fmt;
 
@@ -11,11 +11,11 @@ use super::{Mode, Plan};
 use crate::genesis;
 use crate::random::Random;
 
-/// Separates this generator from the others.
+/// Makes this random stream independent of the others.
 const SALT: u64 = 0x3_5b5d_0000_0000;
-/// Of a thousand seeds below the fault bound, those with optional rules.
+/// The share of [`Mode::Bounded`] seeds with optional rules, in thousandths.
 const SHARE: u64 = 400;
-/// Epochs of a run with the leader rule, so that several leads fit in.
+/// Epochs of a run with the leader rule, enough for several changes of leader.
 const EPOCHS: u64 = 28;
 /// Epochs of a run with long trials.
 const LONG_EPOCHS: u64 = 48;
@@ -27,13 +27,13 @@ pub(crate) enum Feature {
     Burn,
     /// The leader rule for live miners, from genesis on.
     Leader,
-    /// Revisions switch that rule on and off.
+    /// Revisions switch the leader rule on and off.
     Switched,
     Competition,
 }
 
 impl Feature {
-    /// Its line in reports.
+    /// Returns the label under which reports count runs with this feature.
     pub(crate) const fn runs(self) -> &'static str {
         match self {
             Self::Records => "runs with records",
@@ -49,9 +49,9 @@ impl Feature {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Contest {
     pub(crate) feature: Feature,
-    /// The tables of the manifest.
+    /// The manifest's optional tables.
     pub(crate) extensions: Extensions,
-    /// Whether there are so few uids that registrations prune.
+    /// Whether the subnet is so full that registrations prune other participants.
     pub(crate) is_crowded: bool,
     /// Whether a revision makes `hold` so long that trials can be decided early under rules 2.
     pub(crate) has_long_trials: bool,
@@ -100,7 +100,7 @@ impl Contest {
     }
 }
 
-/// A leader rule whose `hold` is so short that leaders change within a run.
+/// Draws a leader rule whose `hold` is short enough for leaders to change within a run.
 pub(crate) fn draw_leader_rule(random: &mut Random) -> PayoutRules {
     const SHARES: [[u32; 4]; 4] = [
         [MILLION, 0, 0, 0],
@@ -125,7 +125,7 @@ impl fmt::Display for Contest {
 }
 
 impl Plan {
-    /// The optional rules that follow from the seed.
+    /// Draws the seed's optional rules, if it has any.
     pub(crate) fn contest(&self) -> Option<Contest> {
         let mut random = Random::new(self.seed ^ SALT);
         (random.permille(SHARE) && self.mode == Mode::Bounded)
@@ -138,13 +138,14 @@ impl Plan {
         self.contest().is_some()
     }
 
-    /// Whether so many miners wait for long trials that the queue fills over half of the uids.
-    /// Working miners would each need a machine.
+    /// Returns whether the queue for long trials fills over half of the uids. Runs with working
+    /// miners are excluded, since each miner would need a node.
     pub(crate) fn has_long_queue(&self) -> bool {
         !self.working && self.contest().is_some_and(|one| one.has_long_trials && one.is_crowded)
     }
 
-    /// Whether some challengers lead in the capped comparisons although their mean score is lower.
+    /// Returns whether some challengers win the capped per-round comparisons despite a lower mean
+    /// score.
     pub(crate) fn has_tuned_entries(&self) -> bool {
         let is_short = |one: Contest| one.feature == Feature::Competition && !one.has_long_trials;
         self.seed.is_multiple_of(4)

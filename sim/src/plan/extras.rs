@@ -8,14 +8,15 @@ use super::contest::Feature;
 use crate::genesis::{OWNER, owner};
 use crate::random::Random;
 
-/// Separates this generator from the others.
+/// Makes this random stream independent of the others.
 const SALT: u64 = 0x41e_0000_0000;
 
-/// The further rules of a run. The default has none.
+/// A run's settings for links, serving, external weights, the burn uid and the owner. All are off
+/// by default.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Extras {
     pub(crate) has_links: bool,
-    /// `serving.least_stake`.
+    /// The value of `serving.least_stake`, or 0 without `[serving]`.
     pub(crate) least_stake: u32,
     /// Whether validators' own programs supply the weights.
     pub(crate) is_external: bool,
@@ -39,7 +40,7 @@ impl Extras {
 }
 
 impl Plan {
-    /// The further rules that follow from the seed.
+    /// Draws the seed's [`Extras`].
     pub(crate) fn extras(&self) -> Extras {
         let Some(contest) = self.contest() else { return Extras::default() };
         let mut random = Random::new(self.seed ^ SALT);
@@ -58,7 +59,7 @@ impl Plan {
                 && self.bundles.is_none()
                 && !self.has_marking(),
             burn_uid: (random.permille(400) && may_burn).then_some(first_miner),
-            // Only round format 2 has task params.
+            // Packages are named in the task params, which only round format 2 has.
             has_owner: self.bundles.is_some(),
         }
     }

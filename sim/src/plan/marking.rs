@@ -1,5 +1,5 @@
-//! The table `[marking]` of a plan, and how its Byzantine validators cheat. They are drawn from a
-//! generator of their own, so a seed without marking has the plan that it would have if that did not exist.
+//! The `[marking]` table of a plan, and how its Byzantine validators cheat. They use a separate
+//! random stream, so they do not affect the plans of other seeds.
 
 use std::collections::BTreeMap;
 
@@ -10,20 +10,20 @@ use super::contest::Feature;
 use super::{Mode, Plan};
 use crate::random::Random;
 
-/// Separates this generator from the others. With this value, no seed that is known to find a
-/// `Bug` has marking.
+/// Makes this random stream independent of the others. The value is chosen so that no known seed of
+/// a `Bug` has marking.
 const SALT: u64 = 0x11bd_0000_0000;
-/// Of a thousand seeds below the fault bound, those with marking, unless they have a competition.
+/// The share of [`Mode::Bounded`] seeds without a competition that have marking, in thousandths.
 const SHARE: u64 = 240;
-/// Epochs of a run that switches marking, so that it can go on and off.
+/// Epochs of a run that switches marking, enough to switch it both on and off.
 const SWITCHED_EPOCHS: u64 = 28;
 
 /// How a Byzantine validator cheats in its sheets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Cheat {
-    /// With a behaviour of the production code, which leaves a sheet well-formed.
+    /// Uses a cheating behaviour of the production code, whose sheets are well-formed.
     Scores(Behaviour),
-    /// It changes any field of its sheets, and reveals some late.
+    /// Alters random fields of its sheets, and reveals some late.
     Forges,
 }
 
@@ -40,17 +40,17 @@ pub(crate) struct MarkingPlan {
     score_power: u32,
     max_weights_limit: u16,
     activity_cutoff: u64,
-    /// By position of the validator.
+    /// The cheat of each Byzantine validator, by index.
     pub(crate) cheats: BTreeMap<usize, Cheat>,
-    /// Of a thousand task seeds of Byzantine validators, the false ones.
+    /// The share of Byzantine validators' task seeds that are false, in thousandths.
     pub(crate) false_seeds: u64,
-    /// Of a thousand batches, those that a miner answers only in part.
+    /// The share of batches that a miner answers only in part, in thousandths.
     pub(crate) gaps: u64,
     /// The validator that the last miner ignores.
     pub(crate) ignored: Option<usize>,
 }
 
-/// Parameters with which factors count within a short run.
+/// Draws marking parameters whose warm-up ends within a short run.
 pub(crate) fn draw_table(batch_size: u32, random: &mut Random) -> Marking {
     Marking {
         marks: random.between(1, Marking::marks_max(batch_size).into()) as u16,
@@ -87,10 +87,10 @@ impl MarkingPlan {
             excuse_unanswered: random.permille(500) && table.is_some(),
             is_switched,
             batch_size,
-            // Distances are trimmed from eight miners on.
+            // Sometimes use nine miners, since outliers are trimmed only with eight or more.
             miners: if random.permille(100) { 9 } else { 3 },
             score_power: random.between(1, 3) as u32,
-            // The leader rule allows no limit.
+            // The leader rule cannot be combined with a weight limit.
             max_weights_limit: if random.permille(250) && plan.contest().is_none() {
                 30_000
             } else {
@@ -119,7 +119,7 @@ impl MarkingPlan {
 }
 
 impl Plan {
-    /// The cross-marking that follows from the seed.
+    /// Draws the seed's cross-marking plan, if it has one.
     pub(crate) fn marking(&self) -> Option<MarkingPlan> {
         let mut random = Random::new(self.seed ^ SALT);
         let is_excluded = self.contest().is_some_and(|one| one.feature == Feature::Competition);

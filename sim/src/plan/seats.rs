@@ -1,16 +1,16 @@
-//! The tables `[committee]` and `[rewards]` of a plan. They are drawn from a generator of their own, so
-//! a seed without them has the plan that it would have if they did not exist.
+//! The `[committee]` and `[rewards]` tables of a plan. They use a separate random stream, so they
+//! do not affect the plans of other seeds.
 
 use ganglion_types::extensions::{CommitteeRules, RewardRules};
 
 use super::{Fault, Mode, Plan};
 use crate::random::Random;
 
-/// Separates this generator from the others.
+/// Makes this random stream independent of the others.
 const SALT: u64 = 0x17c_0000_0000;
-/// Of a thousand seeds below the fault bound, those with these rules.
+/// The share of [`Mode::Bounded`] seeds with seat rules, in thousandths.
 const SHARE: u64 = 250;
-/// Epochs of such a run, so that a validator can lose its seat and return.
+/// Epochs of a run with seat rules, enough for a validator to lose its seat and regain it.
 const EPOCHS: u64 = 30;
 
 /// The seat rules of a run.
@@ -18,12 +18,12 @@ const EPOCHS: u64 = 30;
 pub(crate) struct SeatRules {
     pub(crate) committee: CommitteeRules,
     pub(crate) rewards: RewardRules,
-    /// Whether the dishonest ignore the heartbeats of the first honest validator.
+    /// Whether the Byzantine validators ignore the heartbeats of the first honest one.
     pub(crate) has_cartel: bool,
 }
 
 impl Plan {
-    /// The seat rules that follow from the seed.
+    /// Draws the seed's seat rules, if it has any.
     pub(crate) fn seat_rules(&self) -> Option<SeatRules> {
         let mut random = Random::new(self.seed ^ SALT);
         if !random.permille(SHARE) || self.mode != Mode::Bounded {

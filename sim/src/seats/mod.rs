@@ -18,13 +18,14 @@ type Operations = Vec<(usize, Operation)>;
 const RETURN_WITHIN: u64 = 6;
 
 impl Simulation {
-    /// The validator whose heartbeats the dishonest ignore. It also keeps every epoch.
+    /// Returns the validator whose heartbeats a cartel ignores. It is the first honest one, which
+    /// is also an archive node.
     pub(crate) fn victim(&self) -> Option<Hotkey> {
         let first = self.plan.validators.iter().position(Validator::is_honest)?;
         self.seat_rules.filter(|rules| rules.has_cartel).map(|_| self.hotkey(first))
     }
 
-    /// Whether a machine stays switched off, because its operator neglects it.
+    /// Returns whether a node is switched off for a long absence.
     pub(crate) fn is_away(&self, at: usize) -> bool {
         self.troubled && self.away.get(&at).is_some_and(|until| self.checkers.last() < *until)
     }
@@ -36,7 +37,7 @@ impl Simulation {
         self.kill(at, Crash::Killed);
     }
 
-    /// What the users of these rules do in a quarter of an epoch.
+    /// Draws random operations and absences for the seat rules. Runs about four times per epoch.
     pub(crate) fn use_seat_rules(&mut self) {
         let Some(rules) = self.plan.seat_rules() else { return };
         if self.random.permille(250) {
@@ -51,7 +52,7 @@ impl Simulation {
         }
     }
 
-    /// Whether the other honest members still have a quorum and all epochs without this validator.
+    /// Returns whether the other honest nodes keep a quorum and an archive without this one.
     pub(crate) fn can_spare(&self, at: usize) -> bool {
         let epoch = self.closing().get();
         let Some((dishonest, total)) = self.checkers.dishonest_stake(epoch) else { return false };
@@ -75,7 +76,8 @@ impl Simulation {
             }
             (3..=5, Some(hotkey)) if state.hyperparameters().extensions.committee.approval => {
                 let admit = |at| (at, extension(ExtensionOp::Admit { hotkey }));
-                // Not all at once, so that approvals add up over several cuts.
+                // Only some voters approve each time, so that approvals accumulate over several
+                // cuts.
                 self.voters(state)
                     .into_iter()
                     .filter(|_| self.random.permille(650))
@@ -99,7 +101,7 @@ impl Simulation {
         self.random.pick(&voters).map(|at| (*at, revise)).into_iter().collect()
     }
 
-    /// The honest validators that run and follow, and still wait for a heartbeat to seat them.
+    /// Returns the running honest validators that still need a heartbeat to regain their seats.
     fn unseated(&self) -> Vec<usize> {
         let running = self.honest().filter(|(_, node)| node.runner.is_some());
         let waiting =
@@ -107,7 +109,7 @@ impl Simulation {
         waiting.map(|(at, _)| at).collect()
     }
 
-    /// Once the faults have stopped, every honest validator must regain its seat.
+    /// Checks that every honest validator regains its seat once the faults have stopped.
     pub(crate) fn demand_returns(&mut self) {
         let until = self.now + RETURN_WITHIN * EPOCH_MS;
         let is_done = |world: &Self| world.unseated().is_empty() || world.is_beyond();

@@ -1,4 +1,5 @@
-//! Two runs with the rules of a new subnet: validators that disappear, and a cartel against one.
+//! Two scenarios with a new subnet's rules: validators go offline, and a cartel tries to unseat
+//! one.
 
 use std::fmt;
 
@@ -9,7 +10,7 @@ use crate::plan::seats::SeatRules;
 use crate::plan::{Begin, EPOCH_MS, EPOCHS, Format, Mode, Plan, Trick, Validator, Weather};
 use crate::simulation::{Event, Simulation};
 
-/// Periods of absence for which the cartel tries.
+/// The duration of the cartel's attack, in multiples of `absence_epochs`.
 const CARTEL_PERIODS: u64 = 3;
 
 /// The options of `ganglion-sim seats`.
@@ -28,17 +29,17 @@ impl Default for Options {
     }
 }
 
-/// What happened in both runs.
+/// The results of both scenarios.
 #[derive(Clone, Debug, Default, Serialize)]
 #[non_exhaustive]
 pub struct Report {
-    /// The period of absence.
+    /// Epochs without a heartbeat after which a validator loses its seat.
     pub absence_epochs: u32,
     /// The epoch in which each of four validators out of seven lost its seat.
     pub unseated_in: Vec<u64>,
-    /// Epochs from their return until all seven had seats.
+    /// Epochs from the absent validators' restart until all seven had seats.
     pub returned_after: u64,
-    /// Epochs for which the cartel tried, and its victim kept its seat.
+    /// Epochs for which the victim kept its seat under the cartel's attack.
     pub cartel_epochs: u64,
     /// The most epochs from one included heartbeat of the victim to the next.
     pub longest_gap: u64,
@@ -73,7 +74,8 @@ pub fn measure(options: &Options) -> Result<Report, String> {
     Ok(report)
 }
 
-/// Equal validators on a network without faults. The last `dishonest` of them are a cartel.
+/// Creates a fault-free simulation of equal validators, of which the last `dishonest` form a
+/// cartel.
 fn subnet(validators: usize, dishonest: usize, absence_epochs: u32) -> Simulation {
     let mut plan = Plan::draw_with_format(0, Mode::Bounded, EPOCHS, Some(Format::One));
     let validator = |at: usize| {
@@ -97,7 +99,8 @@ impl Simulation {
         (0..self.plan.validators.len()).filter(has_seat).count()
     }
 
-    /// Runs until something holds, for at most twice the time that this many epochs take.
+    /// Runs until a condition is true, for at most `2 * epochs` epoch lengths. Returns the last
+    /// epoch.
     fn require(
         &mut self,
         epochs: u64,

@@ -9,16 +9,17 @@ use crate::harness::participant;
 use crate::random::Random;
 use crate::simulation::GENESIS;
 
-/// Random peers that a node dials. It ends up with twice as many, the default discovery target.
+/// Random peers that each node dials. With incoming connections it has twice as many, the default
+/// discovery target.
 const DIALED: usize = 24;
 
 impl Options {
-    /// Nodes are numbered in this order: validators, miners, observers.
+    /// Returns the number of nodes. Validators come first, then miners, then observers.
     pub(super) fn nodes(&self) -> usize {
         usize::from(self.validators + self.miners + self.observers)
     }
 
-    /// `None` for an observer.
+    /// Returns a node's role, or `None` for an observer.
     pub(super) fn role(&self, at: usize) -> Option<Role> {
         match at.checked_sub(self.validators.into()) {
             None => Some(Role::Validator),
@@ -63,7 +64,8 @@ pub(super) fn manifest(options: &Options) -> Manifest {
     }
 }
 
-/// Each node's peers: its transfer partners (`docs/spec/network.md`, section 9) and some at random.
+/// Draws each node's peers: its transfer partners (`docs/spec/network.md`, section 9) and some
+/// random nodes.
 pub(super) fn peers(options: &Options, random: &mut Random) -> Vec<BTreeSet<usize>> {
     let mut peers = vec![BTreeSet::new(); options.nodes()];
     for at in 0..options.nodes() {

@@ -48,7 +48,7 @@ pub struct Options {
     /// Mean round-trip time; each message varies by a fifth
     #[arg(long, value_name = "MS", default_value_t = 100, value_parser = clap::value_parser!(u64).range(..=5_000))]
     pub round_trip_ms: u64,
-    /// Messages lost, of a thousand
+    /// Messages lost per thousand
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = clap::value_parser!(u64).range(..=500))]
     pub loss_permille: u64,
     /// Times that a node receives each gossip message, as measured on real processes

@@ -16,15 +16,15 @@ const MB: f64 = 1e6;
 /// The result of a run.
 #[derive(Clone, Debug, Serialize)]
 pub struct Report {
-    /// What was measured.
+    /// The options of the measurement.
     pub options: Options,
-    /// Validators, miners and observers.
+    /// The costs of validators, miners and observers, in that order.
     pub roles: [RoleCost; 3],
     /// Bytes of the tasks and answers of a validator that calls each miner directly, without framing.
     pub direct_call_bytes: u64,
     /// Share of all miners' answers that validators scored. Missing answers would understate the traffic.
     pub answers_scored: f64,
-    /// From a node's deadline to its certificate, over all nodes and epochs.
+    /// The time from a node's deadline until it has the certificate, over all nodes and epochs.
     pub latency_ms: Latency,
     /// The figures that have a target.
     pub targets: [Target; 3],
@@ -35,17 +35,17 @@ pub struct Report {
 pub struct RoleCost {
     /// The role.
     pub role: &'static str,
-    /// With the copies of gossip.
+    /// Bytes received, including duplicate gossip.
     pub received_bytes: Figure,
-    /// With as much gossip forwarded as received.
+    /// Bytes sent, assuming that a node forwards as much gossip as it receives.
     pub sent_bytes: Figure,
-    /// Counted before the simulator's cache.
+    /// Signature checks, including those answered by the simulator's cache.
     pub signature_checks: Figure,
-    /// Those of a signature that the node had checked before.
+    /// Checks of a signature that the node had checked before.
     pub repeated_checks: Figure,
     /// Mean bytes received and sent, by gossip topic or kind of request.
     pub bytes_by_kind: BTreeMap<&'static str, [u64; 2]>,
-    /// The same for the node and epoch with the most traffic.
+    /// Bytes received and sent by kind, for the node and epoch with the most traffic.
     pub busiest_by_kind: BTreeMap<&'static str, [u64; 2]>,
 }
 
@@ -65,18 +65,18 @@ pub struct Latency {
     pub p50: u64,
     /// The 95th percentile.
     pub p95: u64,
-    /// The largest.
+    /// The maximum.
     pub max: u64,
 }
 
 /// A figure and its limit.
 #[derive(Clone, Debug, Serialize)]
 pub struct Target {
-    /// The figure, with its unit.
+    /// The figure's name, including its unit.
     pub name: &'static str,
-    /// Its value; for traffic, that of the worst node and epoch.
+    /// The measured value. Traffic is that of the worst node and epoch.
     pub value: f64,
-    /// Its limit.
+    /// The limit that the value must meet.
     pub limit: f64,
     /// Whether the value is within the limit.
     pub met: bool,
@@ -90,7 +90,8 @@ impl Figure {
     }
 }
 
-/// Bytes received and sent, by kind. Every copy that a node receives was sent by another.
+/// Returns the bytes received and sent, by kind. Each received copy of gossip also counts as
+/// forwarded.
 fn bytes(cost: &Cost, copies: f64) -> impl Iterator<Item = (&'static str, [u64; 2])> {
     let received = cost.received.iter().map(move |(traffic, bytes)| match *traffic {
         Traffic::Gossip(name) => (name, [(*bytes as f64 * copies) as u64; 2]),
@@ -179,7 +180,7 @@ impl Report {
         }
     }
 
-    /// The report, unless one of its figures is NaN or infinite.
+    /// Returns the report, or an error if one of its figures is NaN or infinite.
     pub(super) fn finite(self) -> Result<Self, String> {
         let targets = self.targets.iter().map(|target| (target.name, target.value));
         let mut figures = targets.chain([("answers scored", self.answers_scored)]);

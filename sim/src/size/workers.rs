@@ -72,7 +72,7 @@ impl Workers<'_> {
         tagged_hash("payload", &[&self.network.random.next().to_be_bytes()])
     }
 
-    /// One payload for each task: inline if all fit into `inline` bytes, else as a bundle.
+    /// Creates one payload per task if all fit into `inline` bytes, and otherwise one bundle.
     fn pack(&self, seed: &Digest, bytes: u32, inline: usize) -> Vec<Payload> {
         let size = u64::from(bytes) * u64::from(self.options.tasks);
         if size > inline as u64 {

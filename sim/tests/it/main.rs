@@ -8,5 +8,5 @@ mod seats;
 mod seeds;
 mod size;
 
-/// Whether this is the binary that takes minutes.
+/// Whether the shared tests run their larger set of seeds.
 const SLOW: bool = false;

@@ -1,4 +1,4 @@
-//! Absent validators, with the shortest period. `ganglion-sim seats` runs the default one.
+//! The seat scenarios with the minimum `absence_epochs`. `ganglion-sim seats` uses the default.
 
 use ganglion_sim::seats::{Options, measure};
 

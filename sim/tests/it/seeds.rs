@@ -57,7 +57,7 @@ fn stray_tasks_do_not_keep_a_competition_from_changing_its_leader() {
     assert!(contests.get("epochs counted") > contests.get("epochs not counted"), "{contests}");
 }
 
-/// In 7 a dishonest peer gives whoever joins a history of its own.
+/// In seed 7, a Byzantine peer serves a forged history to joining nodes.
 #[test]
 fn nodes_join_by_snapshots_that_they_fetch_from_peers_some_of_which_lie() {
     remember();
@@ -66,7 +66,7 @@ fn nodes_join_by_snapshots_that_they_fetch_from_peers_some_of_which_lie() {
     assert!(outcome.counts.joined > 0, "nobody joined: {plan}");
 }
 
-/// Past the fault bound the network does fork, so the checkers above are awake; and it is known by whom.
+/// Also shows that the checkers can detect a fork.
 #[test]
 fn above_the_bound_forks_are_found_and_more_than_a_third_is_named() {
     remember();
@@ -83,13 +83,13 @@ fn above_the_bound_forks_are_found_and_more_than_a_third_is_named() {
     assert!(forks > 0, "nobody forked: the attack has become too weak to show anything");
 }
 
-/// Forgetting a lock is no offence that two signatures show: the subnet forks, the fork is proven by its
-/// two certificates, and nobody is named. That is why the bound is what it is.
+/// Ignoring a lock leaves no conflicting signatures. The two certificates prove the fork but
+/// implicate nobody, so slashing cannot deter it.
 #[test]
 fn above_the_bound_forgotten_locks_fork_and_name_nobody() {
     remember();
     let mut forks = 0;
-    // In 5 one half is epochs further when they meet, so that no two of them stand at one epoch.
+    // In seed 5, one half is several epochs ahead of the other when the partition heals.
     let few: &[u64] = &[0, 1, 5];
     let many = if crate::SLOW { 20 } else { 0 };
     for seed in few.iter().copied().chain(6..many) {

@@ -1,4 +1,4 @@
-//! The measurement of a subnet's size, on a small one.
+//! Tests `ganglion-sim size` on a small subnet.
 
 use clap::Parser as _;
 use ganglion_sim::size::{Options, Report, measure};
@@ -16,7 +16,7 @@ fn without_loss_every_answer_is_transferred_and_no_signature_is_checked_twice() 
     let answers = 6 * 16 * 2_048;
     assert!((answers..answers + 6_000).contains(&validator.bytes_by_kind["bundles"][0]));
     assert!(!observer.bytes_by_kind.contains_key("bundles"));
-    // Tasks, commits, answers, weight commits and lists, at least.
+    // The minimum: task batches, answer commits, answers, weight commits and lists.
     assert!(observer.signature_checks.mean >= 4 + 6 + 6 + 4 + 4);
     assert_eq!(report.roles.each_ref().map(|role| role.repeated_checks.max), [0; 3]);
     assert!((150..500).contains(&report.latency_ms.p50), "{report}");

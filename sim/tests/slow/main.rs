@@ -38,5 +38,5 @@ fn runs_with_faults_exercise_links_serving_external_weights_and_admission() {
     }
 }
 
-/// Whether this is the binary that takes minutes.
+/// Whether the shared tests run their larger set of seeds.
 const SLOW: bool = true;

@@ -1,4 +1,4 @@
-//! Tests of the checkers for obligations in later epochs.
+//! Tests of the `opening` and `justice` checkers, whose deadlines fall in later epochs.
 
 use ganglion_types::proto::{self, agreement_message::Message};
 use prost::Message as _;
@@ -8,7 +8,7 @@ use super::super::{Checkers, Stakes};
 use super::{checkers, key, vote};
 use crate::host::Committed;
 
-/// An epoch with these items, of which only they matter.
+/// Returns an epoch with these items and default values otherwise.
 fn holding(epoch: u64, items: Vec<Vec<u8>>) -> Committed {
     Committed { epoch, items, ..Committed::default() }
 }
@@ -23,7 +23,7 @@ fn a_commit_that_its_honest_signer_never_opens_is_found() {
     let committer = key(1).to_vec();
     let reveal = proto::WeightReveal { committer, epoch: 3, ..Default::default() };
     let reveal = item(3, reveal.encode_to_vec());
-    // The table of parameters is empty: there is no grace, and cut 4 is the last chance.
+    // Without a parameters row `reveal_grace` is 0, so the reveal must be in cut 4.
     let facts = |signer: u8, fair: bool, shown: Vec<Vec<u8>>| {
         let Checkers { honest, ledger, .. } = checkers();
         let mut opening = Opening::default();
@@ -58,7 +58,7 @@ fn who_keeps_its_seat_after_two_votes_that_two_have_heard_is_found() {
         }
         let Checkers { mut justice, ledger, .. } = checkers;
         let due = justice.due();
-        // Committee 1 stands for those that come: the offender is still there.
+        // Reuse the committee of epoch 1, which still includes the offender.
         (
             due,
             justice.committed(0, &ledger),
@@ -73,7 +73,7 @@ fn who_keeps_its_seat_after_two_votes_that_two_have_heard_is_found() {
     }
 }
 
-/// Seed 51123: both votes were of round 1000, which no node reads.
+/// Nodes drop votes for rounds far ahead unread, so they cannot produce evidence of them.
 #[test]
 fn two_votes_count_as_heard_up_to_ten_rounds_ahead_of_the_honest() {
     for (reached, round, due) in [(0, 10, 4), (0, 11, 0), (1, 1000, 0), (20, 30, 4), (20, 31, 0)] {
@@ -95,7 +95,7 @@ fn who_leaves_with_its_stake_after_two_votes_is_found() {
     for cut in [&[2; 32][..], &[]] {
         let Message::Vote(vote) = vote(4, 1, 0, cut) else { unreachable!() };
         checkers.vote_arrives(0, &vote, 1);
-        // Of no member.
+        // Votes of a signer outside the committee are ignored.
         let stranger = proto::Vote { signer: key(9).to_vec(), ..vote };
         checkers.vote_arrives(0, &stranger, 1);
     }

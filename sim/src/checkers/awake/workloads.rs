@@ -19,7 +19,7 @@ fn item(kind: u32, body: &impl prost::Message) -> proto::Item {
     proto::Item { kind, body: body.encode_to_vec(), ..Default::default() }
 }
 
-/// A correct round as (node, time, step): one bundle arrives and one is withheld.
+/// Returns a valid round as (node, time, step), in which one bundle arrives and one is withheld.
 fn round() -> Vec<(u8, u64, Step)> {
     let tasks =
         item(16, &proto::TaskBatch { signer: key(VALIDATOR).to_vec(), ..Default::default() });
@@ -48,7 +48,7 @@ fn round() -> Vec<(u8, u64, Step)> {
     ]
 }
 
-/// The checker's objection to the round after a change; empty if it has none.
+/// Applies `change` to the valid round and returns the checker's error, or an empty string.
 fn objection(change: impl FnOnce(&mut Vec<(u8, u64, Step)>)) -> String {
     let (mut steps, mut rounds) = (round(), Rounds::default());
     change(&mut steps);
@@ -80,7 +80,8 @@ fn task_params_that_come_early_or_from_nowhere_are_found() {
         entries: vec![proto::TaskParam { key: key.into(), value: None }],
     };
     let committed = |epoch, items, rows| Committed { epoch, items, rows, ..Committed::default() };
-    // Proposed in epoch 1 for `effective` with a delay of 3; `stored` applies from epoch `first`.
+    // Epoch 1 proposes params "a" for epoch `effective`, with a revision delay of 3. The ledger
+    // then applies the params `stored` from epoch `first`.
     let objection = |effective, stored: &str, first: u64| {
         let rules = proto::Hyperparameters { revision_delay: 3, ..Default::default() };
         let row = proto::ParametersRow { hyperparameters: Some(rules), ..Default::default() };

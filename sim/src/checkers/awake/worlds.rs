@@ -2,7 +2,7 @@
 
 use crate::host::home;
 
-/// Of a small world that is said to be within the fault bound.
+/// Returns a fault-free simulation of four validators, of which the first two have `tricks`.
 fn world(tricks: &[crate::plan::Trick]) -> crate::simulation::Simulation {
     use crate::plan::{EPOCHS, Mode, Plan};
     let mut plan = Plan::draw(1, Mode::Bounded, EPOCHS);
@@ -17,7 +17,7 @@ fn world(tricks: &[crate::plan::Trick]) -> crate::simulation::Simulation {
     crate::simulation::Simulation::new(plan, false)
 }
 
-/// A liar's own process stops once it hears what was signed with its key; it never does here.
+/// Without the input filter, an equivocator would halt on receiving its own conflicting vote.
 #[test]
 fn equivocators_lie_in_every_phase_and_lose_their_seats() {
     use crate::plan::{Begin, Trick};
@@ -36,7 +36,7 @@ fn equivocators_lie_in_every_phase_and_lose_their_seats() {
 #[test]
 fn a_panic_is_a_violation() {
     let mut plan = world(&[]).plan;
-    // There is no such amount.
+    // This stake overflows when it is converted to rao.
     plan.validators[0].stake = u64::MAX;
     let outcome = crate::run(plan, false);
     assert_eq!(outcome.violations.first().map(|one| one.checker), Some("panic"));

@@ -8,18 +8,18 @@ use ganglion_types::proto::{self, Tally};
 use super::step::{Evaluation, MILLION, Step};
 use crate::checkers::marking;
 
-/// The fewest epochs after which a validator can be sure.
+/// The minimum number of epochs before a tally can be statistically significant.
 pub(super) const SURE_EPOCHS: u32 = 12;
-/// Failures of the leader that a trial skips.
+/// The number of epochs that a trial skips because the leader scored 0.
 pub(super) const EXCUSED: u32 = 3;
 
-/// What a trial has counted.
+/// The running totals of one trial.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Count {
     epochs: u32,
     leader_failures: u32,
     pub(super) scores: Option<proto::TrialScores>,
-    /// By validator.
+    /// Tallies by validator uid.
     pub(super) tallies: BTreeMap<u32, Tally>,
 }
 
@@ -34,7 +34,7 @@ impl Count {
         }
     }
 
-    /// The count of a trial with this epoch's evaluations.
+    /// Returns the totals of `uid`'s trial after adding this epoch's evaluations.
     pub(super) fn next(step: &Step, evaluations: &BTreeMap<u32, Evaluation>, uid: u32) -> Self {
         let (row, has_scores) = (&step.before.submissions[&uid], step.before.has_rules_2());
         let mut count = Self::of(row);
@@ -79,7 +79,7 @@ impl Count {
         self.tallies.values().filter(move |one| holds(one)).map(|one| one.validator)
     }
 
-    /// Whether the trial is won; `None` while it goes on.
+    /// Returns whether the challenger wins, or `None` while the trial is undecided.
     pub(super) fn verdict(&self, step: &Step, is_first: bool) -> Option<bool> {
         let view = &step.before;
         if is_first && self.epochs >= view.payout().hold {
@@ -98,7 +98,7 @@ impl Count {
     }
 }
 
-/// The highest of the validators' scores that a majority reaches.
+/// Returns the highest score that validators with a majority of the stake reach.
 pub(super) fn median(step: &Step, mut scores: Vec<(u32, u64)>) -> Option<u32> {
     scores.sort_by_key(|(_, score)| Reverse(*score));
     let is_reached = |at: &usize| step.before.is_majority(scores[..=*at].iter().map(|one| one.0));
@@ -109,7 +109,7 @@ fn cap(step: &Step) -> i64 {
     (2 * i64::from(step.before.payout().margin)).max(MILLION / 4)
 }
 
-/// The capped lead of a submission in one evaluation.
+/// Returns a submission's capped advantage over the leader in one evaluation, in millionths.
 fn lead(step: &Step, evaluation: &Evaluation, uid: u32) -> i64 {
     let pair = step.incumbent().into_iter().chain([uid]);
     let pair = pair.map(|uid| (uid, 1_000 * evaluation.score(uid))).collect();
@@ -135,7 +135,8 @@ fn score_margin(step: &Step, tally: &Tally) -> i128 {
     leader * i128::from(step.margin()) / (unit * epochs)
 }
 
-/// The epochs, the leader's sum, the sum of the differences and that of their squares.
+/// Returns a tally's epoch count, the sum of the leader's scores, the sum of the score differences
+/// and the sum of their squares.
 fn sums(tally: &Tally) -> [i128; 4] {
     let leader = i128::from(tally.leader);
     [tally.epochs.into(), leader, i128::from(tally.own) - leader, tally.squares.into()]
@@ -151,7 +152,8 @@ fn is_sure(step: &Step, tally: &Tally, wins: bool) -> bool {
         && (approves(step, tally), excess > 0) == (wins, wins)
 }
 
-/// Under rules 1 the sums of scores are 0, so only the leads count.
+/// Returns whether the challenger is far enough behind to lose early. Under rules 1 the score sums
+/// are 0, so only the capped advantages count.
 fn is_behind(step: &Step, tally: &Tally) -> bool {
     let [epochs, leader, difference, squares] = sums(tally);
     let difference = if epochs >= 24 { 2 * difference } else { difference };

@@ -1,7 +1,10 @@
-//! Checker: an epoch counts only with new evaluations of most of the stake; a live miner takes the
-//! lead exactly when it has been ahead by the margin for `hold` counted epochs in a row; and a lead
-//! ends in no other way than with the membership, the role or the rule, by becoming the burn uid or,
-//! under rules 2, by submitting again.
+//! Checker: the leader changes only as specified.
+//!
+//! * An epoch counts only if a majority of the stake brought new evaluations.
+//! * A live miner takes the lead exactly when it has been ahead by the margin for `hold`
+//!   consecutive counted epochs.
+//! * Otherwise a lead ends only if the leader leaves, changes role, becomes the burn uid or (under
+//!   rules 2) submits again, or if the leader rule is switched off.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,7 +14,7 @@ use ganglion_types::proto::extension_op::Op;
 use super::step::{MILLION, Step, View};
 use super::{Check, require};
 
-/// Former leaders that a state keeps.
+/// The maximum number of former leaders in the state.
 const FORMER_MAX: usize = 32;
 
 pub(super) fn check(step: &Step) -> Check {
@@ -29,7 +32,8 @@ pub(super) fn check(step: &Step) -> Check {
     history(step)
 }
 
-/// With external weights, and for all live miners under rules 2, evaluations add up until one counts.
+/// Checks whether the epoch should count. With external weights, and for live miners under rules 2,
+/// evaluations accumulate across epochs until they reach a majority.
 fn counting(step: &Step, counted: bool) -> Check {
     let Some(evaluations) = &step.evaluations else { return Ok(()) };
     let earlier = step.before.lead.evaluated.iter();
@@ -74,7 +78,7 @@ fn streaks(step: &Step, counted: bool) -> Check {
     require(stored == streaks, || format!("the streaks are {stored:?}, not {streaks:?}"))
 }
 
-/// The stored leader and former leaders are those that were paid, less those that have left since.
+/// Checks that the stored leader and former leaders are those that were paid, minus any that left.
 fn history(step: &Step) -> Check {
     let staying = |uid: Option<u32>| uid.filter(|uid| step.stays_miner(*uid));
     let (paid, stored) = (step.paid_leader(), step.after.leader());
@@ -97,7 +101,7 @@ fn history(step: &Step) -> Check {
     let mut expected: Vec<_> = left.into_iter().chain(step.former()).map(staying).collect();
     let mut former: Vec<_> = step.after.lead.former.iter().map(|reign| reign.uid).collect();
     if expected.len() > FORMER_MAX && step.before.has_rules_2() {
-        // Which departed reign is dropped depends on the order of this cut's operations.
+        // The order of this cut's operations decides which departed leader is dropped.
         let departed = step.before.lead.former.iter().filter(|reign| reign.uid.is_none());
         let is_full = expected.len() - departed.count() > FORMER_MAX;
         expected.retain(Option::is_some);

@@ -13,10 +13,10 @@ type Links = BTreeMap<Vec<u8>, proto::LinkRow>;
 /// The key of each pruned uid at the time when the links are executed.
 type Pruned<'a> = BTreeMap<u32, &'a Vec<u8>>;
 
-/// Epochs for which a statement may be valid.
+/// The maximum number of epochs for which a link statement is valid.
 const VALID_EPOCHS: u64 = 4;
 
-/// The links and revocations of the cut, in order of execution.
+/// Returns the cut's link and revocation operations, in execution order.
 fn statements(step: &Step) -> impl Iterator<Item = (&proto::RegistryOp, &proto::Link)> {
     step.signed.iter().filter_map(|op| match extension(op)? {
         Op::Link(link) => Some((op, link)),
@@ -24,7 +24,7 @@ fn statements(step: &Step) -> impl Iterator<Item = (&proto::RegistryOp, &proto::
     })
 }
 
-/// Every statement in the cut is valid and signed by its wallet.
+/// Checks that every link statement in the cut is valid and signed by its wallet.
 pub(super) fn check_statements(step: &Step, subnet: &Key) -> Check {
     statements(step).try_for_each(|(op, link)| {
         let (revoke, until) = ([u8::from(link.revoke)], op.valid_until.to_be_bytes());
@@ -46,8 +46,11 @@ pub(super) fn check_statements(step: &Step, subnet: &Key) -> Check {
     })
 }
 
-/// Memberships end before the links are executed or, by pruning, after. Rows show neither which, nor
-/// whether a pruned participant's rotation succeeded, so every combination passes.
+/// Checks the stored links.
+///
+/// A membership can end before the link operations run or, by pruning, after them. The rows do not
+/// show which, nor whether a pruned participant's key rotation succeeded, so any combination is
+/// accepted.
 pub(super) fn check(step: &Step) -> Check {
     let mut choices = vec![Pruned::new()];
     for (uid, one) in step.before.participants.iter().filter(|(uid, _)| !step.stays(**uid)) {
@@ -80,9 +83,10 @@ fn show(links: &Links) -> Vec<(String, String, u64)> {
         .collect()
 }
 
-/// The links after the epoch, if the uids in `pruned` keep their holders until the links are executed.
+/// Computes the links after the epoch, assuming that the uids in `pruned` are vacated only after
+/// the link operations run.
 fn expected(step: &Step, pruned: &Pruned<'_>) -> Links {
-    // Each participant's key before the epoch, and when the links are executed.
+    // Maps each participant's key before the epoch to its key when the link operations run.
     let keys = step.before.participants.iter().filter_map(|(uid, one)| match step.stays(*uid) {
         true => Some((&one.hotkey, &step.after.participants[uid].hotkey)),
         false => pruned.get(uid).map(|key| (&one.hotkey, *key)),

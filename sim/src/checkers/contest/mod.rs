@@ -25,7 +25,7 @@ use super::ledger::Rows;
 use crate::host::Committed;
 use crate::report::Contests;
 
-/// What is wrong, if anything.
+/// The result of a check. The error describes the violation.
 type Check = Result<(), String>;
 type Checker = fn(&Step) -> Check;
 
@@ -47,7 +47,7 @@ fn require(holds: bool, facts: impl FnOnce() -> String) -> Check {
     if holds { Ok(()) } else { Err(facts()) }
 }
 
-/// The state after the last epoch, and what has happened so far.
+/// The state after the last checked epoch, and the event counts for the report.
 #[derive(Debug)]
 pub(crate) struct Contest {
     subnet: Key,
@@ -61,7 +61,8 @@ impl Contest {
         Self { subnet, epoch: 0, view: View::of(genesis), events: Contests::default() }
     }
 
-    /// Checks an epoch, after which the state has these rows. Returns each objection with its checker.
+    /// Checks an epoch against the state `rows` after it. Returns each violation with its checker's
+    /// name.
     pub(crate) fn committed(
         &mut self,
         committed: &Committed,

@@ -27,7 +27,7 @@ pub(super) fn check(step: &Step) -> Check {
     amounts(step)
 }
 
-/// Each uid's share of the miners' part. What is missing from 1 is burned.
+/// Returns each uid's share of the miners' emission. The remainder up to 1 is burned.
 fn shares(step: &Step) -> BTreeMap<u32, f64> {
     let fraction = |millionths: u32| f64::from(millionths) / MILLION as f64;
     let rules = step.before.payout();
@@ -60,7 +60,7 @@ fn shares(step: &Step) -> BTreeMap<u32, f64> {
     shares
 }
 
-/// The miners' part and the validators' part are equal, but for dividends that are forfeited.
+/// Checks each uid's pay. Miners and validators get equal parts, except for forfeited dividends.
 fn amounts(step: &Step) -> Check {
     let shares = shares(step);
     let share = |uid| shares.get(&uid).copied().unwrap_or(0.0);
@@ -69,7 +69,8 @@ fn amounts(step: &Step) -> Check {
     let burn = if has_part { 1.0 - shares.values().sum::<f64>() } else { 0.0 };
     let dividends: u64 = step.results.values().map(|row| row.validator_emission).sum();
     let dividend = |amount: u64| amount as f64 / dividends.max(1) as f64;
-    // A validator that forfeits is paid nothing. One that also earns for mining may have forfeited or not.
+    // A validator that forfeits gets no dividend. If it is also paid for mining, the result does
+    // not show whether it forfeited, so both cases are tried.
     let claims = |is_doubt_paid: bool| {
         let claims = step.results.values().map(move |row| {
             let validates = row.paid > 0 && (is_doubt_paid || share(row.uid) == 0.0);

@@ -4,7 +4,7 @@
 use super::step::{ON_TRIAL, QUEUED, Step, View};
 use super::{Check, require};
 
-/// No uid is pruned this soon after its registration.
+/// Epochs after its registration during which a uid cannot be pruned.
 const PROTECTED_EPOCHS: u64 = 4;
 
 pub(super) fn check(step: &Step) -> Check {

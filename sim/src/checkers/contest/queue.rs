@@ -6,7 +6,7 @@ use ganglion_types::proto::{self, extension_op::Op};
 use super::step::{LEADING, ON_TRIAL, QUEUED, Step};
 use super::{Check, require};
 
-/// Whether two rows are of one record.
+/// Returns whether two rows describe the same submission.
 pub(super) fn is_same(one: &proto::SubmissionRow, other: &proto::SubmissionRow) -> bool {
     (&one.author, &one.commitment, one.size, one.submitted_at)
         == (&other.author, &other.commitment, other.size, other.submitted_at)

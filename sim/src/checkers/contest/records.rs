@@ -45,8 +45,8 @@ pub(super) fn check(step: &Step) -> Check {
         .try_for_each(|uid| replay(step, *uid))
 }
 
-/// Executes a uid's operations in order of nonce, and of item id within one nonce. After a rotation it is
-/// not known which of them ran.
+/// Replays a uid's record operations, ordered by nonce and then item id, and compares the result.
+/// Skips a uid that rotated its key, since the rows do not show which of its operations ran.
 fn replay(step: &Step, uid: u32) -> Check {
     let (was, now) = (&step.before.participants[&uid], &step.after.participants[&uid]);
     if was.hotkey != now.hotkey {

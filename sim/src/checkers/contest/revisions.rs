@@ -6,12 +6,13 @@ use ganglion_types::proto;
 use super::step::Step;
 use super::{Check, require};
 
-/// The revisions that were approved in this epoch.
+/// Returns the revisions that were approved in this epoch.
 pub(super) fn approved(step: &Step) -> impl Iterator<Item = &proto::RevisionRow> {
     step.after.revisions.iter().filter(|one| one.approved_at == step.epoch)
 }
 
-/// The simulated owner is the only proposer without a participant.
+/// Returns whether the subnet owner proposed a revision. In simulations, only the owner's coldkey
+/// proposes without having a participant.
 pub(super) fn is_of_owner(step: &Step, revision: &proto::RevisionRow) -> bool {
     step.before.participants.values().all(|one| one.coldkey != revision.proposer)
 }

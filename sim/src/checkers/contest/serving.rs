@@ -10,7 +10,8 @@ use crate::checkers::{Key, wire};
 const GATEWAYS_MAX: usize = 8;
 const BASE58: &str = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";
 
-/// The key in an SS58 address of 48 characters: a prefix byte, the key and a checksum, which users never mistype here.
+/// Decodes the key from a 48-character SS58 address (prefix byte, key, checksum). The checksum is
+/// not verified, since simulated users never mistype it.
 fn address(word: &str) -> Option<Key> {
     let mut bytes = [0_u8; 35];
     for digit in word.chars() {
@@ -29,7 +30,8 @@ fn gateways(view: &View, uid: u32) -> Vec<Key> {
     text.split(' ').filter_map(address).take(GATEWAYS_MAX).collect()
 }
 
-/// Each hotkey that is served, with the validators that it may belong to; several if their stakes are equal.
+/// Maps each hotkey that miners serve to its validator, or to several candidates if their stakes
+/// tie.
 fn callers(view: &View, least: u32) -> BTreeMap<Key, Vec<u32>> {
     let validators = view.participants.values().filter(|one| one.role == VALIDATOR);
     let needed = validators.map(|one| u128::from(one.stake)).sum::<u128>() * u128::from(least);

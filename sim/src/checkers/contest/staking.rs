@@ -11,14 +11,14 @@ impl View {
         self.seats.get(&uid).cloned().unwrap_or_default()
     }
 
-    /// The sum of the amounts of a table whose keys begin with `prefix`.
+    /// Sums the amounts in table `number` whose keys start with `prefix`.
     fn amount(&self, number: u8, prefix: &[u8]) -> u64 {
         let amounts = self.amounts.iter();
         let matching = amounts.filter(|((of, key), _)| *of == number && key.starts_with(prefix));
         matching.map(|(_, amount)| amount).sum()
     }
 
-    /// The owner's own stake on a uid, with what it has entering.
+    /// Returns the owner's own stake on a uid, including stake that is queued to enter.
     fn own_position(&self, uid: u32) -> u64 {
         let one = &self.participants[&uid];
         let entering = self.amount(ENTERING, &[&one.hotkey[..], &one.coldkey].concat());
@@ -26,12 +26,12 @@ impl View {
     }
 }
 
-/// Tables.
+/// Ledger table numbers.
 const DELEGATIONS: u8 = 7;
 const ENTERING: u8 = 8;
 const LEAVING: u8 = 9;
 
-/// Whether a uid needed an admission that it still lacks. Founders registered in epoch 0.
+/// Returns whether a uid needs admission and lacks it. Genesis participants need none.
 pub(super) fn awaits_admission(step: &Step, uid: u32) -> bool {
     let had_stake = step.stays(uid) && step.before.participants[&uid].stake > 0;
     step.before.extensions().committee.is_some_and(|rules| rules.approval)
@@ -71,8 +71,9 @@ pub(super) fn admission(step: &Step) -> Check {
     Ok(())
 }
 
-/// Whether these coldkeys had over 2/3 of the stake when the operations ran: with this epoch's permits, and
-/// before stake moved. `None` if a validator left meanwhile.
+/// Returns whether these coldkeys had over 2/3 of the stake when the operations ran, which is after
+/// this epoch's permits were assigned and before stake moved. Returns `None` if a validator left in
+/// this epoch.
 fn is_approved(step: &Step, coldkeys: &[Vec<u8>]) -> Option<bool> {
     let (mut support, mut total) = (0, 0);
     for (uid, was) in step.before.participants.iter().filter(|(_, one)| one.stake > 0) {
@@ -117,7 +118,8 @@ pub(super) fn restaking(step: &Step) -> Check {
     Ok(())
 }
 
-/// The pay that a founder must have restaked. `None` if anything else may have moved its own stake.
+/// Returns the pay that a genesis participant must have restaked, or `None` if anything else may
+/// have changed its own stake.
 pub(super) fn restaked(step: &Step, uid: u32) -> Option<u64> {
     let (was, row) = (step.before.participants.get(&uid)?, step.results.get(&uid)?);
     let leaving =

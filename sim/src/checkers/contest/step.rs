@@ -17,22 +17,22 @@ pub(super) const ON_TRIAL: u32 = 2;
 pub(super) const LEADING: u32 = 3;
 pub(super) const REPLACED: u32 = 4;
 pub(super) const LOST: u32 = 5;
-/// Tables.
+/// Ledger table numbers.
 const CHAIN: u8 = 1;
 const ACCOUNTS: u8 = 2;
 const PARTICIPANTS: u8 = 3;
 const COMMITS: u8 = 6;
-/// Delegations, and entering and leaving amounts.
+/// The tables of delegations, entering stake and leaving stake.
 const AMOUNTS: [u8; 3] = [7, 8, 9];
 const PARAMETERS: u8 = 12;
 const REVISIONS: u8 = 13;
-/// Kinds of items.
+/// Item kinds.
 const WEIGHTS: u32 = 1;
 const COMMIT: u32 = 2;
 const REVEAL: u32 = 3;
 const OPERATION: u32 = 4;
 const EVIDENCE: u32 = 5;
-/// Roles.
+/// Participant roles.
 pub(super) const VALIDATOR: u32 = 1;
 const MINER: u32 = 2;
 
@@ -54,15 +54,15 @@ pub(super) struct View {
     pub(super) lead: proto::LeadRow,
     pub(super) submissions: BTreeMap<u32, proto::SubmissionRow>,
     pub(super) records: BTreeMap<(u32, Vec<u8>), proto::RecordRow>,
-    /// By hotkey.
+    /// Links by wallet hotkey.
     pub(super) links: BTreeMap<Vec<u8>, proto::LinkRow>,
     pub(super) seats: BTreeMap<u32, proto::SeatRow>,
     pub(super) revisions: Vec<proto::RevisionRow>,
-    /// By table and key.
+    /// The amounts in the [`AMOUNTS`] tables, by table number and key.
     pub(super) amounts: BTreeMap<(u8, Vec<u8>), u64>,
-    /// By coldkey.
+    /// Account nonces by coldkey.
     pub(super) nonces: BTreeMap<Vec<u8>, u64>,
-    /// Open commits: uid and epoch.
+    /// The uid and epoch of each unrevealed weight commit.
     commits: BTreeSet<(u32, u64)>,
 }
 
@@ -102,7 +102,7 @@ impl View {
         view
     }
 
-    /// Whether it has neither optional rules nor any of their rows.
+    /// Returns whether the state has neither optional rules nor any of their rows.
     pub(super) fn is_plain(&self) -> bool {
         let has_rows = !self.submissions.is_empty() || !self.records.is_empty();
         self.rules.extensions.is_none() && !has_rows && self.lead == proto::LeadRow::default()
@@ -132,7 +132,7 @@ impl View {
         self.participants.get(&uid).is_some_and(|one| one.role == MINER)
     }
 
-    /// The stake of a member of the committee, and 0 for any other uid.
+    /// Returns the stake of a committee member, or 0 for any other uid.
     pub(super) fn stake(&self, uid: u32) -> u64 {
         let member = self.participants.get(&uid).filter(|one| one.permit && one.role == VALIDATOR);
         member.map_or(0, |one| one.stake)
@@ -144,13 +144,13 @@ impl View {
         2 * uids.map(|uid| self.stake(uid)).sum::<u64>() > all
     }
 
-    /// Whether these uids hold over two thirds of it.
+    /// Returns whether these uids hold over two thirds of the committee's stake.
     pub(super) fn is_quorum(&self, uids: impl Iterator<Item = u32>) -> bool {
         let all: u64 = self.participants.keys().map(|uid| self.stake(*uid)).sum();
         3 * uids.map(|uid| self.stake(uid)).sum::<u64>() > 2 * all
     }
 
-    /// The submissions that are queued or on trial, in order.
+    /// Returns the submissions that are queued or on trial, in queue order.
     pub(super) fn queue(&self) -> Vec<(u32, &proto::SubmissionRow)> {
         let pending = self.submissions.iter().filter(|(_, one)| one.status <= ON_TRIAL);
         let mut queue: Vec<_> = pending.map(|(uid, one)| (*uid, one)).collect();
@@ -167,9 +167,9 @@ impl View {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Evaluation {
     pub(super) made_in: u64,
-    /// Empty for plain weights, which a competition does not have.
+    /// The revealed weights by uid. Empty without commit-reveal, which competitions always use.
     pub(super) weights: BTreeMap<u32, u64>,
-    /// Empty except in a competition under rules 2.
+    /// The revealed scores by uid. Empty except in a competition under rules 2.
     scores: BTreeMap<u32, u64>,
 }
 
@@ -198,14 +198,16 @@ pub(super) struct Step {
     pub(super) after: View,
     pub(super) header: proto::ResultHeader,
     pub(super) results: BTreeMap<u32, proto::ResultRow>,
-    /// Whom miners serve after the epoch, according to the node.
+    /// The hotkeys that miners serve after the epoch, as computed by the node.
     pub(super) callers: Option<BTreeMap<Key, u32>>,
     /// All operations, in order of item id.
     pub(super) signed: Vec<proto::RegistryOp>,
-    /// Operations of hotkeys, with the signer's uid.
+    /// The operations signed by hotkeys, each with the signer's uid.
     pub(super) operations: Vec<(u32, Op)>,
-    /// By validator. `None` if the cut has evidence, which changes stakes and voids weights before
-    /// they are counted; the checkers then take the count from the result.
+    /// New evaluations by validator uid.
+    ///
+    /// `None` if the cut has evidence, which changes stakes and voids weights before they are
+    /// counted. The checkers then trust the count in the result.
     pub(super) evaluations: Option<BTreeMap<u32, Evaluation>>,
 }
 
@@ -220,7 +222,7 @@ impl Step {
             committed.items.iter().map(|bytes| decode(bytes)).collect();
         items.sort_by_cached_key(wire::item_id);
         let results = committed.results.iter().map(|bytes| decode::<proto::ResultRow>(bytes));
-        // Absent validators lose their permits before Yuma runs, which then sees no stake of theirs.
+        // Absent validators lose their permits before Yuma runs, so their stake weight is 0.
         for row in results.clone().filter(|row| row.stake_weight == 0 && !row.validator_permit) {
             before.participants.entry(row.uid).and_modify(|one| one.permit = false);
         }
@@ -249,30 +251,31 @@ impl Step {
         self.header.extensions?.standings
     }
 
-    /// The leader before the epoch, unless evidence removed it before Yuma ran or it is now the burn uid.
+    /// Returns the leader before the epoch, unless it was slashed before Yuma ran or is now the
+    /// burn uid.
     pub(super) fn incumbent(&self) -> Option<u32> {
         let leader = self.before.leader().filter(|uid| self.results.contains_key(uid));
         leader.filter(|uid| Some(*uid) != self.before.payout().burn_uid)
     }
 
-    /// The leader that the result names.
+    /// Returns the leader according to the epoch's result.
     pub(super) fn paid_leader(&self) -> Option<u32> {
         Some(self.standings()?.leader?.uid)
     }
 
-    /// The uid that took the lead in this epoch.
+    /// Returns the uid that took the lead in this epoch.
     pub(super) fn winner(&self) -> Option<u32> {
         self.paid_leader().filter(|uid| Some(*uid) != self.incumbent())
     }
 
-    /// The former leaders when the epoch was paid, newest first.
+    /// Returns the former leaders at the time of the payout, newest first.
     pub(super) fn former(&self) -> Vec<Option<u32>> {
         let ended = self.before.lead.leader.iter().filter(|one| one.uid != self.paid_leader());
         let reigns = ended.chain(&self.before.lead.former);
         reigns.map(|one| one.uid.filter(|uid| self.results.contains_key(uid))).collect()
     }
 
-    /// Whether the leader that was paid then gave up its lead by submitting again.
+    /// Returns whether the leader gave up its lead after the payout by submitting again.
     pub(super) fn leader_resubmits(&self) -> bool {
         let row = self.paid_leader().and_then(|uid| self.after.submissions.get(&uid));
         self.before.has_rules_2() && row.is_some_and(|row| row.submitted_at == self.epoch)
@@ -288,7 +291,7 @@ impl Step {
         self.after.has_rules_2() && before != after
     }
 
-    /// The margin against the incumbent, in millionths.
+    /// Returns the margin by which a challenger must beat the leader, in millionths.
     pub(super) fn margin(&self) -> i64 {
         let rules = self.before.payout();
         let reign = self.before.lead.leader.as_ref().filter(|_| self.incumbent().is_some());
@@ -299,7 +302,7 @@ impl Step {
         })
     }
 
-    /// Whether one participant holds a uid before and after the epoch.
+    /// Returns whether the same participant holds a uid before and after the epoch.
     pub(super) fn stays(&self, uid: u32) -> bool {
         let since = |view: &View| view.participants.get(&uid).map(|one| one.registered_at);
         since(&self.before).is_some() && since(&self.before) == since(&self.after)
@@ -309,7 +312,8 @@ impl Step {
         self.stays(uid) && self.after.is_miner(uid)
     }
 
-    /// Whether a uid lost its holder, who did not leave, give up mining or risk being slashed in this cut.
+    /// Returns whether a uid was pruned: it was vacated although this cut has no evidence, and its
+    /// holder neither deregistered nor stopped mining.
     pub(super) fn is_pruned(&self, uid: u32) -> bool {
         let asked = |(by, op): &(u32, Op)| match op {
             Op::Deregister(_) => *by == uid,
@@ -319,7 +323,8 @@ impl Step {
         !self.stays(uid) && self.evaluations.is_some() && !self.operations.iter().any(asked)
     }
 
-    /// The records and submissions that a uid signed in this cut.
+    /// Returns the extension operations, such as records and submissions, that a uid signed in this
+    /// cut.
     pub(super) fn extension_ops(&self, uid: u32) -> impl Iterator<Item = &extension_op::Op> {
         self.operations.iter().filter_map(move |(by, op)| match op {
             Op::Extension(extension) if *by == uid => extension.op.as_ref(),
@@ -328,7 +333,7 @@ impl Step {
     }
 }
 
-/// The content of an operation of the optional rules.
+/// Returns the payload of an extension operation, or `None` for any other operation.
 pub(super) fn extension(op: &proto::RegistryOp) -> Option<&extension_op::Op> {
     match op.op.as_ref()? {
         Op::Extension(extension) => extension.op.as_ref(),
@@ -340,7 +345,8 @@ fn bodies<T: Message + Default>(items: &[proto::Item], kind: u32) -> impl Iterat
     items.iter().filter(move |item| item.kind == kind).map(|item| decode(&item.body))
 }
 
-/// The new evaluations in a cut without evidence, less those of validators that forfeit the epoch.
+/// Returns the new evaluations in a cut that has no evidence, except those of validators that
+/// forfeit the epoch.
 fn evaluations(before: &View, items: &[proto::Item], epoch: u64) -> BTreeMap<u32, Evaluation> {
     let (mut found, mut open) = (BTreeMap::new(), before.commits.clone());
     let mut reveals: Vec<proto::WeightReveal> = bodies(items, REVEAL).collect();

@@ -1,4 +1,4 @@
-//! Each checker accepts the epochs of a real ledger, and objects once one of them is falsified.
+//! Tests that each checker accepts the epochs of a real ledger and rejects altered ones.
 
 use ganglion_types::proto;
 use ganglion_types::{
@@ -10,12 +10,12 @@ use super::step::{LOST, ON_TRIAL, QUEUED, Step, View};
 use crate::host::Committed;
 use crate::leader::subnet::{Subnet, VALIDATORS, miner};
 
-/// The first leader, the miner that replaces it, and a weak one.
+/// The uids of the first leader, the miner that replaces it, and a weak miner.
 const FIRST: u32 = 10;
 const SECOND: u32 = 11;
 const WEAK: u32 = 12;
 
-/// Sixteen epochs in which a better miner takes the lead, and the former leader leaves in the last.
+/// Executes 16 epochs in which a better miner takes the lead. The former leader leaves in the last.
 fn steps(is_competition: bool) -> Vec<Step> {
     let (mut payout, mut competition) = (PayoutRules::LEADER, Competition::DEFAULT);
     (payout.hold, payout.burn, payout.shares) = (3, 100_000, [600_000, 200_000, 0, 0]);
@@ -55,7 +55,7 @@ fn steps(is_competition: bool) -> Vec<Step> {
     steps
 }
 
-/// The epoch in which the second miner takes the lead, and the one before it.
+/// Returns the epoch in which the second miner takes the lead, and the epoch before it.
 fn takeover(steps: &[Step]) -> (&Step, &Step) {
     let at = steps.iter().position(|step| step.winner() == Some(SECOND)).unwrap();
     assert_eq!(steps[at].incumbent(), Some(FIRST));

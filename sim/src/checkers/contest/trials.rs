@@ -46,7 +46,8 @@ fn verdicts(step: &Step, evaluations: &BTreeMap<u32, Evaluation>) -> Check {
     leader_scores(step, evaluations)
 }
 
-/// A reign has the scores of its trial, and the leader's recent score follows the validators' medians.
+/// Checks that the leader's row keeps the scores of its winning trial, and that its recent score is
+/// a moving average of the validators' medians.
 fn leader_scores(step: &Step, evaluations: &BTreeMap<u32, Evaluation>) -> Check {
     let (leader, stored) = (step.after.leader(), &step.after.lead);
     let won = leader.and_then(|uid| step.after.submissions.get(&uid)?.scores);
@@ -67,7 +68,7 @@ fn leader_scores(step: &Step, evaluations: &BTreeMap<u32, Evaluation>) -> Check 
     })
 }
 
-/// Without the stakes that the ledger counted with, only a winner's own figures can be checked.
+/// Checks only the winner's own figures, since evidence changed the stakes that the ledger counted.
 fn verdicts_with_evidence(step: &Step) -> Check {
     let Some(winner) = step.winner() else { return Ok(()) };
     let row = step.before.submissions.get(&winner).filter(|row| row.status == ON_TRIAL);
@@ -81,7 +82,8 @@ fn verdicts_with_evidence(step: &Step) -> Check {
     becomes(step, winner, LEADING)
 }
 
-/// A submission that validators ran has this status now, unless it is free and its miner submitted again.
+/// Checks that an evaluated submission now has `status`, unless its miner was allowed to replace it
+/// and did.
 fn becomes(step: &Step, uid: u32, status: u32) -> Check {
     let Some(after) = step.after.submissions.get(&uid) else { return Ok(()) };
     if (status != LEADING || step.before.has_rules_2()) && after.submitted_at == step.epoch {
@@ -99,7 +101,7 @@ fn continues(step: &Step, uid: u32, mut count: Count) -> Check {
     frozen(step, uid, after)?;
     require(after.status <= ON_TRIAL, || format!("the trial of uid {uid} ends early"))?;
     count.tallies.retain(|validator, _| step.stays(*validator));
-    // A revision of `trials` can send it back to the queue.
+    // A revision that lowers `trials` can return the submission to the queue.
     if step.winner().is_some() || step.restarts() || after.status != ON_TRIAL {
         count = Count::default();
     }

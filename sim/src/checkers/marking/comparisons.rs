@@ -1,4 +1,5 @@
-//! Computes the completions and the sums of pairs (`docs/spec/marking.md`, "Comparisons").
+//! Recomputes each validator's completion and the sums of each author-marker pair
+//! (`docs/spec/marking.md`, "Comparisons").
 
 use std::collections::BTreeMap;
 
@@ -64,14 +65,14 @@ pub(super) fn execute(step: &mut Step<'_>, assignments: &mut Assignments) {
     }
 }
 
-/// Adds what the selected tasks give to a pair's sums.
+/// Adds the comparisons of the sampled tasks to an author-marker pair's sums.
 fn record(step: &mut Step<'_>, (author, marker): (u32, u32), added: &[Sums]) {
     if added.is_empty() {
         return;
     }
     step.events.count("marks due", added.len());
     step.events.count("marks compared", added.iter().filter(|one| one.done > 0).count());
-    // Honest ones do only if their sample has shifted.
+    // Honest validators disagree only if the ledger sampled other tasks than the marker scored.
     let are_honest = step.honest.contains(&author) && step.honest.contains(&marker);
     let event =
         if are_honest { "honest marks that disagree" } else { "false marks and lines seen" };
@@ -85,24 +86,24 @@ fn record(step: &mut Step<'_>, (author, marker): (u32, u32), added: &[Sums]) {
     pairs.insert(marker, Sums { due, done: next(|sums| sums.done).min(due), miss, chance });
 }
 
-/// How far a validator's weights claim each miner's payment.
+/// Returns the part of each miner's payment that a validator's weights support.
 fn claims(payments: &ByUid, weights: Option<&ByUid>) -> ByUid {
     let all: u64 = payments.values().sum();
     let claim = |miner| Some(all * weights?.get(miner)? / weights?.values().sum::<u64>().max(1));
     payments.iter().map(|(miner, paid)| (*miner, claim(miner).unwrap_or(0).min(*paid))).collect()
 }
 
-/// An author's lines, and one marker's marks of them.
+/// An author's scores of its own tasks, and one marker's scores of a sample of them.
 struct Pair<'a> {
     own: &'a Lines,
     marks: Option<&'a Lines>,
     payments: &'a ByUid,
-    /// With `excuse_unanswered`, the author's claims and the marker's.
+    /// The results of [`claims`] for the author and the marker, if `excuse_unanswered` is set.
     claims: Option<[ByUid; 2]>,
 }
 
 impl Pair<'_> {
-    /// One entry for each selected task whose line is not missing.
+    /// Compares each sampled task that the author scored.
     fn compare(&self, tasks: &[usize]) -> Vec<Sums> {
         let due = tasks.iter().enumerate().filter(|(_, task)| !self.own.lines[**task].is_empty());
         due.map(|(position, task)| {

@@ -13,8 +13,8 @@ fn applied(row: &ResultRow) -> u128 {
     enforced.map_or(WHOLE, |one| one.factor.into()).into()
 }
 
-/// The result with each `validator_emission` multiplied by its factor and scaled back, but for forfeited
-/// ones. `None` if the factors change nothing.
+/// Returns the result rows with each unforfeited `validator_emission` multiplied by its factor and
+/// renormalized, or `None` if the factors change nothing.
 pub(super) fn with_factors(step: &Step<'_>) -> Option<Vec<ResultRow>> {
     let earns = |row: &ResultRow| !step.forfeits.contains(&row.uid);
     let earning = || step.results.values().filter(|row| earns(row));
@@ -40,7 +40,7 @@ pub(super) fn check(step: &mut Step<'_>) -> Check {
     })?;
     let rows = with_factors(step);
     step.events.count("epochs with pay withheld", rows.is_some().into());
-    // The checker `pay` knows the miners' claims under `[payout]`.
+    // Under `[payout]`, the `pay` checker verifies the amounts instead.
     if step.before.has_payout() {
         return Ok(());
     }

@@ -9,7 +9,7 @@ use super::marks::Assignments;
 use super::view::{ByUid, Sums, View};
 use super::{Check, Step, WHOLE, require};
 
-/// Statuses.
+/// Statuses of an assessment.
 const WARMING_UP: u32 = 1;
 const EXEMPT: u32 = 2;
 const SUSPENDED: u32 = 3;
@@ -31,7 +31,7 @@ fn coverage(sums: &Sums) -> u64 {
     (sums.done * WHOLE).checked_div(sums.due).unwrap_or(UNKNOWN)
 }
 
-/// The highest value that entries with at least half of the stake reach.
+/// Returns the stake-weighted median: the highest value that at least half of the stake reaches.
 pub(super) fn median(entries: &[(u64, u64)]) -> Option<u64> {
     let stake_from = |least: u64| -> u64 {
         entries.iter().filter(|(value, _)| *value >= least).map(|(_, stake)| stake).sum()
@@ -66,7 +66,7 @@ struct Committee {
 impl Committee {
     fn of(step: &Step<'_>) -> Self {
         let mut view = step.now.clone();
-        // Absent validators lose their permits before Yuma runs, which then sees no stake of theirs.
+        // Absent validators lose their permits before Yuma runs, so their stake weight is 0.
         for row in
             step.results.values().filter(|row| row.stake_weight == 0 && !row.validator_permit)
         {
@@ -87,7 +87,7 @@ impl Committee {
         self.view.records.get(&author)?.pairs.get(&marker)
     }
 
-    /// A validator's values as author and as marker.
+    /// Returns a validator's median `value` over its partners, first as author and then as marker.
     fn sides(&self, uid: u32, value: fn(&Sums) -> u64) -> [u64; 2] {
         [true, false].map(|is_author| {
             let partners = self.active.iter().filter(|(partner, _)| **partner != uid);
@@ -99,7 +99,8 @@ impl Committee {
         })
     }
 
-    /// `least` and `tolerance` are in millionths.
+    /// Computes each member's measure against the committee's standard. `least` and `tolerance` are
+    /// in millionths.
     fn measures(
         &self,
         sides: impl Fn(u32) -> [u64; 2],
@@ -175,8 +176,8 @@ pub(super) fn check(step: &mut Step<'_>) -> Check {
     Ok(())
 }
 
-/// While less than a third of the active stake is Byzantine, only honest partners can lower an honest
-/// validator's factor: by marks that faults have lost, and never by disagreeing.
+/// Checks that an honest validator's factor falls only through honest partners' marks that were
+/// lost to faults, provided that less than a third of the active stake is Byzantine.
 pub(super) fn check_honest(step: &mut Step<'_>, assignments: &Assignments) -> Check {
     let committee = Committee::of(step);
     let (honest, byzantine): (ByUid, ByUid) =

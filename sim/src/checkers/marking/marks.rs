@@ -13,13 +13,14 @@ use crate::host::Committed;
 use crate::plan::EPOCH_MS;
 
 const TASK_SEED: u32 = 24;
-/// From the opening of the window to the commit deadline (`docs/spec/epoch.md`).
+/// Milliseconds from the start of the window to the commit deadline (`docs/spec/epoch.md`).
 const COMMIT_DEADLINE: u64 = EPOCH_MS * 35 / 100;
 
 /// The tasks to mark, by author.
 pub(super) type Sample = BTreeMap<u32, Vec<usize>>;
 
-/// The sample of a sheet's validator among the `active` members. `previous` is the cut before its epoch.
+/// Draws the tasks that a marker must score from the `active` members. `previous` is the id of the
+/// cut before the sheet's epoch.
 pub(super) fn sample(
     (marker, sheet): (u32, &Revealed),
     previous: &Key,
@@ -43,17 +44,17 @@ pub(super) fn sample(
     authors.into_iter().zip(counts).filter(|(_, count)| *count > 0).map(tasks).collect()
 }
 
-/// The seed of a sheet's own tasks.
+/// Derives the seed of the tasks that a sheet's validator drew.
 pub(super) fn task_seed(sheet: &Revealed, previous: &Key) -> Key {
     wire::hash("ganglion/task-seed", &[previous, &sheet.element])
 }
 
-/// What the samples of past epochs were drawn from.
+/// The inputs from which the marking samples of past epochs were drawn.
 #[derive(Debug, Default)]
 pub(super) struct Assignments {
-    /// By epoch: the id of the cut before it, and the active members.
+    /// The previous cut's id and the active members, by epoch.
     epochs: BTreeMap<u64, (Key, ByUid)>,
-    /// Authors and markers for which the ledger once selected other tasks than the marker had.
+    /// Author-marker pairs for which the ledger once sampled other tasks than the marker scored.
     pub(super) shifted: BTreeSet<(u32, u32)>,
 }
 
@@ -63,12 +64,13 @@ impl Assignments {
         self.epochs.insert(committed.epoch, (previous, before.active(committed.epoch)));
     }
 
-    /// The id of the cut before an epoch with marking.
+    /// Returns the id of the cut before `epoch`, which must have had marking.
     pub(super) fn previous(&self, epoch: u64) -> &Key {
         &self.epochs[&epoch].0
     }
 
-    /// The sample as the marker drew it.
+    /// Returns the sample that the marker drew, from the members that were active in the sheet's
+    /// epoch.
     pub(super) fn drawn(&self, step: &Step<'_>, marker: u32, sheet: &Revealed) -> Sample {
         let (previous, active) = &self.epochs[&sheet.epoch];
         sample((marker, sheet), previous, active, step.task.batch_size)
@@ -82,7 +84,8 @@ impl Assignments {
         })
     }
 
-    /// The simulated scorer is exact, so honest validators give equal answers equal scores.
+    /// Checks an honest marker's sheet. The simulated scorer is exact, so its marks must equal an
+    /// honest author's scores for the same answers.
     fn check_sheet(&self, step: &Step<'_>, marker: u32, sheet: &Revealed) -> Check {
         let sample = self.drawn(step, marker, sheet);
         for (author, (seed, marks)) in &sheet.marks {
@@ -110,12 +113,13 @@ impl Assignments {
     }
 }
 
-/// When honest nodes publish their task seeds.
+/// Checks that honest nodes publish their task seeds only after the commit deadline.
 #[derive(Debug, Default)]
 pub(crate) struct Seeds {
-    /// By node, when its last window opened, on its monotonic clock.
+    /// The monotonic time at which each node's latest window opened.
     opened: BTreeMap<usize, u64>,
-    /// Signer and epoch. A restarted node forwards its own seed when a peer hands it back.
+    /// The signer and epoch of each published seed. Only the first publication is checked, since a
+    /// restarted node forwards its own seed when a peer sends it back.
     published: BTreeSet<(Key, u64)>,
 }
 
@@ -124,7 +128,7 @@ impl Seeds {
         self.opened.insert(node, at);
     }
 
-    /// An item leaves a node with this hotkey.
+    /// Checks an item that the node with this hotkey sends.
     pub(crate) fn sent(&mut self, (node, hotkey): (usize, Key), now: u64, bytes: &[u8]) -> Check {
         let item: proto::Item = decode(bytes);
         if item.kind != TASK_SEED {

@@ -1,7 +1,7 @@
 //! Checkers of cross-marking (`docs/spec/marking.md`).
 //!
-//! From the state before an epoch and the items of its cut, they compute the weights, table 15, the
-//! assessments and the pay, and compare them with what was stored.
+//! From the state before an epoch and the items of its cut, they compute the weights, the marking
+//! table, the assessments and the pay, and compare them with what was stored.
 //!
 //! | checker | invariant |
 //! |---|---|
@@ -35,24 +35,24 @@ use super::ledger::Rows;
 use crate::host::Committed;
 use crate::report::Contests;
 
-/// A fraction of 1.
+/// The fixed-point value of 1.
 const WHOLE: u64 = 65_535;
 
-/// What is wrong, if anything.
+/// The result of a check. The error describes the violation.
 type Check = Result<(), String>;
 
 fn require(holds: bool, facts: impl FnOnce() -> String) -> Check {
     if holds { Ok(()) } else { Err(facts()) }
 }
 
-/// One epoch while it is computed again.
+/// The working state while one epoch is recomputed.
 #[derive(Debug)]
 struct Step<'a> {
     epoch: u64,
     task: &'a proto::Task,
     before: &'a View,
     after: &'a View,
-    /// The state that the steps so far have led to.
+    /// The intermediate state, updated by each step of the computation.
     now: View,
     items: Vec<proto::Item>,
     header: proto::ResultHeader,
@@ -66,16 +66,16 @@ struct Step<'a> {
     events: &'a mut Contests,
 }
 
-/// The state after the last epoch, and what has happened so far.
+/// The state after the last checked epoch, and the event counts for the report.
 #[derive(Debug)]
 pub(crate) struct Marking {
-    /// The manifest's table `[task]`, which no row has.
+    /// The manifest's `[task]` table, which is not part of the ledger's rows.
     pub(crate) task: proto::Task,
     epoch: u64,
     view: View,
     assignments: Assignments,
     pub(crate) seeds: Seeds,
-    /// The last epoch, if factors changed its dividends, with those in place of Yuma's.
+    /// A copy of the last epoch with the factors applied to its dividends, if they changed any.
     with_factors: Option<Committed>,
     pub(crate) events: Contests,
 }
@@ -93,7 +93,8 @@ impl Marking {
         }
     }
 
-    /// Checks an epoch, after which the state has these rows. Returns the first objection, with its checker.
+    /// Checks an epoch against the state `rows` after it. Returns the first violation with its
+    /// checker's name.
     pub(super) fn committed(
         &mut self,
         committed: &Committed,
@@ -139,15 +140,15 @@ impl Marking {
         None
     }
 
-    /// An epoch that was just checked, as the checker of `[payout]` must see it: with the dividends
-    /// that the factors give.
+    /// Returns the epoch that was just checked with the factors applied to its dividends, as the
+    /// `pay` checker needs it.
     pub(super) fn with_factors<'a>(&'a self, committed: &'a Committed) -> &'a Committed {
         self.with_factors.as_ref().filter(|one| one.epoch == committed.epoch).unwrap_or(committed)
     }
 }
 
 impl Step<'_> {
-    /// In the ledger's order of execution.
+    /// Runs all checks, in the ledger's order of execution.
     fn check(&mut self, assignments: &mut Assignments) -> Result<(), (&'static str, String)> {
         let by = |checker| move |facts| (checker, facts);
         sheets::execute(self).map_err(by("sheets"))?;
@@ -161,13 +162,14 @@ impl Step<'_> {
         dividends::check(self).map_err(by("dividends"))
     }
 
-    /// Whether one participant holds a uid before and after the epoch.
+    /// Returns whether the same participant holds a uid before and after the epoch.
     fn stays(&self, uid: u32) -> bool {
         let since = |view: &View| view.participants.get(&uid).map(|one| one.registered_at);
         since(self.before).is_some() && since(self.before) == since(self.after)
     }
 
-    /// Table 15 is the computed one, without the uids that operations have vacated since.
+    /// Compares the stored marking table with the computed one, ignoring uids vacated later in the
+    /// epoch.
     fn check_records(&self) -> Result<(), (&'static str, String)> {
         let mut expected = self.now.clone();
         for uid in self.now.participants.keys().filter(|uid| !self.stays(**uid)) {

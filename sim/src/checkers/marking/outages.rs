@@ -3,7 +3,8 @@
 use super::sheets::{MILLION, fold};
 use super::{Check, Step, require};
 
-/// Notes the leader's score in a validator's sheet. Returns the average that the score is added to.
+/// Updates the leader's outage record for a score in a validator's sheet. Returns the moving
+/// average into which that score must be folded.
 pub(super) fn note(step: &mut Step<'_>, validator: u32, reset: bool, old: u64, score: u64) -> u64 {
     let rules = step.now.extensions();
     let Some(payout) = rules.payout.filter(|payout| payout.leader && rules.rules >= 2) else {
@@ -33,7 +34,8 @@ pub(super) fn note(step: &mut Step<'_>, validator: u32, reset: bool, old: u64, s
     old
 }
 
-/// The stored outages are the computed ones. They end with the lead, and with the validator's averages.
+/// Compares the stored outages with the computed ones. An outage is dropped when the leader changes
+/// or the validator's marking record is removed.
 pub(super) fn check(step: &Step<'_>) -> Check {
     let (mut expected, after) = (step.now.outages.clone(), step.after);
     expected.retain(|uid, _| after.leader == step.before.leader && after.records.contains_key(uid));

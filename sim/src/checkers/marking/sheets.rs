@@ -9,7 +9,7 @@ use super::view::{ByUid, MINER, decode};
 use super::{Check, Step, WHOLE, outages, require};
 use crate::checkers::{Key, wire};
 
-/// Kinds of items, and of evidence about the first two.
+/// Item kinds. Evidence about weights or commits carries the same numbers.
 const WEIGHTS: u32 = 1;
 const COMMIT: u32 = 2;
 const REVEAL: u32 = 3;
@@ -18,7 +18,7 @@ const NO_SCORE: u8 = 255;
 pub(super) const MILLION: u64 = 1_000_000;
 const BILLION: u64 = 1_000_000_000;
 
-/// The scores of one task, by miner. A missing line has none.
+/// The scores of one task, by miner. Empty if the task was not scored.
 pub(super) type Line = BTreeMap<u32, i64>;
 
 /// The scores of some tasks of one batch.
@@ -40,7 +40,7 @@ impl Lines {
         }
     }
 
-    /// The number of lines that are not missing.
+    /// Counts the tasks that have scores.
     pub(super) fn present(&self) -> u64 {
         self.lines.iter().filter(|line| !line.is_empty()).count() as u64
     }
@@ -51,10 +51,10 @@ impl Lines {
 pub(super) struct Revealed {
     pub(super) epoch: u64,
     pub(super) element: Key,
-    /// The parameter `marks` of its epoch.
+    /// The value of the `marks` parameter in the sheet's epoch.
     pub(super) count: u32,
     pub(super) own: Option<Lines>,
-    /// By author: the seed, and the marks.
+    /// The task seed and the marks, by author.
     pub(super) marks: BTreeMap<u32, (Key, Lines)>,
     service: BTreeMap<u32, u8>,
     reset: bool,
@@ -105,7 +105,8 @@ impl Step<'_> {
     }
 }
 
-/// Steps 1 to 3 of the ledger, up to the comparisons. Plain weights do not exist while those are made.
+/// Replays steps 1 to 3 of the ledger's execution, which precede the comparisons. Plain weights are
+/// not applied, since marking requires commit-reveal.
 pub(super) fn execute(step: &mut Step<'_>) -> Check {
     punish(step);
     let mut reveals: Vec<proto::WeightReveal> = step.bodies(REVEAL);
@@ -204,13 +205,13 @@ fn apply(step: &mut Step<'_>, uid: u32, sheet: &Revealed) -> ByUid {
     weights
 }
 
-/// An average, in billionths, after one more score, in millionths.
+/// Folds a score in millionths into a moving average in billionths.
 pub(super) fn fold(average: u64, score: u64, alpha: u32) -> u64 {
     let alpha = u64::from(alpha);
     (average * (MILLION - alpha) / MILLION + alpha * score / 1_000).min(BILLION)
 }
 
-/// Steps 1 to 3 of `docs/spec/tasks.md`, "Weights".
+/// Derives weights from score averages (`docs/spec/tasks.md`, "Weights", steps 1 to 3).
 pub(in crate::checkers) fn weights(averages: &ByUid, power: u32, limit: u64) -> ByUid {
     let raised = |average: u64| (1..power).fold(average, |value, _| value * average / BILLION);
     let mut values: ByUid = averages.iter().map(|(uid, one)| (*uid, raised(*one))).collect();
@@ -231,7 +232,8 @@ pub(in crate::checkers) fn weights(averages: &ByUid, power: u32, limit: u64) -> 
     values
 }
 
-/// The vectors of validators with a sheet are the stored ones, as far as no later step changed them.
+/// Compares the weights derived from each sheet with the stored ones, except for uids that a later
+/// step changed.
 pub(super) fn check_weights(step: &Step<'_>) -> Check {
     // Plain weights and a change of role set `seed_epoch` to this epoch.
     let is_settled =

@@ -1,4 +1,5 @@
-//! Values worked out by hand from the specification. The injected bugs show that each checker objects.
+//! Tests against values derived from the specification. Injected bugs test that each checker
+//! detects violations.
 
 use ganglion_types::proto::{self, Measure};
 use prost::Message as _;

@@ -8,7 +8,7 @@ use prost::Message;
 use super::WHOLE;
 use crate::checkers::ledger::{Rows, table};
 
-/// Tables, and the key of the `LeadRow`.
+/// Ledger table numbers, followed by the key of the `LeadRow`.
 const CHAIN: u8 = 1;
 const PARTICIPANTS: u8 = 3;
 const WEIGHTS: u8 = 4;
@@ -17,11 +17,10 @@ const FORMER: u8 = 11;
 const PARAMETERS: u8 = 12;
 const MARKING: u8 = 15;
 const LEAD: u8 = 3;
-/// Roles.
+/// Participant roles.
 const VALIDATOR: u32 = 1;
 pub(super) const MINER: u32 = 2;
 
-/// Numbers by uid.
 pub(super) type ByUid = BTreeMap<u32, u64>;
 
 pub(super) fn decode<T: Message + Default>(bytes: &[u8]) -> T {
@@ -36,7 +35,7 @@ fn by_uid(uids: Vec<u32>, values: Vec<u32>) -> ByUid {
     uids.into_iter().zip(values.into_iter().map(u64::from)).collect()
 }
 
-/// The sums of an author and a marker.
+/// The decaying sums of the comparisons between one author and one marker.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Sums {
     pub(super) due: u64,
@@ -45,13 +44,13 @@ pub(super) struct Sums {
     pub(super) chance: u64,
 }
 
-/// A row of table 15.
+/// A validator's row in the marking table.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Record {
     pub(super) since: u64,
     pub(super) completion: u64,
     pub(super) averages: ByUid,
-    /// By marker.
+    /// The comparison sums, by marker uid.
     pub(super) pairs: BTreeMap<u32, Sums>,
 }
 
@@ -80,20 +79,20 @@ pub(super) struct View {
     pub(super) rules: proto::Hyperparameters,
     pub(super) participants: BTreeMap<u32, proto::ParticipantRow>,
     pub(super) weights: BTreeMap<u32, ByUid>,
-    /// The parameter `marks` of each open commit, by uid and epoch.
+    /// The `marks` parameter in force for each unrevealed commit, by uid and epoch.
     pub(super) commits: BTreeMap<(u32, u64), u32>,
     pub(super) records: BTreeMap<u32, Record>,
     pub(super) leader: Option<u32>,
-    /// Of the leader, by validator.
+    /// The leader's outages, by the validator that saw them.
     pub(super) outages: BTreeMap<u32, proto::Outage>,
-    /// Successors by former hotkey.
+    /// The new key of each rotated hotkey.
     former: BTreeMap<Vec<u8>, Vec<u8>>,
-    /// Of the last epoch, with `[payout]`.
+    /// The last epoch's incentives, which are stored only under `[payout]`.
     incentives: ByUid,
 }
 
 impl View {
-    /// Only the rules, if they have no table `[marking]`.
+    /// Decodes a state. Without a `[marking]` table, only the rules are decoded.
     pub(super) fn of(rows: &Rows) -> Self {
         let row = |key| rows.get(&key).map(Vec::as_slice).unwrap_or_default();
         let parameters: proto::ParametersRow = decode(row((PARAMETERS, Vec::new())));
@@ -123,7 +122,7 @@ impl View {
         }
     }
 
-    /// The table `[marking]`, unless `marks` is 0.
+    /// Returns the `[marking]` table, unless `marks` is 0.
     pub(super) fn marking(&self) -> Option<proto::Marking> {
         self.rules.marking.filter(|table| table.marks > 0)
     }
@@ -138,7 +137,7 @@ impl View {
         payout.leader || payout.burn > 0 || payout.burn_uid.is_some()
     }
 
-    /// The uid of a hotkey or of its successor.
+    /// Returns the uid of a hotkey, following key rotations.
     pub(super) fn uid_behind(&self, hotkey: &[u8]) -> Option<u32> {
         let mut hotkeys =
             std::iter::successors(Some(hotkey), |one| self.former.get(*one).map(Vec::as_slice));
@@ -152,14 +151,14 @@ impl View {
         all.filter(|(_, one)| one.permit && one.role == VALIDATOR && one.stake > 0)
     }
 
-    /// The stake of the members that are active in an epoch.
+    /// Returns the stake of each member that is active in an epoch.
     pub(super) fn active(&self, epoch: u64) -> ByUid {
         let cutoff = self.rules.activity_cutoff;
         let active = self.members().filter(|(_, one)| one.last_update + cutoff >= epoch);
         active.map(|(uid, one)| (uid, one.stake)).collect()
     }
 
-    /// Each miner's last payment; 1 if none was paid.
+    /// Returns each miner's last payment, or 1 for all if no miner was paid.
     pub(super) fn payments(&self) -> ByUid {
         let miners = self.participants.iter().filter(|(_, one)| one.role == MINER);
         let payment = |(uid, one): (&u32, &proto::ParticipantRow)| {
