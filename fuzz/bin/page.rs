@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::path::Path;
 
-/// What one target did in all runs.
+/// One target's totals over all runs.
 #[derive(Default)]
 struct Done {
     seconds: u64,
@@ -103,7 +103,7 @@ fn main() -> std::io::Result<()> {
     let mut files: Vec<_> = std::fs::read_dir(Path::new(&folder))?
         .map(|entry| entry.map(|entry| entry.path()))
         .collect::<Result<_, _>>()?;
-    // By the second in which they began.
+    // The file names start with the run's start time, so this sorts chronologically.
     files.sort();
     let mut page = Page::default();
     for file in files {

@@ -15,7 +15,7 @@ fn main() -> std::io::Result<()> {
         std::fs::create_dir_all(&folder)?;
         for entry in std::fs::read_dir(&folder)? {
             let path = entry?.path();
-            // What a fuzzer found stays.
+            // Remove only generated seeds, and keep the inputs that a fuzzer found.
             if path.file_name().is_some_and(|name| name.to_string_lossy().starts_with("seed-")) {
                 std::fs::remove_file(path)?;
             }

@@ -1,7 +1,7 @@
 //! Applies small edits to a valid file, so that inputs get past the format checks.
 
-/// Applies the edits that `script` spells to `valid`: five bytes each, three of position, one of what
-/// is done and one of how. What is left of the script is dropped.
+/// Applies up to 64 edits to a copy of `valid`. Each takes five bytes of `script`: a three-byte
+/// position, an operation and an operand. Trailing bytes are ignored.
 #[must_use]
 pub fn edited(valid: &[u8], script: &[u8]) -> Vec<u8> {
     let mut bytes = valid.to_vec();

@@ -13,29 +13,29 @@ pub mod targets;
 
 pub use targets::{LEFT_OUT, TARGETS};
 
-/// Bytes of an input, at most: more than any single message needs to show a fault of form.
+/// The maximum input size, which is enough to expose a format error in any single message.
 pub const INPUT_BYTES_MAX: usize = 64 << 10;
 
-/// One thing that is fed.
+/// A fuzz target.
 #[derive(Clone, Copy, Debug)]
 pub struct Target {
-    /// Its name, and its folder in `corpus/`.
+    /// The target's name, which is also its folder in `corpus/`.
     pub name: &'static str,
-    /// Where such bytes come from.
+    /// Where a node receives this kind of input from.
     pub source: &'static str,
-    /// Panics if a property does not hold.
+    /// Runs one input, and panics if a property is violated.
     pub run: fn(&[u8]),
-    /// Bytes that may be held at once while it runs, whatever the input.
+    /// The limit on peak allocated bytes, for any input.
     pub memory: usize,
 }
 
-/// The target of that name.
+/// Looks up a target by name.
 #[must_use]
 pub fn target(name: &str) -> Option<&'static Target> {
     TARGETS.iter().find(|target| target.name == name)
 }
 
-/// Runs a target and holds it to its bound of memory.
+/// Runs a target on one input, and panics if it exceeds its memory limit.
 pub fn run(target: &Target, bytes: &[u8]) {
     let held = memory::most_held(|| (target.run)(bytes));
     assert!(

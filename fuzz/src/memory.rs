@@ -4,7 +4,7 @@
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::cell::Cell;
 
-/// The system's allocator, which counts per thread.
+/// Wraps the system allocator to count the allocated bytes of each thread.
 struct Counting;
 
 thread_local! {
@@ -13,7 +13,7 @@ thread_local! {
 }
 
 fn count(change: isize) {
-    // Gone while a thread ends: nothing is measured there.
+    // The thread-locals may be unavailable while a thread exits, when nothing is measured.
     let _ = HELD.try_with(|held| {
         let now = held.get() + change;
         held.set(now);
@@ -25,7 +25,7 @@ fn signed(bytes: usize) -> isize {
     isize::try_from(bytes).unwrap_or(isize::MAX)
 }
 
-// SAFETY: every call goes to the system's allocator as it came; counting touches no memory of it.
+// SAFETY: every call is forwarded unchanged to the system allocator, and counting never allocates.
 unsafe impl GlobalAlloc for Counting {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         count(signed(layout.size()));
@@ -46,7 +46,7 @@ unsafe impl GlobalAlloc for Counting {
 #[global_allocator]
 static ALLOCATOR: Counting = Counting;
 
-/// Bytes that this thread held at once during the call, beyond what it held before.
+/// Returns the peak number of additional bytes that this thread had allocated during `call`.
 pub fn most_held(call: impl FnOnce()) -> usize {
     let before = HELD.get();
     MOST.set(before);

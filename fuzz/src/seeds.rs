@@ -6,17 +6,18 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 use std::io::Write as _;
 
-/// Targets that take more memory than this also take more time.
+/// Targets with a higher memory limit than this are slow, so tests run fewer mutations on them.
 pub const LIGHT: usize = 32 << 20;
 
 const TYPES: &str = include_str!("../../types/frozen/encodings.txt");
 const CONSENSUS: &str = include_str!("../../consensus/frozen/encodings.txt");
 const CHAIN: &str = include_str!("../../chain/frozen/encodings.txt");
-/// Questions to a node of an EVM chain and its answers, with an empty line between two; of the first line of each the bytes.
+/// Recorded exchanges with an EVM node, separated by blank lines. Each has the query in hex,
+/// followed by one response per line.
 const EVM: &str = include_str!("../recorded/evm.txt");
 const STORAGE: &str = include_str!("../../storage/frozen/encodings.txt");
 
-/// Names of frozen encodings, each ending here in the folder of a target.
+/// Maps each frozen encoding to the target that it seeds. A name that ends in `/` is a prefix.
 const FROZEN: &[(&str, &str)] = &[
     ("anchor_payload_one_epoch", "anchor_payload"),
     ("anchor_payload_five_epochs", "anchor_payload"),
@@ -51,11 +52,11 @@ const FROZEN: &[(&str, &str)] = &[
     ("item/peer_record", "peer_record"),
 ];
 
-/// What is in a message of agreement, in the order of the target's first byte.
+/// The kinds of agreement messages, indexed by the first input byte of `agreement_part`.
 const PARTS: [&str; 4] =
     ["agreement/vote", "agreement/proposal", "agreement/polka", "agreement/round_certificate"];
 
-/// Files of a data directory.
+/// Maps each frozen storage file to the target that it seeds.
 const FILES: &[(&str, &str)] = &[
     ("certificates.log/whole", "certificate_log"),
     ("certificates.log/cuts", "certificate_log"),
@@ -81,7 +82,7 @@ fn put(seeds: &mut Seeds, target: &'static str, bytes: impl Into<Vec<u8>>) {
 fn frozen(seeds: &mut Seeds) {
     for (name, bytes) in encodings(TYPES).chain(encodings(CONSENSUS)).chain(encodings(CHAIN)) {
         if name == "anchor_payload_one_epoch" {
-            // Behind number, time, link and hotkey, before the signature, which is none.
+            // Wrap the payload in an entry whose number, time, link, hotkey and signature are zero.
             let entry = [&[0; 80][..], &bytes, &[0; 64]].concat();
             put(seeds, "anchor_outbox", entry.clone());
             put(seeds, "anchor_entry", entry);
@@ -96,7 +97,7 @@ fn frozen(seeds: &mut Seeds) {
             }
         }
         if let Some(at) = PARTS.iter().position(|part| *part == name) {
-            // Behind the tag and the length of the message that it comes in.
+            // Skip the tag and length of the enclosing message.
             let tag = bytes.iter().skip(1).take_while(|byte| **byte >= 0x80).count() + 2;
             let part = u8::try_from(at).unwrap_or(0);
             put(seeds, "agreement_part", [&[part][..], &bytes[tag..]].concat());
@@ -112,7 +113,7 @@ fn frozen(seeds: &mut Seeds) {
             put(seeds, target, bytes.clone());
         }
         if name.starts_with("watermark/") {
-            // The two slots lie a page apart.
+            // The watermark's two slots are one page apart.
             slots.resize(slots.len().next_multiple_of(4_096), 0);
             slots.extend_from_slice(&bytes);
         }
@@ -121,7 +122,8 @@ fn frozen(seeds: &mut Seeds) {
     put(seeds, "sheet", crate::targets::sheet::honest_sheet());
 }
 
-/// The item for the topics it may come by, and its body by itself.
+/// Adds seeds derived from an item: its gossip message, its bare body and, for operations, HTTP
+/// requests.
 fn bodies(seeds: &mut Seeds, name: &str, bytes: &[u8]) {
     use ganglion_types::{Canonical as _, Item};
     let Ok(item) = Item::from_bytes(bytes, 1 << 20) else { return };
@@ -166,7 +168,7 @@ fn gzip(text: &str) -> Vec<u8> {
     out.write_all(text.as_bytes()).and_then(|()| out.finish()).unwrap_or_default()
 }
 
-/// Nothing random: equal calls give equal bytes.
+/// Generates deterministic pseudorandom bytes.
 fn noise(seed: u64, length: usize) -> Vec<u8> {
     let mut state = seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1;
     let mut out = Vec::with_capacity(length);
@@ -220,7 +222,8 @@ fn text(seeds: &mut Seeds) {
     }
 }
 
-/// Epochs of a chain, whole and as a node keeps or sends them.
+/// Adds seeds for the targets that take certified epochs, data directories and slashing-protection
+/// data.
 fn chain(seeds: &mut Seeds) {
     use crate::targets::{chain, cuts};
     for first in [1, 3] {
@@ -233,7 +236,7 @@ fn chain(seeds: &mut Seeds) {
     for file in 0..3 {
         put(seeds, "old_directory", [file]);
     }
-    // Each file as it is.
+    // Select each file, with no edits.
     for file in 0..8 {
         put(seeds, "directory_edited", [file]);
     }
@@ -252,7 +255,7 @@ fn chain(seeds: &mut Seeds) {
     put(seeds, "signing_history", serde_json::to_vec(&file).unwrap_or_default());
 }
 
-/// All seeds, by target.
+/// Generates all seeds, keyed by target.
 #[must_use]
 pub fn all() -> BTreeMap<&'static str, Vec<Vec<u8>>> {
     let mut seeds = Seeds::new();

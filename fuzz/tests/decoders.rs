@@ -29,9 +29,10 @@ const CRATES: &[&str] = &[
     "node/api",
     "node/config",
 ];
-/// A function of one of these names decodes, and so does one of them with more behind an underscore.
+/// A function counts as a decoder if it has one of these names, optionally followed by `_` and a
+/// suffix.
 const NAMES: [&str; 6] = ["decode", "parse", "from_bytes", "from_hex", "from_rows", "from_text"];
-/// A function that calls one of these decodes.
+/// A function also counts as a decoder if it contains one of these calls.
 const CALLS: [&str; 13] = [
     "Multiaddr = text.parse",
     "::from_proto(",
@@ -47,7 +48,7 @@ const CALLS: [&str; 13] = [
     "read_bytes(",
     "read_to_end(",
 ];
-/// Targets that feed what works on decoded values, or values that the target itself makes.
+/// Targets that test computations on generated values, and so cover no decoder.
 const NO_DECODER: [&str; 3] = ["yuma", "execute", "inclusion"];
 
 fn root() -> PathBuf {
@@ -65,7 +66,7 @@ fn sources(folder: &Path, out: &mut Vec<PathBuf>) {
     }
 }
 
-/// The word that begins here.
+/// Returns the identifier at the start of `text`.
 fn word(text: &str) -> &str {
     let end = text.find(|c: char| !c.is_alphanumeric() && c != '_').unwrap_or(text.len());
     &text[..end]
@@ -77,7 +78,7 @@ fn after<'a>(line: &'a str, mark: &str) -> Option<&'a str> {
     before.is_none_or(|c| !c.is_alphanumeric() && c != '_').then(|| word(&line[at + mark.len()..]))
 }
 
-/// The type of an `impl` block, without its parameters.
+/// Returns the type that an `impl` line names, without its generic parameters.
 fn type_of(line: &str) -> Option<&str> {
     let rest = line.strip_prefix("impl")?;
     let rest = match rest.strip_prefix('<') {
@@ -88,7 +89,7 @@ fn type_of(line: &str) -> Option<&str> {
     Some(word(rest))
 }
 
-/// Every place in a source file that decodes: a type, or a function with its type in front.
+/// Finds the decoders in a source file, as `Type`, `function` or `Type::function`.
 fn places(text: &str) -> BTreeSet<String> {
     let (mut kind, mut function, mut derives, mut test) = ("", "", false, false);
     let mut found = BTreeSet::new();
@@ -102,7 +103,7 @@ fn places(text: &str) -> BTreeSet<String> {
         } else if line.starts_with('}') {
             (kind, test) = ("", false);
         }
-        // Tests read what they have written.
+        // Skip test modules, which decode only their own data.
         test |= line.starts_with("mod tests {");
         if test {
             continue;
@@ -131,7 +132,7 @@ fn places(text: &str) -> BTreeSet<String> {
             found.insert(full(kind, function));
         }
     }
-    // A type that a macro defines has no name here.
+    // Types defined by a macro have no name in the source.
     found.into_iter().map(|name| if name.is_empty() { "macro".into() } else { name }).collect()
 }
 
@@ -145,7 +146,7 @@ fn in_the_sources() -> BTreeSet<(String, String)> {
     let mut found = BTreeSet::new();
     for path in files {
         let name = path.strip_prefix(root()).unwrap().to_string_lossy().replace('\\', "/");
-        // Tests, and what exists for these targets only.
+        // Skip tests and the code that exists only for fuzzing.
         if ["tests.rs", "/fuzzing.rs"].iter().any(|end| name.ends_with(end))
             || name.contains("/tests/")
         {
@@ -157,7 +158,8 @@ fn in_the_sources() -> BTreeSet<(String, String)> {
     found
 }
 
-/// Lines `TARGET… < FILE PLACE…`, or `- REASON < FILE PLACE…` for what no stranger's bytes reach.
+/// Parses `decoders.txt`. Lines are `TARGET… < FILE PLACE…`, or `- REASON < FILE PLACE…` for
+/// decoders that get no untrusted input.
 fn in_the_table() -> Table {
     let text = std::fs::read_to_string(root().join("fuzz/decoders.txt")).unwrap();
     let mut table = Table::new();

@@ -1,4 +1,4 @@
-//! Every target over its corpus, without any fuzzer.
+//! Replays every target's corpus without a fuzzer.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -20,7 +20,7 @@ fn files(folder: &Path) -> BTreeMap<String, Vec<u8>> {
         .collect()
 }
 
-/// Every file below a folder.
+/// Collects all files under a folder, recursively.
 fn walk(folder: &Path, out: &mut BTreeSet<PathBuf>) {
     for entry in std::fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();
@@ -41,7 +41,7 @@ fn every_kept_input_holds() {
         let files = files(&corpus().join(target.name));
         assert!(!files.is_empty(), "{} has no input", target.name);
         for (name, bytes) in files {
-            // The name of the file is what one needs if this ends in an abort.
+            // Print the name first, in case the input aborts the process.
             eprintln!("{}/{name}", target.name);
             run(target, &bytes);
             left.remove(&corpus().join(target.name).join(&name));
@@ -50,12 +50,12 @@ fn every_kept_input_holds() {
     assert!(left.is_empty(), "in the corpus, and fed to no target: {left:?}");
 }
 
-/// Cut short, and with a byte changed at every place of the first kilobyte.
+/// Truncates each seed and flips a bit, at regular positions in its first kilobyte.
 #[test]
 fn so_does_every_seed_with_a_byte_changed_or_cut() {
     for (name, seeds) in seeds::all() {
         let target = target(name).expect("seeds are of targets");
-        // Each run of these takes milliseconds; the fuzzer goes further.
+        // Heavy targets take milliseconds per input, so test fewer positions.
         let step = if target.memory > seeds::LIGHT { 97 } else { 7 };
         for seed in seeds.iter().take(4) {
             for at in (0..seed.len().min(1_024)).step_by(step) {

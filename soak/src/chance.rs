@@ -1,7 +1,6 @@
 //! Seeded random numbers: `SplitMix64` (Steele, Lea, Flood: Fast splittable pseudorandom number
 //! generators, OOPSLA 2014).
 
-/// A generator.
 #[derive(Debug)]
 pub(crate) struct Chance(u64);
 
@@ -14,12 +13,12 @@ impl Chance {
         ganglion_types::splitmix::next(&mut self.0)
     }
 
-    /// Below `end`, 0 if that is 0.
+    /// Draws a number below `end`, or 0 if `end` is 0.
     pub(crate) fn below(&mut self, end: u64) -> u64 {
         self.next().checked_rem(end).unwrap_or(0)
     }
 
-    /// A place in a list of so many.
+    /// Draws an index into a list of length `len`.
     pub(crate) fn index(&mut self, len: usize) -> usize {
         usize::try_from(self.below(u64::try_from(len).unwrap_or(0))).unwrap_or(0)
     }

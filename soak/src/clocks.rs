@@ -1,4 +1,5 @@
-//! Wall clocks that jump and drift, by libfaketime; the monotonic clock stays true, as on real machines.
+//! Makes wall clocks jump and drift with libfaketime. Monotonic clocks are unaffected, as on real
+//! machines.
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
@@ -14,7 +15,7 @@ use crate::figures::{millis, spread};
 use crate::history::History;
 use crate::report::Report;
 
-/// Where Debian and others put the library.
+/// The paths at which distributions install libfaketime.
 const LIBRARY: [&str; 4] = [
     "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1",
     "/usr/lib/aarch64-linux-gnu/faketime/libfaketimeMT.so.1",
@@ -22,8 +23,8 @@ const LIBRARY: [&str; 4] = [
     "/usr/lib64/faketime/libfaketimeMT.so.1",
 ];
 
-/// What happens to clocks, and whether to all nodes or to one validator. The first
-/// [`QUICK`] are the quick set.
+/// Each case's name, its clock, and whether it applies to all nodes or to one validator. The quick
+/// set runs the first [`QUICK`] cases.
 const CASES: [(&str, Clock, bool); 11] = [
     ("one, 10 s ahead", Clock::Ahead(10), false),
     ("one, 1 h behind", Clock::Ahead(-3600), false),
@@ -40,24 +41,25 @@ const CASES: [(&str, Clock, bool); 11] = [
 
 const QUICK: usize = 6;
 
-/// A clock that is wrong by less may be right: what a write to a log takes.
+/// The tolerance of a measured clock offset, which allows for the latency of a log write.
 const WRONG_MS: i64 = 500;
 
-/// How a wall clock is set.
+/// A setting of a node's wall clock.
 #[derive(Clone, Copy, Debug)]
 enum Clock {
-    /// By so many seconds, at the true rate.
+    /// Offset by this many seconds, at the normal rate.
     Ahead(i64),
-    /// By 5 %, counted from the start of the process: so it begins with a jump.
+    /// Runs 5 % fast. The drift counts from the start of the process, so the clock first jumps.
     Fast,
-    /// As much the other way.
+    /// Runs 5 % slow, with the same initial jump backwards.
     Slow,
 }
 
 impl Clock {
     const RIGHT: Self = Self::Ahead(0);
 
-    /// In the words of libfaketime, which keeps the last rate unless it is told another.
+    /// Formats the setting for libfaketime. The rate is always given, since it would otherwise keep
+    /// the previous one.
     fn faketime(self) -> String {
         match self {
             Self::Ahead(seconds) => format!("{seconds:+} x1"),
@@ -66,7 +68,7 @@ impl Clock {
         }
     }
 
-    /// Whether a clock that is set so can be seen that far ahead.
+    /// Returns whether a measured offset is consistent with this setting.
     const fn explains(self, ahead_ms: i64) -> bool {
         match self {
             Self::Ahead(seconds) => (ahead_ms - seconds * 1_000).abs() < WRONG_MS,
@@ -76,17 +78,17 @@ impl Clock {
     }
 }
 
-/// What a case showed, over its rounds.
+/// The measurements of one case over all its rounds.
 #[derive(Debug, Default)]
 struct Seen {
     epochs: u64,
-    /// What `/readyz` of a node with a wrong clock said.
+    /// The reasons that `/readyz` reported on a node with a wrong clock.
     reasons: Vec<String>,
-    /// From mending to the next new epoch on the node that was last, in milliseconds.
+    /// Milliseconds from restoring the clocks until every node had a new epoch.
     healed: Vec<u64>,
 }
 
-/// Makes `--count` clocks wrong, case by case, for four epochs each.
+/// Runs `--count` rounds of four epochs each, cycling through the cases.
 pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     let Some(library) = LIBRARY.iter().find(|path| PathBuf::from(path).exists()) else {
         bail!("there is no libfaketime: on Debian, apt-get install libfaketime");
@@ -189,12 +191,12 @@ fn one(
     Ok(())
 }
 
-/// How far a node's clock is ahead, in milliseconds, by the last line of its log: the time in it, and that of the file, which
-/// is this machine's. Nothing if it is older than `since`.
+/// Measures a node's clock offset in milliseconds, by comparing the timestamp of its last log line
+/// with the file's modification time. Returns `None` if the log has not changed after `since`.
 fn ahead(log: &Path, since: SystemTime) -> Option<i64> {
     let written = || std::fs::metadata(log).and_then(|file| file.modified()).ok();
     let (before, text) = (written()?, std::fs::read_to_string(log).ok()?);
-    // A line that came meanwhile would be held against the time of another.
+    // If a line was appended during the read, it would not match the modification time.
     if before <= since || written()? != before {
         return None;
     }
@@ -207,7 +209,7 @@ fn file(cluster: &Cluster, at: usize) -> PathBuf {
     cluster.layout.dir().join(format!("{}.clock", cluster.nodes[at].record.name))
 }
 
-/// Written beside and moved: it is read at every look at the clock.
+/// Replaces a node's clock file atomically, since libfaketime rereads it on every clock access.
 fn set(cluster: &Cluster, at: usize, clock: Clock) -> anyhow::Result<()> {
     let file = file(cluster, at);
     let beside = file.with_extension("new");

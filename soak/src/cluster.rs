@@ -20,10 +20,10 @@ use ganglion::{config, files, manifest, units};
 use crate::routers::{self, Place};
 use crate::{Options, namespaces};
 
-/// How often a condition is looked at.
+/// The interval between two polls of a condition.
 pub(crate) const LOOK: Duration = Duration::from_millis(20);
 
-/// Of which nodes a subnet is made.
+/// The node counts and epoch length of a subnet.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Size {
     pub(crate) validators: u64,
@@ -36,23 +36,23 @@ impl Size {
     pub(crate) const SMALL: Self = Self { validators: 4, miners: 2, epoch_ms: 3_000 };
 }
 
-/// Where the nodes of a subnet are.
+/// The network topology of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Net {
-    /// All on this machine's loopback.
+    /// All nodes use this machine's loopback interface.
     Loopback,
-    /// Each in a network namespace, on one bridge.
+    /// Each node has a network namespace, and all share one bridge.
     Bridge,
-    /// Each in a network namespace, some behind routers.
+    /// Each node has a network namespace, and some are behind NAT routers.
     Routers(Vec<Place>),
 }
 
-/// One machine of the subnet: its directory, and its process while it runs.
+/// One node of the cluster, with its process while it runs.
 #[derive(Debug)]
 pub(crate) struct Node {
     pub(crate) record: NodeRecord,
     process: Option<Child>,
-    /// When its last process was started.
+    /// The time of the node's latest start.
     started: Option<Instant>,
 }
 
@@ -64,17 +64,17 @@ pub(crate) struct Cluster {
     pub(crate) epoch_ms: u64,
     pub(crate) binary: PathBuf,
     net: Net,
-    /// Removed with the cluster, unless it is to be kept.
+    /// The temporary directory, which is deleted on drop unless [`Self::keep`] was called.
     temporary: Option<tempfile::TempDir>,
 }
 
 impl Cluster {
-    /// Makes keys, manifest and directories; nothing runs yet.
+    /// Creates the keys, manifest and directories of a cluster, without starting any node.
     pub(crate) fn new(options: &Options, name: &str, size: Size) -> anyhow::Result<Self> {
         Self::make(options, name, size)
     }
 
-    /// The same with a network namespace for each node; this program must be inside.
+    /// Creates a cluster with a network namespace for each node. Call [`namespaces::enter`] first.
     pub(crate) fn in_namespaces(options: &Options, name: &str, size: Size) -> anyhow::Result<Self> {
         let mut cluster = Self::make(options, name, size)?;
         namespaces::build(cluster.nodes.len())?;
@@ -83,7 +83,8 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// The same with some nodes behind routers: `places` says where each is by its role.
+    /// Creates a cluster in namespaces with some nodes behind NAT. `places` maps the nodes' roles
+    /// to their positions.
     pub(crate) fn behind_routers(
         options: &Options,
         name: &str,
@@ -99,7 +100,7 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// A cluster on loopback that has a directory and no nodes yet.
+    /// Creates a loopback cluster that has a directory but no nodes.
     pub(crate) fn empty(options: &Options, name: &str, epoch_ms: u64) -> anyhow::Result<Self> {
         let binary = binary(options)?;
         let (dir, temporary) = match &options.dir {
@@ -172,24 +173,24 @@ impl Cluster {
         Ok(())
     }
 
-    /// Places of the nodes that have a role.
+    /// Returns the indices of the nodes with this role.
     pub(crate) fn all(&self, role: Role) -> Vec<usize> {
         let nodes = self.nodes.iter().enumerate();
         nodes.filter(|(_, node)| node.record.role == role).map(|(at, _)| at).collect()
     }
 
-    /// A node's data directory.
+    /// Returns a node's data directory.
     pub(crate) fn dir(&self, at: usize) -> PathBuf {
         self.layout.node(&self.nodes[at].record.name)
     }
 
-    /// The node's interface, whether it runs or not.
+    /// Returns a client for a node's API. The node need not be running.
     pub(crate) fn client(&self, at: usize) -> anyhow::Result<Client> {
         let NodeRecord { api_port, .. } = self.nodes[at].record;
         Ok(Client::new(&format!("{}:{api_port}", self.control(at)))?)
     }
 
-    /// Where a node listens to others.
+    /// Returns the address on which a node listens for peers.
     fn host(&self, at: usize) -> Ipv4Addr {
         match &self.net {
             Net::Loopback => Ipv4Addr::LOCALHOST,
@@ -198,7 +199,7 @@ impl Cluster {
         }
     }
 
-    /// Where its API is.
+    /// Returns the address of a node's API.
     fn control(&self, at: usize) -> Ipv4Addr {
         match &self.net {
             Net::Routers(_) => routers::control(at),
@@ -210,7 +211,7 @@ impl Cluster {
         (0..self.nodes.len()).try_for_each(|at| self.move_one(at))
     }
 
-    /// Puts the addresses of its namespace into a node's settings.
+    /// Replaces the loopback addresses in a node's settings with those of the namespaces.
     fn move_one(&self, at: usize) -> anyhow::Result<()> {
         let path = self.layout.node(&self.nodes[at].record.name).join(config::FILE_NAME);
         let mut text = std::fs::read_to_string(&path)?;
@@ -226,12 +227,12 @@ impl Cluster {
         Ok(std::fs::write(&path, text)?)
     }
 
-    /// Starts a process that does not run.
+    /// Starts a stopped node.
     pub(crate) fn start(&mut self, at: usize) -> anyhow::Result<()> {
         self.start_with(at, |_| {})
     }
 
-    /// The same with a change to its command, such as an environment.
+    /// Starts a stopped node after `change` has modified its command, for example its environment.
     pub(crate) fn start_with(
         &mut self,
         at: usize,
@@ -253,7 +254,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Ends a process at once, as a crash would.
+    /// Kills a node with SIGKILL and waits for it to exit.
     pub(crate) fn kill(&mut self, at: usize) -> anyhow::Result<()> {
         if let Some(mut child) = self.nodes[at].process.take() {
             child.kill()?;
@@ -262,7 +263,8 @@ impl Cluster {
         Ok(())
     }
 
-    /// Asks a process to end (SIGTERM) and waits for it: how long that took, and how it ended.
+    /// Stops a node with SIGTERM, or with SIGKILL after 30 s. Returns the time taken and the exit
+    /// status.
     pub(crate) fn stop(&mut self, at: usize) -> anyhow::Result<(Duration, ExitStatus)> {
         let mut child = self.nodes[at].process.take().context("it does not run")?;
         let asked = Instant::now();
@@ -281,7 +283,7 @@ impl Cluster {
         }
     }
 
-    /// Kills several: none is waited for before all are hit.
+    /// Kills several nodes at once, signalling all before waiting for any.
     pub(crate) fn kill_all(&mut self, which: &[usize]) -> anyhow::Result<()> {
         for at in which {
             if let Some(child) = self.nodes[*at].process.as_mut() {
@@ -291,23 +293,23 @@ impl Cluster {
         which.iter().try_for_each(|at| self.kill(*at))
     }
 
-    /// The process id of a node that runs.
+    /// Returns the process id of a running node.
     pub(crate) fn pid(&self, at: usize) -> Option<u32> {
         self.nodes[at].process.as_ref().map(Child::id)
     }
 
-    /// How a process ended by itself, if it did.
+    /// Returns the exit status if a node has exited by itself.
     pub(crate) fn ended(&mut self, at: usize) -> Option<String> {
         let status = self.nodes[at].process.as_mut()?.try_wait().ok().flatten()?;
         Some(process::how(status))
     }
 
-    /// What `/readyz` says; `None` while nobody answers.
+    /// Returns a node's `/readyz` response, or `None` if the request fails.
     pub(crate) fn readiness(&self, at: usize) -> Option<Ready> {
         self.client(at).ok()?.readiness().ok()
     }
 
-    /// Waits until something holds of a node.
+    /// Polls a node until a condition is true. Fails if the node exits or the time limit passes.
     pub(crate) fn wait(
         &mut self,
         at: usize,
@@ -331,24 +333,24 @@ impl Cluster {
         Ok(())
     }
 
-    /// Waits until `/readyz` says yes.
+    /// Waits until a node's `/readyz` reports it ready.
     pub(crate) fn wait_ready(&mut self, at: usize, limit: Duration) -> anyhow::Result<()> {
         self.wait(at, limit, "readiness", |client| {
             client.readiness().is_ok_and(|ready| ready.ready)
         })
     }
 
-    /// The time since its last process was started.
+    /// Returns the time since a node's latest start.
     pub(crate) fn age(&self, at: usize) -> Duration {
         self.nodes[at].started.map_or(Duration::ZERO, |started| started.elapsed())
     }
 
-    /// The end of a node's log.
+    /// Returns the last lines of a node's log.
     pub(crate) fn tail(&self, at: usize) -> String {
         process::tail(&self.layout.log(&self.nodes[at].record.name), 15).join("\n")
     }
 
-    /// Leaves the directories where they are: something is to be looked at.
+    /// Keeps the temporary directories, so that a failure can be investigated.
     pub(crate) fn keep(&mut self) {
         if let Some(dir) = self.temporary.take() {
             note(&format!("the nodes' directories stay in {}", dir.keep().display()));
@@ -370,7 +372,7 @@ impl Drop for Cluster {
                 {
                     pause(LOOK);
                 }
-                // It can only fail if the process has ended already.
+                // These fail only if the process has already exited.
                 let _ = child.kill();
                 let _ = child.wait();
             }
@@ -378,7 +380,7 @@ impl Drop for Cluster {
     }
 }
 
-/// The binary under trial.
+/// Returns the path of the `ganglion` binary under test.
 pub(crate) fn binary(options: &Options) -> anyhow::Result<PathBuf> {
     let own = std::env::current_exe().context("this program's own path is not known")?;
     let beside = own.parent().unwrap_or(Path::new(".")).join("ganglion");
@@ -392,13 +394,13 @@ pub(crate) fn binary(options: &Options) -> anyhow::Result<PathBuf> {
     Ok(std::path::absolute(binary)?)
 }
 
-/// Lets time pass: the instant of a blow, or between two looks at a process that tells nobody.
+/// Sleeps, either to time a fault or between polls of another process.
 #[expect(clippy::disallowed_methods, reason = "other processes are waited for")]
 pub(crate) fn pause(time: Duration) {
     std::thread::sleep(time);
 }
 
-/// A line for whoever waits.
+/// Prints a progress line.
 pub(crate) fn note(line: &str) {
     eprintln!("  {line}");
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-/// The smallest value that `percent` of a hundred values do not exceed (nearest rank); none of none.
+/// Returns a percentile by the nearest-rank method, or `None` if there are no values.
 pub(crate) fn percentile(values: &[u64], percent: u64) -> Option<u64> {
     let mut sorted = values.to_vec();
     sorted.sort_unstable();
@@ -11,12 +11,12 @@ pub(crate) fn percentile(values: &[u64], percent: u64) -> Option<u64> {
     sorted.get(usize::try_from(rank - 1).ok()?).copied()
 }
 
-/// Whole milliseconds.
+/// Converts a duration to whole milliseconds.
 pub(crate) fn millis(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// Median, 95th and 99th percentile, and maximum of milliseconds, as a person reads them.
+/// Formats the median, 95th and 99th percentile and maximum of times in milliseconds.
 pub(crate) fn spread(values: &[u64]) -> String {
     let of = |percent| percentile(values, percent).unwrap_or(0);
     let (half, most, nearly_all, all) = (of(50), of(95), of(99), of(100));

@@ -13,16 +13,16 @@ use crate::history::History;
 use crate::process::{processor_ms, resident_mib};
 use crate::report::Report;
 
-/// The one that is watched, and three others. Its further peers are a bootnode and miners.
+/// The number of validators, including the measured one. Its other peers are a bootnode and miners.
 const VALIDATORS: usize = 4;
-/// Long enough for what 50 nodes on one machine do in each to be over before the next.
+/// Long enough for 50 nodes on one machine to finish each epoch's work.
 const EPOCH_MS: u64 = 30_000;
-/// How often `/metrics` is asked for.
+/// The number of timed `/metrics` requests.
 const SCRAPES: usize = 20;
-/// What an idle node may hold, the bound that floods have too.
+/// The limit on an idle node's resident memory, the same as under floods.
 const MEMORY_MIB: u64 = 256;
 
-/// Looks at a validator with 6 peers, then at one with `--count`.
+/// Measures a validator with 6 peers, and then one with `--count` peers.
 pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     let many = options.rounds(12, 50).max(VALIDATORS);
     let watched = Duration::from_secs(if options.long { 60 } else { 10 });
@@ -51,7 +51,7 @@ fn look(
     cluster.wait(at, limit, &format!("{peers} peers"), |client| {
         client.get::<Status>("/v1/status").is_ok_and(|status| status.peers >= peers)
     })?;
-    // What comes with the start of many processes is over then.
+    // Wait one more epoch for the load from starting the nodes to subside.
     let settled = cluster.client(at)?.get::<Status>("/v1/status")?.epoch + 1;
     cluster.wait(at, limit, &format!("epoch {settled}"), |client| {
         client.get::<Status>("/v1/status").is_ok_and(|status| status.epoch >= settled)

@@ -13,19 +13,19 @@ use crate::cluster::{Cluster, LOOK, pause};
 
 /// The default of `history_epochs`.
 const HISTORY_EPOCHS: u64 = 10_000;
-/// Epochs asked for at once.
+/// The page size for listing epochs.
 pub(crate) const PAGE: usize = 100;
-/// Epochs that a running node gets to answer in: it may be busy, or open its store again.
+/// Epoch lengths for which a request is retried, since a node may be busy or reopening its store.
 const PATIENCE: u64 = 10;
 
-/// Whether an epoch is older than the history that a node keeps by default, and its result is gone.
+/// Returns whether a node has pruned an epoch's result, as the default retention allows.
 fn is_pruned(cluster: &Cluster, at: usize, epoch: u64) -> bool {
     let Ok(client) = cluster.client(at) else { return false };
     client.get::<NodeInfo>("/v1/node").is_ok_and(|node| epoch < node.first_epoch)
         && client.get::<Status>("/v1/status").is_ok_and(|now| epoch + HISTORY_EPOCHS <= now.epoch)
 }
 
-/// One epoch, by what must be the same everywhere and for ever.
+/// The values of an epoch that must be equal on all nodes and never change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Fixed {
     cut: String,
@@ -33,38 +33,39 @@ struct Fixed {
     state_root: String,
 }
 
-/// Everything shown so far.
+/// The epochs that nodes have served so far, and any inconsistencies between them.
 #[derive(Debug, Default)]
 pub(crate) struct History {
     epochs: BTreeMap<u64, Fixed>,
-    /// The last epoch that each node has shown, by its place.
+    /// The last epoch that each node has served, by node index.
     shown: BTreeMap<usize, u64>,
     /// The proven result row of one participant in each epoch, with its Merkle path.
     claims: BTreeMap<u64, Value>,
-    /// Nodes that may lack their oldest epochs.
+    /// Nodes whose log was repaired, and which may therefore lack their oldest epochs.
     mended: BTreeSet<usize>,
-    /// From deadline to decision, in milliseconds, by node and epoch.
+    /// Milliseconds from deadline to decision, by node and epoch.
     pub(crate) latencies: BTreeMap<(usize, u64), u64>,
-    /// Rounds after the first that epochs needed.
+    /// The round in which each epoch was decided, counted from 0.
     pub(crate) rounds: BTreeMap<u64, u32>,
-    /// Looks at a node with a process that gave no answer. Asked again later it has to.
+    /// The number of failed polls of running nodes. Only an audit requires a response.
     pub(crate) unanswered: u64,
-    /// What must not be, each told once.
+    /// Descriptions of the inconsistencies found.
     pub(crate) contradictions: Vec<String>,
 }
 
 impl History {
-    /// The newest epoch that any node has shown.
+    /// Returns the newest epoch that any node has served.
     pub(crate) fn newest(&self) -> u64 {
         self.epochs.last_key_value().map_or(0, |(epoch, _)| *epoch)
     }
 
-    /// The certificate log of a node was mended: it may have lost its oldest epochs, which others still have.
+    /// Records that a node's certificate log was repaired, which may have dropped its oldest
+    /// epochs.
     pub(crate) fn was_mended(&mut self, at: usize) {
         self.mended.insert(at);
     }
 
-    /// Asks every node that answers for what is new, and compares it.
+    /// Fetches and compares the new epochs of every node that responds.
     pub(crate) fn look(&mut self, cluster: &Cluster) {
         for at in 0..cluster.nodes.len() {
             let from = self.shown.get(&at).map_or(1, |epoch| epoch + 1);
@@ -73,8 +74,8 @@ impl History {
         }
     }
 
-    /// Asks a node that runs for all that anybody has shown, from the first epoch on: nothing may be gone or changed, and
-    /// no answer is no proof of that.
+    /// Rereads all epochs of a running node. A missing or changed epoch is a failure, and so is a
+    /// node that does not respond.
     pub(crate) fn audit(&mut self, cluster: &Cluster, at: usize) {
         let before = self.shown.get(&at).copied().unwrap_or(0);
         let name = &cluster.nodes[at].record.name;
@@ -89,7 +90,7 @@ impl History {
         }
     }
 
-    /// Whether every node has every epoch since the first, and none proves an offence: all are honest.
+    /// Audits every node, and checks that no cut contains evidence, since all nodes are honest.
     pub(crate) fn audit_all(&mut self, cluster: &Cluster) {
         for at in 0..cluster.nodes.len() {
             self.audit(cluster, at);
@@ -99,7 +100,7 @@ impl History {
         self.contradictions.extend(offences);
     }
 
-    /// Asks a node for a payout proof of every epoch that it has shown. Each must equal the first
+    /// Requests a payout proof for every epoch that a node has served. Each must equal the first
     /// one that any node served.
     pub(crate) fn audit_payouts(&mut self, cluster: &Cluster, at: usize) {
         if let Err(error) = insist(cluster, || self.read_payouts(cluster, at)) {
@@ -108,7 +109,7 @@ impl History {
         }
     }
 
-    /// Like [`Self::audit_payouts`], but returns the first request that fails.
+    /// Like [`Self::audit_payouts`], but returns the error of the first failed request.
     pub(crate) fn read_payouts(&mut self, cluster: &Cluster, at: usize) -> anyhow::Result<()> {
         let (client, validators) = (cluster.client(at)?, cluster.all(Role::Validator));
         let first = match self.mended.contains(&at) {
@@ -135,7 +136,7 @@ impl History {
         self.claims.len()
     }
 
-    /// What the cuts that a node has shown prove, or that it does not say.
+    /// Describes each equivocation in a node's cuts, and any epoch that it fails to serve.
     fn offences(&self, cluster: &Cluster, at: usize) -> Vec<String> {
         let (name, last) = (&cluster.nodes[at].record.name, self.shown.get(&at).copied());
         let mut found = Vec::new();
@@ -162,7 +163,7 @@ impl History {
         found
     }
 
-    /// The last epoch that the node has.
+    /// Fetches and compares a node's epochs starting at `from`, and returns its last epoch.
     fn read(&mut self, cluster: &Cluster, at: usize, from: u64) -> anyhow::Result<u64> {
         let client = cluster.client(at)?;
         let mut next = from;
@@ -204,7 +205,7 @@ impl History {
     }
 }
 
-/// Asks until there is an answer, for as long as is fair.
+/// Retries a request until it succeeds, for up to [`PATIENCE`] epoch lengths.
 pub(crate) fn insist<T>(
     cluster: &Cluster,
     mut ask: impl FnMut() -> anyhow::Result<T>,
@@ -239,7 +240,7 @@ mod tests {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         cluster.nodes.truncate(1);
         cluster.nodes[0].record.api_port = listener.local_addr().unwrap().port();
-        // Patience is counted in epochs.
+        // Shorten the retry timeout, which is measured in epoch lengths.
         cluster.epoch_ms = 1;
         std::thread::spawn(move || {
             for mut stream in listener.incoming().map(Result::unwrap) {

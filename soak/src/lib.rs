@@ -103,13 +103,13 @@ struct Options {
 }
 
 impl Options {
-    /// Rounds of a trial whose quick and long set have so many.
+    /// Returns `--count`, or else the number of rounds of the selected set.
     fn rounds(&self, quick: usize, long: usize) -> usize {
         self.count.unwrap_or(if self.long { long } else { quick })
     }
 }
 
-/// What can be done to a subnet.
+/// A fault trial or measurement.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Subcommand)]
 enum Trial {
     /// No faults: measure the time from an epoch's deadline to its certificate on four nodes
@@ -191,7 +191,8 @@ impl Trial {
     }
 }
 
-/// The program: takes its command line, and says with its exit code whether all held.
+/// Runs the command line. The exit code is 0 if all checks passed, 1 if one failed, and 2 if the
+/// trial could not run.
 #[must_use]
 pub fn run() -> ExitCode {
     if let [_, name, argument] = std::env::args().collect::<Vec<_>>().as_slice()
@@ -210,7 +211,8 @@ pub fn run() -> ExitCode {
     exit_code(name, held)
 }
 
-/// Runs the internal command `name`, with which a trial starts this program again.
+/// Runs an internal command that a trial started as a child process. Returns `None` for any other
+/// name.
 fn run_child(name: &str, argument: &str) -> Option<anyhow::Result<()>> {
     match name {
         "attack" => Some(serde_json::from_str(argument).map_err(Into::into).and_then(Attack::run)),
@@ -231,13 +233,13 @@ fn exit_code(name: &str, held: anyhow::Result<bool>) -> ExitCode {
     }
 }
 
-/// Runs every trial in a process of its own, since some move into namespaces; whether all held.
+/// Runs each trial in its own process, since some enter namespaces. Returns whether all passed.
 fn each(jobs: NonZero<usize>) -> anyhow::Result<bool> {
     let began = Instant::now();
     let waiting = Mutex::new(Trial::EACH.into_iter());
     let worker = || {
         let mut done = Vec::new();
-        // The lock is given back before the trial begins.
+        // The braces release the lock before the trial starts.
         while let Some(trial) = { waiting.lock().ok().and_then(|mut trials| trials.next()) } {
             done.push((trial, alone(trial)));
         }
@@ -259,7 +261,7 @@ fn each(jobs: NonZero<usize>) -> anyhow::Result<bool> {
     done.into_iter().try_fold(true, |held, (_, ended)| Ok(ended?.0 && held))
 }
 
-/// One trial of all, in a process of its own: whether it held, and its seconds.
+/// Runs one trial in a child process. Returns whether it passed, and its duration in seconds.
 fn alone(trial: Trial) -> anyhow::Result<(bool, u64)> {
     let began = Instant::now();
     let place = |one: String| if one == Trial::All.name() { trial.name().to_owned() } else { one };

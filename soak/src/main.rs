@@ -1,4 +1,4 @@
-//! `ganglion-soak`: see the library.
+//! The entry point of `ganglion-soak`.
 
 use std::process::ExitCode;
 

@@ -1,12 +1,13 @@
-//! A network of namespaces: each node has an address of its own, and firewall rules can drop its incoming traffic.
+//! A network of namespaces: each node has its own address, and firewall rules can drop its incoming
+//! traffic.
 //!
 //! ```text
 //!  parent namespace: bridge 10.77.0.254 ── veth ── node 1: 10.77.0.1, nft input
 //!        this program                   └─ veth ── node 2: 10.77.0.2, nft input
 //! ```
-//! All of it lives in user, mount and network namespaces that this program enters before anything else
-//! (`unshare`), so no root is needed, nothing of the machine's own network or file systems is touched, and everything is
-//! gone with the last process. A trial that only mounts leaves the network as it is.
+//! This program first enters new user, mount and network namespaces with `unshare`. It therefore
+//! needs no root, never touches the machine's network or mounts, and leaves nothing behind. A trial
+//! that needs only mounts stays in the machine's network namespace.
 
 use std::net::Ipv4Addr;
 use std::os::unix::process::CommandExt as _;
@@ -14,28 +15,28 @@ use std::process::Command;
 
 use anyhow::{Context as _, bail};
 
-/// Set in the process that runs inside.
+/// The environment variable that marks a process as already inside the namespaces.
 const INSIDE: &str = "GANGLION_SOAK_INSIDE";
 
-/// Where the parent namespace, and so this program, is reached.
+/// This program's address on the bridge.
 const PARENT: &str = "10.77.0.254/24";
 
-/// The address of a node by its place.
+/// Returns the address of the node with this index.
 pub(crate) fn address(at: usize) -> Ipv4Addr {
     Ipv4Addr::new(10, 77, 0, u8::try_from(at + 1).unwrap_or(u8::MAX))
 }
 
-/// Name of a node's namespace.
+/// Returns the name of a node's network namespace.
 pub(crate) fn name(at: usize) -> String {
     format!("n{at}")
 }
 
-/// What a trial has for itself.
+/// The namespaces that a trial needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Own {
-    /// Network and mounts.
+    /// Network and mount namespaces.
     Network,
-    /// Mounts alone.
+    /// Only a mount namespace.
     Mounts,
 }
 
@@ -54,7 +55,8 @@ impl Own {
         }
     }
 
-    /// What is done inside before this program goes on: `ip` keeps names of namespaces below `/run`.
+    /// Returns the shell command that prepares the namespaces and runs this program. `ip netns`
+    /// needs a writable `/run`.
     const fn first(self) -> &'static str {
         match self {
             Self::Network => "mount -t tmpfs tmpfs /run && exec \"$@\"",
@@ -63,10 +65,10 @@ impl Own {
     }
 }
 
-/// Goes on inside: this process is replaced by one with the same arguments in namespaces of its own.
+/// Re-executes this program in new namespaces, unless it is already inside them.
 ///
 /// # Errors
-/// When it is not inside afterwards: the programs are missing, or namespaces are forbidden here.
+/// A required program is missing, or the system forbids user namespaces.
 pub(crate) fn enter(own: Own) -> anyhow::Result<()> {
     if std::env::var_os(INSIDE).is_some() {
         return Ok(());
@@ -90,12 +92,12 @@ pub(crate) fn enter(own: Own) -> anyhow::Result<()> {
     Err(error).context("cannot enter namespaces; does this system allow them to users?")
 }
 
-/// With the places where systems keep tools of the network out of the way of users.
+/// Returns `PATH` plus the `sbin` directories, where `ip` and `nft` are often installed.
 fn path() -> String {
     format!("{}:/usr/sbin:/sbin", std::env::var("PATH").unwrap_or_default())
 }
 
-/// Makes the bridge and a namespace for each of so many nodes.
+/// Creates the bridge and a namespace for each node.
 pub(crate) fn build(nodes: usize) -> anyhow::Result<()> {
     ip(&["link", "set", "lo", "up"])?;
     ip(&["link", "add", "bridge", "type", "bridge"])?;
@@ -115,17 +117,17 @@ pub(crate) fn build(nodes: usize) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// From now on nothing of `from` reaches `to`.
+/// Drops all packets from node `from` to node `to`.
 pub(crate) fn cut(from: usize, to: usize) -> anyhow::Result<()> {
     nft(to, &format!("add rule ip cut in ip saddr {} drop", address(from)))
 }
 
-/// Everything reaches a node again.
+/// Removes all firewall rules that block packets to a node.
 pub(crate) fn mend(to: usize) -> anyhow::Result<()> {
     nft(to, "flush chain ip cut in")
 }
 
-/// Makes a command run where a node is.
+/// Wraps a command so that it runs in a node's network namespace.
 pub(crate) fn inside(at: usize, command: &Command) -> Command {
     let mut inside = Command::new("ip");
     inside.args(["netns", "exec", &name(at)]).arg(command.get_program()).args(command.get_args());
@@ -146,7 +148,7 @@ pub(crate) fn ip(arguments: &[&str]) -> anyhow::Result<()> {
     call("ip", arguments)
 }
 
-/// Runs a program that says on standard error why it fails.
+/// Runs a program. If it fails, the error includes its standard error.
 pub(crate) fn call(program: &str, arguments: &[&str]) -> anyhow::Result<()> {
     let output = Command::new(program).args(arguments).output()?;
     if !output.status.success() {

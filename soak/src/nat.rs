@@ -19,13 +19,13 @@ use crate::routers::Place;
 
 /// A bootnode, two validators and two miners.
 const SIZE: Size = Size { validators: 2, miners: 2, epoch_ms: 3_000 };
-/// What each step may take. A dial back that a router drops takes ten seconds to fail.
+/// The timeout of each step. A dial-back that a router drops takes ten seconds to fail.
 const LIMIT: Duration = Duration::from_secs(60);
 /// A black image of the digits task.
 const PIXELS: [u8; 64] = [0; 64];
 
-/// Looks at one subnet, of which a validator and both miners are behind routers; one miner's router is strict.
-/// `--count` is how many tasks the validator gives to both.
+/// Runs a subnet with one validator and both miners behind NAT, one miner behind symmetric NAT. The
+/// validator sends `--count` tasks to both miners.
 pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     namespaces::enter(Own::Network)?;
     let tasks = options.rounds(10, 200);
@@ -52,7 +52,7 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     Ok(report.end(Some(history), &mut cluster))
 }
 
-/// The last validator and the miners are behind routers, the last miner behind a strict one.
+/// Puts the last validator and all miners behind NAT, and the last miner behind symmetric NAT.
 fn places(roles: &[Role]) -> Vec<Place> {
     let last = |role: Role| roles.iter().rposition(|other| *other == role);
     let place = |(at, role): (usize, &Role)| match role {
@@ -64,7 +64,8 @@ fn places(roles: &[Role]) -> Vec<Place> {
     roles.iter().enumerate().map(place).collect()
 }
 
-/// Waits until each knows whether others can connect to it, and is reached through a relay if not.
+/// Waits until every node has detected its reachability, and those behind NAT have a relay
+/// reservation.
 fn found_out(cluster: &mut Cluster, report: &mut Report, hidden: &[usize]) -> anyhow::Result<()> {
     let mut times = Vec::new();
     for at in 0..cluster.nodes.len() {
@@ -87,7 +88,8 @@ fn found_out(cluster: &mut Cluster, report: &mut Report, hidden: &[usize]) -> an
     Ok(())
 }
 
-/// Waits until the validator has a miner, over a relay or not, and that lasts.
+/// Waits until the validator is connected to a miner, through a relay if `relayed` and otherwise
+/// directly.
 fn met(
     cluster: &mut Cluster,
     report: &mut Report,
@@ -110,7 +112,7 @@ fn met(
     Ok(())
 }
 
-/// Gives tasks to both miners: each has to answer every one.
+/// Sends tasks to both miners, and checks that each answers all of them.
 fn answered(
     cluster: &Cluster,
     report: &mut Report,
@@ -135,7 +137,8 @@ fn answered(
     Ok(())
 }
 
-/// Waits until the hole punches of the miner behind the strict router have failed, three times over.
+/// Waits until the miner behind symmetric NAT reports a failed hole punch, which takes three
+/// attempts.
 fn given_up(cluster: &mut Cluster, strict: usize) -> anyhow::Result<()> {
     cluster.wait(strict, LIMIT, "the end of its hole punches", |client| {
         let failed = "ganglion_p2p_hole_punches_total{result=\"failed\"}";
@@ -143,7 +146,8 @@ fn given_up(cluster: &mut Cluster, strict: usize) -> anyhow::Result<()> {
     })
 }
 
-/// What relays carried, and what hole punches gave.
+/// Reports the counts of relay circuits and hole punches, and requires at least one success of
+/// each.
 fn carried(cluster: &Cluster, report: &mut Report) -> anyhow::Result<()> {
     let mut totals = [0.0; 3];
     let names = [

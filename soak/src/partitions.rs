@@ -12,16 +12,16 @@ use crate::history::History;
 use crate::namespaces::{self, Own};
 use crate::report::Report;
 
-/// How the validators are cut.
+/// A way to partition the four validators.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Cut {
-    /// Two against two: nobody has more than 2/3.
+    /// Two against two, so neither side has a quorum.
     Halves,
-    /// One against three.
+    /// One validator is isolated from the other three.
     One,
-    /// What one says reaches nobody; it hears everything that needs no answer.
+    /// One validator's outgoing packets are dropped, but incoming ones still arrive.
     Unheard,
-    /// One is cut off and back every half second.
+    /// One validator is disconnected and reconnected every half second.
     Flapping,
 }
 
@@ -37,7 +37,7 @@ impl Cut {
         }
     }
 
-    /// Validators on the smaller side, by their place among the validators.
+    /// Returns the validators on the smaller side, which rotate with each round.
     fn minority(self, validators: &[usize], round: usize) -> Vec<usize> {
         let at = |offset: usize| validators[(round + offset) % validators.len()];
         match self {
@@ -46,23 +46,23 @@ impl Cut {
         }
     }
 
-    /// Whether the others are enough to certify.
+    /// Returns whether the remaining validators can still certify epochs.
     const fn leaves_a_quorum(self) -> bool {
         !matches!(self, Self::Halves)
     }
 }
 
-/// What each kind of cut showed.
+/// The measurements of one kind of partition.
 #[derive(Debug, Default)]
 struct Seen {
     rounds: usize,
-    /// Epochs that the majority certified while it was cut.
+    /// Epochs that the majority certified during the partitions.
     epochs: u64,
-    /// From mending to the next new epoch on the node that was last, in milliseconds.
+    /// Milliseconds from healing the partition until every node had a new epoch.
     healed: Vec<u64>,
 }
 
-/// Cuts `--count` times, each kind in turn, for three epochs each.
+/// Runs `--count` partitions of three epochs each, cycling through the kinds.
 pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     namespaces::enter(Own::Network)?;
     let rounds = options.rounds(4, 48);
@@ -124,7 +124,7 @@ fn one(
             pause(LOOK * 10);
         }
     }
-    // What was decided just before the cut may still be on its way into the store.
+    // Allow one extra epoch, which may have been decided just before the partition.
     let last =
         |nodes: &[usize]| nodes.iter().filter_map(|at| epoch(cluster, *at)).max().unwrap_or(0);
     let (few, many) = (last(&minority), last(&majority));

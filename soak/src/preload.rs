@@ -7,10 +7,10 @@ use std::process::Command;
 
 use anyhow::{Context as _, ensure};
 
-/// Builds a library in `dir` with the system's C compiler.
+/// Builds a shared library in `dir` with the system's C compiler.
 ///
 /// # Errors
-/// There is none, or it refuses.
+/// The compiler is missing, or compilation fails.
 pub(crate) fn build(dir: &Path, name: &str, source: &str) -> anyhow::Result<PathBuf> {
     let (from, to) = (dir.join(format!("{name}.c")), dir.join(format!("{name}.so")));
     fs::write(&from, source)?;

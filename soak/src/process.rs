@@ -1,6 +1,7 @@
 //! Reads process statistics from the kernel.
 
-/// Processor time of a process, in milliseconds: fields 14 and 15 of `/proc/PID/stat`, ticks of 10 ms.
+/// Returns a process's CPU time in milliseconds, from fields 14 and 15 of `/proc/PID/stat` (10 ms
+/// ticks).
 pub(crate) fn processor_ms(pid: u32) -> u64 {
     let text = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
     let behind = text.rsplit(") ").next().unwrap_or_default();
@@ -8,17 +9,17 @@ pub(crate) fn processor_ms(pid: u32) -> u64 {
         * 10
 }
 
-/// The most memory that was resident since it was forgotten last.
+/// Returns a process's peak resident memory since the last [`forget_peak`].
 pub(crate) fn peak_mib(pid: u32) -> u64 {
     memory_kib(pid, "VmHWM:") / 1_024
 }
 
-/// What is resident now.
+/// Returns a process's current resident memory.
 pub(crate) fn resident_mib(pid: u32) -> u64 {
     memory_kib(pid, "VmRSS:") / 1_024
 }
 
-/// Resident KiB, open files and threads; `None` if the process has ended.
+/// Returns a process's resident KiB, open files and threads, or `None` if it has exited.
 pub(crate) fn resources(pid: u32) -> Option<[u64; 3]> {
     let files = std::fs::read_dir(format!("/proc/{pid}/fd")).ok()?.count();
     Some([status(pid, "VmRSS:")?, u64::try_from(files).ok()?, status(pid, "Threads:")?])
@@ -34,7 +35,7 @@ fn status(pid: u32, key: &str) -> Option<u64> {
 }
 
 pub(crate) fn forget_peak(pid: u32) {
-    // Where it cannot be done, the peak is of the whole life, which is no less.
+    // If this fails, the peak covers the process's whole life, which is a safe overestimate.
     let _ = std::fs::write(format!("/proc/{pid}/clear_refs"), "5");
 }
 

@@ -20,10 +20,10 @@ use ganglion_types::Manifest;
 
 use crate::cluster::Cluster;
 
-/// Names that hold nothing that could be lost, and are made again: left out of copies, for they are large.
+/// Large files that a node recreates and that hold no required data, so copies skip them.
 const IDLE: [&str; 4] = ["ballast", "probe.new", "log", "worker"];
 
-/// Whose files they are.
+/// The manifest and hotkey that are needed to open a node's data directory.
 #[derive(Debug)]
 pub(crate) struct Owner {
     pub(crate) manifest: Arc<Manifest>,
@@ -35,13 +35,13 @@ impl Owner {
         Self::in_home(&cluster.layout, &cluster.nodes[at].record.name)
     }
 
-    /// The node that has the same name as its hotkey.
+    /// Loads the identity of the node `name`, whose hotkey has the same name.
     pub(crate) fn in_home(layout: &Layout, name: &str) -> anyhow::Result<Self> {
         let (path, file) = layout.home().read_key(KeyKind::Hotkey, name)?;
         Self::with_key(&layout.node(name), file.open(&path, &Password::none())?)
     }
 
-    /// An unregistered key, for a generated history.
+    /// Creates an identity with an unregistered key, for opening a generated history.
     pub(crate) fn observer(dir: &Path) -> anyhow::Result<Self> {
         Self::with_key(dir, KeyPair::from_seed(&[7; 32]))
     }
@@ -51,7 +51,7 @@ impl Owner {
         Ok(Self { manifest, hotkey })
     }
 
-    /// Starts on `dir`, where a refusal or a panic of any thread is a failure.
+    /// Opens `dir`, treating a startup error or a panic on any thread as a failure.
     pub(crate) fn start(&self, dir: &Path) -> Result<Resumed, String> {
         let before = panics();
         let resumed = self.resume(dir).map_err(|panic| format!("it panicked: {panic}"))?;
@@ -59,7 +59,8 @@ impl Owner {
         if panics() > before { Err("a thread panicked".into()) } else { Ok(resumed) }
     }
 
-    /// Starts on `dir` as the node does. A panic that gets out is the error of the outer result.
+    /// Opens `dir` with the node's startup code. The outer error is the message of an uncaught
+    /// panic.
     pub(crate) fn resume(&self, dir: &Path) -> Result<Result<Resumed, NodeError>, String> {
         let start = AssertUnwindSafe(|| resume(dir, &self.manifest, &self.hotkey));
         catch_unwind(start).map_err(|panic| {
@@ -70,14 +71,14 @@ impl Owner {
     }
 }
 
-/// What files held, and what a later start on them must find.
+/// The contents of a data directory that must survive a fault.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Held {
-    /// Every certified epoch, as the log has it.
+    /// Every certified epoch, as encoded in the certificate log.
     pub(crate) bundles: BTreeMap<u64, Vec<u8>>,
-    /// How far the node signed.
+    /// The signing watermark.
     pub(crate) signed: Option<Watermark>,
-    /// What it said at that epoch, as far as the watermark names it.
+    /// The agreement log records that the watermark covers.
     pub(crate) said: Vec<Entry>,
 }
 
@@ -92,7 +93,7 @@ impl Held {
         Ok(held)
     }
 
-    /// Only what the node has signed.
+    /// Records only the watermark and agreement log, without the epochs.
     pub(crate) fn signed_by(resumed: &Resumed) -> Self {
         let mut held = Self { signed: resumed.found.watermark, ..Self::default() };
         let last = held.signed.map_or(0, |mark| mark.last_record);
@@ -106,10 +107,11 @@ impl Held {
         self.bundles.last_key_value().map_or(0, |(epoch, _)| *epoch)
     }
 
-    /// What a start found of the first `certified` epochs: how many cannot be read, and say so.
+    /// Compares the first `certified` epochs after a restart. Returns how many fail with a read
+    /// error.
     ///
     /// # Errors
-    /// An epoch that is gone or other than it was, and nothing says so.
+    /// An epoch is silently missing or changed.
     pub(crate) fn epochs_in(&self, resumed: &Resumed, certified: u64) -> Result<usize, String> {
         if resumed.epoch < certified {
             return Err(format!(
@@ -129,15 +131,15 @@ impl Held {
         Ok(unreadable)
     }
 
-    /// Whether a start may say something other than was said: it signs at a height without knowing all that was said there,
-    /// at one that was left, or it gives numbers of items out again.
+    /// Checks that a restarted node cannot contradict its earlier signatures.
     ///
-    /// What it may sign is asked of the store that is to refuse it (protocol, section 4: not whole at an undecided height is
-    /// mute there and below). At heights that are certified nobody signs; at one where nothing was said before, nothing can
-    /// be contradicted.
+    /// The store itself is asked whether it permits signing, since it must refuse at and below an
+    /// undecided epoch whose log is incomplete. Certified epochs, and those in which nothing was
+    /// signed, are safe.
     ///
     /// # Errors
-    /// What it would contradict.
+    /// The node could sign at an earlier position, sign without all its locks and records for the
+    /// epoch, or reuse item sequence numbers.
     pub(crate) fn contradicted_by(&self, resumed: &mut Resumed) -> Result<(), String> {
         self.contradicted(&Able::of(resumed))
     }
@@ -167,16 +169,18 @@ impl Held {
     }
 }
 
-/// Within a height a lock, and a valid value, give way to one of a later round only.
+/// Returns whether a locked or valid value was lost. Within an epoch, only one from a later round
+/// may replace it.
 fn is_lost(then: Option<RoundCut>, now: Option<RoundCut>) -> bool {
     let Some(then) = then else { return false };
     now.is_none_or(|now| now.round < then.round || (now.round == then.round && now.cut != then.cut))
 }
 
-/// What a node can do after a start.
+/// The signing state that a node recovered at startup.
 #[derive(Debug)]
 struct Able {
-    /// Where it goes on signing, and what it knows to have said at that height; none if it is mute.
+    /// The watermark at which signing resumes, with that epoch's records. `None` if the store
+    /// forbids signing.
     signs: Option<(Watermark, Vec<Entry>)>,
     item_seq_reserved: u64,
 }
@@ -191,7 +195,8 @@ impl Able {
         let of = found.watermark.map(|mark| mark.epoch);
         let item_seq_reserved = found.item_seq_reserved;
         let store = &mut resumed.store;
-        // To persist nothing at the beginning of a height is refused where the node is mute, and where it has gone on.
+        // Probe the store with the lowest position. Only `Mute` means that it forbids signing; it
+        // also refuses a position that it has passed.
         let mute = matches!(store.persist(Position::default()), Err(StoreError::Mute { .. }));
         let signs = store.watermark().copied().filter(|_| !mute).map(|mark| {
             let said = if of == Some(mark.epoch) { known } else { Vec::new() };
@@ -201,7 +206,7 @@ impl Able {
     }
 }
 
-/// Copies a data directory to a place that is not there yet.
+/// Copies a data directory recursively, except for [`IDLE`].
 pub(crate) fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
     fs::create_dir_all(to)?;
     for entry in fs::read_dir(from)? {
@@ -219,7 +224,7 @@ pub(crate) fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Removes a directory if it is there.
+/// Removes a directory if it exists.
 pub(crate) fn remove(dir: &Path) -> std::io::Result<()> {
     match fs::remove_dir_all(dir) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(error),
@@ -229,7 +234,7 @@ pub(crate) fn remove(dir: &Path) -> std::io::Result<()> {
 
 static PANICS: AtomicUsize = AtomicUsize::new(0);
 
-/// Counts panics of whatever thread from now on, those that storage expects of its database and catches left out.
+/// Starts counting panics on all threads, except the database panics that storage catches.
 pub(crate) fn count_panics() {
     static ONCE: Once = Once::new();
     ONCE.call_once(|| {
@@ -241,7 +246,7 @@ pub(crate) fn count_panics() {
     });
 }
 
-/// How many there were.
+/// Returns the number of panics since [`count_panics`].
 pub(crate) fn panics() -> usize {
     PANICS.load(Ordering::SeqCst)
 }
@@ -254,7 +259,8 @@ mod tests {
         Entry { sequence, kind: 1, bytes: vec![7; 3] }
     }
 
-    /// Two records of epoch 8, round 1, behind a lock, and ten numbers of items.
+    /// Returns the state of a node that is locked in round 1 of epoch 8, with two records and ten
+    /// reserved sequence numbers.
     fn held() -> Held {
         let signed = Watermark {
             epoch: 8,
@@ -291,7 +297,7 @@ mod tests {
         let begun = Watermark { epoch: 8, ..Watermark::default() };
         let other = Some(RoundCut { round: 1, cut: [6; 32] });
         for (able, what) in [
-            // Mute up to the epoch before, and what was said at this one is forgotten.
+            // The node restarts epoch 8 from its beginning, with no records.
             (signing(begun, vec![]), "signed at (8, 1, 2)"),
             (signing(Watermark { epoch: 7, round: 9, ..mark }, vec![]), "signed at (8, 1, 2)"),
             (signing(Watermark { locked: None, ..mark }, held.said.clone()), "forgot a lock"),
@@ -310,7 +316,7 @@ mod tests {
         let held = Held { signed: Some(begun(8)), ..Held::default() };
         assert_eq!(held.contradicted(&signing(begun(8), vec![])), Ok(()));
         assert!(held.contradicted(&signing(begun(7), vec![])).is_err());
-        // A step without a record was a word all the same.
+        // An advanced step counts as signed even without a record.
         let stepped = Watermark { step: 1, ..begun(8) };
         let held = Held { signed: Some(stepped), ..Held::default() };
         assert!(held.contradicted(&signing(begun(8), vec![])).is_err());

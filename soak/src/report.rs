@@ -9,21 +9,20 @@ use serde::Serialize;
 use crate::cluster::Cluster;
 use crate::history::History;
 
-/// `ganglion/soak/1`.
+/// A trial's report. Its JSON schema is `ganglion/soak/1`.
 #[derive(Debug, Serialize)]
 pub(crate) struct Report {
     schema: &'static str,
-    /// The trial, in words.
     title: String,
-    /// The command that was given.
+    /// The command line that ran the trial.
     command: String,
-    /// The commit that the source was at, with `+` if it was changed.
+    /// The source commit, with `+` if the work tree had changes.
     commit: String,
-    /// Processors, the load average of a minute before and after, and how long it took.
+    /// The processor count, the one-minute load average before and after, and the duration.
     machine: String,
-    /// What was done and seen, in order.
+    /// The name and value of each measurement, in order.
     figures: Vec<(String, String)>,
-    /// What did not hold.
+    /// Descriptions of the failed checks.
     failures: Vec<String>,
 }
 
@@ -48,7 +47,7 @@ impl Report {
         self.failures.push(sentence.into());
     }
 
-    /// Fails the trial unless it holds.
+    /// Records the failure `otherwise` unless the condition is true.
     pub(crate) fn demand(&mut self, holds: bool, otherwise: impl FnOnce() -> String) {
         if !holds {
             self.failure(otherwise());
@@ -59,8 +58,8 @@ impl Report {
         self.failures.is_empty()
     }
 
-    /// The end of every trial: what contradicts its history, if it kept one, is a failure, and with any failure the
-    /// directories stay.
+    /// Completes the report: adds the history's inconsistencies as failures, and keeps the nodes'
+    /// directories if anything failed.
     pub(crate) fn end(mut self, history: Option<History>, cluster: &mut Cluster) -> Self {
         if let Some(history) = history {
             self.demand(history.newest() > 0, || "no epoch was to be seen".into());
@@ -75,7 +74,8 @@ impl Report {
         self
     }
 
-    /// `before` is the load when it began, `took` how long it ran.
+    /// Describes the machine, given the load average `before` the trial and the time that it
+    /// `took`.
     pub(crate) fn machine(&mut self, before: &str, took: Duration) {
         let cores = std::thread::available_parallelism().map_or(0, std::num::NonZero::get);
         let after = load();
@@ -116,7 +116,7 @@ impl fmt::Display for Report {
     }
 }
 
-/// As it can be typed: the program without its directory.
+/// Returns the command line as it would be typed in the repository's root.
 fn command() -> String {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let profile = if cfg!(debug_assertions) { "debug" } else { "release" };
@@ -134,7 +134,7 @@ fn commit() -> String {
     format!("{commit}{}", if changed { "+" } else { "" })
 }
 
-/// The load average of the last minute.
+/// Returns the one-minute load average.
 pub(crate) fn load() -> String {
     let text = std::fs::read_to_string("/proc/loadavg").unwrap_or_default();
     text.split(' ').next().unwrap_or("unknown").into()

@@ -15,12 +15,12 @@ use crate::figures::{millis, percentile, spread};
 use crate::history::History;
 use crate::report::Report;
 
-/// What a restarted node gets to be ready, at the epoch that the others are at.
+/// The time within which a restarted node must become ready and catch up.
 const READY: Duration = Duration::from_secs(60);
-/// What a process may take to end.
+/// The limit on the 95th percentile of the shutdown time.
 const EXIT_GOAL_MS: u64 = 3_000;
 
-/// Goes through all validators `--count` times.
+/// Restarts every validator `--count` times.
 pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     let rounds = options.rounds(1, 20);
     let mut report = Report::new("Rolling restarts of every validator");
@@ -71,7 +71,7 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     Ok(report.end(Some(history), &mut cluster))
 }
 
-/// Looks at a node all the time: how long each new epoch was waited for.
+/// Polls a node in the background, and records the intervals between new epochs.
 #[derive(Debug)]
 struct Watch {
     end: Arc<AtomicBool>,

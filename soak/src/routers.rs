@@ -1,30 +1,30 @@
-//! A public network, and nodes behind routers that translate addresses (NAT) and let nothing in.
+//! A simulated public network, with some nodes behind NAT routers that block incoming connections.
 //!
 //! ```text
 //!   bridge ── veth ── node 0: 11.77.0.1
 //!          ├─ veth ── node 1: 11.77.0.2
 //!          └─ veth ── router 2: 11.77.0.103, masquerade ── node 2: 192.168.1.2
-//!   this program: 10.78.AT.1 ── veth ── 10.78.AT.2: the interface of each node
+//!   this program: 10.78.AT.1 ── veth ── 10.78.AT.2: the API of each node
 //! ```
-//! The public addresses are of a range that `AutoNAT` takes for the internet; nothing leaves the namespaces, which
-//! `namespaces` enters. Ports are kept in translation, so that peers see a node at the port it listens to; a `Strict`
-//! router draws another for each destination, which no hole punch can foresee.
+//! `AutoNAT` treats the bridge's addresses as public, but no packet leaves the namespaces. An
+//! ordinary router preserves ports, so peers see a node's listening port. A symmetric router picks
+//! a random port for each destination, which defeats hole punching.
 
 use std::net::Ipv4Addr;
 
 use crate::namespaces::{call, ip, name};
 
-/// Where a node is.
+/// A node's position in the network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Place {
     Public,
-    /// Behind a router that maps a port alike for all destinations.
+    /// Behind NAT that uses the same port mapping for all destinations.
     Behind,
-    /// Behind one that does not.
+    /// Behind symmetric NAT, which uses a different port for each destination.
     Strict,
 }
 
-/// The address at which a node listens.
+/// Returns the address on which a node listens for peers.
 pub(crate) fn address(at: usize, place: Place) -> Ipv4Addr {
     match place {
         Place::Public => Ipv4Addr::new(11, 77, 0, small(at + 1)),
@@ -32,7 +32,7 @@ pub(crate) fn address(at: usize, place: Place) -> Ipv4Addr {
     }
 }
 
-/// The address of a node's API, on a line of its own to this program.
+/// Returns the address of a node's API, on its private link to this program.
 pub(crate) fn control(at: usize) -> Ipv4Addr {
     Ipv4Addr::new(10, 78, small(at), 2)
 }
@@ -41,7 +41,7 @@ fn small(number: usize) -> u8 {
     u8::try_from(number).unwrap_or(u8::MAX)
 }
 
-/// Makes the bridge, and for each node a namespace, its line to this program and its router.
+/// Creates the bridge, and each node's namespace, API link and router.
 pub(crate) fn build(places: &[Place]) -> anyhow::Result<()> {
     ip(&["link", "set", "lo", "up"])?;
     ip(&["link", "add", "bridge", "type", "bridge"])?;
@@ -72,7 +72,8 @@ fn assign(namespace: &str, device: &str, host: &Ipv4Addr) -> anyhow::Result<()> 
     ip(&["-n", namespace, "link", "set", device, "up"])
 }
 
-/// The line of a node to this program. It leads nowhere else: the parent forwards nothing.
+/// Creates the link between a node's API and this program. The parent namespace forwards nothing,
+/// so peers cannot use it.
 fn line(at: usize) -> anyhow::Result<()> {
     let (node, outer) = (name(at), format!("line{at}"));
     ip(&["link", "add", &outer, "type", "veth", "peer", "name", "line", "netns", &node])?;

@@ -34,16 +34,16 @@ impl Answer {
     }
 }
 
-/// The answers of a store, for every epoch that has results.
+/// The rows and proofs that a store serves, for every epoch that has results.
 #[derive(Debug, Default)]
 pub(crate) struct Served(BTreeMap<u64, Answer>);
 
 /// Epochs that were served before and are not served now.
 #[derive(Debug, Default)]
 pub(crate) struct Gaps {
-    /// The store reports their results as pruned.
+    /// Epochs whose results the store reports as pruned.
     pub(crate) empty: Vec<u64>,
-    /// Reading them gives an error.
+    /// Epochs whose results fail to read, each with its error.
     pub(crate) unreadable: Vec<(u64, String)>,
 }
 
@@ -58,12 +58,13 @@ impl Served {
         Ok(Self(answers))
     }
 
-    /// The number of epochs that have results.
+    /// Returns the number of epochs that have results.
     pub(crate) fn epochs(&self) -> usize {
         self.0.len()
     }
 
-    /// Reads the recorded epochs among `epochs` again. A different answer is an error.
+    /// Rereads the recorded epochs in a range, and returns those that are missing. A changed result
+    /// is an error.
     pub(crate) fn gaps(
         &self,
         reader: &Reader,

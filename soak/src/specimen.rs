@@ -1,4 +1,5 @@
-//! Data directories of stopped nodes, with the answers that every copy must still give after a fault.
+//! Data directories of stopped nodes, with the results and proofs that a copy must still serve
+//! after a fault.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -36,7 +37,8 @@ pub(crate) struct Specimen {
 }
 
 impl Specimen {
-    /// Records the answers of a copy that starts without a fault and passes `db verify`.
+    /// Records the results and proofs served by an undamaged copy of `dir`, which must pass
+    /// `db verify`.
     pub(crate) fn of(name: &str, dir: &Path, owner: Owner) -> anyhow::Result<Self> {
         let copy = tempfile::Builder::new().prefix("ganglion-specimen-").tempdir()?;
         reopen::copy(dir, copy.path())?;
@@ -55,7 +57,7 @@ impl Specimen {
         Self::of("generated history", dir, Owner::observer(dir)?)
     }
 
-    /// Unpacks the directories that the releases wrote below `scratch`.
+    /// Unpacks the data directories written by earlier releases into `scratch`.
     pub(crate) fn released(options: &Options, scratch: &Path) -> anyhow::Result<Vec<Self>> {
         let mut specimens = Vec::new();
         for (release, files, epochs) in RELEASES {
@@ -85,13 +87,13 @@ impl Specimen {
         Ok(self)
     }
 
-    /// Replaces `to` with a copy.
+    /// Replaces `to` with a copy of the directory.
     pub(crate) fn copy_to(&self, to: &Path) -> anyhow::Result<()> {
         reopen::remove(to)?;
         reopen::copy(&self.dir, to)
     }
 
-    /// Starts on a copy, which must have every epoch, result and signature of the original.
+    /// Opens a copy, which must have every epoch, result and signature of the original.
     pub(crate) fn restart(&self, dir: &Path) -> Result<Resumed, String> {
         let mut resumed = self.owner.start(dir)?;
         if resumed.epoch != self.last {
@@ -121,12 +123,13 @@ pub(crate) fn no_leftovers(dir: &Path) -> Result<(), String> {
     }
 }
 
-/// `ganglion db compact`, which migrates a directory if necessary and rewrites its database.
+/// Builds the command `ganglion db compact`, which migrates a directory if necessary and rewrites
+/// its database.
 pub(crate) fn compact(binary: &Path, dir: &Path) -> anyhow::Result<Command> {
     command(binary, &["db", "compact"], dir)
 }
 
-/// A command on the stopped node in `dir`, without the caller's home and settings.
+/// Builds a command for the stopped node in `dir`, isolated from the caller's home and settings.
 pub(crate) fn command(binary: &Path, words: &[&str], dir: &Path) -> anyhow::Result<Command> {
     let home = Layout::new(&dir.with_extension("home"))?;
     let mut command = process::command(binary, &home).into_std();

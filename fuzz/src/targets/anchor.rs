@@ -7,7 +7,7 @@ use ganglion_chain::outbox::Pace;
 use ganglion_chain::{AnchorPayload, ChainName, Medium, Outbox};
 use ganglion_types::Epoch;
 
-/// What is read is written again with the same bytes.
+/// Checks that a decoded payload re-encodes to the same bytes.
 pub(super) fn anchor_payload(bytes: &[u8]) {
     match AnchorPayload::from_bytes(bytes) {
         Ok(payload) => assert_eq!(payload.to_bytes(), bytes),
@@ -15,7 +15,7 @@ pub(super) fn anchor_payload(bytes: &[u8]) {
     }
 }
 
-/// The same, and nothing with another signature is read.
+/// Checks that a decoded entry re-encodes to the same bytes, including its signature.
 pub(super) fn anchor_entry(bytes: &[u8]) {
     if let Some(entry) = Entry::from_bytes(bytes) {
         assert_eq!(entry.to_bytes(), bytes);
@@ -53,7 +53,8 @@ impl Medium for Memory {
     }
 }
 
-/// Any file is opened, begun anew behind its last whole record, or refused with a reason.
+/// Checks that any outbox file either opens, possibly cut to its last complete record, or fails
+/// with a message.
 pub(super) fn anchor_outbox(bytes: &[u8]) {
     let chain = ChainName::new("evm:1:0x0").expect("printable");
     match Outbox::open(Memory(bytes.to_vec()), chain, Epoch::GENESIS, Pace::default(), 7) {

@@ -1,4 +1,4 @@
-//! What clients, miners and model servers send in a call.
+//! Targets for the messages that clients, miners and model servers exchange in a call.
 
 use axum::body::Bytes;
 use ganglion_gateway::wire::{Ending, Head, Reply};
@@ -12,7 +12,7 @@ pub(super) fn call_channel(bytes: &[u8]) {
     assert!(ganglion_p2p::fuzzing::call_channel(bytes) <= bytes.len(), "more received than sent");
 }
 
-/// What a miner passes to its worker is again a valid request, and stays the same.
+/// Checks that the input that a miner passes to its worker parses back to the same request.
 pub(super) fn openai_request(bytes: &[u8]) {
     if let Ok(translation) = Translation::parse(bytes) {
         let _ = Request::parse(Route::Chat, &translation.chat);
@@ -32,7 +32,8 @@ fn outputs() -> [Output; 4] {
     })
 }
 
-/// A gateway accepts every delta that an honest miner makes of its server's events.
+/// Checks that a gateway accepts every delta that an honest miner derives from its model server's
+/// events.
 pub(super) fn model_reply(bytes: &[u8]) {
     for (mut miner, mut gateway) in outputs().into_iter().zip(outputs()) {
         let _ = miner.clone().parse_result(bytes, &mut Vec::new());
@@ -68,7 +69,7 @@ pub(super) fn gateway_response(bytes: &[u8]) {
     assert!(receipt::verify(request, bytes).is_err(), "a receipt without its key");
 }
 
-/// Whatever was stored about miners, their factors stay between 0 and 1.
+/// Checks that miners' service factors stay between 0 and 1 for any stored audit data.
 pub(super) fn audit(bytes: &[u8]) {
     use ganglion_gateway::audit::{Evidence, Query, Sample, judge};
     let _ = (serde_json::from_slice::<Query>(bytes), serde_json::from_slice::<Sample>(bytes));

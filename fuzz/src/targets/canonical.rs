@@ -23,13 +23,14 @@ const SUBNET: SubnetId = SubnetId::new([0xaa; 32]);
 fn round_trip<T: Canonical + PartialEq + Debug>(bytes: &[u8]) -> Option<T> {
     let value = T::from_bytes(bytes, INPUT_BYTES_MAX).ok()?;
     assert_eq!(value.to_bytes(), bytes, "two encodings of one value");
-    // Through the message, as it stands inside another one.
+    // Also round-trip through the protobuf type, as happens when the value is nested in another
+    // message.
     let again = T::from_proto(value.to_proto());
     assert!(again.as_ref() == Ok(&value), "{again:?} is not {value:?}");
     Some(value)
 }
 
-/// What every item can be asked, whoever made it.
+/// Calls the accessors that must not panic on any decoded item.
 fn look_at(item: &Item) {
     let _ = (item.id(), item.kind().name(), item.verify(), item.body().epoch());
     assert_eq!(item.kind(), item.body().kind());
@@ -47,7 +48,7 @@ pub(super) fn task_params(bytes: &[u8]) {
     }
 }
 
-/// A decoded index has one encoding, and its parts cover the submission.
+/// Checks that a decoded index round-trips, and that its parts cover the submission.
 pub(super) fn submission_index(bytes: &[u8]) {
     let Ok(index) = SubmissionIndex::from_bytes(bytes) else { return };
     assert_eq!(index.to_bytes(), bytes, "two encodings of one value");
@@ -56,7 +57,7 @@ pub(super) fn submission_index(bytes: &[u8]) {
     assert!(!index.verifies(0, &[]) && !index.verifies(index.parts(), &[]), "no part is empty");
 }
 
-/// A decoded index has one encoding, and its entries and parts stay inside the body.
+/// Checks that a decoded index round-trips, and that its entries and parts stay inside the body.
 pub(super) fn bundle_index(bytes: &[u8]) {
     let Ok(index) = BundleIndex::from_bytes(bytes) else { return };
     assert_eq!(index.to_bytes(), bytes, "two encodings of one value");
@@ -73,7 +74,8 @@ pub(super) fn bundle_index(bytes: &[u8]) {
     assert_eq!(covered, index.size());
 }
 
-/// Rarely does a fuzzer keep envelope and body in step: here the envelope always holds.
+/// Wraps the input in a valid item envelope, since mutations rarely keep envelope and body
+/// consistent.
 pub(super) fn item_body(bytes: &[u8]) {
     let Some((kind, body)) = bytes.split_first() else { return };
     let envelope = proto::Item {
@@ -127,7 +129,7 @@ pub(super) fn agreement_message(bytes: &[u8]) {
     round_trip::<AgreementMessage>(bytes);
 }
 
-/// What a message of agreement and the log of it hold, by itself.
+/// Decodes a bare vote, proposal or certificate. The first byte selects which.
 pub(super) fn agreement_part(bytes: &[u8]) {
     let Some((part, bytes)) = bytes.split_first() else { return };
     match part % 4 {
@@ -151,7 +153,7 @@ pub(super) fn manifest(bytes: &[u8]) {
         let broken = manifest.violations();
         if broken.is_empty() {
             assert!(manifest.parameter_violations().is_empty());
-            // Whatever may be run has a genesis.
+            // Every valid manifest must yield a genesis state.
             let state = ganglion_consensus::ledger::State::genesis(manifest.into());
             assert!(state.is_ok_and(|state| state.genesis_cut().is_some()));
         }
@@ -201,7 +203,7 @@ pub(super) fn snapshot_header(bytes: &[u8]) {
     }
 }
 
-/// Rows of one table, after the number of it and of them: the header always fits the chunk.
+/// Decodes a chunk under a matching header. The first two bytes give the table and the row count.
 pub(super) fn snapshot_chunk(bytes: &[u8]) {
     let Some((&[table, count], chunk)) = bytes.split_first_chunk::<2>() else { return };
     let header = Snapshot {

@@ -1,5 +1,5 @@
-//! The first certified epochs of a subnet, as found in archives, data directories and responses
-//! about cuts. Other valid epochs cannot be made without the committee's keys.
+//! A fixture of four certified epochs, from which archives, data directories and responses are
+//! built. A fuzzer cannot produce other valid epochs without the committee's keys.
 
 use std::path::Path;
 use std::sync::{Arc, LazyLock};
@@ -35,7 +35,7 @@ pub(crate) static CHAIN: LazyLock<Vec<Step>> = LazyLock::new(|| {
         .collect()
 });
 
-/// The state after an epoch of [`CHAIN`]; genesis is epoch 0.
+/// Returns the state after an epoch of [`CHAIN`], where genesis is epoch 0.
 pub(crate) fn state_after(epoch: u64) -> Option<State> {
     match epoch.checked_sub(1) {
         None => State::genesis(Arc::clone(&WORLD.subnet.manifest)).ok(),
@@ -85,10 +85,11 @@ fn certify(state: &State, cut: &Cut) -> Certificate {
     Certificate { epoch: cut.epoch, round, cut: id, signatures }
 }
 
-/// One record of an archive: its kind, its epoch, what it holds.
+/// The kind, epoch and payload of an archive record.
 pub(crate) type Record = (u8, u64, Vec<u8>);
 
-/// The records of [`CHAIN`] from `first` on, behind the snapshot of the epoch before unless that is genesis.
+/// Returns the archive records of [`CHAIN`] from epoch `first`, preceded by a snapshot unless
+/// `first` is 1.
 pub(crate) fn records(first: u64) -> Vec<Record> {
     let at = |epoch: u64| usize::try_from(epoch - 1).ok().and_then(|at| CHAIN.get(at));
     let mut records = Vec::new();
@@ -105,7 +106,7 @@ pub(crate) fn records(first: u64) -> Vec<Record> {
     records
 }
 
-/// An archive with these records, its chain in order: a second writer, apart from the one of the node.
+/// Encodes an archive with a valid hash chain, independently of the node's writer.
 pub(crate) fn archive(first: u64, last: u64, records: &[Record]) -> Vec<u8> {
     const TAG: &str = "ganglion archive";
     let subnet = WORLD.subnet.manifest.subnet_id();
@@ -130,7 +131,7 @@ pub(crate) fn dir() -> &'static Path {
     Path::new("/d")
 }
 
-/// A new data directory on a disk in memory.
+/// Creates an empty data directory on an in-memory disk.
 pub(crate) fn new_directory() -> FaultyDisk {
     let disk = FaultyDisk::new();
     let shared: Arc<dyn Disk> = Arc::new(disk.clone());
@@ -139,7 +140,8 @@ pub(crate) fn new_directory() -> FaultyDisk {
     disk
 }
 
-/// The data directory of a node that lived through [`CHAIN`] and has said two things in the epoch after it.
+/// The data directory of a node that stored [`CHAIN`] and logged two agreement records in the next
+/// epoch.
 pub(crate) static LIVED: LazyLock<FaultyDisk> = LazyLock::new(|| {
     let disk = new_directory();
     let (mut store, found) = open(&disk).expect("a sound disk");
@@ -156,7 +158,7 @@ pub(crate) static LIVED: LazyLock<FaultyDisk> = LazyLock::new(|| {
     disk
 });
 
-/// What the node of [`LIVED`] has in its agreement log.
+/// The records in the agreement log of [`LIVED`].
 pub(crate) const SAID: [&[u8]; 2] = [b"one", b"another"];
 
 /// Opens the data directory.

@@ -20,7 +20,7 @@ use ganglion_types::{Certificate, Epoch, Round};
 use super::ledger::{WORLD, World};
 use crate::edit::edited;
 
-/// The subnet and the epoch of the frozen files.
+/// The subnet id and epoch used in the frozen storage encodings.
 const SUBNET: [u8; 32] = [0x51; 32];
 const EPOCH: u64 = 2;
 
@@ -48,14 +48,14 @@ fn entries(disk: &FaultyDisk, last: u64) -> Option<Vec<Vec<u8>>> {
 
 pub(super) fn agreement_log(bytes: &[u8]) {
     let disk = with_file(AGREEMENT, bytes);
-    // Opening cuts the tail: what is left must open to the same.
+    // Opening truncates a torn tail, so reopening must give the same records.
     if let Some(first) = entries(&disk, 0) {
         assert_eq!(entries(&disk, first.len() as u64), Some(first));
     }
 }
 
-/// Records of the input, and edits of the file that holds them: what is read back was written, in
-/// order, or is refused.
+/// Writes records from the input, then edits the file. Reading must fail or return a prefix of the
+/// records.
 pub(super) fn agreement_log_edited(bytes: &[u8]) {
     let (script, payloads) = bytes.split_at(bytes.len().min(20));
     let written: Vec<&[u8]> = payloads.chunks(48).take(12).collect();
@@ -105,7 +105,8 @@ pub(super) fn certificate_log(bytes: &[u8]) {
     }
 }
 
-/// Bundles of the input in segments of three epochs, and one segment edited.
+/// Writes bundles from the input in segments of three epochs, then edits one segment. No changed
+/// bundle may be read back.
 pub(super) fn certificate_log_edited(bytes: &[u8]) {
     let (script, payloads) = bytes.split_at(bytes.len().min(20));
     let segment = script.first().map_or(0, |byte| u64::from(*byte) % 3);
@@ -151,7 +152,7 @@ pub(super) fn watermark(bytes: &[u8]) {
 
 const FORK: &str = "fork-00000000000000000002";
 
-/// A store whose fork file is the input.
+/// Opens a store whose fork file contains the input.
 pub(super) fn fork_file(bytes: &[u8]) {
     let disk = FaultyDisk::new();
     let shared: Arc<dyn Disk> = Arc::new(disk.clone());
@@ -159,7 +160,7 @@ pub(super) fn fork_file(bytes: &[u8]) {
     disk.plant(&dir().join(FORK), bytes);
     let (store, _) = Store::open_on(shared, dir(), SUBNET).expect("a sound disk");
     let kept = store.forks().expect("a sound disk");
-    // Whatever it holds, that there was a fork is never forgotten.
+    // The store must remember the fork even if the file is corrupt.
     assert_eq!(kept.iter().map(|(epoch, _)| *epoch).collect::<Vec<_>>(), [EPOCH]);
 }
 
@@ -169,7 +170,8 @@ pub(super) fn snapshot_file(bytes: &[u8]) {
     }
 }
 
-/// Pieces of a snapshot on their way here: those read back stay, with one more behind them.
+/// Resumes a snapshot download from a corrupt file. The recovered chunks must survive appending
+/// another.
 pub(super) fn joining_file(bytes: &[u8]) {
     let disk = FaultyDisk::new();
     let shared: Arc<dyn Disk> = Arc::new(disk.clone());
@@ -191,7 +193,7 @@ pub(super) fn joining_file(bytes: &[u8]) {
     assert_eq!(files.resume(&OF).expect("a sound disk").1, pieces);
 }
 
-/// What the pieces are of.
+/// The id of the snapshot being downloaded.
 const OF: [u8; 32] = [9; 32];
 
 static PARTS: LazyLock<Vec<Vec<u8>>> = LazyLock::new(|| {
@@ -206,7 +208,7 @@ static PARTS: LazyLock<Vec<Vec<u8>>> = LazyLock::new(|| {
     snapshots::make(&state, &cut, &certificate).expect("a snapshot")
 });
 
-/// One part of a real snapshot, changed: it is refused, or gives the state that it was made of.
+/// Edits one part of a valid snapshot. Loading must fail or give a state with the certified root.
 pub(super) fn snapshot_edited(bytes: &[u8]) {
     let Some((part, script)) = bytes.split_first() else { return };
     let mut parts = PARTS.clone();
@@ -217,7 +219,7 @@ pub(super) fn snapshot_edited(bytes: &[u8]) {
     }
 }
 
-/// Rows of a state, changed, one edit a row: what is read back has the rows that it was read from.
+/// Edits rows of a valid state. If they decode, the state must re-encode to the same rows.
 pub(super) fn state_rows(bytes: &[u8]) {
     let World { subnet, state } = &*WORLD;
     let mut rows = state.rows();
@@ -264,7 +266,7 @@ const OLD: [(&str, &[u8]); 3] = [
     ),
 ];
 
-/// A data directory of an older release with one file changed: brought to the present layout with every epoch, or refused.
+/// Edits one file of a format 1 data directory. Opening must fail or migrate every epoch.
 pub(super) fn old_directory(bytes: &[u8]) {
     let Some((file, script)) = bytes.split_first() else { return };
     let at = usize::from(*file) % OLD.len();
@@ -276,8 +278,8 @@ pub(super) fn old_directory(bytes: &[u8]) {
     }
     let shared: Arc<dyn Disk> = Arc::new(disk.clone());
     let Ok((store, found)) = Store::open_on(shared, dir(), SUBNET) else { return };
-    // Its watermark says that 69 were decided. If the record of the last one does not hold, it looks like one that was being
-    // written when the power went, and its height goes on from the agreement log.
+    // The watermark proves only that epoch 69 was decided. A damaged record of epoch 70 looks like
+    // a torn write, and that epoch resumes from the agreement log.
     if at != 1 {
         assert!(
             found.certified >= Some(69),

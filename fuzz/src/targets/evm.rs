@@ -1,11 +1,11 @@
-//! Target for responses of an EVM node: every query must end in a matching result or an explained
-//! error.
+//! Target for the responses of an EVM node: every query must end in a matching result or a
+//! descriptive error.
 //!
 //! ```text
-//! input = question u8 ‖ height u64 BE ‖ block 32 ‖ place u32 BE ‖ transaction 32 ‖ answers, one a line
+//! input = query u8 ‖ height u64 BE ‖ block 32 ‖ index u32 BE ‖ transaction 32 ‖ response lines
 //! ```
 //!
-//! For a search, the answers are preceded by a stored index: length u16 BE ‖ body.
+//! For a search, the responses are preceded by a stored index: length u16 BE ‖ body.
 
 use std::sync::LazyLock;
 
@@ -17,17 +17,18 @@ use ganglion_types::merkle;
 
 use super::anchor::Memory;
 
-/// The questions are numbered up to this one, the search.
+/// The highest query number, which selects a search.
 const SEARCH: u8 = 6;
 
-/// Of the first account of every development chain, which makes its first contract at [`CONTRACT`].
+/// The well-known key of the first account on development chains, whose first contract is at
+/// [`CONTRACT`].
 const KEY: &str = "ac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80";
 const CONTRACT: [u8; 20] = [
     0x5f, 0xbd, 0xb2, 0x31, 0x56, 0x78, 0xaf, 0xec, 0xb3, 0x67, 0xf0, 0x32, 0xd9, 0x3f, 0x64, 0x2f,
     0x64, 0x18, 0x0a, 0xa3,
 ];
 
-/// What the recorded node anchored.
+/// The payload that was anchored in the recorded exchanges.
 static PAYLOAD: LazyLock<AnchorPayload> = LazyLock::new(|| {
     let frozen = include_str!("../../../chain/frozen/encodings.txt");
     let line = frozen.lines().find_map(|line| line.strip_prefix("anchor_payload_five_epochs "));
@@ -46,7 +47,7 @@ fn settings() -> EvmSettings {
     }
 }
 
-/// Where the input says that something is, and the answers behind it.
+/// Splits the input into a position on the chain and the responses that follow.
 fn place(input: &[u8]) -> Option<(ChainPoint, &[u8])> {
     let (height, rest) = input.split_first_chunk()?;
     let (block, rest) = rest.split_first_chunk()?;
@@ -56,7 +57,8 @@ fn place(input: &[u8]) -> Option<(ChainPoint, &[u8])> {
     Some((ChainPoint { height, block: *block, index, transaction: *transaction }, answers))
 }
 
-/// An index file with a valid checksum, and the answers behind it.
+/// Splits the input into an index file, to which it adds a valid checksum, and the responses that
+/// follow.
 fn index(input: &[u8]) -> Option<(Vec<u8>, &[u8])> {
     let (length, rest) = input.split_first_chunk()?;
     let (body, answers) = rest.split_at_checked(u16::from_be_bytes(*length).into())?;

@@ -22,7 +22,7 @@ use super::chain::{CHAIN, LIVED, open};
 use super::ledger::WORLD;
 use super::ledger::fixture::hotkey;
 
-/// A node of nobody's acquaintance, whose pool is full.
+/// A stub node with no peers and a full operation pool.
 struct Alone;
 
 impl Submit for Alone {
@@ -68,7 +68,7 @@ impl Network for Alone {
 struct Server {
     runtime: Runtime,
     router: Router,
-    /// Open as long as it is read from.
+    /// Keeps the store open for the router's reader.
     _store: Mutex<Store>,
 }
 
@@ -96,7 +96,8 @@ static SERVER: LazyLock<Server> = LazyLock::new(|| {
     }
 });
 
-/// `METHOD PATH`, lines of headers, an empty line, the body. `None` if no request could look like this.
+/// Parses `METHOD PATH`, header lines, a blank line and a body. Returns `None` if they form no
+/// valid request.
 fn parse(bytes: &[u8]) -> Option<Request<Body>> {
     let split = bytes.windows(2).position(|pair| pair == b"\n\n");
     let (head, body) = match split {
@@ -120,12 +121,13 @@ fn parse(bytes: &[u8]) -> Option<Request<Body>> {
     request.body(Body::from(body.to_vec())).ok()
 }
 
-/// Nothing that is asked is a failure of the node, and every refusal is in the form that commands read.
+/// Checks that no request causes status 500, and that errors have the JSON form that the CLI
+/// parses.
 pub(super) fn http_request(bytes: &[u8]) {
     let Some(request) = parse(bytes) else { return };
     let Server { runtime, router, .. } = &*SERVER;
     let head = request.method() == "HEAD";
-    // The event stream has no end to wait for.
+    // Skip the event stream, which never ends.
     if request.uri().path() == "/v1/events" {
         return;
     }

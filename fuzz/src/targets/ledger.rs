@@ -14,15 +14,14 @@ pub(crate) mod fixture;
 
 use fixture::{Subnet, cold, coldkey, element, hot, hotkey, model};
 
-/// A subnet of three validators and two miners, and its state after three epochs that had something
-/// of everything.
+/// A test subnet, and its state after a few epochs with a variety of items.
 pub(crate) struct World {
     pub(crate) subnet: Subnet,
     pub(crate) state: State,
 }
 
 pub(crate) static WORLD: LazyLock<World> = LazyLock::new(|| world(None));
-/// The same with task params, which its owner can revise within a run.
+/// Like [`WORLD`], but with task params that the owner can revise within one input.
 static REVISABLE: LazyLock<World> = LazyLock::new(|| world(Some(model("first"))));
 /// A competition in which uid 3 leads and uid 4 is on trial.
 static COMPETITION: LazyLock<World> = LazyLock::new(competition);
@@ -109,7 +108,7 @@ fn amount(u: &mut Unstructured<'_>) -> Result<Rao> {
     }))
 }
 
-/// One of those with a uid, or a stranger.
+/// Draws a key number, which may or may not be registered.
 fn who(u: &mut Unstructured<'_>) -> Result<u16> {
     u.int_in_range(0..=7)
 }
@@ -251,7 +250,7 @@ fn epochs(u: &mut Unstructured<'_>, World { subnet, state }: &World) -> Result<(
         let Ok(executed) = run(&state, closing * 10_000, &items) else {
             panic!("admissible items were refused")
         };
-        // Neither the order nor a second copy of an item counts.
+        // The result must not depend on the order of items or on duplicates.
         items.reverse();
         items.extend(items.first().cloned());
         let again = run(&state, closing * 10_000, &items).map(|again| again.roots);
@@ -270,7 +269,7 @@ fn epochs(u: &mut Unstructured<'_>, World { subnet, state }: &World) -> Result<(
 }
 
 pub(super) fn execute(bytes: &[u8]) {
-    // An input that ends early has been used up: nothing is wrong with it.
+    // An error only means that the input ran out of bytes.
     for world in [&*WORLD, &*REVISABLE, &*COMPETITION] {
         let _ = epochs(&mut Unstructured::new(bytes), world);
     }

@@ -37,7 +37,7 @@ impl Life {
         Self::after(key, recovered)
     }
 
-    /// One whose process before this one left that behind.
+    /// Creates a participant that restarts from `recovered`.
     fn after(key: u16, recovered: Recovered) -> Option<Self> {
         let World { subnet, state } = &*WORLD;
         let config = Config {
@@ -88,7 +88,7 @@ impl Life {
         self.tokens
     }
 
-    /// Lets the timer run out that is due next.
+    /// Advances the clock to the next timer and fires it.
     fn wait(&mut self) {
         let next = self.timers.iter().min_by_key(|(_, (_, at))| *at).map(|(name, _)| name.clone());
         if let Some((timer, at)) = next.and_then(|name| self.timers.remove(&name)) {
@@ -118,7 +118,7 @@ impl Life {
                 self.step(Input::Gossip { from, token, channel, bytes: item.to_bytes() });
             }
             8 => {
-                // Its own words come back, perhaps by another way.
+                // Echo one of the participant's own messages back from a peer.
                 if !self.published.is_empty() {
                     let (channel, bytes) = u.choose(&self.published)?.clone();
                     let token = GossipToken(self.token());
@@ -150,7 +150,7 @@ impl Life {
     }
 }
 
-/// An answer whose parts are well formed, whatever was asked.
+/// Draws a well-formed response, which need not match the request.
 fn answer(u: &mut Unstructured<'_>, closing: u64) -> Result<Option<proto::Response>> {
     use proto::response::Response;
     let mut items = || -> Result<Vec<proto::Item>> {
@@ -201,7 +201,7 @@ pub(super) fn participant(bytes: &[u8]) {
     assert!(state.supply() < u128::from(ganglion_types::Rao::SUPPLY_MAX.get()));
 }
 
-/// A field of bytes in protobuf.
+/// Encodes a length-delimited protobuf field.
 fn field(number: u8, bytes: &[u8]) -> Vec<u8> {
     let mut out = vec![number << 3 | 2];
     prost::encoding::encode_varint(bytes.len() as u64, &mut out);
@@ -209,7 +209,7 @@ fn field(number: u8, bytes: &[u8]) -> Vec<u8> {
     out
 }
 
-/// A cut of the epoch that is being closed.
+/// Draws a cut, usually for the open epoch.
 fn candidate(u: &mut Unstructured<'_>) -> Result<Cut> {
     let state = &WORLD.state;
     Ok(Cut {
@@ -226,7 +226,7 @@ fn candidate(u: &mut Unstructured<'_>) -> Result<Cut> {
     })
 }
 
-/// What the core of agreement was told, as the log has it; most of it well formed.
+/// Draws an agreement log record of an input to the BFT engine. Most are well formed.
 fn record(u: &mut Unstructured<'_>) -> Result<Vec<u8>> {
     let (who, round) = (u.int_in_range(0..=4)?, u.int_in_range(0..=3_u8)?);
     let (subnet, cut) = (*WORLD.state.subnet(), candidate(u)?);
@@ -279,7 +279,7 @@ fn logged(u: &mut Unstructured<'_>) -> Result<Vec<Vec<u8>>> {
     Ok(log)
 }
 
-/// Any agreement log behind a participant that starts: it goes on from there, or halts and says so.
+/// Starts a participant from an arbitrary agreement log. It must resume or halt, but not panic.
 pub(super) fn agreement_records(bytes: &[u8]) {
     let mut u = Unstructured::new(bytes);
     let Ok(key) = u.int_in_range(0..=4) else { return };

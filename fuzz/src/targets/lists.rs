@@ -17,7 +17,7 @@ const EPOCH: Epoch = Epoch::new(7);
 const PREVIOUS: CutId = CutId::new([2; 32]);
 const PREVIOUS_TIME: u64 = 50;
 
-/// Six keys, of which the last has no seat.
+/// Six keys, of which the last is never in the committee.
 static KEYS: LazyLock<Vec<SigningKey>> =
     LazyLock::new(|| (1..=6).map(|byte| SigningKey::from_bytes(&[byte; 32])).collect());
 
@@ -99,11 +99,11 @@ fn stake_of(stakes: &[u64], signer: &Hotkey) -> Option<u64> {
     stakes.get(at).copied()
 }
 
-/// Every rao of cited stake is a vote for its holder's clock; the vote in the middle, or the lower of
-/// the two, but later than the cut before.
+/// Computes a cut's time naively: the lower median with one entry per rao of cited stake, but later
+/// than the previous cut.
 fn plain_time(stakes: &[u64], lists: &[List], cited: &[ItemId]) -> u64 {
     let mut votes = Vec::new();
-    // One that is held twice is cited once.
+    // Count a duplicated list only once.
     let cited: BTreeSet<&ItemId> = cited.iter().collect();
     for list in cited.iter().filter_map(|id| lists.iter().find(|list| list.id() == **id)) {
         let stake = stake_of(stakes, &list.header().signer).unwrap_or(0);
@@ -114,7 +114,7 @@ fn plain_time(stakes: &[u64], lists: &[List], cited: &[ItemId]) -> u64 {
     middle.max(PREVIOUS_TIME + 1)
 }
 
-/// Whether the cut is valid, straight from `docs/spec/agreement.md`.
+/// Returns whether the cut is valid, following `docs/spec/agreement.md` literally.
 fn plain(case: &Case) -> bool {
     let Case { stakes, lists, cut, excused } = case;
     let total: u64 = stakes.iter().sum();

@@ -21,14 +21,15 @@ mod yuma;
 
 use crate::Target;
 
-/// The answer that [`wire::certified_cuts`] changes.
+/// Returns the valid response that [`wire::certified_cuts`] edits.
 pub(crate) fn cuts() -> Vec<u8> {
     wire::CUTS.clone()
 }
 
 const KIB: usize = 1 << 10;
 const MIB: usize = 1 << 20;
-/// What a decoder of one message may hold: the input, its message, its value and its bytes again.
+/// The memory limit for decoding one message: enough for the input, the protobuf message, the value
+/// and its re-encoding.
 const DECODER: usize = 8 * MIB;
 
 macro_rules! target {
@@ -40,7 +41,7 @@ macro_rules! target {
 /// Targets that this build lacks: they need the feature `full`.
 pub const LEFT_OUT: &[&str] = if cfg!(feature = "full") { &[] } else { &["evm_answers"] };
 
-/// All of them.
+/// All fuzz targets in this build.
 pub const TARGETS: &[Target] = &[
     // Gossip, requests and the store: the canonical messages.
     target!("item", "gossip, requests, store", canonical::item, DECODER),
@@ -142,7 +143,7 @@ pub const TARGETS: &[Target] = &[
     target!("gateway_response", "a saved response", calls::gateway_response, 16 * MIB),
     target!("audit", "an audit gateway, service-factors.json", calls::audit, 16 * MIB),
     target!("api_keys", "api-keys.json, api-key-usage.json", calls::api_keys, DECODER),
-    // What is made of it.
+    // Computations on decoded values.
     target!("yuma", "any state of a subnet, two implementations", yuma::agrees, 16 * MIB),
     target!("execute", "any items in a cut", ledger::execute, 64 * MIB),
     target!("sheet", "the sheet in a reveal, through the ledger", sheet::sheet, DECODER),

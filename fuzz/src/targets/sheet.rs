@@ -1,4 +1,5 @@
-//! Target for the sheets of cross-marking: any bytes cost their author at most, and balance the accounts.
+//! Target for cross-marking sheets: an arbitrary sheet may penalise only its author, and must
+//! conserve the supply.
 
 use std::sync::LazyLock;
 
@@ -13,14 +14,14 @@ use sheets::{ENFORCED, Judge, MarkedSubnet, honest};
 
 const HONEST: [Judge; 4] = [honest; 4];
 
-/// Four validators and two miners, with factors in force.
+/// A subnet of four validators and two miners in which marking factors are enforced.
 static SETTLED: LazyLock<MarkedSubnet> = LazyLock::new(|| {
     let mut run = MarkedSubnet::new(&[25; 4], 2, |_| ());
     run.run_to(ENFORCED, &HONEST);
     run
 });
 
-/// The sheet that the last validator would reveal.
+/// Returns the honest sheet of the last validator.
 pub(crate) fn honest_sheet() -> Vec<u8> {
     SETTLED.sheet(3, honest).to_bytes()
 }

@@ -8,7 +8,7 @@ const BYTES_MAX: u64 = 1 << 16;
 const BLOCK: usize = 512;
 const CHECKSUM: std::ops::Range<usize> = 148..156;
 
-/// An archive with a directory, a long name and contents.
+/// Builds a valid archive with a directory, a long file name and file contents.
 pub(crate) fn seed() -> Vec<u8> {
     let dir = tempfile::tempdir().expect("a temporary directory");
     fs::create_dir(dir.path().join("d")).expect("a directory");
@@ -18,7 +18,7 @@ pub(crate) fn seed() -> Vec<u8> {
     bytes
 }
 
-/// Corrects the checksum of every header, so that changes reach the checks behind it.
+/// Fixes the checksum of every tar header, so that mutations reach the later checks.
 fn with_checksums(bytes: &[u8]) -> Vec<u8> {
     let mut bytes = bytes.to_vec();
     for block in bytes.chunks_exact_mut(BLOCK).filter(|block| block[257..].starts_with(b"ustar")) {
@@ -29,7 +29,8 @@ fn with_checksums(bytes: &[u8]) -> Vec<u8> {
     bytes
 }
 
-/// No archive counts against the machine, writes outside its directory or leaves files when refused.
+/// Checks that no archive is reported as a local fault, writes outside its directory, or leaves
+/// files when rejected.
 pub(super) fn submission_archive(bytes: &[u8]) {
     let outer = tempfile::tempdir().expect("a temporary directory");
     let dir = outer.path().join("submission");

@@ -1,4 +1,4 @@
-//! What the subtensor endpoint decodes: its clients' requests, and participants' records.
+//! Targets for the subtensor endpoint: client requests and participants' records.
 
 use std::sync::{Arc, LazyLock};
 
@@ -8,9 +8,10 @@ use ganglion_subtensor::internal::{
 };
 use serde_json::{Value, json};
 
-/// A signature is checked on the encoding of what was decoded, so that must be the input.
+/// Checks that an extrinsic re-encodes to the input, since its signature is verified on the
+/// re-encoding.
 pub(super) fn extrinsic(bytes: &[u8]) {
-    // Also behind the right length prefix, which mutations rarely keep.
+    // Also try it with a correct length prefix, which mutations rarely preserve.
     let length = ((bytes.len() as u16) << 2 | 1).to_le_bytes();
     for input in [bytes, &[&length, bytes].concat()] {
         assert!(reencode_extrinsic(input).is_none_or(|again| again == input));
@@ -21,12 +22,12 @@ pub(super) fn record(bytes: &[u8]) {
     assert!(record_round_trips(bytes));
 }
 
-/// A subnet without participants. Nobody has its key, so no request may change it.
+/// A stub node without participants. The fuzzer cannot sign for its key, so any write is a bug.
 #[derive(Debug)]
 struct EmptyNode;
 
 impl Node for EmptyNode {
-    /// The fields of all routes.
+    /// Returns one object that has the fields of every route.
     fn get(&self, _: &str) -> Result<Value, ApiError> {
         Ok(json!({
             "subnet": "", "name": "", "hotkey": "", "epoch": 9, "epoch_ms": 1, "deadline_in_ms": 0,
@@ -58,7 +59,7 @@ pub(super) fn request(bytes: &[u8]) {
     serde_json::from_str::<Value>(&ENDPOINT.answer_once(bytes)).expect("every answer is JSON");
 }
 
-/// Weights, a commitment and a batch, without their length prefixes.
+/// Returns seed extrinsics for weights, a commitment and a batch, without their length prefixes.
 pub(crate) fn extrinsics() -> [Vec<u8>; 3] {
     let signed = [&[0x84, 0][..], &[7; 32], &[1; 65], &[0x15, 0, 4, 0, 0]].concat();
     let weights = [&[7, 0, 1, 0, 4, 2, 0, 4, 9, 9][..], &[0; 8]].concat();

@@ -27,7 +27,7 @@ fn text(bytes: &[u8]) -> Option<&str> {
     std::str::from_utf8(bytes).ok()
 }
 
-/// A file in a folder of this thread, for what is read by its path.
+/// Writes the input to a per-thread temporary file, for parsers that take a path.
 fn file(name: &str, bytes: &[u8]) -> PathBuf {
     thread_local! {
         static DIR: tempfile::TempDir = tempfile::tempdir().expect("a temporary folder");
@@ -37,7 +37,7 @@ fn file(name: &str, bytes: &[u8]) -> PathBuf {
     path
 }
 
-/// What is read can be written, and reads back as the same subnet.
+/// Checks that a parsed manifest renders and parses back to the same subnet id.
 pub(super) fn manifest_toml(bytes: &[u8]) {
     let Some(text) = text(bytes) else { return };
     match manifest::parse("subnet.toml", text) {
@@ -66,7 +66,7 @@ pub(super) fn config_toml(bytes: &[u8]) {
     }
 }
 
-/// The paths of a project stay inside it.
+/// Checks that a project's paths cannot leave its directory.
 pub(super) fn package_toml(bytes: &[u8]) {
     let Some(text) = text(bytes) else { return };
     let Ok(project) = ganglion::package::Project::parse("ganglion.toml", text) else { return };
@@ -84,7 +84,7 @@ pub(super) fn testnet_toml(bytes: &[u8]) {
     }
 }
 
-/// A file that opens without a password opens to the address it names.
+/// Checks that an unencrypted key file yields the key of the address that it states.
 pub(super) fn key_file(bytes: &[u8]) {
     let Some(text) = text(bytes) else { return };
     let Ok(file) = fuzzing::key_file(text) else { return };
@@ -95,7 +95,7 @@ pub(super) fn key_file(bytes: &[u8]) {
     }
 }
 
-/// An error is one line and does not repeat the secret of the seeds.
+/// Checks that errors are one line long and never quote the secrets used in the seed inputs.
 pub(super) fn wallet_file(bytes: &[u8]) {
     if let Err(error) = fuzzing::wallet_file(bytes) {
         let message = error.to_string();
@@ -108,7 +108,7 @@ pub(super) fn wallet_file(bytes: &[u8]) {
 
 pub(super) fn secret_uri(bytes: &[u8]) {
     let Some(text) = text(bytes) else { return };
-    // Each thousand rounds of key stretching are dear: long paths say nothing new.
+    // Key stretching is slow, and longer derivation paths reach no new code.
     if text.len() > 512 {
         return;
     }
@@ -207,7 +207,7 @@ pub(super) fn api_answer(bytes: &[u8]) {
     let _ = serde_json::from_slice::<ganglion::api::internal::StatementPage>(bytes);
 }
 
-/// A history that is not as its hotkey signed it is refused, and one that is gives what was written.
+/// Checks that a slashing-protection file is either rejected with a message or round-trips.
 pub(super) fn signing_history(bytes: &[u8]) {
     let Some(text) = text(bytes) else { return };
     match HistoryFile::parse(text) {
@@ -221,7 +221,7 @@ pub(super) fn signing_history(bytes: &[u8]) {
     }
 }
 
-/// A history with any numbers in it, written by the node, and then edited.
+/// Edits a signed slashing-protection file. Importing must fail or give the original watermark.
 pub(super) fn signing_history_edited(bytes: &[u8]) {
     let mut u = Unstructured::new(bytes);
     let Ok(given) = watermark(&mut u) else { return };
@@ -252,7 +252,7 @@ fn watermark(u: &mut Unstructured<'_>) -> arbitrary::Result<Watermark> {
     })
 }
 
-/// The state file of a testnet, and both directions of its socket.
+/// Decodes a testnet's state file, and the requests and responses on its control socket.
 pub(super) fn testnet_control(bytes: &[u8]) {
     if let Ok(state) = serde_json::from_slice::<State>(bytes) {
         let again = serde_json::to_vec(&state).expect("plain data is JSON");
@@ -265,8 +265,8 @@ pub(super) fn testnet_control(bytes: &[u8]) {
     let _ = serde_json::from_slice::<Line>(bytes);
 }
 
-/// Inputs of tasks and answers of miners: bytes of strangers that go into a line for a worker, and what the digits
-/// subnet takes them for.
+/// Checks that untrusted task inputs and answers reach a worker unchanged and on one line. Also
+/// parses them as values of the digits task.
 pub(super) fn task_values(bytes: &[u8]) {
     if let Some(line) = fuzzing::payload(bytes.to_vec()) {
         assert!(!line.contains(['\n', '\r']), "a value that ends a line");
@@ -283,7 +283,7 @@ pub(super) fn worker_answer(bytes: &[u8]) {
     bytes.split(|byte| *byte == b'\n').for_each(fuzzing::worker_line);
 }
 
-/// Says back what it is asked.
+/// A worker that returns its input.
 struct Echo;
 
 impl Worker for Echo {

@@ -17,7 +17,8 @@ fn trusted() -> (Epoch, CutId) {
     (cut.epoch, cut.id())
 }
 
-/// Takes an archive into a new directory. Whatever was taken is of the chain, and is there after a restart.
+/// Imports an archive into a new directory. Every imported epoch must belong to [`CHAIN`] and
+/// survive a restart.
 fn take(bytes: &[u8]) -> Result<u64, ArchiveError> {
     let disk = new_directory();
     let (mut store, found) = open(&disk).expect("a sound disk");
@@ -38,7 +39,7 @@ pub(super) fn archive(bytes: &[u8]) {
     let _ = take(bytes);
 }
 
-/// Records of a true archive, each edited and in another order; the chain of hashes always holds.
+/// Edits and reorders the records of a valid archive, while keeping its hash chain valid.
 pub(super) fn archive_edited(bytes: &[u8]) {
     let Some((&[from, header], script)) = bytes.split_first_chunk::<2>() else { return };
     let (mut first, mut last) = (if from % 2 == 0 { 1 } else { 3 }, CHAIN.len() as u64);
@@ -75,7 +76,8 @@ pub(super) fn archive_edited(bytes: &[u8]) {
     }
 }
 
-/// One file of a data directory, changed: opening refuses, or gives a state that was certified and all that was said.
+/// Edits one file of a data directory. Opening must fail or give a certified state, and may permit
+/// signing only with a complete agreement log.
 pub(super) fn directory_edited(bytes: &[u8]) {
     let Some((file, script)) = bytes.split_first() else { return };
     let disk = LIVED.copy();

@@ -15,7 +15,7 @@ use prost::Message as _;
 use super::chain::{CHAIN, state_after};
 use crate::edit::edited;
 
-/// The subnet of the frozen items.
+/// The subnet id used in the frozen item encodings.
 const SUBNET: SubnetId = SubnetId::new([0xaa; 32]);
 const NOW: u64 = 1_800_000_000;
 
@@ -25,7 +25,8 @@ fn framed(bytes: &[u8]) -> Vec<u8> {
 }
 
 pub(super) fn request(bytes: &[u8]) {
-    // As it came, where the length may lie, and with the right length.
+    // Try the input as a raw frame, whose length may be wrong, and then with a correct length
+    // prefix.
     let _ = fuzzing::request(bytes);
     let Some(proto::Request { request: Some(request) }) = fuzzing::request(&framed(bytes)) else {
         return;
@@ -116,7 +117,7 @@ pub(super) fn multiaddress(bytes: &[u8]) {
     }
 }
 
-/// The topic is the first byte.
+/// Decodes a gossip message. The first byte selects the topic.
 pub(super) fn gossip(bytes: &[u8]) {
     const CHANNELS: [Channel; 5] =
         [Channel::Tasks, Channel::Outputs, Channel::Weights, Channel::Ops, Channel::Agreement];
@@ -144,8 +145,8 @@ pub(crate) static CUTS: LazyLock<Vec<u8>> = LazyLock::new(|| {
     proto::Cuts { cuts: CHAIN.iter().map(certified).collect() }.encode_to_vec()
 });
 
-/// What a peer says were the certified cuts since genesis, its own words or true ones changed: none holds but the true
-/// ones, in their order.
+/// Verifies a raw or edited response with the certified cuts since genesis. Only a prefix of the
+/// real chain may pass.
 pub(super) fn certified_cuts(bytes: &[u8]) {
     let Some((raw, rest)) = bytes.split_first() else { return };
     let bytes = if raw % 2 == 0 { rest.to_vec() } else { edited(&CUTS, rest) };

@@ -6,7 +6,7 @@ use ganglion_consensus::yuma::{EpochInput, Hyperparameters, SparseRow, run};
 #[path = "../../../consensus/tests/reference/mod.rs"]
 mod reference;
 
-/// Numbers that sit at edges more often than chance would have it.
+/// Draws a number, biased towards edge cases.
 fn number(u: &mut Unstructured<'_>) -> Result<u64> {
     Ok(match u8::arbitrary(u)? {
         0 => u64::MAX,
@@ -96,6 +96,6 @@ fn compare(u: &mut Unstructured<'_>) -> Result<()> {
 }
 
 pub(super) fn agrees(bytes: &[u8]) {
-    // An input that ends early has been used up: nothing is wrong with it.
+    // An error only means that the input ran out of bytes.
     let _ = compare(&mut Unstructured::new(bytes));
 }

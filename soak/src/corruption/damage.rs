@@ -9,7 +9,7 @@ use crate::chance::Chance;
 
 const PAGE: u64 = 4_096;
 
-/// What is done.
+/// A kind of file damage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Kind {
     BitFlip,
@@ -45,13 +45,14 @@ impl Kind {
     }
 }
 
-/// What is done, and to what.
+/// A specific damage to one file.
 #[derive(Clone, Debug)]
 pub(crate) struct Damage {
     pub(crate) kind: Kind,
-    /// Relative to the data directory.
+    /// The file's path, relative to the data directory.
     pub(crate) file: PathBuf,
-    /// The bit, byte or length.
+    /// Depending on the kind: a bit index, a byte offset, a new length or the choice of a stray
+    /// file.
     place: u64,
 }
 
@@ -61,7 +62,8 @@ impl fmt::Display for Damage {
     }
 }
 
-/// Files below a directory that may be damaged, by name: no log, no worker's state, nothing that was put aside.
+/// Lists the files that may be damaged, sorted by name. Skips the log, worker state and quarantined
+/// files.
 pub(crate) fn files(root: &Path) -> std::io::Result<Vec<PathBuf>> {
     fn walk(root: &Path, below: &Path, found: &mut Vec<PathBuf>) -> std::io::Result<()> {
         for entry in fs::read_dir(root.join(below))? {
@@ -86,7 +88,8 @@ pub(crate) fn files(root: &Path) -> std::io::Result<Vec<PathBuf>> {
 }
 
 impl Damage {
-    /// Draws a file, what is done to it, and where. An older copy only where `older` has another one of the same name.
+    /// Draws a file, a kind of damage and a position. [`Kind::Older`] is drawn only if the
+    /// directory `older` has a different version of the file.
     pub(crate) fn draw(root: &Path, older: &Path, chance: &mut Chance) -> std::io::Result<Self> {
         let files = files(root)?;
         let file = files[chance.index(files.len())].clone();
@@ -116,7 +119,7 @@ impl Damage {
         Ok(Self { kind, file, place })
     }
 
-    /// The same to the file of this name in another directory, which may have another length.
+    /// Adapts the damage to the same file in another directory, where its length may differ.
     pub(crate) fn moved_to(self, root: &Path) -> std::io::Result<Self> {
         let length = fs::metadata(root.join(&self.file))?.len();
         let kind = if length == 0 { Kind::Missing } else { self.kind };
@@ -124,7 +127,7 @@ impl Damage {
         Ok(Self { kind, place: self.place.checked_rem(end).unwrap_or(0), ..self })
     }
 
-    /// Does it.
+    /// Applies the damage to the directory `root`.
     pub(crate) fn inflict(&self, root: &Path, older: &Path) -> std::io::Result<()> {
         let path = root.join(&self.file);
         let open = || fs::File::options().read(true).write(true).open(&path);
@@ -152,7 +155,8 @@ impl Damage {
         }
     }
 
-    /// The stray file: of nothing, or of what the node might take for its own.
+    /// Returns the path of the stray file: either an unrelated name, or one that the node could
+    /// mistake for its own.
     pub(crate) fn stray(&self) -> PathBuf {
         let own = self.file.file_name().and_then(|name| name.to_str()).unwrap_or_default();
         match self.place {
@@ -167,7 +171,8 @@ impl Damage {
         }
     }
 
-    /// Whether a person wrote the file that is hit, or the process alone reads it.
+    /// Returns whether the damaged file is a configuration file, or one that only a full node
+    /// process reads.
     pub(crate) fn hits_settings(&self) -> bool {
         let names = [
             "node.toml",
@@ -181,7 +186,7 @@ impl Damage {
         self.kind != Kind::Stray && names.iter().any(|name| self.file == Path::new(name))
     }
 
-    /// Whether it hits what the node knows of its own signatures.
+    /// Returns whether the damage affects the slashing-protection data.
     pub(crate) fn hits_signing(&self) -> bool {
         let file = if self.kind == Kind::Stray { self.stray() } else { self.file.clone() };
         let name = file.to_string_lossy().into_owned();
@@ -219,7 +224,7 @@ mod tests {
             assert_eq!(hit, if stray { vec![] } else { vec![damage.file.clone()] }, "{damage}");
             if stray {
                 fs::remove_file(root.join(damage.stray())).unwrap();
-                // Another stray file has the name of this one's directory.
+                // Remove the directory too, since another case creates a file named `state/next`.
                 if damage.stray() == Path::new("state/next/db") {
                     fs::remove_dir(root.join("state/next")).unwrap();
                 }

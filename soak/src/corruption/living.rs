@@ -14,24 +14,24 @@ use crate::history::History;
 use crate::report::Report;
 use crate::specimen;
 
-/// What a start gets until it answers or ends.
+/// The time within which a started node must respond or exit.
 const LIMIT: Duration = Duration::from_secs(60);
-/// The same, where the settings may name another port.
+/// The shorter timeout for damaged settings, which may have moved the API to another port.
 const SETTINGS_LIMIT: Duration = Duration::from_secs(10);
 
-/// The node that is damaged again and again, and what the subnet has certified.
+/// The running node that is repeatedly damaged, and the subnet's certified history.
 pub(super) struct Living {
     at: usize,
     pub(super) home: PathBuf,
     history: History,
-    /// Ends with a cure, by exit code.
+    /// The number of exits with a hint, by exit status.
     refusals: BTreeMap<String, usize>,
 }
 
-/// How a start went on.
+/// The result of starting the node.
 enum Started {
     Answers,
-    /// In this way.
+    /// The process exited with this status.
     Ended(String),
     Silent,
 }
@@ -41,14 +41,14 @@ impl Living {
         Self { at, home, history: History::default(), refusals: BTreeMap::new() }
     }
 
-    /// Stops the node.
+    /// Records the latest epochs and kills the node.
     pub(super) fn stop(&mut self, cluster: &mut Cluster) -> anyhow::Result<()> {
         self.history.look(cluster);
         cluster.kill(self.at)
     }
 
-    /// Stops the node, damages its directory, starts it, takes the cure if there is one, and waits until it is where
-    /// the subnet is.
+    /// Damages the node's directory, restarts it, runs `ganglion recover` if needed, and waits
+    /// until it has caught up.
     pub(super) fn case(
         &mut self,
         cluster: &mut Cluster,
@@ -66,7 +66,7 @@ impl Living {
         if end.is_err() {
             return Ok(end);
         }
-        // What a person wrote is put right by the person.
+        // Restore damaged settings, as the operator would.
         if damage.hits_settings() {
             cluster.kill(self.at)?;
             fs::write(&path, before)?;
@@ -76,7 +76,7 @@ impl Living {
             return Ok(Err(format!("it does not come back: {error:#}")));
         }
         if damage.kind == Kind::Stray {
-            // It may have been taken away already.
+            // The node may have removed the file already.
             let _ = fs::remove_file(self.home.join(damage.stray()));
         }
         let known = self.history.contradictions.len();
@@ -121,8 +121,8 @@ impl Living {
         }
     }
 
-    /// A start does not read the results of earlier epochs. Their damage must give errors rather
-    /// than wrong proofs, and `db verify` must find it.
+    /// Checks damage to old results, which startup does not read. It must cause errors rather than
+    /// wrong proofs, and `db verify` must detect it.
     fn verify_results(
         &mut self,
         cluster: &mut Cluster,
@@ -141,7 +141,7 @@ impl Living {
             .map_err(|error| format!("`db verify` passes, but {error:#}")))
     }
 
-    /// Takes the cure.
+    /// Runs `ganglion recover` and restarts the node.
     fn mend(
         &mut self,
         cluster: &mut Cluster,
@@ -195,7 +195,7 @@ impl Living {
         }
     }
 
-    /// The subnet has gone on, the node signs again, and nobody has contradicted itself.
+    /// Checks that the node becomes ready again, and that all nodes still serve the same history.
     pub(super) fn finish(
         mut self,
         cluster: &mut Cluster,

@@ -1,13 +1,12 @@
-//! Damage to any one file of a data directory.
+//! Damages one file of a data directory at a time.
 //!
-//! ```text
-//!  a validator of a running subnet, stopped ─► a copy for each case ─► one thing damaged ─► the node's own start
-//!                                                                                       └► `ganglion recover` if it says so
-//!  every tenth case, and each that damages settings: the process itself, in its subnet, on its one directory
-//!  as many cases again: results and databases of a generated history whose older items are pruned
-//! ```
-//! A start without a network is the node's own ([`ganglion::node::resume`]). In the subnet, the
-//! node's live directory is damaged, because starting a copy twice would make the node equivocate.
+//! * Most cases damage a copy of a validator's directory, and open it in this process with the
+//!   node's startup code ([`ganglion::node::resume`]). If that reports damage, `ganglion recover`
+//!   must repair it.
+//! * Every tenth case, and every case that damages settings, restarts the real node in its subnet.
+//!   These damage its live directory, because starting a copy twice would make it equivocate.
+//! * As many cases again damage the results and databases of a generated history whose older items
+//!   are pruned.
 
 mod damage;
 mod living;
@@ -36,12 +35,12 @@ use crate::report::Report;
 use crate::served::Served;
 use crate::specimen;
 
-/// One in so many cases is tried with the process in its subnet.
+/// One in this many cases restarts the real node in its subnet.
 const LIVING_EVERY: usize = 10;
-/// Failures that are told one by one.
+/// The maximum number of failures that the report lists.
 const TOLD: usize = 20;
 
-/// How a case ended.
+/// An acceptable outcome of a case.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum End {
     Unharmed,
@@ -51,7 +50,7 @@ enum End {
     SaidWhenRead,
     Frozen,
     Refused,
-    /// Settings that say something else now: they are a person's, and have no checksum.
+    /// The node runs with the altered settings, which are hand-written and have no checksum.
     OtherSettings,
 }
 
@@ -128,7 +127,7 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     Ok(report.end(Some(history), &mut cluster))
 }
 
-/// With a snapshot now and then, so that there are some to damage.
+/// Starts a node that takes frequent snapshots, so that there are some to damage.
 fn start(cluster: &mut Cluster, at: usize) -> anyhow::Result<()> {
     cluster.start_with(at, |command| {
         command.env("GANGLION_SNAPSHOT_EVERY", "4");
@@ -198,7 +197,7 @@ impl Trial {
         Ok(())
     }
 
-    /// A start in this process, of a copy.
+    /// Damages a copy of the directory and opens it in this process.
     fn alone(&mut self, cluster: &Cluster, damage: &Damage) -> anyhow::Result<Result<End, String>> {
         reopen::remove(&self.dir)?;
         reopen::copy(&self.whole, &self.dir)?;
@@ -254,7 +253,7 @@ impl Trial {
         Ok(Ok(if whole { End::Unharmed } else { End::Mute }))
     }
 
-    /// Takes the cure, `ganglion recover`, and starts again.
+    /// Runs `ganglion recover`, reopens the directory and checks its contents.
     fn mended(
         &self,
         cluster: &Cluster,
@@ -301,7 +300,7 @@ impl Trial {
     }
 }
 
-/// `ganglion recover`: what it said.
+/// Runs `ganglion recover`, and returns its exit status and output.
 fn recover(binary: &Path, dir: &Path) -> anyhow::Result<String> {
     let output = specimen::command(binary, &["recover"], dir)?.output()?;
     let text = [output.stdout, output.stderr].concat();
@@ -309,7 +308,7 @@ fn recover(binary: &Path, dir: &Path) -> anyhow::Result<String> {
     Ok(format!("{how}: {}", String::from_utf8_lossy(&text).trim()))
 }
 
-/// The part of a log that was written since it had so many bytes.
+/// Reads a log from byte offset `bytes` to its end.
 fn log_since(path: &Path, bytes: u64) -> String {
     let all = fs::read(path).unwrap_or_default();
     let from = usize::try_from(bytes).unwrap_or(0).min(all.len());

@@ -33,19 +33,20 @@ enum Database {
     Junk,
 }
 
-/// The directories of a rewrite.
+/// The database directory, and the temporary one that a rewrite creates.
 const DATABASES: [&str; 2] = ["state", "state/next"];
 
 struct Trial {
     specimen: Specimen,
     older: [PathBuf; 2],
-    /// The first epoch that has its items.
+    /// The first epoch whose items are not pruned.
     items_from: u64,
     dir: PathBuf,
     chance: Chance,
 }
 
-/// Runs `cases` cases: half on `results/`, a quarter on `state/`, and a quarter with leftovers.
+/// Runs `cases` cases: half damage `results/`, a quarter damage `state/`, and a quarter simulate an
+/// interrupted rewrite.
 pub(super) fn run(options: &Options, cases: usize, report: &mut Report) -> anyhow::Result<()> {
     let binary = cluster::binary(options)?;
     let scratch = tempfile::Builder::new().prefix("ganglion-pruned-").tempdir()?;
@@ -139,7 +140,8 @@ impl Trial {
         Ok(damage)
     }
 
-    /// The epochs of a damaged file of results that cannot be executed again.
+    /// Returns the epochs in a damaged results file that cannot be recomputed, because their items
+    /// are pruned.
     fn irreplaceable(&self, damage: &Damage) -> anyhow::Result<Range<u64>> {
         if damage.kind == Kind::Stray {
             return Ok(0..0);
@@ -149,7 +151,8 @@ impl Trial {
         Ok(first..(first + FILE_EPOCHS).min(self.items_from))
     }
 
-    /// Starts, runs `ganglion recover` if any damage is reported, and describes the outcome.
+    /// Opens the directory, runs `ganglion recover` if any damage is reported, and describes the
+    /// outcome.
     fn start(&self, binary: &Path, may_lose: &Range<u64>) -> Result<&'static str, String> {
         let Specimen { owner, served, .. } = &self.specimen;
         if let Ok(resumed) = owner.resume(&self.dir)? {
@@ -177,7 +180,7 @@ impl Trial {
         })
     }
 
-    /// Whether any results are gone; only those of `may_lose` may be.
+    /// Returns whether any results are missing. Losing one outside `may_lose` is an error.
     fn lost(&self, resumed: &Resumed, may_lose: &Range<u64>) -> Result<bool, String> {
         let Specimen { owner, served, .. } = &self.specimen;
         let (reader, manifest) = (resumed.store.reader(), &owner.manifest);

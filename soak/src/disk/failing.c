@@ -1,7 +1,7 @@
-/* Makes a file system fail as a broken device does (EIO), while a switch is on: loaded into a process with LD_PRELOAD.
+/* An LD_PRELOAD library that makes calls on one file system fail with EIO while a switch file exists.
  *
  * GANGLION_FAILING_DIR     a directory on that file system
- * GANGLION_FAILING_SWITCH  a path: calls of a kind fail while PATH.write, PATH.sync or PATH.read is there
+ * GANGLION_FAILING_SWITCH  a path: calls of a kind fail while PATH.write, PATH.sync or PATH.read exists
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -24,7 +24,7 @@ __attribute__((constructor)) static void begin(void) {
     if (!dir || stat(dir, &meta) != 0) return;
     device = meta.st_dev;
     path = getenv("GANGLION_FAILING_SWITCH");
-    /* A process that this one starts is no part of it. */
+    /* Do not load this library into child processes. */
     unsetenv("LD_PRELOAD");
 }
 

@@ -1,4 +1,5 @@
-//! Migrates the releases' directories on a disk that has too little space, and then more and more.
+//! Migrates the data directories of earlier releases on a nearly full disk, freeing more space for
+//! each attempt.
 
 use std::fs::{self, File};
 use std::path::Path;
@@ -14,7 +15,7 @@ use crate::{Options, reopen};
 
 /// The disk's size, and so the most space that a migration may ask for.
 const SIZE_MIB: u64 = 512;
-/// Part of the message that refuses a migration.
+/// Text that the node must print when it refuses a migration for lack of space.
 const REFUSAL: &str = "MiB of free space";
 
 pub(super) fn run(options: &Options, report: &mut Report) -> anyhow::Result<()> {

@@ -1,10 +1,13 @@
-//! Disks that are full, read-only or broken, under one validator of a subnet that keeps running.
+//! Makes one validator's disk full, read-only or failing while its subnet keeps running.
 //!
-//! ```text
-//!  the victim's directory: a tmpfs of its own ─► filled, read-only ─► waits, signs nothing ─► space ─► signs again
-//!                                             └► EIO, or at a start ─► exits with a hint ─► repaired, started ─► signs
-//! ```
-//! Signing is judged by what other nodes can prove: the victim's name in a certificate, or all lists in a cut.
+//! The validator's directory is a separate tmpfs.
+//!
+//! * If the disk is full or read-only, the node must stop signing, and resume once it is writable.
+//! * After EIO, or a fault during startup, the node exits with a hint. It must sign again after a
+//!   repair and restart.
+//!
+//! Other nodes' data shows whether it signs: it appears in a certificate, or a cut cites every
+//! validator's list.
 
 mod migration;
 mod small;
@@ -29,16 +32,18 @@ use crate::history::History;
 use crate::namespaces::{self, Own};
 use crate::report::Report;
 
-/// What nodes get to notice, to end, to go on, and to sign again.
+/// The timeout of every wait in this trial.
 const LIMIT: Duration = Duration::from_secs(120);
-/// What `/readyz` says of a disk without space.
+/// Text that `/readyz` must report while the disk is full or read-only.
 const WAITS: &str = "the disk is not writable";
-/// What the log says of it.
+/// Text that the node must log when its disk becomes full or read-only.
 const LOGGED: &str = "the disk rejects writes";
-/// Epochs that the others have to certify meanwhile; the victim may have signed the first before.
+/// Epochs that the other nodes must certify during a fault. The victim may already have signed the
+/// first.
 const EPOCHS: u64 = 3;
 
-/// What happens to the disk, and whether a running node finds out or one that starts. The quick set is one round of each.
+/// Each case's name, its fault, and whether the fault is present at startup. The quick set runs
+/// each case once.
 const CASES: [(&str, Fault, bool); 7] = [
     ("full", Fault::Full, false),
     ("full, its log on it", Fault::FullWithLog, false),
@@ -49,26 +54,26 @@ const CASES: [(&str, Fault, bool); 7] = [
     ("EIO of a read at a start", Fault::Fails("read"), true),
 ];
 
-/// What a case showed, over its rounds. Times are milliseconds.
+/// The measurements of one case over all its rounds. Times are in milliseconds.
 #[derive(Debug, Default)]
 struct Seen {
     rounds: usize,
-    /// Whether the node waited and went on by itself.
+    /// Whether the node waited for the disk and resumed without a restart.
     waited: bool,
-    /// What a user saw.
+    /// The messages with which the node reported the fault.
     said: BTreeSet<String>,
-    /// From the blow, or the start, until that was to be seen.
+    /// The time from the fault, or from startup, until the node reported it.
     noticed: Vec<u64>,
-    /// Epochs of the others meanwhile.
+    /// Epochs that the other nodes certified during the fault.
     epochs: u64,
-    /// From room, or the start on a mended disk, to `signing` in the status, to `/readyz` 200, and to what others can
-    /// prove.
+    /// The time from the repair until the status showed `signing`. The next two fields measure
+    /// until `/readyz` returned 200, and until a certified epoch had the node's signature.
     signing: Vec<u64>,
     ready: Vec<u64>,
     signed: Vec<u64>,
 }
 
-/// Breaks a disk `--count` times, case by case.
+/// Runs `--count` rounds, cycling through the cases.
 pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     namespaces::enter(Own::Mounts)?;
     let rounds = options.rounds(CASES.len(), 2 * CASES.len());
@@ -115,7 +120,7 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
 
 struct Trial {
     victim: usize,
-    /// The victim's, SS58.
+    /// The victim's hotkey, as an SS58 address.
     hotkey: String,
     log: PathBuf,
     disk: SmallDisk,
@@ -182,7 +187,7 @@ impl Trial {
         if with_log { self.move_log(cluster, false) } else { Ok(()) }
     }
 
-    /// Starts the node again with its log on the disk, or elsewhere.
+    /// Restarts the node with its log either on the faulty disk or elsewhere.
     fn move_log(&self, cluster: &mut Cluster, here: bool) -> anyhow::Result<()> {
         cluster.kill(self.victim)?;
         self.disk.place_log(here)?;
@@ -190,7 +195,8 @@ impl Trial {
         cluster.wait_ready(self.victim, LIMIT)
     }
 
-    /// Whether the node waits for its disk or ended, once it did either, and what a user sees then.
+    /// Waits until the node suspends itself or exits. Returns whether it suspended, and the message
+    /// that an operator sees.
     fn told(&self, cluster: &mut Cluster, written: usize) -> anyhow::Result<(bool, String)> {
         let began = Instant::now();
         loop {
@@ -210,7 +216,7 @@ impl Trial {
         }
     }
 
-    /// What a process said when it ended: a documented exit code, and a cure.
+    /// Checks that the node exited with code 3 and a hint, and returns its error message.
     fn last_words(&self, how: &str, written: usize) -> anyhow::Result<String> {
         let said = self.logged(written);
         ensure!(!said.contains("panicked at"), "it panicked: {said}");
@@ -221,7 +227,7 @@ impl Trial {
         Ok(format!("{how}; error[{}; help: {help}", error.unwrap_or_default()))
     }
 
-    /// The others certify on, and nothing in it is the victim's.
+    /// Checks that the other nodes keep certifying epochs, without the victim's signatures.
     fn goes_on_without(
         &mut self,
         cluster: &mut Cluster,
@@ -252,7 +258,8 @@ impl Trial {
         Ok(())
     }
 
-    /// It did not go on, it says so, and it shows what it has.
+    /// Checks that the suspended node has not advanced, reports its state, and still serves its
+    /// epochs.
     fn still_waits(&mut self, cluster: &Cluster, name: &str, before: u64) -> anyhow::Result<()> {
         let client = cluster.client(self.victim)?;
         let status: Status = client.get("/v1/status")?;
@@ -264,7 +271,7 @@ impl Trial {
         self.report.demand(suspended == "1", || {
             format!("{name}: ganglion_store_suspended is {suspended} while it waits")
         });
-        // Whatever it shows is compared with what was shown before.
+        // Everything that it serves must match what was served before.
         self.history.audit(cluster, self.victim);
         let read = client.get::<EpochDetail>(&format!("/v1/epochs/{}", status.epoch));
         self.report.demand(read.is_ok(), || {
@@ -273,7 +280,7 @@ impl Trial {
         Ok(())
     }
 
-    /// Waits until others can prove that it signs.
+    /// Waits until the victim is ready, and a new certified epoch has its signature.
     fn signs_again(
         &mut self,
         cluster: &mut Cluster,
@@ -319,7 +326,7 @@ impl Trial {
         Ok(line.context("there is no ganglion_store_suspended")?.to_owned())
     }
 
-    /// What its log says behind so many bytes.
+    /// Reads the victim's log from byte offset `written` to its end.
     fn logged(&self, written: usize) -> String {
         let all = fs::read(&self.log).unwrap_or_default();
         String::from_utf8_lossy(all.get(written..).unwrap_or_default()).into_owned()
@@ -348,13 +355,14 @@ impl Trial {
     }
 }
 
-/// Whether an epoch, as a node has it, holds a signature of this hotkey: its vote, or its list among all.
+/// Returns whether a hotkey took part in an epoch: it signed the certificate, or the cut cites
+/// every validator's list.
 fn signed(client: &Client, epoch: u64, hotkey: &str, validators: usize) -> anyhow::Result<bool> {
     let detail: EpochDetail = client.get(&format!("/v1/epochs/{epoch}"))?;
     Ok(detail.signed_by.iter().any(|one| one == hotkey) || detail.summary.lists >= validators)
 }
 
-/// The status of an answer, whatever it says.
+/// Sends a GET request and returns the HTTP status code, even for errors.
 fn status_of(client: &Client, path: &str) -> anyhow::Result<u16> {
     let host = client.base().trim_start_matches("http://");
     let mut stream = TcpStream::connect(host)?;

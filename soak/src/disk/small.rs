@@ -10,22 +10,23 @@ use crate::namespaces::call;
 use crate::{preload, reopen};
 
 const BREAKER: &str = include_str!("failing.c");
-/// Room for what is kept back and tried out, some 40 MiB, and for the epochs of a long trial.
+/// Enough for the node's reserved space and write probe, about 40 MiB, and for the epochs of a long
+/// trial.
 const SIZE_MIB: u64 = 160;
-/// Takes all room that is left.
+/// The file that takes up all free space.
 const FILLER: &str = "filler";
 const LOG: &str = "log";
 
-/// What is wrong with it.
+/// A disk fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Fault {
     Full,
-    /// With the node's log on it, as `testnet up` has it.
+    /// The disk is full and also holds the node's log, as under `testnet up`.
     FullWithLog,
-    /// Every path leads to a file system that takes no writes. Files that are open stay so, as the kernel demands of
-    /// whoever remounts a file system in use.
+    /// A read-only bind mount covers the directory. Open files stay writable, since the kernel
+    /// refuses to remount a file system that has them.
     ReadOnly,
-    /// Calls of this kind fail as those of a broken device do.
+    /// System calls of this kind fail with EIO.
     Fails(&'static str),
 }
 
@@ -33,16 +34,16 @@ pub(super) enum Fault {
 #[derive(Debug)]
 pub(super) struct SmallDisk {
     pub(super) dir: PathBuf,
-    /// Makes calls fail in the process that it is loaded into.
+    /// The preload library that injects EIO.
     library: PathBuf,
     switch: PathBuf,
-    /// Holds both.
+    /// The directory that contains `library` and `switch`.
     _scratch: tempfile::TempDir,
 }
 
 impl SmallDisk {
-    /// Moves the directory of a node that does not run to a disk of its own. Its log is written elsewhere: to the file
-    /// system of an operator's logs.
+    /// Moves a stopped node's directory to a new tmpfs. Its log stays outside, as on a server with
+    /// a separate log partition.
     pub(super) fn under(cluster: &Cluster, at: usize) -> anyhow::Result<Self> {
         let dir = cluster.layout.node(&cluster.nodes[at].record.name);
         let scratch = tempfile::Builder::new().prefix("ganglion-disk-").tempdir()?;
@@ -57,7 +58,7 @@ impl SmallDisk {
         Ok(disk)
     }
 
-    /// Whether the log is written here or elsewhere, from the next start on.
+    /// Puts the node's log on this disk or outside it, from the next start on.
     pub(super) fn place_log(&self, here: bool) -> anyhow::Result<()> {
         let log = self.dir.join(LOG);
         if fs::symlink_metadata(&log).is_ok() {
@@ -69,7 +70,7 @@ impl SmallDisk {
         Ok(())
     }
 
-    /// Starts the node whose disk it is.
+    /// Starts the node with the library that injects EIO.
     pub(super) fn start(&self, cluster: &mut Cluster, at: usize) -> anyhow::Result<()> {
         cluster.start_with(at, |command| {
             command.env("LD_PRELOAD", &self.library);
@@ -84,7 +85,7 @@ impl SmallDisk {
             Fault::Full => fill(&self.dir.join(FILLER)),
             Fault::FullWithLog => {
                 fill(&self.dir.join(FILLER))?;
-                // A line would still fit where the last one ended.
+                // Also fill the log's last block, which could still take a line.
                 fill(&self.dir.join(LOG))
             }
             Fault::ReadOnly => {
@@ -103,7 +104,7 @@ impl SmallDisk {
         }
     }
 
-    /// Parts that were put aside as damaged.
+    /// Counts the quarantined files and directories.
     pub(super) fn aside(&self) -> anyhow::Result<usize> {
         let mut found = 0;
         for entry in fs::read_dir(&self.dir)? {
@@ -112,7 +113,7 @@ impl SmallDisk {
         Ok(found)
     }
 
-    /// Copies what is on it to where it stays when the namespace is gone.
+    /// Copies the disk's contents to a directory that outlives the mount namespace.
     pub(super) fn keep(&self) -> anyhow::Result<()> {
         reopen::copy(&self.dir, &self.dir.with_extension("kept"))
     }
@@ -120,7 +121,8 @@ impl SmallDisk {
 
 impl Drop for SmallDisk {
     fn drop(&mut self) {
-        // Without it the directory above cannot be removed. The process on it may still run: the mount goes when that ends.
+        // Unmount so that the parent directory can be removed. The node may still be running, hence
+        // `--lazy`.
         let _ = call("umount", &["--lazy", &self.dir.display().to_string()]);
     }
 }

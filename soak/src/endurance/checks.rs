@@ -1,4 +1,5 @@
-//! The requirements of the trial. Each check adds its figures, also after another has failed.
+//! The requirements of the endurance trial. All checks run and report their figures, even if one
+//! fails.
 
 use std::collections::BTreeMap;
 
@@ -13,9 +14,10 @@ use super::{Arrival, Trial, growth};
 use crate::history::{PAGE, insist};
 use crate::report::Report;
 
-/// Work from before an absence is paid for fewer epochs than this: commit, reveal and cutoff.
+/// An upper bound on the epochs for which work from before an absence is still paid, given
+/// commit-reveal and the activity cutoff.
 const PAY_LAG: u64 = ACTIVITY_CUTOFF + 4;
-/// Every node must earn within so many last epochs.
+/// Every node must be paid within this many epochs of the end.
 const FINAL_EPOCHS: u64 = 20;
 
 pub(super) fn all(trial: &Trial, report: &mut Report) {
@@ -51,7 +53,7 @@ pub(super) fn all(trial: &Trial, report: &mut Report) {
     }
 }
 
-/// A node's results from an epoch on.
+/// Iterates over a node's result rows from epoch `from`.
 fn rows(trial: &Trial, node: usize, from: u64) -> impl Iterator<Item = (u64, &ResultRow)> {
     let hotkey = &trial.cluster.nodes[node].record.hotkey;
     trial.epochs.range(from..).filter_map(move |(epoch, detail)| {
@@ -59,14 +61,15 @@ fn rows(trial: &Trial, node: usize, from: u64) -> impl Iterator<Item = (u64, &Re
     })
 }
 
-/// The first epoch from `from` on that pays a node for work. An epoch without weights pays by stake.
+/// Returns the first epoch from `from` that pays a node for work. Epochs without weights pay by
+/// stake, and do not count.
 fn first_pay(trial: &Trial, node: usize, from: u64) -> Option<u64> {
     let is_earned =
         |row: &ResultRow| row.paid_rao.0 > 0 && (row.incentive > 0 || row.dividends > 0);
     rows(trial, node, from).find(|(_, row)| is_earned(row)).map(|(epoch, _)| epoch)
 }
 
-/// A node that returned or joined catches up and earns, before it stops again.
+/// Checks that a node that returned or joined catches up and is paid before it next stops.
 fn arrival(trial: &Trial, one: &Arrival, report: &mut Report) {
     let (name, Some(started)) = (trial.name(one.node), one.started) else { return };
     let title = match one.stopped {
@@ -104,7 +107,8 @@ fn jumps(trial: &Trial, report: &mut Report) {
     }
 }
 
-/// Exactly the validators with a long absence lose their seats. They regain them, and vote again.
+/// Checks that exactly the validators with a long absence lose their seats, and that they later
+/// vote again.
 fn seats(trial: &Trial, report: &mut Report) {
     for node in trial.cluster.all(Role::Validator) {
         let record = &trial.cluster.nodes[node].record;
@@ -135,7 +139,8 @@ fn offences(trial: &Trial, report: &mut Report) {
     }
 }
 
-/// A node serves every epoch as the reference node did, except those that a snapshot replaced.
+/// Checks that a node serves every epoch as the reference node did, except those that a snapshot
+/// replaced.
 fn history(trial: &Trial, node: usize, report: &mut Report) -> anyhow::Result<()> {
     let client = trial.cluster.client(node)?;
     insist(&trial.cluster, || {
@@ -174,7 +179,7 @@ fn history(trial: &Trial, node: usize, report: &mut Report) -> anyhow::Result<()
     Ok(())
 }
 
-/// A node knows no fork, runs the upgrade and earns.
+/// Checks that a node reports no fork, runs the upgraded package and is being paid.
 fn end(trial: &Trial, node: usize, report: &mut Report) -> anyhow::Result<()> {
     let name = trial.name(node);
     let forks = trial.get::<Status>(node, "/v1/status")?.forks;

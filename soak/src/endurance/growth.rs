@@ -13,7 +13,8 @@ pub(super) type Samples = BTreeMap<u64, [u64; 3]>;
 const RESOURCES: [&str; 3] = ["resident KiB", "open files", "threads"];
 const GROWTH_PERCENT: u64 = 10;
 
-/// Compares medians, because a request or a snapshot holds a file or a thread for a moment.
+/// Checks that a node's resource use has not grown. Uses medians, because requests and snapshots
+/// briefly take files and threads.
 pub(super) fn check(name: &str, samples: &Samples, plan: &Plan, report: &mut Report) {
     let mut figures = Vec::new();
     for (index, resource) in RESOURCES.into_iter().enumerate() {

@@ -1,6 +1,6 @@
-//! A subnet runs unattended while nodes stop and return, strangers join and its code is upgraded.
+//! Runs a subnet unattended while nodes stop and return, newcomers join and its code is upgraded.
 //!
-//! This module follows the [`plan`] and records what happens. [`checks`] judges the record.
+//! This module follows the [`plan`] and records events. [`checks`] then evaluates the record.
 
 mod checks;
 mod growth;
@@ -25,30 +25,30 @@ use crate::{Options, process};
 
 const EPOCH_MS: u64 = 2_000;
 const POLL: Duration = Duration::from_millis(200);
-/// Without a new epoch for so long, the subnet counts as halted.
+/// The subnet counts as halted after this long without a new epoch.
 const HALT: Duration = Duration::from_secs(120);
 /// Epochs from proposing the upgrade to its start: the default `revision_delay`, and a margin.
 const UPGRADE_NOTICE: u64 = 18;
 
-/// A node's return after an absence, or a stranger's first start.
+/// A node's return after an absence, or a newcomer's first start.
 #[derive(Debug, Default)]
 struct Arrival {
     node: usize,
-    /// The node's last epoch before it stopped; 0 for a stranger.
+    /// The node's last epoch before it stopped, or 0 for a newcomer.
     had: u64,
-    /// The subnet's epoch when the node stopped; `None` for a stranger.
+    /// The subnet's epoch when the node stopped, or `None` for a newcomer.
     stopped: Option<u64>,
-    /// The epoch in which it is to start.
+    /// The epoch in which the node is scheduled to start.
     due: u64,
-    /// The subnet's epoch when it did start.
+    /// The subnet's epoch when the node actually started.
     started: Option<u64>,
     /// The node's epoch when it was first seen to be up to date.
     caught_up: Option<u64>,
-    /// The text of its notice `jumped`.
+    /// The text of the node's `jumped` notice.
     jump: Option<String>,
 }
 
-/// The part of `/v1/status` that the trial follows.
+/// The fields of `/v1/status` that the trial monitors.
 #[derive(Debug, Deserialize)]
 struct Progress {
     epoch: u64,
@@ -60,10 +60,11 @@ struct Trial {
     plan: Plan,
     cluster: Cluster,
     chance: Chance,
-    /// Every epoch so far, as the reference node served it when it was new.
+    /// Every epoch so far, as the reference node first served it.
     epochs: BTreeMap<u64, EpochDetail>,
     arrivals: Vec<Arrival>,
-    /// The notices `jumped` that each node has shown. One outlasts a later restart.
+    /// The `jumped` notices seen on each node. A notice survives restarts, so it must count only
+    /// once.
     notices: BTreeSet<(usize, String)>,
     /// The digest and the first epoch of the upgrade.
     upgrade: Option<(String, u64)>,
@@ -104,7 +105,7 @@ impl Trial {
         &self.cluster.nodes[node].record.name
     }
 
-    /// Asks a node until it answers, for a few epochs.
+    /// Sends a GET request to a node, retrying for a few epoch lengths.
     fn get<T: serde::de::DeserializeOwned>(&self, node: usize, route: &str) -> anyhow::Result<T> {
         insist(&self.cluster, || Ok(self.cluster.client(node)?.get(route)?))
             .with_context(|| format!("{} does not answer {route}", self.name(node)))
@@ -121,7 +122,7 @@ impl Trial {
         Ok(())
     }
 
-    /// Returns the subnet's epoch once it is at least `epoch`.
+    /// Waits until the subnet reaches `epoch`, and returns its current epoch.
     fn wait_for(&self, epoch: u64) -> anyhow::Result<u64> {
         let began = Instant::now();
         loop {
@@ -162,7 +163,8 @@ impl Trial {
         Ok(())
     }
 
-    /// Does what the plan has for `epoch`. On a busy machine the subnet may be further, at `now`.
+    /// Performs the plan's actions for `epoch`. On a busy machine the subnet's epoch, `now`, may be
+    /// later.
     fn act(&mut self, epoch: u64, now: u64) -> anyhow::Result<()> {
         for one in self.arrivals.iter_mut().filter(|one| one.started.is_none() && one.due <= now) {
             note(&format!("epoch {now}: {} starts", self.cluster.nodes[one.node].record.name));

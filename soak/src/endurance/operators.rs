@@ -21,7 +21,7 @@ use crate::cluster::Cluster;
 /// Epochs for which a validator's last weights still earn.
 pub(super) const ACTIVITY_CUTOFF: u64 = 3;
 
-/// A command in a home directory. The words of `line` are its arguments.
+/// Builds a `ganglion` command that runs in `home`, with the words of `line` as its arguments.
 fn command(cluster: &Cluster, home: &Layout, line: &str) -> Command {
     let mut command = process::command(&cluster.binary, home).into_std();
     command.args(line.split_whitespace()).current_dir(home.dir()).stdin(Stdio::null());
@@ -83,7 +83,7 @@ pub(super) fn launch(cluster: &mut Cluster, plan: &Plan) -> anyhow::Result<()> {
         cluster.nodes[REFERENCE].record.coldkey,
     );
     let mut subnet = manifest::parse("the new manifest", &run(cluster, &line)?)?;
-    // Pay then shows recent work, not an average from before an absence.
+    // Disable averaging, so that pay reflects recent work and not work from before an absence.
     subnet.task.alpha = 1_000_000;
     subnet.hyperparameters.activity_cutoff = ACTIVITY_CUTOFF;
     subnet.hyperparameters.min_difficulty = 1_000;

@@ -1,10 +1,10 @@
-//! The trial's nodes, and the epochs in which something happens to them.
+//! The nodes of the endurance trial, and the schedule of absences, joins and the upgrade.
 
 use std::ops::RangeInclusive;
 
 use ganglion::testnet::spec::Role;
 
-/// Name, role and stake in units of each node of genesis. The first two are the bootnodes.
+/// The name, role and stake in units of each genesis node. The first two are the bootnodes.
 pub(super) const FOUNDERS: [(&str, Role, u64); 6] = [
     ("validator-1", Role::Validator, 1_000),
     ("validator-2", Role::Validator, 1_000),
@@ -39,20 +39,21 @@ pub(super) struct Plan {
     /// The manifest's `committee.absence_epochs`.
     pub(super) absence_epochs: u64,
     pub(super) absences: &'static [Absence],
-    /// The epochs in which strangers join.
+    /// The epochs in which newcomers join.
     pub(super) joins: [u64; 2],
     /// The epoch in which the upgrade is proposed.
     pub(super) upgrade: u64,
     /// The periods whose use of resources is compared. All nodes run in both, since each peer
     /// takes a socket.
     pub(super) measured: [RangeInclusive<u64>; 2],
-    /// Whether peers prune what absent nodes need, and the nodes outlast their warm-up. Only then
-    /// are jumps and bounded growth required.
+    /// Whether the run is long enough for pruning and for resource use to level off. Only then are
+    /// jumps and bounded growth required.
     pub(super) is_full: bool,
 }
 
-/// By default, the items up to the snapshot of epoch 128 are pruned from epoch 228 on. The longest
-/// absences span that and the upgrade, and the second stranger needs a snapshot too.
+/// The full schedule. By default, items up to the snapshot of epoch 128 are pruned from epoch 228
+/// on. The longest absences span that point and the upgrade, and the second newcomer also needs a
+/// snapshot.
 pub(super) const FULL: Plan = Plan {
     epochs: 600,
     absence_epochs: 100,

@@ -13,20 +13,21 @@ use serde::{Deserialize, Serialize};
 use crate::chance::Chance;
 use crate::cluster::pause;
 
-/// Connections of one sybil: room for every honest node. What is more would go to other sybils, and all of them share one
-/// process, which may have some 20,000 files open.
+/// The connection limit of one Sybil peer, enough for every honest node. Further connections would
+/// only reach other Sybils, which share one process and its limit of about 20,000 open files.
 const SYBIL_PEERS: usize = 32;
 
-/// What is sent.
+/// A kind of flood.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Flood {
-    /// Connections that send noise, or half a handshake, as fast as they are taken.
+    /// Connections that send random bytes or a partial handshake, opened as fast as the victim
+    /// accepts them.
     Junk,
-    /// Rows of weights, well formed and signed, by keys without a permit, of past and future epochs.
+    /// Validly signed weights for past and future epochs, from keys without a permit.
     Useless,
-    /// Peers that join, say nothing of use, and never pass anything on.
+    /// Many peers that connect, publish useless items and never forward anything.
     Sybils,
-    /// HTTP clients that send their request slowly, or never read the answer.
+    /// HTTP clients that send their request slowly, or never read the response.
     Readers,
 }
 
@@ -43,7 +44,7 @@ impl Flood {
     }
 }
 
-/// An order for a process that attacks.
+/// The parameters of an attacker process.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Attack {
     pub(crate) flood: Flood,
@@ -51,9 +52,9 @@ pub(crate) struct Attack {
     pub(crate) subnet: String,
     /// The victim's multiaddr with its peer id.
     pub(crate) address: String,
-    /// Host and port of its HTTP interface.
+    /// The host and port of the victim's HTTP API.
     pub(crate) api: String,
-    /// Peers or connections.
+    /// The number of Sybil peers or of open connections.
     pub(crate) many: u64,
     pub(crate) seed: u64,
 }
@@ -75,7 +76,7 @@ impl Attack {
         }
     }
 
-    /// Host and port of the victim's libp2p.
+    /// Returns the host and port of the victim's libp2p listener.
     fn socket(&self) -> anyhow::Result<String> {
         let mut parts = self.address.split('/').skip(2).step_by(2);
         let (host, port) = (parts.next(), parts.next());
@@ -94,13 +95,13 @@ impl Attack {
             stream.set_write_timeout(Some(Duration::from_millis(200)))?;
             let mut bytes: Vec<u8> = (0..8_192).flat_map(|_| chance.next().to_be_bytes()).collect();
             match chance.below(4) {
-                // A true beginning, then noise.
+                // Start a valid handshake before the random bytes.
                 0 => {
                     let _ = stream.write_all(b"\x13/multistream/1.0.0\n\x07/noise\n");
                 }
-                // A frame that promises the most.
+                // Claim the maximum frame length.
                 1 => bytes.splice(0..2, [0xff, 0xff]).for_each(drop),
-                // Half-open: nothing at all.
+                // Hold the connection open without sending anything.
                 2 => bytes.clear(),
                 _ => {}
             }
@@ -121,7 +122,7 @@ impl Attack {
                 stream.set_nonblocking(true)?;
                 let request = match chance.below(3) {
                     0 => "GET /v1/status HTTP/1.1\r\nHost: ".to_owned(),
-                    // The answer is large and is never read.
+                    // Request large responses and never read them.
                     1 => {
                         let one = format!("GET /metrics HTTP/1.1\r\nHost: {}\r\n\r\n", self.api);
                         one.repeat(50)
@@ -134,7 +135,7 @@ impl Attack {
                 let _ = stream.write_all(request.as_bytes());
                 held.push(stream);
             }
-            // One byte now and then keeps a slow request alive.
+            // Send one byte at a time to keep slow requests alive.
             held.retain_mut(|stream| match stream.write(b"1") {
                 Ok(_) => true,
                 Err(error) => error.kind() == std::io::ErrorKind::WouldBlock,
@@ -157,7 +158,7 @@ impl Attack {
             if self.flood == Flood::Sybils {
                 config.max_peers = SYBIL_PEERS;
             }
-            // What it hears is dropped with the channel's end that is never read.
+            // The event channel is never read, so incoming messages are dropped.
             let (handle, events) = p2p::start(config).await?;
             peers.push((key, chance, handle, events));
         }
@@ -168,7 +169,8 @@ impl Attack {
                 for _ in 0..rounds {
                     seq += 1;
                     let bytes = row(subnet, key, chance, seq);
-                    // Its own limits refuse some: what a stranger with this code can send is what counts.
+                    // Ignore refusals by the local limits: the trial measures what an unmodified
+                    // peer can send.
                     let _ = handle.publish(Topic::Weights, bytes);
                 }
             }
@@ -177,7 +179,7 @@ impl Attack {
     }
 }
 
-/// A row that is right in form and of no use: its signer has no permit.
+/// Signs well-formed weights that are useless, because the signer has no permit.
 fn row(subnet: SubnetId, key: &SigningKey, chance: &mut Chance, seq: u64) -> Vec<u8> {
     let weights = Weights {
         signer: sign::hotkey_of(key),

@@ -16,25 +16,25 @@ use crate::history::History;
 use crate::process::{forget_peak, peak_mib, processor_ms};
 use crate::report::Report;
 
-/// Resident memory that a flooded node stays below (architecture, invariant I8).
+/// The limit on a flooded node's resident memory.
 const MEMORY_MIB: u64 = 256;
 
-/// What a time with or without a flood showed.
+/// The measurements of one period, with or without a flood.
 #[derive(Debug, Default)]
 struct Seen {
-    /// From deadline to decision on honest nodes other than the victim.
+    /// Milliseconds from deadline to decision, on honest nodes other than the victim.
     latencies: Vec<u64>,
     missed: u64,
-    /// Milliseconds of processor time of the victim, and of the attacker.
+    /// The CPU time of the victim and of the attacker, in milliseconds.
     own_cpu: u64,
     their_cpu: u64,
     peak_mib: u64,
-    /// Connected to the victim at the end.
+    /// The victim's peer count at the end of the period.
     peers: usize,
     epochs: u64,
 }
 
-/// Floods for `--count` epochs, each kind after a time without.
+/// Measures a baseline and then each kind of flood, for `--count` epochs each.
 pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     let epochs = u64::try_from(options.rounds(3, 30))?;
     let size = if options.long {
@@ -57,7 +57,7 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     for flood in Flood::EACH {
         let mut child = begin(&cluster, victim, flood, options)?;
         let seen = watch(&mut cluster, &mut history, victim, epochs, Some(child.id()));
-        // It can only fail if the process has ended already, and that is looked at.
+        // Killing fails only if the attacker has already exited, which is checked below.
         let ended = child.try_wait()?;
         let _ = child.kill();
         let _ = child.wait();
@@ -113,14 +113,14 @@ fn begin(
     let child = Command::new(std::env::current_exe()?)
         .arg("attack")
         .arg(serde_json::to_string(&attack)?)
-        // It ends with this pipe, if nobody ends it before.
+        // The attacker exits when this pipe closes, so it cannot outlive the trial.
         .stdin(Stdio::piped())
         .stdout(Stdio::null())
         .spawn()?;
     Ok(child)
 }
 
-/// So many epochs of the subnet; `attacker` is the process that floods it.
+/// Measures the victim for `epochs` epochs. `attacker` is the id of the flooding process, if any.
 fn watch(
     cluster: &mut Cluster,
     history: &mut History,
@@ -153,7 +153,7 @@ fn watch(
     })
 }
 
-/// Epochs that nodes say they missed, all together.
+/// Sums the missed epochs that all nodes report.
 fn missed(cluster: &Cluster) -> anyhow::Result<u64> {
     (0..cluster.nodes.len())
         .map(|at| Ok(cluster.client(at)?.get::<Status>("/v1/status")?.missed))

@@ -21,7 +21,7 @@ use ganglion_storage::Store;
 pub(crate) use self::subnet::Subnet;
 use crate::cluster::note;
 
-/// As a node's default.
+/// Epochs between snapshots, equal to a node's default.
 const SNAPSHOT_EVERY: u64 = 128;
 
 /// The arguments of the command.
@@ -73,7 +73,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
 }
 
 impl Generate {
-    /// A history of four validators and five miners.
+    /// Returns the options for a history with four validators and five miners.
     pub(crate) const fn small(epochs: u64, archive: bool) -> Self {
         Self { validators: 4, miners: 5, epochs, archive, all_history: false, history_epochs: None }
     }

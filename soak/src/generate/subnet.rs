@@ -16,7 +16,7 @@ use ganglion_types::{
 /// Epochs after which a validator registers a new seed chain.
 const CHAIN_EPOCHS: u64 = 4_096;
 
-/// Bytes that depend only on a purpose and two numbers.
+/// Derives deterministic bytes from a purpose and two numbers.
 fn derive(purpose: &str, first: u64, second: u64) -> Digest {
     tagged_hash("ganglion soak", &[purpose.as_bytes(), &first.to_be_bytes(), &second.to_be_bytes()])
 }
@@ -25,7 +25,7 @@ fn key(purpose: &str, uid: u16) -> SigningKey {
     SigningKey::from_bytes(derive(purpose, uid.into(), 0).as_bytes())
 }
 
-/// The tail of a seed chain, and the elements for the epochs after it.
+/// Returns the tail of a seed chain, followed by the element for each later epoch.
 fn chain(uid: u16, epoch: u64) -> Vec<Digest> {
     let start = derive("seed", uid.into(), epoch);
     let mut elements: Vec<Digest> = (0..=CHAIN_EPOCHS)
@@ -39,7 +39,7 @@ struct Validator {
     uid: u16,
     key: SigningKey,
     chain: Vec<Digest>,
-    /// Opens the commit of the last epoch.
+    /// The reveal for the previous epoch's commit.
     reveal: Option<WeightReveal>,
 }
 
@@ -176,7 +176,8 @@ impl Validator {
     }
 }
 
-/// Each miner's quality rises and falls at its own pace, and each validator sees it with noise.
+/// Generates weights in which each miner's quality oscillates with its own period, plus noise per
+/// validator.
 fn weights(validator: u16, epoch: Epoch, miners: std::ops::Range<u16>) -> Vec<(u16, u16)> {
     let mix = |value: u64| {
         value

@@ -16,7 +16,8 @@ use crate::{Options, reopen};
 
 /// The most kills in a row before a directory is checked.
 const KILLS_MAX: u64 = 3;
-/// Names that appear during a migration or a rewrite. Kills wait for one, since most steps are short.
+/// Paths that appear during a migration or rewrite. Each kill waits for one, since a purely random
+/// time would miss the short steps.
 const MARKS: [&str; 4] = ["lock", "results", "state/next", "state/next/db"];
 
 /// Interrupts about `rounds` commands, each up to [`KILLS_MAX`] times.
@@ -61,8 +62,8 @@ pub(super) fn run(options: &Options, rounds: usize, report: &mut Report) -> anyh
     Ok(())
 }
 
-/// Kills one command that would take `length`. Returns the files that it left, or `None` if
-/// it finished first.
+/// Runs `db compact`, which normally takes `length`, and kills it at a random point. Returns the
+/// files that it left, or `None` if it finished first.
 fn kill(
     binary: &Path,
     dir: &Path,

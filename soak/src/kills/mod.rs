@@ -18,14 +18,15 @@ use crate::figures::{millis, percentile, spread};
 use crate::history::History;
 use crate::report::Report;
 
-/// What a restarted node gets to be ready.
+/// The time within which a restarted node must become ready.
 const READY: Duration = Duration::from_secs(60);
-/// The goal for 95 of 100 restarts.
+/// The target for the 95th percentile of the time from start to readiness.
 const READY_GOAL_MS: u64 = 2_000;
-/// Around the deadline: from before it until most epochs are stored.
+/// The length of the busy period, from just before the deadline until the epoch is usually stored.
 const BUSY_MS: u64 = 600;
 
-/// Kills one validator `--count` times, everybody a tenth as often, and `db compact` twice as often.
+/// Kills one validator `--count` times, all nodes a tenth as often, and `db compact` twice as
+/// often.
 pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     let single = options.rounds(12, 60);
     let whole = single.div_ceil(10);
@@ -59,16 +60,16 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     Ok(report.end(Some(history), &mut cluster))
 }
 
-/// The kills so far.
+/// The state and measurements of the trial.
 #[derive(Debug)]
 struct Trial {
     chance: Chance,
     history: History,
     validators: Vec<usize>,
-    /// From the start of a process to `/readyz` 200, in milliseconds.
+    /// Milliseconds from start to `/readyz` 200, after kills of one validator and of all nodes.
     single: Vec<u64>,
     whole: Vec<u64>,
-    /// What nodes said they were not ready for after the time of the goal.
+    /// The `/readyz` reasons of nodes that were not ready within [`READY_GOAL_MS`].
     waited_for: BTreeSet<String>,
 }
 
@@ -87,7 +88,7 @@ impl Trial {
         }
         let mut took = vec![None; victims.len()];
         let until = Instant::now() + READY;
-        // All at once: who is ready first is not to wait for the others.
+        // Poll all nodes together, so that a slow one does not inflate the others' times.
         while took.contains(&None) && Instant::now() < until {
             for (at, took) in victims.iter().zip(&mut took) {
                 match cluster.readiness(*at).filter(|_| took.is_none()) {
@@ -110,7 +111,7 @@ impl Trial {
         Ok(())
     }
 
-    /// How long to wait before the next kill.
+    /// Draws the delay before the next kill.
     fn instant(&mut self, cluster: &Cluster, victim: usize) -> anyhow::Result<Duration> {
         if self.chance.below(2) == 0 {
             return Ok(Duration::from_millis(self.chance.below(cluster.epoch_ms)));

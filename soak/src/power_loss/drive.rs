@@ -1,8 +1,8 @@
-//! A disk as power loss leaves it.
+//! A model of what survives on a disk after a power loss.
 //!
-//! Nothing is assumed that POSIX does not promise. What was synced is there. Of what was not, any part may be: of a file any
-//! of its writes, torn at sectors of 512 bytes; of a directory any beginning of the changes to its names.
-//! `sync_file_range`, which sled uses, promises nothing.
+//! It assumes only what POSIX guarantees. Synced data survives. Any subset of a file's unsynced
+//! writes may survive, torn at 512-byte sectors, as may any prefix of a directory's unsynced
+//! changes. `sync_file_range`, which sled uses, guarantees nothing.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -18,7 +18,7 @@ use crate::chance::Chance;
 
 const SECTOR: u64 = 512;
 
-/// Something that a file underwent and that is not durable yet.
+/// An unsynced change to a file.
 #[derive(Clone, Debug)]
 enum Change {
     Write { at: u64, bytes: Vec<u8> },
@@ -31,7 +31,7 @@ struct File {
     pending: Vec<Change>,
 }
 
-/// What a name refers to.
+/// The target of a directory entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Behind {
     /// Index in [`Drive::directories`].
@@ -40,7 +40,7 @@ enum Behind {
     File(usize),
 }
 
-/// An atomic change of the names in one directory.
+/// An atomic change to the entries of one directory.
 #[derive(Clone, Debug)]
 struct Naming {
     gone: Option<OsString>,
@@ -52,7 +52,7 @@ type Names = BTreeMap<OsString, Behind>;
 /// A directory keeps its entries, and its unsynced changes, when it is renamed.
 #[derive(Clone, Debug, Default)]
 struct Directory {
-    /// As a running process sees them.
+    /// The entries that a running process sees, including unsynced ones.
     names: Names,
     durable: Names,
     pending: Vec<Naming>,
@@ -62,12 +62,12 @@ struct Directory {
 #[derive(Clone, Debug)]
 pub(crate) struct Drive {
     files: Vec<File>,
-    /// The first is the traced directory.
+    /// All directories. Index 0 is the traced directory.
     directories: Vec<Directory>,
     inodes: BTreeMap<u64, Behind>,
 }
 
-/// How much of what was not synced is there.
+/// How much of the unsynced data survives.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Unsynced {
     Nothing,
@@ -82,7 +82,7 @@ impl Default for Drive {
 }
 
 impl Drive {
-    /// The contents of a directory, all of them durable.
+    /// Loads a real directory, treating all its contents as durable.
     pub(crate) fn of(dir: &Path) -> anyhow::Result<Self> {
         let mut drive = Self::default();
         drive.take(dir, 0)?;
@@ -115,7 +115,7 @@ impl Drive {
         Behind::File(self.files.len() - 1)
     }
 
-    /// Carries a call out.
+    /// Applies a recorded system call to the model.
     pub(crate) fn apply(&mut self, call: &Call) -> anyhow::Result<()> {
         match call {
             Call::Open { path, inode, created, cut, .. } => {
@@ -149,7 +149,7 @@ impl Drive {
         found.with_context(|| format!("{path:?} does not exist in the model"))
     }
 
-    /// The directory that contains a path, and its name there.
+    /// Splits a path into its parent directory's index and its file name.
     fn entry(&self, path: &Path) -> anyhow::Result<(usize, OsString)> {
         let (parent, name) =
             path.parent().zip(path.file_name()).context("a path without a name")?;
@@ -159,7 +159,7 @@ impl Drive {
         }
     }
 
-    /// Creates a name, or removes it if `behind` is `None`.
+    /// Creates a directory entry, or removes it if `behind` is `None`.
     fn name(&mut self, path: &Path, behind: Option<Behind>) -> anyhow::Result<()> {
         let (dir, name) = self.entry(path)?;
         let new = behind.map(|behind| (name.clone(), behind));
@@ -204,7 +204,7 @@ impl Drive {
         Ok(())
     }
 
-    /// The durable content of a file in the traced directory, if its name is durable too.
+    /// Returns the durable contents of a file in the traced directory, if its entry is durable too.
     pub(crate) fn durable(&self, name: &Path) -> Option<&[u8]> {
         match self.directories[0].durable.get(name.as_os_str())? {
             Behind::File(file) => Some(&self.files[*file].durable),
@@ -212,7 +212,7 @@ impl Drive {
         }
     }
 
-    /// Writes what a loss of power leaves to the new directory `to`, without the names in `skip`.
+    /// Writes the state after a power loss to the new directory `to`, omitting the names in `skip`.
     pub(crate) fn leave(
         &self,
         to: &Path,
@@ -255,7 +255,8 @@ impl Directory {
     }
 }
 
-/// Modes are not in the trace. They come with the name, and what only the node's user may read must not open up.
+/// Creates a file with mode 0600. The trace has no modes, and private files must not become
+/// readable by others.
 fn write_private(path: &Path, bytes: &[u8]) -> io::Result<()> {
     fs::File::options().write(true).create_new(true).mode(0o600).open(path)?.write_all(bytes)
 }
@@ -272,7 +273,7 @@ impl Naming {
 impl File {
     fn left(&self, unsynced: Unsynced, chance: &mut Chance) -> anyhow::Result<Vec<u8>> {
         let mut bytes = self.durable.clone();
-        // Half of the drives write in order, and lose the end.
+        // In half of the cases writes persist in order, so that only a suffix is lost.
         let kept = (chance.below(2) == 0).then(|| chance.index(self.pending.len() + 1));
         for (number, change) in self.pending.iter().enumerate() {
             let there = match unsynced {
@@ -306,7 +307,7 @@ impl Change {
         Ok(())
     }
 
-    /// Some sectors of a write; the length may be there without what it spans.
+    /// Applies a random subset of a write's sectors. The file may grow even if the data is lost.
     fn tear(&self, file: &mut Vec<u8>, chance: &mut Chance) -> io::Result<()> {
         let Self::Write { at, bytes } = self else { return self.carry_out(file) };
         let mut done = 0;
@@ -402,7 +403,7 @@ mod tests {
         assert_eq!(seen, [b"new".to_vec(), b"old".to_vec()].into());
     }
 
-    /// The contents of `state/db` and `state.old/db` that a loss of power can leave.
+    /// Returns the possible contents of `state/db` and `state.old/db` after a power loss.
     fn databases(drive: &Drive) -> BTreeSet<[Option<String>; 2]> {
         let one = |seed| {
             let home = tempfile::tempdir().unwrap();

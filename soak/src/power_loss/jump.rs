@@ -39,7 +39,7 @@ pub(super) fn run(trial: &mut Trial, options: &Options, points: usize) -> anyhow
     let recording = trial.recorder.record(&dir, || {
         cluster.start_with(observer, |command| {
             trial.recorder.attach(command, &dir);
-            // Anchoring the generated epochs would take most of the points.
+            // Disable anchoring, whose writes would take up most of the crash points.
             command.env("GANGLION_ANCHOR", "none");
         })?;
         let shown = watch(&mut cluster, observer, LAST)?;
@@ -64,7 +64,8 @@ pub(super) fn run(trial: &mut Trial, options: &Options, points: usize) -> anyhow
     Ok(())
 }
 
-/// The node must be before or after the jump, with every result that it had.
+/// Restarts the node, which must be entirely before or after the jump and keep all its earlier
+/// results.
 fn restart(complete: &Specimen, dir: &Path) -> Result<Resumed, String> {
     let resumed = complete.owner.start(dir)?;
     if resumed.epoch != LEFT && resumed.epoch < SNAPSHOT {

@@ -21,7 +21,8 @@ pub(super) fn run(trial: &mut Trial, options: &Options, points: usize) -> anyhow
         let first = record(trial, &binary, &dir)?;
         lose_power(trial, &format!("migrating {}", specimen.name), &first, specimen, points * 2)?;
 
-        // The second process finds results that may be torn, and the old database still in place.
+        // Interrupt the first migration so that the second finds possibly torn results and the old
+        // database.
         let is_result = |call: &Call| call.creates_in("results");
         let is_rename =
             |call: &Call| matches!(call, Call::Rename { from, .. } if from == "state/next/db");

@@ -1,13 +1,15 @@
 //! Simulates power loss by replaying the recorded writes of real processes.
 //!
-//! ```text
-//!  a process ── every write, sync, rename and removal below its directory ──► trace           (recorder.c)
-//!  its reports ── "epoch 7 is certified", and when ──► what it has acknowledged
-//!  trace up to any call ── unsynced part dropped, kept in part, or torn ──► a directory      (drive.rs)
-//!  the directory ── the node's own start ──► compared with what was acknowledged, served and signed by then
-//! ```
+//! 1. `recorder.c` traces every write, sync, rename and removal in a process's data directory,
+//!    while the trial notes when each epoch is reported as certified.
+//! 2. [`drive`] replays the trace up to a random call, the crash point, and drops or tears unsynced
+//!    data.
+//! 3. The node's startup code opens the result, which must contain everything that was reported,
+//!    served or signed by then.
+//!
 //! The processes are a validator in its subnet, an observer that catches up, one that jumps to a
-//! snapshot, a writer that keeps rewriting its database, and migrations of the releases' directories.
+//! snapshot, a writer that keeps rewriting its database, and migrations of the releases'
+//! directories.
 
 mod catch_up;
 mod drive;
@@ -36,12 +38,13 @@ use crate::reopen;
 use crate::report::Report;
 use crate::specimen::{self, Specimen};
 
-/// Failures that the report lists for each recording.
+/// The maximum number of failures that the report lists for each recording.
 const TOLD: usize = 5;
-/// One in this many points is also verified, and then started a second time.
+/// One in this many crash points is also started a second time and fully verified.
 const VERIFY_EVERY: usize = 8;
 
-/// Loses power at about `--count` points: a third in the validator, and the rest in the other processes.
+/// Tests about `--count` crash points: a third in the validator, and the rest in the other
+/// processes.
 pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     let points = options.rounds(300, 3_000);
     reopen::count_panics();
@@ -76,7 +79,7 @@ struct Trial {
     report: Report,
 }
 
-/// The outcomes of the points of one recording.
+/// The outcomes of all crash points of one recording.
 #[derive(Debug, Default)]
 struct Outcomes {
     points: usize,
@@ -86,8 +89,8 @@ struct Outcomes {
 }
 
 impl Trial {
-    /// Writes the directory that a point leaves, and gives it to `restart`, which returns why the
-    /// tables were rebuilt, if they were. The first failing directories are kept as they were found.
+    /// Writes the directory left at a crash point and passes it to `restart`, which returns the
+    /// reason if it rebuilt the tables. The first few failing directories are kept unmodified.
     fn point(
         &mut self,
         name: &str,
@@ -114,7 +117,8 @@ impl Trial {
         Ok(())
     }
 
-    /// Loses power in a process that stores the epochs of `complete` and keeps `history` results.
+    /// Tests crash points of a process that stores the epochs of `complete` and retains the results
+    /// of `history` epochs.
     fn growing(
         &mut self,
         name: &str,
@@ -160,8 +164,8 @@ impl Trial {
     }
 }
 
-/// Checks that every acknowledged epoch is there. A rebuild would hide a missing sync of the
-/// tables, so synced data alone must open without one.
+/// Checks that every acknowledged epoch survived. With only synced data, the tables must have it
+/// without a rebuild, which would hide a missing sync.
 fn is_durable(resumed: &Resumed, point: Point) -> Result<(), String> {
     let (epoch, applied) = (point.acknowledged, resumed.found.applied);
     if resumed.epoch < epoch {

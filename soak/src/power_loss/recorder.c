@@ -1,10 +1,10 @@
-/* Records what a process does to the files below a directory: loaded into it with LD_PRELOAD.
+/* An LD_PRELOAD library that records a process's changes to the files under a directory.
  *
  * GANGLION_TRACE      file that the records are appended to
  * GANGLION_TRACE_DIR  absolute path of the directory
  *
- * One lock is held over every such call and its record, so the records are in the order of the calls. A record is a
- * header and `length` bytes: what was written, or a path, or two paths with a zero byte between them.
+ * One lock covers each call and its record, so the records are in the order of the calls. A record is a
+ * header and `length` bytes: the written data, a path, or two paths with a zero byte between them.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -25,7 +25,7 @@
 #include <unistd.h>
 
 enum { OPEN = 1, WRITE, TRUNCATE, SYNC, RENAME, UNLINK, MKDIR, RMDIR, BROKEN };
-enum { CREATED = 1, CUT = 2 };
+enum { CREATED = 1, TRUNCATED = 2 };
 
 struct record {
     uint32_t kind, flags;
@@ -50,7 +50,7 @@ __attribute__((constructor)) static void begin(void) {
     root_length = strlen(root);
     device = meta.st_dev;
     trace = (int)syscall(SYS_openat, AT_FDCWD, file, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-    /* A process that this one starts is no part of it. */
+    /* Do not load this library into child processes. */
     unsetenv("LD_PRELOAD");
 }
 
@@ -60,7 +60,7 @@ static void put(uint32_t kind, uint32_t flags, ino_t inode, uint64_t offset, con
     clock_gettime(CLOCK_REALTIME, &now);
     struct record head = {kind, flags, inode, offset, length,
                           (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec};
-    int kept = errno;
+    int saved_errno = errno;
     if (syscall(SYS_write, trace, &head, sizeof head) != (long)sizeof head) abort();
     for (int at = 0; at < count && length > 0; at++) {
         const char *from = parts[at].iov_base;
@@ -73,7 +73,7 @@ static void put(uint32_t kind, uint32_t flags, ino_t inode, uint64_t offset, con
             left -= (size_t)wrote;
         }
     }
-    errno = kept;
+    errno = saved_errno;
 }
 
 static void put_path(uint32_t kind, uint32_t flags, ino_t inode, const char *path) {
@@ -81,12 +81,12 @@ static void put_path(uint32_t kind, uint32_t flags, ino_t inode, const char *pat
     put(kind, flags, inode, 0, &part, 1, part.iov_len);
 }
 
-/* The absolute path, if it is below the directory or the directory. */
-static int below(int at, const char *path, char *whole) {
+/* Stores the absolute path in `absolute`, and returns whether it is the traced directory or under it. */
+static int below(int at, const char *path, char *absolute) {
     if (trace < 0 || !path) return 0;
     if (path[0] == '/') {
         if (strlen(path) >= PATH_MAX) return 0;
-        strcpy(whole, path);
+        strcpy(absolute, path);
     } else {
         char link[64], dir[PATH_MAX];
         ssize_t length;
@@ -96,45 +96,45 @@ static int below(int at, const char *path, char *whole) {
         if (length < 0) return 0;
         dir[length] = 0;
         if ((size_t)length + strlen(path) + 2 > PATH_MAX) return 0;
-        sprintf(whole, "%s/%s", dir, path);
+        sprintf(absolute, "%s/%s", dir, path);
     }
-    if (strstr(whole, "/../")) {
+    if (strstr(absolute, "/../")) {
         char real[PATH_MAX];
-        if (!realpath(whole, real)) return 0;
-        strcpy(whole, real);
+        if (!realpath(absolute, real)) return 0;
+        strcpy(absolute, real);
     }
-    return strncmp(whole, root, root_length) == 0 && (whole[root_length] == '/' || whole[root_length] == 0);
+    return strncmp(absolute, root, root_length) == 0 && (absolute[root_length] == '/' || absolute[root_length] == 0);
 }
 
-/* Whether a file of the directory is behind a descriptor; the lock is held. */
-static int ours(int fd, ino_t *inode) {
+/* Returns whether a descriptor refers to a traced file. The caller must hold the lock. */
+static int is_traced(int fd, ino_t *inode) {
     struct stat meta;
-    int kept = errno, found = 0;
+    int saved_errno = errno, found = 0;
     if (trace >= 0 && fd != trace && fstat(fd, &meta) == 0 && meta.st_dev == device)
         for (size_t at = 0; at < seen_count && !found; at++) found = seen[at] == meta.st_ino;
     if (found) *inode = meta.st_ino;
-    errno = kept;
+    errno = saved_errno;
     return found;
 }
 
 static int opened(int at, const char *path, int flags, mode_t mode) {
-    char whole[PATH_MAX];
-    if (!below(at, path, whole)) return (int)syscall(SYS_openat, at, path, flags, mode);
+    char absolute[PATH_MAX];
+    if (!below(at, path, absolute)) return (int)syscall(SYS_openat, at, path, flags, mode);
     pthread_mutex_lock(&lock);
     struct stat before, meta;
-    int was = lstat(whole, &before) == 0;
-    int fd = (int)syscall(SYS_openat, at, path, flags, mode), kept = errno;
+    int was = lstat(absolute, &before) == 0;
+    int fd = (int)syscall(SYS_openat, at, path, flags, mode), saved_errno = errno;
     if (fd >= 0 && fstat(fd, &meta) == 0) {
         size_t place = 0;
         while (place < seen_count && seen[place] != meta.st_ino) place++;
         if (place == seen_count && seen_count < SEEN) seen[seen_count++] = meta.st_ino;
-        uint32_t said = 0;
-        if (!was && !S_ISDIR(meta.st_mode)) said |= CREATED;
-        if (was && (flags & O_TRUNC) && before.st_size > 0) said |= CUT;
-        put_path(seen_count < SEEN ? OPEN : BROKEN, said, meta.st_ino, whole);
+        uint32_t effects = 0;
+        if (!was && !S_ISDIR(meta.st_mode)) effects |= CREATED;
+        if (was && (flags & O_TRUNC) && before.st_size > 0) effects |= TRUNCATED;
+        put_path(seen_count < SEEN ? OPEN : BROKEN, effects, meta.st_ino, absolute);
     }
     pthread_mutex_unlock(&lock);
-    errno = kept;
+    errno = saved_errno;
     return fd;
 }
 
@@ -156,22 +156,22 @@ static void wrote(ino_t inode, uint64_t offset, const struct iovec *parts, int c
     if (done > 0) put(WRITE, 0, inode, offset, parts, count, (uint64_t)done);
 }
 
-/* At a position, or at the file's own if it is negative. */
+/* Writes at `offset`, or at the file position if `offset` is negative. */
 static ssize_t write_parts(int fd, const struct iovec *parts, int count, off_t offset) {
     ino_t inode;
     int at_place = offset >= 0;
     pthread_mutex_lock(&lock);
-    int found = ours(fd, &inode);
+    int found = is_traced(fd, &inode);
     if (!found) pthread_mutex_unlock(&lock);
     ssize_t done = at_place     ? syscall(SYS_pwritev, fd, parts, count, offset, 0)
                    : count == 1 ? syscall(SYS_write, fd, parts[0].iov_base, parts[0].iov_len)
                                 : syscall(SYS_writev, fd, parts, count);
     if (found) {
-        int kept = errno;
+        int saved_errno = errno;
         if (done > 0 && !at_place) offset = lseek(fd, 0, SEEK_CUR) - done;
         wrote(inode, (uint64_t)offset, parts, count, done);
         pthread_mutex_unlock(&lock);
-        errno = kept;
+        errno = saved_errno;
     }
     return done;
 }
@@ -191,7 +191,7 @@ ssize_t pwritev64(int fd, const struct iovec *parts, int count, off64_t at) { re
 static int cut(int fd, off_t length) {
     ino_t inode;
     pthread_mutex_lock(&lock);
-    int found = ours(fd, &inode);
+    int found = is_traced(fd, &inode);
     int done = (int)syscall(SYS_ftruncate, fd, length);
     if (found && done == 0) put(TRUNCATE, 0, inode, (uint64_t)length, NULL, 0, 0);
     pthread_mutex_unlock(&lock);
@@ -204,8 +204,8 @@ int ftruncate64(int fd, off64_t length) { return cut(fd, length); }
 static int synced(int fd, long call) {
     ino_t inode;
     pthread_mutex_lock(&lock);
-    int found = ours(fd, &inode);
-    /* Whoever syncs something else need not hold up the rest. */
+    int found = is_traced(fd, &inode);
+    /* Syncing an untraced file must not block other threads. */
     if (!found) pthread_mutex_unlock(&lock);
     int done = (int)syscall(call, fd);
     if (found) {
@@ -236,11 +236,11 @@ int renameat(int a, const char *from, int b, const char *to) { return renamed(a,
 int renameat2(int a, const char *from, int b, const char *to, unsigned flags) { return renamed(a, from, b, to, flags); }
 
 static int removed(int at, const char *path, int flags) {
-    char whole[PATH_MAX];
-    int found = below(at, path, whole);
+    char absolute[PATH_MAX];
+    int found = below(at, path, absolute);
     pthread_mutex_lock(&lock);
     int done = (int)syscall(SYS_unlinkat, at, path, flags);
-    if (done == 0 && found) put_path(flags & AT_REMOVEDIR ? RMDIR : UNLINK, 0, 0, whole);
+    if (done == 0 && found) put_path(flags & AT_REMOVEDIR ? RMDIR : UNLINK, 0, 0, absolute);
     pthread_mutex_unlock(&lock);
     return done;
 }
@@ -250,11 +250,11 @@ int rmdir(const char *path) { return removed(AT_FDCWD, path, AT_REMOVEDIR); }
 int unlinkat(int at, const char *path, int flags) { return removed(at, path, flags); }
 
 static int made(int at, const char *path, mode_t mode) {
-    char whole[PATH_MAX];
-    int found = below(at, path, whole);
+    char absolute[PATH_MAX];
+    int found = below(at, path, absolute);
     pthread_mutex_lock(&lock);
     int done = (int)syscall(SYS_mkdirat, at, path, mode);
-    if (done == 0 && found) put_path(MKDIR, 0, 0, whole);
+    if (done == 0 && found) put_path(MKDIR, 0, 0, absolute);
     pthread_mutex_unlock(&lock);
     return done;
 }
@@ -262,11 +262,11 @@ static int made(int at, const char *path, mode_t mode) {
 int mkdir(const char *path, mode_t mode) { return made(AT_FDCWD, path, mode); }
 int mkdirat(int at, const char *path, mode_t mode) { return made(at, path, mode); }
 
-/* Whoever copies within the kernel is sent to read and write. */
+/* In-kernel copies to traced files fail, so that callers fall back to read and write. */
 ssize_t copy_file_range(int from, off64_t *a, int to, off64_t *b, size_t length, unsigned flags) {
     ino_t inode;
     pthread_mutex_lock(&lock);
-    int found = ours(to, &inode);
+    int found = is_traced(to, &inode);
     pthread_mutex_unlock(&lock);
     if (found) {
         errno = ENOSYS;
@@ -278,7 +278,7 @@ ssize_t copy_file_range(int from, off64_t *a, int to, off64_t *b, size_t length,
 ssize_t sendfile64(int to, int from, off64_t *offset, size_t length) {
     ino_t inode;
     pthread_mutex_lock(&lock);
-    int found = ours(to, &inode);
+    int found = is_traced(to, &inode);
     pthread_mutex_unlock(&lock);
     if (found) {
         errno = EINVAL;
@@ -288,11 +288,11 @@ ssize_t sendfile64(int to, int from, off64_t *offset, size_t length) {
 }
 
 int linkat(int a, const char *from, int b, const char *to, int flags) {
-    char whole[PATH_MAX];
+    char absolute[PATH_MAX];
     int done = (int)syscall(SYS_linkat, a, from, b, to, flags);
-    if (done == 0 && below(b, to, whole)) {
+    if (done == 0 && below(b, to, absolute)) {
         pthread_mutex_lock(&lock);
-        put_path(BROKEN, 0, 0, whole);
+        put_path(BROKEN, 0, 0, absolute);
         pthread_mutex_unlock(&lock);
     }
     return done;

@@ -13,7 +13,7 @@ use super::trace::{self, Call, Recorded};
 use crate::chance::Chance;
 use crate::{preload, reopen};
 
-/// Files without data that could be lost.
+/// Files that hold no data that must survive.
 pub(super) const SKIP: [&str; 4] = ["ballast", "probe.new", "log", "worker"];
 
 /// Records one process at a time.
@@ -22,16 +22,16 @@ pub(super) struct Recorder {
     scratch: PathBuf,
 }
 
-/// What a process did to a data directory.
+/// The changes that one process made to a data directory.
 pub(super) struct Recording {
     /// The directory before the first call.
     pub(super) base: Drive,
     pub(super) calls: Vec<Recorded>,
-    /// When an epoch had been reported as certified: nanoseconds since 1970, and the epoch.
+    /// Each report of a certified epoch, as its time in Unix nanoseconds and the epoch.
     shown: Vec<(u64, u64)>,
 }
 
-/// A loss of power.
+/// The point in a recording at which power is lost.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Point {
     /// The number of calls that had returned.
@@ -41,7 +41,7 @@ pub(super) struct Point {
     pub(super) acknowledged: u64,
 }
 
-/// The time as the recorder writes it.
+/// Returns the current time in Unix nanoseconds, as the recorder writes it.
 pub(super) fn now() -> anyhow::Result<u64> {
     Ok(u64::try_from(SystemTime::now().duration_since(UNIX_EPOCH)?.as_nanos())?)
 }
@@ -58,9 +58,11 @@ impl Recorder {
         command.env("GANGLION_TRACE", self.scratch.join("trace")).env("GANGLION_TRACE_DIR", dir);
     }
 
-    /// Calls `run`, which runs an attached process to its end and returns what that reported.
+    /// Records the process that `run` starts and waits for. `run` returns the epochs that the
+    /// process reported.
     ///
-    /// Replaying all calls must give the directory that the process left, or a call was missed.
+    /// Fails if replaying all calls does not reproduce the final directory, which means that the
+    /// recorder missed one.
     pub(super) fn record(
         &self,
         dir: &Path,
@@ -85,7 +87,8 @@ impl Recorder {
 }
 
 impl Recording {
-    /// The numbers of calls after which the disk has changed, apart from skipped files.
+    /// Returns the candidate crash points: the call counts at which the disk has just changed,
+    /// ignoring [`SKIP`].
     fn instants(&self) -> Vec<usize> {
         let mut idle = BTreeSet::new();
         let mut instants = vec![0];
@@ -109,8 +112,8 @@ impl Recording {
         instants
     }
 
-    /// Draws points, in order. A third of them directly follow a change of a directory or of a
-    /// file's length, since those calls are rare among the writes.
+    /// Draws sorted crash points. A third directly follow a directory change or a truncation, since
+    /// those calls are rare among the writes.
     pub(super) fn points(&self, count: usize, chance: &mut Chance) -> Vec<Point> {
         let all = self.instants();
         let is_rare = |calls: &usize| {
@@ -133,14 +136,15 @@ impl Recording {
         points
     }
 
-    /// Power can be lost until the next call returns, so every report before then counts.
+    /// Returns the last epoch reported before the next call returned, since power can be lost at
+    /// any time until then.
     fn acknowledged(&self, calls: usize) -> u64 {
         let until = self.calls.get(calls).map_or(u64::MAX, |next| next.time);
         let shown = self.shown.iter().take_while(|(when, _)| *when < until).last();
         shown.map_or(0, |(_, epoch)| *epoch)
     }
 
-    /// Calls `visit` with the disk at each of the points, which are in order.
+    /// Calls `visit` with the state of the disk at each of the sorted `points`.
     pub(super) fn replay(
         &self,
         points: &[Point],

@@ -1,6 +1,7 @@
 //! Power loss in a process that rewrites its database between single and group commits.
 //!
-//! A node rewrites only a database of at least 32 MiB, so this program is the recorded process.
+//! A real node rewrites only databases of at least 32 MiB, so a child process of this program does
+//! the writing instead.
 
 use std::io::{self, Write as _};
 use std::path::Path;
@@ -18,7 +19,7 @@ use crate::specimen::Specimen;
 
 /// The first argument of the recorded process; the second is its directory.
 pub(crate) const COMMAND: &str = "rewriter";
-/// Epochs in each commit between two rewrites.
+/// The sizes, in epochs, of the commits between two rewrites.
 const COMMITS: [usize; 4] = [1, 1, 9, 1];
 /// Enough to begin a second file of results and of the certificate log.
 const REWRITES: usize = 6;
@@ -43,7 +44,7 @@ pub(super) fn run(trial: &mut Trial, points: usize) -> anyhow::Result<()> {
     trial.growing("rewriting the database", &recording, &complete, u64::MAX, points)
 }
 
-/// The recorded process. After each commit it prints the time and the last epoch.
+/// Runs the recorded process, which prints the time and the last epoch after each commit.
 pub(crate) fn write(dir: &Path) -> anyhow::Result<()> {
     let mut subnet = Subnet::new(4, 5);
     let manifest = Arc::new(subnet.manifest());

@@ -8,28 +8,28 @@ use anyhow::{Context as _, bail};
 
 const HEADER: usize = 40;
 
-/// One call that changed something or made it durable.
+/// A recorded system call that modifies or syncs a file or directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Call {
-    /// A name and the file behind it; `created` if the name was not there before, `cut` if its content went.
+    /// Opens a path, which `created` the file or, if `cut`, emptied it.
     Open {
         path: PathBuf,
         inode: u64,
         created: bool,
         cut: bool,
     },
-    /// Bytes at a place.
+    /// Writes bytes at an offset.
     Write {
         inode: u64,
         at: u64,
         bytes: Vec<u8>,
     },
-    /// A new length.
+    /// Sets a file's length.
     Truncate {
         inode: u64,
         length: u64,
     },
-    /// All of a file, or all names of a directory, are durable.
+    /// Makes a file's contents or a directory's entries durable.
     Sync {
         inode: u64,
     },
@@ -49,25 +49,25 @@ pub(crate) enum Call {
 }
 
 impl Call {
-    /// Whether it creates a file below the directory `dir`.
+    /// Returns whether the call creates a file under `dir`.
     pub(crate) fn creates_in(&self, dir: &str) -> bool {
         matches!(self, Self::Open { path, created: true, .. } if path.starts_with(dir))
     }
 
-    /// Whether it removes a file below the directory `dir`.
+    /// Returns whether the call removes a file under `dir`.
     pub(crate) fn removes_from(&self, dir: &str) -> bool {
         matches!(self, Self::Unlink { path } if path.starts_with(dir))
     }
 }
 
-/// A call and when it returned, in nanoseconds since 1970.
+/// A call, with the time at which it returned in Unix nanoseconds.
 #[derive(Clone, Debug)]
 pub(crate) struct Recorded {
     pub(crate) time: u64,
     pub(crate) call: Call,
 }
 
-/// Reads a trace. Paths become relative to `root`; a record that was cut off by the end of the process is left out.
+/// Parses a trace, making paths relative to `root`. An incomplete last record is ignored.
 pub(crate) fn read(bytes: &[u8], root: &Path) -> anyhow::Result<Vec<Recorded>> {
     let mut calls = Vec::new();
     let mut rest = bytes;

@@ -20,7 +20,7 @@ use crate::reopen::{self, Held, Owner};
 use crate::specimen::Specimen;
 
 const NAME: &str = "validating";
-/// One in this many points restarts the binary, and not only its start-up code.
+/// One in this many crash points restarts the real binary instead of only its startup code.
 const PROCESS_EVERY: usize = 150;
 
 pub(super) fn run(trial: &mut Trial, options: &Options, count: usize) -> anyhow::Result<Cluster> {
@@ -36,13 +36,13 @@ pub(super) fn run(trial: &mut Trial, options: &Options, count: usize) -> anyhow:
             cluster.start_with(at, |command| {
                 if at == victim {
                     trial.recorder.attach(command, &home);
-                    // Puts the writes of snapshots into the trace.
+                    // Take frequent snapshots, so that their writes appear in the trace.
                     command.env("GANGLION_SNAPSHOT_EVERY", "4");
                 }
             })?;
         }
         let shown = watch(&mut cluster, victim, epochs)?;
-        // A kill could come between a call and its record.
+        // Stop gracefully, since a kill could fall between a call and its trace record.
         cluster.stop(victim)?;
         cluster.kill_all(&everybody)?;
         Ok(shown)
@@ -69,14 +69,14 @@ pub(super) fn run(trial: &mut Trial, options: &Options, count: usize) -> anyhow:
     Ok(cluster)
 }
 
-/// Starts in this process.
+/// The state shared by all in-process restarts of the validator.
 struct Starts {
     /// The directory at the end of the trace, and its epochs.
     complete: Specimen,
     held: Held,
-    /// Records of the agreement log by epoch and number, as some start has found them.
+    /// The agreement log records that earlier restarts found, by epoch and sequence number.
     said: BTreeMap<(u64, u64), Entry>,
-    /// The number of starts by what they may sign.
+    /// The number of restarts, by the signing status that they recovered.
     signing: BTreeMap<&'static str, usize>,
 }
 
@@ -130,7 +130,8 @@ fn restart_process(cluster: &mut Cluster, at: usize, dir: &Path, epoch: u64) -> 
     answered
 }
 
-/// Parses the synced watermark by `docs/spec/storage.md`, without the node's code.
+/// Parses the synced watermark according to `docs/spec/storage.md`, independently of the node's
+/// code.
 fn signed(drive: &Drive) -> Option<Watermark> {
     let file = drive.durable(Path::new("watermark"))?;
     let long = |slot: &[u8], at: usize| {
