@@ -6,19 +6,19 @@ use std::path::Path;
 
 /// One target's totals over all runs.
 #[derive(Default)]
-struct Done {
+struct Totals {
     seconds: u64,
     executions: u64,
     edges: u64,
     found: u64,
     mebibytes: u64,
-    broken: u64,
+    crashes: u64,
 }
 
 #[derive(Default)]
 struct Page {
     runs: Vec<String>,
-    targets: BTreeMap<String, Done>,
+    targets: BTreeMap<String, Totals>,
     loads: Vec<f64>,
 }
 
@@ -35,14 +35,14 @@ impl Page {
                 ));
             }
             "target" => {
-                let done = self.targets.entry(words.next()?.to_owned()).or_default();
+                let totals = self.targets.entry(words.next()?.to_owned()).or_default();
                 let mut number = || words.next()?.parse::<u64>().ok();
-                done.seconds += number()?;
-                done.executions += number()?;
-                done.edges = done.edges.max(number()?);
-                done.found += number()?;
-                done.mebibytes = done.mebibytes.max(number()?);
-                done.broken += number()?;
+                totals.seconds += number()?;
+                totals.executions += number()?;
+                totals.edges = totals.edges.max(number()?);
+                totals.found += number()?;
+                totals.mebibytes = totals.mebibytes.max(number()?);
+                totals.crashes += number()?;
                 self.loads.extend(words.filter_map(|load| load.parse::<f64>().ok()));
             }
             _ => return None,
@@ -68,17 +68,17 @@ impl Page {
             "| target | bytes from | seconds | executions | per second | edges | new inputs | MiB at most | crashes |\n\
              |---|---|---|---|---|---|---|---|---|\n",
         );
-        let mut all = Done::default();
+        let mut all = Totals::default();
         for target in ganglion_fuzz::TARGETS {
-            let none = Done::default();
-            let done = self.targets.get(target.name).unwrap_or(&none);
-            row(&mut out, &format!("`{}`", target.name), target.source, done);
-            all.seconds += done.seconds;
-            all.executions += done.executions;
-            all.edges = all.edges.max(done.edges);
-            all.found += done.found;
-            all.mebibytes = all.mebibytes.max(done.mebibytes);
-            all.broken += done.broken;
+            let none = Totals::default();
+            let totals = self.targets.get(target.name).unwrap_or(&none);
+            row(&mut out, &format!("`{}`", target.name), target.source, totals);
+            all.seconds += totals.seconds;
+            all.executions += totals.executions;
+            all.edges = all.edges.max(totals.edges);
+            all.found += totals.found;
+            all.mebibytes = all.mebibytes.max(totals.mebibytes);
+            all.crashes += totals.crashes;
         }
         row(&mut out, &format!("all {}", ganglion_fuzz::TARGETS.len()), "", &all);
         out.push_str(
@@ -89,12 +89,12 @@ impl Page {
     }
 }
 
-fn row(out: &mut String, name: &str, source: &str, done: &Done) {
-    let rate = done.executions / done.seconds.max(1);
-    let Done { seconds, executions, edges, found, mebibytes, broken } = done;
+fn row(out: &mut String, name: &str, source: &str, totals: &Totals) {
+    let rate = totals.executions / totals.seconds.max(1);
+    let Totals { seconds, executions, edges, found, mebibytes, crashes } = totals;
     let _ = writeln!(
         out,
-        "| {name} | {source} | {seconds} | {executions} | {rate} | {edges} | {found} | {mebibytes} | {broken} |"
+        "| {name} | {source} | {seconds} | {executions} | {rate} | {edges} | {found} | {mebibytes} | {crashes} |"
     );
 }
 

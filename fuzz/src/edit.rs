@@ -6,13 +6,13 @@
 pub fn edited(valid: &[u8], script: &[u8]) -> Vec<u8> {
     let mut bytes = valid.to_vec();
     for edit in script.chunks_exact(5).take(64) {
-        let &[a, b, c, what, value] = edit else { continue };
+        let &[a, b, c, operation, value] = edit else { continue };
         if bytes.is_empty() {
             break;
         }
         let at = usize::try_from(u32::from_be_bytes([0, a, b, c])).unwrap_or(0) % bytes.len();
         let span = usize::from(value) % 64 + 1;
-        match what % 6 {
+        match operation % 6 {
             0 => bytes[at] ^= value.max(1),
             1 => bytes[at] = value,
             2 => bytes.truncate(at),
@@ -36,7 +36,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn edits_are_done_in_turn_and_no_script_breaks_them() {
+    fn applies_edits_in_order_and_never_panics() {
         assert_eq!(edited(b"abc", &[0, 0, 1, 1, b'x']), b"axc");
         assert_eq!(edited(b"abc", &[0, 0, 1, 2, 0, 0, 0, 0, 3, b'y']), b"ya");
         assert_eq!(edited(b"", &[0, 0, 1, 2, 0]), b"");

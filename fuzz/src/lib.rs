@@ -4,7 +4,7 @@
 //! A target takes bytes and panics when a property is violated; [`run`] adds a memory limit.
 //! Targets are driven by libFuzzer (`bin/any.rs`) and by an ordinary test that replays `corpus/`.
 //! `docs/TESTING.md` explains how to run them.
-#![allow(clippy::missing_panics_doc, reason = "a panic is how a target speaks")]
+#![allow(clippy::missing_panics_doc, reason = "targets report failures by panicking")]
 
 pub mod edit;
 pub mod memory;
@@ -40,7 +40,7 @@ pub fn run(target: &Target, bytes: &[u8]) {
     let held = memory::most_held(|| (target.run)(bytes));
     assert!(
         held <= target.memory,
-        "{} held {held} bytes at once for an input of {}, at most {} are allowed",
+        "{} allocated {held} bytes for an input of {} bytes; the limit is {}",
         target.name,
         bytes.len(),
         target.memory

@@ -1,5 +1,5 @@
 //! Measures the peak memory of a call by counting allocations.
-#![allow(unsafe_code, reason = "an allocator is unsafe by its nature; no node has this one")]
+#![allow(unsafe_code, reason = "`GlobalAlloc` is unsafe; nodes do not use this allocator")]
 
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::cell::Cell;
@@ -8,16 +8,16 @@ use std::cell::Cell;
 struct Counting;
 
 thread_local! {
-    static HELD: Cell<isize> = const { Cell::new(0) };
-    static MOST: Cell<isize> = const { Cell::new(0) };
+    static ALLOCATED: Cell<isize> = const { Cell::new(0) };
+    static PEAK: Cell<isize> = const { Cell::new(0) };
 }
 
 fn count(change: isize) {
     // The thread-locals may be unavailable while a thread exits, when nothing is measured.
-    let _ = HELD.try_with(|held| {
-        let now = held.get() + change;
-        held.set(now);
-        let _ = MOST.try_with(|most| most.set(most.get().max(now)));
+    let _ = ALLOCATED.try_with(|allocated| {
+        let now = allocated.get() + change;
+        allocated.set(now);
+        let _ = PEAK.try_with(|peak| peak.set(peak.get().max(now)));
     });
 }
 
@@ -48,10 +48,10 @@ static ALLOCATOR: Counting = Counting;
 
 /// Returns the peak number of additional bytes that this thread had allocated during `call`.
 pub fn most_held(call: impl FnOnce()) -> usize {
-    let before = HELD.get();
-    MOST.set(before);
+    let before = ALLOCATED.get();
+    PEAK.set(before);
     call();
-    usize::try_from(MOST.get() - before).unwrap_or(0)
+    usize::try_from(PEAK.get() - before).unwrap_or(0)
 }
 
 #[cfg(test)]
@@ -59,11 +59,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_given_back_still_counts() {
-        let held = most_held(|| {
+    fn peak_includes_freed_memory() {
+        let allocated = most_held(|| {
             drop(vec![1_u8; 10_000]);
             drop(vec![1_u8; 5_000]);
         });
-        assert!((10_000..11_000).contains(&held), "{held}");
+        assert!((10_000..11_000).contains(&allocated), "{allocated}");
     }
 }

@@ -156,8 +156,8 @@ fn recorded(seeds: &mut Seeds) {
     if !cfg!(feature = "full") {
         return;
     }
-    for talk in EVM.split("\n\n") {
-        let (head, answers) = talk.split_once('\n').unwrap_or((talk, ""));
+    for exchange in EVM.split("\n\n") {
+        let (head, answers) = exchange.split_once('\n').unwrap_or((exchange, ""));
         let head = hex::decode(head).unwrap_or_default();
         put(seeds, "evm_answers", [&head[..], answers.trim_end().as_bytes()].concat());
     }

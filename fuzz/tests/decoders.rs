@@ -90,7 +90,7 @@ fn type_of(line: &str) -> Option<&str> {
 }
 
 /// Finds the decoders in a source file, as `Type`, `function` or `Type::function`.
-fn places(text: &str) -> BTreeSet<String> {
+fn decoders(text: &str) -> BTreeSet<String> {
     let (mut kind, mut function, mut derives, mut test) = ("", "", false, false);
     let mut found = BTreeSet::new();
     let full = |kind: &str, name: &str| match kind {
@@ -121,8 +121,9 @@ fn places(text: &str) -> BTreeSet<String> {
         }
         if let Some(name) = after(line, "fn ") {
             function = name;
-            let named = |one: &&str| {
-                name.strip_prefix(*one).is_some_and(|rest| rest.is_empty() || rest.starts_with('_'))
+            let named = |prefix: &&str| {
+                name.strip_prefix(*prefix)
+                    .is_some_and(|rest| rest.is_empty() || rest.starts_with('_'))
             };
             if NAMES.iter().any(named) {
                 found.insert(full(kind, name));
@@ -153,7 +154,7 @@ fn in_the_sources() -> BTreeSet<(String, String)> {
             continue;
         }
         let text = std::fs::read_to_string(&path).unwrap();
-        found.extend(places(&text).into_iter().map(|place| (name.clone(), place)));
+        found.extend(decoders(&text).into_iter().map(|decoder| (name.clone(), decoder)));
     }
     found
 }
@@ -164,49 +165,50 @@ fn in_the_table() -> Table {
     let text = std::fs::read_to_string(root().join("fuzz/decoders.txt")).unwrap();
     let mut table = Table::new();
     for line in text.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
-        let (fed, places) = line.split_once(" < ").unwrap_or_else(|| panic!("no line: {line}"));
+        let (fed, decoders) =
+            line.split_once(" < ").unwrap_or_else(|| panic!("invalid line: {line}"));
         let fed: Vec<String> = if fed.starts_with("- ") {
             Vec::new()
         } else {
             fed.split(' ').map(str::to_owned).collect()
         };
-        let mut words = places.split(' ').map(str::to_owned);
+        let mut words = decoders.split(' ').map(str::to_owned);
         let file = words.next().unwrap();
-        for place in words {
-            let key = (file.clone(), place);
-            assert!(table.insert(key.clone(), fed.clone()).is_none(), "{key:?} is there twice");
+        for decoder in words {
+            let key = (file.clone(), decoder);
+            assert!(table.insert(key.clone(), fed.clone()).is_none(), "{key:?} is listed twice");
         }
     }
     table
 }
 
 #[test]
-fn every_place_that_decodes_is_fed_by_a_target() {
+fn every_decoder_is_listed() {
     let (found, table) = (in_the_sources(), in_the_table());
     let listed: BTreeSet<_> = table.keys().cloned().collect();
-    let show = |places: Vec<&(String, String)>| {
-        places.iter().map(|(file, place)| format!("  {file} {place}\n")).collect::<String>()
+    let show = |decoders: Vec<&(String, String)>| {
+        decoders.iter().map(|(file, decoder)| format!("  {file} {decoder}\n")).collect::<String>()
     };
     let unfed = show(found.difference(&listed).collect());
-    assert!(unfed.is_empty(), "decode, and have no line in fuzz/decoders.txt:\n{unfed}");
+    assert!(unfed.is_empty(), "decoders missing from fuzz/decoders.txt:\n{unfed}");
     let gone = show(listed.difference(&found).collect());
-    assert!(gone.is_empty(), "have a line in fuzz/decoders.txt, and are not there:\n{gone}");
+    assert!(gone.is_empty(), "stale entries in fuzz/decoders.txt:\n{gone}");
 }
 
 #[test]
-fn every_target_of_the_table_is_one_and_every_target_feeds_something() {
+fn listed_targets_exist_and_every_target_is_listed() {
     let fed: BTreeSet<String> = in_the_table().into_values().flatten().collect();
     for name in &fed {
         let known = target(name).is_some() || LEFT_OUT.contains(&name.as_str());
-        assert!(known, "decoders.txt names {name}, which is no target");
+        assert!(known, "decoders.txt names the unknown target {name}");
     }
     for target in TARGETS.iter().filter(|target| !NO_DECODER.contains(&target.name)) {
-        assert!(fed.contains(target.name), "decoders.txt does not say what {} feeds", target.name);
+        assert!(fed.contains(target.name), "decoders.txt does not list the target {}", target.name);
     }
 }
 
 #[test]
-fn places_are_found_by_what_they_are_called_and_by_what_they_call() {
+fn finds_decoders_by_name_and_by_call() {
     let text = "
 impl Canonical for Cut {
 }
@@ -229,6 +231,6 @@ mod tests {
 )]
 enum Behind {
 ";
-    let found: Vec<String> = places(text).into_iter().collect();
+    let found: Vec<String> = decoders(text).into_iter().collect();
     assert_eq!(found, ["Behind", "Cut", "Page", "Table::next", "Table::parse_row"]);
 }

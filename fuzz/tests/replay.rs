@@ -33,7 +33,7 @@ fn walk(folder: &Path, out: &mut BTreeSet<PathBuf>) {
 }
 
 #[test]
-fn every_kept_input_holds() {
+fn every_corpus_input_passes() {
     let mut left = BTreeSet::new();
     walk(&corpus(), &mut left);
     left.retain(|file| !LEFT_OUT.iter().any(|name| file.starts_with(corpus().join(name))));
@@ -47,14 +47,14 @@ fn every_kept_input_holds() {
             left.remove(&corpus().join(target.name).join(&name));
         }
     }
-    assert!(left.is_empty(), "in the corpus, and fed to no target: {left:?}");
+    assert!(left.is_empty(), "corpus files without a target: {left:?}");
 }
 
 /// Truncates each seed and flips a bit, at regular positions in its first kilobyte.
 #[test]
-fn so_does_every_seed_with_a_byte_changed_or_cut() {
+fn truncated_and_mutated_seeds_pass() {
     for (name, seeds) in seeds::all() {
-        let target = target(name).expect("seeds are of targets");
+        let target = target(name).expect("every seed has a target");
         // Heavy targets take milliseconds per input, so test fewer positions.
         let step = if target.memory > seeds::LIGHT { 97 } else { 7 };
         for seed in seeds.iter().take(4) {
@@ -69,7 +69,7 @@ fn so_does_every_seed_with_a_byte_changed_or_cut() {
 }
 
 #[test]
-fn the_seeds_are_those_that_the_command_makes() {
+fn committed_seeds_are_current() {
     for (name, seeds) in seeds::all() {
         let mut kept = files(&corpus().join(name));
         kept.retain(|file, _| file.starts_with("seed-"));
@@ -80,22 +80,22 @@ fn the_seeds_are_those_that_the_command_makes() {
             .collect();
         assert!(
             kept == made,
-            "corpus/{name} is not as made: run `cargo run -p ganglion-fuzz --bin seeds`"
+            "corpus/{name} is out of date: run `cargo run -p ganglion-fuzz --bin seeds`"
         );
     }
 }
 
 #[test]
-fn no_folder_is_without_a_target_and_all_is_small() {
+fn corpus_is_small_and_every_folder_has_a_target() {
     let mut bytes = 0;
     for entry in std::fs::read_dir(corpus()).unwrap() {
         let entry = entry.unwrap();
         let name = entry.file_name().to_string_lossy().into_owned();
         let known = target(&name).is_some() || LEFT_OUT.contains(&name.as_str());
-        assert!(known, "corpus/{name} is of no target");
+        assert!(known, "corpus/{name} has no target");
         bytes += files(&entry.path()).values().map(Vec::len).sum::<usize>();
     }
     assert!(bytes < 1 << 20, "the corpus has {bytes} bytes");
     let names: BTreeSet<_> = TARGETS.iter().map(|target| target.name).collect();
-    assert_eq!(names.len(), TARGETS.len(), "two targets of one name");
+    assert_eq!(names.len(), TARGETS.len(), "two targets have the same name");
 }

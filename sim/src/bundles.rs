@@ -41,7 +41,7 @@ pub(crate) enum Purpose {
 #[derive(Debug)]
 pub(crate) struct Transfer {
     pub(crate) to: usize,
-    life: u64,
+    incarnation: u64,
     from: usize,
     job: JobId,
     purpose: Purpose,
@@ -81,13 +81,13 @@ impl Simulation {
         let serving = miner.and_then(|miner| plan.serving.get(miner)).copied();
         let serving = serving.filter(|_| self.random.permille(plan.misbehaves));
         let serving = serving.unwrap_or(Serving::Honest);
-        let (life, until) = (self.nodes[to].life, self.now + deadline_ms);
-        self.attempt(Transfer { to, life, from, job, purpose, digest, serving, until });
+        let (incarnation, until) = (self.nodes[to].incarnation, self.now + deadline_ms);
+        self.attempt(Transfer { to, incarnation, from, job, purpose, digest, serving, until });
     }
 
     pub(crate) fn attempt(&mut self, transfer: Transfer) {
         let Transfer { to, job, .. } = transfer;
-        if self.nodes[to].life != transfer.life || !self.is_running(to) {
+        if self.nodes[to].incarnation != transfer.incarnation || !self.is_running(to) {
             return;
         }
         let left = transfer.until.saturating_sub(self.now);
@@ -134,8 +134,8 @@ impl Simulation {
         let Transfer { to, from, .. } = *transfer;
         let source = Some(&self.nodes[from]).filter(|node| node.paused <= self.now)?;
         let mut bundle = source.bundles.get(&transfer.digest)?.clone();
-        let there = self.net.fate(to, from, self.now, &mut self.random)[0]?;
-        let mut after = there + self.net.fate(from, to, self.now, &mut self.random)[0]?;
+        let there = self.net.draw_delays(to, from, self.now, &mut self.random)[0]?;
+        let mut after = there + self.net.draw_delays(from, to, self.now, &mut self.random)[0]?;
         match transfer.serving {
             Serving::Honest => {}
             Serving::Withholds => return None,
@@ -157,7 +157,7 @@ impl Simulation {
         let node = self.nodes.get(at).filter(|node| node.is_honest());
         let Some(node) = node.filter(|_| self.plan.bundles.is_some()) else { return };
         let process = Process {
-            id: (at, node.life),
+            id: (at, node.incarnation),
             key: *node.hotkey.as_bytes(),
             now: node.now(self.now).mono,
             may_pause: self.plan.faults.contains(&Fault::Pause),

@@ -53,7 +53,7 @@ const CHANGES: [(u32, u64, u64); 12] = [
 /// The number of the parameter that limits the committee's size.
 const MAX_VALIDATORS: u32 = 12;
 /// The first key index that no node uses.
-const NOBODY: usize = 40;
+const FIRST_UNUSED_KEY: usize = 40;
 
 impl Simulation {
     /// Submits one random operation, or all missing approvals of a revision, through an honest
@@ -64,26 +64,26 @@ impl Simulation {
 
     /// Submits a revision of the task params, or the approvals of a pending revision.
     pub(crate) fn revise_params(&mut self) {
-        self.submit(Self::of_params);
+        self.submit(Self::draw_params_revision);
     }
 
     pub(crate) fn submit(&mut self, draw: fn(&mut Self, &State) -> Vec<(usize, Operation)>) {
         let running: Vec<usize> =
             self.honest().filter(|(_, node)| node.runner.is_some()).map(|(at, _)| at).collect();
-        let Some(gate) = self.random.pick(&running).copied() else { return };
-        let Some(runner) = &self.nodes[gate].runner else { return };
+        let Some(node_index) = self.random.pick(&running).copied() else { return };
+        let Some(runner) = &self.nodes[node_index].runner else { return };
         let state = runner.participant().state().clone();
-        let life = self.nodes[gate].life;
+        let incarnation = self.nodes[node_index].incarnation;
         let mut signers = Vec::new();
         for (signer, operation) in draw(self, &state) {
-            let earlier = signers.iter().filter(|one| **one == signer).count() as u64;
+            let earlier = signers.iter().filter(|other| **other == signer).count() as u64;
             signers.push(signer);
             self.counts.fault(crate::plan::Fault::Operations);
             *self.counts.operations.entry(operation.name()).or_default() += 1;
-            self.line(gate, || format!("operation {} by {signer}", operation.name()));
+            self.line(node_index, || format!("operation {} by {signer}", operation.name()));
             let bytes = self.signed(&state, (signer, earlier), operation);
             let input = Box::new(Input::Submit { ticket: Ticket(1), bytes });
-            self.push(0, Event::Input { to: gate, life, input });
+            self.push(0, Event::Input { to: node_index, incarnation, input });
         }
     }
 
@@ -122,27 +122,29 @@ impl Simulation {
     /// Draws operations, each with its signer's key index.
     fn draw_operations(&mut self, state: &State) -> Vec<(usize, Operation)> {
         match self.random.below(13) {
-            0..9 => self.of_stake(state).into_iter().collect(),
-            9 | 10 => self.of_rules(state),
-            _ => self.of_seats(state).into_iter().collect(),
+            0..9 => self.draw_stake_operation(state).into_iter().collect(),
+            9 | 10 => self.draw_revision(state),
+            _ => self.draw_role_change(state).into_iter().collect(),
         }
     }
 
-    fn of_stake(&mut self, state: &State) -> Option<(usize, Operation)> {
+    fn draw_stake_operation(&mut self, state: &State) -> Option<(usize, Operation)> {
         let validator = self.random.index(self.client.validators);
         let other = self.random.index(self.client.validators);
         let hotkey_at = |at: usize| sign::hotkey_of(&hotkey(at));
         let amount = Rao::new(self.random.between(1, 5) * Rao::PER_UNIT);
         // Occasionally exceed the churn limit of one epoch.
-        let much = if self.random.permille(200) { 40 * Rao::PER_UNIT } else { amount.get() };
-        let much = Rao::new(much);
+        let large = if self.random.permille(200) { 40 * Rao::PER_UNIT } else { amount.get() };
+        let large = Rao::new(large);
         let honest = self.nodes.get(other).is_some_and(Node::is_honest);
         let may_leave = self.may_leave(state);
         Some(match self.random.below(9) {
             0 => (validator, Operation::Transfer { to: owner(other), amount }),
-            1 | 2 if honest => (other, Operation::Stake { hotkey: hotkey_at(other), amount: much }),
+            1 | 2 if honest => {
+                (other, Operation::Stake { hotkey: hotkey_at(other), amount: large })
+            }
             3 if honest => {
-                (validator, Operation::Delegate { hotkey: hotkey_at(other), amount: much })
+                (validator, Operation::Delegate { hotkey: hotkey_at(other), amount: large })
             }
             4 if may_leave || !honest => {
                 (other, Operation::Unstake { hotkey: hotkey_at(other), amount })
@@ -170,7 +172,7 @@ impl Simulation {
     /// Returns the missing approvals of the first unapproved revision, if there is one.
     pub(crate) fn approvals(&self, state: &State) -> Option<Vec<(usize, Operation)>> {
         let (number, revision) =
-            state.revisions().iter().find(|(_, one)| one.approved_at.is_none())?;
+            state.revisions().iter().find(|(_, revision)| revision.approved_at.is_none())?;
         let mut owners = self.voters(state);
         owners.retain(|at| !revision.approvals.contains(&owner(*at)));
         Some(owners.into_iter().map(|at| (at, Operation::Approve { revision: *number })).collect())
@@ -178,7 +180,7 @@ impl Simulation {
 
     /// Approves a pending revision or proposes new task params, a third of them close to the size
     /// limit.
-    fn of_params(&mut self, state: &State) -> Vec<(usize, Operation)> {
+    fn draw_params_revision(&mut self, state: &State) -> Vec<(usize, Operation)> {
         if let Some(approvals) = self.approvals(state) {
             return approvals;
         }
@@ -197,7 +199,7 @@ impl Simulation {
     }
 
     /// Proposes a parameter revision, or approves or withdraws a pending one.
-    fn of_rules(&mut self, state: &State) -> Vec<(usize, Operation)> {
+    fn draw_revision(&mut self, state: &State) -> Vec<(usize, Operation)> {
         if state.hyperparameters().extensions.rules >= Rules::V2
             && let Some(&revision) = state.revisions().keys().next()
             && self.random.permille(300)
@@ -224,14 +226,14 @@ impl Simulation {
     }
 
     /// Draws a role change or a key rotation for a validator.
-    fn of_seats(&mut self, state: &State) -> Option<(usize, Operation)> {
+    fn draw_role_change(&mut self, state: &State) -> Option<(usize, Operation)> {
         let at = self.random.index(self.client.validators);
         let node = self.nodes.get(at)?;
         let (honest, offends) = (node.is_honest(), node.does(Trick::Votes));
         let from = sign::hotkey_of(&hotkey(at));
         let seat = state.participant(state.uid_of(&from)?)?;
         if self.random.permille(300) && (honest || offends) {
-            let to = if honest { self.successor(state)? } else { NOBODY + at };
+            let to = if honest { self.successor(state)? } else { FIRST_UNUSED_KEY + at };
             let consent = self.consent(at, to);
             let to = sign::hotkey_of(&hotkey(to));
             return Some((at, Operation::RotateHotkey { from, to, consent }));
@@ -304,18 +306,18 @@ impl Simulation {
     /// withdrawals are not counted here.
     fn may_leave(&self, state: &State) -> bool {
         let committee = state.committee();
-        let total: u64 = committee.iter().map(|one| one.stake.get()).sum();
+        let total: u64 = committee.iter().map(|member| member.stake.get()).sum();
         let dishonest: u64 = committee
             .iter()
-            .filter(|one| self.node_of(&one.hotkey).is_none_or(|node| !node.is_honest()))
-            .map(|one| one.stake.get())
+            .filter(|member| self.node_of(&member.hotkey).is_none_or(|node| !node.is_honest()))
+            .map(|member| member.stake.get())
             .sum();
         committee.len() > 4 && dishonest * 4 < total
     }
 
     /// Makes a node with [`Trick::Flight`] switch to mining at the start of an epoch, to try to
     /// escape slashing.
-    pub(crate) fn flee(&mut self, at: usize) {
+    pub(crate) fn evade_slashing(&mut self, at: usize) {
         let Some(node) = self.nodes.get(at).filter(|node| node.does(Trick::Flight)) else { return };
         let Some(runner) = &node.runner else { return };
         let state = runner.participant().state().clone();
@@ -325,8 +327,11 @@ impl Simulation {
         }
         let operation = Operation::Serve { role: Role::Miner, seed_tail: None };
         let bytes = self.signed(&state, (at, 0), operation);
-        self.nodes[at].liar.iter_mut().for_each(|liar| liar.acts(Trick::Flight));
+        self.nodes[at]
+            .byzantine
+            .iter_mut()
+            .for_each(|byzantine| byzantine.record_trick(Trick::Flight));
         self.line(at, || "flees".into());
-        self.spread(at, ALL, Channel::Ops, bytes.into());
+        self.broadcast(at, ALL, Channel::Ops, bytes.into());
     }
 }

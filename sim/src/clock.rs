@@ -26,14 +26,14 @@ impl Clock {
         Self { began, origin, ..self }
     }
 
-    pub(crate) const fn now(&self, truth: u64) -> Now {
-        let passed = truth.saturating_sub(self.began) * self.rate / 1_000;
-        Now { mono: self.origin + passed, wall: truth.saturating_add_signed(self.ahead) }
+    pub(crate) const fn now(&self, time: u64) -> Now {
+        let passed = time.saturating_sub(self.began) * self.rate / 1_000;
+        Now { mono: self.origin + passed, wall: time.saturating_add_signed(self.ahead) }
     }
 
     /// Returns the simulation time at which the monotonic clock reaches `mono`, but no earlier than
     /// `now`.
-    pub(crate) const fn truth_of(&self, mono: u64, now: u64) -> u64 {
+    pub(crate) const fn simulation_time(&self, mono: u64, now: u64) -> u64 {
         let passed = (mono.saturating_sub(self.origin) * 1_000).div_ceil(self.rate);
         let at = self.began + passed;
         if at < now { now } else { at }
@@ -45,7 +45,7 @@ impl Clock {
     }
 
     /// Resets the wall clock's offset. The drift remains.
-    pub(crate) const fn mend(&mut self) {
+    pub(crate) const fn heal(&mut self) {
         self.ahead = 0;
     }
 }
@@ -55,11 +55,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_timer_is_never_due_before_the_clock_shows_its_moment() {
+    fn timers_never_fire_early() {
         for rate in [900, 950, 1_000, 1_049, 1_100] {
             let clock = Clock::new(5_000, 77, rate, -3);
             for mono in 77..1_000 {
-                let at = clock.truth_of(mono, 5_000);
+                let at = clock.simulation_time(mono, 5_000);
                 assert!(clock.now(at).mono >= mono, "{rate} {mono}");
                 assert!(at == 5_000 || clock.now(at - 1).mono < mono, "{rate} {mono}");
             }

@@ -6,15 +6,15 @@ use std::sync::Arc;
 use ganglion_subnet::{AskId, Channel, GossipToken, Input};
 use ganglion_types::{Hotkey, proto};
 
-use crate::byzantine::Send;
+use crate::byzantine::Outgoing;
 use crate::checkers::rounds::Step;
-use crate::host::{Heard, Out};
+use crate::host::{Out, ReceivedGossip};
 use crate::node::Node;
 use crate::plan::Trick;
-use crate::simulation::{BROKEN_MS, Event, Simulation};
+use crate::simulation::{Event, LOST_REQUEST_MS, Simulation};
 
 /// The request timeout, the same as in a real node.
-pub(crate) const EXPIRES_MS: u64 = 10_000;
+pub(crate) const REQUEST_TIMEOUT_MS: u64 = 10_000;
 
 impl Simulation {
     /// Delivers a gossip message to a node.
@@ -23,54 +23,57 @@ impl Simulation {
         to: usize,
         from: usize,
         (channel, bytes): (Channel, &Arc<[u8]>),
-        to_some: bool,
+        is_selective: bool,
     ) {
         let hotkey = self.hotkey(from);
         self.gossiped += 1;
         let token = GossipToken(((from as u64) << 48) | self.gossiped);
-        let is_a_lie = self.nodes.get(from).is_some_and(|node| !node.is_honest());
+        let is_byzantine = self.nodes.get(from).is_some_and(|node| !node.is_honest());
         let Some(node) = self.nodes.get_mut(to) else { return };
-        if let Some(liar) = &mut node.liar {
-            liar.hears(channel, bytes, &mut self.random);
-            for (mask, channel, bytes) in liar.unlocked(channel, bytes) {
-                self.say(to, (mask, channel, bytes));
+        if let Some(byzantine) = &mut node.byzantine {
+            byzantine.on_message(channel, bytes, &mut self.random);
+            for (mask, channel, bytes) in byzantine.votes_ignoring_lock(channel, bytes) {
+                self.send(to, (mask, channel, bytes));
             }
         }
-        self.forestall(to);
-        self.overhear(to, channel, bytes);
+        self.propose_ahead(to);
+        self.witness_vote(to, channel, bytes);
         let Some(node) = self.nodes.get_mut(to) else { return };
         let Some(runner) = node.runner.as_mut() else { return };
-        let heard = Heard { channel, bytes: Arc::clone(bytes), to_some, is_a_lie };
-        runner.host_mut().arrives(token, heard);
-        self.give(to, Input::Gossip { from: hotkey, token, channel, bytes: bytes.to_vec() });
+        let gossip =
+            ReceivedGossip { channel, bytes: Arc::clone(bytes), is_selective, is_byzantine };
+        runner.host_mut().arrives(token, gossip);
+        self.feed(to, Input::Gossip { from: hotkey, token, channel, bytes: bytes.to_vec() });
     }
 
     /// Carries out a process's output, after a Byzantine node has altered it.
-    pub(crate) fn carry(&mut self, at: usize, out: Out) {
+    pub(crate) fn dispatch(&mut self, at: usize, out: Out) {
         match out {
             Out::Publish(channel, bytes) => self.publish(at, channel, bytes),
             Out::Ask(id, peer, request) => self.ask(at, id, peer, request),
             Out::Answer(token, response) => {
                 let Some(node) = self.nodes.get_mut(at) else { return };
-                let Some((to, life, id)) = node.asked.remove(&token) else { return };
+                let Some((to, incarnation, id)) = node.asked.remove(&token) else { return };
                 let honest = node.is_honest();
-                let response = match &mut node.liar {
-                    Some(liar) => liar.answer(response, &mut self.random),
+                let response = match &mut node.byzantine {
+                    Some(byzantine) => byzantine.answer(response, &mut self.random),
                     None => Some(response),
                 };
                 let Some(response) = response else {
-                    let expired = Event::Answer { from: at, to, life, id, response: None };
-                    return self.push(EXPIRES_MS, expired);
+                    let expired = Event::Answer { from: at, to, incarnation, id, response: None };
+                    return self.push(REQUEST_TIMEOUT_MS, expired);
                 };
-                let delay = node.liar.as_ref().map_or(0, |liar| liar.delay(&response));
+                let delay =
+                    node.byzantine.as_ref().map_or(0, |byzantine| byzantine.delay(&response));
                 self.watch_response(&response, honest);
-                let Some(after) = self.net.fate(at, to, self.now, &mut self.random)[0] else {
+                let Some(after) = self.net.draw_delays(at, to, self.now, &mut self.random)[0]
+                else {
                     self.counts.lost += 1;
-                    let broken = Event::Answer { from: at, to, life, id, response: None };
-                    return self.push(BROKEN_MS, broken);
+                    let broken = Event::Answer { from: at, to, incarnation, id, response: None };
+                    return self.push(LOST_REQUEST_MS, broken);
                 };
                 let response = Some(Box::new(response));
-                self.push(after + delay, Event::Answer { from: at, to, life, id, response });
+                self.push(after + delay, Event::Answer { from: at, to, incarnation, id, response });
             }
             Out::Work(job) => self.work(at, job),
         }
@@ -80,39 +83,39 @@ impl Simulation {
         let bytes = self.publish_marked(at, channel, bytes);
         let Some(node) = self.nodes.get_mut(at) else { return };
         if node.twin_of.is_some() && channel == Channel::Agreement {
-            node.liar.iter_mut().for_each(|liar| liar.acts(Trick::Twin));
+            node.byzantine.iter_mut().for_each(|byzantine| byzantine.record_trick(Trick::Twin));
         }
-        let mut sends = match (&mut node.liar, &node.runner) {
-            (Some(liar), Some(runner)) => {
+        let mut sends = match (&mut node.byzantine, &node.runner) {
+            (Some(byzantine), Some(runner)) => {
                 let state = runner.participant().state();
-                liar.publish(&mut self.brain, state, (channel, bytes), &mut self.random)
+                byzantine.publish(&mut self.collusion, state, (channel, bytes), &mut self.random)
             }
             _ => vec![(u64::MAX, channel, bytes)],
         };
-        self.hold_back(at, &mut sends);
-        sends.into_iter().for_each(|send| self.say(at, send));
+        self.delay_list(at, &mut sends);
+        sends.into_iter().for_each(|send| self.send(at, send));
     }
 
     /// Traces, checks and gossips an outgoing message.
-    pub(crate) fn say(&mut self, at: usize, (to, channel, bytes): Send) {
+    pub(crate) fn send(&mut self, at: usize, (to, channel, bytes): Outgoing) {
         let honest = self.nodes.get(at).is_some_and(Node::is_honest);
         self.trace.note(self.now, at, "publish", &bytes);
         if channel == Channel::Agreement {
             if honest {
-                self.checkers.publishes(at, &bytes);
+                self.checkers.check_list_timing(at, &bytes);
             }
-            self.checkers.said(&bytes, honest);
-            self.line(at, || crate::show::message(&bytes));
-            self.spring(at, &bytes);
-            self.doom(at, &bytes);
+            self.checkers.on_sent(&bytes, honest);
+            self.line(at, || crate::describe::message(&bytes));
+            self.flap_connections(at, &bytes);
+            self.schedule_pending_crash(at, &bytes);
         } else {
             if honest {
                 self.checkers.item(&bytes);
                 self.check_round(at, || Step::Sent(bytes.clone()));
             }
-            self.line(at, || crate::show::item(&bytes));
+            self.line(at, || crate::describe::item(&bytes));
         }
-        self.spread(at, to, channel, bytes.into());
+        self.broadcast(at, to, channel, bytes.into());
     }
 
     /// Forwards to all nodes a message that an honest node accepted, although its author sent it to
@@ -120,17 +123,17 @@ impl Simulation {
     pub(crate) fn relay(&mut self, at: usize, channel: Channel, bytes: &[u8]) {
         let honest = self.nodes.get(at).is_some_and(Node::is_honest);
         if honest && self.plan.relays && self.relayed.insert(bytes.to_vec()) {
-            self.spread(at, u64::MAX, channel, bytes.into());
+            self.broadcast(at, u64::MAX, channel, bytes.into());
         }
     }
 
-    pub(crate) fn spread(&mut self, at: usize, mask: u64, channel: Channel, bytes: Arc<[u8]>) {
-        let to_some = mask != u64::MAX;
+    pub(crate) fn broadcast(&mut self, at: usize, mask: u64, channel: Channel, bytes: Arc<[u8]>) {
+        let is_selective = mask != u64::MAX;
         for to in (0..self.nodes.len()).filter(|to| *to != at && mask >> (to % 64) & 1 == 1) {
             if !self.is_running(to) {
                 continue;
             }
-            let fate = self.net.fate(at, to, self.now, &mut self.random);
+            let fate = self.net.draw_delays(at, to, self.now, &mut self.random);
             match fate {
                 [None, _] => self.counts.lost += 1,
                 [_, Some(_)] => self.counts.replayed += 1,
@@ -138,42 +141,42 @@ impl Simulation {
             }
             for after in fate.into_iter().flatten() {
                 let bytes = Arc::clone(&bytes);
-                self.push(after, Event::Gossip { to, from: at, channel, bytes, to_some });
+                self.push(after, Event::Gossip { to, from: at, channel, bytes, is_selective });
             }
         }
     }
 
     /// Fails the requests that a stopping process has not answered, as a broken connection would.
-    pub(crate) fn break_off(&mut self, at: usize) {
+    pub(crate) fn fail_open_requests(&mut self, at: usize) {
         let Some(node) = self.nodes.get_mut(at) else { return };
-        for (to, life, id) in std::mem::take(&mut node.asked).into_values() {
-            let broken = Event::Answer { from: at, to, life, id, response: None };
-            self.push(BROKEN_MS, broken);
+        for (to, incarnation, id) in std::mem::take(&mut node.asked).into_values() {
+            let broken = Event::Answer { from: at, to, incarnation, id, response: None };
+            self.push(LOST_REQUEST_MS, broken);
         }
     }
 
     fn ask(&mut self, at: usize, id: AskId, peer: Hotkey, request: proto::Request) {
         let Some(to) = self.by_hotkey.get(&peer).copied() else { return };
         let Some(node) = self.nodes.get_mut(at) else { return };
-        let life = node.life;
+        let incarnation = node.incarnation;
         node.pending.insert(id);
         let honest = node.is_honest();
-        let request = match &mut node.liar {
-            Some(liar) => liar.ask(request, &mut self.random),
+        let request = match &mut node.byzantine {
+            Some(byzantine) => byzantine.ask(request, &mut self.random),
             None => Some(request),
         };
-        let failed = Event::Answer { from: to, to: at, life, id, response: None };
-        let Some(request) = request else { return self.push(EXPIRES_MS, failed) };
+        let failed = Event::Answer { from: to, to: at, incarnation, id, response: None };
+        let Some(request) = request else { return self.push(REQUEST_TIMEOUT_MS, failed) };
         self.watch_request(&request, honest);
-        match self.net.fate(at, to, self.now, &mut self.random)[0] {
+        match self.net.draw_delays(at, to, self.now, &mut self.random)[0] {
             None => {
                 self.counts.lost += 1;
-                self.push(BROKEN_MS, failed);
+                self.push(LOST_REQUEST_MS, failed);
             }
             Some(after) => {
                 let request = Box::new(request);
-                self.push(after, Event::Ask { from: at, life, to, id, request });
-                self.push(EXPIRES_MS, failed);
+                self.push(after, Event::Ask { from: at, incarnation, to, id, request });
+                self.push(REQUEST_TIMEOUT_MS, failed);
             }
         }
     }

@@ -46,22 +46,22 @@ impl Simulation {
     pub(crate) fn use_optional_rules(&mut self) {
         let Some(contest) = self.contest else { return };
         if self.random.permille(250) {
-            self.submit(Self::of_records);
+            self.submit(Self::draw_records);
         }
         if self.random.permille(150) {
-            self.submit(Self::of_membership);
+            self.submit(Self::draw_membership);
         }
         if is_upgraded(self.plan.seed) && self.random.permille(500) {
-            self.submit(Self::of_upgrade);
+            self.submit(Self::revise_to_rules_2);
         }
         if contest.has_long_trials {
-            self.submit(Self::of_long_hold);
+            self.submit(Self::revise_to_long_hold);
         } else if self.random.permille(if contest.feature == Feature::Switched { 500 } else { 80 })
         {
-            self.submit(Self::of_optional_rules);
+            self.submit(Self::revise_optional_rules);
         }
         if contest.feature == Feature::Competition {
-            self.submit(Self::of_submission);
+            self.submit(Self::draw_submission);
             self.publish_stray_tasks();
         } else if contest.has_live_leaders() && self.random.permille(200) {
             let at = self.plan.validators.len() + self.random.index(self.plan.miners);
@@ -83,14 +83,14 @@ impl Simulation {
             Some(Entrant { hot, cold, uid: state.uid_of(&sign::hotkey_of(&hotkey(hot)))? })
         });
         let seated: Vec<Entrant> = seated.collect();
-        let leader = seated.iter().find(|one| Some(one.uid) == state.leader_uid());
+        let leader = seated.iter().find(|entrant| Some(entrant.uid) == state.leader_uid());
         let leader = leader.filter(|_| self.random.permille(150));
         leader.or_else(|| self.random.pick(&seated)).copied()
     }
 
     /// Returns the hotkey index of a random entrant.
     pub(crate) fn entrant_key(&mut self, state: &State) -> Option<usize> {
-        self.entrant(state).map(|one| one.hot)
+        self.entrant(state).map(|entrant| entrant.hot)
     }
 
     /// Assigns an unused hotkey to a coldkey, and returns its index.
@@ -102,10 +102,10 @@ impl Simulation {
 
     /// Draws up to four record changes by one participant. They may repeat a name or exceed the
     /// limit.
-    fn of_records(&mut self, state: &State) -> Operations {
+    fn draw_records(&mut self, state: &State) -> Operations {
         let validator = self.random.index(self.plan.validators.len());
         let entrant = self.entrant(state).filter(|_| self.random.permille(800));
-        let signer = entrant.map_or(validator, |one| one.hot);
+        let signer = entrant.map_or(validator, |entrant| entrant.hot);
         let change = |_| {
             let name = NAMES[self.random.index(NAMES.len())].to_owned();
             let length = [0, 1, 20, 512][self.random.index(4)];
@@ -117,7 +117,7 @@ impl Simulation {
 
     /// Draws a submission. The first byte of its commitment is its quality in percent, which tends
     /// to rise over the run.
-    fn of_submission(&mut self, state: &State) -> Operations {
+    fn draw_submission(&mut self, state: &State) -> Operations {
         let Some(Entrant { hot, uid, .. }) = self.entrant(state) else { return Vec::new() };
         // Miners that always submitted again would never reach the head of the queue.
         let is_queued = state.queue().contains(&uid) && !state.contestants().contains(&uid);
@@ -145,7 +145,7 @@ impl Simulation {
         vec![(hot, Operation::Extension(ExtensionOp::Submit { commitment, size, pow_nonce }))]
     }
 
-    fn of_membership(&mut self, state: &State) -> Operations {
+    fn draw_membership(&mut self, state: &State) -> Operations {
         let changes = if self.has_long_trials() { 100 } else { 500 };
         let operation = match self.entrant(state) {
             Some(entrant) if self.random.permille(changes) => {
@@ -156,18 +156,18 @@ impl Simulation {
         operation.into_iter().collect()
     }
 
-    fn change_membership(&mut self, state: &State, one: Entrant) -> Option<(usize, Operation)> {
-        let seat = state.participant(one.uid)?;
-        let serve = |role, seed_tail| Some((one.hot, Operation::Serve { role, seed_tail }));
+    fn change_membership(&mut self, state: &State, entrant: Entrant) -> Option<(usize, Operation)> {
+        let seat = state.participant(entrant.uid)?;
+        let serve = |role, seed_tail| Some((entrant.hot, Operation::Serve { role, seed_tail }));
         match self.random.below(3) {
             _ if seat.role == Role::Validator => serve(Role::Miner, None),
-            0 => serve(Role::Validator, tail(one.hot)),
-            1 => Some((one.hot, Operation::Deregister)),
+            0 => serve(Role::Validator, tail(entrant.hot)),
+            1 => Some((entrant.hot, Operation::Deregister)),
             _ => {
-                let to = self.fresh_key(one.cold)?;
-                let consent = self.consent(one.cold, to);
+                let to = self.fresh_key(entrant.cold)?;
+                let consent = self.consent(entrant.cold, to);
                 let (from, to) = (seat.hotkey, sign::hotkey_of(&hotkey(to)));
-                Some((one.cold, Operation::RotateHotkey { from, to, consent }))
+                Some((entrant.cold, Operation::RotateHotkey { from, to, consent }))
             }
         }
     }
@@ -176,7 +176,7 @@ impl Simulation {
         // Frequent registrations would prune the queue before it is long.
         let is_recent = |at: Epoch| at.get() + 4 > state.epoch().get();
         let is_early = state.epoch().get() < 10
-            || state.participants().any(|(_, one)| is_recent(one.registered_at));
+            || state.participants().any(|(_, participant)| is_recent(participant.registered_at));
         if self.plan.has_long_queue() && is_early {
             return None;
         }
@@ -191,7 +191,7 @@ impl Simulation {
     }
 
     /// Proposes a revision of the optional rules, or approves a pending one.
-    fn of_optional_rules(&mut self, state: &State) -> Operations {
+    fn revise_optional_rules(&mut self, state: &State) -> Operations {
         if let Some(approvals) = self.approvals(state) {
             return approvals;
         }
@@ -231,13 +231,13 @@ impl Simulation {
     }
 
     /// Proposes or approves the revision to rules 2, once a contest has had time to begin.
-    fn of_upgrade(&mut self, state: &State) -> Operations {
+    fn revise_to_rules_2(&mut self, state: &State) -> Operations {
         let is_due = !has_rules_2(state) && state.epoch().get() >= 3;
         self.pursue_change(state, is_due.then_some(("rules", 2)))
     }
 
     /// Proposes or approves the revision to [`LONG_HOLD`], once there is a leader to challenge.
-    fn of_long_hold(&mut self, state: &State) -> Operations {
+    fn revise_to_long_hold(&mut self, state: &State) -> Operations {
         let rules = state.hyperparameters().extensions.leader_rule();
         let is_due = state.leader().is_some() && rules.is_some_and(|rules| rules.hold < LONG_HOLD);
         self.pursue_change(state, is_due.then_some(("payout.hold", LONG_HOLD.into())))
@@ -266,7 +266,10 @@ impl Simulation {
 
     /// Makes a Byzantine validator publish tasks in a competition, where no miner answers them.
     fn publish_stray_tasks(&mut self) {
-        let Some(at) = self.plan.validators.iter().position(|one| !one.is_honest()) else { return };
+        let Some(at) = self.plan.validators.iter().position(|validator| !validator.is_honest())
+        else {
+            return;
+        };
         let Some(runner) = &self.nodes[at].runner else { return };
         let epoch = runner.participant().state().next_epoch();
         let batch = TaskBatch {
@@ -279,7 +282,7 @@ impl Simulation {
             inputs: vec![Payload::Inline(vec![1]); 2],
         };
         let bytes = Item::sign(self.subnet, Body::TaskBatch(batch), &hotkey(at)).to_bytes();
-        self.spread(at, ALL, Channel::Tasks, bytes.into());
+        self.broadcast(at, ALL, Channel::Tasks, bytes.into());
     }
 
     /// Returns a validator's scores for the contestants: their quality plus noise. One round in 25
@@ -294,12 +297,13 @@ impl Simulation {
             return Vec::new();
         };
         let is_uneven = !self.has_long_trials();
-        let rows = contestants.iter().filter_map(|one| {
-            let commitment = &state.submissions().get(&one.uid)?.commitment;
-            let tuned = tuned_performance(state, one.uid).filter(|_| self.plan.has_tuned_entries());
+        let rows = contestants.iter().filter_map(|contestant| {
+            let commitment = &state.submissions().get(&contestant.uid)?.commitment;
+            let tuned =
+                tuned_performance(state, contestant.uid).filter(|_| self.plan.has_tuned_entries());
             let permille = tuned.unwrap_or_else(|| performance(state, commitment, is_uneven));
             let score = |_| Some(permille * self.random.between(9_500, 10_500) as i64 / 10);
-            Some((one.hotkey, (0..self.manifest.task.batch_size).map(score).collect()))
+            Some((contestant.hotkey, (0..self.manifest.task.batch_size).map(score).collect()))
         });
         rows.collect()
     }

@@ -77,11 +77,11 @@ pub(crate) fn manifest(plan: &Plan, random: &mut Random) -> Manifest {
     let mut salt = [0; 16];
     salt[..8].copy_from_slice(&plan.seed.to_be_bytes());
     salt[8..].copy_from_slice(&random.next().to_be_bytes());
-    let validators = plan.validators.iter().enumerate().map(|(at, one)| GenesisParticipant {
+    let validators = plan.validators.iter().enumerate().map(|(at, validator)| GenesisParticipant {
         hotkey: sign::hotkey_of(&hotkey(at)),
         coldkey: owner(at),
         role: Role::Validator,
-        stake: Rao::new(one.stake * Rao::PER_UNIT),
+        stake: Rao::new(validator.stake * Rao::PER_UNIT),
         seed_tail: tail(at),
     });
     let first = plan.validators.len();
@@ -156,11 +156,11 @@ fn with_optional_rules(mut manifest: Manifest, plan: &Plan) -> Manifest {
 pub(crate) const NEWCOMERS: usize = 4;
 
 pub(crate) fn nodes(plan: &Plan, subnet: &SubnetId, random: &mut Random) -> Vec<Node> {
-    let many = plan.validators.len();
+    let count = plan.validators.len();
     let honest: Vec<SigningKey> =
-        (0..many).filter(|at| plan.validators[*at].is_honest()).map(hotkey).collect();
+        (0..count).filter(|at| plan.validators[*at].is_honest()).map(hotkey).collect();
     let mut nodes = Vec::new();
-    for (at, one) in plan.validators.iter().enumerate() {
+    for (at, validator) in plan.validators.iter().enumerate() {
         let seeds = if plan.miners > 0 { vec![chain(at)] } else { vec![] };
         let mut node = Node::new(hotkey(at), seeds);
         if !plan.working {
@@ -169,23 +169,24 @@ pub(crate) fn nodes(plan: &Plan, subnet: &SubnetId, random: &mut Random) -> Vec<
         // At least one honest node is an archive, so that lagging nodes can always catch up.
         node.archive = random.permille(300)
             || plan.validators.iter().position(Validator::is_honest) == Some(at);
-        if !one.is_honest() {
-            let (tricks, friends) = ((one.tricks.clone(), one.begins), random.next());
-            node.liar =
-                Some(ByzantineNode::new(hotkey(at), *subnet, tricks, honest.clone(), friends));
+        if !validator.is_honest() {
+            let (tricks, audience) = ((validator.tricks.clone(), validator.begins), random.next());
+            node.byzantine =
+                Some(ByzantineNode::new(hotkey(at), *subnet, tricks, honest.clone(), audience));
         }
         nodes.push(node);
     }
-    for at in (many..many + plan.miners).filter(|_| plan.working) {
+    for at in (count..count + plan.miners).filter(|_| plan.working) {
         let mut node = Node::new(hotkey(at), Vec::new());
         node.skill = random.between(30, 100);
         nodes.push(node);
     }
-    let twins: Vec<usize> = (0..many).filter(|at| nodes[*at].is_meant(Trick::Twin)).collect();
+    let twins: Vec<usize> = (0..count).filter(|at| nodes[*at].has_trick(Trick::Twin)).collect();
     for at in twins {
         let mut twin = Node::new(hotkey(at), Vec::new());
         let tricks = (vec![Trick::Twin], Begin::After(0));
-        twin.liar = Some(ByzantineNode::new(hotkey(at), *subnet, tricks, Vec::new(), u64::MAX));
+        twin.byzantine =
+            Some(ByzantineNode::new(hotkey(at), *subnet, tricks, Vec::new(), u64::MAX));
         twin.twin_of = Some(at);
         nodes.push(twin);
     }
@@ -196,7 +197,7 @@ pub(crate) fn nodes(plan: &Plan, subnet: &SubnetId, random: &mut Random) -> Vec<
 /// Returns a mask of honest nodes that hold about half of the honest stake.
 pub(crate) fn half(plan: &Plan, nodes: &[Node]) -> u64 {
     let honest = (0..nodes.len()).filter(|at| nodes[*at].is_honest());
-    let stake = |at: &usize| plan.validators.get(*at).map_or(0, |one| one.stake);
+    let stake = |at: &usize| plan.validators.get(*at).map_or(0, |validator| validator.stake);
     let mut honest: Vec<usize> = honest.collect();
     honest.sort_by_key(|at| std::cmp::Reverse(stake(at)));
     let (mut mask, mut here, mut there) = (0, 0, 0);

@@ -17,7 +17,7 @@ use ganglion_subnet::{
 };
 use ganglion_types::{Canonical as _, Epoch, Fork, Hotkey, ItemId, Uid, proto};
 
-use crate::checkers::medium::Medium;
+use crate::checkers::durability::Durability;
 use crate::checkers::rounds::Step;
 
 /// A node's data directory on its simulated disk.
@@ -57,7 +57,7 @@ pub(crate) enum Note {
     Early(String),
     /// A gossip message was accepted that must be relayed to other nodes, or that came from a
     /// Byzantine node.
-    Accepted(Heard),
+    Accepted(ReceivedGossip),
     /// A compaction of the certificate log is due. A real node runs it on another thread.
     Compaction(Box<Compaction>),
     /// The oldest epoch that the store can serve has changed.
@@ -90,32 +90,32 @@ pub(crate) struct Committed {
 /// The storage and outbox of one simulated process.
 #[derive(Debug)]
 pub(crate) struct SimHost {
-    pub(crate) keeper: StoreWriter,
+    pub(crate) writer: StoreWriter,
     /// Whether peers have claimed later epochs since the last one was stored.
     pub(crate) is_behind: bool,
-    medium: Medium,
+    durability: Durability,
     pub(crate) notes: Vec<Note>,
     snapshot_every: u64,
     with_lines: bool,
     /// The oldest epoch that still has its items, as last reported to the participant.
     oldest: u64,
-    seen: Vec<(GossipToken, Heard)>,
+    seen: Vec<(GossipToken, ReceivedGossip)>,
 }
 
 /// A message that has arrived by gossip.
 #[derive(Debug)]
-pub(crate) struct Heard {
+pub(crate) struct ReceivedGossip {
     pub(crate) channel: Channel,
     pub(crate) bytes: Arc<[u8]>,
     /// Whether the sender addressed only some nodes.
-    pub(crate) to_some: bool,
+    pub(crate) is_selective: bool,
     /// Whether the sender is Byzantine.
-    pub(crate) is_a_lie: bool,
+    pub(crate) is_byzantine: bool,
 }
 
 impl SimHost {
     pub(crate) fn new(
-        keeper: StoreWriter,
+        writer: StoreWriter,
         disk: FaultyDisk,
         me: Option<Hotkey>,
         snapshot_every: u64,
@@ -123,10 +123,10 @@ impl SimHost {
     ) -> Self {
         let me = me.map(|hotkey| *hotkey.as_bytes());
         Self {
-            oldest: snapshots::serve::oldest(keeper.reader()),
-            keeper,
+            oldest: snapshots::serve::oldest(writer.reader()),
+            writer,
             is_behind: false,
-            medium: Medium::new(disk, home(), me),
+            durability: Durability::new(disk, home(), me),
             notes: Vec::new(),
             snapshot_every,
             with_lines,
@@ -135,15 +135,15 @@ impl SimHost {
     }
 
     /// Remembers the message of a gossip token, so that the participant's verdict can be checked.
-    pub(crate) fn arrives(&mut self, token: GossipToken, heard: Heard) {
+    pub(crate) fn arrives(&mut self, token: GossipToken, gossip: ReceivedGossip) {
         if self.seen.len() >= 64 {
             self.seen.remove(0);
         }
-        self.seen.push((token, heard));
+        self.seen.push((token, gossip));
     }
 
     pub(crate) fn reader(&self) -> &Reader {
-        self.keeper.reader()
+        self.writer.reader()
     }
 
     fn line(&mut self, text: impl FnOnce() -> String) {
@@ -155,20 +155,20 @@ impl SimHost {
     /// Reports the oldest served epoch and schedules any due compaction, as a real node does after
     /// each epoch.
     fn compact(&mut self, commit: &Commit) {
-        let oldest = snapshots::serve::oldest(self.keeper.reader());
+        let oldest = snapshots::serve::oldest(self.writer.reader());
         if oldest != self.oldest {
             self.oldest = oldest;
             self.notes.push(Note::Oldest(oldest));
         }
-        let due = self.keeper.compaction(&commit.state);
+        let due = self.writer.compaction(&commit.state);
         self.notes.extend(due.map(|due| Note::Compaction(Box::new(due))));
     }
 
     /// Checks that the messages and items in an outgoing anti-entropy exchange are durable.
-    fn trades(&mut self, messages: &[proto::AgreementMessage], items: &[proto::Item]) {
-        let early = messages.iter().filter_map(|one| self.medium.message_leaves(one));
+    fn check_exchange(&mut self, messages: &[proto::AgreementMessage], items: &[proto::Item]) {
+        let early = messages.iter().filter_map(|message| self.durability.check_message(message));
         self.notes.extend(early.map(Note::Early));
-        let early = items.iter().filter_map(|one| self.medium.item_leaves(one));
+        let early = items.iter().filter_map(|item| self.durability.check_item(item));
         self.notes.extend(early.map(Note::Early));
     }
 
@@ -176,7 +176,7 @@ impl SimHost {
         let Certified { cut, certificate, state, .. } = certified;
         self.is_behind = false;
         if cut.epoch.get().is_multiple_of(self.snapshot_every) {
-            snapshots::keep(self.keeper.reader().snapshots(), state, cut, certificate);
+            snapshots::keep(self.writer.reader().snapshots(), state, cut, certificate);
         }
         let (round, items) = (certificate.round.get(), cut.items.len());
         self.line(|| {
@@ -207,44 +207,44 @@ impl Host for SimHost {
     type Error = StoreError;
 
     fn log(&mut self, record: &[u8]) -> Result<(), StoreError> {
-        self.keeper.log(record)?;
+        self.writer.log(record)?;
         self.notes.push(Note::Logged(record.to_vec()));
         Ok(())
     }
 
     fn sync(&mut self, watermark: &Watermark) -> Result<(), StoreError> {
-        self.keeper.sync(watermark)
+        self.writer.sync(watermark)
     }
 
     fn reset_log(&mut self, epoch: Epoch) -> Result<(), StoreError> {
-        self.keeper.reset_log(epoch)
+        self.writer.reset_log(epoch)
     }
 
     fn reserve_seq(&mut self, end: u64) -> Result<(), StoreError> {
-        self.keeper.reserve_seq(end)
+        self.writer.reserve_seq(end)
     }
 
     fn commit(&mut self, commit: &Commit) -> Result<(), StoreError> {
         let committed = committed(commit);
-        if let Err(error) = self.keeper.commit(commit) {
+        if let Err(error) = self.writer.commit(commit) {
             self.notes.push(Note::Attempted(committed));
             return Err(error);
         }
         self.notes.push(Note::Committed(committed));
-        self.keeper.prune(&commit.state)?;
+        self.writer.prune(&commit.state)?;
         self.compact(commit);
         Ok(())
     }
 
     fn commit_group(&mut self, commits: &[&Commit]) -> Result<(), StoreError> {
         self.notes.push(Note::Grouped(commits.len()));
-        self.keeper.commit_group(commits).inspect_err(|_| {
+        self.writer.commit_group(commits).inspect_err(|_| {
             self.notes.extend(commits.iter().map(|commit| Note::Attempted(committed(commit))));
         })
     }
 
     fn save_local(&mut self, key: &'static str, value: &[u8]) -> Result<(), StoreError> {
-        self.keeper.save_local(key, value)?;
+        self.writer.save_local(key, value)?;
         if key == LOCAL_SCORES {
             self.notes.push(Note::Round(Step::Saved(value.to_vec())));
         }
@@ -252,15 +252,15 @@ impl Host for SimHost {
     }
 
     fn keep_fork(&mut self, fork: &Fork) -> Result<(), StoreError> {
-        self.keeper.keep_fork(fork)?;
+        self.writer.keep_fork(fork)?;
         self.notes.push(Note::Forked(fork.first.0.epoch.get()));
         Ok(())
     }
 
     fn publish(&mut self, channel: Channel, bytes: Vec<u8>) {
         let early = match channel {
-            Channel::Agreement => self.medium.vote_leaves(&bytes),
-            _ => self.medium.encoded_item_leaves(&bytes),
+            Channel::Agreement => self.durability.check_encoded_message(&bytes),
+            _ => self.durability.check_encoded_item(&bytes),
         };
         self.notes.extend(early.map(Note::Early));
         self.notes.push(Note::Out(Out::Publish(channel, bytes)));
@@ -272,14 +272,14 @@ impl Host for SimHost {
 
     fn verdict(&mut self, token: GossipToken, verdict: Verdict) {
         let at = self.seen.iter().position(|(seen, _)| *seen == token);
-        let heard = at.map(|at| self.seen.remove(at).1);
-        match (verdict, heard) {
-            (Verdict::Reject, heard) => {
-                let bytes = heard.map(|heard| heard.bytes).unwrap_or_default();
+        let gossip = at.map(|at| self.seen.remove(at).1);
+        match (verdict, gossip) {
+            (Verdict::Reject, gossip) => {
+                let bytes = gossip.map(|gossip| gossip.bytes).unwrap_or_default();
                 self.notes.push(Note::Refused(token.0, bytes));
             }
-            (Verdict::Accept, Some(heard)) if heard.to_some || heard.is_a_lie => {
-                self.notes.push(Note::Accepted(heard));
+            (Verdict::Accept, Some(gossip)) if gossip.is_selective || gossip.is_byzantine => {
+                self.notes.push(Note::Accepted(gossip));
             }
             _ => {}
         }
@@ -287,9 +287,9 @@ impl Host for SimHost {
 
     fn ask(&mut self, id: AskId, peer: Hotkey, request: proto::Request) {
         match &request.request {
-            Some(proto::request::Request::Push(push)) => self.trades(&push.messages, &[]),
+            Some(proto::request::Request::Push(push)) => self.check_exchange(&push.messages, &[]),
             Some(proto::request::Request::Trade(trade)) => {
-                self.trades(&trade.messages, &trade.items);
+                self.check_exchange(&trade.messages, &trade.items);
             }
             _ => {}
         }
@@ -298,13 +298,13 @@ impl Host for SimHost {
 
     fn answer(&mut self, token: AnswerToken, response: proto::Response) {
         if let Some(proto::response::Response::Trade(trade)) = &response.response {
-            self.trades(&trade.messages, &trade.items);
+            self.check_exchange(&trade.messages, &trade.items);
         }
         self.notes.push(Note::Out(Out::Answer(token, response)));
     }
 
     fn answer_from_store(&mut self, token: AnswerToken, request: proto::Request) {
-        let response = stored_answer(self.keeper.reader(), request);
+        let response = stored_answer(self.writer.reader(), request);
         self.notes
             .push(Note::Out(Out::Answer(token, proto::Response { response: Some(response) })));
     }
@@ -345,7 +345,7 @@ impl Host for SimHost {
             }
             Report::Scored { void: true, .. } => self.notes.push(Note::Round(Step::Void)),
             Report::Scored { miners, .. } => {
-                let scores = miners.iter().map(|one| (*one.hotkey.as_bytes(), one.score));
+                let scores = miners.iter().map(|miner| (*miner.hotkey.as_bytes(), miner.score));
                 self.notes.push(Note::Round(Step::Scored(scores.collect())));
             }
             Report::Item { .. }

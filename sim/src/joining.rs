@@ -13,21 +13,21 @@ use ganglion_subnet::{Input, Now};
 use ganglion_types::proto::{self, response::Response};
 use ganglion_types::{Epoch, Hotkey, Manifest};
 
+use crate::async_env::{AsyncEnv, Task};
 use crate::host::{Note, Out};
-use crate::outside::{Outside, Task};
 use crate::simulation::Simulation;
 
 /// A process that is joining from a snapshot.
 pub(crate) struct Joining {
     future: Task<Result<Fetched, JoinError>>,
-    outside: Outside,
+    env: AsyncEnv,
     /// The open store, which the participant takes over once the join completes.
     pub(crate) opened: (Store, Recovered),
 }
 
 impl fmt::Debug for Joining {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Joining").field("outside", &self.outside).finish_non_exhaustive()
+        f.debug_struct("Joining").field("outside", &self.env).finish_non_exhaustive()
     }
 }
 
@@ -37,39 +37,39 @@ impl Joining {
         manifest: Arc<Manifest>,
         checkpoint: Checkpoint,
     ) -> Self {
-        let outside = Outside::default();
-        let (files, world) = (opened.0.reader().snapshots().clone(), outside.clone());
+        let env = AsyncEnv::default();
+        let (files, world) = (opened.0.reader().snapshots().clone(), env.clone());
         let future = Box::pin(async move {
             Joiner { world: &world, files, manifest: &manifest, checkpoint }.join().await
         });
-        Self { future, outside, opened }
+        Self { future, env, opened }
     }
 
     /// Delivers an input and polls the join.
-    pub(crate) fn give(&mut self, now: Now, input: Input) -> Poll<Result<Fetched, JoinError>> {
-        if let Some(Input::Request { token, .. }) = self.outside.receive(input) {
+    pub(crate) fn feed(&mut self, now: Now, input: Input) -> Poll<Result<Fetched, JoinError>> {
+        if let Some(Input::Request { token, .. }) = self.env.receive(input) {
             let response = Some(Response::Refused(join::not_yet()));
-            self.outside.note(Note::Out(Out::Answer(token, proto::Response { response })));
+            self.env.note(Note::Out(Out::Answer(token, proto::Response { response })));
         }
-        self.go_on(now)
+        self.poll(now)
     }
 
     /// Fires the timers that are due and polls the join.
-    pub(crate) fn go_on(&mut self, now: Now) -> Poll<Result<Fetched, JoinError>> {
-        self.outside.poll(now, &mut self.future)
+    pub(crate) fn poll(&mut self, now: Now) -> Poll<Result<Fetched, JoinError>> {
+        self.env.poll(now, &mut self.future)
     }
 
     /// Returns the monotonic time of the next timer.
     pub(crate) fn next_timer(&self) -> Option<u64> {
-        self.outside.next_timer()
+        self.env.next_timer()
     }
 
     pub(crate) fn take_notes(&self) -> Vec<Note> {
-        self.outside.take_notes()
+        self.env.take_notes()
     }
 
     pub(crate) fn connected(&self) -> BTreeSet<Hotkey> {
-        self.outside.connected()
+        self.env.connected()
     }
 }
 
@@ -81,7 +81,7 @@ impl Simulation {
         let Some(joining) = &node.joining else { return };
         let notes = joining.take_notes();
         node.set_due(now);
-        self.tell(at, honest, notes);
+        self.handle_notes(at, honest, notes);
         if let Poll::Ready(result) = result {
             self.joined(at, result);
         }
@@ -96,28 +96,30 @@ impl Simulation {
             Ok(fetched) => fetched,
             Err(error) => {
                 drop(joining);
-                return self.not_joined(at, &error);
+                return self.on_join_error(at, &error);
             }
         };
         let connected = joining.connected();
         node.joined = now;
-        if let Err(error) = node.has_joined(joining.opened, fetched, &self.manifest, keeping) {
-            self.not_started(at, &error);
+        if let Err(error) =
+            node.start_from_snapshot(joining.opened, fetched, &self.manifest, keeping)
+        {
+            self.on_start_error(at, &error);
             let hotkey = self.nodes[at].hotkey;
-            return self.tell_all(at, |_| Input::Disconnected(hotkey));
+            return self.notify_others(at, |_| Input::Disconnected(hotkey));
         }
         self.counts.joined += 1;
-        self.goes_on(at);
+        self.start_participant(at);
         for peer in connected {
-            self.give(at, Input::Connected(peer));
+            self.feed(at, Input::Connected(peer));
         }
     }
 
     /// Restarts a node whose join failed, as its operator would.
-    fn not_joined(&mut self, at: usize, error: &JoinError) {
+    fn on_join_error(&mut self, at: usize, error: &JoinError) {
         self.line(at, || format!("did not join: {error}"));
         let crash = match error {
-            JoinError::Store(_) => self.failed(at),
+            JoinError::Store(_) => self.crash_after_disk_error(at),
             JoinError::Nobody { .. } => Crash::Killed,
             JoinError::Manifest => {
                 return self.checkers.report("start", format!("node {at} cannot join: {error}"));

@@ -8,20 +8,20 @@
 //! checked by [`checkers`], which share no code with the node. `docs/TESTING.md` describes the
 //! fault model and how to replay a seed.
 
-mod agenda;
-mod amnesia;
+mod after_faults;
+mod async_env;
 mod bundles;
 mod byzantine;
-mod calm;
-mod chaos;
 pub mod checkers;
 mod client;
 mod clock;
 mod coverage;
-mod deaf;
 mod delivery;
+mod describe;
 mod entrants;
+mod event_queue;
 mod extras;
+mod faults;
 mod genesis;
 mod harness;
 mod host;
@@ -33,19 +33,14 @@ mod markers;
 pub mod marking;
 mod net;
 mod node;
-mod outside;
 pub mod plan;
-mod proposing;
 mod random;
 pub mod report;
 pub mod returning;
 pub mod seats;
-mod show;
 pub mod simulation;
 pub mod size;
-mod spoil;
 mod trace;
-mod untimely;
 mod workers;
 
 #[deprecated(note = "renamed to `simulation`")]
@@ -103,14 +98,14 @@ pub struct Fork {
 }
 
 /// The maximum duration of the fault phase, in epoch lengths.
-const TROUBLED: u64 = 45;
+const FAULT_EPOCHS: u64 = 45;
 /// The duration of an attack above the fault bound, in epoch lengths. An attack that has not forked
 /// the subnet by then never will.
-const ATTACKED: u64 = 15;
+const ATTACK_EPOCHS: u64 = 15;
 /// The number of a plan's epochs that are reserved for the fault-free phase.
-const CALM: u64 = 5;
+const FAULT_FREE_EPOCHS: u64 = 5;
 /// Epoch lengths within which every honest node must advance once the faults have stopped.
-const WITHIN: u64 = 2;
+const PROGRESS_WITHIN: u64 = 2;
 /// Epoch lengths allowed for joining from a snapshot. Each Byzantine peer may cost a timeout before
 /// the next peer is tried.
 const JOIN_WITHIN: u64 = 10;
@@ -132,49 +127,49 @@ fn run_counting(plan: Plan, with_lines: bool, contests: &mut Contests) -> Outcom
 }
 
 fn run_to_end(plan: Plan, with_lines: bool, contests: &mut Contests) -> Outcome {
-    let mut world = Simulation::new(plan, with_lines);
-    let goal = world.plan.epochs;
-    let began = world.now;
-    let troubled = if world.plan.mode == Mode::Bounded { TROUBLED } else { ATTACKED };
-    let limit = world.now + troubled * EPOCH_MS;
-    let enough = |world: &Simulation| {
-        let forked = world.checkers.forked().is_some();
-        world.checkers.last() + CALM >= goal || forked || world.is_beyond()
+    let mut sim = Simulation::new(plan, with_lines);
+    let goal = sim.plan.epochs;
+    let began = sim.now;
+    let fault_epochs = if sim.plan.mode == Mode::Bounded { FAULT_EPOCHS } else { ATTACK_EPOCHS };
+    let limit = sim.now + fault_epochs * EPOCH_MS;
+    let enough = |sim: &Simulation| {
+        let forked = sim.checkers.forked().is_some();
+        sim.checkers.last() + FAULT_FREE_EPOCHS >= goal || forked || sim.exceeds_fault_bound()
     };
-    world.run_until(limit, enough);
-    let claimed =
-        world.plan.mode == Mode::Bounded && !world.is_beyond() && world.violations().is_empty();
-    let progressed = if claimed { progress(&mut world, goal) } else { None };
+    sim.run_until(limit, enough);
+    let needs_liveness =
+        sim.plan.mode == Mode::Bounded && !sim.exceeds_fault_bound() && sim.violations().is_empty();
+    let progressed = if needs_liveness { check_liveness(&mut sim, goal) } else { None };
     if progressed == Some(true) {
-        world.demand_returns();
+        sim.check_seats_regained();
     }
-    let fork = world.checkers.forked().map(|epoch| account(&mut world, epoch));
-    contests.add(&world.checkers.contest.events);
-    contests.add(&world.checkers.supplied.events);
-    contests.add(&world.users.events);
-    if world.seat_rules.is_some() {
-        contests.add(&world.checkers.seats.events);
+    let fork = sim.checkers.forked().map(|epoch| check_accountability(&mut sim, epoch));
+    contests.add(&sim.checkers.contest.events);
+    contests.add(&sim.checkers.supplied.events);
+    contests.add(&sim.users.events);
+    if sim.seat_rules.is_some() {
+        contests.add(&sim.checkers.seats.events);
         contests.count("runs with seat rules", 1);
     }
-    if world.markers.is_some() {
-        contests.add(&world.checkers.marking.events);
+    if sim.markers.is_some() {
+        contests.add(&sim.checkers.marking.events);
         contests.count("runs with marking", 1);
     }
-    if let Some(contest) = world.contest {
+    if let Some(contest) = sim.contest {
         contests.count(contest.feature.runs(), 1);
     }
-    Outcome { fork, ..finish(world, began, progressed) }
+    Outcome { fork, ..finish(sim, began, progressed) }
 }
 
 /// Checks accountability after a fork. Once the partition heals, a node must store both
 /// certificates, and equivocators with more than 1/3 of the stake must be identifiable.
-fn account(world: &mut Simulation, epoch: u64) -> Fork {
-    world.calm();
-    let until = world.now + 3 * EPOCH_MS;
+fn check_accountability(sim: &mut Simulation, epoch: u64) -> Fork {
+    sim.stop_faults();
+    let until = sim.now + 3 * EPOCH_MS;
     // The proof may be of a later epoch, if both sides kept certifying.
-    let proved = world.run_until(until, |world| world.proved.range(epoch..).next().is_some());
-    let (named, total) = world.checkers.named(epoch);
-    let accounted = match world.plan.mode {
+    let proved = sim.run_until(until, |sim| sim.proved.range(epoch..).next().is_some());
+    let (named, total) = sim.checkers.equivocating_stake(epoch);
+    let accounted = match sim.plan.mode {
         Mode::Bounded => true,
         Mode::Equivocators => proved && checkers::is_third(named, total),
         // Ignoring a lock needs no double signature, so the fork is provable but its culprits are
@@ -183,73 +178,73 @@ fn account(world: &mut Simulation, epoch: u64) -> Fork {
     };
     if !accounted {
         let facts = format!("fork of epoch {epoch}: proved {proved}, named {named} of {total}");
-        world.checkers.report("accountability", facts);
+        sim.checkers.report("accountability", facts);
     }
     Fork { epoch, proved, named, total }
 }
 
 /// Stops the faults and checks liveness until epoch `goal`. Returns whether the check passed, or
 /// `None` if operations still in flight raised the Byzantine stake to a third.
-fn progress(world: &mut Simulation, mut goal: u64) -> Option<bool> {
-    world.calm();
-    world.demand_jumps();
+fn check_liveness(sim: &mut Simulation, mut goal: u64) -> Option<bool> {
+    sim.stop_faults();
+    sim.check_jumps();
     // Allow for clocks that run up to 5 % slow.
-    let within = WITHIN * EPOCH_MS * 21 / 20;
-    let to_join = world.now + JOIN_WITHIN * EPOCH_MS;
-    let mut base = world.checkers.last();
+    let within = PROGRESS_WITHIN * EPOCH_MS * 21 / 20;
+    let to_join = sim.now + JOIN_WITHIN * EPOCH_MS;
+    let mut base = sim.checkers.last();
     let mut is_fair = false;
     loop {
-        let since = world.now;
-        let settled = |world: &Simulation| world.all_beyond(base, since) || world.is_beyond();
-        let came = world.run_until(since + within, settled);
-        if !world.violations().is_empty() {
+        let since = sim.now;
+        let settled = |sim: &Simulation| sim.all_past(base, since) || sim.exceeds_fault_bound();
+        let advanced = sim.run_until(since + within, settled);
+        if !sim.violations().is_empty() {
             return Some(false);
         }
-        if world.is_beyond() {
+        if sim.exceeds_fault_bound() {
             return None;
         }
-        if !came {
-            let facts = world.stand();
-            world.checkers.report("liveness", format!("no epoch after {base} in time: {facts}"));
+        if !advanced {
+            let facts = sim.describe_nodes();
+            sim.checkers.report("liveness", format!("no epoch after {base} in time: {facts}"));
             return Some(false);
         }
         if !is_fair {
             is_fair = true;
-            world.checkers.fair();
-            goal = goal.max(world.interrupt().unwrap_or(0));
+            sim.checkers.mark_fault_free();
+            goal = goal.max(sim.crash_before_reveal().unwrap_or(0));
         }
-        base = world.checkers.last();
-        if base < goal.max(world.checkers.due()) {
+        base = sim.checkers.last();
+        if base < goal.max(sim.checkers.due()) {
             continue;
         }
-        if world.all_joined() {
+        if sim.all_joined() {
             return Some(true);
         }
-        if world.now > to_join {
-            let facts = world.stand();
-            world.checkers.report("liveness", format!("a node did not join in time: {facts}"));
+        if sim.now > to_join {
+            let facts = sim.describe_nodes();
+            sim.checkers.report("liveness", format!("a node did not join in time: {facts}"));
             return Some(false);
         }
     }
 }
 
-fn finish(mut world: Simulation, began: u64, progressed: Option<bool>) -> Outcome {
-    if world.checkers.safety {
-        (0..world.nodes.len()).for_each(|at| world.look_at_store(at));
+fn finish(mut sim: Simulation, began: u64, progressed: Option<bool>) -> Outcome {
+    if sim.checkers.safety {
+        (0..sim.nodes.len()).for_each(|at| sim.check_store(at));
     }
-    world.count();
+    sim.count();
     Outcome {
-        hash: world.trace.hash(),
-        violations: world.violations().to_vec(),
-        epochs: world.checkers.last(),
+        hash: sim.trace.hash(),
+        violations: sim.violations().to_vec(),
+        epochs: sim.checkers.last(),
         demanded: progressed.is_some(),
         progressed: progressed == Some(true),
-        beyond: world.is_beyond(),
+        beyond: sim.exceeds_fault_bound(),
         fork: None,
-        mandatory: world.checkers.mandatory(),
-        time: world.now - began,
-        counts: world.counts,
-        lines: world.trace.take_lines(),
+        mandatory: sim.checkers.mandatory(),
+        time: sim.now - began,
+        counts: sim.counts,
+        lines: sim.trace.take_lines(),
     }
 }
 

@@ -1,5 +1,5 @@
 //! The command line: runs a range of seeds, traces one, or measures a large subnet or an incentive.
-#![allow(clippy::print_stdout, reason = "a command line: its output is its purpose")]
+#![allow(clippy::print_stdout, reason = "a command-line tool prints its results")]
 
 use std::fmt::Display;
 use std::num::NonZero;
@@ -12,15 +12,15 @@ use ganglion_sim::plan::{EPOCHS, Format, Mode, Plan};
 use ganglion_sim::{leader, marking, remember, run, seats, size};
 
 #[cfg(feature = "planted-bugs")]
-mod bugs;
-mod many;
+mod bug_search;
+mod campaign;
 
 /// Simulations make many small allocations, for which mimalloc is faster.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// The default seeds of a search for an injected bug.
-const HUNT: Range<u64> = 0..2000;
+const SEARCH_SEEDS: Range<u64> = 0..2000;
 
 /// Simulate subnets with faults, from seeds. Exits with 1 if an invariant is violated
 #[derive(Clone, Debug, Parser)]
@@ -129,8 +129,8 @@ enum Command {
 
 impl Arguments {
     fn seeds(&self) -> Range<u64> {
-        let one = self.seed.map(|seed| seed..seed.saturating_add(1));
-        one.or_else(|| self.seeds.clone()).unwrap_or(HUNT)
+        let single = self.seed.map(|seed| seed..seed.saturating_add(1));
+        single.or_else(|| self.seeds.clone()).unwrap_or(SEARCH_SEEDS)
     }
 
     fn plan(&self, seed: u64) -> Plan {
@@ -167,7 +167,7 @@ fn main() -> ExitCode {
     } else if let (true, Some(seed)) = (arguments.trace, arguments.seed) {
         trace(&arguments, seed)
     } else {
-        many::simulate(&arguments)
+        campaign::simulate(&arguments)
     }
 }
 
@@ -202,7 +202,7 @@ fn conclude<R: Display + serde::Serialize>(
 
 #[cfg(feature = "planted-bugs")]
 fn planted(arguments: &Arguments, name: &str) -> ExitCode {
-    bugs::planted(arguments, name)
+    bug_search::planted(arguments, name)
 }
 
 #[cfg(not(feature = "planted-bugs"))]
@@ -236,7 +236,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_makes_no_sense_is_refused() {
+    fn rejects_invalid_arguments() {
         Arguments::command().debug_assert();
         let parse = |line: &str| Arguments::try_parse_from(line.split_whitespace());
         for wrong in [
@@ -264,6 +264,6 @@ mod tests {
         assert_eq!(parse("sim --seed 3 --trace --mode amnesia").unwrap().seeds(), 3..4);
         assert!(parse("sim --seed 3 --format 2").unwrap().plan(3).bundles.is_some());
         assert!(parse("sim size --miners 24 --json").unwrap().command.is_some());
-        assert_eq!(parse("sim --planted all").unwrap().seeds(), HUNT);
+        assert_eq!(parse("sim --planted all").unwrap().seeds(), SEARCH_SEEDS);
     }
 }

@@ -5,7 +5,7 @@ use crate::random::Random;
 
 /// Blocks messages from one set of nodes to another until a given time. Both sets are bit masks.
 #[derive(Clone, Copy, Debug)]
-struct Wall {
+struct Partition {
     from: u64,
     to: u64,
     until: u64,
@@ -15,7 +15,7 @@ struct Wall {
 #[derive(Clone, Debug)]
 pub(crate) struct Net {
     weather: Weather,
-    walls: Vec<Wall>,
+    partitions: Vec<Partition>,
 }
 
 const fn bit(node: usize) -> u64 {
@@ -24,43 +24,46 @@ const fn bit(node: usize) -> u64 {
 
 impl Net {
     pub(crate) const fn new(weather: Weather) -> Self {
-        Self { weather, walls: Vec::new() }
+        Self { weather, partitions: Vec::new() }
     }
 
     /// Partitions `side` from all other nodes: in both directions if `both`, else only for its
     /// outgoing messages.
-    pub(crate) fn part(&mut self, side: u64, both: bool, until: u64) {
-        self.walls.push(Wall { from: side, to: !side, until });
+    pub(crate) fn isolate(&mut self, side: u64, both: bool, until: u64) {
+        self.partitions.push(Partition { from: side, to: !side, until });
         if both {
-            self.walls.push(Wall { from: !side, to: side, until });
+            self.partitions.push(Partition { from: !side, to: side, until });
         }
     }
 
     /// Blocks messages from the nodes in `from` to those in `to`.
-    pub(crate) fn sever(&mut self, from: u64, to: u64, until: u64) {
-        self.walls.push(Wall { from, to, until });
+    pub(crate) fn block(&mut self, from: u64, to: u64, until: u64) {
+        self.partitions.push(Partition { from, to, until });
     }
 
     /// Partitions two sets of nodes from each other. All other nodes still reach both.
-    pub(crate) fn between(&mut self, one: u64, other: u64, until: u64) {
-        self.walls.push(Wall { from: one, to: other, until });
-        self.walls.push(Wall { from: other, to: one, until });
+    pub(crate) fn between(&mut self, first: u64, second: u64, until: u64) {
+        self.partitions.push(Partition { from: first, to: second, until });
+        self.partitions.push(Partition { from: second, to: first, until });
     }
 
     /// Removes all partitions, loss, replay and extra delay.
-    pub(crate) fn mend(&mut self) {
-        self.walls.clear();
+    pub(crate) fn heal(&mut self) {
+        self.partitions.clear();
         self.weather = Weather::FAIR;
     }
 
     pub(crate) fn passes(&mut self, from: usize, to: usize, now: u64) -> bool {
-        self.walls.retain(|wall| wall.until > now);
-        !self.walls.iter().any(|wall| wall.from & bit(from) != 0 && wall.to & bit(to) != 0)
+        self.partitions.retain(|partition| partition.until > now);
+        !self
+            .partitions
+            .iter()
+            .any(|partition| partition.from & bit(from) != 0 && partition.to & bit(to) != 0)
     }
 
     /// Draws the delays of a message and of its duplicate, in milliseconds. `None` means no
     /// delivery.
-    pub(crate) fn fate(
+    pub(crate) fn draw_delays(
         &mut self,
         from: usize,
         to: usize,
@@ -88,15 +91,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_one_way_wall_stops_one_way_and_falls() {
+    fn partitions_block_their_direction_until_they_end() {
         let mut net = Net::new(Weather::FAIR);
-        net.part(0b01, false, 100);
+        net.isolate(0b01, false, 100);
         assert!(!net.passes(0, 1, 99));
         assert!(net.passes(1, 0, 99));
         assert!(net.passes(0, 1, 100));
         net.between(0b001, 0b010, 300);
         assert!(!net.passes(0, 1, 200) && !net.passes(1, 0, 200) && net.passes(0, 2, 200));
-        net.mend();
+        net.heal();
         assert!(net.passes(0, 1, 200));
     }
 }

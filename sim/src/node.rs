@@ -47,14 +47,14 @@ pub(crate) struct Node {
     /// The time of the node's last join or jump, or 0.
     pub(crate) joined: u64,
     /// Increases with every start, so that events for an earlier process are dropped.
-    pub(crate) life: u64,
+    pub(crate) incarnation: u64,
     pub(crate) clock: Clock,
     /// A crash to inject when the node next votes or proposes.
-    pub(crate) doomed: Option<Crash>,
+    pub(crate) pending_crash: Option<Crash>,
     /// The simulation time until which the process is paused.
     pub(crate) paused: u64,
     /// The node's misbehaviour, or `None` if it is honest.
-    pub(crate) liar: Option<ByzantineNode>,
+    pub(crate) byzantine: Option<ByzantineNode>,
     /// A cheating behaviour that the production code implements itself.
     pub(crate) behaviour: Behaviour,
     /// The simulation time of the next timer.
@@ -84,7 +84,7 @@ pub(crate) struct Node {
 
 /// The reason why a process failed to start.
 #[derive(Debug)]
-pub(crate) enum NoStart {
+pub(crate) enum StartError {
     Open(OpenError),
     Restart(RestartError),
 }
@@ -102,11 +102,11 @@ impl Node {
             joins_from: None,
             since: 0,
             joined: 0,
-            life: 0,
+            incarnation: 0,
             clock: Clock::new(0, 0, 1_000, 0),
-            doomed: None,
+            pending_crash: None,
             paused: 0,
-            liar: None,
+            byzantine: None,
             behaviour: Behaviour::Honest,
             due: None,
             retired: false,
@@ -126,19 +126,19 @@ impl Node {
     }
 
     pub(crate) const fn is_honest(&self) -> bool {
-        self.liar.is_none()
+        self.byzantine.is_none()
     }
 
     pub(crate) fn does(&self, trick: Trick) -> bool {
-        self.liar.as_ref().is_some_and(|liar| liar.does(trick))
+        self.byzantine.as_ref().is_some_and(|byzantine| byzantine.does(trick))
     }
 
-    pub(crate) fn is_meant(&self, trick: Trick) -> bool {
-        self.liar.as_ref().is_some_and(|liar| liar.is_meant(trick))
+    pub(crate) fn has_trick(&self, trick: Trick) -> bool {
+        self.byzantine.as_ref().is_some_and(|byzantine| byzantine.has_trick(trick))
     }
 
-    pub(crate) fn now(&self, truth: u64) -> Now {
-        self.clock.now(truth)
+    pub(crate) fn now(&self, time: u64) -> Now {
+        self.clock.now(time)
     }
 
     /// Returns the last certified epoch of the running process.
@@ -152,13 +152,13 @@ impl Node {
     }
 
     /// Updates `due` from the process's next timer.
-    pub(crate) fn set_due(&mut self, truth: u64) {
+    pub(crate) fn set_due(&mut self, time: u64) {
         let timer = match &self.joining {
             Some(joining) => joining.next_timer(),
             None => self.runner.as_ref().and_then(Runner::next_timer),
         };
         let timer = timer.into_iter().chain(self.returning.next_timer()).min();
-        self.due = timer.map(|mono| self.clock.truth_of(mono, truth).max(self.paused));
+        self.due = timer.map(|mono| self.clock.simulation_time(mono, time).max(self.paused));
     }
 
     /// Creates the data directory of a new node.
@@ -171,30 +171,30 @@ impl Node {
         &mut self,
         manifest: &Arc<Manifest>,
         keeping: Keeping,
-    ) -> Result<(), NoStart> {
+    ) -> Result<(), StartError> {
         let subnet = manifest.subnet_id();
-        let (store, found) = self.open(&subnet, keeping.segment).map_err(NoStart::Open)?;
-        self.life += 1;
+        let (store, found) = self.open(&subnet, keeping.segment).map_err(StartError::Open)?;
+        self.incarnation += 1;
         if let Some(checkpoint) = self.joins_from.filter(|_| restart::is_fresh(&found)) {
             self.joining = Some(Joining::new((store, found), Arc::clone(manifest), checkpoint));
             return Ok(());
         }
-        self.begin((store, found), None, manifest, keeping).map_err(NoStart::Restart)
+        self.begin((store, found), None, manifest, keeping).map_err(StartError::Restart)
     }
 
     /// Starts the participant from a fetched snapshot.
-    pub(crate) fn has_joined(
+    pub(crate) fn start_from_snapshot(
         &mut self,
         opened: (Store, Recovered),
         fetched: Fetched,
         manifest: &Arc<Manifest>,
         keeping: Keeping,
-    ) -> Result<(), NoStart> {
+    ) -> Result<(), StartError> {
         // Discard the responses to requests that were sent while joining.
-        self.life += 1;
+        self.incarnation += 1;
         self.pending.clear();
         self.since = fetched.0.state.epoch().get() + 1;
-        self.begin(opened, Some(fetched), manifest, keeping).map_err(NoStart::Restart)
+        self.begin(opened, Some(fetched), manifest, keeping).map_err(StartError::Restart)
     }
 
     fn begin(
@@ -216,19 +216,19 @@ impl Node {
             past.scores = past.scores.or_else(|| self.scores.clone());
             let forks = restart::known_forks(store)?;
             let reader = store.reader().clone();
-            let who = Who {
+            let name = Who {
                 key: Some(self.key.clone()),
                 seed_chains: self.seeds.clone(),
                 behaviour: self.behaviour(),
             };
-            restart::participant(manifest, &reader, (state, past), &forks, who)
+            restart::participant(manifest, &reader, (state, past), &forks, name)
         };
         let participant = begin(&mut store, found)?;
-        let mut keeper = StoreWriter::new(store, self.archive).retaining(keeping.retained);
-        keeper.keep_history(Some(keeping.retained));
+        let mut writer = StoreWriter::new(store, self.archive).retaining(keeping.retained);
+        writer.keep_history(Some(keeping.retained));
         let every = keeping.snapshot_every;
         let host =
-            SimHost::new(keeper, self.disk.clone(), Some(self.hotkey), every, self.with_lines);
+            SimHost::new(writer, self.disk.clone(), Some(self.hotkey), every, self.with_lines);
         self.signing = false;
         self.runner = Some(Runner::new(participant, host));
         Ok(())
@@ -249,7 +249,7 @@ impl Node {
     }
 
     fn behaviour(&self) -> Behaviour {
-        if self.is_meant(Trick::Unopened) { Behaviour::Withholder } else { self.behaviour }
+        if self.has_trick(Trick::Unopened) { Behaviour::Withholder } else { self.behaviour }
     }
 
     /// Ends the process and drops its in-memory state.

@@ -372,8 +372,9 @@ impl Plan {
                 // All Byzantine validators list early together, since one alone cannot end a
                 // window.
                 let early = random.permille(60);
-                let liars = validators.iter_mut().filter(|one| early && !one.is_honest());
-                liars.for_each(|one| one.tricks.push(Trick::Early));
+                let byzantine =
+                    validators.iter_mut().filter(|validator| early && !validator.is_honest());
+                byzantine.for_each(|validator| validator.tricks.push(Trick::Early));
             }
             Mode::Equivocators => {
                 above_a_third(&mut validators, &[Trick::Votes, Trick::Proposals], &mut random);
@@ -419,7 +420,7 @@ impl Plan {
     /// Returns the tricks of all validators.
     #[must_use]
     pub fn tricks(&self) -> BTreeSet<Trick> {
-        self.validators.iter().flat_map(|one| one.tricks.iter().copied()).collect()
+        self.validators.iter().flat_map(|validator| validator.tricks.iter().copied()).collect()
     }
 }
 
@@ -428,14 +429,14 @@ impl fmt::Display for Plan {
         let stakes: Vec<String> = self
             .validators
             .iter()
-            .map(|one| {
-                let tricks: Vec<&str> = one.tricks.iter().map(|trick| trick.name()).collect();
-                match one.begins {
-                    _ if tricks.is_empty() => one.stake.to_string(),
+            .map(|validator| {
+                let tricks: Vec<&str> = validator.tricks.iter().map(|trick| trick.name()).collect();
+                match validator.begins {
+                    _ if tricks.is_empty() => validator.stake.to_string(),
                     Begin::After(epoch) => {
-                        format!("{}({} after {epoch})", one.stake, tricks.join("+"))
+                        format!("{}({} after {epoch})", validator.stake, tricks.join("+"))
                     }
-                    Begin::Calm => format!("{}({} in the calm)", one.stake, tricks.join("+")),
+                    Begin::Calm => format!("{}({} in the calm)", validator.stake, tricks.join("+")),
                 }
             })
             .collect();
@@ -462,7 +463,7 @@ impl fmt::Display for Plan {
 }
 
 fn total(validators: &[Validator]) -> u64 {
-    validators.iter().map(|one| one.stake).sum()
+    validators.iter().map(|validator| validator.stake).sum()
 }
 
 /// Makes some validators Byzantine, usually with just under 1/3 of the stake.
@@ -475,29 +476,31 @@ fn below_a_third(validators: &mut [Validator], random: &mut Random) {
     let most = if random.permille(700) { validators.len() } else { 1 };
     for _ in 0..most {
         let at = random.index(validators.len());
-        let Some(one) = validators.get_mut(at) else { continue };
-        if !one.is_honest() || (dishonest + one.stake) * 3 >= all {
+        let Some(validator) = validators.get_mut(at) else { continue };
+        if !validator.is_honest() || (dishonest + validator.stake) * 3 >= all {
             continue;
         }
-        dishonest += one.stake;
-        one.tricks = draw_tricks(random);
-        one.begins = match random.below(10) {
+        dishonest += validator.stake;
+        validator.tricks = draw_tricks(random);
+        validator.begins = match random.below(10) {
             // Tricks that are never slashed can run from the start.
-            _ if !one.tricks.iter().any(|trick| Trick::SLASHED.contains(trick)) => Begin::After(0),
+            _ if !validator.tricks.iter().any(|trick| Trick::SLASHED.contains(trick)) => {
+                Begin::After(0)
+            }
             0..3 => Begin::After(0),
             // Amnesia needs restarts, which stop with the faults.
-            7.. if !one.tricks.contains(&Trick::Amnesia) => Begin::Calm,
+            7.. if !validator.tricks.contains(&Trick::Amnesia) => Begin::Calm,
             _ => Begin::After(random.between(1, 14)),
         };
     }
     if random.permille(500) {
-        conspire(validators);
+        align_equivocators(validators);
     }
-    if let Some(one) = validators.iter_mut().find(|one| !one.is_honest())
+    if let Some(validator) = validators.iter_mut().find(|validator| !validator.is_honest())
         && random.permille(800)
     {
         let most = (all - dishonest - 1) / 2 * random.between(930, 1_000) / 1_000;
-        one.stake += most.saturating_sub(dishonest);
+        validator.stake += most.saturating_sub(dishonest);
     }
 }
 
@@ -522,13 +525,17 @@ fn draw_tricks(random: &mut Random) -> Vec<Trick> {
 }
 
 /// If any validator proposes two cuts, makes all Byzantine validators vote for both.
-fn conspire(validators: &mut [Validator]) {
-    let proposes = |one: &&Validator| one.tricks.contains(&Trick::Proposals);
-    let Some(begins) = validators.iter().find(proposes).map(|one| one.begins) else { return };
-    for one in validators.iter_mut().filter(|one| !one.is_honest()) {
-        one.begins = begins;
-        one.tricks.retain(|trick| !matches!(trick, Trick::Mute | Trick::Unlock | Trick::Votes));
-        one.tricks.push(Trick::Votes);
+fn align_equivocators(validators: &mut [Validator]) {
+    let proposes = |validator: &&Validator| validator.tricks.contains(&Trick::Proposals);
+    let Some(begins) = validators.iter().find(proposes).map(|validator| validator.begins) else {
+        return;
+    };
+    for validator in validators.iter_mut().filter(|validator| !validator.is_honest()) {
+        validator.begins = begins;
+        validator
+            .tricks
+            .retain(|trick| !matches!(trick, Trick::Mute | Trick::Unlock | Trick::Votes));
+        validator.tricks.push(Trick::Votes);
     }
 }
 
@@ -538,20 +545,20 @@ fn above_a_third(validators: &mut [Validator], tricks: &[Trick], random: &mut Ra
     let all = total(validators);
     let goal = all * random.between(360, 480) / 1_000;
     let mut dishonest = 0;
-    for one in validators.iter_mut() {
+    for validator in validators.iter_mut() {
         let enough = dishonest * 3 > all;
-        if dishonest > goal || (enough && (dishonest + one.stake) * 5 > all * 3) {
+        if dishonest > goal || (enough && (dishonest + validator.stake) * 5 > all * 3) {
             continue;
         }
-        dishonest += one.stake;
-        one.tricks = tricks.to_vec();
+        dishonest += validator.stake;
+        validator.tricks = tricks.to_vec();
     }
 }
 
 fn draw_faults(random: &mut Random) -> BTreeSet<Fault> {
     let mut faults = BTreeSet::new();
-    let many = if random.permille(100) { random.between(0, 2) } else { random.between(3, 8) };
-    for _ in 0..many {
+    let count = if random.permille(100) { random.between(0, 2) } else { random.between(3, 8) };
+    for _ in 0..count {
         if let Some(fault) = random.pick(&Fault::ALL) {
             faults.insert(*fault);
         }
@@ -575,12 +582,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn dishonest_stake_is_below_a_third_and_most_seeds_have_three_kinds_of_trouble() {
+    fn bounded_plans_stay_below_a_third_and_mix_faults() {
         let mut enough = 0;
         for seed in 0..2_000 {
             let plan = Plan::draw(seed, Mode::Bounded, EPOCHS);
-            let dishonest: u64 =
-                plan.validators.iter().filter(|one| !one.is_honest()).map(|one| one.stake).sum();
+            let dishonest: u64 = plan
+                .validators
+                .iter()
+                .filter(|validator| !validator.is_honest())
+                .map(|validator| validator.stake)
+                .sum();
             assert!(dishonest * 3 < total(&plan.validators), "{plan}");
             assert!((4..=13).contains(&plan.validators.len()));
             enough += usize::from(plan.troubles() >= 3);
@@ -589,11 +600,15 @@ mod tests {
     }
 
     #[test]
-    fn above_the_bound_more_than_a_third_is_dishonest_and_some_are_not() {
+    fn equivocator_plans_exceed_a_third_but_keep_an_honest_validator() {
         for seed in 0..500 {
             let plan = Plan::draw(seed, Mode::Equivocators, EPOCHS);
-            let dishonest: u64 =
-                plan.validators.iter().filter(|one| !one.is_honest()).map(|one| one.stake).sum();
+            let dishonest: u64 = plan
+                .validators
+                .iter()
+                .filter(|validator| !validator.is_honest())
+                .map(|validator| validator.stake)
+                .sum();
             assert!(dishonest * 3 > total(&plan.validators), "{plan}");
             assert!(plan.validators.iter().any(Validator::is_honest));
         }

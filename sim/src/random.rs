@@ -49,11 +49,11 @@ mod tests {
 
     #[test]
     fn draws_stay_within_their_bounds_and_a_seed_gives_one_sequence() {
-        let (mut one, mut two) = (Random::new(7), Random::new(7));
+        let (mut first, mut second) = (Random::new(7), Random::new(7));
         for _ in 0..1_000 {
-            let drawn = one.between(3, 9);
+            let drawn = first.between(3, 9);
             assert!((3..=9).contains(&drawn));
-            assert_eq!(drawn, two.between(3, 9));
+            assert_eq!(drawn, second.between(3, 9));
         }
         assert_eq!(Random::new(1).below(0), 0);
         assert_ne!(Random::new(1).next(), Random::new(2).next());

@@ -163,8 +163,8 @@ impl Summary {
             self.forks += 1;
             self.named += u64::from(fork.proved && fork.named * 3 > fork.total);
         }
-        for (fault, many) in &outcome.counts.faults {
-            *self.faults.entry(fault).or_default() += many;
+        for (fault, count) in &outcome.counts.faults {
+            *self.faults.entry(fault).or_default() += count;
         }
         for trick in plan.tricks() {
             let acted = outcome.counts.acted.contains(&trick);
@@ -177,12 +177,12 @@ impl Summary {
         self.locked += outcome.counts.locked.0;
         self.tempted += outcome.counts.locked.1;
         self.compacted += outcome.counts.compacted;
-        for (operation, many) in &outcome.counts.operations {
-            *self.operations.entry(operation).or_default() += many;
+        for (operation, count) in &outcome.counts.operations {
+            *self.operations.entry(operation).or_default() += count;
         }
         self.format_2 += u64::from(plan.bundles.is_some());
-        for (ending, many) in &outcome.counts.bundles {
-            *self.bundles.entry(ending).or_default() += many;
+        for (ending, count) in &outcome.counts.bundles {
+            *self.bundles.entry(ending).or_default() += count;
         }
         self.scored_rounds += outcome.counts.rounds.0;
         self.void_rounds += outcome.counts.rounds.1;
@@ -217,7 +217,7 @@ impl fmt::Display for Summary {
         histogram(f, "operations", &self.operations)?;
         histogram(f, "worlds by dishonest behaviour, as far as it did anything", &self.tricks)?;
         writeln!(f, "worlds in which it was meant to")?;
-        let meant = self.meant.iter().map(|(trick, many)| format!("{trick} {many}"));
+        let meant = self.meant.iter().map(|(trick, count)| format!("{trick} {count}"));
         writeln!(f, "  {}", meant.collect::<Vec<_>>().join(", "))?;
         histogram(f, "worlds by kinds of trouble", &self.troubles)?;
         histogram(f, "worlds by validators", &self.validators)
@@ -231,9 +231,9 @@ fn histogram<K: fmt::Display>(
 ) -> fmt::Result {
     writeln!(f, "{title}")?;
     let most = bars.values().max().copied().unwrap_or(1).max(1);
-    for (name, many) in bars {
-        let length = usize::try_from(many * 40 / most).unwrap_or(0);
-        writeln!(f, "  {:<18} {many:>9} {}", name.to_string(), "#".repeat(length))?;
+    for (name, count) in bars {
+        let length = usize::try_from(count * 40 / most).unwrap_or(0);
+        writeln!(f, "  {:<18} {count:>9} {}", name.to_string(), "#".repeat(length))?;
     }
     Ok(())
 }

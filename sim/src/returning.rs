@@ -10,8 +10,8 @@ use ganglion_persist::internal::{Jump, JumpError, Jumper, NoAnchors, adopt};
 use ganglion_persist::snapshots::join::Surroundings as _;
 use ganglion_storage::faulty::Crash;
 
+use crate::async_env::{AsyncEnv, Task};
 use crate::node::Node;
-use crate::outside::{Outside, Task};
 use crate::plan::{EPOCH_MS, Fault, Keeping, Plan};
 use crate::simulation::{Event, Simulation};
 
@@ -37,23 +37,23 @@ impl Plan {
 
 /// One process's search for a snapshot.
 pub(crate) struct Returning {
-    pub(crate) outside: Outside,
+    pub(crate) env: AsyncEnv,
     attempt: Option<Task<Result<Jump, JumpError>>>,
 }
 
 impl fmt::Debug for Returning {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Returning").field("outside", &self.outside).finish_non_exhaustive()
+        f.debug_struct("Returning").field("outside", &self.env).finish_non_exhaustive()
     }
 }
 
 impl Returning {
     pub(crate) fn new() -> Self {
-        Self { outside: Outside::numbering_from(1 << 62), attempt: None }
+        Self { env: AsyncEnv::numbering_from(1 << 62), attempt: None }
     }
 
     pub(crate) fn next_timer(&self) -> Option<u64> {
-        self.attempt.as_ref().and_then(|_| self.outside.next_timer())
+        self.attempt.as_ref().and_then(|_| self.env.next_timer())
     }
 }
 
@@ -72,7 +72,7 @@ impl Simulation {
     }
 
     /// Starts or polls an attempt to jump, after the process has handled an input or a timer.
-    pub(crate) fn pursue_return(&mut self, at: usize) {
+    pub(crate) fn poll_jump(&mut self, at: usize) {
         if !self.plan.long_absences {
             return;
         }
@@ -82,9 +82,9 @@ impl Simulation {
         let node = &mut self.nodes[at];
         let (now, me, honest) = (node.now(self.now), node.hotkey, node.is_honest());
         let Some(runner) = &node.runner else { return };
-        let Returning { outside, attempt } = &mut node.returning;
+        let Returning { env, attempt } = &mut node.returning;
         if attempt.is_none() && runner.host().is_behind {
-            let (world, state) = (outside.clone(), runner.participant().state().clone());
+            let (world, state) = (env.clone(), runner.participant().state().clone());
             let files = runner.host().reader().snapshots().clone();
             *attempt = Some(Box::pin(async move {
                 world.sleep(RETRY).await;
@@ -102,11 +102,11 @@ impl Simulation {
                 jumper.attempt().await
             }));
         }
-        let Some(polled) = attempt.as_mut().map(|task| outside.poll(now, task)) else { return };
+        let Some(polled) = attempt.as_mut().map(|task| env.poll(now, task)) else { return };
         attempt.take_if(|_| polled.is_ready());
-        let notes = outside.take_notes();
+        let notes = env.take_notes();
         node.set_due(self.now);
-        self.tell(at, honest, notes);
+        self.handle_notes(at, honest, notes);
         match polled {
             Poll::Pending | Poll::Ready(Err(JumpError::NotNeeded)) => {}
             Poll::Ready(Ok(jump)) => self.jump(at, &jump),
@@ -128,12 +128,12 @@ impl Simulation {
         else {
             return;
         };
-        if self.troubled && self.random.permille(400) {
+        if self.has_faults && self.random.permille(400) {
             self.counts.fault(Fault::TornWrite);
             node.disk.cut_power_at(node.disk.operations() + self.random.below(20));
         }
         node.skipped.push(own + 1..=epoch);
-        match adopt(&mut runner.host_mut().keeper, &jump.fetched) {
+        match adopt(&mut runner.host_mut().writer, &jump.fetched) {
             Ok(false) => {}
             Ok(true) => {
                 node.joined = self.now;
@@ -147,18 +147,19 @@ impl Simulation {
     }
 
     /// Checks that every honest node catches up unaided once the faults have stopped.
-    pub(crate) fn demand_jumps(&mut self) {
-        let is_done = |world: &Self| {
-            let last = world.checkers.last();
+    pub(crate) fn check_jumps(&mut self) {
+        let is_done = |sim: &Self| {
+            let last = sim.checkers.last();
             let is_back = |(_, node): (_, &Node)| node.epoch() >= Some(last) && node.signing;
-            world.is_beyond() || world.honest().all(is_back)
+            sim.exceeds_fault_bound() || sim.honest().all(is_back)
         };
         let until = self.now + RETURN_WITHIN * EPOCH_MS;
         if self.plan.long_absences
             && !self.run_until(until, is_done)
             && self.violations().is_empty()
         {
-            self.checkers.report("liveness", format!("a node did not return: {}", self.stand()));
+            self.checkers
+                .report("liveness", format!("a node did not return: {}", self.describe_nodes()));
         }
     }
 }

@@ -19,16 +19,15 @@ use ganglion_subnet::runner::Stopped;
 use ganglion_subnet::{AskId, Channel, Input};
 use ganglion_types::{Canonical as _, Epoch, Hotkey, Manifest, SubnetId, proto};
 
-use crate::agenda::Agenda;
 use crate::bundles::Transfer;
-use crate::byzantine::{Brain, ByzantineNode};
-use crate::chaos::Ambush;
+use crate::byzantine::{ByzantineNode, Collusion, input_filter};
 use crate::checkers::rounds::Step;
 use crate::checkers::{Checkers, Violation};
 use crate::client::Client;
-use crate::deaf;
-use crate::delivery::EXPIRES_MS;
+use crate::delivery::REQUEST_TIMEOUT_MS;
+use crate::event_queue::EventQueue;
 use crate::extras::Users;
+use crate::faults::Flapping;
 use crate::genesis;
 use crate::host::Note;
 use crate::markers::Markers;
@@ -44,9 +43,9 @@ use crate::trace::Trace;
 /// The genesis time of simulated subnets, in Unix milliseconds.
 pub(crate) const GENESIS: u64 = 1_800_000_000_000;
 /// The limit on events and timers in one run, about 100 times what the busiest runs need.
-const STEPS: u64 = 50_000_000;
+const STEPS_MAX: u64 = 50_000_000;
 /// The delay after which a lost request fails, as if its connection had broken.
-pub(crate) const BROKEN_MS: u64 = 2_000;
+pub(crate) const LOST_REQUEST_MS: u64 = 2_000;
 
 /// A scheduled event.
 #[derive(Debug)]
@@ -54,7 +53,7 @@ pub(crate) enum Event {
     /// An input for one process, which is dropped if the node has restarted since.
     Input {
         to: usize,
-        life: u64,
+        incarnation: u64,
         input: Box<Input>,
     },
     /// A gossip message, which is delivered even if the node has restarted since.
@@ -64,11 +63,11 @@ pub(crate) enum Event {
         channel: Channel,
         bytes: Arc<[u8]>,
         /// Whether the sender addressed only some nodes.
-        to_some: bool,
+        is_selective: bool,
     },
     Ask {
         from: usize,
-        life: u64,
+        incarnation: u64,
         to: usize,
         id: AskId,
         request: Box<proto::Request>,
@@ -76,7 +75,7 @@ pub(crate) enum Event {
     Answer {
         from: usize,
         to: usize,
-        life: u64,
+        incarnation: u64,
         id: AskId,
         response: Option<Box<proto::Response>>,
     },
@@ -85,9 +84,9 @@ pub(crate) enum Event {
     /// Starts a node, unless it is running.
     Start(usize),
     /// Draws the next faults and operations.
-    Chaos,
+    Faults,
     /// Makes a Byzantine node send mistimed proposals or certificates.
-    Plot(usize),
+    Mistimed(usize),
     /// Sends a message that a Byzantine node delayed.
     Late {
         at: usize,
@@ -98,13 +97,13 @@ pub(crate) enum Event {
     /// Kills a process.
     Kill {
         at: usize,
-        life: u64,
+        incarnation: u64,
         crash: Crash,
     },
     /// Prunes old items from a process's certificate log.
     Compact {
         at: usize,
-        life: u64,
+        incarnation: u64,
         compaction: Box<Compaction>,
     },
 }
@@ -124,24 +123,24 @@ pub struct Simulation {
     pub(crate) random: Random,
     pub(crate) nodes: Vec<Node>,
     pub(crate) net: Net,
-    pub(crate) brain: Brain,
+    pub(crate) collusion: Collusion,
     pub(crate) client: Client,
     pub(crate) users: Users,
     pub(crate) checkers: Checkers,
     pub(crate) trace: Trace,
     pub(crate) counts: Counts,
     /// Whether the run is in its fault phase.
-    pub(crate) troubled: bool,
+    pub(crate) has_faults: bool,
     /// Whether the Byzantine stake has ever reached a third.
-    beyond: bool,
+    is_over_bound: bool,
     /// Messages sent to only some nodes that an honest node has already forwarded to all.
     pub(crate) relayed: BTreeSet<Vec<u8>>,
     /// The epochs for which a node has stored a fork proof.
     pub(crate) proved: BTreeSet<u64>,
-    agenda: Agenda<Event>,
+    events: EventQueue<Event>,
     steps: u64,
     /// Pending connection failures, which are triggered by votes and proposals.
-    pub(crate) ambush: Option<Ambush>,
+    pub(crate) flapping: Option<Flapping>,
     /// The number of gossip messages delivered, used to make their tokens unique.
     pub(crate) gossiped: u64,
     pub(crate) by_hotkey: BTreeMap<Hotkey, usize>,
@@ -185,20 +184,20 @@ impl Simulation {
         let safety = plan.mode == Mode::Bounded;
         let checkers = Checkers::new(*subnet.as_bytes(), honest, rows.unwrap_or_default(), safety);
         let now = GENESIS - 2_000;
-        let mut world = Self {
+        let mut sim = Self {
             net: Net::new(plan.weather),
-            brain: Brain::default(),
+            collusion: Collusion::default(),
             client: Client::new(plan.validators.len()),
             users: Users::new(&plan),
             trace: Trace::new(now, with_lines),
             counts: Counts::default(),
-            troubled: true,
-            beyond: false,
+            has_faults: true,
+            is_over_bound: false,
             relayed: BTreeSet::new(),
             proved: BTreeSet::new(),
-            agenda: Agenda::new(EXPIRES_MS),
+            events: EventQueue::new(REQUEST_TIMEOUT_MS),
             steps: 0,
-            ambush: None,
+            flapping: None,
             gossiped: 0,
             by_hotkey: BTreeMap::new(),
             contest: plan.contest(),
@@ -213,13 +212,13 @@ impl Simulation {
             nodes: Vec::new(),
             checkers,
         };
-        world.checkers.marking.task = world.manifest.to_proto().task.unwrap_or_default();
-        world.brain.half = genesis::half(&world.plan, &nodes);
+        sim.checkers.marking.task = sim.manifest.to_proto().task.unwrap_or_default();
+        sim.collusion.half = genesis::half(&sim.plan, &nodes);
         for node in nodes {
-            world.add(node);
+            sim.add(node);
         }
-        world.begin_trouble();
-        world
+        sim.begin_faults();
+        sim
     }
 
     /// Adds a machine, whose process starts now.
@@ -243,7 +242,7 @@ impl Simulation {
     }
 
     pub(crate) fn push(&mut self, after: u64, event: Event) {
-        self.agenda.push(self.now, after, event);
+        self.events.push(self.now, after, event);
     }
 
     pub(crate) fn line(&mut self, node: usize, text: impl FnOnce() -> String) {
@@ -271,7 +270,7 @@ impl Simulation {
 
     /// Handles the earliest event or timer. Returns false if none is due by `end`.
     fn advance(&mut self, end: u64) -> bool {
-        let event = self.agenda.due().unwrap_or(u64::MAX);
+        let event = self.events.due().unwrap_or(u64::MAX);
         let timers = self.nodes.iter().enumerate();
         let timers = timers.filter_map(|(at, node)| Some((node.due?, at)));
         let (timer, at) = timers.min().unwrap_or((u64::MAX, 0));
@@ -281,11 +280,11 @@ impl Simulation {
         }
         self.now = self.now.max(next);
         self.steps += 1;
-        if self.steps > STEPS {
+        if self.steps > STEPS_MAX {
             self.checkers.report("liveness", "the world does not come to an end");
         }
         if event <= timer {
-            if let Some(event) = self.agenda.pop() {
+            if let Some(event) = self.events.pop() {
                 self.deliver(event);
             }
         } else {
@@ -299,7 +298,7 @@ impl Simulation {
         let Some(node) = self.nodes.get_mut(at) else { return };
         let clock = node.now(now);
         if let Some(joining) = node.joining.as_mut() {
-            let result = joining.go_on(clock);
+            let result = joining.poll(clock);
             self.trace.note(now, at, "timer", &[]);
             return self.after_joining(at, result);
         }
@@ -319,9 +318,11 @@ impl Simulation {
             | Event::Ask { to, .. }
             | Event::Answer { to, .. } => *to,
             Event::Start(at) => return self.start(*at),
-            Event::Chaos => return self.chaos(),
-            Event::Plot(at) => return self.plot(*at),
-            Event::Kill { at, life, crash } => return self.kill_process((*at, *life), *crash),
+            Event::Faults => return self.draw_faults(),
+            Event::Mistimed(at) => return self.send_mistimed(*at),
+            Event::Kill { at, incarnation, crash } => {
+                return self.kill_process((*at, *incarnation), *crash);
+            }
             Event::Late { at, .. } | Event::Compact { at, .. } => *at,
             Event::Transfer(transfer) => transfer.to,
         };
@@ -330,39 +331,41 @@ impl Simulation {
             return self.push(paused - self.now, event);
         }
         match event {
-            Event::Input { to, life, input } => {
-                if self.nodes.get(to).is_some_and(|node| node.life == life) {
-                    self.give(to, *input);
+            Event::Input { to, incarnation, input } => {
+                if self.nodes.get(to).is_some_and(|node| node.incarnation == incarnation) {
+                    self.feed(to, *input);
                 }
             }
-            Event::Gossip { to, from, channel, bytes, to_some } => {
-                self.gossip(to, from, (channel, &bytes), to_some);
+            Event::Gossip { to, from, channel, bytes, is_selective } => {
+                self.gossip(to, from, (channel, &bytes), is_selective);
             }
             Event::Transfer(transfer) => self.attempt(*transfer),
-            Event::Compact { at, life, compaction } => self.compact(at, life, &compaction),
-            Event::Ask { from, life, to, id, request } => {
+            Event::Compact { at, incarnation, compaction } => {
+                self.compact(at, incarnation, &compaction)
+            }
+            Event::Ask { from, incarnation, to, id, request } => {
                 if !self.is_running(to) {
                     let response = None;
-                    let answer = Event::Answer { from: to, to: from, life, id, response };
-                    return self.push(BROKEN_MS, answer);
+                    let answer = Event::Answer { from: to, to: from, incarnation, id, response };
+                    return self.push(LOST_REQUEST_MS, answer);
                 }
                 let hotkey = self.hotkey(from);
                 let Some(node) = self.nodes.get_mut(to) else { return };
                 node.next_token += 1;
                 let token = ganglion_subnet::AnswerToken(node.next_token);
-                node.asked.insert(token, (from, life, id));
-                self.give(to, Input::Request { from: hotkey, token, request: *request });
+                node.asked.insert(token, (from, incarnation, id));
+                self.feed(to, Input::Request { from: hotkey, token, request: *request });
             }
-            Event::Answer { from, to, life, id, response } => {
+            Event::Answer { from, to, incarnation, id, response } => {
                 let hotkey = self.hotkey(from);
                 let Some(node) = self.nodes.get_mut(to) else { return };
-                if node.life == life && node.pending.remove(&id) {
+                if node.incarnation == incarnation && node.pending.remove(&id) {
                     let response = response.map(|response| *response);
-                    self.give(to, Input::Response { id, from: hotkey, response });
+                    self.feed(to, Input::Response { id, from: hotkey, response });
                 }
             }
-            Event::Late { at, to, channel, bytes } => self.say(at, (to, channel, bytes)),
-            Event::Start(_) | Event::Chaos | Event::Plot(_) | Event::Kill { .. } => {}
+            Event::Late { at, to, channel, bytes } => self.send(at, (to, channel, bytes)),
+            Event::Start(_) | Event::Faults | Event::Mistimed(_) | Event::Kill { .. } => {}
         }
     }
 
@@ -371,7 +374,7 @@ impl Simulation {
     }
 
     /// Delivers an input to a running process, and carries out its effects.
-    pub(crate) fn give(&mut self, at: usize, input: Input) {
+    pub(crate) fn feed(&mut self, at: usize, input: Input) {
         self.trace.note(self.now, at, "input", &[]);
         if let Input::Fetched { job, outputs } = &input {
             self.check_round(at, || Step::Fetched { job: job.0, intact: !outputs.is_empty() });
@@ -379,18 +382,18 @@ impl Simulation {
         let victim = self.victim();
         let Some(node) = self.nodes.get_mut(at) else { return };
         let now = node.now(self.now);
-        let input = match &node.liar {
-            Some(liar) => deaf::without(liar.me.as_bytes(), input)
-                .and_then(|input| deaf::without_heartbeats(victim, input)),
+        let input = match &node.byzantine {
+            Some(byzantine) => input_filter::without_own(byzantine.me.as_bytes(), input)
+                .and_then(|input| input_filter::without_heartbeats(victim, input)),
             None => Some(input),
         };
         let Some(input) = input else { return };
         if let Some(joining) = node.joining.as_mut() {
-            let result = joining.give(now, input);
+            let result = joining.feed(now, input);
             return self.after_joining(at, result);
         }
         let Some(runner) = node.runner.as_mut() else { return };
-        let input = node.returning.outside.receive(input);
+        let input = node.returning.env.receive(input);
         let result = input.map_or(Ok(()), |input| runner.handle(now, input));
         self.after(at, result);
     }
@@ -402,41 +405,43 @@ impl Simulation {
         let Some(runner) = node.runner.as_mut() else { return };
         let notes = std::mem::take(&mut runner.host_mut().notes);
         node.set_due(now);
-        self.tell(at, honest, notes);
-        self.checkers.settle();
+        self.handle_notes(at, honest, notes);
+        self.checkers.check_pending_votes();
         match result {
-            Ok(()) => self.pursue_return(at),
+            Ok(()) => self.poll_jump(at),
             Err(Stopped::Store(error)) => self.store_failed(at, &error),
             Err(Stopped::Halted(halt)) => self.halted(at, &halt.to_string()),
         }
     }
 
-    pub(crate) fn tell(&mut self, at: usize, honest: bool, notes: Vec<Note>) {
+    pub(crate) fn handle_notes(&mut self, at: usize, honest: bool, notes: Vec<Note>) {
         self.checkers.now = self.now;
         for note in notes {
             match note {
-                Note::Out(out) => self.carry(at, out),
+                Note::Out(out) => self.dispatch(at, out),
                 Note::Compaction(compaction) => {
-                    let life = self.nodes.get(at).map_or(0, |node| node.life);
+                    let incarnation = self.nodes.get(at).map_or(0, |node| node.incarnation);
                     let after = self.random.below(EPOCH_MS / 10);
-                    self.push(after, Event::Compact { at, life, compaction });
+                    self.push(after, Event::Compact { at, incarnation, compaction });
                 }
-                note => self.noted(at, honest, &note),
+                note => self.handle_note(at, honest, &note),
             }
         }
     }
 
-    fn noted(&mut self, at: usize, honest: bool, note: &Note) {
+    fn handle_note(&mut self, at: usize, honest: bool, note: &Note) {
         match note {
             Note::Committed(committed) => {
                 self.trace.note(self.now, at, "commit", &committed.cut);
                 self.counts.commits += 1;
-                if let Some(liar) = self.nodes.get_mut(at).and_then(|node| node.liar.as_mut()) {
-                    liar.stores(committed);
+                if let Some(byzantine) =
+                    self.nodes.get_mut(at).and_then(|node| node.byzantine.as_mut())
+                {
+                    byzantine.on_commit(committed);
                 }
                 self.list_early(at, committed.epoch + 1);
-                self.flee(at);
-                self.scheme(at);
+                self.evade_slashing(at);
+                self.schedule_mistimed(at);
             }
             Note::Grouped(epochs) => {
                 self.users.events.count("group commits", 1);
@@ -449,11 +454,11 @@ impl Simulation {
             }
             Note::Refused(token, bytes) => {
                 let from = usize::try_from(token >> 48).unwrap_or(0);
-                let innocent = self.nodes.get(from).is_some_and(Node::is_honest);
-                if honest && !innocent {
-                    self.checkers.judges(at, bytes, false);
+                let is_sender_honest = self.nodes.get(from).is_some_and(Node::is_honest);
+                if honest && !is_sender_honest {
+                    self.checkers.check_verdict(at, bytes, false);
                 }
-                if honest && innocent {
+                if honest && is_sender_honest {
                     let what = crate::checkers::wire::short(bytes);
                     let facts = format!("node {at} refuses {what}… of honest node {from}");
                     self.checkers.report("blame", facts);
@@ -470,18 +475,18 @@ impl Simulation {
                 self.check_round(at, || step.clone());
             }
             Note::Line(text) => self.line(at, || text.clone()),
-            Note::Accepted(heard) => {
-                if honest && heard.is_a_lie {
-                    self.checkers.judges(at, &heard.bytes, true);
+            Note::Accepted(gossip) => {
+                if honest && gossip.is_byzantine {
+                    self.checkers.check_verdict(at, &gossip.bytes, true);
                 }
-                if heard.to_some {
-                    self.relay(at, heard.channel, &heard.bytes);
+                if gossip.is_selective {
+                    self.relay(at, gossip.channel, &gossip.bytes);
                 }
             }
             Note::Oldest(epoch) => {
-                let life = self.nodes.get(at).map_or(0, |node| node.life);
+                let incarnation = self.nodes.get(at).map_or(0, |node| node.incarnation);
                 let input = Box::new(Input::Oldest(Epoch::new(*epoch)));
-                self.push(0, Event::Input { to: at, life, input });
+                self.push(0, Event::Input { to: at, incarnation, input });
             }
             Note::Logged(_)
             | Note::Attempted(_)
@@ -493,14 +498,14 @@ impl Simulation {
         if honest {
             self.checkers.note(at, note);
             if matches!(note, Note::Committed(_)) {
-                self.look_at_stake();
+                self.update_fault_bound();
             }
         }
     }
 
     /// Runs a compaction of a certificate log, as a real node's background thread would.
-    fn compact(&mut self, at: usize, life: u64, compaction: &Compaction) {
-        let runs = self.nodes.get(at).is_some_and(|node| node.life == life);
+    fn compact(&mut self, at: usize, incarnation: u64, compaction: &Compaction) {
+        let runs = self.nodes.get(at).is_some_and(|node| node.incarnation == incarnation);
         if !runs || !self.is_running(at) {
             return;
         }
@@ -527,54 +532,54 @@ impl Simulation {
 
     /// Ends the fault phase: starts every node, and heals the network one epoch length later.
     /// Byzantine nodes keep misbehaving.
-    pub(crate) fn calm(&mut self) {
-        self.troubled = false;
+    pub(crate) fn stop_faults(&mut self) {
+        self.has_faults = false;
         for at in 0..self.nodes.len() {
             let node = &mut self.nodes[at];
             node.paused = 0;
-            node.clock.mend();
+            node.clock.heal();
             node.set_due(self.now);
             self.push(0, Event::Start(at));
         }
         let until = self.now + EPOCH_MS;
         self.run_until(until, |_| false);
-        self.net.mend();
-        self.brain.careless = true;
+        self.net.heal();
+        self.collusion.sends_both = true;
         self.nodes
             .iter_mut()
-            .filter_map(|node| node.liar.as_mut())
-            .for_each(ByzantineNode::is_calm);
+            .filter_map(|node| node.byzantine.as_mut())
+            .for_each(ByzantineNode::on_faults_stopped);
         debug_assert_eq!(Weather::FAIR.loss, 0);
         self.line(99, || "the network is mended".into());
     }
 
     /// Returns whether operations have raised the Byzantine and silent stake to a third of a
     /// committee, in which case the run proves nothing.
-    pub(crate) const fn is_beyond(&self) -> bool {
-        self.beyond
+    pub(crate) const fn exceeds_fault_bound(&self) -> bool {
+        self.is_over_bound
     }
 
-    pub(crate) fn look_at_stake(&mut self) {
+    pub(crate) fn update_fault_bound(&mut self) {
         let shares = self.checkers.dishonest_stake(self.closing().get());
         let third = shares.is_some_and(|(dishonest, total)| dishonest * 3 >= total);
-        self.beyond |= third && self.plan.mode == Mode::Bounded;
+        self.is_over_bound |= third && self.plan.mode == Mode::Bounded;
     }
 
     /// Returns whether every honest node is past epoch `base`, ignoring nodes that had not joined
     /// by the time `since`.
-    pub(crate) fn all_beyond(&self, base: u64, since: u64) -> bool {
+    pub(crate) fn all_past(&self, base: u64, since: u64) -> bool {
         let mut asked =
             self.honest().filter(|(_, node)| node.joining.is_none() && node.joined <= since);
         asked.all(|(_, node)| node.epoch().is_some_and(|epoch| epoch > base))
     }
 
     /// Checks that an honest node's store has every cut, item and result that it must retain.
-    pub(crate) fn look_at_store(&mut self, at: usize) {
+    pub(crate) fn check_store(&mut self, at: usize) {
         let Some(node) = self.nodes.get(at).filter(|node| node.is_honest()) else { return };
         let Some((runner, last)) = node.runner.as_ref().zip(node.epoch()) else { return };
         let reader = runner.host().reader();
         let retained = (last + 1).saturating_sub(self.plan.keeping.retained);
-        let whole = if node.archive { 0 } else { retained }.max(node.since);
+        let items_from = if node.archive { 0 } else { retained }.max(node.since);
         let from = node.since;
         // Results must survive a rebuild too. Only the epoch of the snapshot that a node joined
         // from has none.
@@ -583,16 +588,17 @@ impl Simulation {
         };
         let is_executed = |epoch: &u64| !node.skipped.iter().any(|gap| gap.contains(epoch));
         if let Some(epoch) =
-            (whole.max(from + 1)..=last).filter(is_executed).find(|epoch| !has_results(epoch))
+            (items_from.max(from + 1)..=last).filter(is_executed).find(|epoch| !has_results(epoch))
         {
             self.checkers
                 .report("store", format!("node {at} has lost the results of epoch {epoch}"));
         }
         let held = (1..=last).filter(is_executed).map(|epoch| {
-            let whole = epoch >= whole && reader.bundle(epoch).is_ok_and(|bundle| bundle.is_some());
-            (epoch, reader.cut(epoch).ok().flatten(), whole)
+            let items_from =
+                epoch >= items_from && reader.bundle(epoch).is_ok_and(|bundle| bundle.is_some());
+            (epoch, reader.cut(epoch).ok().flatten(), items_from)
         });
-        self.checkers.holds(at, (from, whole), held);
+        self.checkers.check_stored(at, (from, items_from), held);
     }
 
     /// Collects the final statistics into `counts`.
@@ -601,15 +607,16 @@ impl Simulation {
         self.counts.locked = self.checkers.locked();
         self.counts.rounds = self.checkers.rounds.counted;
         self.counts.params_revised = self.checkers.params.revised;
-        for liar in self.nodes.iter().filter_map(|node| node.liar.as_ref()) {
-            self.counts.acted.extend(liar.acted.keys());
-            self.counts.liars.0 += u64::from(!liar.acted.is_empty());
-            self.counts.liars.1 += u64::from(liar.acted.values().any(|calm| *calm));
+        for byzantine in self.nodes.iter().filter_map(|node| node.byzantine.as_ref()) {
+            self.counts.acted.extend(byzantine.acted.keys());
+            self.counts.liars.0 += u64::from(!byzantine.acted.is_empty());
+            self.counts.liars.1 +=
+                u64::from(byzantine.acted.values().any(|after_faults| *after_faults));
         }
     }
 
     /// Describes each node's epoch and status, for violation messages.
-    pub(crate) fn stand(&self) -> String {
+    pub(crate) fn describe_nodes(&self) -> String {
         let each = self.nodes.iter().enumerate().map(|(at, node)| {
             let signs = if node.signing { "" } else { " silent" };
             let honest = if node.is_honest() { "" } else { " dishonest" };

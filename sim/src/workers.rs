@@ -18,10 +18,10 @@ impl Simulation {
             Job::MakeTasks { .. } if !self.plan.working && !self.is_competition() => {}
             Job::MakeTasks { job, seed, count, .. } => {
                 let digits = seed.as_bytes().iter().map(|byte| byte % 10);
-                let rights: Vec<u8> =
+                let solutions: Vec<u8> =
                     digits.cycle().take(usize::try_from(count).unwrap_or(0)).collect();
-                let inputs = self.pack(at, &rights);
-                self.nodes[at].made.insert(job, rights);
+                let inputs = self.pack(at, &solutions);
+                self.nodes[at].made.insert(job, solutions);
                 self.finish_job(at, 30, Input::TasksMade { job, inputs });
             }
             Job::Forward { job, caller, inputs, deadline_ms } => {
@@ -53,8 +53,8 @@ impl Simulation {
     }
 
     pub(crate) fn finish_job(&mut self, at: usize, after: u64, input: Input) {
-        let life = self.nodes[at].life;
-        self.push(after, Event::Input { to: at, life, input: Box::new(input) });
+        let incarnation = self.nodes[at].incarnation;
+        self.push(after, Event::Input { to: at, incarnation, input: Box::new(input) });
     }
 
     /// Schedules a miner's answers to tasks that arrive after `delay` and are due in `left`
@@ -77,9 +77,9 @@ impl Simulation {
     }
 
     fn score(&mut self, at: usize, job: JobId, made: JobId, responses: &[Response]) {
-        let rights = self.nodes[at].made.remove(&made).unwrap_or_default();
+        let solutions = self.nodes[at].made.remove(&made).unwrap_or_default();
         let scores = responses.iter().map(|response| {
-            let each = response.outputs.iter().zip(&rights).map(|(output, right)| {
+            let each = response.outputs.iter().zip(&solutions).map(|(output, right)| {
                 let is_right = output.digest() == Payload::Inline(vec![*right]).digest();
                 Some(if is_right { 1_000_000 } else { 0 })
             });

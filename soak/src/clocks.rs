@@ -10,9 +10,9 @@ use ganglion::testnet::spec::Role;
 use ganglion::units;
 
 use crate::Options;
-use crate::cluster::{Cluster, LOOK, Size, note, pause};
-use crate::figures::{millis, spread};
+use crate::cluster::{Cluster, POLL_INTERVAL, Size, note, pause};
 use crate::history::History;
+use crate::percentiles::{millis, spread};
 use crate::report::Report;
 
 /// The paths at which distributions install libfaketime.
@@ -42,7 +42,7 @@ const CASES: [(&str, Clock, bool); 11] = [
 const QUICK: usize = 6;
 
 /// The tolerance of a measured clock offset, which allows for the latency of a log write.
-const WRONG_MS: i64 = 500;
+const TOLERANCE_MS: i64 = 500;
 
 /// A setting of a node's wall clock.
 #[derive(Clone, Copy, Debug)]
@@ -56,7 +56,7 @@ enum Clock {
 }
 
 impl Clock {
-    const RIGHT: Self = Self::Ahead(0);
+    const CORRECT: Self = Self::Ahead(0);
 
     /// Formats the setting for libfaketime. The rate is always given, since it would otherwise keep
     /// the previous one.
@@ -69,18 +69,18 @@ impl Clock {
     }
 
     /// Returns whether a measured offset is consistent with this setting.
-    const fn explains(self, ahead_ms: i64) -> bool {
+    const fn is_consistent_with(self, ahead_ms: i64) -> bool {
         match self {
-            Self::Ahead(seconds) => (ahead_ms - seconds * 1_000).abs() < WRONG_MS,
-            Self::Fast => ahead_ms >= WRONG_MS,
-            Self::Slow => ahead_ms <= -WRONG_MS,
+            Self::Ahead(seconds) => (ahead_ms - seconds * 1_000).abs() < TOLERANCE_MS,
+            Self::Fast => ahead_ms >= TOLERANCE_MS,
+            Self::Slow => ahead_ms <= -TOLERANCE_MS,
         }
     }
 }
 
 /// The measurements of one case over all its rounds.
 #[derive(Debug, Default)]
-struct Seen {
+struct Measurements {
     epochs: u64,
     /// The reasons that `/readyz` reported on a node with a wrong clock.
     reasons: Vec<String>,
@@ -97,7 +97,7 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     let mut report = Report::new("Wrong clocks under real nodes");
     let mut cluster = Cluster::new(options, "clocks", Size::SMALL)?;
     for at in 0..cluster.nodes.len() {
-        set(&cluster, at, Clock::RIGHT)?;
+        set(&cluster, at, Clock::CORRECT)?;
         let file = file(&cluster, at);
         cluster.start_with(at, |command| {
             command
@@ -109,30 +109,30 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     }
     cluster.first_epoch()?;
     let mut history = History::default();
-    let mut seen: [Seen; CASES.len()] = Default::default();
+    let mut measured: [Measurements; CASES.len()] = Default::default();
     for round in 0..rounds {
         let case = round % CASES.len();
-        one(&mut cluster, &mut history, &mut report, round, &mut seen[case])?;
+        run_round(&mut cluster, &mut history, &mut report, round, &mut measured[case])?;
         note(&format!("clock {} of {rounds}: {}", round + 1, CASES[case].0));
     }
-    history.look(&cluster);
+    history.poll(&cluster);
     history.audit_all(&cluster);
-    for ((name, _, _), seen) in
-        CASES.iter().zip(&mut seen).filter(|(_, seen)| !seen.healed.is_empty())
+    for ((name, _, _), measured) in
+        CASES.iter().zip(&mut measured).filter(|(_, measured)| !measured.healed.is_empty())
     {
-        seen.reasons.sort_unstable();
-        seen.reasons.dedup();
-        let said = if seen.reasons.is_empty() {
+        measured.reasons.sort_unstable();
+        measured.reasons.dedup();
+        let readiness = if measured.reasons.is_empty() {
             "ready all the time".into()
         } else {
-            seen.reasons.join("; ")
+            measured.reasons.join("; ")
         };
         report.figure(
             name,
             format!(
-                "{} epochs meanwhile; set right to the next epoch everywhere: {}; {said}",
-                seen.epochs,
-                spread(&seen.healed)
+                "{} epochs meanwhile; set right to the next epoch everywhere: {}; {readiness}",
+                measured.epochs,
+                spread(&measured.healed)
             ),
         );
     }
@@ -140,12 +140,12 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     Ok(report.end(Some(history), &mut cluster))
 }
 
-fn one(
+fn run_round(
     cluster: &mut Cluster,
     history: &mut History,
     report: &mut Report,
     round: usize,
-    seen: &mut Seen,
+    measured: &mut Measurements,
 ) -> anyhow::Result<()> {
     let (name, clock, all) = CASES[round % CASES.len()];
     let validators = cluster.all(Role::Validator);
@@ -154,40 +154,40 @@ fn one(
     } else {
         vec![validators[round % validators.len()]]
     };
-    history.look(cluster);
+    history.poll(cluster);
     let base = history.newest();
     victims.iter().try_for_each(|at| set(cluster, *at, clock))?;
     let (since, began) = (SystemTime::now(), Instant::now());
-    let epochs = |many: u64| Duration::from_millis(many * cluster.epoch_ms);
-    let mut right = victims.clone();
-    while began.elapsed() < epochs(4) || (!right.is_empty() && began.elapsed() < epochs(12)) {
+    let epochs = |count: u64| Duration::from_millis(count * cluster.epoch_ms);
+    let mut unconfirmed = victims.clone();
+    while began.elapsed() < epochs(4) || (!unconfirmed.is_empty() && began.elapsed() < epochs(12)) {
         let ready = cluster.readiness(victims[0]);
-        seen.reasons.extend(ready.into_iter().flat_map(|ready| ready.reasons));
-        right.retain(|at| {
+        measured.reasons.extend(ready.into_iter().flat_map(|ready| ready.reasons));
+        unconfirmed.retain(|at| {
             let log = cluster.layout.log(&cluster.nodes[*at].record.name);
-            !ahead(&log, since).is_some_and(|ahead| clock.explains(ahead))
+            !ahead(&log, since).is_some_and(|ahead| clock.is_consistent_with(ahead))
         });
-        pause(LOOK * 10);
+        pause(POLL_INTERVAL * 10);
     }
-    report.demand(right.is_empty(), || {
-        format!("round {round}, {name}: no line in the logs of {right:?} has such a clock")
+    report.require(unconfirmed.is_empty(), || {
+        format!("round {round}, {name}: no line in the logs of {unconfirmed:?} has such a clock")
     });
-    history.look(cluster);
-    let many = history.newest();
-    report.demand(all || many > base, || {
+    history.poll(cluster);
+    let count = history.newest();
+    report.require(all || count > base, || {
         format!("round {round}, {name}: three of four certified nothing after epoch {base}")
     });
-    seen.epochs += many - base;
-    let mended = Instant::now();
-    victims.iter().try_for_each(|at| set(cluster, *at, Clock::RIGHT))?;
-    let goal = many + 1;
+    measured.epochs += count - base;
+    let repaired = Instant::now();
+    victims.iter().try_for_each(|at| set(cluster, *at, Clock::CORRECT))?;
+    let goal = count + 1;
     for at in 0..cluster.nodes.len() {
         let limit = Duration::from_millis(cluster.epoch_ms * 20);
         cluster.wait(at, limit, &format!("epoch {goal} after {name:?}"), |client| {
             client.get::<Status>("/v1/status").is_ok_and(|status| status.epoch >= goal)
         })?;
     }
-    seen.healed.push(millis(mended.elapsed()));
+    measured.healed.push(millis(repaired.elapsed()));
     Ok(())
 }
 
@@ -212,9 +212,9 @@ fn file(cluster: &Cluster, at: usize) -> PathBuf {
 /// Replaces a node's clock file atomically, since libfaketime rereads it on every clock access.
 fn set(cluster: &Cluster, at: usize, clock: Clock) -> anyhow::Result<()> {
     let file = file(cluster, at);
-    let beside = file.with_extension("new");
-    std::fs::write(&beside, clock.faketime() + "\n")?;
-    Ok(std::fs::rename(&beside, &file)?)
+    let temporary = file.with_extension("new");
+    std::fs::write(&temporary, clock.faketime() + "\n")?;
+    Ok(std::fs::rename(&temporary, &file)?)
 }
 
 #[cfg(test)]
@@ -222,18 +222,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_log_shows_whether_a_clock_went_wrong() {
+    fn log_timestamps_reveal_clock_offset() {
         let log = tempfile::NamedTempFile::new().unwrap();
         let shows = |by: i64, clock: Clock| {
             let stamp = units::show_time(units::now_ms().checked_add_signed(by).unwrap());
             std::fs::write(log.path(), format!("{stamp}  INFO certified epoch=3\n")).unwrap();
-            ahead(log.path(), UNIX_EPOCH).is_some_and(|ahead| clock.explains(ahead))
+            ahead(log.path(), UNIX_EPOCH).is_some_and(|ahead| clock.is_consistent_with(ahead))
         };
         assert!(shows(10_000, Clock::Ahead(10)) && shows(5_000, Clock::Fast));
         assert!(shows(-10_000, Clock::Ahead(-10)) && shows(-5_000, Clock::Slow));
-        assert!(!shows(0, Clock::Ahead(10)), "it did not move");
-        assert!(!shows(10_000, Clock::Ahead(-10)), "it moved the other way");
-        assert!(!shows(12_000, Clock::Ahead(10)), "it drifts on from an earlier case");
+        assert!(!shows(0, Clock::Ahead(10)), "the clock has no offset");
+        assert!(!shows(10_000, Clock::Ahead(-10)), "the offset has the wrong sign");
+        assert!(!shows(12_000, Clock::Ahead(10)), "the clock still drifts from an earlier case");
         assert_eq!(ahead(log.path(), SystemTime::now() + Duration::from_secs(1)), None, "old");
     }
 }

@@ -17,11 +17,11 @@ use ganglion::testnet::setup::{self, Made, NodeRecord};
 use ganglion::testnet::spec::{Flags, Role, Spec};
 use ganglion::{config, files, manifest, units};
 
-use crate::routers::{self, Place};
+use crate::routers::{self, Position};
 use crate::{Options, namespaces};
 
 /// The interval between two polls of a condition.
-pub(crate) const LOOK: Duration = Duration::from_millis(20);
+pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The node counts and epoch length of a subnet.
 #[derive(Clone, Copy, Debug)]
@@ -44,7 +44,7 @@ enum Net {
     /// Each node has a network namespace, and all share one bridge.
     Bridge,
     /// Each node has a network namespace, and some are behind NAT routers.
-    Routers(Vec<Place>),
+    Routers(Vec<Position>),
 }
 
 /// One node of the cluster, with its process while it runs.
@@ -79,24 +79,24 @@ impl Cluster {
         let mut cluster = Self::make(options, name, size)?;
         namespaces::build(cluster.nodes.len())?;
         cluster.net = Net::Bridge;
-        cluster.move_apart()?;
+        cluster.assign_addresses()?;
         Ok(cluster)
     }
 
-    /// Creates a cluster in namespaces with some nodes behind NAT. `places` maps the nodes' roles
+    /// Creates a cluster in namespaces with some nodes behind NAT. `positions` maps the nodes' roles
     /// to their positions.
     pub(crate) fn behind_routers(
         options: &Options,
         name: &str,
         size: Size,
-        places: impl FnOnce(&[Role]) -> Vec<Place>,
+        positions: impl FnOnce(&[Role]) -> Vec<Position>,
     ) -> anyhow::Result<Self> {
         let mut cluster = Self::make(options, name, size)?;
         let roles: Vec<Role> = cluster.nodes.iter().map(|node| node.record.role).collect();
-        let places = places(&roles);
-        routers::build(&places)?;
-        cluster.net = Net::Routers(places);
-        cluster.move_apart()?;
+        let positions = positions(&roles);
+        routers::build(&positions)?;
+        cluster.net = Net::Routers(positions);
+        cluster.assign_addresses()?;
         Ok(cluster)
     }
 
@@ -137,18 +137,18 @@ impl Cluster {
         let mut ports = Ports::default();
         let made = spec.nodes.iter().map(|node| setup::make_node(layout, node, &mut ports));
         let made: Vec<Made> = made.collect::<Result<_, _>>()?;
-        base.participants = made.iter().filter_map(|one| one.participant.clone()).collect();
+        base.participants = made.iter().filter_map(|node| node.participant.clone()).collect();
         base.genesis_time = units::now_ms() + 5_000;
         let rendered = manifest::render(&base);
         let is_boot = |node: &&NodeRecord| node.role == Role::Bootnode;
         let bootnodes: Vec<&NodeRecord> =
-            made.iter().map(|one| &one.record).filter(is_boot).collect();
-        for one in &made {
-            setup::write_node(layout, &one.record, &bootnodes, &rendered, &Vec::new())?;
+            made.iter().map(|node| &node.record).filter(is_boot).collect();
+        for node in &made {
+            setup::write_node(layout, &node.record, &bootnodes, &rendered, &Vec::new())?;
         }
         drop(ports);
-        for one in made {
-            cluster.add(one.record, None);
+        for node in made {
+            cluster.add(node.record, None);
         }
         Ok(cluster)
     }
@@ -187,7 +187,7 @@ impl Cluster {
     /// Returns a client for a node's API. The node need not be running.
     pub(crate) fn client(&self, at: usize) -> anyhow::Result<Client> {
         let NodeRecord { api_port, .. } = self.nodes[at].record;
-        Ok(Client::new(&format!("{}:{api_port}", self.control(at)))?)
+        Ok(Client::new(&format!("{}:{api_port}", self.api_host(at)))?)
     }
 
     /// Returns the address on which a node listens for peers.
@@ -195,34 +195,35 @@ impl Cluster {
         match &self.net {
             Net::Loopback => Ipv4Addr::LOCALHOST,
             Net::Bridge => namespaces::address(at),
-            Net::Routers(places) => routers::address(at, places[at]),
+            Net::Routers(positions) => routers::address(at, positions[at]),
         }
     }
 
     /// Returns the address of a node's API.
-    fn control(&self, at: usize) -> Ipv4Addr {
+    fn api_host(&self, at: usize) -> Ipv4Addr {
         match &self.net {
-            Net::Routers(_) => routers::control(at),
+            Net::Routers(_) => routers::api_host(at),
             Net::Loopback | Net::Bridge => self.host(at),
         }
     }
 
-    fn move_apart(&self) -> anyhow::Result<()> {
-        (0..self.nodes.len()).try_for_each(|at| self.move_one(at))
+    fn assign_addresses(&self) -> anyhow::Result<()> {
+        (0..self.nodes.len()).try_for_each(|at| self.assign_address(at))
     }
 
     /// Replaces the loopback addresses in a node's settings with those of the namespaces.
-    fn move_one(&self, at: usize) -> anyhow::Result<()> {
+    fn assign_address(&self, at: usize) -> anyhow::Result<()> {
         let path = self.layout.node(&self.nodes[at].record.name).join(config::FILE_NAME);
         let mut text = std::fs::read_to_string(&path)?;
         for (other, node) in self.nodes.iter().enumerate() {
             let NodeRecord { p2p_port, api_port, .. } = node.record;
-            let (host, control) = (self.host(other), self.control(other));
+            let (host, api_host) = (self.host(other), self.api_host(other));
             text = text.replace(
                 &format!("/ip4/127.0.0.1/tcp/{p2p_port}"),
                 &format!("/ip4/{host}/tcp/{p2p_port}"),
             );
-            text = text.replace(&format!("127.0.0.1:{api_port}"), &format!("{control}:{api_port}"));
+            text =
+                text.replace(&format!("127.0.0.1:{api_port}"), &format!("{api_host}:{api_port}"));
         }
         Ok(std::fs::write(&path, text)?)
     }
@@ -299,7 +300,7 @@ impl Cluster {
     }
 
     /// Returns the exit status if a node has exited by itself.
-    pub(crate) fn ended(&mut self, at: usize) -> Option<String> {
+    pub(crate) fn exit_status(&mut self, at: usize) -> Option<String> {
         let status = self.nodes[at].process.as_mut()?.try_wait().ok().flatten()?;
         Some(process::how(status))
     }
@@ -315,12 +316,12 @@ impl Cluster {
         at: usize,
         limit: Duration,
         what: &str,
-        holds: impl Fn(&Client) -> bool,
+        condition: impl Fn(&Client) -> bool,
     ) -> anyhow::Result<()> {
         let client = self.client(at)?;
         let began = Instant::now();
-        while !holds(&client) {
-            if let Some(how) = self.ended(at) {
+        while !condition(&client) {
+            if let Some(how) = self.exit_status(at) {
                 bail!("{} ended by itself: {how}\n{}", self.nodes[at].record.name, self.tail(at));
             }
             if began.elapsed() > limit {
@@ -328,7 +329,7 @@ impl Cluster {
                 let (name, limit) = (&self.nodes[at].record.name, limit.as_secs());
                 bail!("{what} did not come to {name} in {limit} s: {ready:?}\n{}", self.tail(at));
             }
-            pause(LOOK);
+            pause(POLL_INTERVAL);
         }
         Ok(())
     }
@@ -370,7 +371,7 @@ impl Drop for Cluster {
                 let until = Instant::now() + Duration::from_secs(10);
                 while Instant::now() < until && child.try_wait().is_ok_and(|ended| ended.is_none())
                 {
-                    pause(LOOK);
+                    pause(POLL_INTERVAL);
                 }
                 // These fail only if the process has already exited.
                 let _ = child.kill();
@@ -395,7 +396,7 @@ pub(crate) fn binary(options: &Options) -> anyhow::Result<PathBuf> {
 }
 
 /// Sleeps, either to time a fault or between polls of another process.
-#[expect(clippy::disallowed_methods, reason = "other processes are waited for")]
+#[expect(clippy::disallowed_methods, reason = "the trials poll other processes and time faults")]
 pub(crate) fn pause(time: Duration) {
     std::thread::sleep(time);
 }

@@ -8,9 +8,9 @@ use ganglion::testnet::spec::Role;
 
 use crate::Options;
 use crate::cluster::{Cluster, Size, note, pause};
-use crate::figures::{millis, spread};
 use crate::history::History;
-use crate::process::{processor_ms, resident_mib};
+use crate::percentiles::{millis, spread};
+use crate::process::{cpu_ms, resident_mib};
 use crate::report::Report;
 
 /// The number of validators, including the measured one. Its other peers are a bootnode and miners.
@@ -24,19 +24,19 @@ const MEMORY_MIB: u64 = 256;
 
 /// Measures a validator with 6 peers, and then one with `--count` peers.
 pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
-    let many = options.rounds(12, 50).max(VALIDATORS);
+    let peers = options.rounds(12, 50).max(VALIDATORS);
     let watched = Duration::from_secs(if options.long { 60 } else { 10 });
     let mut report = Report::new("What a validator takes while nobody asks anything of it");
-    let few = look(options, &mut report, 6, watched)?;
+    let few = poll(options, &mut report, 6, watched)?;
     drop(few);
-    let mut cluster = look(options, &mut report, many, watched)?;
+    let mut cluster = poll(options, &mut report, peers, watched)?;
     let mut history = History::default();
-    history.look(&cluster);
+    history.poll(&cluster);
     history.audit_all(&cluster);
     Ok(report.end(Some(history), &mut cluster))
 }
 
-fn look(
+fn poll(
     options: &Options,
     report: &mut Report,
     peers: usize,
@@ -58,9 +58,9 @@ fn look(
     })?;
     let pid = cluster.pid(at).context("it does not run")?;
     note(&format!("{peers} peers, now watched for {} s", watched.as_secs()));
-    let (before, began) = (processor_ms(pid), Instant::now());
+    let (before, began) = (cpu_ms(pid), Instant::now());
     pause(watched);
-    let used = processor_ms(pid) - before;
+    let used = cpu_ms(pid) - before;
     let percent = (used * 1_000).checked_div(millis(began.elapsed())).unwrap_or(0);
     let memory = resident_mib(pid);
     let client = cluster.client(at)?;
@@ -79,6 +79,6 @@ fn look(
             spread(&times)
         ),
     );
-    report.demand(memory < MEMORY_MIB, || format!("{memory} MiB with {peers} peers"));
+    report.require(memory < MEMORY_MIB, || format!("{memory} MiB with {peers} peers"));
     Ok(cluster)
 }

@@ -9,14 +9,14 @@ use ganglion::api::types::{EpochDetail, EpochSummary, Status};
 use ganglion::testnet::spec::Role;
 use serde_json::Value;
 
-use crate::cluster::{Cluster, LOOK, pause};
+use crate::cluster::{Cluster, POLL_INTERVAL, pause};
 
 /// The default of `history_epochs`.
 const HISTORY_EPOCHS: u64 = 10_000;
 /// The page size for listing epochs.
 pub(crate) const PAGE: usize = 100;
 /// Epoch lengths for which a request is retried, since a node may be busy or reopening its store.
-const PATIENCE: u64 = 10;
+const RETRY_EPOCHS: u64 = 10;
 
 /// Returns whether a node has pruned an epoch's result, as the default retention allows.
 fn is_pruned(cluster: &Cluster, at: usize, epoch: u64) -> bool {
@@ -38,11 +38,11 @@ struct Fixed {
 pub(crate) struct History {
     epochs: BTreeMap<u64, Fixed>,
     /// The last epoch that each node has served, by node index.
-    shown: BTreeMap<usize, u64>,
+    reported: BTreeMap<usize, u64>,
     /// The proven result row of one participant in each epoch, with its Merkle path.
     claims: BTreeMap<u64, Value>,
     /// Nodes whose log was repaired, and which may therefore lack their oldest epochs.
-    mended: BTreeSet<usize>,
+    repaired: BTreeSet<usize>,
     /// Milliseconds from deadline to decision, by node and epoch.
     pub(crate) latencies: BTreeMap<(usize, u64), u64>,
     /// The round in which each epoch was decided, counted from 0.
@@ -61,14 +61,14 @@ impl History {
 
     /// Records that a node's certificate log was repaired, which may have dropped its oldest
     /// epochs.
-    pub(crate) fn was_mended(&mut self, at: usize) {
-        self.mended.insert(at);
+    pub(crate) fn mark_repaired(&mut self, at: usize) {
+        self.repaired.insert(at);
     }
 
     /// Fetches and compares the new epochs of every node that responds.
-    pub(crate) fn look(&mut self, cluster: &Cluster) {
+    pub(crate) fn poll(&mut self, cluster: &Cluster) {
         for at in 0..cluster.nodes.len() {
-            let from = self.shown.get(&at).map_or(1, |epoch| epoch + 1);
+            let from = self.reported.get(&at).map_or(1, |epoch| epoch + 1);
             let read = self.read(cluster, at, from);
             self.unanswered += u64::from(read.is_err() && cluster.pid(at).is_some());
         }
@@ -77,9 +77,9 @@ impl History {
     /// Rereads all epochs of a running node. A missing or changed epoch is a failure, and so is a
     /// node that does not respond.
     pub(crate) fn audit(&mut self, cluster: &Cluster, at: usize) {
-        let before = self.shown.get(&at).copied().unwrap_or(0);
+        let before = self.reported.get(&at).copied().unwrap_or(0);
         let name = &cluster.nodes[at].record.name;
-        match insist(cluster, || self.read(cluster, at, 1)) {
+        match retry(cluster, || self.read(cluster, at, 1)) {
             Ok(after) if after < before => self.contradictions.push(format!(
                 "{name} had shown epoch {before} as certified and has none after {after} now"
             )),
@@ -103,7 +103,7 @@ impl History {
     /// Requests a payout proof for every epoch that a node has served. Each must equal the first
     /// one that any node served.
     pub(crate) fn audit_payouts(&mut self, cluster: &Cluster, at: usize) {
-        if let Err(error) = insist(cluster, || self.read_payouts(cluster, at)) {
+        if let Err(error) = retry(cluster, || self.read_payouts(cluster, at)) {
             let name = &cluster.nodes[at].record.name;
             self.contradictions.push(format!("{name} does not prove its payouts: {error:#}"));
         }
@@ -112,11 +112,11 @@ impl History {
     /// Like [`Self::audit_payouts`], but returns the error of the first failed request.
     pub(crate) fn read_payouts(&mut self, cluster: &Cluster, at: usize) -> anyhow::Result<()> {
         let (client, validators) = (cluster.client(at)?, cluster.all(Role::Validator));
-        let first = match self.mended.contains(&at) {
+        let first = match self.repaired.contains(&at) {
             true => client.get::<NodeInfo>("/v1/node")?.first_epoch.max(1),
             false => 1,
         };
-        for epoch in first..=self.shown.get(&at).copied().unwrap_or(0) {
+        for epoch in first..=self.reported.get(&at).copied().unwrap_or(0) {
             let payee = validators[usize::try_from(epoch)? % validators.len()];
             let hotkey = &cluster.nodes[payee].record.hotkey;
             let route = format!("/v1/epochs/{epoch}/proof/{hotkey}?from={epoch}");
@@ -138,11 +138,11 @@ impl History {
 
     /// Describes each equivocation in a node's cuts, and any epoch that it fails to serve.
     fn offences(&self, cluster: &Cluster, at: usize) -> Vec<String> {
-        let (name, last) = (&cluster.nodes[at].record.name, self.shown.get(&at).copied());
+        let (name, last) = (&cluster.nodes[at].record.name, self.reported.get(&at).copied());
         let mut found = Vec::new();
         // The newest come first, so that the loop can end where the node has pruned its results.
         for epoch in self.epochs.range(..=last.unwrap_or(0)).rev().map(|(epoch, _)| epoch) {
-            let detail = insist(cluster, || {
+            let detail = retry(cluster, || {
                 Ok(cluster.client(at)?.get::<EpochDetail>(&format!("/v1/epochs/{epoch}"))?)
             });
             match detail {
@@ -153,7 +153,7 @@ impl History {
                     )
                 })),
                 Err(_) if is_pruned(cluster, at, *epoch) => break,
-                Err(_) if self.mended.contains(&at) => {}
+                Err(_) if self.repaired.contains(&at) => {}
                 Err(error) => {
                     found.push(format!("{name} does not show epoch {epoch}: {error:#}"));
                     break;
@@ -173,7 +173,7 @@ impl History {
             epochs.sort_unstable_by_key(|epoch| epoch.epoch);
             let Some(last) = epochs.last().map(|epoch| epoch.epoch) else { break };
             for epoch in epochs {
-                let begins_late = next == from && self.mended.contains(&at);
+                let begins_late = next == from && self.repaired.contains(&at);
                 if epoch.epoch > next && !begins_late && !is_pruned(cluster, at, epoch.epoch - 1) {
                     let name = &cluster.nodes[at].record.name;
                     self.contradictions.push(format!("{name} lacks epoch {next}"));
@@ -184,7 +184,7 @@ impl History {
             debug_assert!(next == last + 1);
         }
         let last = next - 1;
-        self.shown.insert(at, last.max(self.shown.get(&at).copied().unwrap_or(0)));
+        self.reported.insert(at, last.max(self.reported.get(&at).copied().unwrap_or(0)));
         Ok(last)
     }
 
@@ -205,18 +205,18 @@ impl History {
     }
 }
 
-/// Retries a request until it succeeds, for up to [`PATIENCE`] epoch lengths.
-pub(crate) fn insist<T>(
+/// Retries a request until it succeeds, for up to [`RETRY_EPOCHS`] epoch lengths.
+pub(crate) fn retry<T>(
     cluster: &Cluster,
     mut ask: impl FnMut() -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
-    let until = Instant::now() + Duration::from_millis(cluster.epoch_ms * PATIENCE);
+    let until = Instant::now() + Duration::from_millis(cluster.epoch_ms * RETRY_EPOCHS);
     loop {
         let answer = ask();
         if answer.is_ok() || Instant::now() >= until {
             return answer;
         }
-        pause(LOOK * 10);
+        pause(POLL_INTERVAL * 10);
     }
 }
 
@@ -232,7 +232,7 @@ mod tests {
     use crate::cluster::Size;
 
     #[test]
-    fn a_node_that_answers_with_errors_contradicts_its_history() {
+    fn audit_fails_if_a_node_returns_errors() {
         let program = std::env::current_exe().unwrap().display().to_string();
         let cli = Cli::parse_from(["ganglion-soak", "kills", "--binary", &program]);
         let size = Size { validators: 1, miners: 0, epoch_ms: 2_000 };
@@ -250,10 +250,10 @@ mod tests {
             }
         });
         let mut history = History::default();
-        history.look(&cluster);
-        assert_eq!(history.contradictions, [""; 0], "it may be busy");
+        history.poll(&cluster);
+        assert_eq!(history.contradictions, [""; 0], "a failed poll is tolerated");
         history.audit_all(&cluster);
-        let [said] = &history.contradictions[..] else { panic!("{history:?}") };
-        assert!(said.contains("does not show its epochs"), "{said}");
+        let [output] = &history.contradictions[..] else { panic!("{history:?}") };
+        assert!(output.contains("does not show its epochs"), "{output}");
     }
 }

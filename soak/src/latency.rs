@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use crate::Options;
 use crate::cluster::{Cluster, Size, note};
-use crate::figures::{percentile, spread};
 use crate::history::History;
+use crate::percentiles::{percentile, spread};
 use crate::report::Report;
 use ganglion::testnet::spec::Role;
 
@@ -16,7 +16,7 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     let mut cluster = Cluster::new(options, "latency", Size::SMALL)?;
     cluster.begin()?;
     let mut history = History::default();
-    history.look(&cluster);
+    history.poll(&cluster);
     let (first, end) = (history.newest(), history.newest() + epochs);
     while history.newest() < end {
         let next = history.newest() + 1;
@@ -24,14 +24,15 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
         cluster.wait(0, limit, &format!("epoch {next}"), |client| {
             client.get_value(&format!("/v1/epochs/{next}")).is_ok()
         })?;
-        history.look(&cluster);
+        history.poll(&cluster);
         if history.newest().is_multiple_of(20) {
             note(&format!("epoch {} of {end}", history.newest()));
         }
     }
     history.audit_all(&cluster);
     let validators = cluster.all(Role::Validator);
-    let measured = |one: &(&(usize, u64), &u64)| validators.contains(&one.0.0) && one.0.1 > first;
+    let measured =
+        |entry: &(&(usize, u64), &u64)| validators.contains(&entry.0.0) && entry.0.1 > first;
     let latencies: Vec<u64> =
         history.latencies.iter().filter(measured).map(|(_, latency)| *latency).collect();
     let late = history.rounds.values().filter(|round| **round > 0).count();
@@ -41,9 +42,9 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     );
     report.figure("from a node's deadline to its decision", spread(&latencies));
     report.figure("epochs that needed more than one round", late);
-    let half = percentile(&latencies, 50).unwrap_or(u64::MAX);
-    report.demand(half < cluster.epoch_ms / 2, || {
-        format!("the median node decides {half} ms after the deadline, over half of an epoch")
+    let median = percentile(&latencies, 50).unwrap_or(u64::MAX);
+    report.require(median < cluster.epoch_ms / 2, || {
+        format!("the median node decides {median} ms after the deadline, over half of an epoch")
     });
     Ok(report.end(Some(history), &mut cluster))
 }

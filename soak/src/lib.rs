@@ -5,13 +5,11 @@
 //! reports the result. The exit code is 0 if all checks passed, 1 if one failed, and 2 if the test
 //! could not run. See `docs/TESTING.md`.
 
-mod chance;
 mod clocks;
 mod cluster;
 mod corruption;
 mod disk;
 mod endurance;
-mod figures;
 mod floods;
 mod footprint;
 mod generate;
@@ -21,9 +19,11 @@ mod latency;
 mod namespaces;
 mod nat;
 mod partitions;
+mod percentiles;
 mod power_loss;
 mod preload;
 mod process;
+mod random;
 mod reopen;
 mod report;
 mod restarts;
@@ -186,7 +186,7 @@ impl Trial {
             Self::Restarts => restarts::run(options),
             Self::Footprint => footprint::run(options),
             Self::Endurance => endurance::run(options),
-            Self::All => bail!("it is taken apart before"),
+            Self::All => bail!("`all` must be expanded into single trials"),
         }
     }
 }
@@ -201,14 +201,14 @@ pub fn run() -> ExitCode {
         return exit_code(name, outcome.map(|()| true));
     }
     let cli = Cli::parse();
-    let (name, held) = match cli.action {
+    let (name, passed) = match cli.action {
         Action::Generate(options) => ("generate", generate::run(&options).map(|()| true)),
-        Action::Trial(Trial::All) => (Trial::All.name(), each(cli.options.jobs)),
+        Action::Trial(Trial::All) => (Trial::All.name(), run_all(cli.options.jobs)),
         Action::Trial(trial) => {
-            (trial.name(), one(trial, &cli.options).map(|report| report.held()))
+            (trial.name(), run_and_report(trial, &cli.options).map(|report| report.passed()))
         }
     };
-    exit_code(name, held)
+    exit_code(name, passed)
 }
 
 /// Runs an internal command that a trial started as a child process. Returns `None` for any other
@@ -222,8 +222,8 @@ fn run_child(name: &str, argument: &str) -> Option<anyhow::Result<()>> {
     }
 }
 
-fn exit_code(name: &str, held: anyhow::Result<bool>) -> ExitCode {
-    match held {
+fn exit_code(name: &str, passed: anyhow::Result<bool>) -> ExitCode {
+    match passed {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
         Err(error) => {
@@ -234,14 +234,14 @@ fn exit_code(name: &str, held: anyhow::Result<bool>) -> ExitCode {
 }
 
 /// Runs each trial in its own process, since some enter namespaces. Returns whether all passed.
-fn each(jobs: NonZero<usize>) -> anyhow::Result<bool> {
+fn run_all(jobs: NonZero<usize>) -> anyhow::Result<bool> {
     let began = Instant::now();
     let waiting = Mutex::new(Trial::EACH.into_iter());
     let worker = || {
         let mut done = Vec::new();
         // The braces release the lock before the trial starts.
         while let Some(trial) = { waiting.lock().ok().and_then(|mut trials| trials.next()) } {
-            done.push((trial, alone(trial)));
+            done.push((trial, run_in_child(trial)));
         }
         done
     };
@@ -258,14 +258,16 @@ fn each(jobs: NonZero<usize>) -> anyhow::Result<bool> {
     if done.len() < Trial::EACH.len() {
         bail!("a trial ended this program's thread");
     }
-    done.into_iter().try_fold(true, |held, (_, ended)| Ok(ended?.0 && held))
+    done.into_iter().try_fold(true, |passed, (_, ended)| Ok(ended?.0 && passed))
 }
 
 /// Runs one trial in a child process. Returns whether it passed, and its duration in seconds.
-fn alone(trial: Trial) -> anyhow::Result<(bool, u64)> {
+fn run_in_child(trial: Trial) -> anyhow::Result<(bool, u64)> {
     let began = Instant::now();
-    let place = |one: String| if one == Trial::All.name() { trial.name().to_owned() } else { one };
-    let arguments = std::env::args().skip(1).map(place);
+    let substitute = |argument: String| {
+        if argument == Trial::All.name() { trial.name().to_owned() } else { argument }
+    };
+    let arguments = std::env::args().skip(1).map(substitute);
     let output =
         Command::new(std::env::current_exe()?).args(arguments).stderr(Stdio::inherit()).output()?;
     std::io::stdout().write_all(&output.stdout)?;
@@ -275,8 +277,8 @@ fn alone(trial: Trial) -> anyhow::Result<(bool, u64)> {
     }
 }
 
-#[expect(clippy::print_stdout, reason = "the report is what the command is for")]
-fn one(trial: Trial, options: &Options) -> anyhow::Result<Report> {
+#[expect(clippy::print_stdout, reason = "the report is the command's output")]
+fn run_and_report(trial: Trial, options: &Options) -> anyhow::Result<Report> {
     let (before, began) = (report::load(), Instant::now());
     let mut report = trial.run(options)?;
     report.machine(&before, began.elapsed());

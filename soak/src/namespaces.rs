@@ -33,14 +33,14 @@ pub(crate) fn name(at: usize) -> String {
 
 /// The namespaces that a trial needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Own {
+pub(crate) enum Isolation {
     /// Network and mount namespaces.
     Network,
     /// Only a mount namespace.
     Mounts,
 }
 
-impl Own {
+impl Isolation {
     const fn programs(self) -> &'static [&'static str] {
         match self {
             Self::Network => &["unshare", "mount", "ip", "nft"],
@@ -57,7 +57,7 @@ impl Own {
 
     /// Returns the shell command that prepares the namespaces and runs this program. `ip netns`
     /// needs a writable `/run`.
-    const fn first(self) -> &'static str {
+    const fn setup_script(self) -> &'static str {
         match self {
             Self::Network => "mount -t tmpfs tmpfs /run && exec \"$@\"",
             Self::Mounts => "exec \"$@\"",
@@ -69,11 +69,11 @@ impl Own {
 ///
 /// # Errors
 /// A required program is missing, or the system forbids user namespaces.
-pub(crate) fn enter(own: Own) -> anyhow::Result<()> {
+pub(crate) fn enter(isolation: Isolation) -> anyhow::Result<()> {
     if std::env::var_os(INSIDE).is_some() {
         return Ok(());
     }
-    for program in own.programs() {
+    for program in isolation.programs() {
         if Command::new(program).env("PATH", path()).arg("--version").output().is_err() {
             bail!(
                 "there is no program `{program}`, which this trial needs: install util-linux, and for networks \
@@ -82,8 +82,8 @@ pub(crate) fn enter(own: Own) -> anyhow::Result<()> {
         }
     }
     let error = Command::new("unshare")
-        .args(own.flags())
-        .args(["--", "sh", "-c", own.first(), "sh"])
+        .args(isolation.flags())
+        .args(["--", "sh", "-c", isolation.setup_script(), "sh"])
         .arg(std::env::current_exe()?)
         .args(std::env::args_os().skip(1))
         .env(INSIDE, "1")
@@ -118,12 +118,12 @@ pub(crate) fn build(nodes: usize) -> anyhow::Result<()> {
 }
 
 /// Drops all packets from node `from` to node `to`.
-pub(crate) fn cut(from: usize, to: usize) -> anyhow::Result<()> {
+pub(crate) fn block(from: usize, to: usize) -> anyhow::Result<()> {
     nft(to, &format!("add rule ip cut in ip saddr {} drop", address(from)))
 }
 
 /// Removes all firewall rules that block packets to a node.
-pub(crate) fn mend(to: usize) -> anyhow::Result<()> {
+pub(crate) fn unblock(to: usize) -> anyhow::Result<()> {
     nft(to, "flush chain ip cut in")
 }
 
@@ -152,8 +152,8 @@ pub(crate) fn ip(arguments: &[&str]) -> anyhow::Result<()> {
 pub(crate) fn call(program: &str, arguments: &[&str]) -> anyhow::Result<()> {
     let output = Command::new(program).args(arguments).output()?;
     if !output.status.success() {
-        let said = String::from_utf8_lossy(&output.stderr).trim().to_owned();
-        bail!("`{program} {}` failed: {said}", arguments.join(" "));
+        let stderr = String::from_utf8_lossy(&output.stderr).trim().to_owned();
+        bail!("`{program} {}` failed: {stderr}", arguments.join(" "));
     }
     Ok(())
 }

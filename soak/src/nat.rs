@@ -11,11 +11,11 @@ use serde_json::json;
 
 use crate::Options;
 use crate::cluster::{Cluster, Size, note};
-use crate::figures::{millis, spread};
 use crate::history::History;
-use crate::namespaces::{self, Own};
+use crate::namespaces::{self, Isolation};
+use crate::percentiles::{millis, spread};
 use crate::report::Report;
-use crate::routers::Place;
+use crate::routers::Position;
 
 /// A bootnode, two validators and two miners.
 const SIZE: Size = Size { validators: 2, miners: 2, epoch_ms: 3_000 };
@@ -27,46 +27,50 @@ const PIXELS: [u8; 64] = [0; 64];
 /// Runs a subnet with one validator and both miners behind NAT, one miner behind symmetric NAT. The
 /// validator sends `--count` tasks to both miners.
 pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
-    namespaces::enter(Own::Network)?;
+    namespaces::enter(Isolation::Network)?;
     let tasks = options.rounds(10, 200);
     let mut report = Report::new("Nodes behind routers that let nobody in");
-    let mut cluster = Cluster::behind_routers(options, "nat", SIZE, places)?;
+    let mut cluster = Cluster::behind_routers(options, "nat", SIZE, positions)?;
     let validator = *cluster.all(Role::Validator).last().context("a validator")?;
     let miners = cluster.all(Role::Miner);
-    let (easy, strict) = (miners[0], miners[1]);
+    let (ordinary, symmetric) = (miners[0], miners[1]);
     cluster.begin()?;
-    found_out(&mut cluster, &mut report, &[validator, easy, strict])?;
-    met(&mut cluster, &mut report, validator, easy, false)?;
-    met(&mut cluster, &mut report, validator, strict, true)?;
-    answered(&cluster, &mut report, validator, tasks)?;
+    await_nat_detection(&mut cluster, &mut report, &[validator, ordinary, symmetric])?;
+    await_connection(&mut cluster, &mut report, validator, ordinary, false)?;
+    await_connection(&mut cluster, &mut report, validator, symmetric, true)?;
+    check_tasks(&cluster, &mut report, validator, tasks)?;
     if options.long {
-        given_up(&mut cluster, strict)?;
-        met(&mut cluster, &mut report, validator, strict, true)?;
-        answered(&cluster, &mut report, validator, tasks)?;
+        await_failed_hole_punch(&mut cluster, symmetric)?;
+        await_connection(&mut cluster, &mut report, validator, symmetric, true)?;
+        check_tasks(&cluster, &mut report, validator, tasks)?;
     }
-    carried(&cluster, &mut report)?;
+    check_relay_metrics(&cluster, &mut report)?;
     let mut history = History::default();
-    history.look(&cluster);
+    history.poll(&cluster);
     history.audit_all(&cluster);
     report.figure("epochs certified", history.newest());
     Ok(report.end(Some(history), &mut cluster))
 }
 
 /// Puts the last validator and all miners behind NAT, and the last miner behind symmetric NAT.
-fn places(roles: &[Role]) -> Vec<Place> {
+fn positions(roles: &[Role]) -> Vec<Position> {
     let last = |role: Role| roles.iter().rposition(|other| *other == role);
-    let place = |(at, role): (usize, &Role)| match role {
-        Role::Miner if Some(at) == last(Role::Miner) => Place::Strict,
-        Role::Miner => Place::Behind,
-        Role::Validator if Some(at) == last(Role::Validator) => Place::Behind,
-        _ => Place::Public,
+    let position = |(at, role): (usize, &Role)| match role {
+        Role::Miner if Some(at) == last(Role::Miner) => Position::SymmetricNat,
+        Role::Miner => Position::Nat,
+        Role::Validator if Some(at) == last(Role::Validator) => Position::Nat,
+        _ => Position::Public,
     };
-    roles.iter().enumerate().map(place).collect()
+    roles.iter().enumerate().map(position).collect()
 }
 
 /// Waits until every node has detected its reachability, and those behind NAT have a relay
 /// reservation.
-fn found_out(cluster: &mut Cluster, report: &mut Report, hidden: &[usize]) -> anyhow::Result<()> {
+fn await_nat_detection(
+    cluster: &mut Cluster,
+    report: &mut Report,
+    hidden: &[usize],
+) -> anyhow::Result<()> {
     let mut times = Vec::new();
     for at in 0..cluster.nodes.len() {
         let state = if hidden.contains(&at) { "behind_nat" } else { "public" };
@@ -90,7 +94,7 @@ fn found_out(cluster: &mut Cluster, report: &mut Report, hidden: &[usize]) -> an
 
 /// Waits until the validator is connected to a miner, through a relay if `relayed` and otherwise
 /// directly.
-fn met(
+fn await_connection(
     cluster: &mut Cluster,
     report: &mut Report,
     validator: usize,
@@ -113,7 +117,7 @@ fn met(
 }
 
 /// Sends tasks to both miners, and checks that each answers all of them.
-fn answered(
+fn check_tasks(
     cluster: &Cluster,
     report: &mut Report,
     validator: usize,
@@ -124,14 +128,14 @@ fn answered(
     for _ in 0..tasks {
         let call = json!({ "input": { "pixels": PIXELS.to_vec() }, "miners": 2 });
         let answers: TaskAnswers = client.post("/v1/tasks", &call, None)?;
-        missing.extend(answers.failures.into_iter().map(|one| one.reason));
+        missing.extend(answers.failures.into_iter().map(|failure| failure.reason));
         for answer in answers.answers {
             latencies.push(millis(Duration::try_from_secs_f64(answer.latency_ms / 1_000.0)?));
         }
     }
     report.figure("tasks given to both miners, answers", format!("{tasks}, {}", latencies.len()));
     report.figure("from a task to its answer", spread(&latencies));
-    report.demand(latencies.len() == 2 * tasks && missing.is_empty(), || {
+    report.require(latencies.len() == 2 * tasks && missing.is_empty(), || {
         format!("{} answers of {} came: {missing:?}", latencies.len(), 2 * tasks)
     });
     Ok(())
@@ -139,8 +143,8 @@ fn answered(
 
 /// Waits until the miner behind symmetric NAT reports a failed hole punch, which takes three
 /// attempts.
-fn given_up(cluster: &mut Cluster, strict: usize) -> anyhow::Result<()> {
-    cluster.wait(strict, LIMIT, "the end of its hole punches", |client| {
+fn await_failed_hole_punch(cluster: &mut Cluster, symmetric: usize) -> anyhow::Result<()> {
+    cluster.wait(symmetric, LIMIT, "the end of its hole punches", |client| {
         let failed = "ganglion_p2p_hole_punches_total{result=\"failed\"}";
         figure(client, failed).is_some_and(|failed| failed >= 1.0)
     })
@@ -148,7 +152,7 @@ fn given_up(cluster: &mut Cluster, strict: usize) -> anyhow::Result<()> {
 
 /// Reports the counts of relay circuits and hole punches, and requires at least one success of
 /// each.
-fn carried(cluster: &Cluster, report: &mut Report) -> anyhow::Result<()> {
+fn check_relay_metrics(cluster: &Cluster, report: &mut Report) -> anyhow::Result<()> {
     let mut totals = [0.0; 3];
     let names = [
         "ganglion_p2p_relay_requests_total{kind=\"circuit\",result=\"accepted\"}",
@@ -166,8 +170,8 @@ fn carried(cluster: &Cluster, report: &mut Report) -> anyhow::Result<()> {
     report.figure("hole punches, counted at both ends: direct, failed", {
         format!("{direct}, {failed}")
     });
-    report.demand(circuits >= 1.0, || "no relay carried anything".into());
-    report.demand(direct >= 1.0, || "no hole punch gave a direct connection".into());
+    report.require(circuits >= 1.0, || "no relay carried anything".into());
+    report.require(direct >= 1.0, || "no hole punch gave a direct connection".into());
     Ok(())
 }
 

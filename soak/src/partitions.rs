@@ -6,33 +6,33 @@ use ganglion::api::types::Status;
 use ganglion::testnet::spec::Role;
 
 use crate::Options;
-use crate::cluster::{Cluster, LOOK, Size, note, pause};
-use crate::figures::{millis, spread};
+use crate::cluster::{Cluster, POLL_INTERVAL, Size, note, pause};
 use crate::history::History;
-use crate::namespaces::{self, Own};
+use crate::namespaces::{self, Isolation};
+use crate::percentiles::{millis, spread};
 use crate::report::Report;
 
 /// A way to partition the four validators.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Cut {
+enum Partition {
     /// Two against two, so neither side has a quorum.
     Halves,
     /// One validator is isolated from the other three.
-    One,
+    Isolated,
     /// One validator's outgoing packets are dropped, but incoming ones still arrive.
-    Unheard,
+    OneWay,
     /// One validator is disconnected and reconnected every half second.
     Flapping,
 }
 
-impl Cut {
-    const EACH: [Self; 4] = [Self::Halves, Self::One, Self::Unheard, Self::Flapping];
+impl Partition {
+    const EACH: [Self; 4] = [Self::Halves, Self::Isolated, Self::OneWay, Self::Flapping];
 
     const fn name(self) -> &'static str {
         match self {
             Self::Halves => "2-2",
-            Self::One => "3-1",
-            Self::Unheard => "one-way",
+            Self::Isolated => "3-1",
+            Self::OneWay => "one-way",
             Self::Flapping => "flapping",
         }
     }
@@ -42,7 +42,7 @@ impl Cut {
         let at = |offset: usize| validators[(round + offset) % validators.len()];
         match self {
             Self::Halves => vec![at(0), at(1)],
-            Self::One | Self::Unheard | Self::Flapping => vec![at(0)],
+            Self::Isolated | Self::OneWay | Self::Flapping => vec![at(0)],
         }
     }
 
@@ -54,7 +54,7 @@ impl Cut {
 
 /// The measurements of one kind of partition.
 #[derive(Debug, Default)]
-struct Seen {
+struct Measurements {
     rounds: usize,
     /// Epochs that the majority certified during the partitions.
     epochs: u64,
@@ -64,30 +64,32 @@ struct Seen {
 
 /// Runs `--count` partitions of three epochs each, cycling through the kinds.
 pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
-    namespaces::enter(Own::Network)?;
+    namespaces::enter(Isolation::Network)?;
     let rounds = options.rounds(4, 48);
     let mut report = Report::new("Partitions between real nodes");
     let mut cluster = Cluster::in_namespaces(options, "partitions", Size::SMALL)?;
     cluster.begin()?;
     let mut history = History::default();
-    let mut seen: [Seen; 4] = Default::default();
+    let mut measured: [Measurements; 4] = Default::default();
     for round in 0..rounds {
-        let cut = Cut::EACH[round % Cut::EACH.len()];
-        one(
+        let partition = Partition::EACH[round % Partition::EACH.len()];
+        run_round(
             &mut cluster,
             &mut history,
             &mut report,
-            cut,
+            partition,
             round,
-            &mut seen[round % Cut::EACH.len()],
+            &mut measured[round % Partition::EACH.len()],
         )?;
-        note(&format!("cut {} of {rounds}: {}", round + 1, cut.name()));
+        note(&format!("cut {} of {rounds}: {}", round + 1, partition.name()));
     }
-    history.look(&cluster);
+    history.poll(&cluster);
     history.audit_all(&cluster);
-    for (cut, seen) in Cut::EACH.iter().zip(&seen).filter(|(_, seen)| seen.rounds > 0) {
-        let Seen { rounds, epochs, healed } = seen;
-        let name = cut.name();
+    for (partition, measured) in
+        Partition::EACH.iter().zip(&measured).filter(|(_, measured)| measured.rounds > 0)
+    {
+        let Measurements { rounds, epochs, healed } = measured;
+        let name = partition.name();
         report.figure(
             &format!("{name}: cuts, epochs certified meanwhile"),
             format!("{rounds}, {epochs}"),
@@ -98,60 +100,66 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     Ok(report.end(Some(history), &mut cluster))
 }
 
-fn one(
+fn run_round(
     cluster: &mut Cluster,
     history: &mut History,
     report: &mut Report,
-    cut: Cut,
+    partition: Partition,
     round: usize,
-    seen: &mut Seen,
+    measured: &mut Measurements,
 ) -> anyhow::Result<()> {
     let validators = cluster.all(Role::Validator);
-    let minority = cut.minority(&validators, round);
+    let minority = partition.minority(&validators, round);
     let majority: Vec<usize> =
         (0..cluster.nodes.len()).filter(|at| !minority.contains(at)).collect();
-    history.look(cluster);
+    history.poll(cluster);
     let base = history.newest();
     let until = Instant::now() + Duration::from_millis(3 * cluster.epoch_ms);
-    divide(cut, &minority, &majority)?;
+    divide(partition, &minority, &majority)?;
     while Instant::now() < until {
-        if cut == Cut::Flapping {
+        if partition == Partition::Flapping {
             pause(Duration::from_millis(500));
-            mend_all(cluster)?;
+            heal(cluster)?;
             pause(Duration::from_millis(500));
-            divide(cut, &minority, &majority)?;
+            divide(partition, &minority, &majority)?;
         } else {
-            pause(LOOK * 10);
+            pause(POLL_INTERVAL * 10);
         }
     }
     // Allow one extra epoch, which may have been decided just before the partition.
     let last =
         |nodes: &[usize]| nodes.iter().filter_map(|at| epoch(cluster, *at)).max().unwrap_or(0);
-    let (few, many) = (last(&minority), last(&majority));
-    let halved = cut == Cut::Halves && many.max(few) > base + 1;
-    report.demand(!halved, || {
-        format!("round {round}: with 2-2 epoch {} was certified, {base} before", many.max(few))
+    let (minority_epoch, majority_epoch) = (last(&minority), last(&majority));
+    let halved = partition == Partition::Halves && majority_epoch.max(minority_epoch) > base + 1;
+    report.require(!halved, || {
+        format!(
+            "round {round}: with 2-2 epoch {} was certified, {base} before",
+            majority_epoch.max(minority_epoch)
+        )
     });
-    if cut == Cut::One {
-        report.demand(few <= base + 1, || {
-            format!("round {round}: one of four certified epoch {few}, {base} before")
+    if partition == Partition::Isolated {
+        report.require(minority_epoch <= base + 1, || {
+            format!("round {round}: one of four certified epoch {minority_epoch}, {base} before")
         });
     }
-    report.demand(!cut.leaves_a_quorum() || many > base, || {
-        format!("round {round}, {}: three of four certified nothing after epoch {base}", cut.name())
+    report.require(!partition.leaves_a_quorum() || majority_epoch > base, || {
+        format!(
+            "round {round}, {}: three of four certified nothing after epoch {base}",
+            partition.name()
+        )
     });
-    seen.rounds += 1;
-    seen.epochs += many.saturating_sub(base);
+    measured.rounds += 1;
+    measured.epochs += majority_epoch.saturating_sub(base);
     let healed = Instant::now();
-    mend_all(cluster)?;
-    let goal = many.max(few) + 1;
+    heal(cluster)?;
+    let goal = majority_epoch.max(minority_epoch) + 1;
     for at in 0..cluster.nodes.len() {
         let limit = Duration::from_millis(cluster.epoch_ms * 20);
         cluster.wait(at, limit, &format!("epoch {goal} after the cut"), |client| {
             client.get::<Status>("/v1/status").is_ok_and(|status| status.epoch >= goal)
         })?;
     }
-    seen.healed.push(millis(healed.elapsed()));
+    measured.healed.push(millis(healed.elapsed()));
     Ok(())
 }
 
@@ -159,18 +167,18 @@ fn epoch(cluster: &Cluster, at: usize) -> Option<u64> {
     Some(cluster.client(at).ok()?.get::<Status>("/v1/status").ok()?.epoch)
 }
 
-fn divide(cut: Cut, minority: &[usize], majority: &[usize]) -> anyhow::Result<()> {
-    for few in minority {
-        for many in majority {
-            namespaces::cut(*few, *many)?;
-            if cut != Cut::Unheard {
-                namespaces::cut(*many, *few)?;
+fn divide(partition: Partition, minority: &[usize], majority: &[usize]) -> anyhow::Result<()> {
+    for inside in minority {
+        for outside in majority {
+            namespaces::block(*inside, *outside)?;
+            if partition != Partition::OneWay {
+                namespaces::block(*outside, *inside)?;
             }
         }
     }
     Ok(())
 }
 
-fn mend_all(cluster: &Cluster) -> anyhow::Result<()> {
-    (0..cluster.nodes.len()).try_for_each(namespaces::mend)
+fn heal(cluster: &Cluster) -> anyhow::Result<()> {
+    (0..cluster.nodes.len()).try_for_each(namespaces::unblock)
 }

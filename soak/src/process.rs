@@ -2,14 +2,14 @@
 
 /// Returns a process's CPU time in milliseconds, from fields 14 and 15 of `/proc/PID/stat` (10 ms
 /// ticks).
-pub(crate) fn processor_ms(pid: u32) -> u64 {
+pub(crate) fn cpu_ms(pid: u32) -> u64 {
     let text = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
-    let behind = text.rsplit(") ").next().unwrap_or_default();
-    behind.split(' ').skip(11).take(2).filter_map(|ticks| ticks.parse::<u64>().ok()).sum::<u64>()
+    let fields = text.rsplit(") ").next().unwrap_or_default();
+    fields.split(' ').skip(11).take(2).filter_map(|ticks| ticks.parse::<u64>().ok()).sum::<u64>()
         * 10
 }
 
-/// Returns a process's peak resident memory since the last [`forget_peak`].
+/// Returns a process's peak resident memory since the last [`reset_peak`].
 pub(crate) fn peak_mib(pid: u32) -> u64 {
     memory_kib(pid, "VmHWM:") / 1_024
 }
@@ -34,7 +34,7 @@ fn status(pid: u32, key: &str) -> Option<u64> {
     text.lines().find_map(|line| line.strip_prefix(key))?.split_whitespace().next()?.parse().ok()
 }
 
-pub(crate) fn forget_peak(pid: u32) {
+pub(crate) fn reset_peak(pid: u32) {
     // If this fails, the peak covers the process's whole life, which is a safe overestimate.
     let _ = std::fs::write(format!("/proc/{pid}/clear_refs"), "5");
 }
@@ -48,10 +48,10 @@ mod tests {
         let own = std::process::id();
         assert!((1..100_000).contains(&peak_mib(own)));
         let mut sum = 0u64;
-        while processor_ms(own) == 0 {
-            sum = (0..100_000u64).fold(sum, |sum, one| sum.wrapping_mul(31).wrapping_add(one));
+        while cpu_ms(own) == 0 {
+            sum = (0..100_000u64).fold(sum, |sum, value| sum.wrapping_mul(31).wrapping_add(value));
         }
-        assert!(processor_ms(own) > 0, "{sum}");
+        assert!(cpu_ms(own) > 0, "{sum}");
         assert!((1..=peak_mib(own)).contains(&resident_mib(own)));
         assert_eq!(peak_mib(u32::MAX), u64::MAX / 1_024);
     }

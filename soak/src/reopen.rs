@@ -21,16 +21,16 @@ use ganglion_types::Manifest;
 use crate::cluster::Cluster;
 
 /// Large files that a node recreates and that hold no required data, so copies skip them.
-const IDLE: [&str; 4] = ["ballast", "probe.new", "log", "worker"];
+const NOT_COPIED: [&str; 4] = ["ballast", "probe.new", "log", "worker"];
 
 /// The manifest and hotkey that are needed to open a node's data directory.
 #[derive(Debug)]
-pub(crate) struct Owner {
+pub(crate) struct Identity {
     pub(crate) manifest: Arc<Manifest>,
     hotkey: KeyPair,
 }
 
-impl Owner {
+impl Identity {
     pub(crate) fn of(cluster: &Cluster, at: usize) -> anyhow::Result<Self> {
         Self::in_home(&cluster.layout, &cluster.nodes[at].record.name)
     }
@@ -73,34 +73,35 @@ impl Owner {
 
 /// The contents of a data directory that must survive a fault.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Held {
+pub(crate) struct Expected {
     /// Every certified epoch, as encoded in the certificate log.
     pub(crate) bundles: BTreeMap<u64, Vec<u8>>,
     /// The signing watermark.
     pub(crate) signed: Option<Watermark>,
     /// The agreement log records that the watermark covers.
-    pub(crate) said: Vec<Entry>,
+    pub(crate) records: Vec<Entry>,
 }
 
-impl Held {
+impl Expected {
     pub(crate) fn of(resumed: &Resumed) -> anyhow::Result<Self> {
-        let mut held = Self::signed_by(resumed);
+        let mut expected = Self::signed_by(resumed);
         let reader = resumed.store.reader();
         for epoch in 1..=resumed.epoch {
             let bundle = reader.bundle(epoch)?.with_context(|| format!("epoch {epoch} is gone"))?;
-            held.bundles.insert(epoch, bundle);
+            expected.bundles.insert(epoch, bundle);
         }
-        Ok(held)
+        Ok(expected)
     }
 
     /// Records only the watermark and agreement log, without the epochs.
     pub(crate) fn signed_by(resumed: &Resumed) -> Self {
-        let mut held = Self { signed: resumed.found.watermark, ..Self::default() };
-        let last = held.signed.map_or(0, |mark| mark.last_record);
+        let mut expected = Self { signed: resumed.found.watermark, ..Self::default() };
+        let last = expected.signed.map_or(0, |mark| mark.last_record);
         if let SigningStatus::Whole { entries } = &resumed.found.standing {
-            held.said = entries.iter().filter(|one| one.sequence <= last).cloned().collect();
+            expected.records =
+                entries.iter().filter(|entry| entry.sequence <= last).cloned().collect();
         }
-        held
+        expected
     }
 
     pub(crate) fn last(&self) -> u64 {
@@ -112,7 +113,7 @@ impl Held {
     ///
     /// # Errors
     /// An epoch is silently missing or changed.
-    pub(crate) fn epochs_in(&self, resumed: &Resumed, certified: u64) -> Result<usize, String> {
+    pub(crate) fn check_epochs(&self, resumed: &Resumed, certified: u64) -> Result<usize, String> {
         if resumed.epoch < certified {
             return Err(format!(
                 "epoch {certified} was certified, and it goes on from {}",
@@ -140,19 +141,19 @@ impl Held {
     /// # Errors
     /// The node could sign at an earlier position, sign without all its locks and records for the
     /// epoch, or reuse item sequence numbers.
-    pub(crate) fn contradicted_by(&self, resumed: &mut Resumed) -> Result<(), String> {
-        self.contradicted(&Able::of(resumed))
+    pub(crate) fn check_signing(&self, resumed: &mut Resumed) -> Result<(), String> {
+        self.check_state(&SigningState::of(resumed))
     }
 
-    fn contradicted(&self, able: &Able) -> Result<(), String> {
+    fn check_state(&self, state: &SigningState) -> Result<(), String> {
         let Some(signed) = self.signed else { return Ok(()) };
-        let (now, then) = (able.item_seq_reserved, signed.item_seq_reserved);
+        let (now, then) = (state.item_seq_reserved, signed.item_seq_reserved);
         if now < then {
             return Err(format!(
                 "item numbers below {then} were given out, and it begins at {now}"
             ));
         }
-        let Some((mark, said)) = &able.signs else { return Ok(()) };
+        let Some((mark, records)) = &state.signs else { return Ok(()) };
         if mark.position() < signed.position() {
             let (now, then) = (mark.position(), signed.position());
             return Err(format!("signed at {then:?}, and goes on from {now:?}"));
@@ -162,7 +163,7 @@ impl Held {
         if same && locks.iter().any(|(then, now)| is_lost(*then, *now)) {
             return Err(format!("forgot a lock of epoch {}: {locks:?}", signed.epoch));
         }
-        if let Some(lost) = self.said.iter().find(|one| same && !said.contains(one)) {
+        if let Some(lost) = self.records.iter().find(|entry| same && !records.contains(entry)) {
             return Err(format!("forgot record {} of epoch {}", lost.sequence, signed.epoch));
         }
         Ok(())
@@ -178,14 +179,14 @@ fn is_lost(then: Option<RoundCut>, now: Option<RoundCut>) -> bool {
 
 /// The signing state that a node recovered at startup.
 #[derive(Debug)]
-struct Able {
+struct SigningState {
     /// The watermark at which signing resumes, with that epoch's records. `None` if the store
     /// forbids signing.
     signs: Option<(Watermark, Vec<Entry>)>,
     item_seq_reserved: u64,
 }
 
-impl Able {
+impl SigningState {
     fn of(resumed: &mut Resumed) -> Self {
         let found = &resumed.found;
         let known = match &found.standing {
@@ -199,20 +200,20 @@ impl Able {
         // also refuses a position that it has passed.
         let mute = matches!(store.persist(Position::default()), Err(StoreError::Mute { .. }));
         let signs = store.watermark().copied().filter(|_| !mute).map(|mark| {
-            let said = if of == Some(mark.epoch) { known } else { Vec::new() };
-            (mark, said)
+            let records = if of == Some(mark.epoch) { known } else { Vec::new() };
+            (mark, records)
         });
         Self { signs, item_seq_reserved }
     }
 }
 
-/// Copies a data directory recursively, except for [`IDLE`].
+/// Copies a data directory recursively, except for [`NOT_COPIED`].
 pub(crate) fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
     fs::create_dir_all(to)?;
     for entry in fs::read_dir(from)? {
         let entry = entry?;
         let (name, target) = (entry.file_name(), to.join(entry.file_name()));
-        if IDLE.iter().any(|idle| name == *idle) {
+        if NOT_COPIED.iter().any(|skipped| name == *skipped) {
             continue;
         }
         if entry.file_type()?.is_dir() {
@@ -261,7 +262,7 @@ mod tests {
 
     /// Returns the state of a node that is locked in round 1 of epoch 8, with two records and ten
     /// reserved sequence numbers.
-    fn held() -> Held {
+    fn locked_node() -> Expected {
         let signed = Watermark {
             epoch: 8,
             round: 1,
@@ -271,54 +272,60 @@ mod tests {
             item_seq_reserved: 10,
             ..Watermark::default()
         };
-        Held { signed: Some(signed), said: vec![entry(1), entry(2)], ..Held::default() }
+        Expected { signed: Some(signed), records: vec![entry(1), entry(2)], ..Expected::default() }
     }
 
-    fn signing(mark: Watermark, said: Vec<Entry>) -> Able {
-        Able { signs: Some((mark, said)), item_seq_reserved: 10 }
+    fn signing(mark: Watermark, records: Vec<Entry>) -> SigningState {
+        SigningState { signs: Some((mark, records)), item_seq_reserved: 10 }
     }
 
     #[test]
-    fn a_start_that_knows_all_it_said_or_is_mute_contradicts_nothing() {
-        let held = held();
-        let mark = held.signed.unwrap();
-        let whole = signing(mark, held.said.clone());
-        assert_eq!(held.contradicted(&whole), Ok(()));
-        assert_eq!(held.contradicted(&Able { signs: None, ..whole }), Ok(()));
+    fn accepts_restart_with_all_records_or_without_signing() {
+        let expected = locked_node();
+        let mark = expected.signed.unwrap();
+        let complete = signing(mark, expected.records.clone());
+        assert_eq!(expected.check_state(&complete), Ok(()));
+        assert_eq!(expected.check_state(&SigningState { signs: None, ..complete }), Ok(()));
         let later = Watermark { epoch: 9, ..Watermark::default() };
-        assert_eq!(held.contradicted(&signing(later, vec![])), Ok(()));
-        assert_eq!(Held::default().contradicted(&signing(later, vec![])), Ok(()));
+        assert_eq!(expected.check_state(&signing(later, vec![])), Ok(()));
+        assert_eq!(Expected::default().check_state(&signing(later, vec![])), Ok(()));
     }
 
     #[test]
-    fn a_start_that_may_say_something_else_is_found() {
-        let held = held();
-        let mark = held.signed.unwrap();
+    fn detects_restart_that_could_equivocate() {
+        let expected = locked_node();
+        let mark = expected.signed.unwrap();
         let begun = Watermark { epoch: 8, ..Watermark::default() };
         let other = Some(RoundCut { round: 1, cut: [6; 32] });
-        for (able, what) in [
+        for (state, problem) in [
             // The node restarts epoch 8 from its beginning, with no records.
             (signing(begun, vec![]), "signed at (8, 1, 2)"),
             (signing(Watermark { epoch: 7, round: 9, ..mark }, vec![]), "signed at (8, 1, 2)"),
-            (signing(Watermark { locked: None, ..mark }, held.said.clone()), "forgot a lock"),
-            (signing(Watermark { locked: other, ..mark }, held.said.clone()), "forgot a lock"),
+            (
+                signing(Watermark { locked: None, ..mark }, expected.records.clone()),
+                "forgot a lock",
+            ),
+            (
+                signing(Watermark { locked: other, ..mark }, expected.records.clone()),
+                "forgot a lock",
+            ),
             (signing(Watermark { round: 2, ..mark }, vec![entry(1)]), "forgot record 2"),
-            (Able { signs: None, item_seq_reserved: 9 }, "item numbers below 10"),
+            (SigningState { signs: None, item_seq_reserved: 9 }, "item numbers below 10"),
         ] {
-            let found = held.contradicted(&able).unwrap_err();
-            assert!(found.starts_with(what), "{found}");
+            let found = expected.check_state(&state).unwrap_err();
+            assert!(found.starts_with(problem), "{found}");
         }
     }
 
     #[test]
-    fn an_epoch_at_which_nothing_was_said_may_be_signed_and_no_earlier_one() {
+    fn allows_signing_in_an_untouched_epoch_but_not_an_earlier_one() {
         let begun = |epoch| Watermark { epoch, item_seq_reserved: 10, ..Watermark::default() };
-        let held = Held { signed: Some(begun(8)), ..Held::default() };
-        assert_eq!(held.contradicted(&signing(begun(8), vec![])), Ok(()));
-        assert!(held.contradicted(&signing(begun(7), vec![])).is_err());
+        let expected = Expected { signed: Some(begun(8)), ..Expected::default() };
+        assert_eq!(expected.check_state(&signing(begun(8), vec![])), Ok(()));
+        assert!(expected.check_state(&signing(begun(7), vec![])).is_err());
         // An advanced step counts as signed even without a record.
         let stepped = Watermark { step: 1, ..begun(8) };
-        let held = Held { signed: Some(stepped), ..Held::default() };
-        assert!(held.contradicted(&signing(begun(8), vec![])).is_err());
+        let expected = Expected { signed: Some(stepped), ..Expected::default() };
+        assert!(expected.check_state(&signing(begun(8), vec![])).is_err());
     }
 }

@@ -48,13 +48,13 @@ impl Report {
     }
 
     /// Records the failure `otherwise` unless the condition is true.
-    pub(crate) fn demand(&mut self, holds: bool, otherwise: impl FnOnce() -> String) {
-        if !holds {
+    pub(crate) fn require(&mut self, condition: bool, otherwise: impl FnOnce() -> String) {
+        if !condition {
             self.failure(otherwise());
         }
     }
 
-    pub(crate) const fn held(&self) -> bool {
+    pub(crate) const fn passed(&self) -> bool {
         self.failures.is_empty()
     }
 
@@ -62,13 +62,13 @@ impl Report {
     /// directories if anything failed.
     pub(crate) fn end(mut self, history: Option<History>, cluster: &mut Cluster) -> Self {
         if let Some(history) = history {
-            self.demand(history.newest() > 0, || "no epoch was to be seen".into());
+            self.require(history.newest() > 0, || "no epoch was to be seen".into());
             self.figure("looks at a running node without an answer", history.unanswered);
             let contradictions = history.contradictions;
             self.figure("certified epochs lost or changed, contradictions", contradictions.len());
             self.failures.extend(contradictions);
         }
-        if !self.held() {
+        if !self.passed() {
             cluster.keep();
         }
         self
@@ -92,7 +92,7 @@ impl Report {
         for (name, value) in &self.figures {
             text += &format!("| {name} | {} |\n", value.replace('|', "\\|"));
         }
-        let end = if self.held() { "Everything held.\n" } else { "What did not hold:\n\n" };
+        let end = if self.passed() { "Everything held.\n" } else { "What did not hold:\n\n" };
         text += &format!("\n{end}");
         for failure in &self.failures {
             text += &format!("* {failure}\n");
@@ -112,7 +112,7 @@ impl fmt::Display for Report {
         for failure in &self.failures {
             writeln!(f, "NOT HELD  {failure}")?;
         }
-        write!(f, "{}", if self.held() { "held" } else { "not held" })
+        write!(f, "{}", if self.passed() { "held" } else { "not held" })
     }
 }
 
@@ -145,14 +145,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_report_holds_until_something_fails_and_says_so_in_every_form() {
+    fn report_shows_failures_in_text_and_markdown() {
         let mut report = Report::new("Trial");
         report.figure("rounds", 3);
-        report.demand(true, || "nothing".into());
-        assert!(report.held());
+        report.require(true, || "nothing".into());
+        assert!(report.passed());
         assert!(report.to_string().ends_with("\nheld"));
-        report.demand(1 > 2, || "1 is not above 2".into());
-        assert!(!report.held());
+        report.require(1 > 2, || "1 is not above 2".into());
+        assert!(!report.passed());
         assert!(
             report.markdown().contains("| rounds | 3 |")
                 && report.markdown().contains("* 1 is not above 2")

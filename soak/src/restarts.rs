@@ -10,9 +10,9 @@ use ganglion::api::types::Status;
 use ganglion::testnet::spec::Role;
 
 use crate::Options;
-use crate::cluster::{Cluster, LOOK, Size, note, pause};
-use crate::figures::{millis, percentile, spread};
+use crate::cluster::{Cluster, POLL_INTERVAL, Size, note, pause};
 use crate::history::History;
+use crate::percentiles::{millis, percentile, spread};
 use crate::report::Report;
 
 /// The time within which a restarted node must become ready and catch up.
@@ -39,7 +39,7 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
             let (took, status) = cluster.stop(*at)?;
             exits.push(millis(took));
             let name = &cluster.nodes[*at].record.name;
-            report.demand(status.success(), || format!("{name} ended with {status}"));
+            report.require(status.success(), || format!("{name} ended with {status}"));
             cluster.start(*at)?;
             cluster.wait_ready(*at, READY)?;
             starts.push(millis(cluster.age(*at)));
@@ -48,7 +48,7 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
                 client.get::<Status>("/v1/status").is_ok_and(|status| status.epoch >= top)
             })?;
         }
-        history.look(&cluster);
+        history.poll(&cluster);
         note(&format!("{} of {rounds} rounds, epoch {}", round + 1, history.newest()));
     }
     let after: Status = cluster.client(outside)?.get("/v1/status")?;
@@ -63,9 +63,9 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     );
     report.figure("SIGTERM to the end of the process", spread(&exits));
     report.figure("start to /readyz 200", spread(&starts));
-    report.demand(missed == 0, || format!("{missed} epochs were missed"));
+    report.require(missed == 0, || format!("{missed} epochs were missed"));
     let slow = percentile(&exits, 95).unwrap_or(u64::MAX);
-    report.demand(slow < EXIT_GOAL_MS, || {
+    report.require(slow < EXIT_GOAL_MS, || {
         format!("five of 100 take over {slow} ms to end, and {EXIT_GOAL_MS} are the goal")
     });
     Ok(report.end(Some(history), &mut cluster))
@@ -94,7 +94,7 @@ impl Watch {
                     (Ok(epoch), None) => last = Some((epoch, Instant::now())),
                     _ => {}
                 }
-                pause(LOOK);
+                pause(POLL_INTERVAL);
             }
             gaps
         });
@@ -103,6 +103,6 @@ impl Watch {
 
     fn stop(self) -> Vec<u64> {
         self.end.store(true, Ordering::Relaxed);
-        self.gaps.join().expect("it only reads and waits")
+        self.gaps.join().expect("the polling thread does not panic")
     }
 }

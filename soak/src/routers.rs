@@ -16,44 +16,44 @@ use crate::namespaces::{call, ip, name};
 
 /// A node's position in the network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Place {
+pub(crate) enum Position {
     Public,
     /// Behind NAT that uses the same port mapping for all destinations.
-    Behind,
+    Nat,
     /// Behind symmetric NAT, which uses a different port for each destination.
-    Strict,
+    SymmetricNat,
 }
 
 /// Returns the address on which a node listens for peers.
-pub(crate) fn address(at: usize, place: Place) -> Ipv4Addr {
-    match place {
-        Place::Public => Ipv4Addr::new(11, 77, 0, small(at + 1)),
-        Place::Behind | Place::Strict => Ipv4Addr::new(192, 168, 1, 2),
+pub(crate) fn address(at: usize, position: Position) -> Ipv4Addr {
+    match position {
+        Position::Public => Ipv4Addr::new(11, 77, 0, octet(at + 1)),
+        Position::Nat | Position::SymmetricNat => Ipv4Addr::new(192, 168, 1, 2),
     }
 }
 
 /// Returns the address of a node's API, on its private link to this program.
-pub(crate) fn control(at: usize) -> Ipv4Addr {
-    Ipv4Addr::new(10, 78, small(at), 2)
+pub(crate) fn api_host(at: usize) -> Ipv4Addr {
+    Ipv4Addr::new(10, 78, octet(at), 2)
 }
 
-fn small(number: usize) -> u8 {
+fn octet(number: usize) -> u8 {
     u8::try_from(number).unwrap_or(u8::MAX)
 }
 
 /// Creates the bridge, and each node's namespace, API link and router.
-pub(crate) fn build(places: &[Place]) -> anyhow::Result<()> {
+pub(crate) fn build(positions: &[Position]) -> anyhow::Result<()> {
     ip(&["link", "set", "lo", "up"])?;
     ip(&["link", "add", "bridge", "type", "bridge"])?;
     ip(&["link", "set", "bridge", "up"])?;
-    for (at, place) in places.iter().enumerate() {
+    for (at, position) in positions.iter().enumerate() {
         let node = name(at);
         ip(&["netns", "add", &node])?;
         ip(&["-n", &node, "link", "set", "lo", "up"])?;
-        line(at)?;
-        match place {
-            Place::Public => connect(at, &node, "eth0", &address(at, *place))?,
-            Place::Behind | Place::Strict => behind(at, *place)?,
+        add_api_link(at)?;
+        match position {
+            Position::Public => connect(at, &node, "eth0", &address(at, *position))?,
+            Position::Nat | Position::SymmetricNat => add_router(at, *position)?,
         }
     }
     Ok(())
@@ -74,35 +74,36 @@ fn assign(namespace: &str, device: &str, host: &Ipv4Addr) -> anyhow::Result<()> 
 
 /// Creates the link between a node's API and this program. The parent namespace forwards nothing,
 /// so peers cannot use it.
-fn line(at: usize) -> anyhow::Result<()> {
+fn add_api_link(at: usize) -> anyhow::Result<()> {
     let (node, outer) = (name(at), format!("line{at}"));
     ip(&["link", "add", &outer, "type", "veth", "peer", "name", "line", "netns", &node])?;
-    let host = Ipv4Addr::new(10, 78, small(at), 1);
+    let host = Ipv4Addr::new(10, 78, octet(at), 1);
     ip(&["address", "add", &format!("{host}/24"), "dev", &outer])?;
     ip(&["link", "set", &outer, "up"])?;
-    assign(&node, "line", &control(at))
+    assign(&node, "line", &api_host(at))
 }
 
 /// Puts a router between a node and the bridge.
-fn behind(at: usize, place: Place) -> anyhow::Result<()> {
+fn add_router(at: usize, position: Position) -> anyhow::Result<()> {
     let (node, router) = (name(at), format!("r{at}"));
     ip(&["netns", "add", &router])?;
-    connect(at, &router, "outside", &Ipv4Addr::new(11, 77, 0, small(101 + at)))?;
+    connect(at, &router, "outside", &Ipv4Addr::new(11, 77, 0, octet(101 + at)))?;
     ip(&[
         "-n", &router, "link", "add", "inside", "type", "veth", "peer", "name", "eth0", "netns",
         &node,
     ])?;
     let gateway = Ipv4Addr::new(192, 168, 1, 1);
     assign(&router, "inside", &gateway)?;
-    assign(&node, "eth0", &address(at, place))?;
+    assign(&node, "eth0", &address(at, position))?;
     ip(&["-n", &node, "route", "add", "default", "via", &gateway.to_string()])?;
     let forward = "echo 1 > /proc/sys/net/ipv4/ip_forward";
     call("ip", &["netns", "exec", &router, "sh", "-c", forward])?;
-    call("ip", &["netns", "exec", &router, "nft", &rules(place)])
+    call("ip", &["netns", "exec", &router, "nft", &rules(position)])
 }
 
-fn rules(place: Place) -> String {
-    let mapping = if place == Place::Strict { "masquerade fully-random" } else { "masquerade" };
+fn rules(position: Position) -> String {
+    let mapping =
+        if position == Position::SymmetricNat { "masquerade fully-random" } else { "masquerade" };
     format!(
         "add table ip nat; \
          add chain ip nat outward {{ type nat hook postrouting priority 100; }}; \

@@ -13,7 +13,7 @@ use ganglion_persist::verify::verify;
 
 use crate::Options;
 use crate::generate::Generate;
-use crate::reopen::{self, Held, Owner};
+use crate::reopen::{self, Expected, Identity};
 use crate::served::Served;
 
 /// Each release, its recorded files, and the number of epochs for which its validator has results.
@@ -29,24 +29,24 @@ const GENERATED_EPOCHS: usize = 700;
 pub(crate) struct Specimen {
     pub(crate) name: String,
     pub(crate) dir: PathBuf,
-    pub(crate) owner: Owner,
+    pub(crate) identity: Identity,
     pub(crate) served: Served,
     /// The last certified epoch.
     pub(crate) last: u64,
-    signed: Held,
+    signed: Expected,
 }
 
 impl Specimen {
     /// Records the results and proofs served by an undamaged copy of `dir`, which must pass
     /// `db verify`.
-    pub(crate) fn of(name: &str, dir: &Path, owner: Owner) -> anyhow::Result<Self> {
+    pub(crate) fn of(name: &str, dir: &Path, identity: Identity) -> anyhow::Result<Self> {
         let copy = tempfile::Builder::new().prefix("ganglion-specimen-").tempdir()?;
         reopen::copy(dir, copy.path())?;
-        let resumed = owner.start(copy.path()).map_err(anyhow::Error::msg)?;
+        let resumed = identity.start(copy.path()).map_err(anyhow::Error::msg)?;
         ensure!(resumed.rebuilt.is_none(), "{name} is damaged: {:?}", resumed.rebuilt);
-        let served = Served::of(resumed.store.reader(), &owner.manifest)?;
-        let (last, signed) = (resumed.epoch, Held::signed_by(&resumed));
-        let specimen = Self { name: name.into(), dir: dir.into(), owner, served, last, signed };
+        let served = Served::of(resumed.store.reader(), &identity.manifest)?;
+        let (last, signed) = (resumed.epoch, Expected::signed_by(&resumed));
+        let specimen = Self { name: name.into(), dir: dir.into(), identity, served, last, signed };
         specimen.verify(&resumed).map_err(anyhow::Error::msg)?;
         Ok(specimen)
     }
@@ -54,7 +54,7 @@ impl Specimen {
     /// Generates a history in `dir` with the current code.
     pub(crate) fn generated(dir: &Path, options: &Generate) -> anyhow::Result<Self> {
         options.write(dir, &mut |_| Ok(()))?;
-        Self::of("generated history", dir, Owner::observer(dir)?)
+        Self::of("generated history", dir, Identity::observer(dir)?)
     }
 
     /// Unpacks the data directories written by earlier releases into `scratch`.
@@ -64,7 +64,7 @@ impl Specimen {
             let root = scratch.join(release);
             tar::Archive::new(GzDecoder::new(files)).unpack(&root)?;
             let layout = Layout::new(&root.join("home"))?;
-            let specimen = Self::of(release, &layout.node("v"), Owner::in_home(&layout, "v")?)?;
+            let specimen = Self::of(release, &layout.node("v"), Identity::in_home(&layout, "v")?)?;
             specimens.push(specimen.with_results(epochs)?);
         }
         if let Some(soak) = &options.release_soak {
@@ -74,7 +74,7 @@ impl Specimen {
             let output = generate.arg(format!("--epochs={GENERATED_EPOCHS}")).output();
             let output = output.with_context(|| format!("cannot run {}", soak.display()))?;
             ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-            let specimen = Self::of("a released `generate`", &dir, Owner::observer(&dir)?)?;
+            let specimen = Self::of("a released `generate`", &dir, Identity::observer(&dir)?)?;
             specimens.push(specimen.with_results(GENERATED_EPOCHS)?);
         }
         Ok(specimens)
@@ -95,20 +95,20 @@ impl Specimen {
 
     /// Opens a copy, which must have every epoch, result and signature of the original.
     pub(crate) fn restart(&self, dir: &Path) -> Result<Resumed, String> {
-        let mut resumed = self.owner.start(dir)?;
+        let mut resumed = self.identity.start(dir)?;
         if resumed.epoch != self.last {
             return Err(format!("it resumes at epoch {}, not {}", resumed.epoch, self.last));
         }
-        let unchanged = self.served.unchanged(resumed.store.reader(), &self.owner.manifest, ..);
-        unchanged.map_err(|what| format!("{what}; rebuilt: {:?}", resumed.rebuilt))?;
-        self.signed.contradicted_by(&mut resumed)?;
+        let unchanged = self.served.unchanged(resumed.store.reader(), &self.identity.manifest, ..);
+        unchanged.map_err(|problem| format!("{problem}; rebuilt: {:?}", resumed.rebuilt))?;
+        self.signed.check_signing(&mut resumed)?;
         no_leftovers(dir)?;
         Ok(resumed)
     }
 
     /// Runs the checks of `ganglion db verify`.
     pub(crate) fn verify(&self, resumed: &Resumed) -> Result<(), String> {
-        let found = verify(resumed.store.reader(), &self.owner.manifest, &mut |_, _, _| {});
+        let found = verify(resumed.store.reader(), &self.identity.manifest, &mut |_, _, _| {});
         let wrong = found.map_err(|error| format!("cannot verify: {error}"))?.wrong;
         if wrong.is_empty() { Ok(()) } else { Err(format!("verification found {wrong:?}")) }
     }

@@ -44,7 +44,7 @@ pub(super) fn model_reply(bytes: &[u8]) {
                 break;
             }
         }
-        deltas.iter().for_each(|delta| gateway.add(delta).expect("the miner took it"));
+        deltas.iter().for_each(|delta| gateway.add(delta).expect("a gateway accepts it too"));
     }
 }
 
@@ -66,7 +66,7 @@ pub(super) fn call_message(bytes: &[u8]) {
 
 pub(super) fn gateway_response(bytes: &[u8]) {
     let request = br#"{"model":"m","messages":[{"role":"user","content":"x"}]}"#;
-    assert!(receipt::verify(request, bytes).is_err(), "a receipt without its key");
+    assert!(receipt::verify(request, bytes).is_err(), "a forged receipt was accepted");
 }
 
 /// Checks that miners' service factors stay between 0 and 1 for any stored audit data.

@@ -31,14 +31,14 @@ fn round_trip<T: Canonical + PartialEq + Debug>(bytes: &[u8]) -> Option<T> {
 }
 
 /// Calls the accessors that must not panic on any decoded item.
-fn look_at(item: &Item) {
+fn call_accessors(item: &Item) {
     let _ = (item.id(), item.kind().name(), item.verify(), item.body().epoch());
     assert_eq!(item.kind(), item.body().kind());
 }
 
 pub(super) fn item(bytes: &[u8]) {
     if let Some(item) = round_trip::<Item>(bytes) {
-        look_at(&item);
+        call_accessors(&item);
     }
 }
 
@@ -86,7 +86,7 @@ pub(super) fn item_body(bytes: &[u8]) {
         signature: vec![0; 64],
     };
     if let Some(item) = round_trip::<Item>(&envelope.encode_to_vec()) {
-        look_at(&item);
+        call_accessors(&item);
         assert_eq!(Kind::from_number(u32::from(*kind)), Some(item.kind()));
     }
 }
@@ -162,14 +162,20 @@ pub(super) fn manifest(bytes: &[u8]) {
 
 pub(super) fn merkle_proof(bytes: &[u8]) {
     if let Some(proof) = round_trip::<MerkleProof>(bytes) {
-        assert!(!merkle::verify_proof(&Digest::ZERO, b"leaf", &proof), "a path to a zero root");
+        assert!(
+            !merkle::verify_proof(&Digest::ZERO, b"leaf", &proof),
+            "a forged proof was accepted"
+        );
     }
 }
 
 pub(super) fn external_registry(bytes: &[u8]) {
     if let Some(registry) = round_trip::<ExternalRegistry>(bytes) {
         let listed = registry.listed(&BTreeSet::new());
-        assert!(listed.iter().all(|one| !one.permit()), "nobody has signed for itself");
+        assert!(
+            listed.iter().all(|entry| !entry.permit()),
+            "a permit was granted without a signature"
+        );
     }
 }
 
@@ -219,7 +225,7 @@ pub(super) fn snapshot_chunk(bytes: &[u8]) {
     let Ok(rows) = header.rows(&[chunk.to_vec()]) else { return };
     let listed = rows.iter().map(|(table, key, value)| (*table, &key[..], &value[..]));
     let again = Snapshot::of(SUBNET, header.epoch, header.cut, listed);
-    assert_eq!(again.as_ref().map(|again| &again.0), Ok(&header), "the rows make another chunk");
+    assert_eq!(again.as_ref().map(|again| &again.0), Ok(&header), "the rows re-encode differently");
 }
 
 pub(super) fn result_rows(bytes: &[u8]) {

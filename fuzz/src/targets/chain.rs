@@ -14,7 +14,7 @@ use ganglion_types::{
 };
 
 use super::ledger::fixture::{Subnet, hot, hotkey};
-use super::ledger::{WORLD, World};
+use super::ledger::{BASE, Scenario};
 
 /// An epoch and the state after it.
 pub(crate) struct Step {
@@ -24,8 +24,8 @@ pub(crate) struct Step {
 
 /// Epochs 1 to 4.
 pub(crate) static CHAIN: LazyLock<Vec<Step>> = LazyLock::new(|| {
-    let World { subnet, .. } = &*WORLD;
-    let mut state = State::genesis(Arc::clone(&subnet.manifest)).expect("a sound manifest");
+    let Scenario { subnet, .. } = &*BASE;
+    let mut state = State::genesis(Arc::clone(&subnet.manifest)).expect("a valid manifest");
     (1..=4)
         .map(|epoch| {
             let step = close(&state, items(subnet, &state, epoch));
@@ -38,7 +38,7 @@ pub(crate) static CHAIN: LazyLock<Vec<Step>> = LazyLock::new(|| {
 /// Returns the state after an epoch of [`CHAIN`], where genesis is epoch 0.
 pub(crate) fn state_after(epoch: u64) -> Option<State> {
     match epoch.checked_sub(1) {
-        None => State::genesis(Arc::clone(&WORLD.subnet.manifest)).ok(),
+        None => State::genesis(Arc::clone(&BASE.subnet.manifest)).ok(),
         Some(before) => CHAIN.get(usize::try_from(before).ok()?).map(|step| step.state.clone()),
     }
 }
@@ -78,10 +78,10 @@ fn certify(state: &State, cut: &Cut) -> Certificate {
         Vote::sign(&cut.subnet, VoteType::Precommit, cut.epoch, round, Some(id), &key)
     };
     let committee = state.committee();
-    let signers = (0..8).filter(|n| committee.iter().any(|one| one.hotkey == hotkey(*n)));
+    let signers = (0..8).filter(|n| committee.iter().any(|member| member.hotkey == hotkey(*n)));
     let mut signatures: Vec<_> =
         signers.map(sign).map(|vote| (vote.signer, vote.signature)).collect();
-    signatures.sort_unstable_by_key(|one| one.0);
+    signatures.sort_unstable_by_key(|signature| signature.0);
     Certificate { epoch: cut.epoch, round, cut: id, signatures }
 }
 
@@ -109,7 +109,7 @@ pub(crate) fn records(first: u64) -> Vec<Record> {
 /// Encodes an archive with a valid hash chain, independently of the node's writer.
 pub(crate) fn archive(first: u64, last: u64, records: &[Record]) -> Vec<u8> {
     const TAG: &str = "ganglion archive";
-    let subnet = WORLD.subnet.manifest.subnet_id();
+    let subnet = BASE.subnet.manifest.subnet_id();
     let mut out = b"GNGLARCH\0\0\0\x01".to_vec();
     out.extend_from_slice(subnet.as_bytes());
     out.extend_from_slice(&first.to_be_bytes());
@@ -135,36 +135,36 @@ pub(crate) fn dir() -> &'static Path {
 pub(crate) fn new_directory() -> FaultyDisk {
     let disk = FaultyDisk::new();
     let shared: Arc<dyn Disk> = Arc::new(disk.clone());
-    let subnet = *WORLD.subnet.manifest.subnet_id().as_bytes();
+    let subnet = *BASE.subnet.manifest.subnet_id().as_bytes();
     Store::init_on(shared, dir(), subnet).expect("an empty disk");
     disk
 }
 
 /// The data directory of a node that stored [`CHAIN`] and logged two agreement records in the next
 /// epoch.
-pub(crate) static LIVED: LazyLock<FaultyDisk> = LazyLock::new(|| {
+pub(crate) static DIRECTORY: LazyLock<FaultyDisk> = LazyLock::new(|| {
     let disk = new_directory();
-    let (mut store, found) = open(&disk).expect("a sound disk");
-    let whole = archive(1, CHAIN.len() as u64, &records(1));
-    let manifest = &WORLD.subnet.manifest;
-    let from = &mut whole.as_slice();
+    let (mut store, found) = open(&disk).expect("the disk has no faults");
+    let complete = archive(1, CHAIN.len() as u64, &records(1));
+    let manifest = &BASE.subnet.manifest;
+    let from = &mut complete.as_slice();
     ganglion_persist::archive::import(&mut store, &found, manifest, from, None, &mut |_, _| ())
         .expect("the archive of the chain");
-    store.begin_epoch(CHAIN.len() as u64 + 1).expect("a sound disk");
-    for said in SAID {
-        store.record(0, said).expect("a sound disk");
+    store.begin_epoch(CHAIN.len() as u64 + 1).expect("the disk has no faults");
+    for record in LOG_RECORDS {
+        store.record(0, record).expect("the disk has no faults");
     }
-    store.persist(ganglion_storage::Position::default()).expect("a sound disk");
+    store.persist(ganglion_storage::Position::default()).expect("the disk has no faults");
     disk
 });
 
-/// The records in the agreement log of [`LIVED`].
-pub(crate) const SAID: [&[u8]; 2] = [b"one", b"another"];
+/// The records in the agreement log of [`DIRECTORY`].
+pub(crate) const LOG_RECORDS: [&[u8]; 2] = [b"one", b"another"];
 
 /// Opens the data directory.
 pub(crate) fn open(
     disk: &FaultyDisk,
 ) -> Result<(Store, ganglion_storage::Recovered), ganglion_storage::OpenError> {
     let shared: Arc<dyn Disk> = Arc::new(disk.clone());
-    Store::open_on(shared, dir(), *WORLD.subnet.manifest.subnet_id().as_bytes())
+    Store::open_on(shared, dir(), *BASE.subnet.manifest.subnet_id().as_bytes())
 }

@@ -17,7 +17,7 @@ use ganglion_subnet::scores::Scores;
 use ganglion_subnet::supplied::Supplied;
 use ganglion_types::{Certificate, Epoch, Round};
 
-use super::ledger::{WORLD, World};
+use super::ledger::{BASE, Scenario};
 use crate::edit::edited;
 
 /// The subnet id and epoch used in the frozen storage encodings.
@@ -62,16 +62,16 @@ pub(super) fn agreement_log_edited(bytes: &[u8]) {
     let disk = FaultyDisk::new();
     let mut log = AgreementLog::reset(&disk, dir(), &SUBNET, EPOCH).expect("an empty disk");
     for payload in &written {
-        log.append(1, payload).expect("room for a record");
+        log.append(1, payload).expect("the record fits");
     }
-    log.sync().expect("a sound disk");
+    log.sync().expect("the disk has no faults");
     drop(log);
     assert_eq!(
         entries(&disk, written.len() as u64).as_deref(),
         Some(&written.iter().map(|payload| payload.to_vec()).collect::<Vec<_>>()[..])
     );
-    let whole = disk.content(&dir().join(AGREEMENT)).expect("the file is there");
-    let changed = edited(&whole, script);
+    let original = disk.content(&dir().join(AGREEMENT)).expect("the file exists");
+    let changed = edited(&original, script);
     disk.plant(&dir().join(AGREEMENT), &changed);
     if let Some(read) = entries(&disk, 0) {
         assert!(read.len() <= written.len());
@@ -80,7 +80,11 @@ pub(super) fn agreement_log_edited(bytes: &[u8]) {
             "a changed record"
         );
         if read.len() < written.len() {
-            assert_eq!(entries(&disk, written.len() as u64), None, "a lost record went unseen");
+            assert_eq!(
+                entries(&disk, written.len() as u64),
+                None,
+                "a lost record was not detected"
+            );
         }
     }
 }
@@ -90,7 +94,7 @@ const CERTIFICATES: &str = "certificates-00000000.log";
 fn bundles(disk: &FaultyDisk, durable: Option<u64>) -> Option<BTreeMap<u64, Logged>> {
     let shared: Arc<dyn Disk> = Arc::new(disk.clone());
     let log = CertificateLog::open(&shared, dir(), &SUBNET, SEGMENT_EPOCHS, durable).ok()?;
-    assert!(log.last() >= durable, "an epoch known to be durable was lost in silence");
+    assert!(log.last() >= durable, "a durable epoch was silently lost");
     let Some((first, last)) = log.first().zip(log.last()) else { return Some(BTreeMap::new()) };
     assert!(last - first < 1 << 20);
     let read = |epoch| Some((epoch, log.reader().read(epoch).ok()??));
@@ -123,17 +127,17 @@ pub(super) fn certificate_log_edited(bytes: &[u8]) {
     let disk = FaultyDisk::new();
     let shared: Arc<dyn Disk> = Arc::new(disk.clone());
     CertificateLog::create(&shared, dir(), &SUBNET).expect("an empty disk");
-    let mut log = CertificateLog::open(&shared, dir(), &SUBNET, 3, None).expect("a log just made");
+    let mut log = CertificateLog::open(&shared, dir(), &SUBNET, 3, None).expect("a new log opens");
     for (epoch, bundle) in &written {
-        log.append(*epoch, bundle).expect("room for a bundle");
-        log.sync().expect("a sound disk");
+        log.append(*epoch, bundle).expect("the bundle fits");
+        log.sync().expect("the disk has no faults");
     }
     drop(log);
     let last = written.keys().next_back().copied();
     assert_eq!(bundles(&disk, last).as_ref(), Some(&written));
     let path = dir().join(format!("certificates-{segment:08}.log"));
-    let Some(whole) = disk.content(&path) else { return };
-    disk.plant(&path, &edited(&whole, script));
+    let Some(original) = disk.content(&path) else { return };
+    disk.plant(&path, &edited(&original, script));
     if let Some(read) = bundles(&disk, None) {
         assert!(read.iter().all(|(epoch, bundle)| written.get(epoch) == Some(bundle)));
         let _ = bundles(&disk, last);
@@ -144,7 +148,7 @@ pub(super) fn watermark(bytes: &[u8]) {
     let disk = with_file("watermark", bytes);
     let path = dir().join("watermark");
     let Ok(Some((mut file, found))) = WatermarkFile::open(&disk, &path) else { return };
-    file.write(&found).expect("a sound disk");
+    file.write(&found).expect("the disk has no faults");
     drop(file);
     let again = WatermarkFile::open(&disk, &path);
     assert!(again.is_ok_and(|again| again.is_some_and(|(_, again)| again == found)));
@@ -158,8 +162,8 @@ pub(super) fn fork_file(bytes: &[u8]) {
     let shared: Arc<dyn Disk> = Arc::new(disk.clone());
     Store::init_on(Arc::clone(&shared), dir(), SUBNET).expect("an empty disk");
     disk.plant(&dir().join(FORK), bytes);
-    let (store, _) = Store::open_on(shared, dir(), SUBNET).expect("a sound disk");
-    let kept = store.forks().expect("a sound disk");
+    let (store, _) = Store::open_on(shared, dir(), SUBNET).expect("the disk has no faults");
+    let kept = store.forks().expect("the disk has no faults");
     // The store must remember the fork even if the file is corrupt.
     assert_eq!(kept.iter().map(|(epoch, _)| *epoch).collect::<Vec<_>>(), [EPOCH]);
 }
@@ -176,28 +180,28 @@ pub(super) fn joining_file(bytes: &[u8]) {
     let disk = FaultyDisk::new();
     let shared: Arc<dyn Disk> = Arc::new(disk.clone());
     Store::init_on(Arc::clone(&shared), dir(), SUBNET).expect("an empty disk");
-    let (store, _) = Store::open_on(shared, dir(), SUBNET).expect("a sound disk");
+    let (store, _) = Store::open_on(shared, dir(), SUBNET).expect("the disk has no faults");
     let files = store.reader().snapshots();
-    let (mut partial, _) = files.resume(&OF).expect("a sound disk");
-    partial.keep(0, b"a piece").expect("room for a piece");
+    let (mut partial, _) = files.resume(&SNAPSHOT_ID).expect("the disk has no faults");
+    partial.keep(0, b"a piece").expect("the chunk fits");
     drop(partial);
     let path = dir().join("snapshots/joining");
-    let whole = disk.content(&path).expect("the file is there");
+    let original = disk.content(&path).expect("the file exists");
     let (raw, rest) = bytes.split_first().map_or((true, bytes), |(at, rest)| (at % 2 == 0, rest));
-    disk.plant(&path, &if raw { rest.to_vec() } else { edited(&whole, rest) });
+    disk.plant(&path, &if raw { rest.to_vec() } else { edited(&original, rest) });
     let _ = files.partial();
-    let (mut partial, mut pieces) = files.resume(&OF).expect("a sound disk");
-    partial.keep(7, rest).expect("room for a piece");
+    let (mut partial, mut pieces) = files.resume(&SNAPSHOT_ID).expect("the disk has no faults");
+    partial.keep(7, rest).expect("the chunk fits");
     drop(partial);
     pieces.push((7, rest.to_vec()));
-    assert_eq!(files.resume(&OF).expect("a sound disk").1, pieces);
+    assert_eq!(files.resume(&SNAPSHOT_ID).expect("the disk has no faults").1, pieces);
 }
 
 /// The id of the snapshot being downloaded.
-const OF: [u8; 32] = [9; 32];
+const SNAPSHOT_ID: [u8; 32] = [9; 32];
 
 static PARTS: LazyLock<Vec<Vec<u8>>> = LazyLock::new(|| {
-    let state = State::genesis(Arc::clone(&WORLD.subnet.manifest)).expect("a sound manifest");
+    let state = State::genesis(Arc::clone(&BASE.subnet.manifest)).expect("a valid manifest");
     let cut = state.genesis_cut().expect("a genesis cut");
     let certificate = Certificate {
         epoch: Epoch::GENESIS,
@@ -214,14 +218,14 @@ pub(super) fn snapshot_edited(bytes: &[u8]) {
     let mut parts = PARTS.clone();
     let at = usize::from(*part) % parts.len();
     parts[at] = edited(&parts[at], script);
-    if let Ok(loaded) = snapshots::load(&parts, &WORLD.subnet.manifest) {
+    if let Ok(loaded) = snapshots::load(&parts, &BASE.subnet.manifest) {
         assert_eq!(loaded.state.root(), loaded.cut.state_root);
     }
 }
 
 /// Edits rows of a valid state. If they decode, the state must re-encode to the same rows.
 pub(super) fn state_rows(bytes: &[u8]) {
-    let World { subnet, state } = &*WORLD;
+    let Scenario { subnet, state } = &*BASE;
     let mut rows = state.rows();
     for edit in bytes.chunks(12).take(16) {
         let Some((&[table, row], script)) = edit.split_first_chunk::<2>() else { continue };
@@ -235,7 +239,7 @@ pub(super) fn state_rows(bytes: &[u8]) {
         }
     }
     if let Ok(read) = State::from_rows(Arc::clone(&subnet.manifest), state.head(), &rows) {
-        assert!(read.rows() == rows, "rows that were read are not those that are written");
+        assert!(read.rows() == rows, "the decoded state re-encodes to different rows");
     }
 }
 
@@ -288,12 +292,12 @@ pub(super) fn old_directory(bytes: &[u8]) {
         );
     }
     if at == 2 {
-        assert_eq!(found.certified, Some(70), "the log is whole");
+        assert_eq!(found.certified, Some(70), "the log is intact");
     }
     for epoch in 1..=found.certified.unwrap_or(0) {
         let written = format!("bundle of epoch {epoch}").into_bytes();
         let times = 1 + usize::try_from(epoch % 5).unwrap_or(0);
-        let read = store.reader().bundle(epoch).expect("a sound disk");
+        let read = store.reader().bundle(epoch).expect("the disk has no faults");
         assert_eq!(read, Some(written.repeat(times)), "a changed epoch");
     }
 }

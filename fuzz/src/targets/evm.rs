@@ -48,7 +48,7 @@ fn settings() -> EvmSettings {
 }
 
 /// Splits the input into a position on the chain and the responses that follow.
-fn place(input: &[u8]) -> Option<(ChainPoint, &[u8])> {
+fn chain_point(input: &[u8]) -> Option<(ChainPoint, &[u8])> {
     let (height, rest) = input.split_first_chunk()?;
     let (block, rest) = rest.split_first_chunk()?;
     let (index, rest) = rest.split_first_chunk()?;
@@ -66,27 +66,27 @@ fn index(input: &[u8]) -> Option<(Vec<u8>, &[u8])> {
 }
 
 pub(super) fn evm_answers(bytes: &[u8]) {
-    let Some((question, rest)) = bytes.split_first() else { return };
-    let Some((point, answers)) = place(rest) else { return };
-    let question = question % (SEARCH + 1);
-    let stored = index(answers).filter(|_| question == SEARCH);
+    let Some((query, rest)) = bytes.split_first() else { return };
+    let Some((point, answers)) = chain_point(rest) else { return };
+    let query = query % (SEARCH + 1);
+    let stored = index(answers).filter(|_| query == SEARCH);
     let (index, answers) = stored.unwrap_or((Vec::new(), answers));
     let answers = answers.split(|byte| *byte == b'\n').map(<[u8]>::to_vec).collect();
     let key = EvmKey::from_hex(KEY);
-    let evm = Evm::recorded(settings(), key, answers).expect("the settings are sound");
+    let evm = Evm::recorded(settings(), key, answers).expect("the settings are valid");
     let evm = evm.with_index(Box::new(Memory(index)));
     let runtime = tokio::runtime::Builder::new_current_thread().build().expect("a runtime");
-    if let Err(error) = runtime.block_on(ask(&evm, question, &point)) {
+    if let Err(error) = runtime.block_on(ask(&evm, query, &point)) {
         let text = error.to_string();
         assert!(!text.is_empty() && text.len() < 4 * limits::REASON_BYTES, "{text}");
     }
 }
 
-async fn ask(evm: &Evm, question: u8, point: &ChainPoint) -> Result<(), AnchorError> {
+async fn ask(evm: &Evm, query: u8, point: &ChainPoint) -> Result<(), AnchorError> {
     let payload = &*PAYLOAD;
     let (id, nonce) = (point.transaction, u64::from(point.index));
     let given = Prepared { id, nonce, expires: None, fee_max: 7, bytes: vec![2, 0xc0] };
-    match question {
+    match query {
         0 => {
             let survey = evm.survey().await?;
             assert!(survey.finalized <= survey.height && survey.balance.is_some());

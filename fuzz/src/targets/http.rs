@@ -18,16 +18,16 @@ use ganglion_types::{Fork, ItemId};
 use tokio::runtime::Runtime;
 use tower::ServiceExt as _;
 
-use super::chain::{CHAIN, LIVED, open};
-use super::ledger::WORLD;
+use super::chain::{CHAIN, DIRECTORY, open};
+use super::ledger::BASE;
 use super::ledger::fixture::hotkey;
 
 /// A stub node with no peers and a full operation pool.
-struct Alone;
+struct StubNode;
 
-impl Submit for Alone {
+impl Submit for StubNode {
     fn submit(&self, item: Vec<u8>) -> BoxFuture<'_, Result<ItemId, SubmitError>> {
-        let subnet = WORLD.subnet.manifest.subnet_id();
+        let subnet = BASE.subnet.manifest.subnet_id();
         let taken = intake::decode(&item, &subnet, Channel::Ops).expect("the route has checked it");
         assert!(taken.verify(), "an operation with a bad signature came through");
         Box::pin(async { Err(SubmitError::Busy) })
@@ -38,7 +38,7 @@ impl Submit for Alone {
     }
 }
 
-impl AskMiners for Alone {
+impl AskMiners for StubNode {
     fn ask(
         &self,
         input: Vec<u8>,
@@ -51,7 +51,7 @@ impl AskMiners for Alone {
     }
 }
 
-impl Network for Alone {
+impl Network for StubNode {
     fn peers(&self) -> Vec<PeerSeen> {
         Vec::new()
     }
@@ -73,14 +73,14 @@ struct Server {
 }
 
 static SERVER: LazyLock<Server> = LazyLock::new(|| {
-    let (store, _) = open(&LIVED.copy()).expect("a sound disk");
-    let last = CHAIN.last().expect("it has epochs");
+    let (store, _) = open(&DIRECTORY.copy()).expect("the disk has no faults");
+    let last = CHAIN.last().expect("the chain has epochs");
     let context = Context {
         view: View::new(hotkey(0), last.state.clone()),
         library: SharedReader::new(store.reader().clone()),
-        submit: Arc::new(Alone),
-        tasks: Arc::new(Alone),
-        network: Arc::new(Alone),
+        submit: Arc::new(StubNode),
+        tasks: Arc::new(StubNode),
+        network: Arc::new(StubNode),
         worker: Arc::new(|| WorkerHealth::None),
         anchors: None,
         registry: None,

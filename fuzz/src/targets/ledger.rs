@@ -15,18 +15,18 @@ pub(crate) mod fixture;
 use fixture::{Subnet, cold, coldkey, element, hot, hotkey, model};
 
 /// A test subnet, and its state after a few epochs with a variety of items.
-pub(crate) struct World {
+pub(crate) struct Scenario {
     pub(crate) subnet: Subnet,
     pub(crate) state: State,
 }
 
-pub(crate) static WORLD: LazyLock<World> = LazyLock::new(|| world(None));
-/// Like [`WORLD`], but with task params that the owner can revise within one input.
-static REVISABLE: LazyLock<World> = LazyLock::new(|| world(Some(model("first"))));
+pub(crate) static BASE: LazyLock<Scenario> = LazyLock::new(|| scenario(None));
+/// Like [`BASE`], but with task params that the owner can revise within one input.
+static REVISABLE: LazyLock<Scenario> = LazyLock::new(|| scenario(Some(model("first"))));
 /// A competition in which uid 3 leads and uid 4 is on trial.
-static COMPETITION: LazyLock<World> = LazyLock::new(competition);
+static COMPETITION: LazyLock<Scenario> = LazyLock::new(competition);
 
-fn competition() -> World {
+fn competition() -> Scenario {
     let unit = Rao::PER_UNIT;
     let subnet = Subnet::with(&[50 * unit, 40 * unit, 10 * unit], 4, |manifest| {
         let (mut payout, mut competition) = (PayoutRules::LEADER, Competition::DEFAULT);
@@ -42,7 +42,7 @@ fn competition() -> World {
         (rewards.halving_epochs, rewards.restaking) = (7, true);
         (rules.extensions.payout, rules.extensions.competition) = (Some(payout), Some(competition));
     });
-    let mut state = State::genesis(Arc::clone(&subnet.manifest)).expect("a sound manifest");
+    let mut state = State::genesis(Arc::clone(&subnet.manifest)).expect("a valid manifest");
     let row = [(3, 50_000), (4, u16::MAX)];
     for epoch in 1..=5 {
         let mut items: Vec<Item> = (0..3).map(|of| subnet.commit_scored(of, epoch, &row)).collect();
@@ -54,10 +54,10 @@ fn competition() -> World {
         state = executed.into_state(CutId::new([u8::try_from(epoch).unwrap_or(0); 32]));
     }
     assert_eq!(state.contestants().len(), 2);
-    World { subnet, state }
+    Scenario { subnet, state }
 }
 
-fn world(params: Option<TaskParams>) -> World {
+fn scenario(params: Option<TaskParams>) -> Scenario {
     let unit = Rao::PER_UNIT;
     let subnet = Subnet::with(&[50 * unit, 40 * unit, 10 * unit], 2, |manifest| {
         manifest.hyperparameters.commit_reveal_weights_enabled = true;
@@ -72,7 +72,7 @@ fn world(params: Option<TaskParams>) -> World {
         }
         manifest.task.params = params;
     });
-    let mut state = State::genesis(Arc::clone(&subnet.manifest)).expect("a sound manifest");
+    let mut state = State::genesis(Arc::clone(&subnet.manifest)).expect("a valid manifest");
     for epoch in 1..=3 {
         let mut items: Vec<Item> = (0..3)
             .map(|number| subnet.commit(number, epoch, epoch, &[(3, 60_000), (4, 9)]))
@@ -95,7 +95,7 @@ fn world(params: Option<TaskParams>) -> World {
         let cut = CutId::new([u8::try_from(epoch).unwrap_or(0); 32]);
         state = executed.into_state(cut);
     }
-    World { subnet, state }
+    Scenario { subnet, state }
 }
 
 fn amount(u: &mut Unstructured<'_>) -> Result<Rao> {
@@ -109,7 +109,7 @@ fn amount(u: &mut Unstructured<'_>) -> Result<Rao> {
 }
 
 /// Draws a key number, which may or may not be registered.
-fn who(u: &mut Unstructured<'_>) -> Result<u16> {
+fn key_number(u: &mut Unstructured<'_>) -> Result<u16> {
     u.int_in_range(0..=7)
 }
 
@@ -121,7 +121,7 @@ fn role(u: &mut Unstructured<'_>) -> Result<(Role, Option<Digest>)> {
 }
 
 fn operation(u: &mut Unstructured<'_>, subnet: &Subnet, signer: u16) -> Result<Operation> {
-    let other = who(u)?;
+    let other = key_number(u)?;
     let hot_key = hotkey(other);
     Ok(match u.int_in_range(0..=18)? {
         0 => {
@@ -194,7 +194,7 @@ fn entries(u: &mut Unstructured<'_>) -> Result<Vec<(u16, u16)>> {
 }
 
 pub(crate) fn item(u: &mut Unstructured<'_>, subnet: &Subnet, closing: u64) -> Result<Item> {
-    let number = who(u)?;
+    let number = key_number(u)?;
     let epoch = if u.ratio(7_u8, 8)? { closing } else { u.int_in_range(0..=closing + 3)? };
     let seq = u.int_in_range(0..=6)?;
     Ok(match u.int_in_range(0..=11)? {
@@ -215,7 +215,7 @@ pub(crate) fn item(u: &mut Unstructured<'_>, subnet: &Subnet, closing: u64) -> R
         2 => {
             let mut shown = subnet.shown(number, epoch.saturating_sub(1), seq, &entries(u)?);
             if u.ratio(1_u8, 4)? {
-                shown = WeightReveal { signer: hotkey(who(u)?), ..shown };
+                shown = WeightReveal { signer: hotkey(key_number(u)?), ..shown };
             }
             let signer = (0..8).find(|number| hotkey(*number) == shown.signer).unwrap_or(number);
             subnet.item(Body::WeightReveal(shown), &hot(signer))
@@ -236,7 +236,7 @@ pub(crate) fn item(u: &mut Unstructured<'_>, subnet: &Subnet, closing: u64) -> R
     })
 }
 
-fn epochs(u: &mut Unstructured<'_>, World { subnet, state }: &World) -> Result<()> {
+fn epochs(u: &mut Unstructured<'_>, Scenario { subnet, state }: &Scenario) -> Result<()> {
     let mut state = state.clone();
     for _ in 0..u.int_in_range(1..=3)? {
         let closing = state.next_epoch().get();
@@ -254,15 +254,18 @@ fn epochs(u: &mut Unstructured<'_>, World { subnet, state }: &World) -> Result<(
         items.reverse();
         items.extend(items.first().cloned());
         let again = run(&state, closing * 10_000, &items).map(|again| again.roots);
-        assert!(again.is_ok_and(|roots| roots == executed.roots), "the order of items counted");
+        assert!(
+            again.is_ok_and(|roots| roots == executed.roots),
+            "the result depends on item order"
+        );
         let cut = CutId::new([u8::try_from(closing).unwrap_or(0); 32]);
         let next = executed.into_state(cut);
         let read = State::from_rows(Arc::clone(&subnet.manifest), cut, &next.rows());
         match read {
-            Ok(read) => assert_eq!(read.root(), next.root(), "a state that reads back otherwise"),
-            Err(error) => panic!("a state that does not read back: {error}"),
+            Ok(read) => assert_eq!(read.root(), next.root(), "the state changed in a round trip"),
+            Err(error) => panic!("cannot decode the state's own rows: {error}"),
         }
-        assert!(!next.committee().is_empty(), "nobody is left to go on");
+        assert!(!next.committee().is_empty(), "the committee is empty");
         state = next;
     }
     Ok(())
@@ -270,7 +273,7 @@ fn epochs(u: &mut Unstructured<'_>, World { subnet, state }: &World) -> Result<(
 
 pub(super) fn execute(bytes: &[u8]) {
     // An error only means that the input ran out of bytes.
-    for world in [&*WORLD, &*REVISABLE, &*COMPETITION] {
-        let _ = epochs(&mut Unstructured::new(bytes), world);
+    for scenario in [&*BASE, &*REVISABLE, &*COMPETITION] {
+        let _ = epochs(&mut Unstructured::new(bytes), scenario);
     }
 }

@@ -8,14 +8,14 @@ mod disk;
 #[cfg(feature = "full")]
 mod evm;
 mod http;
+mod inclusion;
 mod ledger;
-mod life;
-mod lists;
+mod participant;
 pub(crate) mod sheet;
+mod stored_epochs;
 pub(crate) mod submission;
 pub(crate) mod subtensor;
 mod text;
-mod whole;
 mod wire;
 mod yuma;
 
@@ -75,11 +75,16 @@ pub const TARGETS: &[Target] = &[
     target!("multiaddress", "peer records, settings", wire::multiaddress, MIB),
     target!("gossip", "every topic, as the participant takes it", wire::gossip, DECODER),
     target!("certified_cuts", "answers to one who joins", wire::certified_cuts, 16 * MIB),
-    target!("participant", "a peer's messages, answers and silence", life::participant, 64 * MIB),
+    target!(
+        "participant",
+        "a peer's messages, answers and silence",
+        participant::participant,
+        64 * MIB
+    ),
     // Files.
     target!("agreement_log", "agreement-*.log", disk::agreement_log, DECODER),
     target!("agreement_log_edited", "agreement-*.log", disk::agreement_log_edited, DECODER),
-    target!("agreement_records", "agreement-*.log", life::agreement_records, 64 * MIB),
+    target!("agreement_records", "agreement-*.log", participant::agreement_records, 64 * MIB),
     target!("certificate_log", "certificates.log", disk::certificate_log, DECODER),
     target!("certificate_log_edited", "certificates.log", disk::certificate_log_edited, DECODER),
     target!("watermark", "watermark", disk::watermark, DECODER),
@@ -91,12 +96,17 @@ pub const TARGETS: &[Target] = &[
     target!(
         "directory_edited",
         "every file of a data directory",
-        whole::directory_edited,
+        stored_epochs::directory_edited,
         64 * MIB
     ),
     target!("old_directory", "a data directory of format 1", disk::old_directory, 16 * MIB),
-    target!("archive", "files of `ganglion db export`", whole::archive, 64 * MIB),
-    target!("archive_edited", "files of `ganglion db export`", whole::archive_edited, 64 * MIB),
+    target!("archive", "files of `ganglion db export`", stored_epochs::archive, 64 * MIB),
+    target!(
+        "archive_edited",
+        "files of `ganglion db export`",
+        stored_epochs::archive_edited,
+        64 * MIB
+    ),
     target!("signing_history", "`ganglion keys history import`", text::signing_history, DECODER),
     target!(
         "signing_history_edited",
@@ -147,5 +157,5 @@ pub const TARGETS: &[Target] = &[
     target!("yuma", "any state of a subnet, two implementations", yuma::agrees, 16 * MIB),
     target!("execute", "any items in a cut", ledger::execute, 64 * MIB),
     target!("sheet", "the sheet in a reveal, through the ledger", sheet::sheet, DECODER),
-    target!("inclusion", "any lists and cuts, a second opinion", lists::inclusion, 16 * MIB),
+    target!("inclusion", "any lists and cuts, a second opinion", inclusion::inclusion, 16 * MIB),
 ];

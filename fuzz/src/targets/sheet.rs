@@ -39,6 +39,11 @@ pub(super) fn sheet(bytes: &[u8]) {
     // Execution fails, and so panics here, unless the supply is conserved.
     let result = run.close(Vec::new(), Vec::new()).result;
     for row in &result.rows[..3] {
-        assert_eq!(row.marking.map(|one| one.factor), Some(u16::MAX), "uid {}", row.uid);
+        assert_eq!(
+            row.marking.map(|assessment| assessment.factor),
+            Some(u16::MAX),
+            "uid {}",
+            row.uid
+        );
     }
 }

@@ -59,7 +59,7 @@ pub(super) fn genesis_toml(bytes: &[u8]) {
 
 pub(super) fn config_toml(bytes: &[u8]) {
     let path = file("config.toml", bytes);
-    let dir = path.parent().expect("it is in a folder").to_owned();
+    let dir = path.parent().expect("the file has a parent").to_owned();
     let args = config::ConfigArgs { data_dir: Some(dir.clone()), ..Default::default() };
     if let Err(error) = config::resolve(&args, &Home::new(Some(dir)), &|_| None) {
         assert!(!error.to_string().is_empty());
@@ -175,7 +175,7 @@ pub(super) fn api_answer(bytes: &[u8]) {
     }
     read!(Status Ready Peer Metagraph EpochSummary EpochDetail Registration OpCheck OpStatus TaskAnswers
         TaskSample Score ErrorBody Stages StageRows ReplayReport SubmittedOp Account InForce Revisions AnchorFound AnchorEntry);
-    let _ = serde_json::from_slice::<Explanation>(bytes).map(|told| told.to_text());
+    let _ = serde_json::from_slice::<Explanation>(bytes).map(|explanation| explanation.to_text());
     let _ = serde_json::from_slice::<Ledger>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::rounds::Rounds>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::rounds::RoundsWithScores>(bytes);
@@ -231,8 +231,8 @@ pub(super) fn signing_history_edited(bytes: &[u8]) {
     let changed = edited(&written, u.take_rest());
     let Ok(text) = std::str::from_utf8(&changed) else { return };
     match HistoryFile::parse(text).and_then(|file| file.watermark(subnet, key.hotkey())) {
-        Ok(read) => assert_eq!(read, given, "a history that its hotkey did not sign"),
-        Err(error) => assert!(changed != written, "its own history is refused: {error}"),
+        Ok(read) => assert_eq!(read, given, "an altered watermark was accepted"),
+        Err(error) => assert!(changed != written, "an unedited file was rejected: {error}"),
     }
 }
 
@@ -269,9 +269,9 @@ pub(super) fn testnet_control(bytes: &[u8]) {
 /// parses them as values of the digits task.
 pub(super) fn task_values(bytes: &[u8]) {
     if let Some(line) = fuzzing::payload(bytes.to_vec()) {
-        assert!(!line.contains(['\n', '\r']), "a value that ends a line");
+        assert!(!line.contains(['\n', '\r']), "the value contains a line break");
         let value = |text: &[u8]| serde_json::from_slice::<serde_json::Value>(text).ok();
-        assert_eq!(value(line.as_bytes()), value(bytes), "a value that became another");
+        assert_eq!(value(line.as_bytes()), value(bytes), "the value changed");
     }
     if let Ok(input) = serde_json::from_slice::<TaskInput>(bytes) {
         let _ = input.image();

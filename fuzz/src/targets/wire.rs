@@ -86,13 +86,13 @@ pub(super) fn response(bytes: &[u8]) {
                 let _ = Item::from_proto(item);
             }
         }
-        Response::Snapshots(told) => {
-            for header in told.snapshots {
+        Response::Snapshots(response) => {
+            for header in response.snapshots {
                 let _ = Snapshot::from_proto(header);
             }
         }
-        Response::Forks(told) => {
-            for fork in told.forks {
+        Response::Forks(response) => {
+            for fork in response.forks {
                 let _ = Fork::from_proto(fork);
             }
         }
@@ -134,7 +134,7 @@ pub(super) fn gossip(bytes: &[u8]) {
 
 pub(crate) static CUTS: LazyLock<Vec<u8>> = LazyLock::new(|| {
     let certified = |step: &super::chain::Step| {
-        let before = state_after(step.bundle.cut.epoch.get() - 1).expect("it has epochs");
+        let before = state_after(step.bundle.cut.epoch.get() - 1).expect("the chain has epochs");
         let committee = snapshots::committee_of(&before);
         proto::CertifiedCut {
             cut: Some(step.bundle.cut.to_proto()),
@@ -150,12 +150,12 @@ pub(crate) static CUTS: LazyLock<Vec<u8>> = LazyLock::new(|| {
 pub(super) fn certified_cuts(bytes: &[u8]) {
     let Some((raw, rest)) = bytes.split_first() else { return };
     let bytes = if raw % 2 == 0 { rest.to_vec() } else { edited(&CUTS, rest) };
-    let Ok(told) = proto::Cuts::decode(&bytes[..]) else { return };
-    let genesis = state_after(0).expect("a sound manifest");
-    let passed = ganglion_persist::snapshots::join::follow_all(&genesis, told);
+    let Ok(response) = proto::Cuts::decode(&bytes[..]) else { return };
+    let genesis = state_after(0).expect("a valid manifest");
+    let passed = ganglion_persist::snapshots::join::follow_all(&genesis, response);
     let chain: Vec<CutId> = CHAIN.iter().map(|step| step.bundle.cut.id()).collect();
-    assert!(chain.starts_with(&passed), "cuts that nobody certified");
+    assert!(chain.starts_with(&passed), "uncertified cuts were accepted");
     if bytes == *CUTS {
-        assert_eq!(passed.len(), chain.len(), "true cuts were refused");
+        assert_eq!(passed.len(), chain.len(), "valid cuts were rejected");
     }
 }

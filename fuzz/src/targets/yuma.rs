@@ -35,12 +35,12 @@ fn rows(u: &mut Unstructured<'_>, n: u16) -> Result<Vec<SparseRow>> {
         .collect()
 }
 
-fn many<T>(
+fn vector<T>(
     u: &mut Unstructured<'_>,
     n: u16,
-    mut one: impl FnMut(&mut Unstructured<'_>) -> Result<T>,
+    mut draw: impl FnMut(&mut Unstructured<'_>) -> Result<T>,
 ) -> Result<Vec<T>> {
-    (0..n).map(|_| one(u)).collect()
+    (0..n).map(|_| draw(u)).collect()
 }
 
 fn parameters(u: &mut Unstructured<'_>) -> Result<Hyperparameters> {
@@ -67,12 +67,12 @@ fn parameters(u: &mut Unstructured<'_>) -> Result<Hyperparameters> {
 fn compare(u: &mut Unstructured<'_>) -> Result<()> {
     let n = u.int_in_range(0..=12)?;
     let parameters = parameters(u)?;
-    let blocks = many(u, n, number)?;
-    let registered = many(u, n, number)?;
-    let stake = many(u, n, number)?;
-    let fractions = if u.arbitrary()? { Some(many(u, n, |u| u.arbitrary())?) } else { None };
-    let permits = many(u, n, |u| u.arbitrary())?;
-    let commits = if u.ratio(1_u8, 4)? { Some(many(u, n, number)?) } else { None };
+    let blocks = vector(u, n, number)?;
+    let registered = vector(u, n, number)?;
+    let stake = vector(u, n, number)?;
+    let fractions = if u.arbitrary()? { Some(vector(u, n, |u| u.arbitrary())?) } else { None };
+    let permits = vector(u, n, |u| u.arbitrary())?;
+    let commits = if u.ratio(1_u8, 4)? { Some(vector(u, n, number)?) } else { None };
     let (weights, bonds) = (rows(u, n)?, rows(u, n)?);
     let input = EpochInput {
         n,
@@ -90,8 +90,8 @@ fn compare(u: &mut Unstructured<'_>) -> Result<()> {
         rao_emission: number(u)?,
         parameters,
     };
-    let (fast, plain) = (run(&input), reference::run(&input));
-    assert_eq!(fast, plain, "two implementations differ over {input:?}");
+    let (fast, expected) = (run(&input), reference::run(&input));
+    assert_eq!(fast, expected, "two implementations differ over {input:?}");
     Ok(())
 }
 

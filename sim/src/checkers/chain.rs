@@ -44,10 +44,10 @@ impl Chain {
         let (first, by) = self.cuts.entry(epoch).or_insert_with(|| (committed.cut.clone(), node));
         if *first != committed.cut {
             self.forked.get_or_insert(epoch);
-            let (one, other) = (wire::cut_id(first), wire::cut_id(&committed.cut));
+            let (known, other) = (wire::cut_id(first), wire::cut_id(&committed.cut));
             facts.push(format!(
                 "two cuts of epoch {epoch}: {} on node {by}, {} on node {node}",
-                wire::short(&one),
+                wire::short(&known),
                 wire::short(&other)
             ));
         }
@@ -72,8 +72,8 @@ impl Chain {
             return Some(format!("epoch {} holds a cut of epoch {}", committed.epoch, cut.epoch));
         }
         let (before, _) = self.cuts.get(&committed.epoch.checked_sub(1)?)?;
-        let held = cut.prev == wire::cut_id(before);
-        (!held).then(|| format!("the cut of epoch {} follows another one", committed.epoch))
+        let follows = cut.prev == wire::cut_id(before);
+        (!follows).then(|| format!("the cut of epoch {} follows another one", committed.epoch))
     }
 
     pub(crate) fn is_cut(&self, epoch: u64, cut: Option<&[u8]>) -> bool {
@@ -108,7 +108,7 @@ fn certificate(
         return Some("is of another cut".into());
     }
     let signers: BTreeSet<Key> =
-        certificate.signatures.iter().map(|one| wire::key(&one.signer)).collect();
+        certificate.signatures.iter().map(|signature| wire::key(&signature.signer)).collect();
     if signers.len() != certificate.signatures.len() {
         return Some("names a signer twice".into());
     }

@@ -30,12 +30,12 @@ type Slot = (Key, u64, u32, u32);
 #[derive(Debug, Default)]
 pub struct Justice {
     /// The nodes that received each vote, by slot and cut. Only open epochs are kept.
-    heard: BTreeMap<Slot, BTreeMap<Vec<u8>, BTreeSet<usize>>>,
+    received: BTreeMap<Slot, BTreeMap<Vec<u8>, BTreeSet<usize>>>,
     /// The highest round in which an honest member voted, for each open epoch.
     reached: BTreeMap<u64, u32>,
     /// Offenders with enough witnesses that are not yet slashed, each with the epoch of its
     /// offence.
-    guilty: BTreeMap<Key, u64>,
+    offenders: BTreeMap<Key, u64>,
     /// The number of witnessed offenders that were slashed.
     pub(crate) punished: u64,
 }
@@ -58,30 +58,30 @@ impl Justice {
         }
         let signer = wire::key(&vote.signer);
         let slot = (signer, body.epoch, body.round, body.r#type);
-        let cuts = self.heard.entry(slot).or_default();
+        let cuts = self.received.entry(slot).or_default();
         cuts.entry(body.cut.clone()).or_default().insert(node);
-        let mut heard = cuts.values();
-        let witnesses = heard.next().into_iter().flatten();
-        let rest: Vec<_> = heard.collect();
+        let mut received = cuts.values();
+        let witnesses = received.next().into_iter().flatten();
+        let rest: Vec<_> = received.collect();
         let both = witnesses.filter(|node| rest.iter().any(|nodes| nodes.contains(node)));
         if both.count() >= WITNESSES.min(all) {
-            self.guilty.entry(signer).or_insert(body.epoch);
+            self.offenders.entry(signer).or_insert(body.epoch);
         }
     }
 
     /// Returns the epoch by which all witnessed offenders must have left the committee.
     pub(crate) fn due(&self) -> u64 {
-        self.guilty.values().max().map_or(0, |epoch| epoch + WITHIN)
+        self.offenders.values().max().map_or(0, |epoch| epoch + WITHIN)
     }
 
     /// Returns a violation for each offender whose punishment is overdue after this certified
     /// epoch.
     pub(crate) fn committed(&mut self, epoch: u64, ledger: &Ledger) -> Vec<String> {
         // Keep this epoch, since other nodes may still be closing it.
-        self.heard.retain(|(_, of, _, _), _| *of >= epoch);
+        self.received.retain(|(_, of, _, _), _| *of >= epoch);
         self.reached.retain(|of, _| *of >= epoch);
         let next = ledger.committee(epoch + 1);
-        next.map_or_else(Vec::new, |next| self.late(epoch, next, |who| ledger.is_slashed(who)))
+        next.map_or_else(Vec::new, |next| self.late(epoch, next, |name| ledger.is_slashed(name)))
     }
 
     /// Returns a violation for each overdue offender that is unslashed or still in the `next`
@@ -92,15 +92,15 @@ impl Justice {
         next: &Stakes,
         is_slashed: impl Fn(&Key) -> bool,
     ) -> Vec<String> {
-        let known = self.guilty.len();
-        self.guilty.retain(|signer, _| next.contains_key(signer) || !is_slashed(signer));
-        self.punished += (known - self.guilty.len()) as u64;
-        let late = self.guilty.iter().filter(|(_, of)| *of + WITHIN <= epoch);
+        let known = self.offenders.len();
+        self.offenders.retain(|signer, _| next.contains_key(signer) || !is_slashed(signer));
+        self.punished += (known - self.offenders.len()) as u64;
+        let late = self.offenders.iter().filter(|(_, of)| *of + WITHIN <= epoch);
         late.map(|(signer, of)| {
-            let who = wire::short(signer);
+            let name = wire::short(signer);
             let kept =
                 if next.contains_key(signer) { "still has a seat" } else { "kept its stake" };
-            format!("{who} signed two votes in epoch {of} and {kept} after {epoch}")
+            format!("{name} signed two votes in epoch {of} and {kept} after {epoch}")
         })
         .collect()
     }

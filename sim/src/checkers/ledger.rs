@@ -132,8 +132,8 @@ impl Ledger {
         let mut facts: Vec<String> = self.root(committed).into_iter().collect();
         facts.extend(self.amounts(&before, committed));
         facts.extend(self.churn(&stakes));
-        facts.extend(self.seats());
-        facts.extend(self.repeatable(&due));
+        facts.extend(self.stale_rows());
+        facts.extend(self.replayable(&due));
         facts.extend(self.accounts(&committed.rows));
         facts
     }
@@ -169,7 +169,7 @@ impl Ledger {
     }
 
     /// Checks that no weight or bond of a uid survives from before its current holder registered.
-    fn seats(&self) -> Option<String> {
+    fn stale_rows(&self) -> Option<String> {
         let held: BTreeMap<u32, u64> =
             self.participants().map(|(uid, row)| (uid, row.registered_at)).collect();
         let old = |uid: &u32| held.get(uid).is_some_and(|at| *at < self.epoch || *at == 0);
@@ -208,13 +208,13 @@ impl Ledger {
 
     /// Checks that each due operation consumed its nonce even if it failed, so that it cannot be
     /// replayed.
-    fn repeatable(&self, due: &[(Vec<u8>, u64)]) -> Option<String> {
+    fn replayable(&self, due: &[(Vec<u8>, u64)]) -> Option<String> {
         let stays = |(signer, nonce): &&(Vec<u8>, u64)| {
             self.nonce(signer).is_some_and(|next| next <= *nonce)
         };
         let (signer, nonce) = due.iter().find(stays)?;
-        let (epoch, who) = (self.epoch, wire::short(signer));
-        Some(format!("epoch {epoch}: operation {nonce} of {who} can be executed again"))
+        let (epoch, name) = (self.epoch, wire::short(signer));
+        Some(format!("epoch {epoch}: operation {nonce} of {name} can be executed again"))
     }
 
     /// Checks that an account is removed exactly when its coldkey has no funds and no participant
@@ -325,5 +325,5 @@ fn supply(rows: &Rows) -> u128 {
     let balances = table(rows, ACCOUNTS).map(|(_, row)| balance(row));
     let stakes = table(rows, PARTICIPANTS).map(|(_, row)| stake(row));
     let waiting = table(rows, ENTERING).chain(table(rows, UNBONDING)).map(|(_, row)| amount(row));
-    balances.chain(stakes).chain(waiting).map(|one| u128::from(one.unwrap_or(u64::MAX))).sum()
+    balances.chain(stakes).chain(waiting).map(|amount| u128::from(amount.unwrap_or(u64::MAX))).sum()
 }

@@ -26,16 +26,14 @@
 //!
 //! Liveness is checked by [`crate::simulation`].
 
-#[cfg(test)]
-mod awake;
 pub mod chain;
 mod contest;
+pub(crate) mod durability;
 pub mod evidence;
 pub mod inclusion;
 pub mod justice;
 pub mod ledger;
 mod marking;
-pub(crate) mod medium;
 pub mod opening;
 mod params;
 pub(crate) mod relaunch;
@@ -44,6 +42,8 @@ pub(crate) mod rounds;
 pub(crate) mod seats;
 pub mod signatures;
 pub(crate) mod supplied;
+#[cfg(test)]
+mod tests;
 mod window;
 pub(crate) mod wire;
 
@@ -128,7 +128,7 @@ pub struct Checkers {
 }
 
 /// The maximum number of violations to keep. Usually only the first matters.
-const KEPT: usize = 32;
+const VIOLATIONS_MAX: usize = 32;
 
 impl Checkers {
     /// Creates the checkers for a run with these honest keys and genesis rows.
@@ -179,7 +179,7 @@ impl Checkers {
     }
 
     pub(crate) fn report(&mut self, checker: &'static str, facts: impl Into<String>) {
-        if self.found.len() < KEPT {
+        if self.found.len() < VIOLATIONS_MAX {
             self.found.push(Violation { checker, facts: facts.into() });
         }
     }
@@ -224,14 +224,14 @@ impl Checkers {
     }
 
     /// Records that every honest node has made progress since the faults stopped.
-    pub(crate) fn fair(&mut self) {
-        self.opening.fair();
+    pub(crate) fn mark_fault_free(&mut self) {
+        self.opening.mark_fault_free();
     }
 
     /// Returns the epoch and signer of a weight commit that an honest node sent and no cut contains
     /// yet.
-    pub(crate) fn under_way(&self) -> Option<(u64, Key)> {
-        self.opening.under_way()
+    pub(crate) fn uncertified_commit(&self) -> Option<(u64, Key)> {
+        self.opening.uncertified_commit()
     }
 
     /// Returns the extra epochs allowed for a weight reveal.
@@ -264,21 +264,21 @@ impl Checkers {
     }
 
     /// Returns the keys that sent conflicting votes or proposals in an epoch.
-    pub(crate) fn contradictors(&self, epoch: u64) -> BTreeSet<Key> {
-        self.signatures.contradictors(epoch)
+    pub(crate) fn equivocators(&self, epoch: u64) -> BTreeSet<Key> {
+        self.signatures.equivocators(epoch)
     }
 
     /// Returns the stake that provably equivocated in an epoch, and the committee's total stake.
-    pub(crate) fn named(&self, epoch: u64) -> (u64, u64) {
+    pub(crate) fn equivocating_stake(&self, epoch: u64) -> (u64, u64) {
         let Some(stakes) = self.ledger.committee(epoch) else { return (0, 0) };
-        (stake_of(stakes, &self.contradictors(epoch)), stakes.values().sum())
+        (stake_of(stakes, &self.equivocators(epoch)), stakes.values().sum())
     }
 
     /// Checks an outgoing agreement message.
     ///
     /// Checkers verify no signatures. A message with an honest signer from a Byzantine sender is
     /// either a duplicate or a forgery, so it is ignored.
-    pub(crate) fn said(&mut self, bytes: &[u8], honest: bool) {
+    pub(crate) fn on_sent(&mut self, bytes: &[u8], honest: bool) {
         let Some(message) = wire::message(bytes) else { return };
         self.message(&message, honest);
     }
@@ -293,7 +293,7 @@ impl Checkers {
             Message::Vote(vote) if self.is_honest(&vote.signer) => self.justice.honest_vote(vote),
             _ => {}
         }
-        let facts = self.signatures.said(message, &self.honest);
+        let facts = self.signatures.on_sent(message, &self.honest);
         if let Message::List(item) = message {
             self.inclusion.list(item);
             self.windows.list(item);
@@ -302,17 +302,17 @@ impl Checkers {
     }
 
     /// Checks that an honest node does not publish its inclusion list too early.
-    pub(crate) fn publishes(&mut self, node: usize, bytes: &[u8]) {
+    pub(crate) fn check_list_timing(&mut self, node: usize, bytes: &[u8]) {
         let Some(message) = wire::message(bytes).filter(|_| self.safety) else { return };
         let stakes = |epoch| self.ledger.committee(epoch).cloned();
-        if let Some(facts) = self.windows.leaves(node, &message, self.now, stakes) {
+        if let Some(facts) = self.windows.check_outgoing(node, &message, self.now, stakes) {
             self.report("window", facts);
         }
     }
 
     /// Checks the votes that a process sent while handling one event. Call this after each event.
-    pub(crate) fn settle(&mut self) {
-        let facts = self.signatures.settle(&self.ledger);
+    pub(crate) fn check_pending_votes(&mut self) {
+        let facts = self.signatures.check_pending_votes(&self.ledger);
         self.extend("signatures", facts);
     }
 
@@ -358,8 +358,8 @@ impl Checkers {
             Note::Early(facts) => self.report("medium", format!("node {node}: {facts}")),
             // Once the subnet is forked, each half rightly refuses what the other one certified.
             Note::Blamed(key, why) if self.honest.contains(key) && self.forked().is_none() => {
-                let who = wire::short(key);
-                self.report("blame", format!("node {node} blames honest {who} for {why}"));
+                let name = wire::short(key);
+                self.report("blame", format!("node {node} blames honest {name} for {why}"));
             }
             _ => {}
         }
@@ -419,7 +419,7 @@ impl Checkers {
 
     /// Checks that honest nodes agree on whether a Byzantine message is valid. Otherwise one would
     /// forward it and be penalized by another.
-    pub(crate) fn judges(&mut self, node: usize, bytes: &[u8], accepts: bool) {
+    pub(crate) fn check_verdict(&mut self, node: usize, bytes: &[u8], accepts: bool) {
         let (by, first) = *self.verdicts.entry(bytes.to_vec()).or_insert((node, accepts));
         if first != accepts && self.safety {
             let what = wire::short(blake3::hash(bytes).as_bytes());
@@ -430,18 +430,18 @@ impl Checkers {
     }
 
     /// Checks that an honest node's store has every cut from epoch `from`, and all items from epoch
-    /// `whole`.
-    pub(crate) fn holds(
+    /// `items_from`.
+    pub(crate) fn check_stored(
         &mut self,
         node: usize,
-        (from, whole): (u64, u64),
+        (from, items_from): (u64, u64),
         held: impl Iterator<Item = (u64, Option<Vec<u8>>, bool)>,
     ) {
         for (epoch, cut, has_items) in held.filter(|(epoch, ..)| *epoch >= from) {
             if !self.chain.is_cut(epoch, cut.as_deref()) {
                 self.report("chain", format!("node {node} does not hold the cut of epoch {epoch}"));
             }
-            if epoch >= whole && !has_items {
+            if epoch >= items_from && !has_items {
                 self.report("chain", format!("node {node} has lost the items of epoch {epoch}"));
             }
         }
@@ -453,8 +453,9 @@ impl Checkers {
     /// whether the restart recovered such an epoch.
     pub(crate) fn restarted(&mut self, node: usize, epoch: u64, head: Key) -> bool {
         let attempted = self.attempted.remove(&node).unwrap_or_default();
-        let stored =
-            attempted.iter().position(|one| one.epoch == epoch && wire::cut_id(&one.cut) == head);
+        let stored = attempted
+            .iter()
+            .position(|attempt| attempt.epoch == epoch && wire::cut_id(&attempt.cut) == head);
         for committed in attempted.iter().take(stored.map_or(0, |last| last + 1)) {
             self.committed(node, committed);
         }
@@ -466,8 +467,8 @@ impl Checkers {
 }
 
 /// Inserts a value and returns whether it is new, cloning it only in that case.
-fn is_new<T: Clone + Eq + Hash>(seen: &mut HashSet<T>, thing: &T) -> bool {
-    !seen.contains(thing) && seen.insert(thing.clone())
+fn is_new<T: Clone + Eq + Hash>(seen: &mut HashSet<T>, value: &T) -> bool {
+    !seen.contains(value) && seen.insert(value.clone())
 }
 
 /// The item kind of weight reveals.

@@ -31,7 +31,7 @@ pub struct Opening {
     /// The last checked epoch.
     last: u64,
     /// The first epoch that is free of faults from start to end.
-    fair: Option<u64>,
+    fault_free_from: Option<u64>,
     /// The number of commits that were revealed in fault-free epochs.
     pub(crate) opened: u64,
 }
@@ -42,22 +42,22 @@ impl Opening {
         let item = proto::Item::decode(bytes).ok().filter(|item| item.kind == COMMIT);
         let commit = item.and_then(|item| proto::WeightCommit::decode(item.body.as_slice()).ok());
         let Some(proto::WeightCommit { epoch, signer, commitment, .. }) = commit else { return };
-        let place = (epoch, wire::key(&signer));
-        self.sent = self.sent.max(Some(place));
-        if *self.commitments.entry(place).or_insert_with(|| commitment.clone()) != commitment {
-            self.changed.insert(place);
+        let slot = (epoch, wire::key(&signer));
+        self.sent = self.sent.max(Some(slot));
+        if *self.commitments.entry(slot).or_insert_with(|| commitment.clone()) != commitment {
+            self.changed.insert(slot);
         }
     }
 
     /// Returns the epoch and signer of the newest commit, if its epoch is not yet certified.
-    pub(crate) fn under_way(&self) -> Option<(u64, Key)> {
+    pub(crate) fn uncertified_commit(&self) -> Option<(u64, Key)> {
         self.sent.filter(|(epoch, _)| *epoch > self.last)
     }
 
     /// Records that every honest node has made progress since the faults stopped.
-    pub(crate) fn fair(&mut self) {
+    pub(crate) fn mark_fault_free(&mut self) {
         // Skip the next epoch, which has already begun on some nodes.
-        self.fair.get_or_insert(self.last + 2);
+        self.fault_free_from.get_or_insert(self.last + 2);
     }
 
     pub(crate) fn committed(
@@ -71,7 +71,8 @@ impl Opening {
             return Vec::new();
         }
         self.last = epoch;
-        let is_fair = self.fair.is_some_and(|fair| epoch >= fair);
+        let is_fault_free =
+            self.fault_free_from.is_some_and(|fault_free_from| epoch >= fault_free_from);
         for item in committed.items.iter().filter_map(|item| proto::Item::decode(&**item).ok()) {
             let body = item.body.as_slice();
             if let (COMMIT, Ok(commit)) = (item.kind, proto::WeightCommit::decode(body)) {
@@ -82,7 +83,7 @@ impl Opening {
             }
             if let (REVEAL, Ok(reveal)) = (item.kind, proto::WeightReveal::decode(body)) {
                 let known = self.open.remove(&(reveal.epoch, wire::key(&reveal.committer)));
-                self.opened += u64::from(known && is_fair);
+                self.opened += u64::from(known && is_fault_free);
             }
         }
         // A commit of epoch `c` must be revealed by cut `c + 1 + reveal_grace`.
@@ -98,9 +99,9 @@ impl Opening {
         for (of, signer) in expired {
             self.open.remove(&(of, signer));
             // A signer that left or became a miner has no reason to reveal.
-            if is_fair && ledger.is_validator(&signer) {
-                let who = wire::short(&signer);
-                facts.push(format!("{who} never opened its commit of epoch {of}"));
+            if is_fault_free && ledger.is_validator(&signer) {
+                let name = wire::short(&signer);
+                facts.push(format!("{name} never opened its commit of epoch {of}"));
             }
         }
         facts

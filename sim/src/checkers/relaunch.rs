@@ -24,7 +24,7 @@ const DROPPED: [u8; 5] = [4, 5, 6, 13, 15];
 type Hotkeys = BTreeSet<Vec<u8>>;
 /// Identifies an amount by table, release epoch, hotkey and coldkey. An owner's own stake uses the
 /// number of the participants table.
-type Place = (u8, u64, Vec<u8>, Vec<u8>);
+type AmountKey = (u8, u64, Vec<u8>, Vec<u8>);
 
 fn decode<T: Message + Default>(bytes: &[u8]) -> T {
     T::decode(bytes).unwrap_or_default()
@@ -38,11 +38,11 @@ pub(crate) fn check(
     successor: &Rows,
 ) -> Result<(), String> {
     let (expected, found) = (carried_amounts(parent, epoch, without), amounts(successor));
-    let differs = |place: &&Place| expected.get(*place) != found.get(*place);
-    if let Some(place) = expected.keys().chain(found.keys()).find(differs) {
-        let (number, who) = (place.0, wire::short(&place.3));
-        let (found, expected) = (found.get(place), expected.get(place));
-        return Err(format!("{who} has {found:?} in table {number}, not {expected:?}"));
+    let differs = |amount_key: &&AmountKey| expected.get(*amount_key) != found.get(*amount_key);
+    if let Some(amount_key) = expected.keys().chain(found.keys()).find(differs) {
+        let (number, name) = (amount_key.0, wire::short(&amount_key.3));
+        let (found, expected) = (found.get(amount_key), expected.get(amount_key));
+        return Err(format!("{name} has {found:?} in table {number}, not {expected:?}"));
     }
     let is_empty = |number: &u8| table(successor, *number).next().is_none();
     let chain: proto::ChainRow = decode(&successor[&(CHAIN, Vec::new())]);
@@ -62,12 +62,13 @@ fn participants(rows: &Rows) -> BTreeMap<&[u8], proto::ParticipantRow> {
 }
 
 /// Collects every nonzero amount in a state.
-fn amounts(rows: &Rows) -> BTreeMap<Place, u64> {
+fn amounts(rows: &Rows) -> BTreeMap<AmountKey, u64> {
     let participants = participants(rows);
-    let own =
-        |one: &proto::ParticipantRow| (PARTICIPANTS, 0, one.hotkey.clone(), one.coldkey.clone());
-    let mut all: BTreeMap<Place, u64> =
-        participants.values().map(|one| (own(one), one.stake)).collect();
+    let own = |participant: &proto::ParticipantRow| {
+        (PARTICIPANTS, 0, participant.hotkey.clone(), participant.coldkey.clone())
+    };
+    let mut all: BTreeMap<AmountKey, u64> =
+        participants.values().map(|participant| (own(participant), participant.stake)).collect();
     for (coldkey, row) in table(rows, ACCOUNTS) {
         all.insert(
             (ACCOUNTS, 0, Vec::new(), coldkey.clone()),
@@ -94,28 +95,28 @@ fn amounts(rows: &Rows) -> BTreeMap<Place, u64> {
 }
 
 /// Computes the amounts that the successor must have.
-fn carried_amounts(parent: &Rows, epoch: u64, without: &Hotkeys) -> BTreeMap<Place, u64> {
+fn carried_amounts(parent: &Rows, epoch: u64, without: &Hotkeys) -> BTreeMap<AmountKey, u64> {
     let parameters: proto::ParametersRow = decode(&parent[&(PARAMETERS, Vec::new())]);
     let wait = parameters.hyperparameters.unwrap_or_default().unbonding_epochs;
     let mut carried = BTreeMap::new();
     for ((number, release, hotkey, coldkey), amount) in amounts(parent) {
-        let place = match number {
+        let amount_key = match number {
             UNBONDING => (UNBONDING, release - epoch, hotkey, coldkey),
             _ if !without.contains(&hotkey) => (number, 0, hotkey, coldkey),
             LEAVING => continue,
             PARTICIPANTS | DELEGATIONS if wait > 0 => (UNBONDING, wait, hotkey, coldkey),
             _ => (ACCOUNTS, 0, Vec::new(), coldkey),
         };
-        *carried.entry(place).or_default() += amount;
+        *carried.entry(amount_key).or_default() += amount;
     }
     carried
 }
 
 /// Returns the participant fields that a relaunch preserves, by uid.
 fn members(rows: &Rows, without: &Hotkeys) -> Vec<(Vec<u8>, proto::ParticipantRow)> {
-    let kept = participants(rows).into_iter().map(|(uid, one)| {
-        let permit = one.permit && !without.contains(&one.hotkey);
-        let proto::ParticipantRow { hotkey, coldkey, role, take, .. } = one;
+    let kept = participants(rows).into_iter().map(|(uid, participant)| {
+        let permit = participant.permit && !without.contains(&participant.hotkey);
+        let proto::ParticipantRow { hotkey, coldkey, role, take, .. } = participant;
         (
             uid.to_vec(),
             proto::ParticipantRow { hotkey, coldkey, role, take, permit, ..Default::default() },
@@ -134,7 +135,7 @@ fn optional(rows: &Rows, without: &Hotkeys) -> BTreeMap<Vec<u8>, Vec<u8>> {
                 lead.leader
                     .iter_mut()
                     .chain(&mut lead.former)
-                    .for_each(|one| (one.since, one.until) = (0, 0));
+                    .for_each(|reign| (reign.since, reign.until) = (0, 0));
                 (lead.streaks, lead.incentives, lead.evaluated) = Default::default();
                 (lead.score, lead.outages) = Default::default();
                 lead.encode_to_vec()

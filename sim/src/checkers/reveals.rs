@@ -34,26 +34,26 @@ impl Reveals {
         let items: Vec<proto::Item> =
             items.filter_map(|item| proto::Item::decode(item.as_slice()).ok()).collect();
         let of = |kind| items.iter().filter(move |item| item.kind == kind);
-        let shown =
+        let reveals =
             of(REVEAL).filter_map(|item| proto::WeightReveal::decode(item.body.as_slice()).ok());
-        let wrong = shown.filter(|reveal| !self.opens(reveal)).map(|reveal| {
-            let (row, who) = (reveal.epoch, wire::short(&reveal.committer));
-            format!("epoch {epoch} shows a row of epoch {row} that {who} did not commit to")
+        let wrong = reveals.filter(|reveal| !self.opens(reveal)).map(|reveal| {
+            let (row, name) = (reveal.epoch, wire::short(&reveal.committer));
+            format!("epoch {epoch} shows a row of epoch {row} that {name} did not commit to")
         });
         let facts = wrong.collect();
         for item in of(COMMIT) {
             let Ok(commit) = proto::WeightCommit::decode(item.body.as_slice()) else { continue };
-            let place = (wire::key(&commit.signer), commit.mechid, commit.epoch);
-            let said = (commit.seq, wire::key(&commit.commitment));
-            let held = self.commits.entry(place).or_insert(said);
-            *held = said.max(*held);
+            let slot = (wire::key(&commit.signer), commit.mechid, commit.epoch);
+            let new = (commit.seq, wire::key(&commit.commitment));
+            let latest = self.commits.entry(slot).or_insert(new);
+            *latest = new.max(*latest);
         }
         facts
     }
 
     fn opens(&self, reveal: &proto::WeightReveal) -> bool {
-        let place = (wire::key(&reveal.committer), reveal.mechid, reveal.epoch);
-        let commit = self.commits.get(&place);
+        let slot = (wire::key(&reveal.committer), reveal.mechid, reveal.epoch);
+        let commit = self.commits.get(&slot);
         commit.is_some_and(|(_, commitment)| *commitment == commitment_of(&self.subnet, reveal))
     }
 }

@@ -78,8 +78,8 @@ pub(crate) struct Rounds {
     pub(crate) counted: (u64, u64),
 }
 
-fn require(holds: bool, facts: impl FnOnce() -> String) -> Result<(), String> {
-    if holds { Ok(()) } else { Err(facts()) }
+fn require(condition: bool, facts: impl FnOnce() -> String) -> Result<(), String> {
+    if condition { Ok(()) } else { Err(facts()) }
 }
 
 impl Rounds {
@@ -131,7 +131,8 @@ impl Rounds {
             self.batches.insert(wire::item_id(&item), wire::key(&batch.signer));
         }
         let outputs = proto::OutputBatch::decode(item.body.as_slice()).ok();
-        let outputs = outputs.filter(|one| item.kind == OUTPUT_BATCH && one.signer == by.key)?;
+        let outputs =
+            outputs.filter(|batch| item.kind == OUTPUT_BATCH && batch.signer == by.key)?;
         for answers in &outputs.batches {
             if let Some(validator) = self.batches.get(&wire::key(&answers.batch))
                 && let [proto::Payload { source: Some(Source::Bundle(bundle)) }] = &*answers.outputs
@@ -197,7 +198,9 @@ impl Round {
             let average = if average >> 63 == 0 { average } else { 0 };
             all += average;
             let miner = wire::key(miner);
-            if answered.contains_key(&miner) || self.fetches.values().any(|one| *one == miner) {
+            if answered.contains_key(&miner)
+                || self.fetches.values().any(|fetched| *fetched == miner)
+            {
                 held += average;
             }
         }

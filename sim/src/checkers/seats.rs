@@ -39,12 +39,12 @@ struct View {
     participants: BTreeMap<(Vec<u8>, u64), proto::ParticipantRow>,
 }
 
-fn is_staked(one: &proto::ParticipantRow) -> bool {
-    one.role == VALIDATOR && one.stake > 0
+fn is_staked(row: &proto::ParticipantRow) -> bool {
+    row.role == VALIDATOR && row.stake > 0
 }
 
-fn is_member(one: &proto::ParticipantRow) -> bool {
-    one.permit && is_staked(one)
+fn is_member(row: &proto::ParticipantRow) -> bool {
+    row.permit && is_staked(row)
 }
 
 impl View {
@@ -63,7 +63,7 @@ impl View {
     }
 
     fn committee_stake(&self) -> u64 {
-        self.participants.values().filter(|one| is_member(one)).map(|one| one.stake).sum()
+        self.participants.values().filter(|row| is_member(row)).map(|row| row.stake).sum()
     }
 }
 
@@ -71,7 +71,7 @@ impl View {
 #[derive(Clone, Copy, Debug, Default)]
 struct Presence {
     /// The epoch from which absence is counted, usually that of the last heartbeat.
-    heard: Option<u64>,
+    last_heartbeat: Option<u64>,
     /// The number of certificates that the participant signed since its heartbeat was due.
     signed: u64,
     is_founder: bool,
@@ -88,28 +88,30 @@ pub(crate) struct Seats {
 impl Seats {
     pub(crate) fn new(genesis: &Rows) -> Self {
         let view = View::of(genesis);
-        let founders = view.participants.iter().filter(|(_, one)| is_member(one));
-        let founder = Presence { heard: Some(0), signed: 0, is_founder: true };
+        let founders = view.participants.iter().filter(|(_, row)| is_member(row));
+        let founder = Presence { last_heartbeat: Some(0), signed: 0, is_founder: true };
         let presence = founders.map(|(id, _)| (id.clone(), founder)).collect();
         Self { epoch: 0, view, presence, events: Contests::default() }
     }
 
     fn find(&self, hotkey: &Key) -> Option<(&proto::ParticipantRow, Presence)> {
-        let (id, one) = self.view.participants.iter().find(|(_, one)| one.hotkey == hotkey)?;
-        Some((one, self.presence.get(id).copied().unwrap_or_default()))
+        let (id, row) = self.view.participants.iter().find(|(_, row)| row.hotkey == hotkey)?;
+        Some((row, self.presence.get(id).copied().unwrap_or_default()))
     }
 
     /// Returns the epoch of a hotkey's last heartbeat.
-    pub(crate) fn heard(&self, hotkey: &Key) -> u64 {
-        self.find(hotkey).and_then(|(_, presence)| presence.heard).unwrap_or(0)
+    pub(crate) fn last_heartbeat(&self, hotkey: &Key) -> u64 {
+        self.find(hotkey).and_then(|(_, presence)| presence.last_heartbeat).unwrap_or(0)
     }
 
     /// Whether a validator with stake needs a heartbeat before it can have a permit.
     pub(crate) fn is_unseated(&self, hotkey: &Key) -> bool {
         let period = u64::from(self.view.committee().absence_epochs);
-        self.find(hotkey).is_some_and(|(one, presence)| {
-            let is_overdue = presence.heard.is_none_or(|heard| heard + period <= self.epoch);
-            period > 0 && is_staked(one) && !one.permit && is_overdue
+        self.find(hotkey).is_some_and(|(row, presence)| {
+            let is_overdue = presence
+                .last_heartbeat
+                .is_none_or(|last_heartbeat| last_heartbeat + period <= self.epoch);
+            period > 0 && is_staked(row) && !row.permit && is_overdue
         })
     }
 
@@ -125,34 +127,38 @@ impl Seats {
         }
         self.epoch = committed.epoch;
         let before = std::mem::replace(&mut self.view, View::of(rows));
-        self.listen(&before, committed);
+        self.record_heartbeats(&before, committed);
         let mut facts = self.absence(&before, honest);
         facts.extend(self.entry(&before));
         facts.extend(self.halving(&before));
         if before.committee().absence_epochs != self.view.committee().absence_epochs {
-            for (id, _) in self.view.participants.iter().filter(|(_, one)| one.permit) {
+            for (id, _) in self.view.participants.iter().filter(|(_, row)| row.permit) {
                 let presence = self.presence.entry(id.clone()).or_default();
-                (presence.heard, presence.signed) = (Some(self.epoch), 0);
+                (presence.last_heartbeat, presence.signed) = (Some(self.epoch), 0);
             }
         }
         facts.into_iter().map(|facts| format!("epoch {}: {facts}", self.epoch)).collect()
     }
 
-    fn listen(&mut self, before: &View, committed: &Committed) {
+    fn record_heartbeats(&mut self, before: &View, committed: &Committed) {
         let items = committed.items.iter().map(|item| proto::Item::decode(item.as_slice()));
-        let heard: BTreeSet<Key> = items.filter_map(|item| heartbeat_of(&item.ok()?)).collect();
+        let last_heartbeat: BTreeSet<Key> =
+            items.filter_map(|item| heartbeat_of(&item.ok()?)).collect();
         let certificate = proto::Certificate::decode(committed.certificate.as_slice());
         let signatures = certificate.unwrap_or_default().signatures;
         let interval = u64::from(before.committee().absence_epochs.div_ceil(4));
-        for (id, one) in &before.participants {
+        for (id, row) in &before.participants {
             let presence = self.presence.entry(id.clone()).or_default();
             // Genesis counts as a first heartbeat only until the validator loses its permit.
-            presence.heard = presence.heard.filter(|heard| *heard > 0 || one.permit);
-            let is_due = presence.heard.is_some_and(|heard| heard + interval <= self.epoch);
+            presence.last_heartbeat =
+                presence.last_heartbeat.filter(|last_heartbeat| *last_heartbeat > 0 || row.permit);
+            let is_due = presence
+                .last_heartbeat
+                .is_some_and(|last_heartbeat| last_heartbeat + interval <= self.epoch);
             presence.signed +=
-                u64::from(is_due && signatures.iter().any(|by| by.signer == one.hotkey));
-            if heard.contains(&wire::key(&one.hotkey)) {
-                (presence.heard, presence.signed) = (Some(self.epoch), 0);
+                u64::from(is_due && signatures.iter().any(|by| by.signer == row.hotkey));
+            if last_heartbeat.contains(&wire::key(&row.hotkey)) {
+                (presence.last_heartbeat, presence.signed) = (Some(self.epoch), 0);
                 self.events.count("heartbeats", 1);
             }
         }
@@ -160,30 +166,32 @@ impl Seats {
 
     fn absence(&mut self, before: &View, honest: &BTreeSet<Key>) -> Vec<String> {
         let period = u64::from(before.committee().absence_epochs);
-        let staked = before.participants.values().filter(|one| is_staked(one)).count();
-        let has_room = staked <= before.rules.max_validators as usize;
+        let staked = before.participants.values().filter(|row| is_staked(row)).count();
+        let has_capacity = staked <= before.rules.max_validators as usize;
         let (mut facts, mut unseated, mut spared) = (Vec::new(), 0, Vec::new());
-        for (id, was) in before.participants.iter().filter(|(_, one)| period > 0 && is_staked(one))
+        for (id, was) in before.participants.iter().filter(|(_, row)| period > 0 && is_staked(row))
         {
             let Some(now) = self.view.participants.get(id).filter(|now| is_staked(now)) else {
                 continue;
             };
-            let (presence, who) = (self.presence[id], wire::short(&was.hotkey));
-            let is_overdue = presence.heard.is_none_or(|heard| heard + period <= self.epoch);
+            let (presence, name) = (self.presence[id], wire::short(&was.hotkey));
+            let is_overdue = presence
+                .last_heartbeat
+                .is_none_or(|last_heartbeat| last_heartbeat + period <= self.epoch);
             match (was.permit, now.permit, is_overdue) {
                 (true, false, true) => {
                     unseated += was.stake;
                     self.events.count("validators unseated", 1);
                     if presence.signed >= CONNECTED && honest.contains(&wire::key(&was.hotkey)) {
-                        facts.push(format!("{who} is unseated, although it is connected"));
+                        facts.push(format!("{name} is unseated, although it is connected"));
                     }
                 }
-                (true, true, true) => spared.push((was.stake, who)),
-                (false, true, true) => facts.push(format!("{who} is seated without a heartbeat")),
+                (true, true, true) => spared.push((was.stake, name)),
+                (false, true, true) => facts.push(format!("{name} is seated without a heartbeat")),
                 (false, true, false) => self.events.count("validators seated", 1),
                 // Compare nonces, since switching to miner and back in one cut also ends a permit.
-                (_, false, false) if has_room && was.nonce == now.nonce => {
-                    facts.push(format!("{who} is heard, but unseated"))
+                (_, false, false) if has_capacity && was.nonce == now.nonce => {
+                    facts.push(format!("{name} is heard, but unseated"))
                 }
                 _ => {}
             }
@@ -191,10 +199,10 @@ impl Seats {
         // Skip this check if members left or were slashed, since their stake also counts against
         // the limit on unseating.
         let stay = |id| self.view.participants.get(id).is_some_and(is_staked);
-        if before.participants.iter().all(|(id, one)| !is_member(one) || stay(id)) {
+        if before.participants.iter().all(|(id, row)| !is_member(row) || stay(id)) {
             let fits = |stake: u64| (unseated + stake) * 3 < before.committee_stake();
             let kept = spared.into_iter().filter(|(stake, _)| fits(*stake));
-            facts.extend(kept.map(|(_, who)| format!("{who} is absent, but keeps its seat")));
+            facts.extend(kept.map(|(_, name)| format!("{name} is absent, but keeps its seat")));
         }
         facts
     }
@@ -204,14 +212,15 @@ impl Seats {
     fn entry(&mut self, before: &View) -> Vec<String> {
         let mut facts = Vec::new();
         for (id, now) in self.view.participants.iter().filter(|_| before.committee().entry_limit) {
-            let was = before.participants.get(id).map_or(0, |one| one.stake);
-            if now.stake <= was || self.presence.get(id).is_some_and(|one| one.is_founder) {
+            let was = before.participants.get(id).map_or(0, |row| row.stake);
+            if now.stake <= was || self.presence.get(id).is_some_and(|presence| presence.is_founder)
+            {
                 continue;
             }
-            let seated = |other| self.view.participants.get(other).is_some_and(|one| one.permit);
+            let seated = |other| self.view.participants.get(other).is_some_and(|row| row.permit);
             let others =
                 before.participants.iter().filter(|(other, _)| *other != id && seated(*other));
-            let others: u64 = others.map(|(_, one)| one.stake).sum();
+            let others: u64 = others.map(|(_, row)| row.stake).sum();
             self.events.count("newcomers' stake entered", 1);
             self.events.count("newcomers at the limit", usize::from(now.stake * 2 + 2 >= others));
             if now.stake * 2 >= others {

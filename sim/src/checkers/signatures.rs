@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use ganglion_types::proto::{self, agreement_message::Message};
 use prost::Message as _;
 
+use super::durability::numbered;
 use super::ledger::Ledger;
-use super::medium::numbered;
 use super::{Key, is_quorum, stake_of, wire};
 
 const PREVOTE: u32 = 1;
@@ -44,7 +44,7 @@ impl Signatures {
 
     /// Returns the keys that signed two votes for one slot, or two proposals for one round, in an
     /// epoch.
-    pub(crate) fn contradictors(&self, epoch: u64) -> BTreeSet<Key> {
+    pub(crate) fn equivocators(&self, epoch: u64) -> BTreeSet<Key> {
         let voters = self.votes.iter().filter(|(_, slots)| {
             slots.range((epoch, 0, 0)..(epoch + 1, 0, 0)).any(|(_, cuts)| cuts.len() > 1)
         });
@@ -53,22 +53,22 @@ impl Signatures {
         voters.map(|(key, _)| *key).chain(proposers.map(|((key, _, _), _)| *key)).collect()
     }
 
-    pub(crate) fn said(&mut self, message: &Message, honest: &BTreeSet<Key>) -> Vec<String> {
+    pub(crate) fn on_sent(&mut self, message: &Message, honest: &BTreeSet<Key>) -> Vec<String> {
         match message {
             Message::Vote(vote) => self.vote(vote, honest),
             Message::Proposal(proposal) => self.proposal(proposal, honest).into_iter().collect(),
             Message::List(item) => self.list(item, honest).into_iter().collect(),
             Message::Polka(polka) => {
                 let slot = (polka.epoch, polka.round, PREVOTE);
-                let signers = polka.signatures.iter().map(|one| &one.signer);
-                self.carried(slot, &polka.cut, signers, honest);
+                let signers = polka.signatures.iter().map(|signature| &signature.signer);
+                self.record_certified_votes(slot, &polka.cut, signers, honest);
                 Vec::new()
             }
             Message::RoundCertificate(certificate) => {
                 for vote in &certificate.votes {
                     let Some(body) = &vote.body else { continue };
                     let slot = (body.epoch, body.round, body.r#type);
-                    self.carried(slot, &body.cut, [&vote.signer], honest);
+                    self.record_certified_votes(slot, &body.cut, [&vote.signer], honest);
                 }
                 Vec::new()
             }
@@ -77,7 +77,7 @@ impl Signatures {
 
     /// Records the Byzantine votes in a certificate, which may have been sent only to the node that
     /// built it. Honest votes are always seen directly first.
-    fn carried<'a>(
+    fn record_certified_votes<'a>(
         &mut self,
         slot: Slot,
         cut: &[u8],
@@ -91,7 +91,7 @@ impl Signatures {
 
     /// Checks the pending votes against the locking rules. This runs at the end of an event, during
     /// which a node may send a precommit before the prevote that justifies it.
-    pub(crate) fn settle(&mut self, ledger: &Ledger) -> Vec<String> {
+    pub(crate) fn check_pending_votes(&mut self, ledger: &Ledger) -> Vec<String> {
         let waiting = std::mem::take(&mut self.waiting);
         let judged = waiting.iter().filter_map(|(signer, slot, cut)| {
             let why = self.lock(signer, *slot, cut, ledger)?;
@@ -114,14 +114,14 @@ impl Signatures {
             return Vec::new();
         }
         if slot.2 == PREVOTE {
-            self.counts(&signer, slot);
+            self.count_locked_prevote(&signer, slot);
         }
         let mut facts = Vec::new();
         if twice {
-            let who = wire::short(&signer);
+            let name = wire::short(&signer);
             let (epoch, round, kind) = slot;
             facts.push(format!(
-                "{who} signed two votes of type {kind}, epoch {epoch}, round {round}"
+                "{name} signed two votes of type {kind}, epoch {epoch}, round {round}"
             ));
         }
         if !body.cut.is_empty() {
@@ -140,7 +140,7 @@ impl Signatures {
     }
 
     /// Updates the statistics if the signer of a prevote was locked.
-    fn counts(&mut self, signer: &Key, (epoch, round, _): Slot) {
+    fn count_locked_prevote(&mut self, signer: &Key, (epoch, round, _): Slot) {
         let Some((_, value)) = self.locked_on(signer, epoch, round) else { return };
         let proposed =
             self.proposals.iter().filter(|((_, of, at), _)| (*of, *at) == (epoch, round));
@@ -203,10 +203,11 @@ impl Signatures {
     pub(crate) fn forged(&self, item: &proto::Item, honest: &BTreeSet<Key>) -> Option<String> {
         let (signer, seq) = numbered(item)?;
         let signer = wire::key(&signer);
-        let said = self.items.get(&(signer, item.kind, seq));
-        let held = !honest.contains(&signer) || said == Some(&wire::item_id(item));
-        let (who, kind) = (wire::short(&signer), item.kind);
-        (!held).then(|| format!("{who} never sent its item of kind {kind} with number {seq}"))
+        let sent = self.items.get(&(signer, item.kind, seq));
+        let is_genuine = !honest.contains(&signer) || sent == Some(&wire::item_id(item));
+        let (name, kind) = (wire::short(&signer), item.kind);
+        (!is_genuine)
+            .then(|| format!("{name} never sent its item of kind {kind} with number {seq}"))
     }
 
     /// Returns a violation if an honest signer reuses a sequence number for a different item.
@@ -219,12 +220,12 @@ impl Signatures {
             return Vec::new();
         }
         let first = *self.items.entry((signer, item.kind, seq)).or_insert(id);
-        let who = wire::short(&signer);
+        let name = wire::short(&signer);
         let kind = item.kind;
         if first == id {
             Vec::new()
         } else {
-            vec![format!("{who} signed two items of kind {kind} with number {seq}")]
+            vec![format!("{name} signed two items of kind {kind} with number {seq}")]
         }
     }
 }

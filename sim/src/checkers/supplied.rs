@@ -55,13 +55,13 @@ fn statement(bytes: &[u8]) -> Option<Statement> {
     let item = proto::Item::decode(bytes).ok()?;
     let (author, epoch, uids, values, has_score_root) = match item.kind {
         WEIGHTS => {
-            let one = proto::Weights::decode(item.body.as_slice()).ok()?;
-            (one.signer, one.epoch, one.uids, one.values, false)
+            let body = proto::Weights::decode(item.body.as_slice()).ok()?;
+            (body.signer, body.epoch, body.uids, body.values, false)
         }
         REVEAL => {
-            let one = proto::WeightReveal::decode(item.body.as_slice()).ok()?;
-            let author = if one.committer.is_empty() { one.signer } else { one.committer };
-            (author, one.epoch, one.uids, one.values, one.score_root != wire::merkle(&[]))
+            let body = proto::WeightReveal::decode(item.body.as_slice()).ok()?;
+            let author = if body.committer.is_empty() { body.signer } else { body.committer };
+            (author, body.epoch, body.uids, body.values, body.score_root != wire::merkle(&[]))
         }
         _ => return None,
     };
@@ -106,25 +106,28 @@ impl Supplied {
         }
         self.participants.push(memberships(rows));
         let mut all: Vec<_> = committed.items.iter().filter_map(|item| statement(item)).collect();
-        all.sort_by_key(|one| one.epoch);
-        let checked = all.iter().filter(|one| honest.contains(&one.author)).filter_map(|one| {
-            let (who, facts) = (wire::short(&one.author), self.check(one).err()?);
-            Some(format!("the weights of {who} for epoch {} {facts}", one.epoch))
-        });
+        all.sort_by_key(|published| published.epoch);
+        let checked = all.iter().filter(|published| honest.contains(&published.author)).filter_map(
+            |published| {
+                let (name, facts) = (wire::short(&published.author), self.check(published).err()?);
+                Some(format!("the weights of {name} for epoch {} {facts}", published.epoch))
+            },
+        );
         checked.collect()
     }
 
-    fn check(&mut self, one: &Statement) -> Result<(), &'static str> {
-        let remaining = &self.participants[one.epoch as usize - 1];
-        let vectors = self.vectors.entry(one.author).or_default().iter_mut();
+    fn check(&mut self, published: &Statement) -> Result<(), &'static str> {
+        let remaining = &self.participants[published.epoch as usize - 1];
+        let vectors = self.vectors.entry(published.author).or_default().iter_mut();
         let mut matching = vectors
             .filter(|(vector, _)| {
-                vector.epochs.contains(&one.epoch) && vector.gives(&one.weights, remaining)
+                vector.epochs.contains(&published.epoch)
+                    && vector.gives(&published.weights, remaining)
             })
             .peekable();
         matching.peek().ok_or("are those of no valid vector")?;
         self.events.count("vectors published", 1);
-        if one.has_score_root {
+        if published.has_score_root {
             let new = matching.find(|(_, has_counted)| !*has_counted);
             new.ok_or("count one vector a second time")?.1 = true;
             self.events.count("vectors counted", 1);

@@ -11,7 +11,7 @@ use super::{Key, Stakes, is_third, stake_of, wire};
 use crate::plan::EPOCH_MS;
 
 /// The minimum milliseconds between storing an epoch and publishing the next inclusion list.
-const LEAST: u64 = EPOCH_MS * 6 / 10;
+const WINDOW_MIN_MS: u64 = EPOCH_MS * 6 / 10;
 
 /// Tracks when each node's epoch began, and which inclusion lists have been sent.
 #[derive(Debug, Default)]
@@ -35,7 +35,7 @@ impl Windows {
     }
 
     /// Returns a violation if an honest node's outgoing message is a premature inclusion list.
-    pub(crate) fn leaves(
+    pub(crate) fn check_outgoing(
         &self,
         node: usize,
         message: &Message,
@@ -45,11 +45,14 @@ impl Windows {
         let Message::List(item) = message else { return None };
         let list = proto::InclusionList::decode(item.body.as_slice()).ok()?;
         let (epoch, since) = *self.stored.get(&node)?;
-        let nobody = BTreeSet::new();
-        let listed = self.listed.get(&list.epoch).unwrap_or(&nobody);
+        let empty = BTreeSet::new();
+        let listed = self.listed.get(&list.epoch).unwrap_or(&empty);
         let lasted = now.saturating_sub(since);
         // A list that is resent after a restart was checked when it was first sent.
-        if list.epoch != epoch + 1 || listed.contains(&wire::key(&list.signer)) || lasted >= LEAST {
+        if list.epoch != epoch + 1
+            || listed.contains(&wire::key(&list.signer))
+            || lasted >= WINDOW_MIN_MS
+        {
             return None;
         }
         let stakes = stakes(list.epoch)?;

@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_restated_hashes_are_those_of_the_documents() {
+    fn hashes_match_the_production_code() {
         for count in 0..9u8 {
             let leaves: Vec<Vec<u8>> = (0..count).map(|leaf| vec![leaf; 3]).collect();
             assert_eq!(Digest::new(merkle(&leaves)), ours::root(leaves.iter().cloned()));

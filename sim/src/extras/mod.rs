@@ -60,16 +60,16 @@ impl Simulation {
     pub(crate) fn use_extras(&mut self) {
         let rules = self.users.rules;
         if rules.has_links && self.users.random.permille(500) {
-            self.submit(Self::of_links);
+            self.submit(Self::draw_link);
         }
         if rules.least_stake > 0 && self.users.random.permille(250) {
-            self.submit(Self::of_gateways);
+            self.submit(Self::draw_gateways);
         }
         if rules.burn_uid.is_some() && self.users.random.permille(80) {
-            self.submit(Self::of_burn_uid);
+            self.submit(Self::revise_burn_uid);
         }
         if rules.has_owner && self.users.random.permille(60) {
-            self.submit(Self::of_package);
+            self.submit(Self::revise_package);
         }
         if rules.is_external {
             (0..self.nodes.len()).for_each(|at| self.supply_weights(at));
@@ -80,7 +80,7 @@ impl Simulation {
     }
 
     /// Draws a validator's list of up to ten gateways, which may include invalid addresses.
-    fn of_gateways(&mut self, _: &State) -> Operations {
+    fn draw_gateways(&mut self, _: &State) -> Operations {
         let random = &mut self.users.random;
         let length = random.below(11);
         let word = |_| match random.index(GATEWAYS + 2) {
@@ -93,14 +93,14 @@ impl Simulation {
     }
 
     /// Proposes making the leader the burn uid, or approves a pending revision.
-    fn of_burn_uid(&mut self, state: &State) -> Operations {
+    fn revise_burn_uid(&mut self, state: &State) -> Operations {
         if let Some(approvals) = self.approvals(state) {
             return approvals;
         }
         let Some(leader) = state.leader_uid().filter(|_| state.revisions().is_empty()) else {
             return Vec::new();
         };
-        let parameter = Parameter::named("payout.burn_uid").map_or(0, |one| one.number);
+        let parameter = Parameter::named("payout.burn_uid").map_or(0, |parameter| parameter.number);
         let changes = vec![Change { parameter, value: leader.get().into() }];
         let revise = Operation::Revise { effective: state.next_epoch(), changes };
         let voters = self.voters(state);
@@ -108,7 +108,7 @@ impl Simulation {
     }
 
     /// Makes the owner propose task params that name a new package.
-    fn of_package(&mut self, state: &State) -> Operations {
+    fn revise_package(&mut self, state: &State) -> Operations {
         let digest = ParamValue::Text(format!("{:064x}", self.users.random.next()));
         let entry = [("digest".into(), digest), ("size".into(), ParamValue::Integer(10_240))];
         let package = ParamValue::Table(TaskParams(entry.into()));
@@ -123,11 +123,13 @@ impl Simulation {
         let Some(runner) = node.runner.as_ref().filter(|_| node.paused <= self.now) else { return };
         let state = runner.participant().state();
         let own = state.uid_of(&node.hotkey).and_then(|uid| state.participant(uid));
-        if !own.is_some_and(|one| one.is_member()) || !random.permille(200) {
+        if !own.is_some_and(|participant| participant.is_member()) || !random.permille(200) {
             return;
         }
         let (mut values, mut by_membership) = (Vec::new(), BTreeMap::new());
-        for (uid, miner) in state.participants().filter(|(_, one)| one.role == Role::Miner) {
+        for (uid, miner) in
+            state.participants().filter(|(_, participant)| participant.role == Role::Miner)
+        {
             let merit = merits.entry(uid.get()).or_default();
             if *merit == 0 || random.permille(40) {
                 *merit = random.between(1, 100);
@@ -141,7 +143,7 @@ impl Simulation {
         let vector = Vector { values: by_membership, epochs: first..=last };
         self.checkers.supplied.given(*node.hotkey.as_bytes(), vector);
         let vector = Supplied::new(values, Epoch::new(last));
-        self.give(at, Input::Extension(InputExtension::Supply(vector)));
+        self.feed(at, Input::Extension(InputExtension::Supply(vector)));
     }
 
     /// Derives a successor of an honest node's state, and checks it. The run itself is not affected.
@@ -149,9 +151,11 @@ impl Simulation {
         let mut states = self.nodes.iter().filter(|node| node.is_honest());
         let Some(runner) = states.find_map(|node| node.runner.as_ref()) else { return };
         let (state, users) = (runner.participant().state(), &mut self.users);
-        let staked = state.participants().filter(|(_, one)| !one.stake.is_zero());
-        let without: BTreeSet<Hotkey> =
-            staked.filter(|_| users.random.permille(250)).map(|(_, one)| one.hotkey).collect();
+        let staked = state.participants().filter(|(_, participant)| !participant.stake.is_zero());
+        let without: BTreeSet<Hotkey> = staked
+            .filter(|_| users.random.permille(250))
+            .map(|(_, participant)| participant.hotkey)
+            .collect();
         let successor = match state.successor(&without, self.now) {
             Err(RelaunchError::NoCommittee) => return,
             Err(error) => Err(error.to_string()),

@@ -49,7 +49,7 @@ pub(crate) fn link_valid_until(state: &State) -> Epoch {
 
 impl Simulation {
     /// Draws a link or a revocation, usually by a miner. One in ten is signed by the wrong wallet.
-    pub(super) fn of_links(&mut self, state: &State) -> Operations {
+    pub(super) fn draw_link(&mut self, state: &State) -> Operations {
         let miner = self.entrant_key(state);
         let random = &mut self.users.random;
         let validator = random.index(self.plan.validators.len());

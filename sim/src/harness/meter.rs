@@ -85,8 +85,10 @@ impl Meter {
     }
 
     pub(crate) fn count_checks(&mut self, at: usize, epoch: u64, signatures: &[Signature]) {
-        let repeated =
-            signatures.iter().filter(|one| !self.checked[at].insert(*one.as_bytes())).count();
+        let repeated = signatures
+            .iter()
+            .filter(|signature| !self.checked[at].insert(*signature.as_bytes()))
+            .count();
         let cost = self.cost(at, epoch);
         cost.checks += signatures.len() as u64;
         cost.repeated_checks += repeated as u64;

@@ -8,13 +8,13 @@ use ganglion_types::{Hotkey, Manifest, memo, proto};
 use prost::Message as _;
 
 use super::meter::{Cost, Meter, Traffic};
-use crate::agenda::Agenda;
 use crate::clock::Clock;
+use crate::event_queue::EventQueue;
 use crate::host::{Committed, Note, Out};
 use crate::node::Node;
 use crate::plan::Keeping;
 use crate::random::Random;
-use crate::simulation::{BROKEN_MS, GENESIS};
+use crate::simulation::{GENESIS, LOST_REQUEST_MS};
 
 /// Retains enough for a node to catch up after a restart, but bounds memory in long runs.
 const KEEPING: Keeping = Keeping { snapshot_every: 50, retained: 100, segment: 50 };
@@ -65,7 +65,7 @@ pub(crate) struct Network {
     manifest: Arc<Manifest>,
     link: Link,
     peers: Vec<BTreeSet<usize>>,
-    agenda: Agenda<(usize, Event)>,
+    events: EventQueue<(usize, Event)>,
     notices: VecDeque<(usize, Notice)>,
     /// The sender, id and traffic category of each unanswered request.
     asked: BTreeMap<AnswerToken, (usize, AskId, Traffic)>,
@@ -96,7 +96,7 @@ impl Network {
             manifest,
             link,
             peers,
-            agenda: Agenda::new(BROKEN_MS),
+            events: EventQueue::new(LOST_REQUEST_MS),
             notices: VecDeque::new(),
             asked: BTreeMap::new(),
             tokens: 0,
@@ -109,11 +109,11 @@ impl Network {
     fn start(&mut self, at: usize) -> Result<(), String> {
         let started = self.nodes[at].start(&self.manifest, KEEPING);
         started.map_err(|error| format!("node {at} did not start: {error:?}"))?;
-        self.give(at, 0, Input::Started);
+        self.feed(at, 0, Input::Started);
         for peer in self.peers[at].clone() {
             if self.nodes[peer].runner.is_some() {
-                self.give(at, 1, Input::Connected(self.nodes[peer].hotkey));
-                self.give(peer, 1, Input::Connected(self.nodes[at].hotkey));
+                self.feed(at, 1, Input::Connected(self.nodes[peer].hotkey));
+                self.feed(peer, 1, Input::Connected(self.nodes[at].hotkey));
             }
         }
         Ok(())
@@ -125,19 +125,19 @@ impl Network {
         self.notices.retain(|(of, notice)| *of != at || !matches!(notice, Notice::Work(_)));
         self.asked.retain(|_, (sender, ..)| *sender != at);
         for peer in self.peers[at].clone() {
-            self.give(peer, 1, Input::Disconnected(self.nodes[at].hotkey));
+            self.feed(peer, 1, Input::Disconnected(self.nodes[at].hotkey));
         }
-        self.agenda.push(self.now, down_ms, (at, Event::Start));
+        self.events.push(self.now, down_ms, (at, Event::Start));
     }
 
     /// Runs until a node produces a [`Notice`]. Returns `None` if the time `end` is reached first.
     pub(crate) fn next_notice(&mut self, end: u64) -> Result<Option<(usize, Notice)>, String> {
         while self.notices.is_empty() {
-            let Some(due) = self.agenda.due().filter(|due| *due <= end) else {
+            let Some(due) = self.events.due().filter(|due| *due <= end) else {
                 self.now = self.now.max(end);
                 break;
             };
-            let Some((at, event)) = self.agenda.pop() else { break };
+            let Some((at, event)) = self.events.pop() else { break };
             self.now = due;
             self.deliver(at, event)?;
         }
@@ -148,13 +148,17 @@ impl Network {
     pub(crate) fn inject(&mut self, from: Hotkey, to: usize, channel: Channel, bytes: &Arc<[u8]>) {
         if let Some(after) = self.hop() {
             let event = Event::Gossip { from, channel, bytes: Arc::clone(bytes) };
-            self.agenda.push(self.now, after, (to, event));
+            self.events.push(self.now, after, (to, event));
         }
     }
 
     /// Schedules an input for a node.
-    pub(crate) fn give(&mut self, at: usize, after: u64, input: Input) {
-        self.agenda.push(self.now, after, (at, Event::Input(self.nodes[at].life, Box::new(input))));
+    pub(crate) fn feed(&mut self, at: usize, after: u64, input: Input) {
+        self.events.push(
+            self.now,
+            after,
+            (at, Event::Input(self.nodes[at].incarnation, Box::new(input))),
+        );
     }
 
     /// Returns the counters of a node's open epoch.
@@ -186,7 +190,9 @@ impl Network {
             Event::Timer if self.nodes[at].due != Some(self.now) => return Ok(()),
             Event::Timer => None,
             Event::Start => return self.start(at),
-            Event::Input(life, _) if life != self.nodes[at].life => return Ok(()),
+            Event::Input(incarnation, _) if incarnation != self.nodes[at].incarnation => {
+                return Ok(());
+            }
             Event::Input(_, input) => Some(*input),
             Event::Gossip { from, channel, bytes } => {
                 let token = GossipToken(self.tokens);
@@ -194,7 +200,7 @@ impl Network {
             }
             Event::Request { from, id, .. } if self.nodes[at].runner.is_none() => {
                 let failed = Input::Response { id, from: self.nodes[at].hotkey, response: None };
-                self.give(from, BROKEN_MS, failed);
+                self.feed(from, LOST_REQUEST_MS, failed);
                 return Ok(());
             }
             Event::Request { from, id, request } => {
@@ -221,12 +227,12 @@ impl Network {
         let notes = std::mem::take(&mut runner.host_mut().notes);
         node.set_due(self.now);
         if let Some(due) = node.due.filter(|due| Some(*due) != scheduled) {
-            self.agenda.push(self.now, due - self.now, (at, Event::Timer));
+            self.events.push(self.now, due - self.now, (at, Event::Timer));
         }
         self.meter.count_checks(at, closing, &checks);
         for note in notes {
             match note {
-                Note::Out(out) => self.carry(at, out),
+                Note::Out(out) => self.dispatch(at, out),
                 Note::Committed(committed) => {
                     let latency = now.mono.saturating_sub(deadline);
                     self.meter.cost(at, committed.epoch).latency_ms = Some(latency);
@@ -240,7 +246,7 @@ impl Network {
         Ok(())
     }
 
-    fn carry(&mut self, at: usize, out: Out) {
+    fn dispatch(&mut self, at: usize, out: Out) {
         match out {
             Out::Publish(channel, bytes) => self.publish(at, channel, &bytes.into()),
             Out::Ask(id, peer, request) => {
@@ -249,18 +255,24 @@ impl Network {
                 match self.transmit((at, to), traffic, request.encoded_len()) {
                     Some(after) => {
                         let event = Event::Request { from: at, id, request: Box::new(request) };
-                        self.agenda.push(self.now, after, (to, event));
+                        self.events.push(self.now, after, (to, event));
                     }
-                    None => {
-                        self.give(at, BROKEN_MS, Input::Response { id, from: peer, response: None })
-                    }
+                    None => self.feed(
+                        at,
+                        LOST_REQUEST_MS,
+                        Input::Response { id, from: peer, response: None },
+                    ),
                 }
             }
             Out::Answer(token, response) => {
                 let Some((to, id, traffic)) = self.asked.remove(&token) else { return };
                 let after = self.transmit((at, to), traffic, response.encoded_len());
                 let (from, response) = (self.nodes[at].hotkey, after.map(|_| response));
-                self.give(to, after.unwrap_or(BROKEN_MS), Input::Response { id, from, response });
+                self.feed(
+                    to,
+                    after.unwrap_or(LOST_REQUEST_MS),
+                    Input::Response { id, from, response },
+                );
             }
             Out::Work(job) => self.notices.push_back((at, Notice::Work(job))),
         }
@@ -287,7 +299,7 @@ impl Network {
                     channel,
                     bytes: Arc::clone(bytes),
                 };
-                self.agenda.push(self.now, after + relayed, (to, event));
+                self.events.push(self.now, after + relayed, (to, event));
             }
         }
     }
@@ -302,7 +314,7 @@ impl Network {
                     channel,
                     bytes: Arc::clone(bytes),
                 };
-                self.agenda.push(self.now, after, (to, event));
+                self.events.push(self.now, after, (to, event));
             }
         }
     }

@@ -112,6 +112,7 @@ fn misleads_joiners(plan: &Plan, trick: Trick) -> bool {
     let first = (0..machines).min_by_key(|at| sign::hotkey_of(&hotkey(*at)));
     let first = first.and_then(|at| plan.validators.get(at));
     plan.faults.contains(&Fault::Snapshot)
-        && first
-            .is_some_and(|one| one.tricks.contains(&trick) && matches!(one.begins, Begin::After(_)))
+        && first.is_some_and(|validator| {
+            validator.tricks.contains(&trick) && matches!(validator.begins, Begin::After(_))
+        })
 }

@@ -149,7 +149,7 @@ fn run(
     let (mut random, alpha) = (Random::new(seed), TaskSpec::default().alpha);
     let mut averages = vec![field.averages(); VALIDATORS - setting.cartel()];
     let mut outages = vec![Outage::default(); averages.len()];
-    let lie = scores::only(field.favoured.iter().copied().map(miner));
+    let cartel_weights = scores::only(field.favoured.iter().copied().map(miner));
     let mut has_led = field.is_of_party(miner(0));
     for epoch in 0..=epochs {
         let before = subnet.state.leader_uid();
@@ -163,7 +163,8 @@ fn run(
             }
             scores::weights((0..).map(miner).zip(averages.iter().copied()))
         });
-        let weights = honest.chain(std::iter::repeat_n(lie.clone(), setting.cartel())).collect();
+        let weights =
+            honest.chain(std::iter::repeat_n(cartel_weights.clone(), setting.cartel())).collect();
         let result = subnet.close(weights)?;
         // The first cut still reveals the weights of the warm-up.
         if epoch == 0 {

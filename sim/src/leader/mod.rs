@@ -216,7 +216,8 @@ pub fn measure(
     threads: NonZero<usize>,
     progress: impl Fn(usize, usize) + Sync,
 ) -> Result<Report, String> {
-    let is_chosen = |one: &&Scenario| options.scenario.is_empty() || options.scenario.contains(one);
+    let is_chosen =
+        |scenario: &&Scenario| options.scenario.is_empty() || options.scenario.contains(scenario);
     let scenarios = Scenario::value_variants().iter().filter(is_chosen);
     let cases: Vec<(Scenario, Setting)> = scenarios
         .flat_map(|scenario| options.setting.iter().map(|setting| (*scenario, *setting)))

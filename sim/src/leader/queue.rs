@@ -42,8 +42,10 @@ pub(super) fn measure(
         changes += u64::from(state.leader_uid() != leader);
         // Trials begin in order, so one that is passed over makes the run fail.
         let next = |tried: usize| state.submissions().get(&miner(tried + 1));
-        while let Some(one) = next(tried).filter(|one| one.status == SubmissionStatus::OnTrial) {
-            longest_wait = state.next_epoch().get() - one.submitted_at.get();
+        while let Some(submission) =
+            next(tried).filter(|submission| submission.status == SubmissionStatus::OnTrial)
+        {
+            longest_wait = state.next_epoch().get() - submission.submitted_at.get();
             bound = Competition::DEFAULT.longest_wait(longest_trial, tried as u64, changes);
             late += u64::from(longest_wait > bound);
             tried += 1;

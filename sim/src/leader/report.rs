@@ -160,7 +160,8 @@ pub struct Report {
 
 impl Report {
     pub(super) fn new(options: &Options, outcomes: Vec<Outcome>) -> Self {
-        let missed = |one: &Outcome| Some(format!("{}: {}", name(&one.scenario), one.missed()?));
+        let missed =
+            |outcome: &Outcome| Some(format!("{}: {}", name(&outcome.scenario), outcome.missed()?));
         let missed = outcomes.iter().filter_map(missed).collect();
         Self { options: options.clone(), outcomes, missed }
     }
@@ -218,14 +219,14 @@ impl fmt::Display for Report {
         writeln!(f, "{VALIDATORS} validators, {TASKS} tasks; {epochs} epochs with live miners")?;
         writeln!(f, "rules {rules}; duels have {validators} validators and {tasks} tasks")?;
         let mut shown = "";
-        for one in &self.outcomes {
-            let (table, columns) = one.figures.columns();
+        for outcome in &self.outcomes {
+            let (table, columns) = outcome.figures.columns();
             if std::mem::replace(&mut shown, table) != table {
                 write!(f, "\n{table:<16} {:<12}", "setting")?;
                 columns.iter().try_for_each(|(title, _)| write!(f, "  {title}"))?;
                 writeln!(f)?;
             }
-            write!(f, "{:<16} {:<12}", name(&one.scenario), name(&one.setting))?;
+            write!(f, "{:<16} {:<12}", name(&outcome.scenario), name(&outcome.setting))?;
             for (title, cell) in columns {
                 write!(f, "  {cell:>0$}", title.len())?;
             }

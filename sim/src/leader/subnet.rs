@@ -21,7 +21,8 @@ const EPOCHS_MAX: usize = 16_000;
 
 /// The elements of the task-seed chain by epoch. The ledger lets all validators share one.
 static SEEDS: LazyLock<Vec<Digest>> = LazyLock::new(|| {
-    let chain = std::iter::successors(Some(Digest::new([1; 32])), |one| Some(seed::step(one)));
+    let chain =
+        std::iter::successors(Some(Digest::new([1; 32])), |element| Some(seed::step(element)));
     let mut elements: Vec<Digest> = chain.take(EPOCHS_MAX).collect();
     elements.reverse();
     elements
@@ -83,18 +84,24 @@ impl Subnet {
 
     /// Adds an operation by a uid's hotkey to the next cut.
     pub(crate) fn operate(&mut self, uid: Uid, operation: Operation) {
-        let Some(one) = self.state.participant(uid) else { return };
-        let (signer, valid_until) = (*one.hotkey.as_bytes(), self.state.next_epoch());
-        let op = RegistryOp { signer, nonce: one.nonce, valid_until, operation };
+        let Some(participant) = self.state.participant(uid) else { return };
+        let (signer, valid_until) = (*participant.hotkey.as_bytes(), self.state.next_epoch());
+        let op = RegistryOp { signer, nonce: participant.nonce, valid_until, operation };
         self.pending.push(Item::unsigned(*self.state.subnet(), Body::RegistryOp(op)));
     }
 
     /// Puts a submission in the next cut. The first byte of its commitment is `content`.
     pub(crate) fn submit(&mut self, uid: Uid, content: u8) {
-        let Some(one) = self.state.participant(uid) else { return };
+        let Some(participant) = self.state.participant(uid) else { return };
         let (commitment, size) = (Digest::new([content; 32]), 1);
         let subnet = self.state.subnet();
-        let work = PowChallenge::for_submission(subnet, &one.hotkey, one.nonce, &commitment, size);
+        let work = PowChallenge::for_submission(
+            subnet,
+            &participant.hotkey,
+            participant.nonce,
+            &commitment,
+            size,
+        );
         let difficulty = self.state.submission_difficulty().unwrap_or(1);
         let pow_nonce = (0..).find(|nonce| work.is_solved_by(*nonce, difficulty)).unwrap_or(0);
         self.operate(
@@ -153,8 +160,10 @@ impl Subnet {
         }
         let executed =
             execute(&self.state, GENESIS, &self.cut).map_err(|error| error.to_string())?;
-        let failed =
-            executed.receipts.iter().filter(|one| matches!(one.outcome, Outcome::Failed(_)));
+        let failed = executed
+            .receipts
+            .iter()
+            .filter(|receipt| matches!(receipt.outcome, Outcome::Failed(_)));
         self.refused += failed.count() as u64;
         let (result, head) = (executed.result.clone(), *executed.roots.state_root.as_bytes());
         self.state = executed.into_state(CutId::new(head));

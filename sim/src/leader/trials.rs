@@ -63,11 +63,11 @@ impl<'a> Arena<'a> {
             means.push(scores.collect());
         }
         let favoured = contestants.iter().filter(|uid| is_favoured(**uid));
-        let mut lie: Means = favoured.map(|uid| (*uid, PERFECT)).collect();
-        if lie.is_empty() {
-            lie.extend(state.leader_uid().map(|uid| (uid, PERFECT)));
+        let mut cartel_scores: Means = favoured.map(|uid| (*uid, PERFECT)).collect();
+        if cartel_scores.is_empty() {
+            cartel_scores.extend(state.leader_uid().map(|uid| (uid, PERFECT)));
         }
-        means.resize(VALIDATORS, lie);
+        means.resize(VALIDATORS, cartel_scores);
         self.subnet.evaluate(&means)
     }
 }
@@ -101,11 +101,13 @@ pub(super) fn measure(
     let count = |field: fn(&Attempt) -> u64| attempts.iter().map(field).sum();
     Ok(Figures::Trials {
         runs,
-        won: count(|one| one.won_after.is_some().into()),
-        epochs_to_lead: Spread::of(attempts.iter().filter_map(|one| one.won_after).collect()),
-        overtaken: count(|one| one.overtaken.into()),
-        replaced: count(|one| one.replaced.into()),
-        refused: count(|one| one.refused),
+        won: count(|attempt| attempt.won_after.is_some().into()),
+        epochs_to_lead: Spread::of(
+            attempts.iter().filter_map(|attempt| attempt.won_after).collect(),
+        ),
+        overtaken: count(|attempt| attempt.overtaken.into()),
+        replaced: count(|attempt| attempt.replaced.into()),
+        refused: count(|attempt| attempt.refused),
     })
 }
 

@@ -55,7 +55,8 @@ impl Simulation {
     fn forged_commit(&mut self, at: usize, commit: &WeightCommit) -> Option<WeightCommit> {
         let key = (at, commit.epoch);
         if !self.markers.as_ref()?.forged.contains_key(&key) {
-            let mut reveal = self.sealed(at, commit.epoch).filter(|one| !one.sheet.is_empty())?;
+            let mut reveal =
+                self.sealed(at, commit.epoch).filter(|reveal| !reveal.sheet.is_empty())?;
             let mut sheet = Sheet::decode(&reveal.sheet).ok()?;
             for _ in 0..self.random.below(3) {
                 forge(&mut sheet, &mut self.random);
@@ -86,13 +87,16 @@ impl Simulation {
     /// Sends the forged sheets that are due in this epoch, and again those of the epoch before.
     fn reveal_forged(&mut self, at: usize, epoch: Epoch) {
         let Some(markers) = &mut self.markers else { return };
-        markers.forged.retain(|(by, _), one| *by != at || one.due + 1 >= epoch.get());
-        let due =
-            markers.forged.iter().filter(|((by, _), one)| *by == at && one.due <= epoch.get());
-        let due: Vec<Body> = due.map(|(_, one)| Body::WeightReveal(one.reveal.clone())).collect();
+        markers.forged.retain(|(by, _), forged| *by != at || forged.due + 1 >= epoch.get());
+        let due = markers
+            .forged
+            .iter()
+            .filter(|((by, _), forged)| *by == at && forged.due <= epoch.get());
+        let due: Vec<Body> =
+            due.map(|(_, forged)| Body::WeightReveal(forged.reveal.clone())).collect();
         for body in due {
             let bytes = Item::sign(self.subnet, body, &self.nodes[at].key).to_bytes();
-            self.say(at, (ALL, Channel::Weights, bytes));
+            self.send(at, (ALL, Channel::Weights, bytes));
         }
     }
 }
@@ -100,13 +104,13 @@ impl Simulation {
 /// Applies one random alteration to a sheet. The last two kinds can make it inadmissible.
 fn forge(sheet: &mut Sheet, random: &mut Random) {
     let columns = sheet.miners.len();
-    let lie = random.below(13);
+    let kind = random.below(13);
     let marked = sheet.marks.iter_mut().map(|marks| &mut marks.lines);
     let all: Vec<&mut Lines> = sheet.own.iter_mut().chain(marked).collect();
-    match lie {
+    match kind {
         0..=2 => {
             for score in all.into_iter().flat_map(|lines| &mut lines.scores) {
-                *score = match lie {
+                *score = match kind {
                     0 => random.below(u64::from(TOP_SCORE) + 1) as u8,
                     1 if random.permille(700) => NO_SCORE,
                     2 if *score != NO_SCORE => score.saturating_sub(20).max(10),

@@ -48,11 +48,11 @@ impl Simulation {
     pub(crate) fn revise_marking(&mut self) {
         let Some(markers) = &self.markers else { return };
         if self.random.permille(if markers.plan.is_switched { 500 } else { 120 }) {
-            self.submit(Self::of_marking);
+            self.submit(Self::draw_marking_revision);
         }
     }
 
-    fn of_marking(&mut self, state: &State) -> Vec<(usize, Operation)> {
+    fn draw_marking_revision(&mut self, state: &State) -> Vec<(usize, Operation)> {
         if let Some(approvals) = self.approvals(state) {
             return approvals;
         }

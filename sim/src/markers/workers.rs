@@ -13,15 +13,15 @@ impl Simulation {
     /// normal handling.
     pub(crate) fn work_marked(&mut self, at: usize, job: Job) -> Option<Job> {
         let Some(markers) = &mut self.markers else { return Some(job) };
-        let life = self.nodes[at].life;
+        let incarnation = self.nodes[at].incarnation;
         match job {
             Job::Redraw { job, seed, count, as_bundle, .. } => {
-                markers.redrawn.insert((at, life, job));
+                markers.redrawn.insert((at, incarnation, job));
                 self.redraw(at, job, (&seed, count), as_bundle);
             }
             // Bypass the `rounds` checker, which models only a validator's own tasks.
             Job::Fetch { job, made, miner, digest, deadline_ms, .. }
-                if markers.redrawn.contains(&(at, life, made)) =>
+                if markers.redrawn.contains(&(at, incarnation, made)) =>
             {
                 self.fetch(at, (job, Purpose::Answers), (miner, digest), deadline_ms);
             }
@@ -29,15 +29,16 @@ impl Simulation {
                 self.mark(at, (job, made), (&tasks, &responses), deadline_ms);
             }
             Job::Forward { job: id, ref caller, ref inputs, .. } => {
-                let Some(outputs) = self.neglect(at, &caller.hotkey, inputs) else {
+                let Some(outputs) = self.partial_answers(at, &caller.hotkey, inputs) else {
                     return Some(job);
                 };
                 self.finish_job(at, 100, Input::Forwarded { job: id, outputs });
             }
             // The `rounds` checker does not model service factors, so only round format 1 has them.
             Job::Score { job: id, ref responses, .. } if self.plan.bundles.is_none() => {
-                let factor =
-                    |one: &Response| (one.hotkey, self.random.between(500_000, 1_000_000) as i64);
+                let factor = |response: &Response| {
+                    (response.hotkey, self.random.between(500_000, 1_000_000) as i64)
+                };
                 let factors = responses.iter().map(factor).collect();
                 self.finish_job(at, 10, Input::ServiceFactors { job: id, factors });
                 return Some(job);
@@ -96,7 +97,12 @@ impl Simulation {
 
     /// Returns the answers of a miner that ignores this validator or skips tasks, or `None` if it
     /// answers normally.
-    fn neglect(&mut self, at: usize, caller: &Hotkey, inputs: &[Payload]) -> Option<Vec<Payload>> {
+    fn partial_answers(
+        &mut self,
+        at: usize,
+        caller: &Hotkey,
+        inputs: &[Payload],
+    ) -> Option<Vec<Payload>> {
         let plan = &self.markers.as_ref()?.plan;
         let is_last = at + 1 == self.plan.validators.len() + self.plan.miners;
         let ignores = is_last && plan.ignored.is_some_and(|victim| self.hotkey(victim) == *caller);

@@ -48,7 +48,7 @@ pub(super) fn validators(
 
 pub(super) fn manifest(options: &Options, case: Case, validators: &[Validator]) -> Manifest {
     let miners = std::iter::repeat_n(Rao::ZERO, options.miners.into());
-    let stakes = validators.iter().map(|one| one.stake).chain(miners);
+    let stakes = validators.iter().map(|validator| validator.stake).chain(miners);
     let marking = Marking {
         tolerance: if case.scorer == Scorer::Exact { 10_000 } else { 150_000 },
         warm_up: options.warm_up,

@@ -95,7 +95,7 @@ impl Options {
         fn chosen<T: ValueEnum + PartialEq>(named: &[T]) -> impl Iterator<Item = T> {
             T::value_variants()
                 .iter()
-                .filter(|one| named.is_empty() || named.contains(one))
+                .filter(|variant| named.is_empty() || named.contains(variant))
                 .cloned()
         }
         let pairs = chosen(&self.scenario)

@@ -116,17 +116,22 @@ impl Report {
             runs.chunk_by(|(a, _), (b, _)| (a.scenario, a.scorer) == (b.scenario, b.scorer));
         let outcomes: Vec<Outcome> = groups.map(Outcome::of).collect();
         let mut missed = Vec::new();
-        for one in &outcomes {
-            let case = format!("{} with the {} scorer", name(&one.scenario), name(&one.scorer));
-            if ![one.cheat_pay, one.standard, one.extra_scoring].into_iter().all(f64::is_finite) {
+        for outcome in &outcomes {
+            let case =
+                format!("{} with the {} scorer", name(&outcome.scenario), name(&outcome.scorer));
+            if ![outcome.cheat_pay, outcome.standard, outcome.extra_scoring]
+                .into_iter()
+                .all(f64::is_finite)
+            {
                 missed.push(format!("{case}: a figure is not a finite number"));
             }
             // A cartel scores all its tasks and so earns its pay. Only its victim is checked.
-            if one.scenario == Scenario::Cartel {
+            if outcome.scenario == Scenario::Cartel {
                 missed.extend(
-                    (one.victim_penalised > 0).then(|| format!("{case}: the victim is penalised")),
+                    (outcome.victim_penalised > 0)
+                        .then(|| format!("{case}: the victim is penalised")),
                 );
-            } else if one.cheat_pay > PAY_MAX && !options.no_enforce {
+            } else if outcome.cheat_pay > PAY_MAX && !options.no_enforce {
                 missed.push(format!("{case}: cheating earns more than {PAY_MAX}"));
             }
         }
@@ -139,7 +144,9 @@ impl Report {
 }
 
 fn totals(outcomes: &[Outcome]) -> (u64, u64) {
-    outcomes.iter().fold((0, 0), |sum, one| (sum.0 + one.penalised, sum.1 + one.honest_epochs))
+    outcomes
+        .iter()
+        .fold((0, 0), |sum, outcome| (sum.0 + outcome.penalised, sum.1 + outcome.honest_epochs))
 }
 
 fn name(value: &impl ValueEnum) -> String {
@@ -157,15 +164,16 @@ impl fmt::Display for Report {
             f,
             "scenario        scorer  cheat pay  honest penalised  victim  standard  extra scoring  restarts"
         )?;
-        for one in &self.outcomes {
-            let (scenario, scorer) = (name(&one.scenario), name(&one.scorer));
-            let penalised = format!("{} of {}", one.penalised, one.honest_epochs);
-            let (pay, victim, standard) = (one.cheat_pay, one.victim_penalised, one.standard);
+        for outcome in &self.outcomes {
+            let (scenario, scorer) = (name(&outcome.scenario), name(&outcome.scorer));
+            let penalised = format!("{} of {}", outcome.penalised, outcome.honest_epochs);
+            let (pay, victim, standard) =
+                (outcome.cheat_pay, outcome.victim_penalised, outcome.standard);
             write!(
                 f,
                 "{scenario:<15} {scorer:<6} {pay:>10.2} {penalised:>17} {victim:>7} {standard:>9.2}"
             )?;
-            writeln!(f, " {:>12.1} % {:>9}", 100.0 * one.extra_scoring, one.restarts)?;
+            writeln!(f, " {:>12.1} % {:>9}", 100.0 * outcome.extra_scoring, outcome.restarts)?;
         }
         let (penalised, all) = totals(&self.outcomes);
         writeln!(f, "\nCheat pay is per stake; honest validators earn 1.")?;

@@ -137,7 +137,7 @@ impl<'a> Run<'a> {
     fn plan_restart(&mut self) {
         let network = &mut self.network;
         let is_idle =
-            self.restart.is_none() && network.nodes.iter().all(|one| one.runner.is_some());
+            self.restart.is_none() && network.nodes.iter().all(|node| node.runner.is_some());
         let count = network.nodes.len();
         if is_idle && network.random.permille(self.options.restart_permille * count as u64) {
             let at = network.now + network.random.below(EPOCH_MS);
@@ -174,7 +174,7 @@ impl<'a> Run<'a> {
             }
             Job::Forward { .. } | Job::Fetch { .. } | Job::Feedback(_) => return,
         };
-        self.network.give(at, WORK_MS, input);
+        self.network.feed(at, WORK_MS, input);
     }
 
     fn draw(&mut self, at: usize, job: JobId, seed: &Digest, count: u32) -> Vec<Payload> {

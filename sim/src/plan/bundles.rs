@@ -61,7 +61,7 @@ pub struct Bundles {
 
 impl fmt::Display for Bundles {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let serving: Vec<&str> = self.serving.iter().map(|one| one.name()).collect();
+        let serving: Vec<&str> = self.serving.iter().map(|serving| serving.name()).collect();
         write!(f, "round format 2, miners {} in {}‰ of fetches", serving.join(" "), self.misbehaves)
     }
 }
@@ -97,11 +97,15 @@ mod tests {
         let draw = |seed, format| Plan::draw_with_format(seed, Mode::Bounded, EPOCHS, format);
         let drawn: Vec<Bundles> = (0..1_000).filter_map(|seed| draw(seed, None).bundles).collect();
         assert!((160..240).contains(&drawn.len()), "{}", drawn.len());
-        assert!(Serving::ALL.iter().all(|way| drawn.iter().any(|one| one.serving.contains(way))));
+        assert!(
+            Serving::ALL
+                .iter()
+                .all(|way| drawn.iter().any(|bundles| bundles.serving.contains(way)))
+        );
         for seed in 0..50 {
-            let (one, two) = (draw(seed, Some(Format::One)), draw(seed, Some(Format::Two)));
-            assert!(one.bundles.is_none() && two.bundles.is_some());
-            assert_eq!((one.tricks(), one.faults), (two.tricks(), two.faults));
+            let (first, second) = (draw(seed, Some(Format::One)), draw(seed, Some(Format::Two)));
+            assert!(first.bundles.is_none() && second.bundles.is_some());
+            assert_eq!((first.tricks(), first.faults), (second.tricks(), second.faults));
         }
     }
 }

@@ -141,13 +141,15 @@ impl Plan {
     /// Returns whether the queue for long trials fills over half of the uids. Runs with working
     /// miners are excluded, since each miner would need a node.
     pub(crate) fn has_long_queue(&self) -> bool {
-        !self.working && self.contest().is_some_and(|one| one.has_long_trials && one.is_crowded)
+        !self.working
+            && self.contest().is_some_and(|contest| contest.has_long_trials && contest.is_crowded)
     }
 
     /// Returns whether some challengers win the capped per-round comparisons despite a lower mean
     /// score.
     pub(crate) fn has_tuned_entries(&self) -> bool {
-        let is_short = |one: Contest| one.feature == Feature::Competition && !one.has_long_trials;
+        let is_short =
+            |contest: Contest| contest.feature == Feature::Competition && !contest.has_long_trials;
         self.seed.is_multiple_of(4)
             && genesis::rules(self.seed) >= Rules::V2
             && self.contest().is_some_and(is_short)

@@ -81,7 +81,8 @@ impl MarkingPlan {
         let is_switched = random.permille(300);
         let table = Some(draw_table(batch_size, random));
         let table = table.filter(|_| !is_switched || random.permille(400));
-        let victim = plan.validators.iter().position(|one| one.is_honest()).unwrap_or(0);
+        let victim =
+            plan.validators.iter().position(|validator| validator.is_honest()).unwrap_or(0);
         Self {
             table,
             excuse_unanswered: random.permille(500) && table.is_some(),
@@ -101,7 +102,7 @@ impl MarkingPlan {
             gaps: if random.permille(600) { random.between(50, 700) } else { 0 },
             ignored: random.permille(400).then_some(victim),
             cheats: (plan.validators.iter().enumerate())
-                .filter(|(_, one)| !one.is_honest())
+                .filter(|(_, validator)| !validator.is_honest())
                 .map(|(at, _)| (at, draw_cheat(Uid::new(victim as u16), random)))
                 .collect(),
         }
@@ -122,7 +123,8 @@ impl Plan {
     /// Draws the seed's cross-marking plan, if it has one.
     pub(crate) fn marking(&self) -> Option<MarkingPlan> {
         let mut random = Random::new(self.seed ^ SALT);
-        let is_excluded = self.contest().is_some_and(|one| one.feature == Feature::Competition);
+        let is_excluded =
+            self.contest().is_some_and(|contest| contest.feature == Feature::Competition);
         let is_drawn = random.permille(SHARE) && self.mode == Mode::Bounded && !is_excluded;
         is_drawn.then(|| MarkingPlan::draw(self, &mut random))
     }

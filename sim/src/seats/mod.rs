@@ -27,7 +27,7 @@ impl Simulation {
 
     /// Returns whether a node is switched off for a long absence.
     pub(crate) fn is_away(&self, at: usize) -> bool {
-        self.troubled && self.away.get(&at).is_some_and(|until| self.checkers.last() < *until)
+        self.has_faults && self.away.get(&at).is_some_and(|until| self.checkers.last() < *until)
     }
 
     /// Switches a machine off until an epoch is certified.
@@ -41,11 +41,11 @@ impl Simulation {
     pub(crate) fn use_seat_rules(&mut self) {
         let Some(rules) = self.plan.seat_rules() else { return };
         if self.random.permille(250) {
-            self.submit(Self::of_seat_rules);
+            self.submit(Self::draw_seat_operations);
         }
-        let many = self.plan.validators.len();
-        let at = self.random.index(many);
-        if self.random.permille(150) && !(0..many).any(|at| self.is_away(at)) && self.can_spare(at)
+        let count = self.plan.validators.len();
+        let at = self.random.index(count);
+        if self.random.permille(150) && !(0..count).any(|at| self.is_away(at)) && self.can_spare(at)
         {
             let epochs = u64::from(rules.committee.absence_epochs) + self.random.below(6) - 3;
             self.send_away(at, self.checkers.last() + epochs);
@@ -61,7 +61,7 @@ impl Simulation {
         self.nodes[at].is_honest() && !is_first && (dishonest + stake) * 3 < total
     }
 
-    fn of_seat_rules(&mut self, state: &State) -> Operations {
+    fn draw_seat_operations(&mut self, state: &State) -> Operations {
         let at = self.random.index(self.plan.validators.len());
         let newcomer = self.random.pick(&self.client.newcomers).copied();
         let newcomer = newcomer.map(|position| sign::hotkey_of(&hotkey(position)));
@@ -93,7 +93,8 @@ impl Simulation {
     }
 
     fn absence_revision(&mut self, state: &State) -> Operations {
-        let parameter = Parameter::named("committee.absence_epochs").map_or(0, |one| one.number);
+        let parameter =
+            Parameter::named("committee.absence_epochs").map_or(0, |parameter| parameter.number);
         let value = if self.random.permille(200) { 0 } else { self.random.between(8, 12) };
         let changes = vec![Change { parameter, value }];
         let revise = Operation::Revise { effective: state.next_epoch(), changes };
@@ -110,11 +111,12 @@ impl Simulation {
     }
 
     /// Checks that every honest validator regains its seat once the faults have stopped.
-    pub(crate) fn demand_returns(&mut self) {
+    pub(crate) fn check_seats_regained(&mut self) {
         let until = self.now + RETURN_WITHIN * EPOCH_MS;
-        let is_done = |world: &Self| world.unseated().is_empty() || world.is_beyond();
+        let is_done = |sim: &Self| sim.unseated().is_empty() || sim.exceeds_fault_bound();
         if self.seat_rules.is_some() && !self.run_until(until, is_done) {
-            let facts = format!("nodes {:?} stay unseated: {}", self.unseated(), self.stand());
+            let facts =
+                format!("nodes {:?} stay unseated: {}", self.unseated(), self.describe_nodes());
             self.checkers.report("seats", facts);
         }
     }

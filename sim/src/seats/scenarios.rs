@@ -105,45 +105,46 @@ impl Simulation {
         &mut self,
         epochs: u64,
         what: &str,
-        holds: impl FnMut(&Self) -> bool,
+        condition: impl FnMut(&Self) -> bool,
     ) -> Result<u64, String> {
-        let held = self.run_until(self.now + 2 * epochs * EPOCH_MS, holds);
+        let is_met = self.run_until(self.now + 2 * epochs * EPOCH_MS, condition);
         match self.violations().first() {
             Some(violation) => Err(violation.to_string()),
-            None if held => Ok(self.checkers.last()),
-            None => Err(format!("not in time: {what}; {}", self.stand())),
+            None if is_met => Ok(self.checkers.last()),
+            None => Err(format!("not in time: {what}; {}", self.describe_nodes())),
         }
     }
 }
 
 fn departures(report: &mut Report) -> Result<(), String> {
     let period = u64::from(report.absence_epochs);
-    let mut world = subnet(7, 0, report.absence_epochs);
-    world.require(4, "the first epochs", |world| world.checkers.last() == 3)?;
+    let mut sim = subnet(7, 0, report.absence_epochs);
+    sim.require(4, "the first epochs", |sim| sim.checkers.last() == 3)?;
     for at in (3..7).rev() {
-        world.send_away(at, u64::MAX);
-        report.unseated_in.push(world.require(period, "unseating", |world| world.members() == at)?);
+        sim.send_away(at, u64::MAX);
+        report.unseated_in.push(sim.require(period, "unseating", |sim| sim.members() == at)?);
     }
-    let alone = world.checkers.last() + 3;
-    world.require(3, "epochs of the rest", |world| world.checkers.last() == alone)?;
-    world.away.clear();
-    (3..7).for_each(|at| world.push(0, Event::Start(at)));
-    report.returned_after = world.require(10, "the return", |world| world.members() == 7)? - alone;
-    let later = world.checkers.last() + 3;
-    world.require(3, "epochs of all seven", |world| world.all_beyond(later, world.now)).map(drop)
+    let alone = sim.checkers.last() + 3;
+    sim.require(3, "epochs of the rest", |sim| sim.checkers.last() == alone)?;
+    sim.away.clear();
+    (3..7).for_each(|at| sim.push(0, Event::Start(at)));
+    report.returned_after = sim.require(10, "the return", |sim| sim.members() == 7)? - alone;
+    let later = sim.checkers.last() + 3;
+    sim.require(3, "epochs of all seven", |sim| sim.all_past(later, sim.now)).map(drop)
 }
 
 fn cartel(report: &mut Report) -> Result<(), String> {
     let epochs = CARTEL_PERIODS * u64::from(report.absence_epochs);
-    let mut world = subnet(10, 3, report.absence_epochs);
-    let victim = world.hotkey(0);
-    let is_over = |world: &Simulation| {
-        let (epoch, heard) = (world.checkers.last(), world.checkers.seats.heard(victim.as_bytes()));
-        report.longest_gap = report.longest_gap.max(epoch + 1 - heard);
-        epoch == epochs || world.members() < 10
+    let mut sim = subnet(10, 3, report.absence_epochs);
+    let victim = sim.hotkey(0);
+    let is_over = |sim: &Simulation| {
+        let (epoch, last_heartbeat) =
+            (sim.checkers.last(), sim.checkers.seats.last_heartbeat(victim.as_bytes()));
+        report.longest_gap = report.longest_gap.max(epoch + 1 - last_heartbeat);
+        epoch == epochs || sim.members() < 10
     };
-    report.cartel_epochs = world.require(epochs, "the cartel's epochs", is_over)?;
-    if world.members() < 10 {
+    report.cartel_epochs = sim.require(epochs, "the cartel's epochs", is_over)?;
+    if sim.members() < 10 {
         return Err(format!("a seat was lost in epoch {}", report.cartel_epochs));
     }
     Ok(())

@@ -87,8 +87,8 @@ pub fn measure(options: &Options) -> Result<Report, String> {
             Some((at, Notice::Work(job))) => {
                 workers::Workers { network: &mut network, options }.work(at, job)
             }
-            Some((_, Notice::Committed(one))) => {
-                unfinished -= usize::from(one.epoch == options.epochs)
+            Some((_, Notice::Committed(committed))) => {
+                unfinished -= usize::from(committed.epoch == options.epochs)
             }
             Some(_) => {}
             None => return Err(format!("{unfinished} nodes did not certify every epoch")),

@@ -105,14 +105,14 @@ fn bytes(cost: &Cost, copies: f64) -> impl Iterator<Item = (&'static str, [u64; 
 }
 
 fn total(cost: &Cost, copies: f64) -> [u64; 2] {
-    bytes(cost, copies).fold([0, 0], |sum, (_, one)| [sum[0] + one[0], sum[1] + one[1]])
+    bytes(cost, copies).fold([0, 0], |sum, (_, part)| [sum[0] + part[0], sum[1] + part[1]])
 }
 
 fn mean_by_kind(costs: &[&Cost], copies: f64) -> BTreeMap<&'static str, [u64; 2]> {
     let mut by_kind = BTreeMap::new();
-    for (name, one) in costs.iter().flat_map(|cost| bytes(cost, copies)) {
+    for (name, part) in costs.iter().flat_map(|cost| bytes(cost, copies)) {
         let sum: &mut [u64; 2] = by_kind.entry(name).or_default();
-        *sum = [sum[0] + one[0], sum[1] + one[1]];
+        *sum = [sum[0] + part[0], sum[1] + part[1]];
     }
     by_kind.values_mut().flatten().for_each(|sum| *sum /= costs.len() as u64);
     by_kind
@@ -237,7 +237,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_report_of_nothing_has_no_finite_shares_and_is_an_error() {
+    fn empty_report_is_an_error() {
         let report = Report::new(&Options::parse_from(["size"]), &Meter::new(0));
         assert!(report.finite().is_err_and(|error| error.ends_with("is NaN")));
     }

@@ -53,14 +53,14 @@ impl Workers<'_> {
             Job::Mark { job, responses, .. } => (WORK_MS, self.scores(job, &responses)),
             Job::Feedback(_) => return,
         };
-        self.network.give(at, after, input);
+        self.network.feed(at, after, input);
     }
 
     fn scores(&mut self, job: JobId, responses: &[Response]) -> Input {
         let mut score = |_| i64::try_from(self.network.random.between(200_000, 1_000_000)).ok();
-        let scores = responses
-            .iter()
-            .map(|one| (one.hotkey, (0..one.outputs.len()).map(&mut score).collect()));
+        let scores = responses.iter().map(|response| {
+            (response.hotkey, (0..response.outputs.len()).map(&mut score).collect())
+        });
         Input::Scored { job, scores: scores.collect() }
     }
 

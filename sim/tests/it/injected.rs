@@ -11,7 +11,7 @@ use ganglion_sim::plan::{EPOCHS, Mode, Plan};
 use ganglion_sim::{remember, run_twice};
 
 #[test]
-fn every_bug_has_a_name_of_its_own_a_file_and_a_source() {
+fn every_bug_has_a_unique_name_a_file_and_a_source() {
     let names: BTreeSet<&str> = AnyBug::all().map(AnyBug::name).collect();
     assert_eq!(names.len(), Bug::ALL.len() + RuleBug::ALL.len());
     assert_eq!(named("lock-ignored"), Some(Bug::LockIgnored));
@@ -35,7 +35,7 @@ fn saving_without_a_search_reproduces_the_known_seeds() {
 }
 
 #[test]
-fn with_no_bug_chosen_seeds_hold() {
+fn seeds_pass_without_an_injected_bug() {
     remember();
     choose(None);
     for seed in 0..2 {
@@ -45,7 +45,7 @@ fn with_no_bug_chosen_seeds_hold() {
 }
 
 #[test]
-fn a_bug_is_found_and_told() {
+fn injected_bugs_are_detected_and_reported() {
     let seeds = Seeds { range: 0..40, known_first: true };
     let hunts = [Bug::OwnVoteNotLogged, Bug::NumbersFromZero].map(|bug| hunt(bug, &seeds, 1));
     assert!(hunts.iter().all(|hunt| hunt.found.is_some()), "{hunts:?}");

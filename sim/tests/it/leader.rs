@@ -14,7 +14,7 @@ fn run(flags: &str) -> Report {
 }
 
 #[test]
-fn only_a_better_live_miner_takes_the_pay_that_copies_get_without_the_rule() {
+fn leader_rule_pays_better_miners_but_not_copies() {
     let report = run("--scenario best,best-cloned,relays,equal-cloned,improver,outage");
     let proportional = [0.42, 0.85, 0.77, 0.93, 0.305, 0.3];
     assert_eq!(report.outcomes.len(), proportional.len());

@@ -16,7 +16,7 @@ fn run(flags: &str) -> Report {
 fn no_cheat_pays_and_no_honest_validator_is_penalised() {
     let report = run("--scorer exact");
     assert_eq!((report.outcomes.len(), &report.missed[..]), (6, &[][..]), "{report}");
-    assert!(report.outcomes.iter().all(|one| one.honest_epochs >= 20), "{report}");
+    assert!(report.outcomes.iter().all(|outcome| outcome.honest_epochs >= 20), "{report}");
 }
 
 #[test]

@@ -5,20 +5,20 @@ use ganglion_sim::plan::{Begin, EPOCHS, Format, Mode, Plan, Trick, Weather};
 use ganglion_sim::report::Contests;
 use ganglion_sim::{remember, run_plan_twice, run_plan_twice_counting, run_twice};
 
-fn hold(seeds: impl Iterator<Item = u64>) {
+fn assert_seeds_pass(seeds: impl Iterator<Item = u64>) {
     remember();
     for seed in seeds {
         let (plan, outcome, same) = run_twice(seed, Mode::Bounded, EPOCHS);
         assert!(outcome.violations.is_empty(), "{plan}\n{:?}", outcome.violations);
-        assert!(same, "two runs of one seed left two traces: {plan}");
+        assert!(same, "two runs of one seed have different traces: {plan}");
         assert!(outcome.beyond || outcome.epochs >= EPOCHS, "{} epochs: {plan}", outcome.epochs);
         assert!(outcome.beyond || outcome.progressed, "{plan}");
     }
 }
 
 #[test]
-fn the_first_seeds_hold_and_leave_one_trace() {
-    hold(0..if crate::SLOW { 10 } else { 2 });
+fn first_seeds_pass_and_are_deterministic() {
+    assert_seeds_pass(0..if crate::SLOW { 10 } else { 2 });
 }
 
 #[test]
@@ -48,9 +48,9 @@ fn stray_tasks_do_not_keep_a_competition_from_changing_its_leader() {
     let mut plan = Plan::draw(36, Mode::Bounded, EPOCHS);
     (plan.faults, plan.weather) = ([].into(), Weather::FAIR);
     plan.validators.truncate(4);
-    for (at, one) in plan.validators.iter_mut().enumerate() {
-        (one.stake, one.begins) = (100, Begin::After(0));
-        one.tricks = if at == 0 { vec![Trick::Stale] } else { Vec::new() };
+    for (at, validator) in plan.validators.iter_mut().enumerate() {
+        (validator.stake, validator.begins) = (100, Begin::After(0));
+        validator.tricks = if at == 0 { vec![Trick::Stale] } else { Vec::new() };
     }
     let contests = contests_of(plan);
     assert!(contests.get("leads won by a trial") > 0, "{contests}");
@@ -59,16 +59,16 @@ fn stray_tasks_do_not_keep_a_competition_from_changing_its_leader() {
 
 /// In seed 7, a Byzantine peer serves a forged history to joining nodes.
 #[test]
-fn nodes_join_by_snapshots_that_they_fetch_from_peers_some_of_which_lie() {
+fn nodes_join_from_snapshots_despite_byzantine_peers() {
     remember();
     let (plan, outcome, _) = run_twice(7, Mode::Bounded, EPOCHS);
     assert!(outcome.violations.is_empty(), "{plan}\n{:?}", outcome.violations);
-    assert!(outcome.counts.joined > 0, "nobody joined: {plan}");
+    assert!(outcome.counts.joined > 0, "no node joined: {plan}");
 }
 
 /// Also shows that the checkers can detect a fork.
 #[test]
-fn above_the_bound_forks_are_found_and_more_than_a_third_is_named() {
+fn equivocation_forks_implicate_more_than_a_third() {
     remember();
     let mut forks = 0;
     for seed in if crate::SLOW { 0..10 } else { 3..4 } {
@@ -80,13 +80,13 @@ fn above_the_bound_forks_are_found_and_more_than_a_third_is_named() {
             forks += 1;
         }
     }
-    assert!(forks > 0, "nobody forked: the attack has become too weak to show anything");
+    assert!(forks > 0, "no seed forked, so the attack tests nothing");
 }
 
 /// Ignoring a lock leaves no conflicting signatures. The two certificates prove the fork but
 /// implicate nobody, so slashing cannot deter it.
 #[test]
-fn above_the_bound_forgotten_locks_fork_and_name_nobody() {
+fn amnesia_forks_implicate_nobody() {
     remember();
     let mut forks = 0;
     // In seed 5, one half is several epochs ahead of the other when the partition heals.
@@ -101,5 +101,5 @@ fn above_the_bound_forgotten_locks_fork_and_name_nobody() {
             forks += 1;
         }
     }
-    assert!(forks > 0, "nobody forked: the attack has become too weak to show anything");
+    assert!(forks > 0, "no seed forked, so the attack tests nothing");
 }

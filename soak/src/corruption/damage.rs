@@ -5,7 +5,7 @@ use std::fs;
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 
-use crate::chance::Chance;
+use crate::random::Random;
 
 const PAGE: u64 = 4_096;
 
@@ -53,12 +53,12 @@ pub(crate) struct Damage {
     pub(crate) file: PathBuf,
     /// Depending on the kind: a bit index, a byte offset, a new length or the choice of a stray
     /// file.
-    place: u64,
+    position: u64,
 }
 
 impl fmt::Display for Damage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {} (at {})", self.file.display(), self.kind.name(), self.place)
+        write!(f, "{}: {} (at {})", self.file.display(), self.kind.name(), self.position)
     }
 }
 
@@ -69,8 +69,8 @@ pub(crate) fn files(root: &Path) -> std::io::Result<Vec<PathBuf>> {
         for entry in fs::read_dir(root.join(below))? {
             let entry = entry?;
             let path = below.join(entry.file_name());
-            let aside = path.to_string_lossy().contains(".corrupt-");
-            if aside || path == Path::new("log") || path == Path::new("worker") {
+            let is_quarantined = path.to_string_lossy().contains(".corrupt-");
+            if is_quarantined || path == Path::new("log") || path == Path::new("worker") {
                 continue;
             }
             if entry.file_type()?.is_dir() {
@@ -90,16 +90,16 @@ pub(crate) fn files(root: &Path) -> std::io::Result<Vec<PathBuf>> {
 impl Damage {
     /// Draws a file, a kind of damage and a position. [`Kind::Older`] is drawn only if the
     /// directory `older` has a different version of the file.
-    pub(crate) fn draw(root: &Path, older: &Path, chance: &mut Chance) -> std::io::Result<Self> {
+    pub(crate) fn draw(root: &Path, older: &Path, random: &mut Random) -> std::io::Result<Self> {
         let files = files(root)?;
-        let file = files[chance.index(files.len())].clone();
+        let file = files[random.index(files.len())].clone();
         let length = fs::metadata(root.join(&file))?.len();
         let differs = || {
             let other = fs::read(older.join(&file)).ok();
             other.is_some() && other != fs::read(root.join(&file)).ok()
         };
         let kind = loop {
-            let kind = Kind::ALL[chance.index(Kind::ALL.len())];
+            let kind = Kind::ALL[random.index(Kind::ALL.len())];
             let fits = match kind {
                 Kind::Older => differs(),
                 Kind::Missing | Kind::Stray => true,
@@ -109,14 +109,14 @@ impl Damage {
                 break kind;
             }
         };
-        let place = match kind {
-            Kind::BitFlip => chance.below(length * 8),
-            Kind::ZeroedPage => chance.below(length.div_ceil(PAGE)) * PAGE,
-            Kind::Truncated => chance.below(length),
-            Kind::Stray => chance.below(8),
+        let position = match kind {
+            Kind::BitFlip => random.below(length * 8),
+            Kind::ZeroedPage => random.below(length.div_ceil(PAGE)) * PAGE,
+            Kind::Truncated => random.below(length),
+            Kind::Stray => random.below(8),
             Kind::Emptied | Kind::Missing | Kind::Older => 0,
         };
-        Ok(Self { kind, file, place })
+        Ok(Self { kind, file, position })
     }
 
     /// Adapts the damage to the same file in another directory, where its length may differ.
@@ -124,26 +124,26 @@ impl Damage {
         let length = fs::metadata(root.join(&self.file))?.len();
         let kind = if length == 0 { Kind::Missing } else { self.kind };
         let end = if kind == Kind::BitFlip { length * 8 } else { length };
-        Ok(Self { kind, place: self.place.checked_rem(end).unwrap_or(0), ..self })
+        Ok(Self { kind, position: self.position.checked_rem(end).unwrap_or(0), ..self })
     }
 
     /// Applies the damage to the directory `root`.
-    pub(crate) fn inflict(&self, root: &Path, older: &Path) -> std::io::Result<()> {
+    pub(crate) fn apply(&self, root: &Path, older: &Path) -> std::io::Result<()> {
         let path = root.join(&self.file);
         let open = || fs::File::options().read(true).write(true).open(&path);
         match self.kind {
             Kind::BitFlip => {
                 let (file, mut byte) = (open()?, [0]);
-                file.read_exact_at(&mut byte, self.place / 8)?;
-                byte[0] ^= 1 << (self.place % 8);
-                file.write_all_at(&byte, self.place / 8)
+                file.read_exact_at(&mut byte, self.position / 8)?;
+                byte[0] ^= 1 << (self.position % 8);
+                file.write_all_at(&byte, self.position / 8)
             }
             Kind::ZeroedPage => {
                 let file = open()?;
-                let left = file.metadata()?.len().saturating_sub(self.place).min(PAGE);
-                file.write_all_at(&vec![0; usize::try_from(left).unwrap_or(0)], self.place)
+                let left = file.metadata()?.len().saturating_sub(self.position).min(PAGE);
+                file.write_all_at(&vec![0; usize::try_from(left).unwrap_or(0)], self.position)
             }
-            Kind::Truncated => open()?.set_len(self.place),
+            Kind::Truncated => open()?.set_len(self.position),
             Kind::Emptied => open()?.set_len(0),
             Kind::Missing => fs::remove_file(path),
             Kind::Older => fs::copy(older.join(&self.file), path).map(drop),
@@ -159,7 +159,7 @@ impl Damage {
     /// mistake for its own.
     pub(crate) fn stray(&self) -> PathBuf {
         let own = self.file.file_name().and_then(|name| name.to_str()).unwrap_or_default();
-        match self.place {
+        match self.position {
             0 => self.file.with_file_name("notes.txt"),
             1 => self.file.with_file_name(format!("{own}.new")),
             2 => "certificates-00000009.log".into(),
@@ -199,7 +199,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_file_is_damaged_and_only_that() {
+    fn damages_exactly_one_file() {
         let home = tempfile::tempdir().unwrap();
         let (root, older) = (home.path().join("now"), home.path().join("older"));
         for (dir, content) in [(&root, 7_u8), (&older, 9)] {
@@ -210,8 +210,8 @@ mod tests {
         }
         let mut kinds = std::collections::BTreeSet::new();
         for seed in 0..200 {
-            let damage = Damage::draw(&root, &older, &mut Chance::new(seed)).unwrap();
-            damage.inflict(&root, &older).unwrap();
+            let damage = Damage::draw(&root, &older, &mut Random::new(seed)).unwrap();
+            damage.apply(&root, &older).unwrap();
             kinds.insert(damage.kind);
             let stray = damage.kind == Kind::Stray;
             let mut hit = Vec::new();

@@ -9,7 +9,7 @@
 //!   are pruned.
 
 mod damage;
-mod living;
+mod live;
 mod pruned;
 
 use std::collections::BTreeMap;
@@ -26,42 +26,42 @@ use ganglion_persist::verify::verify;
 use ganglion_storage::SigningStatus;
 
 use self::damage::{Damage, Kind};
-use self::living::Living;
+use self::live::LiveNode;
 use crate::Options;
-use crate::chance::Chance;
 use crate::cluster::{Cluster, Size, note};
-use crate::reopen::{self, Held, Owner};
+use crate::random::Random;
+use crate::reopen::{self, Expected, Identity};
 use crate::report::Report;
 use crate::served::Served;
 use crate::specimen;
 
 /// One in this many cases restarts the real node in its subnet.
-const LIVING_EVERY: usize = 10;
+const LIVE_EVERY: usize = 10;
 /// The maximum number of failures that the report lists.
-const TOLD: usize = 20;
+const FAILURES_LISTED: usize = 20;
 
 /// An acceptable outcome of a case.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum End {
+enum Outcome {
     Unharmed,
     FromLog,
     FromPeers,
     Mute,
-    SaidWhenRead,
+    ReportedOnRead,
     Frozen,
     Refused,
     /// The node runs with the altered settings, which are hand-written and have no checksum.
     OtherSettings,
 }
 
-impl End {
+impl Outcome {
     const fn name(self) -> &'static str {
         match self {
             Self::Unharmed => "starts, nothing that counts was hit",
             Self::FromLog => "starts, repaired from the log",
             Self::FromPeers => "ends with the cure, after which what was lost comes from peers",
             Self::Mute => "starts, mute for as long as it must",
-            Self::SaidWhenRead => "starts, says what is damaged when that is read, and is mended",
+            Self::ReportedOnRead => "starts, says what is damaged when that is read, and is mended",
             Self::Frozen => "starts, and says that it is frozen",
             Self::Refused => "ends with the cure, which helped",
             Self::OtherSettings => "runs with the settings as they are now",
@@ -83,38 +83,38 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     let mut cluster = Cluster::new(options, "corruption", size)?;
     let victim = *cluster.all(Role::Validator).first().context("no validator")?;
     let scratch = tempfile::Builder::new().prefix("ganglion-damage-").tempdir()?;
-    let (older, whole) = (scratch.path().join("older"), scratch.path().join("whole"));
+    let (older, intact) = (scratch.path().join("older"), scratch.path().join("whole"));
     let home = cluster.layout.node(&cluster.nodes[victim].record.name);
     for at in 0..cluster.nodes.len() {
         start(&mut cluster, at)?;
     }
     note(&format!("{epochs} epochs are certified first"));
-    for (epoch, copy) in [(epochs / 2, &older), (epochs, &whole)] {
+    for (epoch, copy) in [(epochs / 2, &older), (epochs, &intact)] {
         until_epoch(&mut cluster, victim, epoch)?;
         cluster.kill(victim)?;
         reopen::copy(&home, copy)?;
         start(&mut cluster, victim)?;
     }
-    let owner = Owner::of(&cluster, victim)?;
+    let identity = Identity::of(&cluster, victim)?;
     let dir = scratch.path().join("case");
-    reopen::copy(&whole, &dir)?;
-    let resumed = owner.start(&dir).map_err(anyhow::Error::msg)?;
-    let (held, served) =
-        (Held::of(&resumed)?, Served::of(resumed.store.reader(), &owner.manifest)?);
+    reopen::copy(&intact, &dir)?;
+    let resumed = identity.start(&dir).map_err(anyhow::Error::msg)?;
+    let (expected, served) =
+        (Expected::of(&resumed)?, Served::of(resumed.store.reader(), &identity.manifest)?);
     drop(resumed);
     let mut trial = Trial {
-        owner,
-        held,
+        identity,
+        expected,
         served,
-        whole,
+        intact,
         dir,
         older,
-        chance: Chance::new(options.seed),
-        living: Living::new(victim, home),
+        random: Random::new(options.seed),
+        live: LiveNode::new(victim, home),
         ends: BTreeMap::new(),
         kinds: BTreeMap::new(),
         failures: 0,
-        alone: 0,
+        in_process: 0,
     };
     for number in 0..cases {
         trial.case(&mut cluster, number, &mut report)?;
@@ -122,8 +122,8 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
             note(&format!("{number} of {cases} cases, {} did not hold", trial.failures));
         }
     }
-    trial.tell(cases, &mut report);
-    let history = trial.living.finish(&mut cluster, &mut report)?;
+    trial.add_figures(cases, &mut report);
+    let history = trial.live.finish(&mut cluster, &mut report)?;
     Ok(report.end(Some(history), &mut cluster))
 }
 
@@ -143,18 +143,18 @@ fn until_epoch(cluster: &mut Cluster, at: usize, epoch: u64) -> anyhow::Result<(
 }
 
 struct Trial {
-    owner: Owner,
-    held: Held,
+    identity: Identity,
+    expected: Expected,
     served: Served,
-    whole: PathBuf,
+    intact: PathBuf,
     dir: PathBuf,
     older: PathBuf,
-    chance: Chance,
-    living: Living,
-    ends: BTreeMap<End, usize>,
+    random: Random,
+    live: LiveNode,
+    ends: BTreeMap<Outcome, usize>,
     kinds: BTreeMap<Kind, usize>,
     failures: usize,
-    alone: usize,
+    in_process: usize,
 }
 
 impl Trial {
@@ -164,32 +164,32 @@ impl Trial {
         number: usize,
         report: &mut Report,
     ) -> anyhow::Result<()> {
-        let living = number % LIVING_EVERY == LIVING_EVERY - 1;
-        if living {
-            self.living.stop(cluster)?;
+        let live = number % LIVE_EVERY == LIVE_EVERY - 1;
+        if live {
+            self.live.stop(cluster)?;
         }
-        let root = if living { &self.living.home } else { &self.whole };
-        let mut damage = Damage::draw(root, &self.older, &mut self.chance)?;
+        let root = if live { &self.live.home } else { &self.intact };
+        let mut damage = Damage::draw(root, &self.older, &mut self.random)?;
         *self.kinds.entry(damage.kind).or_default() += 1;
-        let process = living || damage.hits_settings();
-        if process && !living {
-            self.living.stop(cluster)?;
-            damage = damage.moved_to(&self.living.home)?;
+        let process = live || damage.hits_settings();
+        if process && !live {
+            self.live.stop(cluster)?;
+            damage = damage.moved_to(&self.live.home)?;
         }
         let end = if process {
-            self.living.case(cluster, &damage, &self.older)?
+            self.live.case(cluster, &damage, &self.older)?
         } else {
-            self.alone += 1;
-            self.alone(cluster, &damage)?
+            self.in_process += 1;
+            self.in_process(cluster, &damage)?
         };
         match end {
             Ok(end) => *self.ends.entry(end).or_default() += 1,
-            Err(what) => {
+            Err(problem) => {
                 self.failures += 1;
                 let how = if process { "process" } else { "start" };
-                let sentence = format!("case {number} ({how}), {damage}: {what}");
+                let sentence = format!("case {number} ({how}), {damage}: {problem}");
                 note(&sentence);
-                if self.failures <= TOLD {
+                if self.failures <= FAILURES_LISTED {
                     report.failure(sentence);
                 }
             }
@@ -198,10 +198,14 @@ impl Trial {
     }
 
     /// Damages a copy of the directory and opens it in this process.
-    fn alone(&mut self, cluster: &Cluster, damage: &Damage) -> anyhow::Result<Result<End, String>> {
+    fn in_process(
+        &mut self,
+        cluster: &Cluster,
+        damage: &Damage,
+    ) -> anyhow::Result<Result<Outcome, String>> {
         reopen::remove(&self.dir)?;
-        reopen::copy(&self.whole, &self.dir)?;
-        damage.inflict(&self.dir, &self.older)?;
+        reopen::copy(&self.intact, &self.dir)?;
+        damage.apply(&self.dir, &self.older)?;
         let panics = reopen::panics();
         let end = self.start(cluster)?;
         if reopen::panics() > panics {
@@ -210,85 +214,90 @@ impl Trial {
         Ok(end)
     }
 
-    fn start(&self, cluster: &Cluster) -> anyhow::Result<Result<End, String>> {
-        let mut resumed = match self.owner.resume(&self.dir) {
+    fn start(&self, cluster: &Cluster) -> anyhow::Result<Result<Outcome, String>> {
+        let mut resumed = match self.identity.resume(&self.dir) {
             Err(panic) => return Ok(Err(format!("it panicked: {panic}"))),
             Ok(Ok(resumed)) => resumed,
             Ok(Err(error)) => {
-                let told = Failure::from(error).render();
-                if !told.contains("\n  help: ") {
-                    return Ok(Err(format!("it ends without a cure: {told}")));
+                let message = Failure::from(error).render();
+                if !message.contains("\n  help: ") {
+                    return Ok(Err(format!("it ends without a cure: {message}")));
                 }
-                return self.mended(cluster, &told, End::Refused);
+                return self.recover_and_reopen(cluster, &message, Outcome::Refused);
             }
         };
-        let last = self.held.last();
-        let unreadable = match self.held.epochs_in(&resumed, last) {
+        let last = self.expected.last();
+        let unreadable = match self.expected.check_epochs(&resumed, last) {
             Ok(unreadable) => unreadable,
-            Err(what) => return Ok(Err(what)),
+            Err(problem) => return Ok(Err(problem)),
         };
-        if let Err(what) = self.held.contradicted_by(&mut resumed) {
-            return Ok(Err(what));
+        if let Err(problem) = self.expected.check_signing(&mut resumed) {
+            return Ok(Err(problem));
         }
         if resumed.forks > 0 {
-            return Ok(Ok(End::Frozen));
+            return Ok(Ok(Outcome::Frozen));
         }
-        let found = verify(resumed.store.reader(), &self.owner.manifest, &mut |_, _, _| {})?;
-        let (reader, manifest) = (resumed.store.reader(), &self.owner.manifest);
+        let found = verify(resumed.store.reader(), &self.identity.manifest, &mut |_, _, _| {})?;
+        let (reader, manifest) = (resumed.store.reader(), &self.identity.manifest);
         let compared = match found.wrong.is_empty() && unreadable == 0 {
             true => self.served.unchanged(reader, manifest, ..),
             false => self.served.gaps(reader, manifest, ..).map(drop),
         };
-        if let Err(what) = compared {
-            return Ok(Err(what));
+        if let Err(problem) = compared {
+            return Ok(Err(problem));
         }
         if unreadable > 0 || !found.wrong.is_empty() {
             drop(resumed);
-            return self.mended(cluster, &format!("{:?}", found.wrong), End::SaidWhenRead);
+            return self.recover_and_reopen(
+                cluster,
+                &format!("{:?}", found.wrong),
+                Outcome::ReportedOnRead,
+            );
         }
         if resumed.rebuilt.is_some() || resumed.found.applied < Some(last) {
-            return Ok(Ok(End::FromLog));
+            return Ok(Ok(Outcome::FromLog));
         }
-        let whole = matches!(resumed.found.standing, SigningStatus::Whole { .. });
-        Ok(Ok(if whole { End::Unharmed } else { End::Mute }))
+        let intact = matches!(resumed.found.standing, SigningStatus::Whole { .. });
+        Ok(Ok(if intact { Outcome::Unharmed } else { Outcome::Mute }))
     }
 
     /// Runs `ganglion recover`, reopens the directory and checks its contents.
-    fn mended(
+    fn recover_and_reopen(
         &self,
         cluster: &Cluster,
-        told: &str,
-        end: End,
-    ) -> anyhow::Result<Result<End, String>> {
+        message: &str,
+        end: Outcome,
+    ) -> anyhow::Result<Result<Outcome, String>> {
         let recovered = recover(&cluster.binary, &self.dir)?;
-        let mut again = match self.owner.resume(&self.dir) {
+        let mut again = match self.identity.resume(&self.dir) {
             Err(panic) => return Ok(Err(format!("it panicked after the cure: {panic}"))),
             Ok(Err(error)) => {
-                return Ok(Err(format!("the cure did not help: {error}; {told}; {recovered}")));
+                return Ok(Err(format!("the cure did not help: {error}; {message}; {recovered}")));
             }
             Ok(Ok(again)) => again,
         };
-        if let Err(what) = self.held.contradicted_by(&mut again) {
-            return Ok(Err(format!("after the cure: {what}")));
+        if let Err(problem) = self.expected.check_signing(&mut again) {
+            return Ok(Err(format!("after the cure: {problem}")));
         }
-        let found = verify(again.store.reader(), &self.owner.manifest, &mut |_, _, _| {})?;
+        let found = verify(again.store.reader(), &self.identity.manifest, &mut |_, _, _| {})?;
         if !found.wrong.is_empty() {
-            return Ok(Err(format!("after the cure: {:?}; {told}; {recovered}", found.wrong)));
+            return Ok(Err(format!("after the cure: {:?}; {message}; {recovered}", found.wrong)));
         }
         let reader = again.store.reader();
-        if let Err(what) = self.served.unchanged(reader, &self.owner.manifest, ..=again.epoch) {
-            return Ok(Err(format!("after the cure: {what}; {told}; {recovered}")));
+        if let Err(problem) = self.served.unchanged(reader, &self.identity.manifest, ..=again.epoch)
+        {
+            return Ok(Err(format!("after the cure: {problem}; {message}; {recovered}")));
         }
-        Ok(Ok(if again.epoch < self.held.last() { End::FromPeers } else { end }))
+        Ok(Ok(if again.epoch < self.expected.last() { Outcome::FromPeers } else { end }))
     }
 
-    fn tell(&self, cases: usize, report: &mut Report) {
-        let files = damage::files(&self.whole).map_or(0, |files| files.len());
+    fn add_figures(&self, cases: usize, report: &mut Report) {
+        let files = damage::files(&self.intact).map_or(0, |files| files.len());
         report.figure("cases", cases);
-        report.figure("epochs certified before the damage", self.held.last());
+        report.figure("epochs certified before the damage", self.expected.last());
         report.figure("files in the directory", files);
-        report.figure("tried with the node's start in this process", self.alone);
-        report.figure("tried with the process in its subnet", cases - self.alone);
+        report.figure("tried with the node's start in this process", self.in_process);
+        report.figure("tried with the process in its subnet", cases - self.in_process);
         for kind in Kind::ALL {
             report.figure(kind.name(), self.kinds.get(&kind).copied().unwrap_or(0));
         }

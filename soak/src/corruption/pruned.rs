@@ -9,11 +9,11 @@ use anyhow::{Context as _, ensure};
 use ganglion::node::Resumed;
 
 use super::damage::{Damage, Kind};
-use super::{TOLD, recover};
-use crate::chance::Chance;
+use super::{FAILURES_LISTED, recover};
 use crate::cluster::{self, note};
 use crate::generate::Generate;
-use crate::reopen::Owner;
+use crate::random::Random;
+use crate::reopen::Identity;
 use crate::report::Report;
 use crate::specimen::{self, Specimen};
 use crate::{Options, reopen};
@@ -42,7 +42,7 @@ struct Trial {
     /// The first epoch whose items are not pruned.
     items_from: u64,
     dir: PathBuf,
-    chance: Chance,
+    random: Random,
 }
 
 /// Runs `cases` cases: half damage `results/`, a quarter damage `state/`, and a quarter simulate an
@@ -64,10 +64,10 @@ pub(super) fn run(options: &Options, cases: usize, report: &mut Report) -> anyho
         };
         match trial.start(&binary, &may_lose) {
             Ok(end) => *ends.entry(format!("  {group}: {end}")).or_default() += 1,
-            Err(what) => {
+            Err(problem) => {
                 failures += 1;
-                if failures <= TOLD {
-                    report.failure(format!("pruned history, {case}: {what}"));
+                if failures <= FAILURES_LISTED {
+                    report.failure(format!("pruned history, {case}: {problem}"));
                 }
             }
         }
@@ -89,21 +89,21 @@ impl Trial {
             let copy = COPIES.iter().position(|copied| *copied == epoch);
             copy.map_or(Ok(()), |copy| reopen::copy(&last, &older[copy]))
         })?;
-        let specimen = Specimen::of("pruned history", &last, Owner::observer(&last)?)?;
+        let specimen = Specimen::of("pruned history", &last, Identity::observer(&last)?)?;
         let dir = scratch.join("case");
         specimen.copy_to(&dir)?;
         let resumed = specimen.restart(&dir).map_err(anyhow::Error::msg)?;
         let items_from = resumed.store.reader().complete_from().context("the log is empty")?;
         ensure!(items_from > COPIES[0], "the history still has the items of epoch {items_from}");
         ensure!(specimen.served.epochs() == usize::try_from(EPOCHS)?, "results are missing");
-        Ok(Self { specimen, older, items_from, dir, chance: Chance::new(seed) })
+        Ok(Self { specimen, older, items_from, dir, random: Random::new(seed) })
     }
 
     /// Removes `state/`, plants leftovers of a rewrite, or both. The first cases are fixed: a
     /// deleted `state/`, and an intact one with a damaged or a stale copy.
     fn arrange(&mut self, number: usize) -> anyhow::Result<String> {
         use Database::{Current, Junk, Missing, Older};
-        let mut any = || [Missing, Current, Older, Junk][self.chance.index(4)];
+        let mut any = || [Missing, Current, Older, Junk][self.random.index(4)];
         let databases = match number {
             0 => [Missing, Missing],
             1 => [Current, Junk],
@@ -111,7 +111,7 @@ impl Trial {
             _ => [any(), any()],
         };
         for (name, database) in DATABASES.iter().zip(databases) {
-            let (to, older) = (self.dir.join(name), &self.older[self.chance.index(COPIES.len())]);
+            let (to, older) = (self.dir.join(name), &self.older[self.random.index(COPIES.len())]);
             reopen::remove(&to)?;
             match database {
                 Missing => {}
@@ -127,16 +127,16 @@ impl Trial {
     }
 
     fn damage(&mut self, below: &str) -> anyhow::Result<Damage> {
-        let older = &self.older[self.chance.index(COPIES.len())];
+        let older = &self.older[self.random.index(COPIES.len())];
         let damage = loop {
-            let damage = Damage::draw(&self.dir, older, &mut self.chance)?;
+            let damage = Damage::draw(&self.dir, older, &mut self.random)?;
             let file =
                 if damage.kind == Kind::Stray { damage.stray() } else { damage.file.clone() };
             if file.starts_with(below) {
                 break damage;
             }
         };
-        damage.inflict(&self.dir, older)?;
+        damage.apply(&self.dir, older)?;
         Ok(damage)
     }
 
@@ -154,9 +154,9 @@ impl Trial {
     /// Opens the directory, runs `ganglion recover` if any damage is reported, and describes the
     /// outcome.
     fn start(&self, binary: &Path, may_lose: &Range<u64>) -> Result<&'static str, String> {
-        let Specimen { owner, served, .. } = &self.specimen;
-        if let Ok(resumed) = owner.resume(&self.dir)? {
-            let gaps = served.gaps(resumed.store.reader(), &owner.manifest, ..)?;
+        let Specimen { identity, served, .. } = &self.specimen;
+        if let Ok(resumed) = identity.resume(&self.dir)? {
+            let gaps = served.gaps(resumed.store.reader(), &identity.manifest, ..)?;
             let verified = self.specimen.verify(&resumed);
             if verified.is_ok() {
                 if let Some((epoch, error)) = gaps.unreadable.first() {
@@ -170,9 +170,9 @@ impl Trial {
                 };
             }
         }
-        let told = recover(binary, &self.dir).map_err(|error| error.to_string())?;
-        let after = |what| format!("after `recover`, {what}; it said {told}");
-        let resumed = owner.start(&self.dir).map_err(after)?;
+        let message = recover(binary, &self.dir).map_err(|error| error.to_string())?;
+        let after = |problem| format!("after `recover`, {problem}; it said {message}");
+        let resumed = identity.start(&self.dir).map_err(after)?;
         self.specimen.verify(&resumed).map_err(after)?;
         Ok(match self.lost(&resumed, may_lose).map_err(after)? {
             false => "reported; `recover` restores every result",
@@ -182,8 +182,8 @@ impl Trial {
 
     /// Returns whether any results are missing. Losing one outside `may_lose` is an error.
     fn lost(&self, resumed: &Resumed, may_lose: &Range<u64>) -> Result<bool, String> {
-        let Specimen { owner, served, .. } = &self.specimen;
-        let (reader, manifest) = (resumed.store.reader(), &owner.manifest);
+        let Specimen { identity, served, .. } = &self.specimen;
+        let (reader, manifest) = (resumed.store.reader(), &identity.manifest);
         specimen::no_leftovers(&self.dir)?;
         served.unchanged(reader, manifest, ..may_lose.start)?;
         served.unchanged(reader, manifest, may_lose.end.max(may_lose.start)..)?;

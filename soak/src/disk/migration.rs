@@ -6,7 +6,7 @@ use std::path::Path;
 
 use anyhow::{bail, ensure};
 
-use super::small::{fill, mount};
+use super::tmpfs::{fill, mount};
 use crate::cluster::{self, note};
 use crate::namespaces::call;
 use crate::report::Report;
@@ -48,22 +48,23 @@ fn migrate(binary: &Path, specimen: &Specimen, disk: &Path) -> anyhow::Result<St
         let file = File::options().write(true).open(&filler)?;
         file.set_len(file.metadata()?.len().saturating_sub(kib << 10))?;
         let output = specimen::compact(binary, &dir)?.output()?;
-        let said = String::from_utf8_lossy(&output.stderr).replace(&*dir.to_string_lossy(), "DIR");
+        let stderr =
+            String::from_utf8_lossy(&output.stderr).replace(&*dir.to_string_lossy(), "DIR");
         reopen::remove(&copy)?;
         reopen::copy(&dir, &copy)?;
         let restarted = specimen.restart(&copy).and_then(|resumed| specimen.verify(&resumed));
-        if let Err(what) = restarted {
-            bail!("with {kib} KiB free: {what}; {said}");
+        if let Err(problem) = restarted {
+            bail!("with {kib} KiB free: {problem}; {stderr}");
         }
         if output.status.success() {
             let Some(message) = message else { bail!("the migration was never refused") };
             return Ok(format!("{refusals} refusals, then success with {kib} KiB free; {message}"));
         }
-        let error = said.find("error[").map_or("", |at| &said[at..]);
+        let error = stderr.find("error[").map_or("", |at| &stderr[at..]);
         let is_clear = output.status.code() == Some(3) && error.contains("\n  help: ");
-        ensure!(is_clear, "with {kib} KiB free, {}: {said}", output.status);
+        ensure!(is_clear, "with {kib} KiB free, {}: {stderr}", output.status);
         let is_damaged = |entry: fs::DirEntry| entry.path().to_string_lossy().contains(".corrupt-");
-        ensure!(!fs::read_dir(&dir)?.flatten().any(is_damaged), "files were quarantined: {said}");
+        ensure!(!fs::read_dir(&dir)?.flatten().any(is_damaged), "files were quarantined: {stderr}");
         refusals += 1;
         if error.contains(REFUSAL) {
             message.get_or_insert_with(|| error.split_whitespace().collect::<Vec<_>>().join(" "));

@@ -10,7 +10,7 @@
 //! validator's list.
 
 mod migration;
-mod small;
+mod tmpfs;
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -24,20 +24,20 @@ use ganglion::api::Client;
 use ganglion::api::types::{EpochDetail, Status};
 use ganglion::testnet::spec::Role;
 
-use self::small::{Fault, SmallDisk};
+use self::tmpfs::{Fault, Tmpfs};
 use crate::Options;
-use crate::cluster::{Cluster, LOOK, Size, note, pause};
-use crate::figures::{millis, spread};
+use crate::cluster::{Cluster, POLL_INTERVAL, Size, note, pause};
 use crate::history::History;
-use crate::namespaces::{self, Own};
+use crate::namespaces::{self, Isolation};
+use crate::percentiles::{millis, spread};
 use crate::report::Report;
 
 /// The timeout of every wait in this trial.
 const LIMIT: Duration = Duration::from_secs(120);
 /// Text that `/readyz` must report while the disk is full or read-only.
-const WAITS: &str = "the disk is not writable";
+const READYZ_TEXT: &str = "the disk is not writable";
 /// Text that the node must log when its disk becomes full or read-only.
-const LOGGED: &str = "the disk rejects writes";
+const LOG_TEXT: &str = "the disk rejects writes";
 /// Epochs that the other nodes must certify during a fault. The victim may already have signed the
 /// first.
 const EPOCHS: u64 = 3;
@@ -56,12 +56,12 @@ const CASES: [(&str, Fault, bool); 7] = [
 
 /// The measurements of one case over all its rounds. Times are in milliseconds.
 #[derive(Debug, Default)]
-struct Seen {
+struct Measurements {
     rounds: usize,
     /// Whether the node waited for the disk and resumed without a restart.
     waited: bool,
     /// The messages with which the node reported the fault.
-    said: BTreeSet<String>,
+    output: BTreeSet<String>,
     /// The time from the fault, or from startup, until the node reported it.
     noticed: Vec<u64>,
     /// Epochs that the other nodes certified during the fault.
@@ -75,7 +75,7 @@ struct Seen {
 
 /// Runs `--count` rounds, cycling through the cases.
 pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
-    namespaces::enter(Own::Mounts)?;
+    namespaces::enter(Isolation::Mounts)?;
     let rounds = options.rounds(CASES.len(), 2 * CASES.len());
     let mut report = Report::new("Full, read-only and broken disks under a real node");
     migration::run(options, &mut report)?;
@@ -84,7 +84,7 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     }
     let mut cluster = Cluster::new(options, "disk", Size::SMALL)?;
     let victim = *cluster.all(Role::Validator).first().context("no validator")?;
-    let disk = SmallDisk::under(&cluster, victim)?;
+    let disk = Tmpfs::under(&cluster, victim)?;
     for at in 0..cluster.nodes.len() {
         if at == victim { disk.start(&mut cluster, at)? } else { cluster.start(at)? }
     }
@@ -93,10 +93,10 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     let hotkey = cluster.client(victim)?.get::<Status>("/v1/status")?.hotkey;
     let log = cluster.layout.log(&cluster.nodes[victim].record.name);
     let mut trial = Trial { victim, hotkey, log, disk, history: History::default(), report };
-    let mut seen: [Seen; CASES.len()] = Default::default();
+    let mut measured: [Measurements; CASES.len()] = Default::default();
     for round in 0..rounds {
         let case = round % CASES.len();
-        let done = trial.round(&mut cluster, round, &mut seen[case]);
+        let done = trial.round(&mut cluster, round, &mut measured[case]);
         if done.is_err() {
             trial.disk.keep()?;
             cluster.keep();
@@ -104,15 +104,15 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
         done?;
         note(&format!("disk {} of {rounds}: {}", round + 1, CASES[case].0));
     }
-    trial.history.look(&cluster);
+    trial.history.poll(&cluster);
     trial.history.audit_all(&cluster);
-    for ((name, ..), seen) in CASES.iter().zip(&seen) {
-        trial.tell(name, seen);
+    for ((name, ..), measured) in CASES.iter().zip(&measured) {
+        trial.add_figures(name, measured);
     }
     report = trial.report;
     report.figure("epochs with payout proofs compared", trial.history.audit_all_payouts(&cluster));
     report.figure("epochs certified", trial.history.newest());
-    if !report.held() {
+    if !report.passed() {
         trial.disk.keep()?;
     }
     Ok(report.end(Some(trial.history), &mut cluster))
@@ -123,7 +123,7 @@ struct Trial {
     /// The victim's hotkey, as an SS58 address.
     hotkey: String,
     log: PathBuf,
-    disk: SmallDisk,
+    disk: Tmpfs,
     history: History,
     report: Report,
 }
@@ -133,7 +133,7 @@ impl Trial {
         &mut self,
         cluster: &mut Cluster,
         round: usize,
-        seen: &mut Seen,
+        measured: &mut Measurements,
     ) -> anyhow::Result<()> {
         let (name, fault, at_start) = CASES[round % CASES.len()];
         let with_log = fault == Fault::FullWithLog;
@@ -144,43 +144,44 @@ impl Trial {
         if at_start {
             cluster.kill(self.victim)?;
         }
-        let mut blow = Instant::now();
-        self.disk.strike(fault)?;
+        let mut injected = Instant::now();
+        self.disk.inject(fault)?;
         if at_start {
-            blow = Instant::now();
+            injected = Instant::now();
             self.disk.start(cluster, self.victim)?;
         }
-        let (waits, told) = self.told(cluster, written)?;
+        let (waits, message) = self.await_report(cluster, written)?;
         let expected = !matches!(fault, Fault::Fails(_));
-        self.report.demand(at_start || waits == expected, || {
-            format!("{name}: it {}: {told}", if waits { "waits" } else { "ended" })
+        self.report.require(at_start || waits == expected, || {
+            format!("{name}: it {}: {message}", if waits { "waits" } else { "ended" })
         });
-        seen.noticed.push(millis(blow.elapsed()));
-        seen.said.insert(told.replace(&self.disk.dir.display().to_string(), "DIR"));
-        seen.waited = waits;
-        self.history.look(cluster);
+        measured.noticed.push(millis(injected.elapsed()));
+        measured.output.insert(message.replace(&self.disk.dir.display().to_string(), "DIR"));
+        measured.waited = waits;
+        self.history.poll(cluster);
         let before = self.history.newest();
-        self.goes_on_without(cluster, name, before)?;
+        self.check_others_continue(cluster, name, before)?;
         if waits {
-            self.still_waits(cluster, name, before)?;
-            let said = with_log || self.logged(written).contains(LOGGED);
-            self.report.demand(said, || format!("{name}: the log says nothing of the disk"));
+            self.check_suspended(cluster, name, before)?;
+            let output = with_log || self.logged(written).contains(LOG_TEXT);
+            self.report.require(output, || format!("{name}: the log says nothing of the disk"));
         }
-        seen.epochs += self.history.newest() - before;
-        self.disk.mend(fault)?;
-        let room = Instant::now();
+        measured.epochs += self.history.newest() - before;
+        self.disk.repair(fault)?;
+        let repaired = Instant::now();
         if !waits {
             cluster.kill(self.victim)?;
             self.disk.start(cluster, self.victim)?;
         }
-        self.signs_again(cluster, room, seen)?;
+        self.await_signing(cluster, repaired, measured)?;
         self.history.audit_payouts(cluster, self.victim);
-        seen.rounds += 1;
-        let aside = self.disk.aside()?;
-        self.report.demand(aside == 0, || format!("{name}: {aside} parts were put aside"));
+        measured.rounds += 1;
+        let quarantined = self.disk.quarantined()?;
+        self.report
+            .require(quarantined == 0, || format!("{name}: {quarantined} parts were put aside"));
         if waits {
             let suspended = self.suspended(cluster)?;
-            self.report.demand(suspended == "0", || {
+            self.report.require(suspended == "0", || {
                 format!("{name}: ganglion_store_suspended stays {suspended}")
             });
         }
@@ -197,38 +198,42 @@ impl Trial {
 
     /// Waits until the node suspends itself or exits. Returns whether it suspended, and the message
     /// that an operator sees.
-    fn told(&self, cluster: &mut Cluster, written: usize) -> anyhow::Result<(bool, String)> {
+    fn await_report(
+        &self,
+        cluster: &mut Cluster,
+        written: usize,
+    ) -> anyhow::Result<(bool, String)> {
         let began = Instant::now();
         loop {
-            if let Some(how) = cluster.ended(self.victim) {
-                return Ok((false, self.last_words(&how, written)?));
+            if let Some(how) = cluster.exit_status(self.victim) {
+                return Ok((false, self.exit_message(&how, written)?));
             }
             let ready = cluster.readiness(self.victim);
             let reasons = ready.map(|ready| ready.reasons.join("; ")).unwrap_or_default();
-            if reasons.contains(WAITS) {
+            if reasons.contains(READYZ_TEXT) {
                 let status = status_of(&cluster.client(self.victim)?, "/readyz")?;
                 let suspended = self.suspended(cluster)?;
-                let said = format!("{reasons} ganglion_store_suspended {suspended}");
-                return Ok((true, format!("/readyz {status}: {said}")));
+                let output = format!("{reasons} ganglion_store_suspended {suspended}");
+                return Ok((true, format!("/readyz {status}: {output}")));
             }
             ensure!(began.elapsed() < LIMIT, "it says nothing: {}", cluster.tail(self.victim));
-            pause(LOOK);
+            pause(POLL_INTERVAL);
         }
     }
 
     /// Checks that the node exited with code 3 and a hint, and returns its error message.
-    fn last_words(&self, how: &str, written: usize) -> anyhow::Result<String> {
-        let said = self.logged(written);
-        ensure!(!said.contains("panicked at"), "it panicked: {said}");
-        let part = |start: &str| said.lines().find_map(|line| line.strip_prefix(start));
+    fn exit_message(&self, how: &str, written: usize) -> anyhow::Result<String> {
+        let output = self.logged(written);
+        ensure!(!output.contains("panicked at"), "it panicked: {output}");
+        let part = |start: &str| output.lines().find_map(|line| line.strip_prefix(start));
         let (error, help) = (part("error["), part("  help: "));
-        let help = help.with_context(|| format!("it ended without a cure, {how}: {said}"))?;
-        ensure!(how == "exit code 3", "it ended with {how}: {said}");
+        let help = help.with_context(|| format!("it ended without a cure, {how}: {output}"))?;
+        ensure!(how == "exit code 3", "it ended with {how}: {output}");
         Ok(format!("{how}; error[{}; help: {help}", error.unwrap_or_default()))
     }
 
     /// Checks that the other nodes keep certifying epochs, without the victim's signatures.
-    fn goes_on_without(
+    fn check_others_continue(
         &mut self,
         cluster: &mut Cluster,
         name: &str,
@@ -247,12 +252,12 @@ impl Trial {
                 },
             )?;
         }
-        self.history.look(cluster);
+        self.history.poll(cluster);
         for at in &others {
             let client = cluster.client(*at)?;
             for epoch in before + 2..=goal {
                 let signed = signed(&client, epoch, &self.hotkey, validators)?;
-                self.report.demand(!signed, || format!("{name}: it signed epoch {epoch}"));
+                self.report.require(!signed, || format!("{name}: it signed epoch {epoch}"));
             }
         }
         Ok(())
@@ -260,63 +265,68 @@ impl Trial {
 
     /// Checks that the suspended node has not advanced, reports its state, and still serves its
     /// epochs.
-    fn still_waits(&mut self, cluster: &Cluster, name: &str, before: u64) -> anyhow::Result<()> {
+    fn check_suspended(
+        &mut self,
+        cluster: &Cluster,
+        name: &str,
+        before: u64,
+    ) -> anyhow::Result<()> {
         let client = cluster.client(self.victim)?;
         let status: Status = client.get("/v1/status")?;
-        self.report.demand(!status.signing, || format!("{name}: it says that it signs"));
-        self.report.demand(status.epoch <= before + 1, || {
+        self.report.require(!status.signing, || format!("{name}: it says that it signs"));
+        self.report.require(status.epoch <= before + 1, || {
             format!("{name}: it went on to epoch {} from {before}", status.epoch)
         });
         let suspended = self.suspended(cluster)?;
-        self.report.demand(suspended == "1", || {
+        self.report.require(suspended == "1", || {
             format!("{name}: ganglion_store_suspended is {suspended} while it waits")
         });
         // Everything that it serves must match what was served before.
         self.history.audit(cluster, self.victim);
         let read = client.get::<EpochDetail>(&format!("/v1/epochs/{}", status.epoch));
-        self.report.demand(read.is_ok(), || {
+        self.report.require(read.is_ok(), || {
             format!("{name}: epoch {} is not to be read: {read:?}", status.epoch)
         });
         Ok(())
     }
 
     /// Waits until the victim is ready, and a new certified epoch has its signature.
-    fn signs_again(
+    fn await_signing(
         &mut self,
         cluster: &mut Cluster,
-        room: Instant,
-        seen: &mut Seen,
+        repaired: Instant,
+        measured: &mut Measurements,
     ) -> anyhow::Result<()> {
-        self.history.look(cluster);
+        self.history.poll(cluster);
         let from = self.history.newest() + 1;
         let validators = cluster.all(Role::Validator).len();
         let client = cluster.client(self.victim)?;
         let (mut signing, mut ready, mut proven) = (None, None, None);
         while proven.is_none() || signing.is_none() || ready.is_none() {
-            let took = || millis(room.elapsed());
+            let took = || millis(repaired.elapsed());
             if client.get::<Status>("/v1/status").is_ok_and(|status| status.signing) {
                 signing.get_or_insert_with(took);
             }
             if client.readiness().is_ok_and(|ready| ready.ready) {
                 ready.get_or_insert_with(took);
             }
-            self.history.look(cluster);
+            self.history.poll(cluster);
             let newest = self.history.newest();
-            let shown = |at: usize| {
+            let reported = |at: usize| {
                 let client = cluster.client(at).ok()?;
                 let signed = |epoch| signed(&client, epoch, &self.hotkey, validators);
                 (from..=newest).any(|epoch| signed(epoch).is_ok_and(|yes| yes)).then(took)
             };
-            proven = proven.or_else(|| (0..cluster.nodes.len()).find_map(shown));
-            if let Some(how) = cluster.ended(self.victim) {
+            proven = proven.or_else(|| (0..cluster.nodes.len()).find_map(reported));
+            if let Some(how) = cluster.exit_status(self.victim) {
                 anyhow::bail!("it ended again, {how}: {}", cluster.tail(self.victim));
             }
-            ensure!(room.elapsed() < LIMIT, "it does not sign: {}", cluster.tail(self.victim));
-            pause(LOOK);
+            ensure!(repaired.elapsed() < LIMIT, "it does not sign: {}", cluster.tail(self.victim));
+            pause(POLL_INTERVAL);
         }
-        seen.signing.extend(signing);
-        seen.ready.extend(ready);
-        seen.signed.extend(proven);
+        measured.signing.extend(signing);
+        measured.ready.extend(ready);
+        measured.signed.extend(proven);
         Ok(())
     }
 
@@ -332,26 +342,29 @@ impl Trial {
         String::from_utf8_lossy(all.get(written..).unwrap_or_default()).into_owned()
     }
 
-    fn tell(&mut self, name: &str, seen: &Seen) {
-        if seen.rounds == 0 {
+    fn add_figures(&mut self, name: &str, measured: &Measurements) {
+        if measured.rounds == 0 {
             return;
         }
-        let (to, again) =
-            if seen.waited { ("503", "room") } else { ("its end", "the start on a mended disk") };
+        let (to, again) = if measured.waited {
+            ("503", "room")
+        } else {
+            ("its end", "the start on a mended disk")
+        };
         let mut figure = |what: &str, value: String| {
             self.report.figure(&format!("{name}: {what}"), value);
         };
         figure(
             "rounds, epochs of the others meanwhile",
-            format!("{}, {}", seen.rounds, seen.epochs),
+            format!("{}, {}", measured.rounds, measured.epochs),
         );
-        for said in &seen.said {
-            figure("what the user saw", said.replace('\n', " "));
+        for output in &measured.output {
+            figure("what the user saw", output.replace('\n', " "));
         }
-        figure(&format!("from the blow to {to}"), spread(&seen.noticed));
-        figure(&format!("from {again} to `signing`"), spread(&seen.signing));
-        figure(&format!("from {again} to /readyz 200"), spread(&seen.ready));
-        figure(&format!("from {again} to a signature that others hold"), spread(&seen.signed));
+        figure(&format!("from the blow to {to}"), spread(&measured.noticed));
+        figure(&format!("from {again} to `signing`"), spread(&measured.signing));
+        figure(&format!("from {again} to /readyz 200"), spread(&measured.ready));
+        figure(&format!("from {again} to a signature that others hold"), spread(&measured.signed));
     }
 }
 
@@ -359,7 +372,7 @@ impl Trial {
 /// every validator's list.
 fn signed(client: &Client, epoch: u64, hotkey: &str, validators: usize) -> anyhow::Result<bool> {
     let detail: EpochDetail = client.get(&format!("/v1/epochs/{epoch}"))?;
-    Ok(detail.signed_by.iter().any(|one| one == hotkey) || detail.summary.lists >= validators)
+    Ok(detail.signed_by.iter().any(|signer| signer == hotkey) || detail.summary.lists >= validators)
 }
 
 /// Sends a GET request and returns the HTTP status code, even for errors.

@@ -11,7 +11,7 @@ use serde_json::Value;
 use super::operators::ACTIVITY_CUTOFF;
 use super::plan::REFERENCE;
 use super::{Arrival, Trial, growth};
-use crate::history::{PAGE, insist};
+use crate::history::{PAGE, retry};
 use crate::report::Report;
 
 /// An upper bound on the epochs for which work from before an absence is still paid, given
@@ -31,8 +31,8 @@ pub(super) fn all(trial: &Trial, report: &mut Report) {
     if let Some((_, epoch)) = &trial.upgrade {
         report.figure("first epoch of the upgrade", epoch);
     }
-    for one in &trial.arrivals {
-        arrival(trial, one, report);
+    for event in &trial.arrivals {
+        arrival(trial, event, report);
     }
     jumps(trial, report);
     seats(trial, report);
@@ -46,8 +46,8 @@ pub(super) fn all(trial: &Trial, report: &mut Report) {
     report.figure("epochs compared for growth", format!("{:?}", trial.plan.measured));
     let [.., last_join] = trial.plan.joins;
     for (node, samples) in &trial.samples {
-        let mut arrivals = trial.arrivals.iter().filter(|one| one.node == *node);
-        if arrivals.all(|one| one.stopped.is_none() && one.due < last_join) {
+        let mut arrivals = trial.arrivals.iter().filter(|event| event.node == *node);
+        if arrivals.all(|event| event.stopped.is_none() && event.due < last_join) {
             growth::check(trial.name(*node), samples, &trial.plan, report);
         }
     }
@@ -70,21 +70,21 @@ fn first_pay(trial: &Trial, node: usize, from: u64) -> Option<u64> {
 }
 
 /// Checks that a node that returned or joined catches up and is paid before it next stops.
-fn arrival(trial: &Trial, one: &Arrival, report: &mut Report) {
-    let (name, Some(started)) = (trial.name(one.node), one.started) else { return };
-    let title = match one.stopped {
+fn arrival(trial: &Trial, arrival: &Arrival, report: &mut Report) {
+    let (name, Some(started)) = (trial.name(arrival.node), arrival.started) else { return };
+    let title = match arrival.stopped {
         Some(stopped) => format!("{name}, absent {stopped} to {started}"),
         None => format!("{name}, joined in {started}"),
     };
-    let stops = trial.arrivals.iter().filter(|other| other.node == one.node);
+    let stops = trial.arrivals.iter().filter(|other| other.node == arrival.node);
     let next_stop = stops.filter_map(|other| other.stopped).find(|epoch| *epoch >= started);
-    let from = started.max(one.stopped.unwrap_or(0) + PAY_LAG);
-    let paid =
-        first_pay(trial, one.node, from).filter(|epoch| *epoch <= next_stop.unwrap_or(u64::MAX));
-    let [current, earned] = [one.caught_up, paid]
+    let from = started.max(arrival.stopped.unwrap_or(0) + PAY_LAG);
+    let paid = first_pay(trial, arrival.node, from)
+        .filter(|epoch| *epoch <= next_stop.unwrap_or(u64::MAX));
+    let [current, earned] = [arrival.caught_up, paid]
         .map(|epoch| epoch.map_or_else(|| "never".into(), |epoch| format!("in {epoch}")));
     let figure = format!("up to date {current}, earned {earned}");
-    report.demand(one.caught_up.and(paid).is_some(), || format!("{title}: {figure}"));
+    report.require(arrival.caught_up.and(paid).is_some(), || format!("{title}: {figure}"));
     report.figure(&title, figure);
 }
 
@@ -92,15 +92,17 @@ fn jumps(trial: &Trial, report: &mut Report) {
     for role in [Role::Validator, Role::Miner] {
         let mut count = 0;
         for node in trial.cluster.all(role) {
-            let mut returns = trial.arrivals.iter().filter(|one| one.node == node);
-            if let Some(text) = returns.find_map(|one| one.stopped.and(one.jump.as_ref())) {
+            let mut returns = trial.arrivals.iter().filter(|arrival| arrival.node == node);
+            if let Some(text) =
+                returns.find_map(|arrival| arrival.stopped.and(arrival.jump.as_ref()))
+            {
                 report.figure(&format!("notice of {}", trial.name(node)), text);
                 count += 1;
             }
         }
         let role = role.name();
         report.figure(&format!("{role}s that jumped"), count);
-        report.demand((count > 0) == trial.plan.is_full, || match count {
+        report.require((count > 0) == trial.plan.is_full, || match count {
             0 => format!("no {role} jumped to a snapshot"),
             _ => format!("a {role} jumped, although no items were pruned"),
         });
@@ -113,29 +115,31 @@ fn seats(trial: &Trial, report: &mut Report) {
     for node in trial.cluster.all(Role::Validator) {
         let record = &trial.cluster.nodes[node].record;
         let name = &record.name;
-        let mut absences = trial.plan.absences.iter().filter(|one| one.node == node);
-        let is_expected = absences.any(|one| one.epochs > trial.plan.absence_epochs);
+        let mut absences = trial.plan.absences.iter().filter(|absence| absence.node == node);
+        let is_expected = absences.any(|absence| absence.epochs > trial.plan.absence_epochs);
         let unseated = rows(trial, node, 1).filter(|(_, row)| !row.validator_permit);
         let unseated: Vec<u64> = unseated.map(|(epoch, _)| epoch).collect();
         let (Some(first), Some(last)) = (unseated.first(), unseated.last()) else {
-            report.demand(!is_expected, || format!("{name} never lost its seat"));
+            report.require(!is_expected, || format!("{name} never lost its seat"));
             continue;
         };
         let later = trial.epochs.range(last + 1..);
         let signed = later.filter(|(_, epoch)| epoch.signed_by.contains(&record.hotkey)).count();
         let figure = format!("epochs {first} to {last}; in {signed} certificates afterwards");
         report.figure(&format!("{name} unseated"), figure);
-        report.demand(is_expected, || format!("{name} lost its seat without a long absence"));
-        report.demand(signed > 0, || format!("{name} did not vote again after losing its seat"));
+        report.require(is_expected, || format!("{name} lost its seat without a long absence"));
+        report.require(signed > 0, || format!("{name} did not vote again after losing its seat"));
     }
 }
 
 fn offences(trial: &Trial, report: &mut Report) {
     let found: Vec<_> = trial.epochs.values().flat_map(|epoch| &epoch.evidence).collect();
     report.figure("equivocations", found.len());
-    for one in found {
-        report
-            .failure(format!("{} equivocated in epoch {}: {}", one.offender, one.epoch, one.kind));
+    for evidence in found {
+        report.failure(format!(
+            "{} equivocated in epoch {}: {}",
+            evidence.offender, evidence.epoch, evidence.kind
+        ));
     }
 }
 
@@ -143,23 +147,25 @@ fn offences(trial: &Trial, report: &mut Report) {
 /// replaced.
 fn history(trial: &Trial, node: usize, report: &mut Report) -> anyhow::Result<()> {
     let client = trial.cluster.client(node)?;
-    insist(&trial.cluster, || {
+    retry(&trial.cluster, || {
         let status = client.get_value("/v1/status")?;
         let (epoch, notices) = (&status["epoch"], &status["notices"]);
         ensure!(epoch.as_u64() >= Some(trial.last()), "it is at epoch {epoch}, with {notices}");
         Ok(())
     })?;
     let may_lack = |epoch: u64| {
-        let own = trial.arrivals.iter().filter(|one| one.node == node);
-        own.filter(|one| one.jump.is_some() || one.stopped.is_none())
-            .any(|one| one.had < epoch && Some(epoch) <= one.caught_up)
+        let own = trial.arrivals.iter().filter(|arrival| arrival.node == node);
+        own.filter(|arrival| arrival.jump.is_some() || arrival.stopped.is_none())
+            .any(|arrival| arrival.last_epoch < epoch && Some(epoch) <= arrival.caught_up)
     };
-    let outcome = |one: &EpochSummary| (one.cut.clone(), one.state_root.clone(), one.emitted_rao);
+    let outcome = |summary: &EpochSummary| {
+        (summary.cut.clone(), summary.state_root.clone(), summary.emitted_rao)
+    };
     let mut listed = BTreeMap::new();
     for from in (1..=trial.last()).step_by(PAGE) {
         let page: Vec<EpochSummary> =
             trial.get(node, &format!("/v1/epochs?from={from}&limit={PAGE}"))?;
-        listed.extend(page.iter().map(|one| (one.epoch, outcome(one))));
+        listed.extend(page.iter().map(|summary| (summary.epoch, outcome(summary))));
     }
     let mut missing = Vec::new();
     for (epoch, expected) in &trial.epochs {
@@ -183,11 +189,11 @@ fn history(trial: &Trial, node: usize, report: &mut Report) -> anyhow::Result<()
 fn end(trial: &Trial, node: usize, report: &mut Report) -> anyhow::Result<()> {
     let name = trial.name(node);
     let forks = trial.get::<Status>(node, "/v1/status")?.forks;
-    report.demand(forks.is_empty(), || format!("{name} reports forks: {forks:?}"));
+    report.require(forks.is_empty(), || format!("{name} reports forks: {forks:?}"));
     let package = &trial.get::<Value>(node, "/v1/package")?["current"];
     let is_upgraded =
         trial.upgrade.as_ref().is_some_and(|(digest, _)| package["digest"] == *digest);
-    report.demand(is_upgraded && package["state"] == "ready", || {
+    report.require(is_upgraded && package["state"] == "ready", || {
         format!("{name} does not run the upgrade: {package}")
     });
     let paid = first_pay(trial, node, (trial.last() + 1).saturating_sub(FINAL_EPOCHS));

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use super::plan::Plan;
-use crate::figures::percentile;
+use crate::percentiles::percentile;
 use crate::report::Report;
 
 /// A node's [`RESOURCES`] in each epoch.
@@ -26,7 +26,7 @@ pub(super) fn check(name: &str, samples: &Samples, plan: &Plan, report: &mut Rep
         };
         let percent = (i128::from(after) - i128::from(before)) * 100 / i128::from(before.max(1));
         let figure = format!("{resource} {before} to {after} ({percent:+} %)");
-        report.demand(!plan.is_full || percent < i128::from(GROWTH_PERCENT), || {
+        report.require(!plan.is_full || percent < i128::from(GROWTH_PERCENT), || {
             format!("{name} grew by {GROWTH_PERCENT} % or more: {figure}")
         });
         figures.push(figure);
@@ -41,15 +41,15 @@ mod tests {
 
     #[test]
     fn lasting_growth_of_a_tenth_fails_and_a_peak_does_not() {
-        let holds = |from: u64, later: [u64; 3]| {
+        let passes = |from: u64, later: [u64; 3]| {
             let used = |epoch| (epoch, if epoch < from { [100; 3] } else { later });
             let mut report = Report::new("");
             check("node", &(1..=FULL.epochs).map(used).collect(), &FULL, &mut report);
-            report.held()
+            report.passed()
         };
-        assert!(holds(500, [109, 109, 50]) && holds(598, [900; 3]));
+        assert!(passes(500, [109, 109, 50]) && passes(598, [900; 3]));
         for later in [[110, 100, 100], [100, 110, 100], [100, 100, 110]] {
-            assert!(!holds(500, later), "{later:?}");
+            assert!(!passes(500, later), "{later:?}");
         }
     }
 }

@@ -17,9 +17,9 @@ use serde::Deserialize;
 
 use self::growth::Samples;
 use self::plan::{FOUNDERS, Plan, REFERENCE};
-use crate::chance::Chance;
 use crate::cluster::{Cluster, note, pause};
-use crate::history::insist;
+use crate::history::retry;
+use crate::random::Random;
 use crate::report::Report;
 use crate::{Options, process};
 
@@ -35,7 +35,7 @@ const UPGRADE_NOTICE: u64 = 18;
 struct Arrival {
     node: usize,
     /// The node's last epoch before it stopped, or 0 for a newcomer.
-    had: u64,
+    last_epoch: u64,
     /// The subnet's epoch when the node stopped, or `None` for a newcomer.
     stopped: Option<u64>,
     /// The epoch in which the node is scheduled to start.
@@ -59,7 +59,7 @@ struct Progress {
 struct Trial {
     plan: Plan,
     cluster: Cluster,
-    chance: Chance,
+    random: Random,
     /// Every epoch so far, as the reference node first served it.
     epochs: BTreeMap<u64, EpochDetail>,
     arrivals: Vec<Arrival>,
@@ -78,7 +78,7 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     let mut trial = Trial {
         plan,
         cluster,
-        chance: Chance::new(options.seed),
+        random: Random::new(options.seed),
         epochs: BTreeMap::new(),
         arrivals: Vec::new(),
         notices: BTreeSet::new(),
@@ -91,8 +91,8 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     }
     note("comparing the nodes");
     checks::all(&trial, &mut report);
-    let strangers: Vec<usize> = (FOUNDERS.len()..trial.cluster.nodes.len()).collect();
-    trial.cluster.kill_all(&strangers)?;
+    let newcomers: Vec<usize> = (FOUNDERS.len()..trial.cluster.nodes.len()).collect();
+    trial.cluster.kill_all(&newcomers)?;
     Ok(report.end(None, &mut trial.cluster))
 }
 
@@ -107,7 +107,7 @@ impl Trial {
 
     /// Sends a GET request to a node, retrying for a few epoch lengths.
     fn get<T: serde::de::DeserializeOwned>(&self, node: usize, route: &str) -> anyhow::Result<T> {
-        insist(&self.cluster, || Ok(self.cluster.client(node)?.get(route)?))
+        retry(&self.cluster, || Ok(self.cluster.client(node)?.get(route)?))
             .with_context(|| format!("{} does not answer {route}", self.name(node)))
     }
 
@@ -137,20 +137,21 @@ impl Trial {
 
     fn observe(&mut self, epoch: u64, now: u64) -> anyhow::Result<()> {
         for node in 0..self.cluster.nodes.len() {
-            if let Some(how) = self.cluster.ended(node) {
+            if let Some(how) = self.cluster.exit_status(node) {
                 bail!("{} ended by itself: {how}\n{}", self.name(node), self.cluster.tail(node));
             }
             let Some(used) = self.cluster.pid(node).and_then(process::resources) else { continue };
             self.samples.entry(node).or_default().insert(epoch, used);
             let name = &self.cluster.nodes[node].record.name;
-            let Some(arrival) = self.arrivals.iter_mut().rfind(|one| one.node == node) else {
+            let Some(arrival) = self.arrivals.iter_mut().rfind(|arrival| arrival.node == node)
+            else {
                 continue;
             };
             // A node that is starting does not answer yet.
             let Ok(seen) = self.cluster.client(node)?.get::<Progress>("/v1/status") else {
                 continue;
             };
-            if let Some(notice) = seen.notices.into_iter().find(|one| one.code == "jumped")
+            if let Some(notice) = seen.notices.into_iter().find(|notice| notice.code == "jumped")
                 && self.notices.insert((node, notice.text.clone()))
             {
                 arrival.jump = Some(notice.text);
@@ -166,24 +167,28 @@ impl Trial {
     /// Performs the plan's actions for `epoch`. On a busy machine the subnet's epoch, `now`, may be
     /// later.
     fn act(&mut self, epoch: u64, now: u64) -> anyhow::Result<()> {
-        for one in self.arrivals.iter_mut().filter(|one| one.started.is_none() && one.due <= now) {
-            note(&format!("epoch {now}: {} starts", self.cluster.nodes[one.node].record.name));
-            self.cluster.start(one.node)?;
-            one.started = Some(now);
+        for arrival in self
+            .arrivals
+            .iter_mut()
+            .filter(|arrival| arrival.started.is_none() && arrival.due <= now)
+        {
+            note(&format!("epoch {now}: {} starts", self.cluster.nodes[arrival.node].record.name));
+            self.cluster.start(arrival.node)?;
+            arrival.started = Some(now);
         }
-        for absence in self.plan.absences.iter().filter(|one| one.from == epoch) {
+        for absence in self.plan.absences.iter().filter(|absence| absence.from == epoch) {
             let (node, due) = (absence.node, now + absence.epochs);
             note(&format!("epoch {now}: {} stops until epoch {due}", self.name(node)));
-            let had = self.get::<Status>(node, "/v1/status")?.epoch;
-            pause(Duration::from_millis(self.chance.below(EPOCH_MS)));
-            if self.chance.below(2) == 0 {
+            let last_epoch = self.get::<Status>(node, "/v1/status")?.epoch;
+            pause(Duration::from_millis(self.random.below(EPOCH_MS)));
+            if self.random.below(2) == 0 {
                 self.cluster.kill(node)?;
             } else {
                 self.cluster.stop(node)?;
             }
             self.arrivals.push(Arrival {
                 node,
-                had,
+                last_epoch,
                 stopped: Some(now),
                 due,
                 ..Arrival::default()

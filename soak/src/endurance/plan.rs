@@ -100,15 +100,18 @@ mod tests {
     #[test]
     fn a_quorum_never_stops_and_all_nodes_run_while_resources_are_measured() {
         for plan in [FULL, SHORT] {
-            let stops = |node: &usize| plan.absences.iter().any(|one| one.node == *node);
+            let stops = |node: &usize| plan.absences.iter().any(|absence| absence.node == *node);
             let stake = |node: usize| FOUNDERS[node].2;
             let stopping: u64 = (0..FOUNDERS.len()).filter(stops).map(stake).sum();
             assert!(3 * stopping < (0..FOUNDERS.len()).map(stake).sum());
             assert!(!stops(&REFERENCE) && FOUNDERS.len() + plan.joins.len() <= 10);
             for period in &plan.measured {
                 assert!(plan.joins.iter().all(|join| join < period.start()));
-                for one in plan.absences {
-                    assert!(one.from > *period.end() || one.from + one.epochs < *period.start());
+                for absence in plan.absences {
+                    assert!(
+                        absence.from > *period.end()
+                            || absence.from + absence.epochs < *period.start()
+                    );
                 }
             }
         }

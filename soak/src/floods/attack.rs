@@ -10,8 +10,8 @@ use ganglion_p2p::{self as p2p, Topic};
 use ganglion_types::{Body, Canonical as _, Digest, Epoch, Item, SubnetId, Weights, sign};
 use serde::{Deserialize, Serialize};
 
-use crate::chance::Chance;
 use crate::cluster::pause;
+use crate::random::Random;
 
 /// The connection limit of one Sybil peer, enough for every honest node. Further connections would
 /// only reach other Sybils, which share one process and its limit of about 20,000 open files.
@@ -85,16 +85,16 @@ impl Attack {
 
     fn junk(&self) -> anyhow::Result<()> {
         let socket = self.socket()?;
-        let mut chance = Chance::new(self.seed);
-        let mut held = Vec::new();
+        let mut random = Random::new(self.seed);
+        let mut streams = Vec::new();
         loop {
             let Ok(mut stream) = TcpStream::connect(&socket) else {
                 pause(Duration::from_millis(10));
                 continue;
             };
             stream.set_write_timeout(Some(Duration::from_millis(200)))?;
-            let mut bytes: Vec<u8> = (0..8_192).flat_map(|_| chance.next().to_be_bytes()).collect();
-            match chance.below(4) {
+            let mut bytes: Vec<u8> = (0..8_192).flat_map(|_| random.next().to_be_bytes()).collect();
+            match random.below(4) {
                 // Start a valid handshake before the random bytes.
                 0 => {
                     let _ = stream.write_all(b"\x13/multistream/1.0.0\n\x07/noise\n");
@@ -106,26 +106,26 @@ impl Attack {
                 _ => {}
             }
             let _ = stream.write_all(&bytes);
-            held.push(stream);
-            if held.len() as u64 > self.many {
-                held.remove(0);
+            streams.push(stream);
+            if streams.len() as u64 > self.many {
+                streams.remove(0);
             }
         }
     }
 
     fn readers(&self) -> anyhow::Result<()> {
-        let mut chance = Chance::new(self.seed);
-        let mut held: Vec<TcpStream> = Vec::new();
+        let mut random = Random::new(self.seed);
+        let mut streams: Vec<TcpStream> = Vec::new();
         loop {
-            while (held.len() as u64) < self.many {
+            while (streams.len() as u64) < self.many {
                 let Ok(mut stream) = TcpStream::connect(&self.api) else { break };
                 stream.set_nonblocking(true)?;
-                let request = match chance.below(3) {
+                let request = match random.below(3) {
                     0 => "GET /v1/status HTTP/1.1\r\nHost: ".to_owned(),
                     // Request large responses and never read them.
                     1 => {
-                        let one = format!("GET /metrics HTTP/1.1\r\nHost: {}\r\n\r\n", self.api);
-                        one.repeat(50)
+                        let single = format!("GET /metrics HTTP/1.1\r\nHost: {}\r\n\r\n", self.api);
+                        single.repeat(50)
                     }
                     _ => format!(
                         "POST /v1/ops HTTP/1.1\r\nHost: {}\r\nContent-Length: 100000\r\n\r\n{{",
@@ -133,10 +133,10 @@ impl Attack {
                     ),
                 };
                 let _ = stream.write_all(request.as_bytes());
-                held.push(stream);
+                streams.push(stream);
             }
             // Send one byte at a time to keep slow requests alive.
-            held.retain_mut(|stream| match stream.write(b"1") {
+            streams.retain_mut(|stream| match stream.write(b"1") {
                 Ok(_) => true,
                 Err(error) => error.kind() == std::io::ErrorKind::WouldBlock,
             });
@@ -149,8 +149,8 @@ impl Attack {
         let many = if self.flood == Flood::Sybils { self.many } else { 4 };
         let mut peers = Vec::new();
         for number in 0..many {
-            let mut chance = Chance::new(self.seed.wrapping_mul(1_000_003).wrapping_add(number));
-            let secret: Vec<u8> = (0..4).flat_map(|_| chance.next().to_be_bytes()).collect();
+            let mut random = Random::new(self.seed.wrapping_mul(1_000_003).wrapping_add(number));
+            let secret: Vec<u8> = (0..4).flat_map(|_| random.next().to_be_bytes()).collect();
             let key = SigningKey::from_bytes(secret.as_slice().try_into()?);
             let mut config = p2p::Config::new(key.clone(), subnet);
             config.bootnodes = vec![self.address.clone()];
@@ -160,15 +160,15 @@ impl Attack {
             }
             // The event channel is never read, so incoming messages are dropped.
             let (handle, events) = p2p::start(config).await?;
-            peers.push((key, chance, handle, events));
+            peers.push((key, random, handle, events));
         }
         let mut seq = 0u64;
         loop {
-            for (key, chance, handle, _) in &mut peers {
+            for (key, random, handle, _) in &mut peers {
                 let rounds = if self.flood == Flood::Sybils { 1 } else { 50 };
                 for _ in 0..rounds {
                     seq += 1;
-                    let bytes = row(subnet, key, chance, seq);
+                    let bytes = useless_weights(subnet, key, random, seq);
                     // Ignore refusals by the local limits: the trial measures what an unmodified
                     // peer can send.
                     let _ = handle.publish(Topic::Weights, bytes);
@@ -180,11 +180,11 @@ impl Attack {
 }
 
 /// Signs well-formed weights that are useless, because the signer has no permit.
-fn row(subnet: SubnetId, key: &SigningKey, chance: &mut Chance, seq: u64) -> Vec<u8> {
+fn useless_weights(subnet: SubnetId, key: &SigningKey, random: &mut Random, seq: u64) -> Vec<u8> {
     let weights = Weights {
         signer: sign::hotkey_of(key),
         mechid: 0,
-        epoch: Epoch::new(chance.below(20)),
+        epoch: Epoch::new(random.below(20)),
         seq,
         entries: (0..16).map(|uid| (uid, 4_096)).collect(),
         task_preimage: Digest::new([7; 32]),

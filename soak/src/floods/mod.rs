@@ -11,9 +11,9 @@ use ganglion::testnet::spec::Role;
 use self::attack::{Attack, Flood};
 use crate::Options;
 use crate::cluster::{Cluster, Size, note};
-use crate::figures::{percentile, spread};
 use crate::history::History;
-use crate::process::{forget_peak, peak_mib, processor_ms};
+use crate::percentiles::{percentile, spread};
+use crate::process::{cpu_ms, peak_mib, reset_peak};
 use crate::report::Report;
 
 /// The limit on a flooded node's resident memory.
@@ -21,13 +21,13 @@ const MEMORY_MIB: u64 = 256;
 
 /// The measurements of one period, with or without a flood.
 #[derive(Debug, Default)]
-struct Seen {
+struct Measurements {
     /// Milliseconds from deadline to decision, on honest nodes other than the victim.
     latencies: Vec<u64>,
     missed: u64,
     /// The CPU time of the victim and of the attacker, in milliseconds.
-    own_cpu: u64,
-    their_cpu: u64,
+    victim_cpu: u64,
+    attacker_cpu: u64,
     peak_mib: u64,
     /// The victim's peer count at the end of the period.
     peers: usize,
@@ -52,44 +52,46 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
         "honest nodes, epoch length",
         format!("{}, {} ms", cluster.nodes.len(), cluster.epoch_ms),
     );
-    let calm = watch(&mut cluster, &mut history, victim, epochs, None)?;
-    tell(&mut report, "nothing", &calm);
+    let baseline = watch(&mut cluster, &mut history, victim, epochs, None)?;
+    add_figures(&mut report, "nothing", &baseline);
     for flood in Flood::EACH {
         let mut child = begin(&cluster, victim, flood, options)?;
-        let seen = watch(&mut cluster, &mut history, victim, epochs, Some(child.id()));
+        let measured = watch(&mut cluster, &mut history, victim, epochs, Some(child.id()));
         // Killing fails only if the attacker has already exited, which is checked below.
         let ended = child.try_wait()?;
         let _ = child.kill();
         let _ = child.wait();
-        let seen = seen?;
-        report.demand(ended.is_none(), || {
+        let measured = measured?;
+        report.require(ended.is_none(), || {
             format!("{}: the attacker gave up: {ended:?}", flood.name())
         });
-        tell(&mut report, flood.name(), &seen);
-        judge(&mut report, flood, &seen);
+        add_figures(&mut report, flood.name(), &measured);
+        check(&mut report, flood, &measured);
         note(&format!("{} is over", flood.name()));
     }
     history.audit_all(&cluster);
     Ok(report.end(Some(history), &mut cluster))
 }
 
-fn judge(report: &mut Report, flood: Flood, seen: &Seen) {
+fn check(report: &mut Report, flood: Flood, measured: &Measurements) {
     let name = flood.name();
-    report.demand(seen.missed == 0, || format!("{name}: {} epochs were missed", seen.missed));
-    report.demand(seen.peak_mib < MEMORY_MIB, || {
-        format!("{name}: the victim held {} MiB, {MEMORY_MIB} are the bound", seen.peak_mib)
+    report.require(measured.missed == 0, || {
+        format!("{name}: {} epochs were missed", measured.missed)
+    });
+    report.require(measured.peak_mib < MEMORY_MIB, || {
+        format!("{name}: the victim held {} MiB, {MEMORY_MIB} are the bound", measured.peak_mib)
     });
 }
 
-fn tell(report: &mut Report, name: &str, seen: &Seen) {
-    let Seen { missed, own_cpu, their_cpu, peak_mib, peers, epochs, .. } = seen;
-    let p99 = percentile(&seen.latencies, 99).unwrap_or(0);
+fn add_figures(report: &mut Report, name: &str, measured: &Measurements) {
+    let Measurements { missed, victim_cpu, attacker_cpu, peak_mib, peers, epochs, .. } = measured;
+    let p99 = percentile(&measured.latencies, 99).unwrap_or(0);
     report.figure(
         name,
         format!(
             "{epochs} epochs, {missed} missed; victim at most {peak_mib} MiB, {peers} peers; its processor time \
-             {own_cpu} ms, the attacker's {their_cpu} ms; certificates elsewhere p99 {p99} ms ({})",
-            spread(&seen.latencies)
+             {victim_cpu} ms, the attacker's {attacker_cpu} ms; certificates elsewhere p99 {p99} ms ({})",
+            spread(&measured.latencies)
         ),
     );
 }
@@ -127,26 +129,26 @@ fn watch(
     victim: usize,
     epochs: u64,
     attacker: Option<u32>,
-) -> anyhow::Result<Seen> {
-    history.look(cluster);
+) -> anyhow::Result<Measurements> {
+    history.poll(cluster);
     let base = history.newest();
     let own = cluster.pid(victim).context("the victim does not run")?;
-    forget_peak(own);
-    let before = (processor_ms(own), attacker.map_or(0, processor_ms), missed(cluster)?);
+    reset_peak(own);
+    let before = (cpu_ms(own), attacker.map_or(0, cpu_ms), missed(cluster)?);
     let limit = std::time::Duration::from_millis(cluster.epoch_ms * (epochs + 10));
     cluster.wait(victim, limit, "the epochs of a flood", |client| {
         client.get::<Status>("/v1/status").is_ok_and(|status| status.epoch >= base + epochs)
     })?;
-    let own_cpu = processor_ms(own).saturating_sub(before.0);
-    let their_cpu = attacker.map_or(0, processor_ms).saturating_sub(before.1);
-    history.look(cluster);
-    let others = |one: &(&(usize, u64), &u64)| one.0.0 != victim && one.0.1 > base;
+    let victim_cpu = cpu_ms(own).saturating_sub(before.0);
+    let attacker_cpu = attacker.map_or(0, cpu_ms).saturating_sub(before.1);
+    history.poll(cluster);
+    let others = |entry: &(&(usize, u64), &u64)| entry.0.0 != victim && entry.0.1 > base;
     let latencies = history.latencies.iter().filter(others).map(|(_, latency)| *latency).collect();
-    Ok(Seen {
+    Ok(Measurements {
         latencies,
         missed: missed(cluster)?.saturating_sub(before.2),
-        own_cpu,
-        their_cpu,
+        victim_cpu,
+        attacker_cpu,
         peak_mib: peak_mib(own),
         peers: cluster.client(victim)?.get::<Status>("/v1/status")?.peers,
         epochs: history.newest() - base,

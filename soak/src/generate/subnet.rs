@@ -97,11 +97,13 @@ impl Subnet {
     pub(crate) fn close(&mut self, state: &State) -> anyhow::Result<Commit> {
         let epoch = state.next_epoch();
         let miners = self.miners.clone();
-        let signed = self.validators.iter_mut().flat_map(|one| one.items(state, miners.clone()));
+        let signed =
+            self.validators.iter_mut().flat_map(|validator| validator.items(state, miners.clone()));
         let mut items: Vec<Item> = signed.collect();
         items.sort_by_key(Item::id);
-        let list =
-            |one: &Validator| ItemId::new(*derive("list", one.uid.into(), epoch.get()).as_bytes());
+        let list = |validator: &Validator| {
+            ItemId::new(*derive("list", validator.uid.into(), epoch.get()).as_bytes())
+        };
         let mut lists: Vec<ItemId> = self.validators.iter().map(list).collect();
         lists.sort_unstable();
         let time = state.chain().time + state.timing().epoch_ms;
@@ -129,9 +131,15 @@ impl Subnet {
 
     fn certificate(&self, cut: &Cut) -> Certificate {
         let (epoch, round, id) = (cut.epoch, Round::new(0), cut.id());
-        let sign = |one: &Validator| {
-            let vote =
-                Vote::sign(&cut.subnet, VoteType::Precommit, epoch, round, Some(id), &one.key);
+        let sign = |validator: &Validator| {
+            let vote = Vote::sign(
+                &cut.subnet,
+                VoteType::Precommit,
+                epoch,
+                round,
+                Some(id),
+                &validator.key,
+            );
             (vote.signer, vote.signature)
         };
         let mut signatures: Vec<_> = self.validators.iter().map(sign).collect();

@@ -7,9 +7,9 @@ use std::time::{Duration, Instant};
 
 use anyhow::ensure;
 
-use crate::chance::Chance;
 use crate::cluster::{self, note, pause};
 use crate::generate::Generate;
+use crate::random::Random;
 use crate::report::Report;
 use crate::specimen::{self, Specimen};
 use crate::{Options, reopen};
@@ -23,7 +23,7 @@ const MARKS: [&str; 4] = ["lock", "results", "state/next", "state/next/db"];
 /// Interrupts about `rounds` commands, each up to [`KILLS_MAX`] times.
 pub(super) fn run(options: &Options, rounds: usize, report: &mut Report) -> anyhow::Result<()> {
     reopen::count_panics();
-    let (binary, mut chance) = (cluster::binary(options)?, Chance::new(options.seed));
+    let (binary, mut random) = (cluster::binary(options)?, Random::new(options.seed));
     let scratch = tempfile::Builder::new().prefix("ganglion-kills-").tempdir()?;
     let mut specimens = Specimen::released(options, scratch.path())?;
     let current =
@@ -40,15 +40,15 @@ pub(super) fn run(options: &Options, rounds: usize, report: &mut Report) -> anyh
         for round in 0..rounds.div_ceil(specimens.len()) {
             specimen.copy_to(&dir)?;
             let mut states = Vec::new();
-            for _ in 0..=chance.below(KILLS_MAX) {
-                states.extend(kill(&binary, &dir, length, &mut chance)?);
+            for _ in 0..=random.below(KILLS_MAX) {
+                states.extend(kill(&binary, &dir, length, &mut random)?);
             }
             let restarted = specimen.restart(&dir).and_then(|resumed| match &resumed.rebuilt {
                 Some(why) => Err(format!("the tables had to be rebuilt: {why}")),
                 None => specimen.verify(&resumed),
             });
-            if let Err(what) = restarted {
-                report.failure(format!("{}, round {round}, {states:?}: {what}", specimen.name));
+            if let Err(problem) = restarted {
+                report.failure(format!("{}, round {round}, {states:?}: {problem}", specimen.name));
             }
             states.into_iter().for_each(|state| *left.entry(state).or_default() += 1);
         }
@@ -68,16 +68,16 @@ fn kill(
     binary: &Path,
     dir: &Path,
     length: Duration,
-    chance: &mut Chance,
+    random: &mut Random,
 ) -> anyhow::Result<Option<String>> {
-    let mark = chance.index(MARKS.len());
+    let mark = random.index(MARKS.len());
     let longest = u64::try_from(length.as_micros())? >> mark.min(2);
     let mut command = specimen::compact(binary, dir)?;
     let mut child = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn()?;
     while !dir.join(MARKS[mark]).exists() && child.try_wait()?.is_none() {
         pause(Duration::from_micros(50));
     }
-    pause(Duration::from_micros(chance.below(longest)));
+    pause(Duration::from_micros(random.below(longest)));
     child.kill()?;
     let output = child.wait_with_output()?;
     if output.status.code().is_some() {

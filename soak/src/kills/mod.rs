@@ -12,10 +12,10 @@ use ganglion::api::types::Status;
 use ganglion::testnet::spec::Role;
 
 use crate::Options;
-use crate::chance::Chance;
-use crate::cluster::{Cluster, LOOK, Size, note, pause};
-use crate::figures::{millis, percentile, spread};
+use crate::cluster::{Cluster, POLL_INTERVAL, Size, note, pause};
 use crate::history::History;
+use crate::percentiles::{millis, percentile, spread};
+use crate::random::Random;
 use crate::report::Report;
 
 /// The time within which a restarted node must become ready.
@@ -29,7 +29,7 @@ const BUSY_MS: u64 = 600;
 /// often.
 pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     let single = options.rounds(12, 60);
-    let whole = single.div_ceil(10);
+    let all_nodes = single.div_ceil(10);
     let mut report = Report::new("Kills of the real binary");
     compaction::run(options, single * 2, &mut report)?;
     if options.offline {
@@ -38,22 +38,22 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     let mut cluster = Cluster::new(options, "kills", Size::SMALL)?;
     cluster.begin()?;
     let mut trial = Trial {
-        chance: Chance::new(options.seed),
+        random: Random::new(options.seed),
         history: History::default(),
         validators: cluster.all(Role::Validator),
         single: Vec::new(),
-        whole: Vec::new(),
+        all_nodes: Vec::new(),
         waited_for: BTreeSet::new(),
     };
     for at in 0..cluster.nodes.len() {
         cluster.wait_ready(at, READY)?;
     }
-    for round in 0..single + whole {
-        let everybody = round % 11 == 10 || round >= single + single / 10;
-        trial.round(&mut cluster, everybody)?;
+    for round in 0..single + all_nodes {
+        let kills_all = round % 11 == 10 || round >= single + single / 10;
+        trial.round(&mut cluster, kills_all)?;
         if round % 10 == 9 {
             let lost = trial.history.contradictions.len();
-            note(&format!("{} of {} kills, {lost} contradictions", round + 1, single + whole));
+            note(&format!("{} of {} kills, {lost} contradictions", round + 1, single + all_nodes));
         }
     }
     let history = trial.finish(&mut cluster, &mut report)?;
@@ -63,25 +63,25 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
 /// The state and measurements of the trial.
 #[derive(Debug)]
 struct Trial {
-    chance: Chance,
+    random: Random,
     history: History,
     validators: Vec<usize>,
     /// Milliseconds from start to `/readyz` 200, after kills of one validator and of all nodes.
     single: Vec<u64>,
-    whole: Vec<u64>,
+    all_nodes: Vec<u64>,
     /// The `/readyz` reasons of nodes that were not ready within [`READY_GOAL_MS`].
     waited_for: BTreeSet<String>,
 }
 
 impl Trial {
-    fn round(&mut self, cluster: &mut Cluster, everybody: bool) -> anyhow::Result<()> {
-        let victims: Vec<usize> = if everybody {
+    fn round(&mut self, cluster: &mut Cluster, kills_all: bool) -> anyhow::Result<()> {
+        let victims: Vec<usize> = if kills_all {
             (0..cluster.nodes.len()).collect()
         } else {
-            vec![self.validators[self.chance.index(self.validators.len())]]
+            vec![self.validators[self.random.index(self.validators.len())]]
         };
-        pause(self.instant(cluster, victims[0])?);
-        self.history.look(cluster);
+        pause(self.draw_delay(cluster, victims[0])?);
+        self.history.poll(cluster);
         cluster.kill_all(&victims)?;
         for at in &victims {
             cluster.start(*at)?;
@@ -99,30 +99,30 @@ impl Trial {
                     _ => {}
                 }
             }
-            pause(LOOK);
+            pause(POLL_INTERVAL);
         }
         for at in &victims {
-            cluster.wait_ready(*at, LOOK)?;
+            cluster.wait_ready(*at, POLL_INTERVAL)?;
             self.history.audit(cluster, *at);
             self.history.audit_payouts(cluster, *at);
         }
-        let times = if everybody { &mut self.whole } else { &mut self.single };
+        let times = if kills_all { &mut self.all_nodes } else { &mut self.single };
         times.extend(took.into_iter().flatten().map(millis));
         Ok(())
     }
 
     /// Draws the delay before the next kill.
-    fn instant(&mut self, cluster: &Cluster, victim: usize) -> anyhow::Result<Duration> {
-        if self.chance.below(2) == 0 {
-            return Ok(Duration::from_millis(self.chance.below(cluster.epoch_ms)));
+    fn draw_delay(&mut self, cluster: &Cluster, victim: usize) -> anyhow::Result<Duration> {
+        if self.random.below(2) == 0 {
+            return Ok(Duration::from_millis(self.random.below(cluster.epoch_ms)));
         }
         let status: Status = cluster.client(victim)?.get("/v1/status")?;
         let deadline = status.deadline_in_ms.max(50) - 50;
-        Ok(Duration::from_millis(deadline + self.chance.below(BUSY_MS)))
+        Ok(Duration::from_millis(deadline + self.random.below(BUSY_MS)))
     }
 
     fn finish(mut self, cluster: &mut Cluster, report: &mut Report) -> anyhow::Result<History> {
-        self.history.look(cluster);
+        self.history.poll(cluster);
         let goal = self.history.newest() + 2;
         for at in 0..cluster.nodes.len() {
             let limit = Duration::from_millis(cluster.epoch_ms * 10);
@@ -130,16 +130,16 @@ impl Trial {
                 client.get::<Status>("/v1/status").is_ok_and(|status| status.epoch >= goal)
             })?;
         }
-        self.history.look(cluster);
+        self.history.poll(cluster);
         self.history.audit_all(cluster);
         report
             .figure("epochs with payout proofs compared", self.history.audit_all_payouts(cluster));
         report.figure("kills of one validator", self.single.len());
         let nodes = cluster.nodes.len();
-        report.figure("kills of all nodes", self.whole.len() / nodes.max(1));
+        report.figure("kills of all nodes", self.all_nodes.len() / nodes.max(1));
         report.figure("epochs certified", self.history.newest());
         report.figure("one validator: start to /readyz 200", spread(&self.single));
-        report.figure("all nodes: start to /readyz 200", spread(&self.whole));
+        report.figure("all nodes: start to /readyz 200", spread(&self.all_nodes));
         let p95 = percentile(&self.single, 95).unwrap_or(0);
         let verdict = if p95 < READY_GOAL_MS { "reached" } else { "missed" };
         let slower = self.single.iter().filter(|took| **took > READY_GOAL_MS).count();

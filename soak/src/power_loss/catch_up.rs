@@ -12,7 +12,7 @@ use super::{Trial, watch};
 use crate::Options;
 use crate::cluster::{Cluster, Size};
 use crate::generate::Generate;
-use crate::reopen::{self, Owner};
+use crate::reopen::{self, Identity};
 use crate::specimen::Specimen;
 
 /// Enough for the observer to prune items and to delete files of results.
@@ -32,8 +32,8 @@ pub(super) fn run(trial: &mut Trial, options: &Options, points: usize) -> anyhow
     }
     reopen::copy(&history, &source)?;
     fs::copy(history.join(MANIFEST_NAME), dir.join(MANIFEST_NAME))?;
-    let complete = Specimen::of("archive", &history, Owner::of(&cluster, observer)?)?;
-    Store::init(&dir, *complete.owner.manifest.subnet_id().as_bytes())?;
+    let complete = Specimen::of("archive", &history, Identity::of(&cluster, observer)?)?;
+    Store::init(&dir, *complete.identity.manifest.subnet_id().as_bytes())?;
 
     cluster.start_with(archive, |command| {
         command.env("GANGLION_ARCHIVE", "true");
@@ -45,14 +45,14 @@ pub(super) fn run(trial: &mut Trial, options: &Options, points: usize) -> anyhow
             command.env("GANGLION_HISTORY_EPOCHS", HISTORY.to_string());
             command.env("GANGLION_SNAPSHOT_EVERY", "64");
         })?;
-        let shown = watch(&mut cluster, observer, EPOCHS)?;
+        let reported = watch(&mut cluster, observer, EPOCHS)?;
         cluster.stop(observer)?;
-        Ok(shown)
+        Ok(reported)
     })?;
     drop(cluster);
     let deleted = recording.count(|call| call.removes_from("results"));
     ensure!(deleted > 0, "the observer deleted no results while it caught up");
-    trial.growing("catching up", &recording, &complete, HISTORY, points)
+    trial.check_growing_store("catching up", &recording, &complete, HISTORY, points)
 }
 
 /// Removes everything but a node's settings.

@@ -12,7 +12,7 @@ use super::{Outcomes, Trial, is_durable, watch};
 use crate::Options;
 use crate::cluster::{Cluster, Size};
 use crate::generate::Generate;
-use crate::reopen::{self, Owner};
+use crate::reopen::{self, Identity};
 use crate::specimen::Specimen;
 
 /// The observer's last epoch, the peer's newest snapshot, and the peer's last epoch.
@@ -31,7 +31,7 @@ pub(super) fn run(trial: &mut Trial, options: &Options, points: usize) -> anyhow
         clear(&cluster.dir(at))?;
         reopen::copy(&history(epochs), &cluster.dir(at))?;
     }
-    let complete = Specimen::of("peer", &history(LAST), Owner::of(&cluster, observer)?)?;
+    let complete = Specimen::of("peer", &history(LAST), Identity::of(&cluster, observer)?)?;
 
     cluster.start_with(peer, |_| ())?;
     watch(&mut cluster, peer, LAST)?;
@@ -42,23 +42,23 @@ pub(super) fn run(trial: &mut Trial, options: &Options, points: usize) -> anyhow
             // Disable anchoring, whose writes would take up most of the crash points.
             command.env("GANGLION_ANCHOR", "none");
         })?;
-        let shown = watch(&mut cluster, observer, LAST)?;
+        let reported = watch(&mut cluster, observer, LAST)?;
         cluster.stop(observer)?;
-        Ok(shown)
+        Ok(reported)
     })?;
     drop(cluster);
 
     let (mut outcomes, mut reached) = (Outcomes::default(), BTreeSet::new());
-    let points = recording.points(points, &mut trial.chance);
-    recording.replay(&points, |_, point, drive| {
-        trial.point(NAME, (point, drive), &mut outcomes, |dir| {
+    let points = recording.points(points, &mut trial.random);
+    recording.replay(&points, |_, point, disk| {
+        trial.check_point(NAME, (point, disk), &mut outcomes, |dir| {
             let resumed = restart(&complete, dir)?;
             is_durable(&resumed, point)?;
             reached.insert(resumed.epoch);
             Ok(resumed.rebuilt)
         })
     })?;
-    trial.tell(NAME, &recording, &outcomes);
+    trial.add_figures(NAME, &recording, &outcomes);
     let has_both = reached.contains(&LEFT) && reached.last() >= Some(&SNAPSHOT);
     ensure!(has_both || points.len() < 30, "the points missed one side of the jump: {reached:?}");
     Ok(())
@@ -67,11 +67,11 @@ pub(super) fn run(trial: &mut Trial, options: &Options, points: usize) -> anyhow
 /// Restarts the node, which must be entirely before or after the jump and keep all its earlier
 /// results.
 fn restart(complete: &Specimen, dir: &Path) -> Result<Resumed, String> {
-    let resumed = complete.owner.start(dir)?;
+    let resumed = complete.identity.start(dir)?;
     if resumed.epoch != LEFT && resumed.epoch < SNAPSHOT {
         return Err(format!("it resumes at epoch {}", resumed.epoch));
     }
-    let (reader, manifest) = (resumed.store.reader(), &complete.owner.manifest);
+    let (reader, manifest) = (resumed.store.reader(), &complete.identity.manifest);
     complete.served.unchanged(reader, manifest, ..=LEFT)?;
     complete.served.unchanged(reader, manifest, SNAPSHOT + 1..=resumed.epoch)?;
     let skipped = complete.served.gaps(reader, manifest, LEFT + 1..=SNAPSHOT)?;

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use anyhow::{Context as _, ensure};
 
-use super::drive::Unsynced;
+use super::disk_model::Unsynced;
 use super::recording::{Point, Recording, SKIP};
 use super::trace::Call;
 use super::{Outcomes, Trial, VERIFY_EVERY};
@@ -27,14 +27,18 @@ pub(super) fn run(trial: &mut Trial, options: &Options, points: usize) -> anyhow
         let is_rename =
             |call: &Call| matches!(call, Call::Rename { from, .. } if from == "state/next/db");
         let position = |wanted: &dyn Fn(&Call) -> bool| {
-            first.calls.iter().position(|one| wanted(&one.call)).context("nothing was migrated")
+            first
+                .calls
+                .iter()
+                .position(|recorded| wanted(&recorded.call))
+                .context("nothing was migrated")
         };
         let (from, until) = (position(&is_result)?, position(&is_rename)?);
-        let calls = from + 1 + trial.chance.index(until.saturating_sub(from));
+        let calls = from + 1 + trial.random.index(until.saturating_sub(from));
         let point = Point { calls, unsynced: Unsynced::Some, acknowledged: 0 };
         reopen::remove(&dir)?;
-        first.replay(&[point], |_, _, drive| {
-            drive.leave(&dir, point.unsynced, &SKIP, &mut trial.chance)
+        first.replay(&[point], |_, _, disk| {
+            disk.write_survivors(&dir, point.unsynced, &SKIP, &mut trial.random)
         })?;
         let second = record(trial, &binary, &dir)?;
         let name = format!("resuming the migration of {}", specimen.name);
@@ -61,9 +65,9 @@ fn lose_power(
     count: usize,
 ) -> anyhow::Result<()> {
     let mut outcomes = Outcomes::default();
-    let points = recording.points(count, &mut trial.chance);
-    recording.replay(&points, |number, point, drive| {
-        trial.point(name, (point, drive), &mut outcomes, |dir| {
+    let points = recording.points(count, &mut trial.random);
+    recording.replay(&points, |number, point, disk| {
+        trial.check_point(name, (point, disk), &mut outcomes, |dir| {
             let mut resumed = specimen.restart(dir)?;
             super::is_durable(&resumed, Point { acknowledged: specimen.last, ..point })?;
             let rebuilt = resumed.rebuilt.take();
@@ -74,6 +78,6 @@ fn lose_power(
             Ok(rebuilt)
         })
     })?;
-    trial.tell(name, recording, &outcomes);
+    trial.add_figures(name, recording, &outcomes);
     Ok(())
 }

@@ -2,7 +2,7 @@
 //!
 //! 1. `recorder.c` traces every write, sync, rename and removal in a process's data directory,
 //!    while the trial notes when each epoch is reported as certified.
-//! 2. [`drive`] replays the trace up to a random call, the crash point, and drops or tears unsynced
+//! 2. [`disk_model`] replays the trace up to a random call, the crash point, and drops or tears unsynced
 //!    data.
 //! 3. The node's startup code opens the result, which must contain everything that was reported,
 //!    served or signed by then.
@@ -12,7 +12,7 @@
 //! directories.
 
 mod catch_up;
-mod drive;
+mod disk_model;
 mod jump;
 mod migration;
 mod recording;
@@ -29,17 +29,17 @@ use ganglion::api::types::Status;
 use ganglion::node::Resumed;
 use ganglion_storage::OpenError;
 
-use self::drive::{Drive, Unsynced};
+use self::disk_model::{DiskModel, Unsynced};
 use self::recording::{Point, Recorder, Recording, SKIP};
 use crate::Options;
-use crate::chance::Chance;
 use crate::cluster::{Cluster, note, pause};
+use crate::random::Random;
 use crate::reopen;
 use crate::report::Report;
 use crate::specimen::{self, Specimen};
 
 /// The maximum number of failures that the report lists for each recording.
-const TOLD: usize = 5;
+const FAILURES_LISTED: usize = 5;
 /// One in this many crash points is also started a second time and fully verified.
 const VERIFY_EVERY: usize = 8;
 
@@ -53,7 +53,7 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     let mut trial = Trial {
         recorder: Recorder::build(&scratch)?,
         scratch,
-        chance: Chance::new(options.seed),
+        random: Random::new(options.seed),
         report: Report::new("Loss of power at any write of the real binary"),
     };
     migration::run(&mut trial, options, points / 5)?;
@@ -65,7 +65,7 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
         cluster = Some(validator::run(&mut trial, options, points / 3)?);
     }
     trial.report.figure("panics", reopen::panics());
-    if !trial.report.held() {
+    if !trial.report.passed() {
         note(&format!("the failed directories stay in {}", temporary.keep().display()));
         cluster.iter_mut().for_each(Cluster::keep);
     }
@@ -75,7 +75,7 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
 struct Trial {
     recorder: Recorder,
     scratch: PathBuf,
-    chance: Chance,
+    random: Random,
     report: Report,
 }
 
@@ -91,26 +91,27 @@ struct Outcomes {
 impl Trial {
     /// Writes the directory left at a crash point and passes it to `restart`, which returns the
     /// reason if it rebuilt the tables. The first few failing directories are kept unmodified.
-    fn point(
+    fn check_point(
         &mut self,
         name: &str,
-        (point, drive): (Point, &Drive),
+        (point, disk): (Point, &DiskModel),
         outcomes: &mut Outcomes,
         restart: impl FnOnce(&Path) -> Result<Option<OpenError>, String>,
     ) -> anyhow::Result<()> {
-        let (dir, seed) = (self.scratch.join("left"), self.chance.next());
+        let (dir, seed) = (self.scratch.join("left"), self.random.next());
         reopen::remove(&dir)?;
-        drive.leave(&dir, point.unsynced, &SKIP, &mut Chance::new(seed))?;
+        disk.write_survivors(&dir, point.unsynced, &SKIP, &mut Random::new(seed))?;
         outcomes.points += 1;
         match restart(&dir) {
             Ok(None) => {}
-            Ok(Some(why)) => *outcomes.rebuilt.entry(in_words(&why)).or_default() += 1,
-            Err(what) => {
+            Ok(Some(why)) => *outcomes.rebuilt.entry(describe_cause(&why)).or_default() += 1,
+            Err(problem) => {
                 outcomes.failures += 1;
-                if outcomes.failures <= TOLD {
+                if outcomes.failures <= FAILURES_LISTED {
                     let kept = self.scratch.join(format!("failed-{seed:016x}"));
-                    drive.leave(&kept, point.unsynced, &SKIP, &mut Chance::new(seed))?;
-                    self.report.failure(format!("{name}, {point:?}, {}: {what}", kept.display()));
+                    disk.write_survivors(&kept, point.unsynced, &SKIP, &mut Random::new(seed))?;
+                    self.report
+                        .failure(format!("{name}, {point:?}, {}: {problem}", kept.display()));
                 }
             }
         }
@@ -119,7 +120,7 @@ impl Trial {
 
     /// Tests crash points of a process that stores the epochs of `complete` and retains the results
     /// of `history` epochs.
-    fn growing(
+    fn check_growing_store(
         &mut self,
         name: &str,
         recording: &Recording,
@@ -128,13 +129,13 @@ impl Trial {
         count: usize,
     ) -> anyhow::Result<()> {
         let mut outcomes = Outcomes::default();
-        let points = recording.points(count, &mut self.chance);
-        recording.replay(&points, |number, point, drive| {
-            self.point(name, (point, drive), &mut outcomes, |dir| {
+        let points = recording.points(count, &mut self.random);
+        recording.replay(&points, |number, point, disk| {
+            self.check_point(name, (point, disk), &mut outcomes, |dir| {
                 let start = || {
-                    let resumed = complete.owner.start(dir)?;
+                    let resumed = complete.identity.start(dir)?;
                     let kept = (resumed.epoch + 1).saturating_sub(history)..=resumed.epoch;
-                    let (reader, manifest) = (resumed.store.reader(), &complete.owner.manifest);
+                    let (reader, manifest) = (resumed.store.reader(), &complete.identity.manifest);
                     complete.served.unchanged(reader, manifest, kept)?;
                     specimen::no_leftovers(dir)?;
                     Ok::<_, String>(resumed)
@@ -149,11 +150,11 @@ impl Trial {
                 Ok(rebuilt)
             })
         })?;
-        self.tell(name, recording, &outcomes);
+        self.add_figures(name, recording, &outcomes);
         Ok(())
     }
 
-    fn tell(&mut self, name: &str, recording: &Recording, outcomes: &Outcomes) {
+    fn add_figures(&mut self, name: &str, recording: &Recording, outcomes: &Outcomes) {
         let Outcomes { points, rebuilt, failures } = outcomes;
         let summary = format!("{points} points, {failures} failed; {}", recording.summary());
         note(&format!("{name}: {summary}"));
@@ -180,24 +181,24 @@ fn is_durable(resumed: &Resumed, point: Point) -> Result<(), String> {
 
 /// Polls a node until it has epoch `last`, and returns when it first reported each epoch.
 fn watch(cluster: &mut Cluster, at: usize, last: u64) -> anyhow::Result<Vec<(u64, u64)>> {
-    let (client, mut shown) = (cluster.client(at)?, Vec::new());
+    let (client, mut reported) = (cluster.client(at)?, Vec::new());
     let (mut newest, mut changed) = (0, Instant::now());
     while newest < last {
         if let Ok(status) = client.get::<Status>("/v1/status")
             && newest < status.epoch
         {
-            shown.push((recording::now()?, status.epoch));
+            reported.push((recording::now()?, status.epoch));
             (newest, changed) = (status.epoch, Instant::now());
         }
-        let is_alive = changed.elapsed().as_secs() < 90 && cluster.ended(at).is_none();
+        let is_alive = changed.elapsed().as_secs() < 90 && cluster.exit_status(at).is_none();
         ensure!(is_alive, "the node stopped at epoch {newest}: {}", cluster.tail(at));
         pause(Duration::from_millis(5));
     }
-    Ok(shown)
+    Ok(reported)
 }
 
 /// Describes an error without the paths and numbers that differ from case to case.
-fn in_words(error: &OpenError) -> String {
+fn describe_cause(error: &OpenError) -> String {
     let text = match error {
         OpenError::Damaged { damage, .. } => damage.to_string(),
         other => other.to_string(),

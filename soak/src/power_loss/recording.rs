@@ -8,9 +8,9 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::ensure;
 
-use super::drive::{Drive, Unsynced};
+use super::disk_model::{DiskModel, Unsynced};
 use super::trace::{self, Call, Recorded};
-use crate::chance::Chance;
+use crate::random::Random;
 use crate::{preload, reopen};
 
 /// Files that hold no data that must survive.
@@ -25,10 +25,10 @@ pub(super) struct Recorder {
 /// The changes that one process made to a data directory.
 pub(super) struct Recording {
     /// The directory before the first call.
-    pub(super) base: Drive,
+    pub(super) base: DiskModel,
     pub(super) calls: Vec<Recorded>,
     /// Each report of a certified epoch, as its time in Unix nanoseconds and the epoch.
-    shown: Vec<(u64, u64)>,
+    reported: Vec<(u64, u64)>,
 }
 
 /// The point in a recording at which power is lost.
@@ -68,21 +68,21 @@ impl Recorder {
         dir: &Path,
         run: impl FnOnce() -> anyhow::Result<Vec<(u64, u64)>>,
     ) -> anyhow::Result<Recording> {
-        let (base, trace) = (Drive::of(dir)?, self.scratch.join("trace"));
-        let shown = run()?;
+        let (base, trace) = (DiskModel::of(dir)?, self.scratch.join("trace"));
+        let reported = run()?;
         let calls = trace::read(&fs::read(&trace)?, dir)?;
         fs::remove_file(trace)?;
-        let mut drive = base.clone();
-        calls.iter().try_for_each(|one| drive.apply(&one.call))?;
+        let mut disk = base.clone();
+        calls.iter().try_for_each(|recorded| disk.apply(&recorded.call))?;
         let (played, left) = (self.scratch.join("played"), self.scratch.join("really"));
-        drive.leave(&played, Unsynced::All, &SKIP, &mut Chance::new(0))?;
+        disk.write_survivors(&played, Unsynced::All, &SKIP, &mut Random::new(0))?;
         reopen::copy(dir, &left)?;
         let compared = Command::new("diff").arg("-r").args([&played, &left]).output()?;
         let found = String::from_utf8_lossy(&compared.stdout).into_owned();
         ensure!(compared.status.success(), "the recorder missed something: {found}");
         reopen::remove(&played)?;
         reopen::remove(&left)?;
-        Ok(Recording { base, calls, shown })
+        Ok(Recording { base, calls, reported })
     }
 }
 
@@ -92,15 +92,15 @@ impl Recording {
     fn instants(&self) -> Vec<usize> {
         let mut idle = BTreeSet::new();
         let mut instants = vec![0];
-        for (number, one) in self.calls.iter().enumerate() {
-            match &one.call {
-                Call::Open { path, inode, created, cut, .. } => {
+        for (number, recorded) in self.calls.iter().enumerate() {
+            match &recorded.call {
+                Call::Open { path, inode, created, truncated, .. } => {
                     if SKIP.iter().any(|name| path == Path::new(name)) {
                         idle.insert(*inode);
                     } else {
                         idle.remove(inode);
                     }
-                    if !created && !cut {
+                    if !created && !truncated {
                         continue;
                     }
                 }
@@ -114,7 +114,7 @@ impl Recording {
 
     /// Draws sorted crash points. A third directly follow a directory change or a truncation, since
     /// those calls are rare among the writes.
-    pub(super) fn points(&self, count: usize, chance: &mut Chance) -> Vec<Point> {
+    pub(super) fn points(&self, count: usize, random: &mut Random) -> Vec<Point> {
         let all = self.instants();
         let is_rare = |calls: &usize| {
             let last = calls.checked_sub(1).map(|last| &self.calls[last].call);
@@ -122,9 +122,9 @@ impl Recording {
         };
         let rare: Vec<usize> = all.iter().copied().filter(is_rare).collect();
         let draw = |_| {
-            let instants = if chance.below(3) == 0 { &rare } else { &all };
-            let calls = instants[chance.index(instants.len())];
-            let unsynced = match chance.below(8) {
+            let instants = if random.below(3) == 0 { &rare } else { &all };
+            let calls = instants[random.index(instants.len())];
+            let unsynced = match random.below(8) {
                 0 => Unsynced::Nothing,
                 1 => Unsynced::All,
                 _ => Unsynced::Some,
@@ -140,27 +140,29 @@ impl Recording {
     /// any time until then.
     fn acknowledged(&self, calls: usize) -> u64 {
         let until = self.calls.get(calls).map_or(u64::MAX, |next| next.time);
-        let shown = self.shown.iter().take_while(|(when, _)| *when < until).last();
-        shown.map_or(0, |(_, epoch)| *epoch)
+        let reported = self.reported.iter().take_while(|(when, _)| *when < until).last();
+        reported.map_or(0, |(_, epoch)| *epoch)
     }
 
     /// Calls `visit` with the state of the disk at each of the sorted `points`.
     pub(super) fn replay(
         &self,
         points: &[Point],
-        mut visit: impl FnMut(usize, Point, &Drive) -> anyhow::Result<()>,
+        mut visit: impl FnMut(usize, Point, &DiskModel) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
-        let (mut drive, mut done) = (self.base.clone(), 0);
+        let (mut disk, mut done) = (self.base.clone(), 0);
         for (number, point) in points.iter().enumerate() {
-            self.calls[done..point.calls].iter().try_for_each(|one| drive.apply(&one.call))?;
+            self.calls[done..point.calls]
+                .iter()
+                .try_for_each(|recorded| disk.apply(&recorded.call))?;
             done = point.calls;
-            visit(number, *point, &drive)?;
+            visit(number, *point, &disk)?;
         }
         Ok(())
     }
 
     pub(super) fn count(&self, wanted: impl Fn(&Call) -> bool) -> usize {
-        self.calls.iter().filter(|one| wanted(&one.call)).count()
+        self.calls.iter().filter(|recorded| wanted(&recorded.call)).count()
     }
 
     /// Describes the calls for the report.

@@ -14,7 +14,7 @@ use ganglion_storage::Store;
 
 use super::{Trial, recording};
 use crate::generate::{Generate, Subnet};
-use crate::reopen::Owner;
+use crate::reopen::Identity;
 use crate::specimen::Specimen;
 
 /// The first argument of the recorded process; the second is its directory.
@@ -38,10 +38,10 @@ pub(super) fn run(trial: &mut Trial, points: usize) -> anyhow::Result<()> {
         };
         String::from_utf8(output.stdout)?.lines().map(report).collect()
     })?;
-    let complete = Specimen::of("rewritten", &dir, Owner::observer(&dir)?)?;
+    let complete = Specimen::of("rewritten", &dir, Identity::observer(&dir)?)?;
     let epochs = REWRITES * COMMITS.iter().sum::<usize>();
     ensure!(complete.served.epochs() == epochs, "the rewrites lost results");
-    trial.growing("rewriting the database", &recording, &complete, u64::MAX, points)
+    trial.check_growing_store("rewriting the database", &recording, &complete, u64::MAX, points)
 }
 
 /// Runs the recorded process, which prints the time and the last epoch after each commit.

@@ -11,12 +11,12 @@ const HEADER: usize = 40;
 /// A recorded system call that modifies or syncs a file or directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Call {
-    /// Opens a path, which `created` the file or, if `cut`, emptied it.
+    /// Opens a path, which `created` the file or, if `truncated`, emptied it.
     Open {
         path: PathBuf,
         inode: u64,
         created: bool,
-        cut: bool,
+        truncated: bool,
     },
     /// Writes bytes at an offset.
     Write {
@@ -91,7 +91,7 @@ pub(crate) fn read(bytes: &[u8], root: &Path) -> anyhow::Result<Vec<Recorded>> {
                 path: path(payload)?,
                 inode,
                 created: flags & 1 > 0,
-                cut: flags & 2 > 0,
+                truncated: flags & 2 > 0,
             },
             2 => Call::Write { inode, at: offset, bytes: payload.to_vec() },
             3 => Call::Truncate { inode, length: offset },

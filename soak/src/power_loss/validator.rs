@@ -11,12 +11,12 @@ use ganglion::testnet::spec::Role;
 use ganglion_storage::watermark::RoundCut;
 use ganglion_storage::{Entry, OpenError, SigningStatus, Watermark};
 
-use super::drive::Drive;
+use super::disk_model::DiskModel;
 use super::recording::Point;
 use super::{Outcomes, Trial, is_durable, watch};
 use crate::Options;
 use crate::cluster::{Cluster, Size, note};
-use crate::reopen::{self, Held, Owner};
+use crate::reopen::{self, Expected, Identity};
 use crate::specimen::Specimen;
 
 const NAME: &str = "validating";
@@ -31,8 +31,8 @@ pub(super) fn run(trial: &mut Trial, options: &Options, count: usize) -> anyhow:
     let home = cluster.dir(victim);
     note(&format!("recording {epochs} epochs of a validator"));
     let recording = trial.recorder.record(&home, || {
-        let everybody: Vec<usize> = (0..cluster.nodes.len()).collect();
-        for &at in &everybody {
+        let all_nodes: Vec<usize> = (0..cluster.nodes.len()).collect();
+        for &at in &all_nodes {
             cluster.start_with(at, |command| {
                 if at == victim {
                     trial.recorder.attach(command, &home);
@@ -41,74 +41,75 @@ pub(super) fn run(trial: &mut Trial, options: &Options, count: usize) -> anyhow:
                 }
             })?;
         }
-        let shown = watch(&mut cluster, victim, epochs)?;
+        let reported = watch(&mut cluster, victim, epochs)?;
         // Stop gracefully, since a kill could fall between a call and its trace record.
         cluster.stop(victim)?;
-        cluster.kill_all(&everybody)?;
-        Ok(shown)
+        cluster.kill_all(&all_nodes)?;
+        Ok(reported)
     })?;
-    let complete = Specimen::of(NAME, &home, Owner::of(&cluster, victim)?)?;
-    let held = Held::of(&complete.owner.start(&home).map_err(anyhow::Error::msg)?)?;
-    let mut starts = Starts { complete, held, said: BTreeMap::new(), signing: BTreeMap::new() };
+    let complete = Specimen::of(NAME, &home, Identity::of(&cluster, victim)?)?;
+    let expected = Expected::of(&complete.identity.start(&home).map_err(anyhow::Error::msg)?)?;
+    let mut restarts =
+        Restarts { complete, expected, records: BTreeMap::new(), signing: BTreeMap::new() };
     let mut outcomes = Outcomes::default();
-    let points = recording.points(count, &mut trial.chance);
-    recording.replay(&points, |number, point, drive| {
-        trial.point(NAME, (point, drive), &mut outcomes, |dir| {
+    let points = recording.points(count, &mut trial.random);
+    recording.replay(&points, |number, point, disk| {
+        trial.check_point(NAME, (point, disk), &mut outcomes, |dir| {
             if number % PROCESS_EVERY != PROCESS_EVERY / 2 {
-                return starts.start(dir, point, drive);
+                return restarts.start(dir, point, disk);
             }
-            *starts.signing.entry("restarted as a process").or_default() += 1;
+            *restarts.signing.entry("restarted as a process").or_default() += 1;
             let restarted = restart_process(&mut cluster, victim, dir, point.acknowledged);
             restarted.map(|()| None).map_err(|error| format!("the process: {error:#}"))
         })
     })?;
-    trial.tell(NAME, &recording, &outcomes);
-    for (outcome, count) in starts.signing {
+    trial.add_figures(NAME, &recording, &outcomes);
+    for (outcome, count) in restarts.signing {
         trial.report.figure(&format!("  {outcome}"), count);
     }
     Ok(cluster)
 }
 
 /// The state shared by all in-process restarts of the validator.
-struct Starts {
+struct Restarts {
     /// The directory at the end of the trace, and its epochs.
     complete: Specimen,
-    held: Held,
+    expected: Expected,
     /// The agreement log records that earlier restarts found, by epoch and sequence number.
-    said: BTreeMap<(u64, u64), Entry>,
+    records: BTreeMap<(u64, u64), Entry>,
     /// The number of restarts, by the signing status that they recovered.
     signing: BTreeMap<&'static str, usize>,
 }
 
-impl Starts {
+impl Restarts {
     fn start(
         &mut self,
         dir: &Path,
         point: Point,
-        drive: &Drive,
+        disk: &DiskModel,
     ) -> Result<Option<OpenError>, String> {
-        let Specimen { owner, served, .. } = &self.complete;
-        let mut resumed = owner.start(dir)?;
+        let Specimen { identity, served, .. } = &self.complete;
+        let mut resumed = identity.start(dir)?;
         is_durable(&resumed, point)?;
-        self.held.epochs_in(&resumed, point.acknowledged)?;
-        served.unchanged(resumed.store.reader(), &owner.manifest, ..=resumed.epoch)?;
-        let signed = signed(drive);
+        self.expected.check_epochs(&resumed, point.acknowledged)?;
+        served.unchanged(resumed.store.reader(), &identity.manifest, ..=resumed.epoch)?;
+        let signed = signed(disk);
         let outcome = match &resumed.found.standing {
             SigningStatus::Whole { .. } => "knows all that it signed",
             _ if signed.is_none() => "had not signed yet",
             _ => "mute until an epoch has passed",
         };
         *self.signing.entry(outcome).or_default() += 1;
-        let said = signed.map_or_else(Vec::new, |signed| {
+        let records = signed.map_or_else(Vec::new, |signed| {
             let last = (signed.epoch, signed.last_record);
-            self.said.range((signed.epoch, 0)..=last).map(|(_, entry)| entry.clone()).collect()
+            self.records.range((signed.epoch, 0)..=last).map(|(_, entry)| entry.clone()).collect()
         });
-        Held { signed, said, ..Held::default() }.contradicted_by(&mut resumed)?;
+        Expected { signed, records, ..Expected::default() }.check_signing(&mut resumed)?;
         if let (SigningStatus::Whole { entries }, Some(mark)) =
             (&resumed.found.standing, resumed.found.watermark)
         {
-            for entry in entries.iter().filter(|one| one.sequence <= mark.last_record) {
-                self.said.entry((mark.epoch, entry.sequence)).or_insert_with(|| entry.clone());
+            for entry in entries.iter().filter(|entry| entry.sequence <= mark.last_record) {
+                self.records.entry((mark.epoch, entry.sequence)).or_insert_with(|| entry.clone());
             }
         }
         Ok(resumed.rebuilt)
@@ -132,8 +133,8 @@ fn restart_process(cluster: &mut Cluster, at: usize, dir: &Path, epoch: u64) -> 
 
 /// Parses the synced watermark according to `docs/spec/storage.md`, independently of the node's
 /// code.
-fn signed(drive: &Drive) -> Option<Watermark> {
-    let file = drive.durable(Path::new("watermark"))?;
+fn signed(disk: &DiskModel) -> Option<Watermark> {
+    let file = disk.durable(Path::new("watermark"))?;
     let long = |slot: &[u8], at: usize| {
         slot.get(at..at + 8).and_then(|bytes| bytes.try_into().ok()).map(u64::from_be_bytes)
     };

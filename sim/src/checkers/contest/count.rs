@@ -25,7 +25,7 @@ pub(super) struct Count {
 
 impl Count {
     pub(super) fn of(row: &proto::SubmissionRow) -> Self {
-        let tallies = row.tallies.iter().map(|one| (one.validator, *one)).collect();
+        let tallies = row.tallies.iter().map(|tally| (tally.validator, *tally)).collect();
         Self {
             epochs: row.epochs,
             leader_failures: row.leader_failures,
@@ -38,13 +38,14 @@ impl Count {
     pub(super) fn next(step: &Step, evaluations: &BTreeMap<u32, Evaluation>, uid: u32) -> Self {
         let (row, has_scores) = (&step.before.submissions[&uid], step.before.has_rules_2());
         let mut count = Self::of(row);
-        let judges = evaluations.iter().filter(|(_, one)| one.made_in >= row.starts);
+        let judges = evaluations.iter().filter(|(_, evaluation)| evaluation.made_in >= row.starts);
         if !step.before.is_majority(judges.clone().map(|(validator, _)| *validator)) {
             return count;
         }
         if let Some(leader) = step.incumbent().filter(|_| has_scores) {
-            let content = judges.clone().filter(|(_, one)| one.score(leader) > 0);
-            if !step.before.is_majority(content.map(|(validator, _)| *validator)) {
+            let leader_scored =
+                judges.clone().filter(|(_, evaluation)| evaluation.score(leader) > 0);
+            if !step.before.is_majority(leader_scored.map(|(validator, _)| *validator)) {
                 count.leader_failures = (count.leader_failures + 1).min(EXCUSED + 1);
                 if count.leader_failures <= EXCUSED {
                     return count;
@@ -64,36 +65,39 @@ impl Count {
             tally.squares += own.abs_diff(leader).pow(2);
         }
         let mut scores = proto::TrialScores::default();
-        scores.own = count.mean(step, |one| one.own);
-        scores.leader = count.mean(step, |one| one.leader);
+        scores.own = count.mean(step, |tally| tally.own);
+        scores.leader = count.mean(step, |tally| tally.leader);
         count.scores = has_scores.then_some(scores);
         count
     }
 
     fn mean(&self, step: &Step, sum: fn(&Tally) -> u64) -> u32 {
-        let means = self.tallies.iter().map(|(uid, one)| (*uid, sum(one) / u64::from(one.epochs)));
+        let means =
+            self.tallies.iter().map(|(uid, tally)| (*uid, sum(tally) / u64::from(tally.epochs)));
         median(step, means.collect()).unwrap_or(0)
     }
 
-    fn those(&self, holds: impl Fn(&Tally) -> bool) -> impl Iterator<Item = u32> {
-        self.tallies.values().filter(move |one| holds(one)).map(|one| one.validator)
+    fn validators_where(&self, predicate: impl Fn(&Tally) -> bool) -> impl Iterator<Item = u32> {
+        self.tallies.values().filter(move |tally| predicate(tally)).map(|tally| tally.validator)
     }
 
     /// Returns whether the challenger wins, or `None` while the trial is undecided.
     pub(super) fn verdict(&self, step: &Step, is_first: bool) -> Option<bool> {
         let view = &step.before;
         if is_first && self.epochs >= view.payout().hold {
-            return Some(view.is_majority(self.those(|one| approves(step, one))));
+            return Some(view.is_majority(self.validators_where(|tally| approves(step, tally))));
         }
-        let is_clear =
-            |wins| view.has_rules_2() && view.is_quorum(self.those(|one| is_sure(step, one, wins)));
+        let is_clear = |wins| {
+            view.has_rules_2()
+                && view.is_quorum(self.validators_where(|tally| is_sure(step, tally, wins)))
+        };
         let reign = view.lead.leader.as_ref().filter(|_| step.incumbent().is_some());
         let own = self.scores.unwrap_or_default().own;
         let is_record = reign.and_then(|reign| reign.scores).is_none_or(|best| own > best.own);
         if is_first && is_record && self.leader_failures <= EXCUSED && is_clear(true) {
             return Some(true);
         }
-        (is_clear(false) || view.is_majority(self.those(|one| is_behind(step, one))))
+        (is_clear(false) || view.is_majority(self.validators_where(|tally| is_behind(step, tally))))
             .then_some(false)
     }
 }
@@ -101,7 +105,8 @@ impl Count {
 /// Returns the highest score that validators with a majority of the stake reach.
 pub(super) fn median(step: &Step, mut scores: Vec<(u32, u64)>) -> Option<u32> {
     scores.sort_by_key(|(_, score)| Reverse(*score));
-    let is_reached = |at: &usize| step.before.is_majority(scores[..=*at].iter().map(|one| one.0));
+    let is_reached =
+        |at: &usize| step.before.is_majority(scores[..=*at].iter().map(|entry| entry.0));
     (0..scores.len()).find(is_reached).map(|at| scores[at].1 as u32)
 }
 
@@ -115,7 +120,8 @@ fn lead(step: &Step, evaluation: &Evaluation, uid: u32) -> i64 {
     let pair = pair.map(|uid| (uid, 1_000 * evaluation.score(uid))).collect();
     let pair = marking::weights(&pair, step.score_power, u16::MAX.into());
     let weights = if step.before.has_rules_2() { &pair } else { &evaluation.weights };
-    let (weight, cap) = (|uid| weights.get(&uid).map_or(0, |one| one.cast_signed()), cap(step));
+    let (weight, cap) =
+        (|uid| weights.get(&uid).map_or(0, |weight| weight.cast_signed()), cap(step));
     match (weight(uid), step.incumbent().map_or(0, weight)) {
         (0, _) => -cap,
         (_, 0) => cap,

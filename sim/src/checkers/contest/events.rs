@@ -23,7 +23,7 @@ pub(super) fn count(step: &Step, events: &mut Contests) {
     let pruned = before.participants.keys().filter(|uid| step.is_pruned(**uid));
     events.count("uids pruned", pruned.count());
     events.count("revisions approved", revisions::approved(step).count());
-    for _ in revisions::approved(step).filter(|one| revisions::is_of_owner(step, one)) {
+    for _ in revisions::approved(step).filter(|revision| revisions::is_of_owner(step, revision)) {
         events.count(
             if before.payout().leader {
                 "packages that were voted on"
@@ -43,7 +43,7 @@ fn count_leads(step: &Step, events: &mut Contests) {
         before
             .participants
             .get(&uid)
-            .is_some_and(|one| one.hotkey != after.participants[&uid].hotkey)
+            .is_some_and(|row| row.hotkey != after.participants[&uid].hotkey)
     });
     let pays_former = step.former().first().copied().flatten().is_some_and(|uid| {
         before.payout().share_2 > 0 && step.paid_leader().is_some() && step.results[&uid].paid > 0
@@ -99,7 +99,7 @@ fn count_rules_2(step: &Step, events: &mut Contests) {
     let is_upgrade = step.after.has_rules_2() && !step.before.has_rules_2();
     events.count("revisions to rules 2", is_upgrade.into());
     events.count("leaders that submitted again", step.leader_resubmits().into());
-    for (uid, before) in step.before.submissions.iter().filter(|(_, one)| one.status == ON_TRIAL) {
+    for (uid, before) in step.before.submissions.iter().filter(|(_, row)| row.status == ON_TRIAL) {
         let Some(after) = step.after.submissions.get(uid) else { continue };
         let restarts = step.restarts() && after.status == ON_TRIAL;
         let fails = after.leader_failures > before.leader_failures;
@@ -135,11 +135,11 @@ fn count_links(step: &Step, events: &mut Contests) {
 }
 
 fn count_stake(step: &Step, events: &mut Contests) {
-    for (uid, one) in &step.after.participants {
+    for (uid, row) in &step.after.participants {
         let (before, after) = (step.before.seat(*uid), step.after.seat(*uid));
         let stakes = |op: &proto::RegistryOp| match &op.op {
-            Some(registry_op::Op::Stake(op)) => op.hotkey == one.hotkey,
-            Some(registry_op::Op::Delegate(op)) => op.hotkey == one.hotkey,
+            Some(registry_op::Op::Stake(op)) => op.hotkey == row.hotkey,
+            Some(registry_op::Op::Delegate(op)) => op.hotkey == row.hotkey,
             _ => false,
         };
         for (event, occurred) in [

@@ -51,7 +51,7 @@ fn counting(step: &Step, counted: bool) -> Check {
 }
 
 fn streaks_of(view: &View) -> BTreeMap<u32, u32> {
-    view.lead.streaks.iter().map(|one| (one.uid, one.epochs)).collect()
+    view.lead.streaks.iter().map(|streak| (streak.uid, streak.epochs)).collect()
 }
 
 fn streaks(step: &Step, counted: bool) -> Check {

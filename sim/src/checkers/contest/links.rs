@@ -53,13 +53,16 @@ pub(super) fn check_statements(step: &Step, subnet: &Key) -> Check {
 /// accepted.
 pub(super) fn check(step: &Step) -> Check {
     let mut choices = vec![Pruned::new()];
-    for (uid, one) in step.before.participants.iter().filter(|(uid, _)| !step.stays(**uid)) {
+    for (uid, participant) in step.before.participants.iter().filter(|(uid, _)| !step.stays(**uid))
+    {
         let rotated = step.signed.iter().filter_map(|op| match op.op.as_ref()? {
-            registry_op::Op::RotateHotkey(keys) if keys.from == one.hotkey => Some(&keys.to),
+            registry_op::Op::RotateHotkey(keys) if keys.from == participant.hotkey => {
+                Some(&keys.to)
+            }
             _ => None,
         });
         let without = choices.clone();
-        for key in rotated.chain([&one.hotkey]) {
+        for key in rotated.chain([&participant.hotkey]) {
             for mut choice in without.iter().cloned() {
                 choice.insert(*uid, key);
                 choices.push(choice);
@@ -87,10 +90,11 @@ fn show(links: &Links) -> Vec<(String, String, u64)> {
 /// the link operations run.
 fn expected(step: &Step, pruned: &Pruned<'_>) -> Links {
     // Maps each participant's key before the epoch to its key when the link operations run.
-    let keys = step.before.participants.iter().filter_map(|(uid, one)| match step.stays(*uid) {
-        true => Some((&one.hotkey, &step.after.participants[uid].hotkey)),
-        false => pruned.get(uid).map(|key| (&one.hotkey, *key)),
-    });
+    let keys =
+        step.before.participants.iter().filter_map(|(uid, participant)| match step.stays(*uid) {
+            true => Some((&participant.hotkey, &step.after.participants[uid].hotkey)),
+            false => pruned.get(uid).map(|key| (&participant.hotkey, *key)),
+        });
     let keys: BTreeMap<&Vec<u8>, &Vec<u8>> = keys.collect();
     let mut links = step.before.links.clone();
     for row in links.values_mut() {

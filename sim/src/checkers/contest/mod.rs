@@ -43,8 +43,8 @@ const CHECKERS: [(&str, Checker); 11] = [
     ("revisions", revisions::check),
 ];
 
-fn require(holds: bool, facts: impl FnOnce() -> String) -> Check {
-    if holds { Ok(()) } else { Err(facts()) }
+fn require(condition: bool, facts: impl FnOnce() -> String) -> Check {
+    if condition { Ok(()) } else { Err(facts()) }
 }
 
 /// The state after the last checked epoch, and the event counts for the report.
@@ -80,11 +80,11 @@ impl Contest {
         let step = Step::new(before, committed, self.view.clone(), score_power);
         events::count(&step, &mut self.events);
         let forged = links::check_statements(&step, &self.subnet).err();
-        forged.map(|facts| ("links", facts)).into_iter().chain(objections(&step)).collect()
+        forged.map(|facts| ("links", facts)).into_iter().chain(violations(&step)).collect()
     }
 }
 
-fn objections(step: &Step) -> Vec<(&'static str, String)> {
-    let objections = CHECKERS.iter().filter_map(|(name, check)| Some((*name, check(step).err()?)));
-    objections.map(|(name, facts)| (name, format!("epoch {}: {facts}", step.epoch))).collect()
+fn violations(step: &Step) -> Vec<(&'static str, String)> {
+    let violations = CHECKERS.iter().filter_map(|(name, check)| Some((*name, check(step).err()?)));
+    violations.map(|(name, facts)| (name, format!("epoch {}: {facts}", step.epoch))).collect()
 }

@@ -15,7 +15,7 @@ pub(super) fn check(step: &Step) -> Check {
         before.participants.keys().copied().filter(|uid| !step.stays(*uid)).collect();
     let [taken] = gone[..] else { return Ok(()) };
     let age = |view: &View, uid| step.epoch - view.participants[&uid].registered_at;
-    let status = |uid| before.submissions.get(&uid).map(|one| one.status);
+    let status = |uid| before.submissions.get(&uid).map(|row| row.status);
     let is_only_immune = age(before, taken) < before.rules.immunity_period
         && status(taken).is_none()
         && step.extension_ops(taken).next().is_none();

@@ -7,8 +7,8 @@ use super::step::{LEADING, ON_TRIAL, QUEUED, Step};
 use super::{Check, require};
 
 /// Returns whether two rows describe the same submission.
-pub(super) fn is_same(one: &proto::SubmissionRow, other: &proto::SubmissionRow) -> bool {
-    (&one.author, &one.commitment, one.size, one.submitted_at)
+pub(super) fn is_same(row: &proto::SubmissionRow, other: &proto::SubmissionRow) -> bool {
+    (&row.author, &row.commitment, row.size, row.submitted_at)
         == (&other.author, &other.commitment, other.size, other.submitted_at)
 }
 

@@ -8,13 +8,13 @@ use super::{Check, require};
 
 /// Returns the revisions that were approved in this epoch.
 pub(super) fn approved(step: &Step) -> impl Iterator<Item = &proto::RevisionRow> {
-    step.after.revisions.iter().filter(|one| one.approved_at == step.epoch)
+    step.after.revisions.iter().filter(|revision| revision.approved_at == step.epoch)
 }
 
 /// Returns whether the subnet owner proposed a revision. In simulations, only the owner's coldkey
 /// proposes without having a participant.
 pub(super) fn is_of_owner(step: &Step, revision: &proto::RevisionRow) -> bool {
-    step.before.participants.values().all(|one| one.coldkey != revision.proposer)
+    step.before.participants.values().all(|row| row.coldkey != revision.proposer)
 }
 
 pub(super) fn check(step: &Step) -> Check {
@@ -23,7 +23,7 @@ pub(super) fn check(step: &Step) -> Check {
     let has_leader_rule = step.before.payout().leader && view.payout().leader;
     approved(step).try_for_each(|revision| {
         let approving =
-            view.participants.iter().filter(|(_, one)| revision.approvals.contains(&one.coldkey));
+            view.participants.iter().filter(|(_, row)| revision.approvals.contains(&row.coldkey));
         let support: u64 = approving.map(|(uid, _)| view.stake(*uid)).sum();
         let is_alone =
             is_of_owner(step, revision) && revision.task_params.is_some() && !has_leader_rule;

@@ -33,8 +33,9 @@ fn gateways(view: &View, uid: u32) -> Vec<Key> {
 /// Maps each hotkey that miners serve to its validator, or to several candidates if their stakes
 /// tie.
 fn callers(view: &View, least: u32) -> BTreeMap<Key, Vec<u32>> {
-    let validators = view.participants.values().filter(|one| one.role == VALIDATOR);
-    let needed = validators.map(|one| u128::from(one.stake)).sum::<u128>() * u128::from(least);
+    let validators = view.participants.values().filter(|participant| participant.role == VALIDATOR);
+    let needed = validators.map(|participant| u128::from(participant.stake)).sum::<u128>()
+        * u128::from(least);
     let is_served = |uid: &u32| u128::from(view.stake(*uid)) * MILLION as u128 >= needed;
     let served: Vec<u32> = view.participants.keys().copied().filter(is_served).collect();
     let mut callers: BTreeMap<Key, Vec<u32>> = BTreeMap::new();

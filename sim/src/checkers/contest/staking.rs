@@ -20,9 +20,10 @@ impl View {
 
     /// Returns the owner's own stake on a uid, including stake that is queued to enter.
     fn own_position(&self, uid: u32) -> u64 {
-        let one = &self.participants[&uid];
-        let entering = self.amount(ENTERING, &[&one.hotkey[..], &one.coldkey].concat());
-        one.stake - self.amount(DELEGATIONS, &(uid as u16).to_be_bytes()) + entering
+        let participant = &self.participants[&uid];
+        let entering =
+            self.amount(ENTERING, &[&participant.hotkey[..], &participant.coldkey].concat());
+        participant.stake - self.amount(DELEGATIONS, &(uid as u16).to_be_bytes()) + entering
     }
 }
 
@@ -76,7 +77,9 @@ pub(super) fn admission(step: &Step) -> Check {
 /// this epoch.
 fn is_approved(step: &Step, coldkeys: &[Vec<u8>]) -> Option<bool> {
     let (mut support, mut total) = (0, 0);
-    for (uid, was) in step.before.participants.iter().filter(|(_, one)| one.stake > 0) {
+    for (uid, was) in
+        step.before.participants.iter().filter(|(_, participant)| participant.stake > 0)
+    {
         let now = step.after.participants.get(uid).filter(|_| step.stays(*uid))?;
         if now.stake == 0 || now.role != was.role || step.evaluations.is_none() {
             return None;

@@ -129,13 +129,13 @@ impl View {
     }
 
     pub(super) fn is_miner(&self, uid: u32) -> bool {
-        self.participants.get(&uid).is_some_and(|one| one.role == MINER)
+        self.participants.get(&uid).is_some_and(|row| row.role == MINER)
     }
 
     /// Returns the stake of a committee member, or 0 for any other uid.
     pub(super) fn stake(&self, uid: u32) -> u64 {
-        let member = self.participants.get(&uid).filter(|one| one.permit && one.role == VALIDATOR);
-        member.map_or(0, |one| one.stake)
+        let member = self.participants.get(&uid).filter(|row| row.permit && row.role == VALIDATOR);
+        member.map_or(0, |row| row.stake)
     }
 
     /// Whether these uids hold over half of the committee's stake.
@@ -152,14 +152,14 @@ impl View {
 
     /// Returns the submissions that are queued or on trial, in queue order.
     pub(super) fn queue(&self) -> Vec<(u32, &proto::SubmissionRow)> {
-        let pending = self.submissions.iter().filter(|(_, one)| one.status <= ON_TRIAL);
-        let mut queue: Vec<_> = pending.map(|(uid, one)| (*uid, one)).collect();
-        queue.sort_by_key(|(uid, one)| (one.submitted_at, *uid));
+        let pending = self.submissions.iter().filter(|(_, row)| row.status <= ON_TRIAL);
+        let mut queue: Vec<_> = pending.map(|(uid, row)| (*uid, row)).collect();
+        queue.sort_by_key(|(uid, row)| (row.submitted_at, *uid));
         queue
     }
 
     fn uid_of(&self, hotkey: &[u8]) -> Option<u32> {
-        self.participants.iter().find(|(_, one)| one.hotkey == hotkey).map(|(uid, _)| *uid)
+        self.participants.iter().find(|(_, row)| row.hotkey == hotkey).map(|(uid, _)| *uid)
     }
 }
 
@@ -224,10 +224,10 @@ impl Step {
         let results = committed.results.iter().map(|bytes| decode::<proto::ResultRow>(bytes));
         // Absent validators lose their permits before Yuma runs, so their stake weight is 0.
         for row in results.clone().filter(|row| row.stake_weight == 0 && !row.validator_permit) {
-            before.participants.entry(row.uid).and_modify(|one| one.permit = false);
+            before.participants.entry(row.uid).and_modify(|participant| participant.permit = false);
         }
         let operations = bodies::<proto::RegistryOp>(&items, OPERATION)
-            .filter_map(|one| Some((before.uid_of(&one.signer)?, one.op?)));
+            .filter_map(|body| Some((before.uid_of(&body.signer)?, body.op?)));
         let has_evidence = items.iter().any(|item| item.kind == EVIDENCE);
         Self {
             epoch: committed.epoch,
@@ -270,9 +270,9 @@ impl Step {
 
     /// Returns the former leaders at the time of the payout, newest first.
     pub(super) fn former(&self) -> Vec<Option<u32>> {
-        let ended = self.before.lead.leader.iter().filter(|one| one.uid != self.paid_leader());
+        let ended = self.before.lead.leader.iter().filter(|reign| reign.uid != self.paid_leader());
         let reigns = ended.chain(&self.before.lead.former);
-        reigns.map(|one| one.uid.filter(|uid| self.results.contains_key(uid))).collect()
+        reigns.map(|reign| reign.uid.filter(|uid| self.results.contains_key(uid))).collect()
     }
 
     /// Returns whether the leader gave up its lead after the payout by submitting again.
@@ -304,7 +304,7 @@ impl Step {
 
     /// Returns whether the same participant holds a uid before and after the epoch.
     pub(super) fn stays(&self, uid: u32) -> bool {
-        let since = |view: &View| view.participants.get(&uid).map(|one| one.registered_at);
+        let since = |view: &View| view.participants.get(&uid).map(|row| row.registered_at);
         since(&self.before).is_some() && since(&self.before) == since(&self.after)
     }
 
@@ -358,16 +358,16 @@ fn evaluations(before: &View, items: &[proto::Item], epoch: u64) -> BTreeMap<u32
             continue;
         }
         found.remove(&uid);
-        found.extend(Evaluation::of(before, reveal).map(|one| (uid, one)));
+        found.extend(Evaluation::of(before, reveal).map(|evaluation| (uid, evaluation)));
     }
     let plain: Vec<proto::Weights> = bodies(items, WEIGHTS).collect();
-    for uid in plain.iter().filter_map(|one| before.uid_of(&one.signer)) {
+    for uid in plain.iter().filter_map(|body| before.uid_of(&body.signer)) {
         found.insert(uid, Evaluation { made_in: epoch, ..Evaluation::default() });
     }
-    let commits = bodies::<proto::WeightCommit>(items, COMMIT).map(|one| (one.signer, one.seq));
-    let statements = plain.into_iter().map(|one| (one.signer, one.seq)).chain(commits);
+    let commits = bodies::<proto::WeightCommit>(items, COMMIT).map(|body| (body.signer, body.seq));
+    let statements = plain.into_iter().map(|body| (body.signer, body.seq)).chain(commits);
     let mut seen = BTreeSet::new();
-    let repeated = statements.filter(|one| !seen.insert(one.clone()));
+    let repeated = statements.filter(|statement| !seen.insert(statement.clone()));
     let repeated = repeated.filter_map(|(signer, _)| before.uid_of(&signer));
     let grace = u64::from(before.rules.reveal_grace);
     let expired = open.iter().filter(|(_, made)| made + grace < epoch).map(|(uid, _)| *uid);

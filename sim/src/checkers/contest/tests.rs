@@ -5,8 +5,8 @@ use ganglion_types::{
     Canonical as _, Competition, ExtensionOp, Extensions, Operation, PayoutRules,
 };
 
-use super::objections;
 use super::step::{LOST, ON_TRIAL, QUEUED, Step, View};
+use super::violations;
 use crate::host::Committed;
 use crate::leader::subnet::{Subnet, VALIDATORS, miner};
 
@@ -51,7 +51,7 @@ fn steps(is_competition: bool) -> Vec<Step> {
         )
     };
     let steps: Vec<Step> = (1..=16).map(step).collect();
-    steps.iter().for_each(|step| assert_eq!(objections(step), []));
+    steps.iter().for_each(|step| assert_eq!(violations(step), []));
     steps
 }
 
@@ -63,11 +63,14 @@ fn takeover(steps: &[Step]) -> (&Step, &Step) {
 }
 
 #[track_caller]
-fn objects(step: &Step, (checker, words): (&str, &str), falsify: impl FnOnce(&mut Step)) {
+fn assert_detects(step: &Step, (checker, words): (&str, &str), falsify: impl FnOnce(&mut Step)) {
     let mut step = step.clone();
     falsify(&mut step);
-    let found = objections(&step);
-    assert!(found.iter().any(|one| one.0 == checker && one.1.contains(words)), "{found:?}");
+    let found = violations(&step);
+    assert!(
+        found.iter().any(|violation| violation.0 == checker && violation.1.contains(words)),
+        "{found:?}"
+    );
 }
 
 fn payout(step: &mut Step) -> &mut proto::PayoutRules {
@@ -83,57 +86,67 @@ fn pay(step: &mut Step, uid: u32) -> &mut u64 {
 }
 
 #[test]
-fn pay_that_is_lost_or_goes_to_the_wrong_miner_is_found() {
+fn detects_lost_or_misdirected_pay() {
     let steps = steps(false);
     let (step, _) = takeover(&steps);
-    objects(step, ("pay", "are paid and"), |step| *pay(step, SECOND) -= 1);
-    objects(step, ("pay", "the total grows"), |step| step.after.burned = step.before.burned);
+    assert_detects(step, ("pay", "are paid and"), |step| *pay(step, SECOND) -= 1);
+    assert_detects(step, ("pay", "the total grows"), |step| step.after.burned = step.before.burned);
     for (from, to) in [(SECOND, WEAK), (FIRST, SECOND), (SECOND, 0)] {
-        objects(step, ("pay", "gets"), |step| {
+        assert_detects(step, ("pay", "gets"), |step| {
             *pay(step, from) -= 1_000_000;
             *pay(step, to) += 1_000_000;
         });
     }
-    objects(step, ("pay", "gets"), |step| payout(step).burn += 1_000);
-    objects(step, ("pay", "gets"), |step| step.results.get_mut(&SECOND).unwrap().consensus = 0);
+    assert_detects(step, ("pay", "gets"), |step| payout(step).burn += 1_000);
+    assert_detects(step, ("pay", "gets"), |step| {
+        step.results.get_mut(&SECOND).unwrap().consensus = 0
+    });
 }
 
 #[test]
-fn a_lead_without_a_streak_above_the_margin_is_found() {
+fn detects_lead_without_a_streak_above_the_margin() {
     let steps = steps(false);
     let (step, earlier) = takeover(&steps);
-    objects(step, ("leader", "takes the lead"), |step| payout(step).hold += 1);
-    objects(step, ("leader", "takes the lead"), |step| payout(step).margin = 320_000);
-    objects(earlier, ("leader", "None takes the lead"), |step| payout(step).hold -= 1);
-    objects(earlier, ("leader", "the streaks are"), |step| step.after.lead.streaks[0].epochs += 1);
-    objects(step, ("leader", "counted is true"), |step| {
+    assert_detects(step, ("leader", "takes the lead"), |step| payout(step).hold += 1);
+    assert_detects(step, ("leader", "takes the lead"), |step| payout(step).margin = 320_000);
+    assert_detects(earlier, ("leader", "None takes the lead"), |step| payout(step).hold -= 1);
+    assert_detects(earlier, ("leader", "the streaks are"), |step| {
+        step.after.lead.streaks[0].epochs += 1
+    });
+    assert_detects(step, ("leader", "counted is true"), |step| {
         step.evaluations.as_mut().unwrap().retain(|validator, _| *validator < 5);
     });
-    objects(step, ("leader", "then leads"), |step| {
+    assert_detects(step, ("leader", "then leads"), |step| {
         step.after.lead.leader = step.before.lead.leader.clone();
     });
-    objects(step, ("leader", "former leaders"), |step| step.after.lead.former.clear());
-    objects(earlier, ("leader", "is pruned"), |step| {
+    assert_detects(step, ("leader", "former leaders"), |step| step.after.lead.former.clear());
+    assert_detects(earlier, ("leader", "is pruned"), |step| {
         step.after.participants.remove(&FIRST);
         step.after.lead.leader = None;
     });
 }
 
 #[test]
-fn a_wrong_verdict_and_a_change_of_a_frozen_submission_are_found() {
+fn detects_wrong_verdict_and_changed_frozen_submission() {
     let steps = steps(true);
     let (step, earlier) = takeover(&steps);
-    objects(step, ("trials", "the trials give None"), |step| payout(step).hold += 1);
-    objects(step, ("trials", "has status 3, not 5"), |step| payout(step).margin = 320_000);
-    objects(step, ("trials", "without having won"), |step| {
+    assert_detects(step, ("trials", "the trials give None"), |step| payout(step).hold += 1);
+    assert_detects(step, ("trials", "has status 3, not 5"), |step| payout(step).margin = 320_000);
+    assert_detects(step, ("trials", "without having won"), |step| {
         step.evaluations = None;
         payout(step).hold += 1;
     });
-    objects(earlier, ("trials", "ends early"), |step| submission(step, SECOND).status = LOST);
-    objects(earlier, ("trials", "has Count"), |step| submission(step, SECOND).tallies[0].sum += 1);
-    objects(step, ("trials", "has Count"), |step| submission(step, WEAK).epochs = 1);
+    assert_detects(earlier, ("trials", "ends early"), |step| {
+        submission(step, SECOND).status = LOST
+    });
+    assert_detects(earlier, ("trials", "has Count"), |step| {
+        submission(step, SECOND).tallies[0].sum += 1
+    });
+    assert_detects(step, ("trials", "has Count"), |step| submission(step, WEAK).epochs = 1);
     for uid in [FIRST, SECOND] {
-        objects(earlier, ("trials", "frozen"), |step| submission(step, uid).commitment[0] ^= 1);
+        assert_detects(earlier, ("trials", "frozen"), |step| {
+            submission(step, uid).commitment[0] ^= 1
+        });
     }
 }
 
@@ -143,37 +156,41 @@ fn a_miner_on_trial_is_pruned_only_after_it_gives_up_mining() {
     let mut step = takeover(&steps).1.clone();
     step.after.participants.remove(&WEAK);
     step.after.submissions.remove(&WEAK);
-    objects(&step, ("trials", "pruned during"), |_| {});
+    assert_detects(&step, ("trials", "pruned during"), |_| {});
     let serve = proto::Serve { role: 1, ..Default::default() };
     step.operations.push((WEAK, proto::registry_op::Op::Serve(serve)));
-    assert_eq!(objections(&step), []);
+    assert_eq!(violations(&step), []);
 }
 
 #[test]
-fn a_trial_out_of_order_or_beyond_the_limit_is_found() {
+fn detects_trial_out_of_order_or_over_the_limit() {
     let steps = steps(true);
     let (submitted, begun) = (&steps[0], &steps[1]);
-    objects(begun, ("queue", "at place 2"), |step| submission(step, WEAK).status = ON_TRIAL);
-    objects(begun, ("queue", "at place 0"), |step| submission(step, FIRST).status = QUEUED);
-    objects(submitted, ("queue", "starts in 2"), |step| submission(step, FIRST).starts = 2);
-    objects(submitted, ("queue", "back of the queue"), |step| step.operations.clear());
-    objects(begun, ("queue", "back of the queue"), |step| submission(step, WEAK).submitted_at = 0);
-    objects(begun, ("queue", "from status 1 to 5"), |step| submission(step, WEAK).status = LOST);
-    objects(begun, ("queue", "vanishes"), |step| step.after.submissions.clear());
-    objects(&steps[15], ("queue", "outlives"), |step| {
+    assert_detects(begun, ("queue", "at place 2"), |step| submission(step, WEAK).status = ON_TRIAL);
+    assert_detects(begun, ("queue", "at place 0"), |step| submission(step, FIRST).status = QUEUED);
+    assert_detects(submitted, ("queue", "starts in 2"), |step| submission(step, FIRST).starts = 2);
+    assert_detects(submitted, ("queue", "back of the queue"), |step| step.operations.clear());
+    assert_detects(begun, ("queue", "back of the queue"), |step| {
+        submission(step, WEAK).submitted_at = 0
+    });
+    assert_detects(begun, ("queue", "from status 1 to 5"), |step| {
+        submission(step, WEAK).status = LOST
+    });
+    assert_detects(begun, ("queue", "vanishes"), |step| step.after.submissions.clear());
+    assert_detects(&steps[15], ("queue", "outlives"), |step| {
         step.after.submissions = step.before.submissions.clone();
     });
 }
 
 #[test]
-fn a_record_that_is_unsigned_too_many_or_outlives_its_owner_is_found() {
+fn detects_unsigned_excess_and_orphaned_records() {
     let steps = steps(false);
-    objects(&steps[1], ("records", "did not set"), |step| step.operations.clear());
-    objects(&steps[1], ("records", "exceed a limit"), |step| {
+    assert_detects(&steps[1], ("records", "did not set"), |step| step.operations.clear());
+    assert_detects(&steps[1], ("records", "exceed a limit"), |step| {
         step.before.rules.extensions.as_mut().unwrap().records_per_uid = 0;
     });
-    objects(&steps[2], ("records", "vanishes"), |step| step.after.records.clear());
-    objects(&steps[15], ("records", "outlives"), |step| {
+    assert_detects(&steps[2], ("records", "vanishes"), |step| step.after.records.clear());
+    assert_detects(&steps[15], ("records", "outlives"), |step| {
         step.after.records = step.before.records.clone();
     });
 }

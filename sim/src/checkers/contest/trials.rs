@@ -13,7 +13,7 @@ pub(super) fn check(step: &Step) -> Check {
     if !step.before.is_competition() {
         return Ok(());
     }
-    for (uid, _) in step.before.submissions.iter().filter(|(_, one)| one.status == LEADING) {
+    for (uid, _) in step.before.submissions.iter().filter(|(_, row)| row.status == LEADING) {
         let status = if step.paid_leader() == Some(*uid) { LEADING } else { REPLACED };
         becomes(step, *uid, status)?;
     }
@@ -25,7 +25,9 @@ pub(super) fn check(step: &Step) -> Check {
 
 fn verdicts(step: &Step, evaluations: &BTreeMap<u32, Evaluation>) -> Check {
     let (mut winner, mut is_first, mut undecided) = (None, true, Vec::new());
-    for (uid, _) in step.before.queue().into_iter().filter(|(_, one)| one.status == ON_TRIAL) {
+    for (uid, _) in
+        step.before.queue().into_iter().filter(|(_, submission)| submission.status == ON_TRIAL)
+    {
         let count = Count::next(step, evaluations, uid);
         let Some(wins) = count.verdict(step, is_first).filter(|_| winner.is_none()) else {
             is_first = false;
@@ -34,7 +36,11 @@ fn verdicts(step: &Step, evaluations: &BTreeMap<u32, Evaluation>) -> Check {
         };
         winner = wins.then_some(uid);
         becomes(step, uid, if wins { LEADING } else { LOST })?;
-        let after = step.after.submissions.get(&uid).filter(|one| one.submitted_at < step.epoch);
+        let after = step
+            .after
+            .submissions
+            .get(&uid)
+            .filter(|submission| submission.submitted_at < step.epoch);
         require(after.is_none_or(|after| after.scores == count.scores), || {
             format!("the verdict on uid {uid} does not have {:?}", count.scores)
         })?;
@@ -59,7 +65,8 @@ fn leader_scores(step: &Step, evaluations: &BTreeMap<u32, Evaluation>) -> Check 
             if step.winner().is_some() {
                 return won.map(|scores| scores.own);
             }
-            let scores = evaluations.iter().map(|(uid, one)| (*uid, one.score(leader)));
+            let scores =
+                evaluations.iter().map(|(uid, evaluation)| (*uid, evaluation.score(leader)));
             let old = step.before.lead.score;
             median(step, scores.collect()).map(|new| (7 * old.unwrap_or(new) + new) / 8).or(old)
         });

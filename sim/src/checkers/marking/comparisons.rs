@@ -71,12 +71,12 @@ fn record(step: &mut Step<'_>, (author, marker): (u32, u32), added: &[Sums]) {
         return;
     }
     step.events.count("marks due", added.len());
-    step.events.count("marks compared", added.iter().filter(|one| one.done > 0).count());
+    step.events.count("marks compared", added.iter().filter(|sums| sums.done > 0).count());
     // Honest validators disagree only if the ledger sampled other tasks than the marker scored.
     let are_honest = step.honest.contains(&author) && step.honest.contains(&marker);
     let event =
         if are_honest { "honest marks that disagree" } else { "false marks and lines seen" };
-    step.events.count(event, added.iter().filter(|one| one.miss > 0).count());
+    step.events.count(event, added.iter().filter(|sums| sums.miss > 0).count());
     let pairs = &mut step.now.records.entry(author).or_default().pairs;
     let old = *pairs.get(&marker).unwrap_or(&NEW_PAIR);
     let next =
@@ -142,8 +142,10 @@ impl Pair<'_> {
 
 pub(super) fn distance(mut differences: Vec<i64>) -> u64 {
     differences.sort_unstable();
-    let offset = differences.get(differences.len() / 2).map_or(0, |one| (*one).clamp(-25, 25));
-    let mut terms: Vec<u64> = differences.iter().map(|one| one.abs_diff(offset)).collect();
+    let offset =
+        differences.get(differences.len() / 2).map_or(0, |difference| (*difference).clamp(-25, 25));
+    let mut terms: Vec<u64> =
+        differences.iter().map(|difference| difference.abs_diff(offset)).collect();
     terms.sort_unstable();
     terms.iter().rev().skip(terms.len() / 8).sum()
 }

@@ -9,8 +9,8 @@ use super::{Check, Step, WHOLE, require};
 const TOLERANCE: f64 = 1e-6;
 
 fn applied(row: &ResultRow) -> u128 {
-    let enforced = row.marking.filter(|one| one.status == ENFORCED);
-    enforced.map_or(WHOLE, |one| one.factor.into()).into()
+    let enforced = row.marking.filter(|assessment| assessment.status == ENFORCED);
+    enforced.map_or(WHOLE, |assessment| assessment.factor.into()).into()
 }
 
 /// Returns the result rows with each unforfeited `validator_emission` multiplied by its factor and

@@ -39,7 +39,7 @@ pub(super) fn median(entries: &[(u64, u64)]) -> Option<u64> {
     entries
         .iter()
         .map(|(value, _)| *value)
-        .filter(|one| 2 * stake_from(*one) >= stake_from(0))
+        .filter(|value| 2 * stake_from(*value) >= stake_from(0))
         .max()
 }
 
@@ -70,7 +70,7 @@ impl Committee {
         for row in
             step.results.values().filter(|row| row.stake_weight == 0 && !row.validator_permit)
         {
-            view.participants.entry(row.uid).and_modify(|one| one.permit = false);
+            view.participants.entry(row.uid).and_modify(|participant| participant.permit = false);
         }
         Self { active: view.active(step.epoch), view }
     }
@@ -108,7 +108,7 @@ impl Committee {
     ) -> BTreeMap<u32, Measure> {
         let standings = self.active.iter().map(|(uid, stake)| {
             let [author, marker] = sides(*uid);
-            (Some(author.min(marker)).filter(|one| *one != UNKNOWN).unwrap_or(0), *stake)
+            (Some(author.min(marker)).filter(|value| *value != UNKNOWN).unwrap_or(0), *stake)
         });
         let standard = median(&standings.collect::<Vec<_>>()).unwrap_or(0);
         let standard = standard.max(u64::from(least) * WHOLE / MILLION);
@@ -162,7 +162,8 @@ pub(super) fn check(step: &mut Step<'_>) -> Check {
     for (uid, row) in &step.results {
         let (given, expected) = (row.marking.as_ref(), expected.get(uid));
         require(given == expected, || format!("uid {uid} has {given:?}, not {expected:?}"))?;
-        let event = match given.map(|one| (one.status, u64::from(one.factor))) {
+        let event = match given.map(|assessment| (assessment.status, u64::from(assessment.factor)))
+        {
             None | Some((WARMING_UP, _)) => continue,
             Some((EXEMPT, _)) => "factors exempt",
             Some((SUSPENDED, _)) => "factors suspended",
@@ -187,7 +188,9 @@ pub(super) fn check_honest(step: &mut Step<'_>, assignments: &Assignments) -> Ch
     }
     for uid in &step.honest {
         let given = step.results.get(uid).and_then(|row| row.marking);
-        let Some(given) = given.filter(|one| one.status >= OBSERVED) else { continue };
+        let Some(given) = given.filter(|assessment| assessment.status >= OBSERVED) else {
+            continue;
+        };
         let pairs = honest.keys().flat_map(|partner| [(*uid, *partner), (*partner, *uid)]);
         if pairs.clone().any(|pair| assignments.shifted.contains(&pair)) {
             continue;

@@ -92,7 +92,7 @@ impl Assignments {
             let tasks = sample.get(author).filter(|tasks| tasks.len() == marks.lines.len());
             let tasks = tasks.ok_or_else(|| format!("marks uid {author}, not {sample:?}"))?;
             let mut sheets = step.revealed.iter();
-            let of_author = sheets.find(|(uid, one)| uid == author && one.epoch == sheet.epoch);
+            let of_author = sheets.find(|(uid, other)| uid == author && other.epoch == sheet.epoch);
             let Some((_, of_author)) = of_author else { continue };
             require(*seed == task_seed(of_author, self.previous(sheet.epoch)), || {
                 format!("marks uid {author} with a seed that does not give its tasks")

@@ -41,8 +41,8 @@ const WHOLE: u64 = 65_535;
 /// The result of a check. The error describes the violation.
 type Check = Result<(), String>;
 
-fn require(holds: bool, facts: impl FnOnce() -> String) -> Check {
-    if holds { Ok(()) } else { Err(facts()) }
+fn require(condition: bool, facts: impl FnOnce() -> String) -> Check {
+    if condition { Ok(()) } else { Err(facts()) }
 }
 
 /// The working state while one epoch is recomputed.
@@ -143,7 +143,10 @@ impl Marking {
     /// Returns the epoch that was just checked with the factors applied to its dividends, as the
     /// `pay` checker needs it.
     pub(super) fn with_factors<'a>(&'a self, committed: &'a Committed) -> &'a Committed {
-        self.with_factors.as_ref().filter(|one| one.epoch == committed.epoch).unwrap_or(committed)
+        self.with_factors
+            .as_ref()
+            .filter(|adjusted| adjusted.epoch == committed.epoch)
+            .unwrap_or(committed)
     }
 }
 
@@ -164,7 +167,8 @@ impl Step<'_> {
 
     /// Returns whether the same participant holds a uid before and after the epoch.
     fn stays(&self, uid: u32) -> bool {
-        let since = |view: &View| view.participants.get(&uid).map(|one| one.registered_at);
+        let since =
+            |view: &View| view.participants.get(&uid).map(|participant| participant.registered_at);
         since(self.before).is_some() && since(self.before) == since(self.after)
     }
 
@@ -181,7 +185,7 @@ impl Step<'_> {
             return Ok(());
         };
         let (expected, stored) = (expected.get(uid), stored.get(uid));
-        let averages = |one: Option<&Record>| one.cloned().unwrap_or_default().averages;
+        let averages = |record: Option<&Record>| record.cloned().unwrap_or_default().averages;
         let checker = if averages(expected) == averages(stored) { "comparisons" } else { "sheets" };
         Err((checker, format!("uid {uid} has {stored:?}, not {expected:?}")))
     }

@@ -10,25 +10,25 @@ pub(super) fn note(step: &mut Step<'_>, validator: u32, reset: bool, old: u64, s
     let Some(payout) = rules.payout.filter(|payout| payout.leader && rules.rules >= 2) else {
         return old;
     };
-    let one = step.now.outages.entry(validator).or_default();
-    one.validator = validator;
-    let missed = if reset { 0 } else { one.missed };
-    let before = if missed == 0 { old } else { one.average };
+    let outage = step.now.outages.entry(validator).or_default();
+    outage.validator = validator;
+    let missed = if reset { 0 } else { outage.missed };
+    let before = if missed == 0 { old } else { outage.average };
     if score == 0 {
-        (one.average, one.missed) = (before, missed + 1);
+        (outage.average, outage.missed) = (before, missed + 1);
         return old;
     }
-    (one.average, one.missed) = (0, 0);
-    if missed > 0 && missed < payout.hold && (one.owed == 0 || missed > 2 * one.excused) {
+    (outage.average, outage.missed) = (0, 0);
+    if missed > 0 && missed < payout.hold && (outage.owed == 0 || missed > 2 * outage.excused) {
         let alpha = step.task.alpha;
-        (one.excused, one.owed) = (missed, 4 * payout.hold + 8 * MILLION as u32 / alpha);
+        (outage.excused, outage.owed) = (missed, 4 * payout.hold + 8 * MILLION as u32 / alpha);
         step.events.count("outages excused", 1);
         return (0..missed)
             .fold(before, |average, _| fold(average, score.max(before / 1_000), alpha));
     }
     step.events.count("outages not excused", (missed > 0).into());
-    one.owed = one.owed.saturating_sub(1);
-    if one.owed == 0 {
+    outage.owed = outage.owed.saturating_sub(1);
+    if outage.owed == 0 {
         step.now.outages.remove(&validator);
     }
     old

@@ -62,12 +62,13 @@ pub(super) struct Revealed {
 
 impl Revealed {
     fn of(reveal: &proto::WeightReveal, count: u32, batch_size: u32) -> Result<Self, String> {
-        let sheet = proto::Sheet::decode(reveal.sheet.as_slice()).map_err(|one| one.to_string())?;
+        let sheet =
+            proto::Sheet::decode(reveal.sheet.as_slice()).map_err(|error| error.to_string())?;
         let lines = |lines: &proto::Lines| Lines::of(&sheet.miners, lines);
         let marks = sheet.marks.iter().filter_map(|marks| {
             Some((marks.author, (wire::key(&marks.seed), lines(marks.lines.as_ref()?))))
         });
-        let one = Self {
+        let revealed = Self {
             epoch: reveal.epoch,
             element: wire::key(&reveal.task_preimage),
             count,
@@ -76,13 +77,13 @@ impl Revealed {
             service: sheet.miners.iter().copied().zip(sheet.service.iter().copied()).collect(),
             reset: sheet.reset,
         };
-        let marked: usize = one.marks.values().map(|(_, marks)| marks.lines.len()).sum();
-        let fits = one.own.as_ref().is_none_or(|own| own.lines.len() == batch_size as usize)
+        let marked: usize = revealed.marks.values().map(|(_, marks)| marks.lines.len()).sum();
+        let fits = revealed.own.as_ref().is_none_or(|own| own.lines.len() == batch_size as usize)
             && marked <= count as usize;
         require(fits && has_sheet(reveal) && reveal.uids.is_empty(), || {
             format!("the sheet of {} is inadmissible", wire::short(&reveal.signer))
         })?;
-        Ok(one)
+        Ok(revealed)
     }
 }
 
@@ -112,11 +113,12 @@ pub(super) fn execute(step: &mut Step<'_>) -> Check {
     let mut reveals: Vec<proto::WeightReveal> = step.bodies(REVEAL);
     reveals.sort_by_key(|reveal| reveal.epoch);
     reveals.iter().try_for_each(|reveal| open(step, reveal))?;
-    let plain = step.bodies::<proto::Weights>(WEIGHTS).into_iter().map(|one| (one.signer, one.seq));
+    let plain =
+        step.bodies::<proto::Weights>(WEIGHTS).into_iter().map(|body| (body.signer, body.seq));
     let commits = step.bodies::<proto::WeightCommit>(COMMIT).into_iter();
     let mut seen = BTreeSet::new();
-    for statement in plain.chain(commits.map(|one| (one.signer, one.seq))) {
-        if let Some(uid) = step.now.uid_behind(&statement.0).filter(|_| !seen.insert(statement)) {
+    for statement in plain.chain(commits.map(|body| (body.signer, body.seq))) {
+        if let Some(uid) = step.now.resolve_uid(&statement.0).filter(|_| !seen.insert(statement)) {
             step.forfeits.insert(uid);
             if !step.now.rules.commit_reveal_weights_enabled {
                 step.now.weights.remove(&uid);
@@ -137,7 +139,7 @@ pub(super) fn execute(step: &mut Step<'_>) -> Check {
 
 fn punish(step: &mut Step<'_>) {
     for evidence in step.bodies::<proto::Evidence>(EVIDENCE) {
-        let uid = step.before.uid_behind(&evidence.offender);
+        let uid = step.before.resolve_uid(&evidence.offender);
         let Some(uid) = uid.filter(|_| evidence.kind <= COMMIT) else { continue };
         step.now.commits.remove(&(uid, evidence.epoch));
         if step.now.participants[&uid].last_update == evidence.epoch {
@@ -152,7 +154,7 @@ fn punish(step: &mut Step<'_>) {
 }
 
 fn open(step: &mut Step<'_>, reveal: &proto::WeightReveal) -> Check {
-    let Some(uid) = step.now.uid_behind(&reveal.signer) else { return Ok(()) };
+    let Some(uid) = step.now.resolve_uid(&reveal.signer) else { return Ok(()) };
     let Some(count) = step.now.commits.remove(&(uid, reveal.epoch)) else { return Ok(()) };
     if reveal.epoch < step.now.participants[&uid].last_update {
         return Ok(());
@@ -169,8 +171,10 @@ fn open(step: &mut Step<'_>, reveal: &proto::WeightReveal) -> Check {
         reveal.uids.iter().copied().zip(reveal.values.iter().copied().map(u64::from)).collect()
     };
     let all = &mut step.now.participants;
-    weights.retain(|miner, _| all.get(miner).is_some_and(|one| one.registered_at < reveal.epoch));
-    all.entry(uid).and_modify(|one| one.last_update = reveal.epoch);
+    weights.retain(|miner, _| {
+        all.get(miner).is_some_and(|participant| participant.registered_at < reveal.epoch)
+    });
+    all.entry(uid).and_modify(|participant| participant.last_update = reveal.epoch);
     step.now.weights.insert(uid, weights);
     Ok(())
 }
@@ -185,7 +189,9 @@ fn apply(step: &mut Step<'_>, uid: u32, sheet: &Revealed) -> ByUid {
     let record = now.records.get(&uid).filter(|_| !sheet.reset);
     let old = record.map(|record| record.averages.clone()).unwrap_or_default();
     let miners: Vec<u32> = (now.participants.iter())
-        .filter(|(_, one)| one.role == MINER && one.registered_at < sheet.epoch)
+        .filter(|(_, participant)| {
+            participant.role == MINER && participant.registered_at < sheet.epoch
+        })
         .map(|(miner, _)| *miner)
         .collect();
     let average = |miner: &u32| {
@@ -214,7 +220,8 @@ pub(super) fn fold(average: u64, score: u64, alpha: u32) -> u64 {
 /// Derives weights from score averages (`docs/spec/tasks.md`, "Weights", steps 1 to 3).
 pub(in crate::checkers) fn weights(averages: &ByUid, power: u32, limit: u64) -> ByUid {
     let raised = |average: u64| (1..power).fold(average, |value, _| value * average / BILLION);
-    let mut values: ByUid = averages.iter().map(|(uid, one)| (*uid, raised(*one))).collect();
+    let mut values: ByUid =
+        averages.iter().map(|(uid, average)| (*uid, raised(*average))).collect();
     values.retain(|_, value| *value > 0);
     let largest = |values: &ByUid| values.values().copied().max().unwrap_or(0);
     let is_within = (0..64).any(|_| {

@@ -11,14 +11,14 @@ use super::sheets::weights;
 use super::view::ByUid;
 
 #[test]
-fn a_distance_forgives_a_limited_offset_and_an_eighth() {
+fn distance_ignores_a_bounded_offset_and_the_worst_eighth() {
     assert_eq!(distance(vec![20, 20, 23]), 3);
     assert_eq!(distance(vec![40, 40]), 30);
     assert_eq!(distance(vec![0, 0, 0, 0, 0, 0, 9, 250]), 9);
 }
 
 #[test]
-fn a_median_goes_by_stake_and_a_factor_falls_below_the_floor() {
+fn median_is_stake_weighted_and_factor_drops_below_the_floor() {
     assert_eq!(median(&[(1, 5), (9, 5)]), Some(9));
     assert_eq!(median(&[(1, 7), (8, 3), (9, 3)]), Some(1));
     let at = |value| Measure { as_author: Some(value), as_marker: None, standard: 500, floor: 400 };

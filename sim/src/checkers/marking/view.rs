@@ -117,7 +117,7 @@ impl View {
                 .map(|(key, row)| (key.clone(), decode::<proto::FormerRow>(row).successor))
                 .collect(),
             leader: lead.leader.and_then(|reign| reign.uid),
-            outages: lead.outages.into_iter().map(|one| (one.validator, one)).collect(),
+            outages: lead.outages.into_iter().map(|outage| (outage.validator, outage)).collect(),
             incentives: vector(lead.incentives.unwrap_or_default()),
         }
     }
@@ -138,32 +138,38 @@ impl View {
     }
 
     /// Returns the uid of a hotkey, following key rotations.
-    pub(super) fn uid_behind(&self, hotkey: &[u8]) -> Option<u32> {
+    pub(super) fn resolve_uid(&self, hotkey: &[u8]) -> Option<u32> {
         let mut hotkeys =
-            std::iter::successors(Some(hotkey), |one| self.former.get(*one).map(Vec::as_slice));
+            std::iter::successors(Some(hotkey), |key| self.former.get(*key).map(Vec::as_slice));
         hotkeys.find_map(|hotkey| {
-            self.participants.iter().find(|(_, one)| one.hotkey == hotkey).map(|(uid, _)| *uid)
+            self.participants
+                .iter()
+                .find(|(_, participant)| participant.hotkey == hotkey)
+                .map(|(uid, _)| *uid)
         })
     }
 
     pub(super) fn members(&self) -> impl Iterator<Item = (u32, &proto::ParticipantRow)> {
-        let all = self.participants.iter().map(|(uid, one)| (*uid, one));
-        all.filter(|(_, one)| one.permit && one.role == VALIDATOR && one.stake > 0)
+        let all = self.participants.iter().map(|(uid, participant)| (*uid, participant));
+        all.filter(|(_, participant)| {
+            participant.permit && participant.role == VALIDATOR && participant.stake > 0
+        })
     }
 
     /// Returns the stake of each member that is active in an epoch.
     pub(super) fn active(&self, epoch: u64) -> ByUid {
         let cutoff = self.rules.activity_cutoff;
-        let active = self.members().filter(|(_, one)| one.last_update + cutoff >= epoch);
-        active.map(|(uid, one)| (uid, one.stake)).collect()
+        let active =
+            self.members().filter(|(_, participant)| participant.last_update + cutoff >= epoch);
+        active.map(|(uid, participant)| (uid, participant.stake)).collect()
     }
 
     /// Returns each miner's last payment, or 1 for all if no miner was paid.
     pub(super) fn payments(&self) -> ByUid {
-        let miners = self.participants.iter().filter(|(_, one)| one.role == MINER);
-        let payment = |(uid, one): (&u32, &proto::ParticipantRow)| {
+        let miners = self.participants.iter().filter(|(_, participant)| participant.role == MINER);
+        let payment = |(uid, participant): (&u32, &proto::ParticipantRow)| {
             let incentive = self.incentives.get(uid).copied().unwrap_or(0);
-            (*uid, if self.has_payout() { incentive } else { one.emission })
+            (*uid, if self.has_payout() { incentive } else { participant.emission })
         };
         let mut payments: ByUid = miners.map(payment).collect();
         if payments.values().all(|payment| *payment == 0) {

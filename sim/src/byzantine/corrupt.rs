@@ -1,4 +1,4 @@
-//! Corrupts the responses of Byzantine nodes. The argument `how` selects the kind of corruption.
+//! Corrupts the responses of Byzantine nodes. The argument `mode` selects the kind of corruption.
 
 use ed25519_dalek::SigningKey;
 use ganglion_consensus::certificate::{Committee, Member};
@@ -12,16 +12,16 @@ use ganglion_types::{
 use crate::random::Random;
 
 /// Corrupts or drops the epochs sent to a syncing node.
-pub(crate) fn epochs(told: &mut proto::Epochs, how: u64, random: &mut Random) {
-    let at = random.index(told.epochs.len());
-    let Some(bundle) = told.epochs.get_mut(at) else { return };
-    match how {
+pub(crate) fn epochs(response: &mut proto::Epochs, mode: u64, random: &mut Random) {
+    let at = random.index(response.epochs.len());
+    let Some(bundle) = response.epochs.get_mut(at) else { return };
+    match mode {
         0 => bundle.items.clear(),
         1 => state_root(bundle.cut.as_mut()),
-        2..=4 => certificate(bundle.certificate.as_mut(), how),
-        5 => told.epochs.clear(),
+        2..=4 => certificate(bundle.certificate.as_mut(), mode),
+        5 => response.epochs.clear(),
         _ => {
-            told.epochs.remove(at);
+            response.epochs.remove(at);
         }
     }
 }
@@ -39,18 +39,18 @@ pub(crate) fn fork(certified: &EpochBundle, epoch: u64) -> proto::Fork {
 }
 
 /// Flips a bit in the signature of one item.
-pub(crate) fn signature(told: &mut proto::Items, random: &mut Random) {
-    let at = random.index(told.items.len());
-    if let Some(byte) = told.items.get_mut(at).and_then(|item| item.signature.first_mut()) {
+pub(crate) fn signature(response: &mut proto::Items, random: &mut Random) {
+    let at = random.index(response.items.len());
+    if let Some(byte) = response.items.get_mut(at).and_then(|item| item.signature.first_mut()) {
         *byte ^= 1;
     }
 }
 
 /// Corrupts or drops the certified cuts sent to a joining node.
-pub(crate) fn cuts(told: &mut proto::Cuts, how: u64, random: &mut Random) {
-    let at = random.index(told.cuts.len());
-    let Some(certified) = told.cuts.get_mut(at) else { return };
-    match how {
+pub(crate) fn cuts(response: &mut proto::Cuts, mode: u64, random: &mut Random) {
+    let at = random.index(response.cuts.len());
+    let Some(certified) = response.cuts.get_mut(at) else { return };
+    match mode {
         // Reduce the committee to one member.
         0 => {
             if let Some(committee) = &mut certified.committee {
@@ -58,26 +58,26 @@ pub(crate) fn cuts(told: &mut proto::Cuts, how: u64, random: &mut Random) {
             }
         }
         1 => state_root(certified.cut.as_mut()),
-        2..=4 => certificate(certified.certificate.as_mut(), how),
-        5 => told.cuts.clear(),
+        2..=4 => certificate(certified.certificate.as_mut(), mode),
+        5 => response.cuts.clear(),
         _ => {
-            told.cuts.remove(at);
+            response.cuts.remove(at);
         }
     }
 }
 
 /// Changes the state root of every cut, but keeps the real certificates.
-pub(crate) fn copied_history(told: &mut proto::Cuts) {
-    told.cuts.iter_mut().for_each(|certified| state_root(certified.cut.as_mut()));
+pub(crate) fn copied_history(response: &mut proto::Cuts) {
+    response.cuts.iter_mut().for_each(|certified| state_root(certified.cut.as_mut()));
 }
 
 /// Replaces the cuts with a forged chain that `key` alone certifies. The first cut is kept, since
 /// it may be the joiner's checkpoint.
-pub(crate) fn history(told: &mut proto::Cuts, key: &SigningKey) {
+pub(crate) fn history(response: &mut proto::Cuts, key: &SigningKey) {
     let me = sign::hotkey_of(key);
     let Ok(committee) = Committee::new([Member { hotkey: me, stake: 1 }]) else { return };
     let mut last = None;
-    for certified in told.cuts.iter_mut().skip(1) {
+    for certified in response.cuts.iter_mut().skip(1) {
         let Some(Ok(mut cut)) = certified.cut.take().map(Cut::from_proto) else { return };
         cut.prev = last.unwrap_or(cut.prev);
         cut.state_root = Digest::new([5; 32]);
@@ -95,17 +95,17 @@ pub(crate) fn history(told: &mut proto::Cuts, key: &SigningKey) {
 }
 
 /// Corrupts a list of offered snapshots.
-pub(crate) fn offers(told: &mut proto::Snapshots, how: u64, random: &mut Random) {
-    let Some(header) = told.snapshots.first_mut() else { return };
-    match how {
+pub(crate) fn offers(response: &mut proto::Snapshots, mode: u64, random: &mut Random) {
+    let Some(header) = response.snapshots.first_mut() else { return };
+    match mode {
         // Claim a future epoch.
         0 => header.epoch += random.between(1, 50),
         1 => header.cut = vec![5; 32],
         // List a forged chunk.
         2 => {
             if let Some(chunk) = header.chunks.first_mut() {
-                chunk.digest = blake3::hash(&MADE_UP).as_bytes().to_vec();
-                chunk.bytes = u32::try_from(MADE_UP.len()).unwrap_or(0);
+                chunk.digest = blake3::hash(&FORGED_CHUNK).as_bytes().to_vec();
+                chunk.bytes = u32::try_from(FORGED_CHUNK.len()).unwrap_or(0);
             }
         }
         3 if random.permille(500) => {
@@ -113,26 +113,26 @@ pub(crate) fn offers(told: &mut proto::Snapshots, how: u64, random: &mut Random)
                 table.rows += 1;
             }
         }
-        3 => told.snapshots.clear(),
+        3 => response.snapshots.clear(),
         // Keep the offer valid. These modes corrupt the chunks instead.
         _ => {}
     }
 }
 
 /// Offers a single snapshot, of an epoch that the run never reaches.
-pub(crate) fn far_offer(told: &mut proto::Snapshots) {
-    told.snapshots.truncate(1);
-    told.snapshots.iter_mut().for_each(|header| header.epoch = 1_000_000_000);
+pub(crate) fn far_offer(response: &mut proto::Snapshots) {
+    response.snapshots.truncate(1);
+    response.snapshots.iter_mut().for_each(|header| header.epoch = 1_000_000_000);
 }
 
 /// The contents of the chunk that a forged snapshot header lists.
-const MADE_UP: [u8; 64] = [7; 64];
+const FORGED_CHUNK: [u8; 64] = [7; 64];
 
 /// Corrupts a snapshot chunk.
-pub(crate) fn chunk(chunk: &mut proto::Chunk, how: u64, random: &mut Random) {
+pub(crate) fn chunk(chunk: &mut proto::Chunk, mode: u64, random: &mut Random) {
     let at = random.index(chunk.bytes.len());
-    match how {
-        2 => chunk.bytes = MADE_UP.to_vec(),
+    match mode {
+        2 => chunk.bytes = FORGED_CHUNK.to_vec(),
         4 => chunk.bytes.truncate(at),
         5 => chunk.bytes.clear(),
         6 => {
@@ -151,16 +151,16 @@ fn state_root(cut: Option<&mut proto::Cut>) {
     }
 }
 
-fn certificate(certificate: Option<&mut proto::Certificate>, how: u64) {
+fn certificate(certificate: Option<&mut proto::Certificate>, mode: u64) {
     let Some(certificate) = certificate else { return };
     let Some(first) = certificate.signatures.first_mut() else { return };
-    match how {
+    match mode {
         2 => certificate.signatures.truncate(1),
         3 => first.signature = Signature::new([1; 64]).as_bytes().to_vec(),
         // Replace every signature with a copy of the first.
         _ => {
             let first = first.clone();
-            certificate.signatures.iter_mut().for_each(|one| *one = first.clone());
+            certificate.signatures.iter_mut().for_each(|signature| *signature = first.clone());
         }
     }
 }

@@ -9,12 +9,12 @@ use ganglion_types::Hotkey;
 use ganglion_types::proto::{self, request::Request, response::Response};
 use prost::Message as _;
 
-use crate::checkers::medium::numbered;
+use crate::checkers::durability::numbered;
 use crate::checkers::seats::heartbeat_of;
 use crate::checkers::wire;
 
 /// Removes the messages signed by `key` from an input. Returns `None` if nothing remains.
-pub(crate) fn without(key: &[u8; 32], mut input: Input) -> Option<Input> {
+pub(crate) fn without_own(key: &[u8; 32], mut input: Input) -> Option<Input> {
     match &mut input {
         Input::Gossip { channel: Channel::Agreement, bytes, .. } => {
             let message = wire::message(bytes);
@@ -23,13 +23,13 @@ pub(crate) fn without(key: &[u8; 32], mut input: Input) -> Option<Input> {
         }
         Input::Gossip { bytes, .. } => {
             let item = proto::Item::decode(bytes.as_slice());
-            return (!item.is_ok_and(|item| is_of(key, &item))).then_some(input);
+            return (!item.is_ok_and(|item| is_signed_by(key, &item))).then_some(input);
         }
         Input::Request { request, .. } => match &mut request.request {
             Some(Request::Push(push)) => strip(key, &mut push.messages),
             Some(Request::Trade(trade)) => {
                 strip(key, &mut trade.messages);
-                trade.items.retain(|item| !is_of(key, item));
+                trade.items.retain(|item| !is_signed_by(key, item));
             }
             _ => {}
         },
@@ -37,7 +37,7 @@ pub(crate) fn without(key: &[u8; 32], mut input: Input) -> Option<Input> {
             // Items requested by id are kept, since the node needs them to validate cuts.
             if let Some(Response::Trade(trade)) = &mut response.response {
                 strip(key, &mut trade.messages);
-                trade.items.retain(|item| !is_of(key, item));
+                trade.items.retain(|item| !is_signed_by(key, item));
             }
         }
         _ => {}
@@ -70,11 +70,12 @@ pub(crate) fn without_heartbeats(victim: Option<Hotkey>, mut input: Input) -> Op
 }
 
 fn strip(key: &[u8; 32], messages: &mut Vec<proto::AgreementMessage>) {
-    let signer = |one: &proto::AgreementMessage| one.message.as_ref().and_then(wire::signer);
-    messages.retain(|one| signer(one).as_ref() != Some(key));
+    let signer =
+        |message: &proto::AgreementMessage| message.message.as_ref().and_then(wire::signer);
+    messages.retain(|message| signer(message).as_ref() != Some(key));
 }
 
-fn is_of(key: &[u8; 32], item: &proto::Item) -> bool {
+fn is_signed_by(key: &[u8; 32], item: &proto::Item) -> bool {
     numbered(item).is_some_and(|(signer, _)| signer == key)
 }
 
@@ -89,9 +90,9 @@ mod tests {
     use crate::genesis::hotkey;
 
     #[test]
-    fn what_its_own_key_signed_reaches_no_process_by_gossip_push_or_trade() {
+    fn filters_own_messages_from_gossip_and_requests() {
         let key = *sign::hotkey_of(&hotkey(0)).as_bytes();
-        let said = |by: usize| {
+        let vote_of = |by: usize| {
             let (subnet, kind) = (SubnetId::new([1; 32]), VoteType::Prevote);
             let vote = Vote::sign(&subnet, kind, Epoch::new(1), Round::new(0), None, &hotkey(by));
             AgreementMessage::Vote(vote)
@@ -99,24 +100,26 @@ mod tests {
         let from = Hotkey::new([9; 32]);
         let gossip = |by| {
             let (token, channel) = (GossipToken(1), Channel::Agreement);
-            Input::Gossip { from, token, channel, bytes: said(by).to_bytes() }
+            Input::Gossip { from, token, channel, bytes: vote_of(by).to_bytes() }
         };
-        assert!(without(&key, gossip(0)).is_none());
-        assert!(without(&key, gossip(1)).is_some());
-        let both = || [said(0).to_proto(), said(1).to_proto()].to_vec();
+        assert!(without_own(&key, gossip(0)).is_none());
+        assert!(without_own(&key, gossip(1)).is_some());
+        let both = || [vote_of(0).to_proto(), vote_of(1).to_proto()].to_vec();
         let push = Request::Push(proto::PushRequest { messages: both() });
         let trade = proto::TradeRequest { messages: both(), ..Default::default() };
         for request in [push, Request::Trade(trade)] {
             let request = proto::Request { request: Some(request) };
             let token = ganglion_subnet::AnswerToken(1);
-            let left = without(&key, Input::Request { from, token, request });
-            let Some(Input::Request { request, .. }) = left else { panic!("all is gone") };
+            let left = without_own(&key, Input::Request { from, token, request });
+            let Some(Input::Request { request, .. }) = left else {
+                panic!("the whole request was dropped")
+            };
             let messages = match request.request {
                 Some(Request::Push(push)) => push.messages,
                 Some(Request::Trade(trade)) => trade.messages,
                 _ => Vec::new(),
             };
-            assert_eq!(messages, [said(1).to_proto()]);
+            assert_eq!(messages, [vote_of(1).to_proto()]);
         }
     }
 }

@@ -22,36 +22,38 @@ type Answer = Result<proto::Response, String>;
 
 /// The pending requests and timers.
 #[derive(Debug, Default)]
-struct Desk {
+struct Pending {
     mono: u64,
     connected: BTreeSet<Hotkey>,
     /// The last id given to a request or timer.
     last: u64,
     asked: BTreeMap<AskId, oneshot::Sender<Answer>>,
     /// Timers by due time and id.
-    waits: BTreeMap<(u64, u64), oneshot::Sender<()>>,
+    timers: BTreeMap<(u64, u64), oneshot::Sender<()>>,
     notes: Vec<Note>,
 }
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Outside(Arc<Mutex<Desk>>);
+pub(crate) struct AsyncEnv(Arc<Mutex<Pending>>);
 
-impl Outside {
+impl AsyncEnv {
     /// Creates an instance whose request ids follow `first`, so that they do not collide with a
     /// running participant's.
     pub(crate) fn numbering_from(first: u64) -> Self {
-        Self(Arc::new(Mutex::new(Desk { last: first, ..Desk::default() })))
+        Self(Arc::new(Mutex::new(Pending { last: first, ..Pending::default() })))
     }
 
     /// Tracks connections and takes the responses to its own requests. Returns every other input.
     pub(crate) fn receive(&self, input: Input) -> Option<Input> {
-        let mut desk = self.desk();
+        let mut pending = self.pending();
         match input {
-            Input::Connected(peer) => _ = desk.connected.insert(peer),
-            Input::Disconnected(peer) => _ = desk.connected.remove(&peer),
-            Input::Response { id, response, .. } if desk.asked.contains_key(&id) => {
-                let _ =
-                    desk.asked.remove(&id)?.send(response.ok_or_else(|| "it did not come".into()));
+            Input::Connected(peer) => _ = pending.connected.insert(peer),
+            Input::Disconnected(peer) => _ = pending.connected.remove(&peer),
+            Input::Response { id, response, .. } if pending.asked.contains_key(&id) => {
+                let _ = pending
+                    .asked
+                    .remove(&id)?
+                    .send(response.ok_or_else(|| "it did not come".into()));
                 return None;
             }
             _ => {}
@@ -61,71 +63,72 @@ impl Outside {
 
     /// Fires the timers that are due, and polls the future.
     pub(crate) fn poll<T>(&self, now: Now, future: &mut Task<T>) -> Poll<T> {
-        let mut desk = self.desk();
-        desk.mono = now.mono;
-        while let Some(wait) = desk.waits.first_entry().filter(|wait| wait.key().0 <= now.mono) {
+        let mut pending = self.pending();
+        pending.mono = now.mono;
+        while let Some(wait) = pending.timers.first_entry().filter(|wait| wait.key().0 <= now.mono)
+        {
             let _ = wait.remove().send(());
         }
-        drop(desk);
+        drop(pending);
         future.as_mut().poll(&mut Context::from_waker(Waker::noop()))
     }
 
     pub(crate) fn next_timer(&self) -> Option<u64> {
-        self.desk().waits.keys().next().map(|wait| wait.0)
+        self.pending().timers.keys().next().map(|wait| wait.0)
     }
 
     pub(crate) fn note(&self, note: Note) {
-        self.desk().notes.push(note);
+        self.pending().notes.push(note);
     }
 
     pub(crate) fn take_notes(&self) -> Vec<Note> {
-        std::mem::take(&mut self.desk().notes)
+        std::mem::take(&mut self.pending().notes)
     }
 
-    fn desk(&self) -> MutexGuard<'_, Desk> {
+    fn pending(&self) -> MutexGuard<'_, Pending> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl Surroundings for Outside {
+impl Surroundings for AsyncEnv {
     fn connected(&self) -> BTreeSet<Hotkey> {
-        self.desk().connected.clone()
+        self.pending().connected.clone()
     }
 
     async fn ask(&self, peer: Hotkey, request: Request) -> Answer {
         let (sender, answer) = oneshot::channel();
         {
-            let mut desk = self.desk();
-            desk.last += 1;
-            let id = AskId(desk.last);
-            desk.asked.insert(id, sender);
+            let mut pending = self.pending();
+            pending.last += 1;
+            let id = AskId(pending.last);
+            pending.asked.insert(id, sender);
             let request = proto::Request { request: Some(request) };
-            desk.notes.push(Note::Out(Out::Ask(id, peer, request)));
+            pending.notes.push(Note::Out(Out::Ask(id, peer, request)));
         }
         answer.await.unwrap_or_else(|_| Err("the process ends".into()))
     }
 
     fn penalize(&self, peer: Hotkey) {
-        self.desk().notes.push(Note::Blamed(*peer.as_bytes(), "a snapshot"));
+        self.pending().notes.push(Note::Blamed(*peer.as_bytes(), "a snapshot"));
     }
 
     fn elapsed(&self) -> Duration {
-        Duration::from_millis(self.desk().mono)
+        Duration::from_millis(self.pending().mono)
     }
 
     async fn sleep(&self, time: Duration) {
-        let (sender, moment) = oneshot::channel();
+        let (sender, timer) = oneshot::channel();
         {
-            let mut desk = self.desk();
-            desk.last += 1;
-            let due = desk.mono + u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
-            let last = desk.last;
-            desk.waits.insert((due, last), sender);
+            let mut pending = self.pending();
+            pending.last += 1;
+            let due = pending.mono + u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
+            let last = pending.last;
+            pending.timers.insert((due, last), sender);
         }
-        let _ = moment.await;
+        let _ = timer.await;
     }
 
     fn show(&self, progress: Progress) {
-        self.desk().notes.push(Note::Line(format!("joining: {progress:?}")));
+        self.pending().notes.push(Note::Line(format!("joining: {progress:?}")));
     }
 }

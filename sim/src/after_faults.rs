@@ -12,13 +12,13 @@ impl Simulation {
     /// Cuts the power of an honest validator whose weight commit is sent but not yet certified.
     ///
     /// The validator must still reveal its weights. Returns the last epoch in which it may do so.
-    pub(crate) fn interrupt(&mut self) -> Option<u64> {
+    pub(crate) fn crash_before_reveal(&mut self) -> Option<u64> {
         if !self.plan.hidden || self.plan.miners == 0 {
             return None;
         }
         let until = self.now + 2 * EPOCH_MS;
-        self.run_until(until, |world| world.checkers.under_way().is_some());
-        let (epoch, signer) = self.checkers.under_way()?;
+        self.run_until(until, |sim| sim.checkers.uncertified_commit().is_some());
+        let (epoch, signer) = self.checkers.uncertified_commit()?;
         let at = self.nodes.iter().position(|node| *node.hotkey.as_bytes() == signer)?;
         let crash = self.crash();
         self.kill(at, crash);
@@ -33,8 +33,8 @@ impl Simulation {
 
     /// Reports a Byzantine vote to the checkers if it reaches an honest node that is still closing
     /// the vote's epoch.
-    pub(crate) fn overhear(&mut self, to: usize, channel: Channel, bytes: &[u8]) {
-        if self.troubled || channel != Channel::Agreement {
+    pub(crate) fn witness_vote(&mut self, to: usize, channel: Channel, bytes: &[u8]) {
+        if self.has_faults || channel != Channel::Agreement {
             return;
         }
         let listens = |node: &&Node| node.is_honest() && node.runner.is_some();

@@ -1,8 +1,8 @@
 //! Tests that each checker detects the violations it is responsible for.
 
-mod later;
-mod workloads;
-mod worlds;
+mod deadlines;
+mod full_runs;
+mod round_format;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ use ganglion_storage::faulty::FaultyDisk;
 use ganglion_types::proto::{self, agreement_message::Message};
 use prost::Message as _;
 
-use super::medium::Medium;
+use super::durability::Durability;
 use super::{Checkers, Key, wire};
 use crate::host::{Committed, Note, RowChange, home};
 
@@ -43,13 +43,14 @@ fn vote(signer: u8, kind: u32, round: u32, cut: &[u8]) -> Message {
     Message::Vote(proto::Vote { body: Some(body), signer: key(signer).to_vec(), signature: vec![] })
 }
 
-fn say(checkers: &mut Checkers, message: &Message) {
+fn send(checkers: &mut Checkers, message: &Message) {
     checkers.message(message, true);
-    checkers.settle();
+    checkers.check_pending_votes();
 }
 
 fn found(checkers: &Checkers) -> Vec<&'static str> {
-    let names: BTreeSet<&'static str> = checkers.found().iter().map(|one| one.checker).collect();
+    let names: BTreeSet<&'static str> =
+        checkers.found().iter().map(|found| found.checker).collect();
     names.into_iter().collect()
 }
 
@@ -87,7 +88,7 @@ fn epoch(checkers: &mut Checkers) -> Epoch {
     for signer in 1..=3 {
         let item = list(signer);
         lists.push(wire::item_id(&item).to_vec());
-        say(checkers, &Message::List(item));
+        send(checkers, &Message::List(item));
     }
     lists.sort();
     let cut = proto::Cut {
@@ -99,53 +100,53 @@ fn epoch(checkers: &mut Checkers) -> Epoch {
         ..Default::default()
     };
     let header = proto::ResultHeader { epoch: 1, ..Default::default() };
-    let mut one =
+    let mut fixture =
         Epoch { cut, signers: vec![1, 2, 3], rows: Vec::new(), header, items: Vec::new() };
-    one.cut.state_root = root_of(checkers, &one);
-    one
+    fixture.cut.state_root = root_of(checkers, &fixture);
+    fixture
 }
 
-fn root_of(checkers: &Checkers, one: &Epoch) -> Vec<u8> {
-    checkers.ledger.root_with(&one.rows).to_vec()
+fn root_of(checkers: &Checkers, fixture: &Epoch) -> Vec<u8> {
+    checkers.ledger.root_with(&fixture.rows).to_vec()
 }
 
-fn commit(checkers: &mut Checkers, node: usize, one: &Epoch) {
-    vote_for(checkers, one);
-    store(checkers, node, one);
+fn commit(checkers: &mut Checkers, node: usize, fixture: &Epoch) {
+    vote_for(checkers, fixture);
+    store(checkers, node, fixture);
 }
 
-fn vote_for(checkers: &mut Checkers, one: &Epoch) {
-    let cut = one.cut.encode_to_vec();
+fn vote_for(checkers: &mut Checkers, fixture: &Epoch) {
+    let cut = fixture.cut.encode_to_vec();
     let id = wire::cut_id(&cut);
     for kind in [1, 2] {
-        for signer in &one.signers {
+        for signer in &fixture.signers {
             checkers.message(&vote(*signer, kind, 0, &id), true);
         }
     }
-    checkers.settle();
+    checkers.check_pending_votes();
 }
 
 /// Stores the epoch without first sending votes for it.
-fn store(checkers: &mut Checkers, node: usize, one: &Epoch) {
-    checkers.note(node, &Note::Committed(Box::new(committed_of(one))));
+fn store(checkers: &mut Checkers, node: usize, fixture: &Epoch) {
+    checkers.note(node, &Note::Committed(Box::new(committed_of(fixture))));
 }
 
-fn committed_of(one: &Epoch) -> Committed {
-    let cut = one.cut.encode_to_vec();
+fn committed_of(fixture: &Epoch) -> Committed {
+    let cut = fixture.cut.encode_to_vec();
     let signature =
         |signer: &u8| proto::CutSignature { signer: key(*signer).to_vec(), signature: vec![1; 64] };
     let certificate = proto::Certificate {
         epoch: 1,
         round: 0,
         cut: wire::cut_id(&cut).to_vec(),
-        signatures: one.signers.iter().map(signature).collect(),
+        signatures: fixture.signers.iter().map(signature).collect(),
     };
     Committed {
         epoch: 1,
         certificate: certificate.encode_to_vec(),
-        items: one.items.clone(),
-        rows: one.rows.clone(),
-        header: one.header.encode_to_vec(),
+        items: fixture.items.clone(),
+        rows: fixture.rows.clone(),
+        header: fixture.header.encode_to_vec(),
         results: Vec::new(),
         callers: None,
         cut,
@@ -153,56 +154,56 @@ fn committed_of(one: &Epoch) -> Committed {
 }
 
 #[test]
-fn a_sound_epoch_passes_all() {
+fn accepts_valid_epoch() {
     let mut checkers = checkers();
-    let one = epoch(&mut checkers);
-    commit(&mut checkers, 0, &one);
-    commit(&mut checkers, 1, &one);
+    let fixture = epoch(&mut checkers);
+    commit(&mut checkers, 0, &fixture);
+    commit(&mut checkers, 1, &fixture);
     assert_eq!(checkers.found(), []);
-    checkers.restarted(0, 1, wire::cut_id(&one.cut.encode_to_vec()));
+    checkers.restarted(0, 1, wire::cut_id(&fixture.cut.encode_to_vec()));
     assert_eq!(checkers.found(), []);
 }
 
 #[test]
-fn two_cuts_of_one_epoch_are_found() {
+fn detects_two_cuts_for_one_epoch() {
     let mut checkers = checkers();
-    let mut one = epoch(&mut checkers);
-    commit(&mut checkers, 0, &one);
-    one.cut.time = 8;
-    store(&mut checkers, 1, &one);
-    assert!(checkers.found().iter().any(|one| one.facts.contains("two cuts")));
+    let mut fixture = epoch(&mut checkers);
+    commit(&mut checkers, 0, &fixture);
+    fixture.cut.time = 8;
+    store(&mut checkers, 1, &fixture);
+    assert!(checkers.found().iter().any(|found| found.facts.contains("two cuts")));
 }
 
 #[test]
-fn a_certificate_without_a_quorum_or_with_a_precommit_never_sent_is_found() {
+fn detects_certificate_without_quorum_or_with_forged_precommit() {
     let mut few = checkers();
-    let mut one = epoch(&mut few);
-    one.signers = vec![1, 2];
-    commit(&mut few, 0, &one);
+    let mut fixture = epoch(&mut few);
+    fixture.signers = vec![1, 2];
+    commit(&mut few, 0, &fixture);
     assert_eq!(found(&few), ["chain", "signatures"]);
     let mut forged = checkers();
-    let one = epoch(&mut forged);
-    store(&mut forged, 0, &one);
-    assert!(forged.found().iter().any(|one| one.facts.contains("never sent")));
+    let fixture = epoch(&mut forged);
+    store(&mut forged, 0, &fixture);
+    assert!(forged.found().iter().any(|found| found.facts.contains("never sent")));
 }
 
 #[test]
-fn a_certified_epoch_that_is_lost_is_found() {
+fn detects_lost_certified_epoch() {
     let mut checkers = checkers();
-    let one = epoch(&mut checkers);
-    commit(&mut checkers, 0, &one);
+    let fixture = epoch(&mut checkers);
+    commit(&mut checkers, 0, &fixture);
     checkers.restarted(0, 0, key(9));
     assert_eq!(found(&checkers), ["chain"]);
 }
 
 #[test]
-fn a_node_that_holds_a_hole_or_another_cut_or_no_items_is_found() {
+fn detects_missing_cut_wrong_cut_and_missing_items_in_store() {
     let mut checkers = checkers();
-    let one = epoch(&mut checkers);
-    commit(&mut checkers, 0, &one);
-    let cut = one.cut.encode_to_vec();
+    let fixture = epoch(&mut checkers);
+    commit(&mut checkers, 0, &fixture);
+    let cut = fixture.cut.encode_to_vec();
     let mut held = |from, cut, has_items| {
-        checkers.holds(0, (from, from), std::iter::once((1, cut, has_items)));
+        checkers.check_stored(0, (from, from), std::iter::once((1, cut, has_items)));
         std::mem::take(&mut checkers.found).len()
     };
     assert_eq!(held(1, Some(cut.clone()), true), 0);
@@ -213,48 +214,48 @@ fn a_node_that_holds_a_hole_or_another_cut_or_no_items_is_found() {
 }
 
 #[test]
-fn an_epoch_whose_storing_failed_counts_if_the_next_process_begins_with_it() {
-    let begin = |epoch: u64, one: &Epoch, checkers: &mut Checkers| {
-        checkers.note(0, &Note::Attempted(Box::new(committed_of(one))));
+fn failed_commit_counts_if_restart_recovers_it() {
+    let begin = |epoch: u64, fixture: &Epoch, checkers: &mut Checkers| {
+        checkers.note(0, &Note::Attempted(Box::new(committed_of(fixture))));
         assert_eq!(checkers.last(), 0);
-        let head = wire::cut_id(&one.cut.encode_to_vec());
+        let head = wire::cut_id(&fixture.cut.encode_to_vec());
         checkers.restarted(0, epoch, head);
     };
     let mut stored = checkers();
-    let one = epoch(&mut stored);
-    vote_for(&mut stored, &one);
-    begin(1, &one, &mut stored);
+    let fixture = epoch(&mut stored);
+    vote_for(&mut stored, &fixture);
+    begin(1, &fixture, &mut stored);
     assert_eq!(stored.last(), 1);
     assert!(stored.ledger.committee(2).is_some());
     assert_eq!(stored.found(), []);
     let mut unsound = checkers();
-    let mut one = epoch(&mut unsound);
-    one.cut.state_root = vec![3; 32];
-    vote_for(&mut unsound, &one);
-    begin(1, &one, &mut unsound);
+    let mut fixture = epoch(&mut unsound);
+    fixture.cut.state_root = vec![3; 32];
+    vote_for(&mut unsound, &fixture);
+    begin(1, &fixture, &mut unsound);
     assert_eq!(found(&unsound), ["ledger"]);
     let mut lost = checkers();
-    let one = epoch(&mut lost);
-    vote_for(&mut lost, &one);
-    begin(0, &one, &mut lost);
+    let fixture = epoch(&mut lost);
+    vote_for(&mut lost, &fixture);
+    begin(0, &fixture, &mut lost);
     assert_eq!(lost.last(), 0);
     assert_eq!(lost.found(), []);
 }
 
 #[test]
-fn rows_with_another_root_and_rao_out_of_nothing_are_found() {
+fn detects_wrong_state_root_and_minted_rao() {
     let mut wrong = checkers();
-    let mut one = epoch(&mut wrong);
-    one.cut.state_root = vec![3; 32];
-    commit(&mut wrong, 0, &one);
+    let mut fixture = epoch(&mut wrong);
+    fixture.cut.state_root = vec![3; 32];
+    commit(&mut wrong, 0, &fixture);
     assert_eq!(found(&wrong), ["ledger"]);
-    let mut printed = checkers();
-    let mut one = epoch(&mut printed);
+    let mut minted = checkers();
+    let mut fixture = epoch(&mut minted);
     let account = proto::AccountRow { balance: 1, nonce: 0 };
-    one.rows.push((2, vec![5; 32], Some(account.encode_to_vec())));
-    one.cut.state_root = root_of(&printed, &one);
-    commit(&mut printed, 0, &one);
-    assert!(printed.found().iter().any(|one| one.facts.contains("rao are there")));
+    fixture.rows.push((2, vec![5; 32], Some(account.encode_to_vec())));
+    fixture.cut.state_root = root_of(&minted, &fixture);
+    commit(&mut minted, 0, &fixture);
+    assert!(minted.found().iter().any(|found| found.facts.contains("rao are there")));
 }
 
 /// Returns the violations of an epoch that executes nonce 7 of an account with 1 rao, and leaves
@@ -265,38 +266,40 @@ fn after_an_operation(after: Option<proto::AccountRow>) -> Vec<String> {
         ((1, Vec::new()), proto::ChainRow::default().encode_to_vec()),
         ((2, key(5).to_vec()), proto::AccountRow { balance: 1, nonce: 7 }.encode_to_vec()),
     ]));
-    let mut one = epoch(&mut checkers);
+    let mut fixture = epoch(&mut checkers);
     let op = proto::RegistryOp { signer: key(5).to_vec(), nonce: 7, ..Default::default() };
     let item = proto::Item { kind: 4, body: op.encode_to_vec(), ..Default::default() };
-    one.items.push(item.encode_to_vec());
-    one.rows.push((2, key(5).to_vec(), after.map(|row| row.encode_to_vec())));
-    one.cut.state_root = ledger.root_with(&one.rows).to_vec();
-    ledger.committed(&committed_of(&one))
+    fixture.items.push(item.encode_to_vec());
+    fixture.rows.push((2, key(5).to_vec(), after.map(|row| row.encode_to_vec())));
+    fixture.cut.state_root = ledger.root_with(&fixture.rows).to_vec();
+    ledger.committed(&committed_of(&fixture))
 }
 
 #[test]
-fn an_operation_that_can_be_executed_again_is_found() {
+fn detects_replayable_operation() {
     let facts = |nonce| after_an_operation(Some(proto::AccountRow { balance: 1, nonce }));
     assert_eq!(facts(8), Vec::<String>::new());
     assert!(facts(7).iter().any(|facts| facts.contains("can be executed again")));
 }
 
 #[test]
-fn an_empty_account_that_stays_and_an_owner_s_that_goes_are_found() {
+fn detects_kept_empty_account_and_removed_owner_account() {
     let empty = after_an_operation(Some(proto::AccountRow { balance: 0, nonce: 8 }));
     assert!(empty.iter().any(|facts| facts.contains("stays, but owns nothing")));
     let mut checkers = checkers();
-    let mut one = epoch(&mut checkers);
+    let mut fixture = epoch(&mut checkers);
     let amount = proto::AmountRow { amount: 1 }.encode_to_vec();
-    one.rows.push((2, key(5).to_vec(), None));
-    one.rows.push((8, [key(1), key(5)].concat(), Some(amount)));
-    commit(&mut checkers, 0, &one);
-    assert!(checkers.found().iter().any(|one| one.facts.contains("is gone, but owns something")));
+    fixture.rows.push((2, key(5).to_vec(), None));
+    fixture.rows.push((8, [key(1), key(5)].concat(), Some(amount)));
+    commit(&mut checkers, 0, &fixture);
+    assert!(
+        checkers.found().iter().any(|found| found.facts.contains("is gone, but owns something"))
+    );
 }
 
 #[test]
-fn a_row_that_nobody_committed_to_is_found() {
-    let shown = |value| proto::WeightReveal {
+fn detects_reveal_that_differs_from_commitment() {
+    let reveal = |value| proto::WeightReveal {
         signer: key(2).to_vec(),
         epoch: 1,
         committer: key(2).to_vec(),
@@ -311,92 +314,92 @@ fn a_row_that_nobody_committed_to_is_found() {
         let items = vec![item.encode_to_vec()];
         Committed { epoch, items, ..Committed::default() }
     };
-    let commitment = super::reveals::commitment_of(&SUBNET, &shown(9)).to_vec();
+    let commitment = super::reveals::commitment_of(&SUBNET, &reveal(9)).to_vec();
     let commit =
         proto::WeightCommit { signer: key(2).to_vec(), epoch: 1, commitment, ..Default::default() };
     for (value, wrong) in [(9, 0), (8, 1)] {
         let mut reveals = super::reveals::Reveals::new(SUBNET);
         assert!(reveals.committed(&held(1, 2, commit.encode_to_vec())).is_empty());
-        let facts = reveals.committed(&held(2, 3, shown(value).encode_to_vec()));
+        let facts = reveals.committed(&held(2, 3, reveal(value).encode_to_vec()));
         assert_eq!(facts.len(), wrong, "{facts:?}");
     }
 }
 
 #[test]
-fn an_emission_of_less_than_the_budget_is_found() {
+fn detects_emission_below_budget() {
     let mut checkers = checkers();
-    let mut one = epoch(&mut checkers);
+    let mut fixture = epoch(&mut checkers);
     let chain = proto::ChainRow { emitted: 3, ..Default::default() };
     let account = proto::AccountRow { balance: 3, nonce: 0 };
-    one.rows.push((1, Vec::new(), Some(chain.encode_to_vec())));
-    one.rows.push((2, vec![5; 32], Some(account.encode_to_vec())));
-    (one.header.budget, one.header.emitted) = (4, 3);
-    one.cut.state_root = root_of(&checkers, &one);
-    commit(&mut checkers, 0, &one);
-    assert!(checkers.found().iter().all(|one| one.facts.contains("emitted 3 of 4")));
+    fixture.rows.push((1, Vec::new(), Some(chain.encode_to_vec())));
+    fixture.rows.push((2, vec![5; 32], Some(account.encode_to_vec())));
+    (fixture.header.budget, fixture.header.emitted) = (4, 3);
+    fixture.cut.state_root = root_of(&checkers, &fixture);
+    commit(&mut checkers, 0, &fixture);
+    assert!(checkers.found().iter().all(|found| found.facts.contains("emitted 3 of 4")));
     assert_eq!(checkers.found().len(), 1);
 }
 
 #[test]
-fn an_item_left_out_and_too_few_lists_are_found() {
+fn detects_omitted_item_and_too_few_lists() {
     let mut checkers = checkers();
-    let mut one = epoch(&mut checkers);
-    one.cut.items.clear();
-    one.cut.lists.pop();
-    commit(&mut checkers, 0, &one);
+    let mut fixture = epoch(&mut checkers);
+    fixture.cut.items.clear();
+    fixture.cut.lists.pop();
+    commit(&mut checkers, 0, &fixture);
     assert_eq!(found(&checkers), ["inclusion"]);
-    assert!(checkers.found().iter().any(|one| one.facts.contains("leaves out")));
-    assert!(checkers.found().iter().any(|one| one.facts.contains("cites lists of 200 of 400")));
+    assert!(checkers.found().iter().any(|found| found.facts.contains("leaves out")));
+    assert!(checkers.found().iter().any(|found| found.facts.contains("cites lists of 200 of 400")));
 }
 
 #[test]
-fn two_votes_of_one_slot_are_found_of_the_honest_and_counted_of_others() {
+fn double_vote_is_a_violation_only_for_honest_keys() {
     let mut checkers = checkers();
-    say(&mut checkers, &vote(4, 1, 0, &[2; 32]));
-    say(&mut checkers, &vote(4, 1, 0, &[]));
+    send(&mut checkers, &vote(4, 1, 0, &[2; 32]));
+    send(&mut checkers, &vote(4, 1, 0, &[]));
     assert_eq!(checkers.found(), []);
-    assert_eq!(checkers.contradictors(1), BTreeSet::from([key(4)]));
-    say(&mut checkers, &vote(1, 1, 0, &[2; 32]));
-    say(&mut checkers, &vote(1, 1, 0, &[]));
+    assert_eq!(checkers.equivocators(1), BTreeSet::from([key(4)]));
+    send(&mut checkers, &vote(1, 1, 0, &[2; 32]));
+    send(&mut checkers, &vote(1, 1, 0, &[]));
     assert_eq!(found(&checkers), ["signatures"]);
 }
 
 #[test]
-fn what_a_liar_says_in_the_name_of_the_honest_counts_for_nothing() {
+fn ignores_forged_votes_from_byzantine_senders() {
     let mut checkers = checkers();
-    say(&mut checkers, &vote(1, 1, 0, &[2; 32]));
+    send(&mut checkers, &vote(1, 1, 0, &[2; 32]));
     checkers.message(&vote(1, 1, 0, &[]), false);
     assert_eq!(checkers.found(), []);
 }
 
 #[test]
-fn a_broken_lock_is_found_and_a_freed_one_is_none() {
+fn detects_violated_lock_unless_a_polka_released_it() {
     let locked = |freed: bool| {
         let mut checkers = checkers();
         for signer in 1..=3 {
-            say(&mut checkers, &vote(signer, 1, 0, &[2; 32]));
+            send(&mut checkers, &vote(signer, 1, 0, &[2; 32]));
         }
-        say(&mut checkers, &vote(1, 2, 0, &[2; 32]));
+        send(&mut checkers, &vote(1, 2, 0, &[2; 32]));
         for signer in (2..=4).filter(|_| freed) {
-            say(&mut checkers, &vote(signer, 1, 1, &[3; 32]));
+            send(&mut checkers, &vote(signer, 1, 1, &[3; 32]));
         }
-        say(&mut checkers, &vote(1, 1, 2, &[3; 32]));
+        send(&mut checkers, &vote(1, 1, 2, &[3; 32]));
         checkers.found().len()
     };
     assert_eq!((locked(false), locked(true)), (1, 0));
 }
 
 #[test]
-fn a_precommit_without_a_polka_is_found() {
+fn detects_precommit_without_polka() {
     let mut checkers = checkers();
-    say(&mut checkers, &vote(2, 1, 0, &[2; 32]));
-    say(&mut checkers, &vote(1, 2, 0, &[2; 32]));
+    send(&mut checkers, &vote(2, 1, 0, &[2; 32]));
+    send(&mut checkers, &vote(1, 2, 0, &[2; 32]));
     assert_eq!(found(&checkers), ["signatures"]);
 }
 
 /// Byzantine validator 4 sends its prevote only to the node that builds the certificate.
 #[test]
-fn a_prevote_that_travels_in_a_certificate_alone_makes_a_polka() {
+fn counts_byzantine_prevote_seen_only_in_a_certificate() {
     let signed =
         |signer: u8| proto::CutSignature { signer: key(signer).to_vec(), signature: vec![] };
     let polka = |signers: &[u8]| {
@@ -415,28 +418,28 @@ fn a_prevote_that_travels_in_a_certificate_alone_makes_a_polka() {
     ] {
         let mut checkers = checkers();
         for signer in [1, 2] {
-            say(&mut checkers, &vote(signer, 1, 0, &[8; 32]));
+            send(&mut checkers, &vote(signer, 1, 0, &[8; 32]));
         }
-        say(&mut checkers, &carried);
-        say(&mut checkers, &vote(1, 2, 0, &[8; 32]));
+        send(&mut checkers, &carried);
+        send(&mut checkers, &vote(1, 2, 0, &[8; 32]));
         assert_eq!(found(&checkers), wrong, "{carried:?}");
     }
 }
 
 #[test]
-fn an_item_in_a_cut_that_its_honest_signer_never_sent_is_found() {
+fn detects_forged_item_in_cut() {
     let weights = |signer: u8| {
         let body = proto::Weights { signer: key(signer).to_vec(), seq: 3, ..Default::default() };
         proto::Item { kind: 1, body: body.encode_to_vec(), ..Default::default() }.encode_to_vec()
     };
     let with = |item: Vec<u8>, is_sent: bool| {
         let mut checkers = checkers();
-        let mut one = epoch(&mut checkers);
+        let mut fixture = epoch(&mut checkers);
         if is_sent {
             checkers.item(&item);
         }
-        one.items = vec![item];
-        commit(&mut checkers, 0, &one);
+        fixture.items = vec![item];
+        commit(&mut checkers, 0, &fixture);
         found(&checkers)
     };
     assert_eq!(with(weights(1), false), ["signatures"]);
@@ -445,23 +448,23 @@ fn an_item_in_a_cut_that_its_honest_signer_never_sent_is_found() {
 }
 
 #[test]
-fn a_message_that_one_takes_and_another_refuses_is_found() {
+fn detects_conflicting_verdicts_on_one_message() {
     let mut checkers = checkers();
-    checkers.judges(0, b"one", true);
-    checkers.judges(1, b"one", true);
-    checkers.judges(1, b"other", false);
+    checkers.check_verdict(0, b"one", true);
+    checkers.check_verdict(1, b"one", true);
+    checkers.check_verdict(1, b"other", false);
     assert_eq!(checkers.found(), []);
-    checkers.judges(2, b"one", false);
+    checkers.check_verdict(2, b"one", false);
     assert_eq!(found(&checkers), ["blame"]);
 }
 
 #[test]
-fn two_lists_and_two_items_with_one_number_are_found() {
+fn detects_duplicate_list_and_reused_sequence_number() {
     let mut checkers = checkers();
-    say(&mut checkers, &Message::List(list(1)));
+    send(&mut checkers, &Message::List(list(1)));
     let mut second = proto::InclusionList::decode(list(1).body.as_slice()).unwrap();
     second.time = 6;
-    say(&mut checkers, &Message::List(proto::Item { body: second.encode_to_vec(), ..list(1) }));
+    send(&mut checkers, &Message::List(proto::Item { body: second.encode_to_vec(), ..list(1) }));
     assert_eq!(checkers.found().len(), 1);
     for value in [1, 2] {
         let row = proto::Weights {
@@ -477,20 +480,20 @@ fn two_lists_and_two_items_with_one_number_are_found() {
 }
 
 #[test]
-fn a_list_long_before_its_time_is_found_unless_a_third_has_listed() {
+fn detects_early_list_unless_a_third_has_listed() {
     let early = |listed: &[u8], after: u64| {
         let mut checkers = checkers();
-        let one = epoch(&mut checkers);
-        commit(&mut checkers, 0, &one);
+        let fixture = epoch(&mut checkers);
+        commit(&mut checkers, 0, &fixture);
         let next = |signer| {
             let mut body = proto::InclusionList::decode(list(signer).body.as_slice()).unwrap();
             body.epoch = 2;
             Message::List(proto::Item { body: body.encode_to_vec(), ..list(signer) })
         };
-        listed.iter().for_each(|signer| say(&mut checkers, &next(*signer)));
+        listed.iter().for_each(|signer| send(&mut checkers, &next(*signer)));
         checkers.now = after;
         let message = proto::AgreementMessage { message: Some(next(1)) };
-        checkers.publishes(0, &message.encode_to_vec());
+        checkers.check_list_timing(0, &message.encode_to_vec());
         found(&checkers)
     };
     assert_eq!(early(&[4], 1_000), ["window"]);
@@ -499,7 +502,7 @@ fn a_list_long_before_its_time_is_found_unless_a_third_has_listed() {
 }
 
 #[test]
-fn evidence_and_blame_against_the_honest_are_found() {
+fn detects_evidence_and_penalties_against_honest_nodes() {
     let evidence = |offender: u8| {
         let body =
             proto::Evidence { offender: key(offender).to_vec(), kind: 21, ..Default::default() };
@@ -516,28 +519,28 @@ fn evidence_and_blame_against_the_honest_are_found() {
 }
 
 #[test]
-fn a_vote_that_leaves_before_its_record_is_durable_is_found() {
+fn detects_vote_sent_before_it_is_durable() {
     let disk = FaultyDisk::new();
-    let mut medium = Medium::new(disk.clone(), home(), Some(key(1)));
+    let mut durability = Durability::new(disk.clone(), home(), Some(key(1)));
     let Message::Vote(vote) = vote(1, 1, 0, &[2; 32]) else { unreachable!() };
     let vote = proto::Vote { signature: vec![8; 64], ..vote };
     let message = proto::AgreementMessage { message: Some(Message::Vote(vote)) };
-    assert!(medium.message_leaves(&message).is_some());
+    assert!(durability.check_message(&message).is_some());
     let path = home().join(format!("agreement-{:020}.log", 1));
     let file = disk.create(&path).unwrap();
     file.write_at(0, &[[3; 9].as_slice(), &[8; 64]].concat()).unwrap();
     disk.sync_dir(&home()).unwrap();
-    assert!(medium.message_leaves(&message).is_some(), "written, not synced");
+    assert!(durability.check_message(&message).is_some(), "written, not synced");
     file.sync_data().unwrap();
-    assert_eq!(medium.message_leaves(&message), None);
+    assert_eq!(durability.check_message(&message), None);
     let row = proto::Weights { signer: key(1).to_vec(), seq: 4, ..Default::default() };
     let item = proto::Item { kind: 1, body: row.encode_to_vec(), ..Default::default() };
-    assert!(medium.item_leaves(&item).is_some(), "number 4 is not reserved");
-    assert!(medium.encoded_item_leaves(&item.encode_to_vec()).is_some());
+    assert!(durability.check_item(&item).is_some(), "number 4 is not reserved");
+    assert!(durability.check_encoded_item(&item.encode_to_vec()).is_some());
 }
 
 #[test]
-fn stake_beyond_its_bound_and_a_row_that_outlives_a_holder_are_found() {
+fn detects_excess_churn_and_bond_of_vacant_uid() {
     let row = |number: u8, stake| proto::ParticipantRow {
         hotkey: key(number).to_vec(),
         role: 1,
@@ -546,33 +549,35 @@ fn stake_beyond_its_bound_and_a_row_that_outlives_a_holder_are_found() {
         ..Default::default()
     };
     let mut checkers = checkers();
-    let mut one = epoch(&mut checkers);
-    one.rows.push((3, vec![0, 1], Some(row(1, 3_000_000_000).encode_to_vec())));
+    let mut fixture = epoch(&mut checkers);
+    fixture.rows.push((3, vec![0, 1], Some(row(1, 3_000_000_000).encode_to_vec())));
     let about = proto::SparseRow { uids: vec![9], values: vec![1] };
-    one.rows.push((5, vec![0, 2], Some(about.encode_to_vec())));
-    one.cut.state_root = root_of(&checkers, &one);
-    commit(&mut checkers, 0, &one);
-    assert!(checkers.found().iter().any(|one| one.facts.contains("rao became stake")));
-    assert!(checkers.found().iter().any(|one| one.facts.contains("outlives the holder of uid 9")));
+    fixture.rows.push((5, vec![0, 2], Some(about.encode_to_vec())));
+    fixture.cut.state_root = root_of(&checkers, &fixture);
+    commit(&mut checkers, 0, &fixture);
+    assert!(checkers.found().iter().any(|found| found.facts.contains("rao became stake")));
+    assert!(
+        checkers.found().iter().any(|found| found.facts.contains("outlives the holder of uid 9"))
+    );
 }
 
 #[test]
-fn a_row_that_is_shown_before_its_commit_is_certified_is_found() {
-    let shown = |epoch| {
+fn detects_reveal_before_commit_is_certified() {
+    let reveal = |epoch| {
         let (signer, seq) = (key(2).to_vec(), epoch);
         let body = proto::WeightReveal { signer, epoch, seq, ..Default::default() };
         let item = proto::Item { kind: 3, body: body.encode_to_vec(), ..Default::default() };
         item.encode_to_vec()
     };
     let mut checkers = checkers();
-    checkers.item(&shown(0));
+    checkers.item(&reveal(0));
     assert_eq!(checkers.found(), []);
-    checkers.item(&shown(1));
+    checkers.item(&reveal(1));
     assert_eq!(found(&checkers), ["secrecy"]);
 }
 
 #[test]
-fn a_list_of_another_epoch_and_another_time_than_the_median_are_found() {
+fn detects_stale_list_and_wrong_cut_time() {
     let stakes = (1..=4).map(|number| (key(number), 100)).collect();
     let committed = |cut: &proto::Cut| Committed {
         epoch: cut.epoch,

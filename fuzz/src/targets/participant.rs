@@ -13,12 +13,12 @@ use ganglion_types::{
 };
 use prost::Message as _;
 
-use super::ledger::{WORLD, World, fixture, item};
+use super::ledger::{BASE, Scenario, fixture, item};
 
 const CHANNELS: [Channel; 5] =
     [Channel::Tasks, Channel::Outputs, Channel::Weights, Channel::Ops, Channel::Agreement];
 
-struct Life {
+struct Harness {
     participant: Participant,
     now: Now,
     timers: BTreeMap<String, (Timer, u64)>,
@@ -27,19 +27,19 @@ struct Life {
     published: Vec<(Channel, Vec<u8>)>,
 }
 
-impl Life {
+impl Harness {
     fn new(key: u16) -> Option<Self> {
         let recovered = Recovered {
-            signed: Some(WORLD.state.next_epoch()),
+            signed: Some(BASE.state.next_epoch()),
             log: Some(Vec::new()),
             ..Recovered::default()
         };
-        Self::after(key, recovered)
+        Self::restarted(key, recovered)
     }
 
     /// Creates a participant that restarts from `recovered`.
-    fn after(key: u16, recovered: Recovered) -> Option<Self> {
-        let World { subnet, state } = &*WORLD;
+    fn restarted(key: u16, recovered: Recovered) -> Option<Self> {
+        let Scenario { subnet, state } = &*BASE;
         let config = Config {
             key: Some(fixture::hot(key)),
             manifest: subnet.manifest.clone(),
@@ -112,7 +112,7 @@ impl Life {
             6 | 7 => {
                 let token = GossipToken(self.token());
                 let closing = self.participant.state().next_epoch().get();
-                let item = item(u, &WORLD.subnet, closing)?;
+                let item = item(u, &BASE.subnet, closing)?;
                 let channel = ganglion_subnet::intake::channel_of(item.kind());
                 let channel = channel.unwrap_or(Channel::Agreement);
                 self.step(Input::Gossip { from, token, channel, bytes: item.to_bytes() });
@@ -155,7 +155,7 @@ fn answer(u: &mut Unstructured<'_>, closing: u64) -> Result<Option<proto::Respon
     use proto::response::Response;
     let mut items = || -> Result<Vec<proto::Item>> {
         (0..u.int_in_range(0..=3)?)
-            .map(|_| Ok(item(u, &WORLD.subnet, closing)?.to_proto()))
+            .map(|_| Ok(item(u, &BASE.subnet, closing)?.to_proto()))
             .collect()
     };
     let items = items()?;
@@ -190,14 +190,14 @@ fn bytes(u: &mut Unstructured<'_>) -> Result<Vec<u8>> {
 
 pub(super) fn participant(bytes: &[u8]) {
     let mut u = Unstructured::new(bytes);
-    let Some(mut life) = u.int_in_range(0..=4).ok().and_then(Life::new) else { return };
-    life.step(Input::Started);
+    let Some(mut harness) = u.int_in_range(0..=4).ok().and_then(Harness::new) else { return };
+    harness.step(Input::Started);
     for _ in 0..200 {
-        if u.is_empty() || life.event(&mut u).is_err() {
+        if u.is_empty() || harness.event(&mut u).is_err() {
             break;
         }
     }
-    let state = life.participant.state();
+    let state = harness.participant.state();
     assert!(state.supply() < u128::from(ganglion_types::Rao::SUPPLY_MAX.get()));
 }
 
@@ -211,7 +211,7 @@ fn field(number: u8, bytes: &[u8]) -> Vec<u8> {
 
 /// Draws a cut, usually for the open epoch.
 fn candidate(u: &mut Unstructured<'_>) -> Result<Cut> {
-    let state = &WORLD.state;
+    let state = &BASE.state;
     Ok(Cut {
         subnet: *state.subnet(),
         epoch: Epoch::new(state.next_epoch().get() + u64::from(u.ratio(1_u8, 16)?)),
@@ -228,9 +228,9 @@ fn candidate(u: &mut Unstructured<'_>) -> Result<Cut> {
 
 /// Draws an agreement log record of an input to the BFT engine. Most are well formed.
 fn record(u: &mut Unstructured<'_>) -> Result<Vec<u8>> {
-    let (who, round) = (u.int_in_range(0..=4)?, u.int_in_range(0..=3_u8)?);
-    let (subnet, cut) = (*WORLD.state.subnet(), candidate(u)?);
-    let (at, key) = (Round::new(u32::from(round)), fixture::hot(who));
+    let (number, round) = (u.int_in_range(0..=4)?, u.int_in_range(0..=3_u8)?);
+    let (subnet, cut) = (*BASE.state.subnet(), candidate(u)?);
+    let (at, key) = (Round::new(u32::from(round)), fixture::hot(number));
     Ok(match u.int_in_range(0..=5)? {
         0 => {
             let kind = if u.arbitrary()? { VoteType::Prevote } else { VoteType::Precommit };
@@ -241,14 +241,14 @@ fn record(u: &mut Unstructured<'_>) -> Result<Vec<u8>> {
         1 => {
             let pol_round = if u.arbitrary()? { None } else { Some(Round::new(0)) };
             let hash = proposal_hash(&subnet, cut.epoch, at, pol_round, &cut.id());
-            let (signer, signature) = (fixture::hotkey(who), sign::sign(&key, &hash));
+            let (signer, signature) = (fixture::hotkey(number), sign::sign(&key, &hash));
             let epoch = cut.epoch;
             let proposal = Proposal { epoch, round: at, pol_round, cut, signer, signature };
             field(2, &proposal.to_bytes())
         }
         2 => field(4, &[0x08, u.int_in_range(0..=4)?, 0x10, round]),
         3 => {
-            let proposer = field(3, fixture::hotkey(who).as_bytes());
+            let proposer = field(3, fixture::hotkey(number).as_bytes());
             let cut = if u.arbitrary()? {
                 field(5, &cut.to_bytes())
             } else {
@@ -268,8 +268,8 @@ fn logged(u: &mut Unstructured<'_>) -> Result<Vec<Vec<u8>>> {
         let entry = match u.int_in_range(0..=7)? {
             0..=4 => [&[0][..], &record(u)?].concat(),
             5 => {
-                let closing = WORLD.state.next_epoch().get();
-                [&[2][..], &item(u, &WORLD.subnet, closing)?.to_bytes()].concat()
+                let closing = BASE.state.next_epoch().get();
+                [&[2][..], &item(u, &BASE.subnet, closing)?.to_bytes()].concat()
             }
             6 => [&[u.int_in_range(0..=4)?][..], &bytes(u)?].concat(),
             _ => bytes(u)?,
@@ -284,11 +284,11 @@ pub(super) fn agreement_records(bytes: &[u8]) {
     let mut u = Unstructured::new(bytes);
     let Ok(key) = u.int_in_range(0..=4) else { return };
     let Ok(log) = logged(&mut u) else { return };
-    let signed = Some(WORLD.state.next_epoch());
+    let signed = Some(BASE.state.next_epoch());
     let recovered = Recovered { signed, log: Some(log), ..Recovered::default() };
-    let Some(mut life) = Life::after(key, recovered) else { return };
-    life.step(Input::Started);
+    let Some(mut harness) = Harness::restarted(key, recovered) else { return };
+    harness.step(Input::Started);
     for _ in 0..12 {
-        life.wait();
+        harness.wait();
     }
 }

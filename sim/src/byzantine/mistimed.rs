@@ -12,7 +12,7 @@ use ganglion_types::{
     RoundCertificate, Vote, VoteType, limits,
 };
 
-use crate::byzantine::{ALL, ByzantineNode, Send};
+use crate::byzantine::{ALL, ByzantineNode, Outgoing};
 use crate::checkers::wire;
 use crate::plan::{EPOCH_MS, Trick};
 use crate::random::Random;
@@ -23,7 +23,7 @@ const TRICKS: [Trick; 3] = [Trick::Ahead, Trick::FalsePolka, Trick::OldPolka];
 /// The number of rounds for which proposals are made in advance.
 const ROUNDS: u32 = 11;
 /// How many times per epoch a node sends mistimed messages.
-const MOMENTS: usize = 3;
+const SENDS_PER_EPOCH: usize = 3;
 
 /// Round, type and cut of votes.
 type Slot = (Round, VoteType, Option<CutId>);
@@ -41,15 +41,15 @@ pub(crate) struct Height {
     /// The signers of the inclusion lists received.
     listed: BTreeSet<Hotkey>,
     /// Whether the node has already acted ahead of the proposal for round 0.
-    forestalled: bool,
+    has_proposed_ahead: bool,
     /// The last mistimed message, kept to be resent to other nodes.
     sent: Option<AgreementMessage>,
 }
 
 impl ByzantineNode {
     /// Records the open epoch's proposals, lists and votes, from which mistimed messages are built.
-    pub(crate) fn follow(&mut self, channel: Channel, bytes: &[u8]) {
-        if channel != Channel::Agreement || !TRICKS.iter().any(|trick| self.is_meant(*trick)) {
+    pub(crate) fn record_agreement(&mut self, channel: Channel, bytes: &[u8]) {
+        if channel != Channel::Agreement || !TRICKS.iter().any(|trick| self.has_trick(*trick)) {
             return;
         }
         let message = AgreementMessage::from_bytes(bytes, limits::AGREEMENT_BYTES);
@@ -58,7 +58,7 @@ impl ByzantineNode {
             return;
         }
         match message {
-            AgreementMessage::Proposal(one) => self.height.cut = Some(one.cut),
+            AgreementMessage::Proposal(proposal) => self.height.cut = Some(proposal.cut),
             AgreementMessage::List(item) => {
                 self.height.listed.extend(Hotkey::from_slice(item.body().signer()));
             }
@@ -71,14 +71,14 @@ impl ByzantineNode {
     }
 
     /// Returns new mistimed messages, or sometimes repeats the last one.
-    fn plot(&mut self, state: &State, random: &mut Random) -> Vec<AgreementMessage> {
+    fn next_mistimed(&mut self, state: &State, random: &mut Random) -> Vec<AgreementMessage> {
         if let Some(again) = self.height.sent.take().filter(|_| random.permille(500)) {
             return vec![again];
         }
-        self.untimely(state, random)
+        self.draw_mistimed(state, random)
     }
 
-    fn untimely(&mut self, state: &State, random: &mut Random) -> Vec<AgreementMessage> {
+    fn draw_mistimed(&mut self, state: &State, random: &mut Random) -> Vec<AgreementMessage> {
         let tricks: Vec<Trick> = TRICKS.into_iter().filter(|trick| self.does(*trick)).collect();
         let Some(trick) = random.pick(&tricks).copied() else { return Vec::new() };
         let messages = match trick {
@@ -86,7 +86,7 @@ impl ByzantineNode {
             _ => self.proposals(state, trick, random),
         };
         if !messages.is_empty() {
-            self.acts(trick);
+            self.record_trick(trick);
         }
         self.height.sent = messages.last().cloned();
         messages
@@ -106,7 +106,7 @@ impl ByzantineNode {
         if trick == Trick::FalsePolka {
             rounds = random.pick(&rounds).copied().into_iter().collect();
         }
-        let made_up = || Cut {
+        let invalid = || Cut {
             subnet: self.subnet,
             epoch: state.next_epoch(),
             prev: state.head(),
@@ -118,12 +118,12 @@ impl ByzantineNode {
             state_root: Digest::ZERO,
             next_committee_root: Digest::ZERO,
         };
-        let foreseen = || self.foreseen(state).filter(|_| self.height.forestalled);
-        let cut = match self.height.cut.clone().or_else(foreseen) {
+        let predicted_cut = || self.predicted_cut(state).filter(|_| self.height.has_proposed_ahead);
+        let cut = match self.height.cut.clone().or_else(predicted_cut) {
             Some(cut) => cut,
             // An invalid cut would use up the rounds in which the real cut is to be proposed.
             None if trick == Trick::Ahead => return Vec::new(),
-            None => made_up(),
+            None => invalid(),
         };
         for round in &rounds {
             self.height.proposed.entry(*round).or_insert_with(|| cut.clone());
@@ -161,24 +161,24 @@ impl ByzantineNode {
 
 impl Simulation {
     /// Schedules a node's mistimed messages at the start of an epoch, if it has one of [`TRICKS`].
-    pub(crate) fn scheme(&mut self, at: usize) {
+    pub(crate) fn schedule_mistimed(&mut self, at: usize) {
         let Some(node) = self.nodes.get_mut(at) else { return };
         if TRICKS.iter().any(|trick| node.does(*trick)) {
             let epoch = Epoch::new(node.epoch().unwrap_or(0) + 1);
-            node.liar
+            node.byzantine
                 .iter_mut()
-                .for_each(|liar| liar.height = Height { epoch, ..Height::default() });
-            for _ in 0..MOMENTS {
+                .for_each(|byzantine| byzantine.height = Height { epoch, ..Height::default() });
+            for _ in 0..SENDS_PER_EPOCH {
                 let after = self.random.below(EPOCH_MS * 6 / 5);
-                self.push(after, Event::Plot(at));
+                self.push(after, Event::Mistimed(at));
             }
         }
     }
 
     /// Delays the inclusion list of a node with [`Trick::Ahead`], so that its early proposals
     /// precede the proposal for round 0.
-    pub(crate) fn hold_back(&mut self, at: usize, sends: &mut Vec<Send>) {
-        let is_list = |send: &Send| matches!(wire::message(&send.2), Some(Message::List(_)));
+    pub(crate) fn delay_list(&mut self, at: usize, sends: &mut Vec<Outgoing>) {
+        let is_list = |send: &Outgoing| matches!(wire::message(&send.2), Some(Message::List(_)));
         if self.nodes[at].does(Trick::Ahead) && sends.iter().any(is_list) {
             let after = self.random.between(100, 250);
             for (to, channel, bytes) in sends.drain(..) {
@@ -189,42 +189,45 @@ impl Simulation {
 
     /// Makes a node with [`Trick::Ahead`] propose for later rounds as soon as it has all lists,
     /// just before round 0 is proposed.
-    pub(crate) fn forestall(&mut self, at: usize) {
+    pub(crate) fn propose_ahead(&mut self, at: usize) {
         let Some(node) = self.nodes.get_mut(at).filter(|node| node.does(Trick::Ahead)) else {
             return;
         };
-        let (Some(liar), Some(runner)) = (&mut node.liar, &node.runner) else { return };
+        let (Some(byzantine), Some(runner)) = (&mut node.byzantine, &node.runner) else { return };
         let state = runner.participant().state();
-        if !liar.height.forestalled && liar.height.listed.len() >= state.committee().len() {
-            liar.height.forestalled = true;
-            for message in liar.untimely(&state.clone(), &mut self.random) {
-                self.say(at, (ALL, Channel::Agreement, message.to_bytes()));
+        if !byzantine.height.has_proposed_ahead
+            && byzantine.height.listed.len() >= state.committee().len()
+        {
+            byzantine.height.has_proposed_ahead = true;
+            for message in byzantine.draw_mistimed(&state.clone(), &mut self.random) {
+                self.send(at, (ALL, Channel::Agreement, message.to_bytes()));
             }
         }
     }
 
     /// Sends mistimed messages to one, some or all nodes, by gossip or in requests.
-    pub(crate) fn plot(&mut self, at: usize) {
-        let many = self.nodes.len();
+    pub(crate) fn send_mistimed(&mut self, at: usize) {
+        let count = self.nodes.len();
         let Some(node) = self.nodes.get_mut(at) else { return };
-        let (Some(liar), Some(runner)) = (&mut node.liar, &node.runner) else { return };
+        let (Some(byzantine), Some(runner)) = (&mut node.byzantine, &node.runner) else { return };
         let state = runner.participant().state();
-        let (epoch, messages) = (state.next_epoch().get(), liar.plot(state, &mut self.random));
-        let life = node.life;
+        let (epoch, messages) =
+            (state.next_epoch().get(), byzantine.next_mistimed(state, &mut self.random));
+        let incarnation = node.incarnation;
         let to = match self.random.below(3) {
-            0 => 1 << (self.random.index(many) % 64),
+            0 => 1 << (self.random.index(count) % 64),
             1 => self.random.next(),
             _ => ALL,
         };
         for message in &messages {
             let bytes = message.to_bytes();
             self.trace.note(self.now, at, "publish", &bytes);
-            self.checkers.said(&bytes, false);
-            self.line(at, || crate::show::message(&bytes));
+            self.checkers.on_sent(&bytes, false);
+            self.line(at, || crate::describe::message(&bytes));
         }
         if self.random.permille(500) {
             let bytes = messages.iter().map(|message| message.to_bytes().into());
-            return bytes.for_each(|bytes| self.spread(at, to, Channel::Agreement, bytes));
+            return bytes.for_each(|bytes| self.broadcast(at, to, Channel::Agreement, bytes));
         }
         let messages: Vec<_> = messages.iter().map(ganglion_types::Canonical::to_proto).collect();
         let request = if self.random.permille(500) {
@@ -232,12 +235,12 @@ impl Simulation {
         } else {
             Request::Trade(proto::TradeRequest { epoch, messages, ..Default::default() })
         };
-        for to in (0..many).filter(|other| *other != at && to >> (other % 64) & 1 == 1) {
-            if let [Some(after), _] = self.net.fate(at, to, self.now, &mut self.random) {
+        for to in (0..count).filter(|other| *other != at && to >> (other % 64) & 1 == 1) {
+            if let [Some(after), _] = self.net.draw_delays(at, to, self.now, &mut self.random) {
                 // Use a dummy id, since the response is ignored.
                 let id = AskId(u64::MAX);
                 let request = Box::new(proto::Request { request: Some(request.clone()) });
-                self.push(after, Event::Ask { from: at, life, to, id, request });
+                self.push(after, Event::Ask { from: at, incarnation, to, id, request });
             }
         }
     }

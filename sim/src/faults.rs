@@ -11,7 +11,7 @@ use crate::byzantine::ALL;
 use crate::checkers::wire;
 use crate::clock::Clock;
 use crate::genesis::{self, hotkey};
-use crate::node::{NoStart, Node};
+use crate::node::{Node, StartError};
 use crate::plan::{EPOCH_MS, Fault, Mode, Trick};
 use crate::simulation::{Event, Simulation};
 
@@ -19,7 +19,7 @@ use crate::simulation::{Event, Simulation};
 const TICK: u64 = EPOCH_MS / 4;
 
 /// Faults that occur as single events at random times.
-const SUDDEN: [Fault; 10] = [
+const DISCRETE: [Fault; 10] = [
     Fault::Partition,
     Fault::OneWay,
     Fault::Kill,
@@ -35,7 +35,7 @@ const SUDDEN: [Fault; 10] = [
 /// Connections that fail repeatedly during agreement, each for about one round timeout. Some nodes
 /// then lock on a cut that few or none decide, which forces further rounds.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Ambush {
+pub(crate) struct Flapping {
     /// The number of failures that remain.
     left: u64,
     /// The number of votes and proposals until the next failure.
@@ -49,13 +49,13 @@ impl Simulation {
             return;
         };
         let wall = node.now(self.now).wall;
-        let Some(liar) = &mut node.liar else { return };
-        let bytes = liar.early_list(Epoch::new(epoch), wall);
-        self.say(at, (ALL, Channel::Agreement, bytes));
+        let Some(byzantine) = &mut node.byzantine else { return };
+        let bytes = byzantine.early_list(Epoch::new(epoch), wall);
+        self.send(at, (ALL, Channel::Agreement, bytes));
     }
 
-    pub(crate) fn begin_trouble(&mut self) {
-        self.push(TICK, Event::Chaos);
+    pub(crate) fn begin_faults(&mut self) {
+        self.push(TICK, Event::Faults);
         for fault in [Fault::Loss, Fault::Replay, Fault::Delay, Fault::Reorder, Fault::Skew] {
             if self.plan.faults.contains(&fault) {
                 self.counts.fault(fault);
@@ -63,25 +63,25 @@ impl Simulation {
         }
     }
 
-    pub(crate) fn chaos(&mut self) {
-        if !self.troubled {
+    pub(crate) fn draw_faults(&mut self) {
+        if !self.has_faults {
             return;
         }
         if self.plan.mode != Mode::Bounded {
-            self.push(TICK, Event::Chaos);
+            self.push(TICK, Event::Faults);
             return self.split();
         }
         // Jitter keeps faults from always hitting the same points of an epoch.
         let after = TICK / 2 + self.random.below(TICK);
-        self.push(after, Event::Chaos);
-        let sudden: Vec<Fault> =
-            SUDDEN.into_iter().filter(|fault| self.plan.faults.contains(fault)).collect();
+        self.push(after, Event::Faults);
+        let discrete: Vec<Fault> =
+            DISCRETE.into_iter().filter(|fault| self.plan.faults.contains(fault)).collect();
         if self.random.permille(self.plan.unrest)
-            && let Some(fault) = self.random.pick(&sudden).copied()
+            && let Some(fault) = self.random.pick(&discrete).copied()
             // Stop all nodes less often, since little is tested while they are down.
             && (fault != Fault::AllDown || self.random.permille(350))
         {
-            self.strike(fault);
+            self.inject(fault);
         }
         if self.plan.faults.contains(&Fault::Operations) && self.random.permille(350) {
             self.operate();
@@ -104,11 +104,11 @@ impl Simulation {
     fn split(&mut self) {
         let honest = self.nodes.iter().enumerate().filter(|(_, node)| node.is_honest());
         let honest = honest.fold(0, |mask, (at, _)| mask | 1u64 << (at % 64));
-        let (one, other) = (honest & self.brain.half, honest & !self.brain.half);
-        self.net.between(one, other, self.now + TICK + 1);
+        let (first, other) = (honest & self.collusion.half, honest & !self.collusion.half);
+        self.net.between(first, other, self.now + TICK + 1);
     }
 
-    fn strike(&mut self, fault: Fault) {
+    fn inject(&mut self, fault: Fault) {
         let running: Vec<usize> = (0..self.nodes.len()).filter(|at| self.is_running(*at)).collect();
         let Some(at) = self.random.pick(&running).copied() else { return };
         self.counts.fault(fault);
@@ -120,15 +120,15 @@ impl Simulation {
             Fault::Partition | Fault::OneWay => {
                 let (side, both) = (self.random.next() | 1 << at, fault == Fault::Partition);
                 if self.random.permille(500) {
-                    return self.net.part(side, both, until);
+                    return self.net.isolate(side, both, until);
                 }
-                self.ambush = Some(Ambush { left: self.random.between(1, 40), after: 1 });
+                self.flapping = Some(Flapping { left: self.random.between(1, 40), after: 1 });
             }
             Fault::Kill | Fault::PowerLoss => {
                 let crash = if fault == Fault::Kill { Crash::Killed } else { self.crash() };
                 // Agreement is short but critical, so delay half of the crashes until it runs.
                 if self.nodes[at].signing && self.random.permille(500) {
-                    self.nodes[at].doomed = Some(crash);
+                    self.nodes[at].pending_crash = Some(crash);
                 } else {
                     self.kill(at, crash);
                 }
@@ -161,38 +161,38 @@ impl Simulation {
         }
     }
 
-    /// Counts an outgoing vote or proposal, and breaks random connections if [`Ambush`] is due.
-    pub(crate) fn spring(&mut self, at: usize, bytes: &[u8]) {
-        let Some(ambush) = self.ambush.as_mut().filter(|_| self.troubled) else { return };
+    /// Counts an outgoing vote or proposal, and breaks random connections if [`Flapping`] is due.
+    pub(crate) fn flap_connections(&mut self, at: usize, bytes: &[u8]) {
+        let Some(flapping) = self.flapping.as_mut().filter(|_| self.has_faults) else { return };
         if !matches!(wire::message(bytes), Some(Message::Vote(_) | Message::Proposal(_))) {
             return;
         }
-        ambush.after -= 1;
-        if ambush.after > 0 {
+        flapping.after -= 1;
+        if flapping.after > 0 {
             return;
         }
-        ambush.left -= 1;
-        ambush.after = self.random.between(1, self.plan.validators.len() as u64);
-        if ambush.left == 0 {
-            self.ambush = None;
+        flapping.left -= 1;
+        flapping.after = self.random.between(1, self.plan.validators.len() as u64);
+        if flapping.left == 0 {
+            self.flapping = None;
         }
         for from in 0..self.nodes.len() {
             let lasts = self.random.between(EPOCH_MS / 50, EPOCH_MS / 4);
             let to = self.random.next() & self.random.next();
-            self.net.sever(1 << (from % 64), to, self.now + lasts);
+            self.net.block(1 << (from % 64), to, self.now + lasts);
         }
         self.line(at, || "connections fail".into());
     }
 
     /// Schedules a node's pending crash shortly after it sends a vote, proposal or certificate.
-    pub(crate) fn doom(&mut self, at: usize, bytes: &[u8]) {
+    pub(crate) fn schedule_pending_crash(&mut self, at: usize, bytes: &[u8]) {
         let Some(node) = self.nodes.get_mut(at) else { return };
-        let Some(crash) = node.doomed else { return };
+        let Some(crash) = node.pending_crash else { return };
         if !matches!(wire::message(bytes), None | Some(Message::List(_))) {
-            node.doomed = None;
-            let (life, after) = (node.life, self.random.below(EPOCH_MS / 50));
-            if self.troubled {
-                self.push(after, Event::Kill { at, life, crash });
+            node.pending_crash = None;
+            let (incarnation, after) = (node.incarnation, self.random.below(EPOCH_MS / 50));
+            if self.has_faults {
+                self.push(after, Event::Kill { at, incarnation, crash });
             }
         }
     }
@@ -207,7 +207,7 @@ impl Simulation {
 
     /// Draws the kind of crash that follows a disk failure. An interrupted write may also stand for
     /// a killed process, whose unsynced data survives.
-    pub(crate) fn failed(&mut self, at: usize) -> Crash {
+    pub(crate) fn crash_after_disk_error(&mut self, at: usize) -> Crash {
         let crash = self.crash();
         let killed = self.nodes[at].disk.is_cut_off() && self.random.permille(500);
         if killed { Crash::Killed } else { crash }
@@ -221,37 +221,37 @@ impl Simulation {
     }
 
     /// Kills a node's process, unless it has restarted since the kill was scheduled.
-    pub(crate) fn kill_process(&mut self, (at, life): (usize, u64), crash: Crash) {
-        if self.nodes.get(at).is_some_and(|node| node.life == life) {
+    pub(crate) fn kill_process(&mut self, (at, incarnation): (usize, u64), crash: Crash) {
+        if self.nodes.get(at).is_some_and(|node| node.incarnation == incarnation) {
             self.kill(at, crash);
         }
     }
 
     pub(crate) fn end(&mut self, at: usize, crash: Crash) {
-        self.break_off(at);
+        self.fail_open_requests(at);
         let hotkey = self.nodes[at].hotkey;
         let node = &mut self.nodes[at];
         node.end();
         node.disk.crash(crash);
         if node.does(Trick::Amnesia) {
-            node.liar.iter_mut().for_each(|liar| liar.acts(Trick::Amnesia));
+            node.byzantine.iter_mut().for_each(|byzantine| byzantine.record_trick(Trick::Amnesia));
             // Wipe the disk, so that the node restarts with no record of what it signed.
             node.disk = FaultyDisk::new();
             let _ = node.init(&self.subnet);
         }
         self.line(at, || format!("DOWN, {crash:?}"));
-        self.tell_all(at, |_| Input::Disconnected(hotkey));
-        let most = if self.troubled { 3 * EPOCH_MS } else { EPOCH_MS / 10 };
+        self.notify_others(at, |_| Input::Disconnected(hotkey));
+        let most = if self.has_faults { 3 * EPOCH_MS } else { EPOCH_MS / 10 };
         let after = self.random.between(100, most);
         self.push(after, Event::Start(at));
     }
 
-    pub(crate) fn tell_all(&mut self, about: usize, input: impl Fn(Hotkey) -> Input) {
+    pub(crate) fn notify_others(&mut self, about: usize, input: impl Fn(Hotkey) -> Input) {
         let hotkey = self.nodes[about].hotkey;
         for to in (0..self.nodes.len()).filter(|to| *to != about) {
             if self.is_running(to) {
-                let (life, input) = (self.nodes[to].life, Box::new(input(hotkey)));
-                self.push(1, Event::Input { to, life, input });
+                let (incarnation, input) = (self.nodes[to].incarnation, Box::new(input(hotkey)));
+                self.push(1, Event::Input { to, incarnation, input });
             }
         }
     }
@@ -266,13 +266,13 @@ impl Simulation {
             self.checkers
                 .report("store", format!("the store of node {at} refuses a write: {error}"));
         }
-        let crash = self.failed(at);
+        let crash = self.crash_after_disk_error(at);
         self.kill(at, crash);
     }
 
     /// Retires a node whose participant halted. For an honest node this is a violation.
     pub(crate) fn halted(&mut self, at: usize, why: &str) {
-        self.break_off(at);
+        self.fail_open_requests(at);
         let node = &mut self.nodes[at];
         let honest = node.is_honest();
         node.end();
@@ -282,7 +282,7 @@ impl Simulation {
             self.checkers.report("halt", format!("honest node {at} halted: {why}"));
         }
         let hotkey = self.nodes[at].hotkey;
-        self.tell_all(at, |_| Input::Disconnected(hotkey));
+        self.notify_others(at, |_| Input::Disconnected(hotkey));
     }
 
     /// Starts a node's process, unless it is running or retired.
@@ -304,53 +304,53 @@ impl Simulation {
         node.paused = 0;
         match node.start(&self.manifest, keeping) {
             Ok(()) => {}
-            Err(error) => return self.not_started(at, &error),
+            Err(error) => return self.on_start_error(at, &error),
         }
-        let life = node.life;
+        let incarnation = node.incarnation;
         if node.joining.is_some() {
-            self.line(at, || format!("UP, process {life}, joins by a snapshot"));
-            self.give(at, Input::Started);
+            self.line(at, || format!("UP, process {incarnation}, joins by a snapshot"));
+            self.feed(at, Input::Started);
         } else {
-            self.goes_on(at);
+            self.start_participant(at);
         }
         let hotkey = self.nodes[at].hotkey;
-        self.tell_all(at, |_| Input::Connected(hotkey));
+        self.notify_others(at, |_| Input::Connected(hotkey));
         for other in (0..self.nodes.len()).filter(|other| *other != at) {
             if self.is_running(other) && self.is_running(at) {
                 let input = Box::new(Input::Connected(self.nodes[other].hotkey));
-                self.push(50, Event::Input { to: at, life, input });
+                self.push(50, Event::Input { to: at, incarnation, input });
             }
         }
     }
 
     /// Checks the state that a node recovered, and starts its participant.
-    pub(crate) fn goes_on(&mut self, at: usize) {
+    pub(crate) fn start_participant(&mut self, at: usize) {
         let node = &self.nodes[at];
         let (epoch, head) = node.head().unwrap_or_default();
-        let (honest, life) = (node.is_honest(), node.life);
+        let (honest, incarnation) = (node.is_honest(), node.incarnation);
         if honest && self.checkers.restarted(at, epoch.get(), *head.as_bytes()) {
-            self.look_at_stake();
+            self.update_fault_bound();
         }
-        self.line(at, || format!("UP, process {life}, at epoch {epoch}"));
+        self.line(at, || format!("UP, process {incarnation}, at epoch {epoch}"));
         self.trace.note(self.now, at, "start", head.as_bytes());
-        self.look_at_store(at);
-        self.give(at, Input::Started);
+        self.check_store(at);
+        self.feed(at, Input::Started);
     }
 
     /// Handles a failed start: retries after an IO error, and retires the node if its data is
     /// unusable.
-    pub(crate) fn not_started(&mut self, at: usize, error: &NoStart) {
+    pub(crate) fn on_start_error(&mut self, at: usize, error: &StartError) {
         self.line(at, || format!("did not start: {error:?}"));
         let node = &mut self.nodes[at];
         let honest = node.is_honest();
         let dead = match error {
-            NoStart::Open(ganglion_storage::OpenError::Io { .. }) => false,
-            NoStart::Restart(RestartError::Store(error)) => {
+            StartError::Open(ganglion_storage::OpenError::Io { .. }) => false,
+            StartError::Restart(RestartError::Store(error)) => {
                 matches!(error, StoreError::Damaged { .. })
             }
             _ => true,
         };
-        let crash = self.failed(at);
+        let crash = self.crash_after_disk_error(at);
         self.nodes[at].disk.crash(crash);
         if dead {
             self.nodes[at].retired = true;
@@ -369,7 +369,7 @@ impl Simulation {
     fn draw_clock(&mut self, at: usize) -> Clock {
         let origin = self.random.below(1 << 40);
         let node = &self.nodes[at];
-        if node.life > 0 {
+        if node.incarnation > 0 {
             return node.clock.restarted(self.now, origin);
         }
         let (mut rate, mut most) = (1_000, 0);
@@ -381,7 +381,7 @@ impl Simulation {
         }
         let ahead = i64::try_from(self.random.below(2 * most + 1)).unwrap_or(0);
         let ahead = ahead - i64::try_from(most).unwrap_or(0);
-        Clock::new(self.now, origin, rate, if self.troubled { ahead } else { 0 })
+        Clock::new(self.now, origin, rate, if self.has_faults { ahead } else { 0 })
     }
 
     /// Adds a node that joins after genesis, if the plan allows one.

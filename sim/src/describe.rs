@@ -34,8 +34,8 @@ pub(crate) fn message(bytes: &[u8]) -> String {
             let body = vote.body.unwrap_or_default();
             let kind = if body.r#type == 1 { "prevote" } else { "precommit" };
             let cut = if body.cut.is_empty() { "nil".into() } else { short(&body.cut) };
-            let (who, epoch, round) = (short(&vote.signer), body.epoch, body.round);
-            format!("says {kind} {cut} of {who}, epoch {epoch} round {round}")
+            let (name, epoch, round) = (short(&vote.signer), body.epoch, body.round);
+            format!("says {kind} {cut} of {name}, epoch {epoch} round {round}")
         }
         Message::Proposal(proposal) => {
             let body = proposal.body.unwrap_or_default();
@@ -50,8 +50,9 @@ pub(crate) fn message(bytes: &[u8]) -> String {
             polka.epoch,
             polka.round
         ),
-        Message::RoundCertificate(one) => {
-            let (votes, epoch, round) = (one.votes.len(), one.epoch, one.round);
+        Message::RoundCertificate(certificate) => {
+            let (votes, epoch, round) =
+                (certificate.votes.len(), certificate.epoch, certificate.round);
             format!("says round certificate of {votes} votes, epoch {epoch} round {round}")
         }
         Message::List(item) => format!("says list {}", short(&wire::item_id(&item))),

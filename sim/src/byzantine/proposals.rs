@@ -10,7 +10,7 @@ use ganglion_types::{
     agreement, sign,
 };
 
-use crate::byzantine::{ALL, Brain, ByzantineNode, Send};
+use crate::byzantine::{ALL, ByzantineNode, Collusion, Outgoing};
 use crate::plan::Trick;
 
 /// An inclusion list that a cut cites: its id, its timestamp and its signer's stake.
@@ -47,7 +47,7 @@ impl ByzantineNode {
     }
 
     /// Signs a copy of `proposal` with a different cut.
-    fn proposing(&self, proposal: &Proposal, cut: Cut) -> AgreementMessage {
+    fn with_cut(&self, proposal: &Proposal, cut: Cut) -> AgreementMessage {
         let proposal = self.propose(proposal.round, proposal.pol_round, cut);
         AgreementMessage::Proposal(Box::new(proposal))
     }
@@ -70,61 +70,64 @@ impl ByzantineNode {
     /// Returns the messages to send in place of a proposal from the production code.
     pub(crate) fn proposal(
         &mut self,
-        brain: &mut Brain,
+        collusion: &mut Collusion,
         state: &State,
         proposal: &Proposal,
-    ) -> Vec<Send> {
+    ) -> Vec<Outgoing> {
         let cut = &proposal.cut;
         // Skip round 0, so that another node proposes the cut that this one proposed for later
         // rounds.
         if self.does(Trick::Ahead) && proposal.round == Round::new(0) {
             return Vec::new();
         }
-        if let Some(first) = self.height.proposed.get(&proposal.round).filter(|_| self.lies) {
-            return vec![Self::said(&self.proposing(proposal, first.clone()), ALL)];
+        if let Some(first) = self.height.proposed.get(&proposal.round).filter(|_| self.is_active) {
+            return vec![Self::outgoing(&self.with_cut(proposal, first.clone()), ALL)];
         }
         let honest = AgreementMessage::Proposal(Box::new(proposal.clone()));
         if self.does(Trick::WrongResult) {
-            self.acts(Trick::WrongResult);
+            self.record_trick(Trick::WrongResult);
             let mut wrong = cut.clone();
             match cut.epoch.get() % 3 {
                 0 => wrong.result_root = Digest::new([9; 32]),
                 1 => wrong.state_root = Digest::new([9; 32]),
                 _ => wrong.next_committee_root = Digest::new([9; 32]),
             }
-            return vec![Self::said(&self.proposing(proposal, wrong), ALL)];
+            return vec![Self::outgoing(&self.with_cut(proposal, wrong), ALL)];
         }
         if self.does(Trick::Censor)
             && let Some((_, items)) = cut.items.split_last()
             && let Some(censored) = self.executed(state, cut, items.to_vec(), cut.time)
         {
-            self.acts(Trick::Censor);
-            return vec![Self::said(&self.proposing(proposal, censored), ALL)];
+            self.record_trick(Trick::Censor);
+            return vec![Self::outgoing(&self.with_cut(proposal, censored), ALL)];
         }
         if self.does(Trick::Proposals)
             && let Some(second) = self.with_fewer_lists(state, cut)
         {
-            self.acts(Trick::Proposals);
-            brain.pairs.insert((cut.epoch, proposal.round), (cut.id(), second.id()));
+            self.record_trick(Trick::Proposals);
+            collusion.pairs.insert((cut.epoch, proposal.round), (cut.id(), second.id()));
             let kind = VoteType::Prevote;
             let (epoch, round) = (proposal.epoch, proposal.round);
             let id = Some(second.id());
             let vote = Vote::sign(&self.subnet, kind, epoch, round, id, &self.key);
-            let second = self.proposing(proposal, second);
-            let mut sends = vec![Self::said(&honest, brain.half), Self::said(&second, !brain.half)];
+            let second = self.with_cut(proposal, second);
+            let mut sends = vec![
+                Self::outgoing(&honest, collusion.half),
+                Self::outgoing(&second, !collusion.half),
+            ];
             if self.does(Trick::Votes) {
-                self.acts(Trick::Votes);
-                sends.push(Self::said(&AgreementMessage::Vote(vote), !brain.half));
+                self.record_trick(Trick::Votes);
+                sends.push(Self::outgoing(&AgreementMessage::Vote(vote), !collusion.half));
             }
             return sends;
         }
-        vec![Self::said(&honest, ALL)]
+        vec![Self::outgoing(&honest, ALL)]
     }
 
     /// Builds a second valid cut by dropping one cited list, if the rest still form a quorum.
     fn with_fewer_lists(&self, state: &State, cut: &Cut) -> Option<Cut> {
         let stakes: BTreeMap<Hotkey, u64> =
-            state.committee().iter().map(|one| (one.hotkey, one.stake.get())).collect();
+            state.committee().iter().map(|member| (member.hotkey, member.stake.get())).collect();
         let total: u64 = stakes.values().sum();
         let mut lists: Vec<Cited> = cut
             .lists
@@ -147,7 +150,7 @@ impl ByzantineNode {
 
     /// Predicts the honest proposer's cut, assuming that it has received the same messages as this
     /// node.
-    pub(crate) fn foreseen(&self, state: &State) -> Option<Cut> {
+    pub(crate) fn predicted_cut(&self, state: &State) -> Option<Cut> {
         let epoch = state.next_epoch();
         let mut lists: BTreeMap<Hotkey, Cited> = BTreeMap::new();
         for member in state.committee() {

@@ -17,7 +17,7 @@ use serde::Serialize;
 use crate::Arguments;
 
 /// The minimum interval between two progress lines.
-const TOLD_EVERY: Duration = Duration::from_secs(10);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
 /// From this many seeds on, a run fails unless it has exercised every rule.
 const CAMPAIGN_SEEDS: u64 = 1_000;
@@ -58,32 +58,33 @@ struct Run<'a> {
     seeds: Range<u64>,
     began: Instant,
     next: AtomicU64,
-    so_far: Mutex<SoFar>,
+    totals: Mutex<Totals>,
 }
 
 #[derive(Debug)]
-struct SoFar {
+struct Totals {
     summary: Summary,
     contests: Contests,
     findings: Vec<Finding>,
     repeated: u64,
-    told: Instant,
+    last_printed: Instant,
 }
 
 /// Simulates the selected seeds on `--jobs` threads and prints the summary.
 pub(crate) fn simulate(arguments: &Arguments) -> ExitCode {
     let (seeds, threads, began) = (arguments.seeds(), arguments.jobs(), Instant::now());
     let (summary, contests) = Default::default();
-    let so_far = SoFar { summary, contests, findings: Vec::new(), repeated: 0, told: began };
+    let totals =
+        Totals { summary, contests, findings: Vec::new(), repeated: 0, last_printed: began };
     let next = AtomicU64::new(seeds.start);
-    let run = Run { arguments, seeds, began, next, so_far: Mutex::new(so_far) };
+    let run = Run { arguments, seeds, began, next, totals: Mutex::new(totals) };
     std::thread::scope(|scope| {
         for _ in 0..threads {
             scope.spawn(|| run.work());
         }
     });
-    let SoFar { summary, contests, mut findings, repeated, .. } =
-        run.so_far.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let Totals { summary, contests, mut findings, repeated, .. } =
+        run.totals.into_inner().unwrap_or_else(PoisonError::into_inner);
     findings.sort_by_key(|finding| finding.seed);
     let outcome = Outcome {
         summary,
@@ -94,7 +95,10 @@ pub(crate) fn simulate(arguments: &Arguments) -> ExitCode {
         seconds: began.elapsed().as_secs_f64(),
     };
     if arguments.json {
-        println!("{}", serde_json::to_string_pretty(&outcome).expect("numbers and text"));
+        println!(
+            "{}",
+            serde_json::to_string_pretty(&outcome).expect("the outcome is serializable")
+        );
     } else {
         println!("{outcome}");
     }
@@ -159,39 +163,39 @@ impl Run<'_> {
             if !same {
                 violations.push("two runs of the seed left two traces".into());
             }
-            let mut so_far = self.so_far();
-            so_far.summary.add(&plan, &outcome);
-            so_far.contests.add(&contests);
-            so_far.repeated += u64::from(is_repeated);
+            let mut totals = self.totals();
+            totals.summary.add(&plan, &outcome);
+            totals.contests.add(&contests);
+            totals.repeated += u64::from(is_repeated);
             if !violations.is_empty() {
                 let (plan, replay) = (plan.to_string(), self.replay(seed));
-                self.found(&mut so_far, Finding { seed, violations, plan, replay });
+                self.found(&mut totals, Finding { seed, violations, plan, replay });
             }
-            self.tell(&mut so_far);
+            self.print_progress(&mut totals);
         }
     }
 
-    fn so_far(&self) -> MutexGuard<'_, SoFar> {
-        self.so_far.lock().unwrap_or_else(PoisonError::into_inner)
+    fn totals(&self) -> MutexGuard<'_, Totals> {
+        self.totals.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn found(&self, so_far: &mut SoFar, finding: Finding) {
+    fn found(&self, totals: &mut Totals, finding: Finding) {
         if !self.arguments.json {
             println!("{finding}");
         }
-        so_far.findings.push(finding);
+        totals.findings.push(finding);
         if !self.arguments.keep_going {
             self.next.store(self.seeds.end, Ordering::Relaxed);
         }
     }
 
-    fn tell(&self, so_far: &mut SoFar) {
-        if so_far.told.elapsed() < TOLD_EVERY {
+    fn print_progress(&self, totals: &mut Totals) {
+        if totals.last_printed.elapsed() < PROGRESS_INTERVAL {
             return;
         }
-        so_far.told = Instant::now();
-        let (seconds, done) = (self.began.elapsed().as_secs(), so_far.summary.seeds);
-        let (all, bad) = (self.seeds.end - self.seeds.start, so_far.findings.len());
+        totals.last_printed = Instant::now();
+        let (seconds, done) = (self.began.elapsed().as_secs(), totals.summary.seeds);
+        let (all, bad) = (self.seeds.end - self.seeds.start, totals.findings.len());
         eprintln!("{seconds:>5} s  {done} of {all} seeds, {bad} with violations");
     }
 
@@ -201,7 +205,8 @@ impl Run<'_> {
         let epochs = self.arguments.epochs;
         let absences = if self.arguments.long_absences { " --long-absences" } else { "" };
         let format = self.arguments.format.and_then(|format| format.to_possible_value());
-        let format = format.map(|one| format!(" --format {}", one.get_name())).unwrap_or_default();
+        let format =
+            format.map(|format| format!(" --format {}", format.get_name())).unwrap_or_default();
         format!(
             "cargo run --release -p ganglion-sim -- --seed {seed} --trace --epochs {epochs} --mode {mode}{format}{absences}"
         )

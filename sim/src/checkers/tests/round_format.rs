@@ -49,7 +49,7 @@ fn round() -> Vec<(u8, u64, Step)> {
 }
 
 /// Applies `change` to the valid round and returns the checker's error, or an empty string.
-fn objection(change: impl FnOnce(&mut Vec<(u8, u64, Step)>)) -> String {
+fn violation(change: impl FnOnce(&mut Vec<(u8, u64, Step)>)) -> String {
     let (mut steps, mut rounds) = (round(), Rounds::default());
     change(&mut steps);
     let result = steps.into_iter().try_for_each(|(node, now, step)| {
@@ -59,30 +59,30 @@ fn objection(change: impl FnOnce(&mut Vec<(u8, u64, Step)>)) -> String {
 }
 
 #[test]
-fn each_broken_rule_of_a_round_is_found() {
-    assert_eq!(objection(|_| {}), "");
-    assert!(objection(|steps| steps[2].1 = 3_500).contains("after only 3500 ms"));
-    assert!(objection(|steps| steps.swap(2, 4)).contains("not announced"));
-    assert!(objection(|steps| steps[5] = steps[4].clone()).contains("twice"));
-    assert!(objection(|steps| steps[7].1 = 5_100).contains("not begun scoring after 5100"));
-    assert!(objection(|steps| drop(steps.drain(7..9))).contains("not begun scoring after 10000"));
-    assert!(objection(|steps| drop(steps.remove(6))).contains("false; scores it: true"));
+fn detects_each_broken_round_rule() {
+    assert_eq!(violation(|_| {}), "");
+    assert!(violation(|steps| steps[2].1 = 3_500).contains("after only 3500 ms"));
+    assert!(violation(|steps| steps.swap(2, 4)).contains("not announced"));
+    assert!(violation(|steps| steps[5] = steps[4].clone()).contains("twice"));
+    assert!(violation(|steps| steps[7].1 = 5_100).contains("not begun scoring after 5100"));
+    assert!(violation(|steps| drop(steps.drain(7..9))).contains("not begun scoring after 10000"));
+    assert!(violation(|steps| drop(steps.remove(6))).contains("false; scores it: true"));
     let nobody = Step::Scoring(BTreeMap::new());
-    assert!(objection(|steps| steps[7].2 = nobody).contains("true; scores it: false"));
+    assert!(violation(|steps| steps[7].2 = nobody).contains("true; scores it: false"));
     let paid = Step::Scored([(key(HONEST), 15), (key(WITHHOLDER), 1)].into());
-    assert!(objection(|steps| steps[8].2 = paid).contains("Some(1), not 0"));
-    assert!(objection(|steps| steps[8].2 = Step::Void).contains("hold 14 of 14"));
+    assert!(violation(|steps| steps[8].2 = paid).contains("Some(1), not 0"));
+    assert!(violation(|steps| steps[8].2 = Step::Void).contains("hold 14 of 14"));
 }
 
 #[test]
-fn task_params_that_come_early_or_from_nowhere_are_found() {
+fn detects_early_or_unproposed_task_params() {
     let table = |key: &str| proto::TaskParams {
         entries: vec![proto::TaskParam { key: key.into(), value: None }],
     };
     let committed = |epoch, items, rows| Committed { epoch, items, rows, ..Committed::default() };
     // Epoch 1 proposes params "a" for epoch `effective`, with a revision delay of 3. The ledger
     // then applies the params `stored` from epoch `first`.
-    let objection = |effective, stored: &str, first: u64| {
+    let violation = |effective, stored: &str, first: u64| {
         let rules = proto::Hyperparameters { revision_delay: 3, ..Default::default() };
         let row = proto::ParametersRow { hyperparameters: Some(rules), ..Default::default() };
         let mut params = Params::new(&[((12, Vec::new()), row.encode_to_vec())].into());
@@ -95,8 +95,8 @@ fn task_params_that_come_early_or_from_nowhere_are_found() {
         let rows = vec![(12, vec![1], Some(table(stored).encode_to_vec()))];
         params.committed(&committed(first - 1, vec![], rows)).unwrap_or_default()
     };
-    assert_eq!(objection(0, "a", 4), "");
-    assert!(objection(0, "a", 3).ends_with("before epoch 4"));
-    assert!(objection(9, "a", 8).ends_with("before epoch 9"));
-    assert!(objection(0, "b", 4).starts_with("nobody proposed"));
+    assert_eq!(violation(0, "a", 4), "");
+    assert!(violation(0, "a", 3).ends_with("before epoch 4"));
+    assert!(violation(9, "a", 8).ends_with("before epoch 9"));
+    assert!(violation(0, "b", 4).starts_with("nobody proposed"));
 }

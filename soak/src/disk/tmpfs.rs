@@ -9,7 +9,7 @@ use crate::cluster::Cluster;
 use crate::namespaces::call;
 use crate::{preload, reopen};
 
-const BREAKER: &str = include_str!("failing.c");
+const EIO_LIBRARY: &str = include_str!("failing.c");
 /// Enough for the node's reserved space and write probe, about 40 MiB, and for the epochs of a long
 /// trial.
 const SIZE_MIB: u64 = 160;
@@ -32,7 +32,7 @@ pub(super) enum Fault {
 
 /// A small file system. Requires a private mount namespace, and disappears with it.
 #[derive(Debug)]
-pub(super) struct SmallDisk {
+pub(super) struct Tmpfs {
     pub(super) dir: PathBuf,
     /// The preload library that injects EIO.
     library: PathBuf,
@@ -41,7 +41,7 @@ pub(super) struct SmallDisk {
     _scratch: tempfile::TempDir,
 }
 
-impl SmallDisk {
+impl Tmpfs {
     /// Moves a stopped node's directory to a new tmpfs. Its log stays outside, as on a server with
     /// a separate log partition.
     pub(super) fn under(cluster: &Cluster, at: usize) -> anyhow::Result<Self> {
@@ -52,7 +52,7 @@ impl SmallDisk {
         mount(&dir, SIZE_MIB)?;
         reopen::copy(&before, &dir)?;
         File::create(dir.with_extension("log"))?;
-        let library = preload::build(scratch.path(), "failing", BREAKER)?;
+        let library = preload::build(scratch.path(), "failing", EIO_LIBRARY)?;
         let disk = Self { dir, library, switch: scratch.path().join("fails"), _scratch: scratch };
         disk.place_log(false)?;
         Ok(disk)
@@ -79,7 +79,7 @@ impl SmallDisk {
         })
     }
 
-    pub(super) fn strike(&self, fault: Fault) -> anyhow::Result<()> {
+    pub(super) fn inject(&self, fault: Fault) -> anyhow::Result<()> {
         let dir = self.dir.display().to_string();
         match fault {
             Fault::Full => fill(&self.dir.join(FILLER)),
@@ -96,7 +96,7 @@ impl SmallDisk {
         }
     }
 
-    pub(super) fn mend(&self, fault: Fault) -> anyhow::Result<()> {
+    pub(super) fn repair(&self, fault: Fault) -> anyhow::Result<()> {
         match fault {
             Fault::Full | Fault::FullWithLog => Ok(fs::remove_file(self.dir.join(FILLER))?),
             Fault::ReadOnly => call("umount", &[&self.dir.display().to_string()]),
@@ -105,7 +105,7 @@ impl SmallDisk {
     }
 
     /// Counts the quarantined files and directories.
-    pub(super) fn aside(&self) -> anyhow::Result<usize> {
+    pub(super) fn quarantined(&self) -> anyhow::Result<usize> {
         let mut found = 0;
         for entry in fs::read_dir(&self.dir)? {
             found += usize::from(entry?.file_name().to_string_lossy().contains(".corrupt-"));
@@ -119,7 +119,7 @@ impl SmallDisk {
     }
 }
 
-impl Drop for SmallDisk {
+impl Drop for Tmpfs {
     fn drop(&mut self) {
         // Unmount so that the parent directory can be removed. The node may still be running, hence
         // `--lazy`.

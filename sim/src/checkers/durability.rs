@@ -1,4 +1,4 @@
-//! Checker: a node's signed messages are durable before they are sent.
+//! The `medium` checker: a node's signed messages are durable before they are sent.
 //!
 //! Checked at the moment of sending, against the bytes that would survive the worst crash. The
 //! signature of a vote, proposal or list must be in its epoch's agreement log; the number of a
@@ -15,7 +15,7 @@ use super::wire;
 
 /// Checks one process's outgoing messages against the durable contents of its disk.
 #[derive(Debug)]
-pub(crate) struct Medium {
+pub(crate) struct Durability {
     disk: FaultyDisk,
     home: PathBuf,
     me: Option<[u8; 32]>,
@@ -29,18 +29,18 @@ pub(crate) struct Medium {
 const SLOTS: [usize; 2] = [0, 4_096];
 const SLOT_BYTES: usize = 154;
 
-impl Medium {
+impl Durability {
     pub(crate) fn new(disk: FaultyDisk, home: PathBuf, me: Option<[u8; 32]>) -> Self {
         Self { disk, home, me, reserved: 0, found: HashSet::default() }
     }
 
     /// Decodes and checks an outgoing agreement message.
-    pub(crate) fn vote_leaves(&mut self, bytes: &[u8]) -> Option<String> {
-        self.message_leaves(&proto::AgreementMessage::decode(bytes).ok()?)
+    pub(crate) fn check_encoded_message(&mut self, bytes: &[u8]) -> Option<String> {
+        self.check_message(&proto::AgreementMessage::decode(bytes).ok()?)
     }
 
     /// Returns a violation if an outgoing agreement message of this node is not yet durable.
-    pub(crate) fn message_leaves(&mut self, message: &proto::AgreementMessage) -> Option<String> {
+    pub(crate) fn check_message(&mut self, message: &proto::AgreementMessage) -> Option<String> {
         let (what, epoch, signer, signature) = match message.message.as_ref()? {
             Message::Vote(vote) => {
                 ("a vote", vote.body.as_ref()?.epoch, wire::key(&vote.signer), &vote.signature)
@@ -58,12 +58,13 @@ impl Medium {
         if self.me != Some(signer) || self.found.contains(signature) {
             return None;
         }
-        let held = self.disk.look_at_durable(&self.log(epoch), |log| contains(log, signature))
-            == Some(true);
-        if held {
+        let is_durable =
+            self.disk.look_at_durable(&self.log(epoch), |log| contains(log, signature))
+                == Some(true);
+        if is_durable {
             self.found.insert(signature.clone());
         }
-        (!held && !self.is_certified(epoch))
+        (!is_durable && !self.is_certified(epoch))
             .then(|| format!("{what} of epoch {epoch} left before its record was durable"))
     }
 
@@ -78,12 +79,12 @@ impl Medium {
     }
 
     /// Decodes and checks an outgoing item.
-    pub(crate) fn encoded_item_leaves(&mut self, bytes: &[u8]) -> Option<String> {
-        self.item_leaves(&proto::Item::decode(bytes).ok()?)
+    pub(crate) fn check_encoded_item(&mut self, bytes: &[u8]) -> Option<String> {
+        self.check_item(&proto::Item::decode(bytes).ok()?)
     }
 
     /// Returns a violation if the sequence number of an outgoing item is not yet durably reserved.
-    pub(crate) fn item_leaves(&mut self, item: &proto::Item) -> Option<String> {
+    pub(crate) fn check_item(&mut self, item: &proto::Item) -> Option<String> {
         let (signer, seq) = numbered(item)?;
         if self.me.is_none_or(|me| me.as_slice() != signer) || seq < self.reserved {
             return None;
@@ -101,12 +102,12 @@ impl Medium {
 pub(crate) fn numbered(item: &proto::Item) -> Option<(Vec<u8>, u64)> {
     let body = item.body.as_slice();
     Some(match item.kind {
-        1 => proto::Weights::decode(body).ok().map(|one| (one.signer, one.seq))?,
-        2 => proto::WeightCommit::decode(body).ok().map(|one| (one.signer, one.seq))?,
-        3 => proto::WeightReveal::decode(body).ok().map(|one| (one.signer, one.seq))?,
-        16 => proto::TaskBatch::decode(body).ok().map(|one| (one.signer, one.seq))?,
-        17 => proto::OutputCommit::decode(body).ok().map(|one| (one.signer, one.seq))?,
-        18 => proto::OutputBatch::decode(body).ok().map(|one| (one.signer, one.seq))?,
+        1 => proto::Weights::decode(body).ok().map(|body| (body.signer, body.seq))?,
+        2 => proto::WeightCommit::decode(body).ok().map(|body| (body.signer, body.seq))?,
+        3 => proto::WeightReveal::decode(body).ok().map(|body| (body.signer, body.seq))?,
+        16 => proto::TaskBatch::decode(body).ok().map(|body| (body.signer, body.seq))?,
+        17 => proto::OutputCommit::decode(body).ok().map(|body| (body.signer, body.seq))?,
+        18 => proto::OutputBatch::decode(body).ok().map(|body| (body.signer, body.seq))?,
         _ => return None,
     })
 }

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use ganglion::api::types::Status;
 
 use super::damage::{Damage, Kind};
-use super::{End, log_since, recover, start, until_epoch};
+use super::{Outcome, log_since, recover, start, until_epoch};
 use crate::cluster::{Cluster, pause};
 use crate::history::History;
 use crate::report::Report;
@@ -20,7 +20,7 @@ const LIMIT: Duration = Duration::from_secs(60);
 const SETTINGS_LIMIT: Duration = Duration::from_secs(10);
 
 /// The running node that is repeatedly damaged, and the subnet's certified history.
-pub(super) struct Living {
+pub(super) struct LiveNode {
     at: usize,
     pub(super) home: PathBuf,
     history: History,
@@ -30,20 +30,20 @@ pub(super) struct Living {
 
 /// The result of starting the node.
 enum Started {
-    Answers,
+    Responds,
     /// The process exited with this status.
-    Ended(String),
-    Silent,
+    Exited(String),
+    TimedOut,
 }
 
-impl Living {
+impl LiveNode {
     pub(super) fn new(at: usize, home: PathBuf) -> Self {
         Self { at, home, history: History::default(), refusals: BTreeMap::new() }
     }
 
     /// Records the latest epochs and kills the node.
     pub(super) fn stop(&mut self, cluster: &mut Cluster) -> anyhow::Result<()> {
-        self.history.look(cluster);
+        self.history.poll(cluster);
         cluster.kill(self.at)
     }
 
@@ -54,13 +54,13 @@ impl Living {
         cluster: &mut Cluster,
         damage: &Damage,
         older: &Path,
-    ) -> anyhow::Result<Result<End, String>> {
+    ) -> anyhow::Result<Result<Outcome, String>> {
         self.stop(cluster)?;
         let path = self.home.join(&damage.file);
         let before = fs::read(&path)?;
-        damage.inflict(&self.home, older)?;
+        damage.apply(&self.home, older)?;
         let mut end = self.start(cluster, damage)?;
-        if end == Ok(End::Unharmed) && damage.file.starts_with("results") {
+        if end == Ok(Outcome::Unharmed) && damage.file.starts_with("results") {
             end = self.verify_results(cluster, damage)?;
         }
         if end.is_err() {
@@ -92,30 +92,30 @@ impl Living {
         &mut self,
         cluster: &mut Cluster,
         damage: &Damage,
-    ) -> anyhow::Result<Result<End, String>> {
+    ) -> anyhow::Result<Result<Outcome, String>> {
         let log = self.home.join("log");
         let written = fs::metadata(&log).map_or(0, |meta| meta.len());
         start(cluster, self.at)?;
         let limit = if damage.hits_settings() { SETTINGS_LIMIT } else { LIMIT };
         let started = self.await_start(cluster, limit)?;
-        let said = log_since(&log, written);
-        if said.contains("panicked at") {
-            return Ok(Err(format!("it panicked: {said}")));
+        let output = log_since(&log, written);
+        if output.contains("panicked at") {
+            return Ok(Err(format!("it panicked: {output}")));
         }
         match started {
-            Started::Answers => self.running(cluster, damage, &said).map(Ok),
-            Started::Silent if damage.hits_settings() => Ok(Ok(End::OtherSettings)),
-            Started::Silent => Ok(Err(format!("it neither answers nor ends: {said}"))),
-            Started::Ended(how) => {
+            Started::Responds => self.running(cluster, damage, &output).map(Ok),
+            Started::TimedOut if damage.hits_settings() => Ok(Ok(Outcome::OtherSettings)),
+            Started::TimedOut => Ok(Err(format!("it neither answers nor ends: {output}"))),
+            Started::Exited(how) => {
                 let coded = (1..=4).any(|code| how == format!("exit code {code}"));
-                if !coded || !said.contains("  help: ") {
-                    return Ok(Err(format!("it ended without a cure, {how}: {said}")));
+                if !coded || !output.contains("  help: ") {
+                    return Ok(Err(format!("it ended without a cure, {how}: {output}")));
                 }
                 *self.refusals.entry(how).or_default() += 1;
                 if damage.hits_settings() {
-                    Ok(Ok(End::Refused))
+                    Ok(Ok(Outcome::Refused))
                 } else {
-                    self.mend(cluster, damage)
+                    self.repair(cluster, damage)
                 }
             }
         }
@@ -127,54 +127,54 @@ impl Living {
         &mut self,
         cluster: &mut Cluster,
         damage: &Damage,
-    ) -> anyhow::Result<Result<End, String>> {
+    ) -> anyhow::Result<Result<Outcome, String>> {
         let read = self.history.read_payouts(cluster, self.at);
         cluster.kill(self.at)?;
         let verified =
             specimen::command(&cluster.binary, &["db", "verify"], &self.home)?.output()?;
         if !verified.status.success() {
-            return Ok(self.mend(cluster, damage)?.map(|_| End::SaidWhenRead));
+            return Ok(self.repair(cluster, damage)?.map(|_| Outcome::ReportedOnRead));
         }
         start(cluster, self.at)?;
         Ok(read
-            .map(|()| End::Unharmed)
+            .map(|()| Outcome::Unharmed)
             .map_err(|error| format!("`db verify` passes, but {error:#}")))
     }
 
     /// Runs `ganglion recover` and restarts the node.
-    fn mend(
+    fn repair(
         &mut self,
         cluster: &mut Cluster,
         damage: &Damage,
-    ) -> anyhow::Result<Result<End, String>> {
+    ) -> anyhow::Result<Result<Outcome, String>> {
         cluster.kill(self.at)?;
-        let told = recover(&cluster.binary, &self.home)?;
+        let message = recover(&cluster.binary, &self.home)?;
         if !damage.file.starts_with("results") {
-            self.history.was_mended(self.at);
+            self.history.mark_repaired(self.at);
         }
         start(cluster, self.at)?;
         match self.await_start(cluster, LIMIT)? {
-            Started::Answers => {}
-            Started::Ended(how) => {
-                return Ok(Err(format!("the cure did not help, {how}: {told}")));
+            Started::Responds => {}
+            Started::Exited(how) => {
+                return Ok(Err(format!("the cure did not help, {how}: {message}")));
             }
-            Started::Silent => return Ok(Err(format!("silent after the cure: {told}"))),
+            Started::TimedOut => return Ok(Err(format!("silent after the cure: {message}"))),
         }
-        let lost = told.contains("from peers");
-        Ok(Ok(if lost { End::FromPeers } else { End::Refused }))
+        let lost = message.contains("from peers");
+        Ok(Ok(if lost { Outcome::FromPeers } else { Outcome::Refused }))
     }
 
-    fn running(&self, cluster: &Cluster, damage: &Damage, said: &str) -> anyhow::Result<End> {
+    fn running(&self, cluster: &Cluster, damage: &Damage, output: &str) -> anyhow::Result<Outcome> {
         let status: Option<Status> = cluster.client(self.at)?.get("/v1/status").ok();
         let mute = status.is_some_and(|status| !status.signing);
-        Ok(if said.contains("rebuilding from the certificate log") {
-            End::FromLog
+        Ok(if output.contains("rebuilding from the certificate log") {
+            Outcome::FromLog
         } else if damage.hits_settings() {
-            End::OtherSettings
+            Outcome::OtherSettings
         } else if mute && damage.hits_signing() {
-            End::Mute
+            Outcome::Mute
         } else {
-            End::Unharmed
+            Outcome::Unharmed
         })
     }
 
@@ -182,14 +182,14 @@ impl Living {
         let client = cluster.client(self.at)?;
         let began = Instant::now();
         loop {
-            if let Some(how) = cluster.ended(self.at) {
-                return Ok(Started::Ended(how));
+            if let Some(how) = cluster.exit_status(self.at) {
+                return Ok(Started::Exited(how));
             }
             if client.get::<Status>("/v1/status").is_ok() {
-                return Ok(Started::Answers);
+                return Ok(Started::Responds);
             }
             if began.elapsed() > limit {
-                return Ok(Started::Silent);
+                return Ok(Started::TimedOut);
             }
             pause(Duration::from_millis(50));
         }
@@ -201,12 +201,12 @@ impl Living {
         cluster: &mut Cluster,
         report: &mut Report,
     ) -> anyhow::Result<History> {
-        if cluster.ended(self.at).is_some() {
+        if cluster.exit_status(self.at).is_some() {
             cluster.kill(self.at)?;
             start(cluster, self.at)?;
         }
         cluster.wait_ready(self.at, Duration::from_secs(120))?;
-        self.history.look(cluster);
+        self.history.poll(cluster);
         self.history.audit_all(cluster);
         report
             .figure("epochs with payout proofs compared", self.history.audit_all_payouts(cluster));

@@ -14,7 +14,7 @@ use std::path::Path;
 use anyhow::{Context as _, bail};
 
 use super::trace::Call;
-use crate::chance::Chance;
+use crate::random::Random;
 
 const SECTOR: u64 = 512;
 
@@ -33,21 +33,21 @@ struct File {
 
 /// The target of a directory entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Behind {
-    /// Index in [`Drive::directories`].
+enum Inode {
+    /// Index in [`DiskModel::directories`].
     Directory(usize),
-    /// Index in [`Drive::files`].
+    /// Index in [`DiskModel::files`].
     File(usize),
 }
 
 /// An atomic change to the entries of one directory.
 #[derive(Clone, Debug)]
-struct Naming {
-    gone: Option<OsString>,
-    new: Option<(OsString, Behind)>,
+struct EntryChange {
+    removed: Option<OsString>,
+    new: Option<(OsString, Inode)>,
 }
 
-type Names = BTreeMap<OsString, Behind>;
+type Names = BTreeMap<OsString, Inode>;
 
 /// A directory keeps its entries, and its unsynced changes, when it is renamed.
 #[derive(Clone, Debug, Default)]
@@ -55,16 +55,16 @@ struct Directory {
     /// The entries that a running process sees, including unsynced ones.
     names: Names,
     durable: Names,
-    pending: Vec<Naming>,
+    pending: Vec<EntryChange>,
 }
 
 /// A model of a disk under power loss. Paths are relative to the directory that was traced.
 #[derive(Clone, Debug)]
-pub(crate) struct Drive {
+pub(crate) struct DiskModel {
     files: Vec<File>,
     /// All directories. Index 0 is the traced directory.
     directories: Vec<Directory>,
-    inodes: BTreeMap<u64, Behind>,
+    inodes: BTreeMap<u64, Inode>,
 }
 
 /// How much of the unsynced data survives.
@@ -75,32 +75,32 @@ pub(crate) enum Unsynced {
     Some,
 }
 
-impl Default for Drive {
+impl Default for DiskModel {
     fn default() -> Self {
         Self { files: Vec::new(), directories: vec![Directory::default()], inodes: BTreeMap::new() }
     }
 }
 
-impl Drive {
+impl DiskModel {
     /// Loads a real directory, treating all its contents as durable.
     pub(crate) fn of(dir: &Path) -> anyhow::Result<Self> {
-        let mut drive = Self::default();
-        drive.take(dir, 0)?;
-        Ok(drive)
+        let mut disk = Self::default();
+        disk.take(dir, 0)?;
+        Ok(disk)
     }
 
     fn take(&mut self, path: &Path, dir: usize) -> anyhow::Result<()> {
         for entry in fs::read_dir(path)? {
             let entry = entry?;
-            let behind = if entry.file_type()?.is_dir() {
+            let node = if entry.file_type()?.is_dir() {
                 let below = self.new_directory();
                 self.take(&entry.path(), below)?;
-                Behind::Directory(below)
+                Inode::Directory(below)
             } else {
                 self.new_file(fs::read(entry.path())?)
             };
-            self.directories[dir].names.insert(entry.file_name(), behind);
-            self.directories[dir].durable.insert(entry.file_name(), behind);
+            self.directories[dir].names.insert(entry.file_name(), node);
+            self.directories[dir].durable.insert(entry.file_name(), node);
         }
         Ok(())
     }
@@ -110,21 +110,21 @@ impl Drive {
         self.directories.len() - 1
     }
 
-    fn new_file(&mut self, durable: Vec<u8>) -> Behind {
+    fn new_file(&mut self, durable: Vec<u8>) -> Inode {
         self.files.push(File { durable, pending: Vec::new() });
-        Behind::File(self.files.len() - 1)
+        Inode::File(self.files.len() - 1)
     }
 
     /// Applies a recorded system call to the model.
     pub(crate) fn apply(&mut self, call: &Call) -> anyhow::Result<()> {
         match call {
-            Call::Open { path, inode, created, cut, .. } => {
+            Call::Open { path, inode, created, truncated, .. } => {
                 if *created {
                     let file = self.new_file(Vec::new());
                     self.name(path, Some(file))?;
                 }
                 self.inodes.insert(*inode, self.find(path)?);
-                if *cut { self.change(*inode, Change::Truncate(0)) } else { Ok(()) }
+                if *truncated { self.change(*inode, Change::Truncate(0)) } else { Ok(()) }
             }
             Call::Write { inode, at, bytes } => {
                 self.change(*inode, Change::Write { at: *at, bytes: bytes.clone() })
@@ -135,16 +135,16 @@ impl Drive {
             Call::Unlink { path } | Call::RemoveDir { path } => self.name(path, None),
             Call::MakeDir { path } => {
                 let dir = self.new_directory();
-                self.name(path, Some(Behind::Directory(dir)))
+                self.name(path, Some(Inode::Directory(dir)))
             }
         }
     }
 
     /// Resolves a path as the running process does.
-    fn find(&self, path: &Path) -> anyhow::Result<Behind> {
-        let found = path.iter().try_fold(Behind::Directory(0), |behind, name| match behind {
-            Behind::Directory(dir) => self.directories[dir].names.get(name).copied(),
-            Behind::File(_) => None,
+    fn find(&self, path: &Path) -> anyhow::Result<Inode> {
+        let found = path.iter().try_fold(Inode::Directory(0), |node, name| match node {
+            Inode::Directory(dir) => self.directories[dir].names.get(name).copied(),
+            Inode::File(_) => None,
         });
         found.with_context(|| format!("{path:?} does not exist in the model"))
     }
@@ -154,33 +154,34 @@ impl Drive {
         let (parent, name) =
             path.parent().zip(path.file_name()).context("a path without a name")?;
         match self.find(parent)? {
-            Behind::Directory(dir) => Ok((dir, name.into())),
-            Behind::File(_) => bail!("{parent:?} is not a directory"),
+            Inode::Directory(dir) => Ok((dir, name.into())),
+            Inode::File(_) => bail!("{parent:?} is not a directory"),
         }
     }
 
-    /// Creates a directory entry, or removes it if `behind` is `None`.
-    fn name(&mut self, path: &Path, behind: Option<Behind>) -> anyhow::Result<()> {
+    /// Creates a directory entry, or removes it if `node` is `None`.
+    fn name(&mut self, path: &Path, node: Option<Inode>) -> anyhow::Result<()> {
         let (dir, name) = self.entry(path)?;
-        let new = behind.map(|behind| (name.clone(), behind));
-        self.directories[dir].change(Naming { gone: Some(name), new });
+        let new = node.map(|node| (name.clone(), node));
+        self.directories[dir].change(EntryChange { removed: Some(name), new });
         Ok(())
     }
 
     fn rename(&mut self, from: &Path, to: &Path) -> anyhow::Result<()> {
-        let behind = self.find(from)?;
-        let ((source, gone), (target, name)) = (self.entry(from)?, self.entry(to)?);
+        let node = self.find(from)?;
+        let ((source, removed), (target, name)) = (self.entry(from)?, self.entry(to)?);
         if source != target {
             // Each directory is synced separately, so both names may survive, or neither.
             self.name(from, None)?;
-            return self.name(to, Some(behind));
+            return self.name(to, Some(node));
         }
-        self.directories[target].change(Naming { gone: Some(gone), new: Some((name, behind)) });
+        self.directories[target]
+            .change(EntryChange { removed: Some(removed), new: Some((name, node)) });
         Ok(())
     }
 
     fn change(&mut self, inode: u64, change: Change) -> anyhow::Result<()> {
-        let Some(Behind::File(file)) = self.inodes.get(&inode) else {
+        let Some(Inode::File(file)) = self.inodes.get(&inode) else {
             bail!("a write to a file that was not opened");
         };
         self.files[*file].pending.push(change);
@@ -189,15 +190,15 @@ impl Drive {
 
     fn sync(&mut self, inode: u64) -> anyhow::Result<()> {
         match *self.inodes.get(&inode).context("a sync of a file that was not opened")? {
-            Behind::Directory(dir) => {
+            Inode::Directory(dir) => {
                 let dir = &mut self.directories[dir];
                 dir.durable.clone_from(&dir.names);
                 dir.pending.clear();
             }
-            Behind::File(file) => {
+            Inode::File(file) => {
                 let file = &mut self.files[file];
                 for change in std::mem::take(&mut file.pending) {
-                    change.carry_out(&mut file.durable)?;
+                    change.apply_to(&mut file.durable)?;
                 }
             }
         }
@@ -207,28 +208,31 @@ impl Drive {
     /// Returns the durable contents of a file in the traced directory, if its entry is durable too.
     pub(crate) fn durable(&self, name: &Path) -> Option<&[u8]> {
         match self.directories[0].durable.get(name.as_os_str())? {
-            Behind::File(file) => Some(&self.files[*file].durable),
-            Behind::Directory(_) => None,
+            Inode::File(file) => Some(&self.files[*file].durable),
+            Inode::Directory(_) => None,
         }
     }
 
     /// Writes the state after a power loss to the new directory `to`, omitting the names in `skip`.
-    pub(crate) fn leave(
+    pub(crate) fn write_survivors(
         &self,
         to: &Path,
         unsynced: Unsynced,
         skip: &[&str],
-        chance: &mut Chance,
+        random: &mut Random,
     ) -> anyhow::Result<()> {
         let mut waiting = vec![(0, to.to_owned())];
         while let Some((dir, path)) = waiting.pop() {
             fs::create_dir_all(&path)?;
-            for (name, behind) in self.directories[dir].left(unsynced, chance) {
-                match behind {
+            for (name, node) in self.directories[dir].surviving(unsynced, random) {
+                match node {
                     _ if dir == 0 && skip.iter().any(|skipped| name == *skipped) => {}
-                    Behind::Directory(below) => waiting.push((below, path.join(name))),
-                    Behind::File(file) => {
-                        write_private(&path.join(name), &self.files[file].left(unsynced, chance)?)?;
+                    Inode::Directory(below) => waiting.push((below, path.join(name))),
+                    Inode::File(file) => {
+                        write_private(
+                            &path.join(name),
+                            &self.files[file].surviving(unsynced, random)?,
+                        )?;
                     }
                 }
             }
@@ -238,19 +242,19 @@ impl Drive {
 }
 
 impl Directory {
-    fn change(&mut self, naming: Naming) {
-        naming.clone().carry_out(&mut self.names);
-        self.pending.push(naming);
+    fn change(&mut self, change: EntryChange) {
+        change.clone().apply_to(&mut self.names);
+        self.pending.push(change);
     }
 
-    fn left(&self, unsynced: Unsynced, chance: &mut Chance) -> Names {
+    fn surviving(&self, unsynced: Unsynced, random: &mut Random) -> Names {
         let kept = match unsynced {
             Unsynced::Nothing => 0,
             Unsynced::All => self.pending.len(),
-            Unsynced::Some => chance.index(self.pending.len() + 1),
+            Unsynced::Some => random.index(self.pending.len() + 1),
         };
         let mut names = self.durable.clone();
-        self.pending.iter().take(kept).for_each(|naming| naming.clone().carry_out(&mut names));
+        self.pending.iter().take(kept).for_each(|change| change.clone().apply_to(&mut names));
         names
     }
 }
@@ -261,31 +265,31 @@ fn write_private(path: &Path, bytes: &[u8]) -> io::Result<()> {
     fs::File::options().write(true).create_new(true).mode(0o600).open(path)?.write_all(bytes)
 }
 
-impl Naming {
-    fn carry_out(self, names: &mut Names) {
-        if let Some(gone) = self.gone {
-            names.remove(&gone);
+impl EntryChange {
+    fn apply_to(self, names: &mut Names) {
+        if let Some(removed) = self.removed {
+            names.remove(&removed);
         }
         names.extend(self.new);
     }
 }
 
 impl File {
-    fn left(&self, unsynced: Unsynced, chance: &mut Chance) -> anyhow::Result<Vec<u8>> {
+    fn surviving(&self, unsynced: Unsynced, random: &mut Random) -> anyhow::Result<Vec<u8>> {
         let mut bytes = self.durable.clone();
         // In half of the cases writes persist in order, so that only a suffix is lost.
-        let kept = (chance.below(2) == 0).then(|| chance.index(self.pending.len() + 1));
+        let kept = (random.below(2) == 0).then(|| random.index(self.pending.len() + 1));
         for (number, change) in self.pending.iter().enumerate() {
-            let there = match unsynced {
+            let survives = match unsynced {
                 Unsynced::Nothing => false,
                 Unsynced::All => true,
-                Unsynced::Some => kept.map_or_else(|| chance.below(2) == 0, |kept| number < kept),
+                Unsynced::Some => kept.map_or_else(|| random.below(2) == 0, |kept| number < kept),
             };
             let last = unsynced == Unsynced::Some && Some(number) == kept;
-            if there && (unsynced == Unsynced::All || chance.below(4) > 0) {
-                change.carry_out(&mut bytes)?;
-            } else if there || last {
-                change.tear(&mut bytes, chance)?;
+            if survives && (unsynced == Unsynced::All || random.below(4) > 0) {
+                change.apply_to(&mut bytes)?;
+            } else if survives || last {
+                change.tear(&mut bytes, random)?;
             }
         }
         Ok(bytes)
@@ -293,7 +297,7 @@ impl File {
 }
 
 impl Change {
-    fn carry_out(&self, file: &mut Vec<u8>) -> io::Result<()> {
+    fn apply_to(&self, file: &mut Vec<u8>) -> io::Result<()> {
         match self {
             Self::Truncate(length) => file.resize(length_of(*length)?, 0),
             Self::Write { at, bytes } => {
@@ -308,20 +312,20 @@ impl Change {
     }
 
     /// Applies a random subset of a write's sectors. The file may grow even if the data is lost.
-    fn tear(&self, file: &mut Vec<u8>, chance: &mut Chance) -> io::Result<()> {
-        let Self::Write { at, bytes } = self else { return self.carry_out(file) };
+    fn tear(&self, file: &mut Vec<u8>, random: &mut Random) -> io::Result<()> {
+        let Self::Write { at, bytes } = self else { return self.apply_to(file) };
         let mut done = 0;
         while done < bytes.len() {
-            let place = at + done as u64;
-            let next = length_of(SECTOR - place % SECTOR)?.min(bytes.len() - done);
-            if chance.below(2) == 0 {
-                let part = Self::Write { at: place, bytes: bytes[done..done + next].to_vec() };
-                part.carry_out(file)?;
+            let offset = at + done as u64;
+            let next = length_of(SECTOR - offset % SECTOR)?.min(bytes.len() - done);
+            if random.below(2) == 0 {
+                let part = Self::Write { at: offset, bytes: bytes[done..done + next].to_vec() };
+                part.apply_to(file)?;
             }
             done += next;
         }
         let end = length_of(*at)? + bytes.len();
-        if file.len() < end && chance.below(2) == 0 {
+        if file.len() < end && random.below(2) == 0 {
             file.resize(end, 0);
         }
         Ok(())
@@ -340,16 +344,17 @@ mod tests {
     use super::*;
 
     fn open(name: &str, inode: u64, created: bool) -> Call {
-        Call::Open { path: name.into(), inode, created, cut: false }
+        Call::Open { path: name.into(), inode, created, truncated: false }
     }
 
     fn write(inode: u64, at: u64, bytes: &[u8]) -> Call {
         Call::Write { inode, at, bytes: bytes.to_vec() }
     }
 
-    fn left(drive: &Drive, unsynced: Unsynced, seed: u64) -> BTreeMap<String, Vec<u8>> {
+    fn surviving(disk: &DiskModel, unsynced: Unsynced, seed: u64) -> BTreeMap<String, Vec<u8>> {
         let home = tempfile::tempdir().unwrap();
-        drive.leave(&home.path().join("d"), unsynced, &[], &mut Chance::new(seed)).unwrap();
+        disk.write_survivors(&home.path().join("d"), unsynced, &[], &mut Random::new(seed))
+            .unwrap();
         let entries = fs::read_dir(home.path().join("d")).unwrap().map(|entry| entry.unwrap());
         entries
             .map(|entry| {
@@ -361,8 +366,8 @@ mod tests {
     }
 
     #[test]
-    fn only_what_was_synced_is_sure_to_be_there() {
-        let mut drive = Drive::default();
+    fn only_synced_data_is_sure_to_survive() {
+        let mut disk = DiskModel::default();
         let calls = [
             open("", 1, false),
             open("a", 2, true),
@@ -370,22 +375,25 @@ mod tests {
             Call::Sync { inode: 2 },
             write(2, 600, &[2; 1_000]),
         ];
-        calls.iter().for_each(|call| drive.apply(call).unwrap());
-        assert!(left(&drive, Unsynced::Nothing, 1).is_empty(), "the name was not synced");
-        drive.apply(&Call::Sync { inode: 1 }).unwrap();
-        assert_eq!(left(&drive, Unsynced::Nothing, 1)["a"], [1; 600]);
-        assert_eq!(left(&drive, Unsynced::All, 1)["a"], [&[1; 600][..], &[2; 1_000]].concat());
+        calls.iter().for_each(|call| disk.apply(call).unwrap());
+        assert!(surviving(&disk, Unsynced::Nothing, 1).is_empty(), "the name was not synced");
+        disk.apply(&Call::Sync { inode: 1 }).unwrap();
+        assert_eq!(surviving(&disk, Unsynced::Nothing, 1)["a"], [1; 600]);
+        assert_eq!(surviving(&disk, Unsynced::All, 1)["a"], [&[1; 600][..], &[2; 1_000]].concat());
         let some: BTreeSet<Vec<u8>> =
-            (0..200).map(|seed| left(&drive, Unsynced::Some, seed)["a"].clone()).collect();
-        assert!(some.iter().all(|one| one.starts_with(&[1; 600]) && one.len() <= 1_600));
-        let torn =
-            |one: &&Vec<u8>| one.len() == 1_600 && one[600..].contains(&0) && one.contains(&2);
-        assert!(some.len() > 4 && some.iter().any(|one| torn(&one)), "{}", some.len());
+            (0..200).map(|seed| surviving(&disk, Unsynced::Some, seed)["a"].clone()).collect();
+        assert!(
+            some.iter().all(|content| content.starts_with(&[1; 600]) && content.len() <= 1_600)
+        );
+        let torn = |content: &&Vec<u8>| {
+            content.len() == 1_600 && content[600..].contains(&0) && content.contains(&2)
+        };
+        assert!(some.len() > 4 && some.iter().any(|content| torn(&content)), "{}", some.len());
     }
 
     #[test]
     fn a_rename_leaves_the_old_file_or_the_new_one() {
-        let mut drive = Drive::default();
+        let mut disk = DiskModel::default();
         let calls = [
             open("", 1, false),
             open("a", 2, true),
@@ -397,28 +405,28 @@ mod tests {
             Call::Sync { inode: 3 },
             Call::Rename { from: "a.new".into(), to: "a".into() },
         ];
-        calls.iter().for_each(|call| drive.apply(call).unwrap());
+        calls.iter().for_each(|call| disk.apply(call).unwrap());
         let seen: BTreeSet<Vec<u8>> =
-            (0..100).map(|seed| left(&drive, Unsynced::Some, seed)["a"].clone()).collect();
+            (0..100).map(|seed| surviving(&disk, Unsynced::Some, seed)["a"].clone()).collect();
         assert_eq!(seen, [b"new".to_vec(), b"old".to_vec()].into());
     }
 
     /// Returns the possible contents of `state/db` and `state.old/db` after a power loss.
-    fn databases(drive: &Drive) -> BTreeSet<[Option<String>; 2]> {
-        let one = |seed| {
+    fn databases(disk: &DiskModel) -> BTreeSet<[Option<String>; 2]> {
+        let outcome = |seed| {
             let home = tempfile::tempdir().unwrap();
-            drive.leave(home.path(), Unsynced::Some, &[], &mut Chance::new(seed)).unwrap();
+            disk.write_survivors(home.path(), Unsynced::Some, &[], &mut Random::new(seed)).unwrap();
             ["state/db", "state.old/db"].map(|name| fs::read_to_string(home.path().join(name)).ok())
         };
-        (0..100).map(one).collect()
+        (0..100).map(outcome).collect()
     }
 
     #[test]
     fn a_directory_is_renamed_with_its_files_and_emptied_independently() {
-        let mut drive = Drive::default();
+        let mut disk = DiskModel::default();
         let mut apply = |calls: &[Call]| {
-            calls.iter().for_each(|call| drive.apply(call).unwrap());
-            databases(&drive)
+            calls.iter().for_each(|call| disk.apply(call).unwrap());
+            databases(&disk)
         };
         for (name, inode, content) in [("state", 2, "old"), ("state.next", 4, "new")] {
             apply(&[
@@ -446,7 +454,7 @@ mod tests {
 
     #[test]
     fn an_unsynced_truncation_may_be_undone() {
-        let mut drive = Drive::default();
+        let mut disk = DiskModel::default();
         let calls = [
             open("", 1, false),
             open("a", 2, true),
@@ -456,9 +464,9 @@ mod tests {
             Call::Truncate { inode: 2, length: 4 },
             write(2, 4, b"!"),
         ];
-        calls.iter().for_each(|call| drive.apply(call).unwrap());
+        calls.iter().for_each(|call| disk.apply(call).unwrap());
         let seen: BTreeSet<Vec<u8>> =
-            (0..200).map(|seed| left(&drive, Unsynced::Some, seed)["a"].clone()).collect();
+            (0..200).map(|seed| surviving(&disk, Unsynced::Some, seed)["a"].clone()).collect();
         for content in ["kept, torn", "kept", "kept!", "kept! torn"] {
             assert!(seen.contains(content.as_bytes()), "{content}");
         }

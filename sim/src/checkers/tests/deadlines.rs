@@ -9,12 +9,12 @@ use super::{checkers, key, vote};
 use crate::host::Committed;
 
 /// Returns an epoch with these items and default values otherwise.
-fn holding(epoch: u64, items: Vec<Vec<u8>>) -> Committed {
+fn epoch_with(epoch: u64, items: Vec<Vec<u8>>) -> Committed {
     Committed { epoch, items, ..Committed::default() }
 }
 
 #[test]
-fn a_commit_that_its_honest_signer_never_opens_is_found() {
+fn detects_unrevealed_commit_of_honest_validator() {
     let item = |kind, body| proto::Item { kind, body, ..Default::default() }.encode_to_vec();
     let commit = |signer: u8| {
         let signer = key(signer).to_vec();
@@ -24,32 +24,32 @@ fn a_commit_that_its_honest_signer_never_opens_is_found() {
     let reveal = proto::WeightReveal { committer, epoch: 3, ..Default::default() };
     let reveal = item(3, reveal.encode_to_vec());
     // Without a parameters row `reveal_grace` is 0, so the reveal must be in cut 4.
-    let facts = |signer: u8, fair: bool, shown: Vec<Vec<u8>>| {
+    let facts = |signer: u8, fair: bool, reveals: Vec<Vec<u8>>| {
         let Checkers { honest, ledger, .. } = checkers();
         let mut opening = Opening::default();
         for epoch in 1..=2 {
-            assert!(opening.committed(&holding(epoch, vec![]), &honest, &ledger).is_empty());
+            assert!(opening.committed(&epoch_with(epoch, vec![]), &honest, &ledger).is_empty());
         }
         if fair {
-            opening.fair();
+            opening.mark_fault_free();
         }
-        assert_eq!(opening.under_way(), None);
+        assert_eq!(opening.uncertified_commit(), None);
         opening.item(&commit(signer));
-        assert_eq!(opening.under_way(), Some((3, key(signer))));
-        let first = opening.committed(&holding(3, vec![commit(signer)]), &honest, &ledger);
-        assert_eq!((first, opening.under_way()), (vec![], None));
-        opening.committed(&holding(4, shown), &honest, &ledger)
+        assert_eq!(opening.uncertified_commit(), Some((3, key(signer))));
+        let first = opening.committed(&epoch_with(3, vec![commit(signer)]), &honest, &ledger);
+        assert_eq!((first, opening.uncertified_commit()), (vec![], None));
+        opening.committed(&epoch_with(4, reveals), &honest, &ledger)
     };
     assert!(facts(1, true, vec![])[0].contains("never opened its commit of epoch 3"));
-    for (signer, fair, shown) in
+    for (signer, fair, reveals) in
         [(1, true, vec![reveal]), (1, false, vec![]), (4, true, vec![]), (9, true, vec![])]
     {
-        assert_eq!(facts(signer, fair, shown), Vec::<String>::new(), "{signer} {fair}");
+        assert_eq!(facts(signer, fair, reveals), Vec::<String>::new(), "{signer} {fair}");
     }
 }
 
 #[test]
-fn who_keeps_its_seat_after_two_votes_that_two_have_heard_is_found() {
+fn detects_witnessed_equivocator_that_keeps_its_seat() {
     let after = |cuts: &[&[u8]], nodes: usize| {
         let mut checkers = checkers();
         for cut in cuts {
@@ -75,7 +75,7 @@ fn who_keeps_its_seat_after_two_votes_that_two_have_heard_is_found() {
 
 /// Nodes drop votes for rounds far ahead unread, so they cannot produce evidence of them.
 #[test]
-fn two_votes_count_as_heard_up_to_ten_rounds_ahead_of_the_honest() {
+fn double_votes_count_up_to_ten_rounds_ahead() {
     for (reached, round, due) in [(0, 10, 4), (0, 11, 0), (1, 1000, 0), (20, 30, 4), (20, 31, 0)] {
         let mut checkers = checkers();
         checkers.message(&vote(1, 1, reached, &[]), true);
@@ -90,19 +90,19 @@ fn two_votes_count_as_heard_up_to_ten_rounds_ahead_of_the_honest() {
 }
 
 #[test]
-fn who_leaves_with_its_stake_after_two_votes_is_found() {
+fn detects_equivocator_that_leaves_unslashed() {
     let mut checkers = checkers();
     for cut in [&[2; 32][..], &[]] {
         let Message::Vote(vote) = vote(4, 1, 0, cut) else { unreachable!() };
         checkers.vote_arrives(0, &vote, 1);
         // Votes of a signer outside the committee are ignored.
-        let stranger = proto::Vote { signer: key(9).to_vec(), ..vote };
-        checkers.vote_arrives(0, &stranger, 1);
+        let non_member = proto::Vote { signer: key(9).to_vec(), ..vote };
+        checkers.vote_arrives(0, &non_member, 1);
     }
     let justice = &mut checkers.justice;
     let gone = Stakes::new();
     let kept = justice.late(4, &gone, |_| false);
-    assert!(matches!(&kept[..], [one] if one.contains("kept its stake")), "{kept:?}");
+    assert!(matches!(&kept[..], [violation] if violation.contains("kept its stake")), "{kept:?}");
     assert_eq!(justice.late(4, &gone, |_| true), Vec::<String>::new());
     assert_eq!((justice.punished, justice.late(4, &gone, |_| false)), (1, vec![]));
 }

@@ -4,6 +4,12 @@
 //! Byzantine nodes collude: all equivocators vote for the same two cuts, sending one to each half
 //! of the other nodes. This is the strongest attack on safety.
 
+mod amnesia;
+mod corrupt;
+pub(crate) mod input_filter;
+mod mistimed;
+mod proposals;
+
 use std::collections::{BTreeMap, VecDeque};
 
 use ed25519_dalek::SigningKey;
@@ -16,19 +22,18 @@ use ganglion_types::{
     WeightCommit, Weights, limits, sign,
 };
 
+use self::mistimed::Height;
 use crate::host::Committed;
 use crate::plan::{Begin, Trick};
 use crate::random::Random;
-use crate::spoil;
-use crate::untimely::Height;
 
 /// An outgoing message: the bit mask of its recipients, its channel and its bytes.
-pub(crate) type Send = (u64, Channel, Vec<u8>);
+pub(crate) type Outgoing = (u64, Channel, Vec<u8>);
 
 /// The number of received messages that are kept for later replay.
-const HEARD: usize = 64;
+const REPLAY_CAPACITY: usize = 64;
 /// The corruption mode that responds with a valid but old epoch.
-const OLD: u64 = 7;
+const STALE_EPOCH: u64 = 7;
 /// The recipient mask that selects every node.
 pub(crate) const ALL: u64 = u64::MAX;
 
@@ -37,13 +42,13 @@ const THIRDS: [u64; 3] = [0x9249_2492_4924_9249, 0x2492_4924_9249_2492, 0x4924_9
 
 /// State shared by all Byzantine nodes.
 #[derive(Debug, Default)]
-pub(crate) struct Brain {
+pub(crate) struct Collusion {
     /// The two conflicting cuts that were proposed in each round.
     pub(crate) pairs: BTreeMap<(Epoch, Round), (CutId, CutId)>,
     /// The mask of the nodes that receive the first of two conflicting messages.
     pub(crate) half: u64,
     /// Whether equivocators sometimes send both conflicting votes to every node.
-    pub(crate) careless: bool,
+    pub(crate) sends_both: bool,
 }
 
 /// The misbehaviour of one Byzantine node, applied to the output of its production code.
@@ -55,21 +60,21 @@ pub(crate) struct ByzantineNode {
     tricks: Vec<Trick>,
     begins: Begin,
     /// Whether the node has started to misbehave. Until then it follows the protocol.
-    pub(crate) lies: bool,
+    pub(crate) is_active: bool,
     /// The tricks that changed or added a message, each with whether it did so after the faults
     /// stopped.
     pub(crate) acted: BTreeMap<Trick, bool>,
-    calm: bool,
+    faults_stopped: bool,
     /// The honest validators' keys, used to name them in forgeries and to sign votes for another
     /// subnet.
     others: Vec<SigningKey>,
-    heard: VecDeque<(Channel, Vec<u8>)>,
+    received: VecDeque<(Channel, Vec<u8>)>,
     pub(crate) items: BTreeMap<ItemId, Item>,
     /// The signer, timestamp and epoch of each received inclusion list.
     pub(crate) lists: BTreeMap<ItemId, (Hotkey, u64, Epoch)>,
     /// The agreement messages received for the open epoch.
     pub(crate) height: Height,
-    friends: u64,
+    audience: u64,
     /// The first epoch that the node stored, and the number of the latest one.
     stored: Option<(EpochBundle, u64)>,
     /// The node's vote in each slot. Only [`Trick::Unlock`] uses it.
@@ -82,7 +87,7 @@ impl ByzantineNode {
         subnet: SubnetId,
         (tricks, begins): (Vec<Trick>, Begin),
         others: Vec<SigningKey>,
-        friends: u64,
+        audience: u64,
     ) -> Self {
         let me = sign::hotkey_of(&key);
         Self {
@@ -91,16 +96,16 @@ impl ByzantineNode {
             subnet,
             begins,
             // With `Flight`, wait for a new epoch, so that the role change precedes the offence.
-            lies: begins == Begin::After(0) && !tricks.contains(&Trick::Flight),
+            is_active: begins == Begin::After(0) && !tricks.contains(&Trick::Flight),
             acted: BTreeMap::new(),
-            calm: false,
+            faults_stopped: false,
             tricks,
             others,
-            heard: VecDeque::new(),
+            received: VecDeque::new(),
             items: BTreeMap::new(),
             lists: BTreeMap::new(),
             height: Height::default(),
-            friends,
+            audience,
             stored: None,
             voted: BTreeMap::new(),
         }
@@ -108,21 +113,21 @@ impl ByzantineNode {
 
     /// Returns whether the node has this trick and has started to misbehave.
     pub(crate) fn does(&self, trick: Trick) -> bool {
-        self.lies && self.is_meant(trick)
+        self.is_active && self.has_trick(trick)
     }
 
     /// Returns whether the node has this trick, even if it has not started to misbehave.
-    pub(crate) fn is_meant(&self, trick: Trick) -> bool {
+    pub(crate) fn has_trick(&self, trick: Trick) -> bool {
         self.tricks.contains(&trick)
     }
 
     /// Records that a trick changed or added a message.
-    pub(crate) fn acts(&mut self, trick: Trick) {
-        *self.acted.entry(trick).or_insert(false) |= self.calm;
+    pub(crate) fn record_trick(&mut self, trick: Trick) {
+        *self.acted.entry(trick).or_insert(false) |= self.faults_stopped;
     }
 
     /// Stores a received message for tricks that replay it or build on it.
-    pub(crate) fn hears(&mut self, channel: Channel, bytes: &[u8], random: &mut Random) {
+    pub(crate) fn on_message(&mut self, channel: Channel, bytes: &[u8], random: &mut Random) {
         if matches!(channel, Channel::Weights | Channel::Ops) {
             if let Ok(item) = Item::from_bytes(bytes, limits::ITEM_BYTES) {
                 self.items.insert(item.id(), item);
@@ -138,25 +143,25 @@ impl ByzantineNode {
         {
             self.lists.insert(item.id(), (list.signer, list.time, list.epoch));
         }
-        self.follow(channel, bytes);
+        self.record_agreement(channel, bytes);
         if self.does(Trick::Stale) && random.permille(200) {
-            if self.heard.len() >= HEARD {
-                self.heard.pop_front();
+            if self.received.len() >= REPLAY_CAPACITY {
+                self.received.pop_front();
             }
-            self.heard.push_back((channel, bytes.to_vec()));
+            self.received.push_back((channel, bytes.to_vec()));
         }
     }
 
     /// Records that the faults have stopped. The node misbehaves from the next epoch at the latest.
-    pub(crate) const fn is_calm(&mut self) {
-        self.calm = true;
+    pub(crate) const fn on_faults_stopped(&mut self) {
+        self.faults_stopped = true;
         self.begins = Begin::After(0);
     }
 
     /// Starts the misbehaviour if its epoch has come. Also keeps the first stored epoch, as a stale
     /// response to requests for later ones.
-    pub(crate) fn stores(&mut self, committed: &Committed) {
-        self.lies |= matches!(self.begins, Begin::After(epoch) if committed.epoch >= epoch);
+    pub(crate) fn on_commit(&mut self, committed: &Committed) {
+        self.is_active |= matches!(self.begins, Begin::After(epoch) if committed.epoch >= epoch);
         if let Some((_, last)) = &mut self.stored {
             *last = committed.epoch;
             return;
@@ -171,7 +176,7 @@ impl ByzantineNode {
     }
 
     /// Makes a status claim epochs that do not exist, and sometimes a fork of the open epoch.
-    fn claim(status: &mut proto::Status, random: &mut Random) {
+    fn falsify_status(status: &mut proto::Status, random: &mut Random) {
         if random.permille(200) {
             status.forked = status.epoch + 1;
         }
@@ -181,53 +186,53 @@ impl ByzantineNode {
     /// Returns the messages to send in place of one that the production code published.
     pub(crate) fn publish(
         &mut self,
-        brain: &mut Brain,
+        collusion: &mut Collusion,
         state: &State,
         (channel, bytes): (Channel, Vec<u8>),
         random: &mut Random,
-    ) -> Vec<Send> {
-        self.hears(channel, &bytes, random);
+    ) -> Vec<Outgoing> {
+        self.on_message(channel, &bytes, random);
         if self.does(Trick::Unlock) && channel == Channel::Agreement {
-            return self.once(brain, bytes);
+            return self.without_equivocation(collusion, bytes);
         }
         if self.does(Trick::Mute) && channel == Channel::Agreement {
-            self.acts(Trick::Mute);
+            self.record_trick(Trick::Mute);
             return Vec::new();
         }
         let message = AgreementMessage::from_bytes(&bytes, limits::AGREEMENT_BYTES).ok();
         let mut sends = match message.filter(|_| channel == Channel::Agreement) {
             Some(AgreementMessage::Vote(vote)) if vote.signer == self.me => {
-                self.vote(brain, state, &vote, random)
+                self.vote(collusion, state, &vote, random)
             }
             Some(AgreementMessage::Proposal(proposal)) if proposal.signer == self.me => {
-                self.proposal(brain, state, &proposal)
+                self.proposal(collusion, state, &proposal)
             }
             Some(AgreementMessage::List(item)) if *item.body().signer() == *self.me.as_bytes() => {
-                self.list(brain, state, &item, random)
+                self.list(collusion, state, &item, random)
             }
             None if channel == Channel::Weights => {
-                let mut sends = self.weights(brain, &bytes);
+                let mut sends = self.weights(collusion, &bytes);
                 sends.extend(self.forged_row(&bytes));
                 sends
             }
             _ => vec![(ALL, channel, bytes.clone())],
         };
-        self.noise(&bytes, channel, random, &mut sends);
-        let many = sends.len();
+        self.add_noise(&bytes, channel, random, &mut sends);
+        let count = sends.len();
         if self.does(Trick::Withhold) {
             sends.retain(|_| random.permille(500));
         }
-        if sends.len() < many {
-            self.acts(Trick::Withhold);
+        if sends.len() < count {
+            self.record_trick(Trick::Withhold);
         }
         if self.does(Trick::Selective) {
-            self.acts(Trick::Selective);
-            sends.iter_mut().for_each(|send| send.0 &= self.friends);
+            self.record_trick(Trick::Selective);
+            sends.iter_mut().for_each(|send| send.0 &= self.audience);
         }
         sends
     }
 
-    pub(crate) fn said(message: &AgreementMessage, to: u64) -> Send {
+    pub(crate) fn outgoing(message: &AgreementMessage, to: u64) -> Outgoing {
         (to, Channel::Agreement, message.to_bytes())
     }
 
@@ -237,73 +242,75 @@ impl ByzantineNode {
 
     fn vote(
         &mut self,
-        brain: &Brain,
+        collusion: &Collusion,
         state: &State,
         vote: &Vote,
         random: &mut Random,
-    ) -> Vec<Send> {
+    ) -> Vec<Outgoing> {
         let (epoch, round) = (vote.epoch, vote.round);
         let mut sends = Vec::new();
-        let pair = brain.pairs.get(&(epoch, round));
+        let pair = collusion.pairs.get(&(epoch, round));
         if self.does(Trick::Votes) {
             let other = if vote.cut.is_some() { None } else { Some(state.head()) };
-            let (one, two) = pair.map_or((vote.cut, other), |(one, two)| (Some(*one), Some(*two)));
+            let (first, second) =
+                pair.map_or((vote.cut, other), |(first, second)| (Some(*first), Some(*second)));
             // If this node is about to propose two cuts, it sends the second vote with the second
             // proposal.
             let early = pair.is_none()
                 && vote.cut.is_some()
                 && self.does(Trick::Proposals)
                 && self.proposes(state, round);
-            let careless = brain.careless && (self.does(Trick::Flight) || random.permille(300));
-            let half = if careless { [ALL; 2] } else { [brain.half, !brain.half] };
-            let halves = [(one, half[0]), (two, half[1])];
+            let sends_both =
+                collusion.sends_both && (self.does(Trick::Flight) || random.permille(300));
+            let half = if sends_both { [ALL; 2] } else { [collusion.half, !collusion.half] };
+            let halves = [(first, half[0]), (second, half[1])];
             for (cut, to) in halves.into_iter().take(if early { 1 } else { 2 }) {
                 let vote = self.signed_vote(vote, epoch, round, cut);
-                sends.push(Self::said(&AgreementMessage::Vote(vote), to));
+                sends.push(Self::outgoing(&AgreementMessage::Vote(vote), to));
             }
             if !early {
-                self.acts(Trick::Votes);
+                self.record_trick(Trick::Votes);
             }
         } else {
-            sends.push(Self::said(&AgreementMessage::Vote(vote.clone()), ALL));
+            sends.push(Self::outgoing(&AgreementMessage::Vote(vote.clone()), ALL));
         }
         if self.does(Trick::Future) {
-            self.acts(Trick::Future);
+            self.record_trick(Trick::Future);
             let later = [(epoch.next(), round), (Epoch::new(epoch.get() + 7), round)];
             let rounds = [(epoch, Round::new(round.get() + 1)), (epoch, Round::new(1_000))];
             for (epoch, round) in later.into_iter().chain(rounds) {
                 let vote = self.signed_vote(vote, epoch, round, vote.cut);
-                sends.push(Self::said(&AgreementMessage::Vote(vote), ALL));
+                sends.push(Self::outgoing(&AgreementMessage::Vote(vote), ALL));
             }
         }
         let contrary = if vote.cut.is_some() { None } else { Some(state.head()) };
         for trick in [Trick::Forged, Trick::OtherSubnet] {
             if self.does(trick) && !self.others.is_empty() {
-                self.acts(trick);
+                self.record_trick(trick);
             }
         }
         for other in self.others.iter().filter(|_| self.does(Trick::Forged)).take(2) {
             let vote = self.signed_vote(vote, epoch, round, contrary);
             let vote = Vote { signer: sign::hotkey_of(other), ..vote };
-            sends.push(Self::said(&AgreementMessage::Vote(vote), ALL));
+            sends.push(Self::outgoing(&AgreementMessage::Vote(vote), ALL));
         }
         for other in self.others.iter().filter(|_| self.does(Trick::OtherSubnet)) {
             let elsewhere = SubnetId::new([7; 32]);
             let vote = Vote::sign(&elsewhere, vote.vote_type, epoch, round, contrary, other);
-            sends.push(Self::said(&AgreementMessage::Vote(vote), ALL));
+            sends.push(Self::outgoing(&AgreementMessage::Vote(vote), ALL));
         }
         sends
     }
 
     fn list(
         &mut self,
-        brain: &Brain,
+        collusion: &Collusion,
         state: &State,
         item: &Item,
         random: &mut Random,
-    ) -> Vec<Send> {
+    ) -> Vec<Outgoing> {
         let honest = AgreementMessage::List(item.clone());
-        let mut sends = vec![Self::said(&honest, ALL)];
+        let mut sends = vec![Self::outgoing(&honest, ALL)];
         if let (true, Body::InclusionList(list)) = (self.does(Trick::Lists), item.body()) {
             let thirds = random.permille(500);
             let mut another = || {
@@ -312,16 +319,19 @@ impl ByzantineNode {
                 let item = Item::sign(self.subnet, Body::InclusionList(list), &self.key);
                 AgreementMessage::List(item)
             };
-            sends = vec![Self::said(&honest, brain.half), Self::said(&another(), !brain.half)];
+            sends = vec![
+                Self::outgoing(&honest, collusion.half),
+                Self::outgoing(&another(), !collusion.half),
+            ];
             if thirds {
                 let each = THIRDS.into_iter().flat_map(|third| [third; 2]);
-                sends = each.map(|third| Self::said(&another(), third)).collect();
+                sends = each.map(|third| Self::outgoing(&another(), third)).collect();
             }
-            self.acts(Trick::Lists);
+            self.record_trick(Trick::Lists);
         }
         if let Some(bytes) = self.false_evidence(state).filter(|_| self.does(Trick::FalseEvidence))
         {
-            self.acts(Trick::FalseEvidence);
+            self.record_trick(Trick::FalseEvidence);
             sends.push((ALL, Channel::Ops, bytes));
         }
         sends
@@ -329,7 +339,7 @@ impl ByzantineNode {
 
     /// Signs an empty inclusion list, to be sent long before the deadline.
     pub(crate) fn early_list(&mut self, epoch: Epoch, time: u64) -> Vec<u8> {
-        self.acts(Trick::Early);
+        self.record_trick(Trick::Early);
         let body = ListBody::default().digest();
         let list = InclusionList { signer: self.me, epoch, time, body, count: 0 };
         let item = Item::sign(self.subnet, Body::InclusionList(list), &self.key);
@@ -349,14 +359,14 @@ impl ByzantineNode {
         Some(Item::evidence(self.subnet, evidence).to_bytes())
     }
 
-    fn weights(&mut self, brain: &Brain, bytes: &[u8]) -> Vec<Send> {
+    fn weights(&mut self, collusion: &Collusion, bytes: &[u8]) -> Vec<Outgoing> {
         let first = (ALL, Channel::Weights, bytes.to_vec());
         let Ok(item) = Item::from_bytes(bytes, limits::ITEM_BYTES) else { return vec![first] };
         if *item.body().signer() != *self.me.as_bytes() {
             return vec![first];
         }
         if self.does(Trick::Unopened) && matches!(item.body(), Body::WeightCommit(_)) {
-            self.acts(Trick::Unopened);
+            self.record_trick(Trick::Unopened);
         }
         if !self.does(Trick::Items) {
             return vec![first];
@@ -379,16 +389,16 @@ impl ByzantineNode {
         };
         let second = Item::sign(self.subnet, second, &self.key).to_bytes();
         if second != bytes {
-            self.acts(Trick::Items);
+            self.record_trick(Trick::Items);
         }
         vec![
-            (brain.half, Channel::Weights, bytes.to_vec()),
-            (!brain.half, Channel::Weights, second),
+            (collusion.half, Channel::Weights, bytes.to_vec()),
+            (!collusion.half, Channel::Weights, second),
         ]
     }
 
     /// Copies this node's weights or weight commit, with an honest validator as the claimed signer.
-    fn forged_row(&self, bytes: &[u8]) -> Option<Send> {
+    fn forged_row(&self, bytes: &[u8]) -> Option<Outgoing> {
         let item = Item::from_bytes(bytes, limits::ITEM_BYTES).ok()?;
         let signer = sign::hotkey_of(self.others.first().filter(|_| self.does(Trick::Forged))?);
         let body = match item.body().clone() {
@@ -400,20 +410,20 @@ impl ByzantineNode {
     }
 
     /// Adds replayed and malformed messages to `sends`.
-    fn noise(
+    fn add_noise(
         &mut self,
         bytes: &[u8],
         channel: Channel,
         random: &mut Random,
-        sends: &mut Vec<Send>,
+        sends: &mut Vec<Outgoing>,
     ) {
-        let at = random.index(self.heard.len());
-        if let Some((channel, bytes)) = self.heard.get(at).filter(|_| self.does(Trick::Stale)) {
+        let at = random.index(self.received.len());
+        if let Some((channel, bytes)) = self.received.get(at).filter(|_| self.does(Trick::Stale)) {
             sends.push((ALL, *channel, bytes.clone()));
-            self.acts(Trick::Stale);
+            self.record_trick(Trick::Stale);
         }
         if self.does(Trick::Junk) && random.permille(500) {
-            self.acts(Trick::Junk);
+            self.record_trick(Trick::Junk);
             let mut junk = bytes.to_vec();
             match random.below(4) {
                 0 => junk.truncate(random.index(bytes.len().max(1))),
@@ -438,43 +448,44 @@ impl ByzantineNode {
     ) -> Option<proto::Request> {
         let pushes = matches!(request.request, Some(Request::Push(_) | Request::Trade(_)));
         // Requests must not leak a message to the nodes that it was withheld from.
-        if (pushes && self.two_faced()) || (self.does(Trick::Withhold) && random.permille(500)) {
+        if (pushes && self.hides_messages()) || (self.does(Trick::Withhold) && random.permille(500))
+        {
             return None;
         }
         if let Some(Request::Status(status)) = &mut request.request
             && self.does(Trick::Liar)
             && let Some(mine) = &mut status.mine
         {
-            self.acts(Trick::Liar);
-            Self::claim(mine, random);
+            self.record_trick(Trick::Liar);
+            Self::falsify_status(mine, random);
         }
         Some(request)
     }
 
     /// Selects one of eight ways to corrupt a response. Most nodes always use the same one, so
     /// retrying them never yields a valid response.
-    const fn mind(&self, random: &mut Random) -> u64 {
-        match self.friends % 12 {
-            mind @ 0..7 => mind,
-            7 | 8 => OLD,
+    const fn corruption_mode(&self, random: &mut Random) -> u64 {
+        match self.audience % 12 {
+            corruption_mode @ 0..7 => corruption_mode,
+            7 | 8 => STALE_EPOCH,
             _ => random.below(8),
         }
     }
 
     /// Returns whether the node stalls joining peers: it offers a snapshot of an unreachable epoch,
     /// and serves valid cuts as slowly as possible.
-    fn dawdles(&self) -> bool {
-        self.does(Trick::Liar) && self.friends % 12 == 11
+    fn stalls_joiners(&self) -> bool {
+        self.does(Trick::Liar) && self.audience % 12 == 11
     }
 
     /// Returns the delay before a response is sent, in milliseconds.
     pub(crate) fn delay(&self, response: &proto::Response) -> u64 {
-        let is_late = self.dawdles() && matches!(response.response, Some(Response::Cuts(_)));
+        let is_late = self.stalls_joiners() && matches!(response.response, Some(Response::Cuts(_)));
         if is_late { 9_000 } else { 0 }
     }
 
-    fn two_faced(&self) -> bool {
-        let faces = [
+    fn hides_messages(&self) -> bool {
+        let tricks = [
             Trick::Votes,
             Trick::Proposals,
             Trick::Lists,
@@ -487,7 +498,7 @@ impl ByzantineNode {
             Trick::Ahead,
             Trick::FalsePolka,
         ];
-        faces.into_iter().any(|trick| self.does(trick))
+        tricks.into_iter().any(|trick| self.does(trick))
     }
 
     /// Alters an outgoing response, or returns `None` to drop it.
@@ -500,48 +511,50 @@ impl ByzantineNode {
             return None;
         }
         match &mut response.response {
-            Some(Response::Trade(trade)) if self.two_faced() => trade.messages.clear(),
-            Some(Response::Differences(told)) if self.two_faced() => told.sections.clear(),
+            Some(Response::Trade(trade)) if self.hides_messages() => trade.messages.clear(),
+            Some(Response::Differences(body)) if self.hides_messages() => body.sections.clear(),
             Some(Response::Status(status)) if self.does(Trick::Liar) => {
-                Self::claim(status, random);
+                Self::falsify_status(status, random);
                 status.cut = vec![1; 32];
             }
             // Hide the certified epoch from the half that has not decided it.
             Some(Response::Epochs(epochs)) if self.does(Trick::Unlock) => epochs.epochs.clear(),
             Some(Response::Epochs(epochs)) if self.does(Trick::Liar) => {
-                match (self.mind(random), &self.stored) {
-                    (OLD, Some((first, _))) => epochs.epochs = vec![first.to_proto()],
-                    (mind, _) => spoil::epochs(epochs, mind, random),
+                match (self.corruption_mode(random), &self.stored) {
+                    (STALE_EPOCH, Some((first, _))) => epochs.epochs = vec![first.to_proto()],
+                    (corruption_mode, _) => corrupt::epochs(epochs, corruption_mode, random),
                 }
             }
-            Some(Response::Forks(told)) if self.does(Trick::Liar) => {
-                let made_up = self.stored.iter().map(|(first, last)| spoil::fork(first, last + 1));
-                told.forks = made_up.collect();
+            Some(Response::Forks(body)) if self.does(Trick::Liar) => {
+                let forged = self.stored.iter().map(|(first, last)| corrupt::fork(first, last + 1));
+                body.forks = forged.collect();
             }
-            Some(Response::Items(told)) if self.does(Trick::Liar) && random.permille(300) => {
-                spoil::signature(told, random);
+            Some(Response::Items(body)) if self.does(Trick::Liar) && random.permille(300) => {
+                corrupt::signature(body, random);
             }
-            Some(Response::Snapshots(told)) if self.dawdles() => spoil::far_offer(told),
-            Some(Response::Cuts(told)) if self.dawdles() => told.cuts.truncate(1),
-            Some(Response::Snapshots(told)) if self.does(Trick::Liar) => {
-                spoil::offers(told, self.mind(random), random);
+            Some(Response::Snapshots(body)) if self.stalls_joiners() => corrupt::far_offer(body),
+            Some(Response::Cuts(body)) if self.stalls_joiners() => body.cuts.truncate(1),
+            Some(Response::Snapshots(body)) if self.does(Trick::Liar) => {
+                corrupt::offers(body, self.corruption_mode(random), random);
             }
-            Some(Response::Cuts(told))
-                if self.does(Trick::Forged) && self.friends.is_multiple_of(2) =>
+            Some(Response::Cuts(body))
+                if self.does(Trick::Forged) && self.audience.is_multiple_of(2) =>
             {
-                spoil::history(told, &self.key);
+                corrupt::history(body, &self.key);
             }
-            Some(Response::Cuts(told)) if self.does(Trick::Forged) => {
-                spoil::copied_history(told);
+            Some(Response::Cuts(body)) if self.does(Trick::Forged) => {
+                corrupt::copied_history(body);
             }
-            Some(Response::Cuts(told)) if self.does(Trick::Liar) && self.mind(random) < 4 => {
-                spoil::cuts(told, random.below(7), random);
+            Some(Response::Cuts(body))
+                if self.does(Trick::Liar) && self.corruption_mode(random) < 4 =>
+            {
+                corrupt::cuts(body, random.below(7), random);
             }
             Some(Response::Chunk(chunk)) if self.does(Trick::Liar) => {
-                spoil::chunk(chunk, self.mind(random), random);
+                corrupt::chunk(chunk, self.corruption_mode(random), random);
             }
             Some(Response::Chunk(chunk)) if self.does(Trick::Junk) => {
-                spoil::chunk(chunk, 6, random);
+                corrupt::chunk(chunk, 6, random);
             }
             _ => {}
         }

@@ -12,7 +12,7 @@ use ganglion_types::{
     AgreementMessage, Canonical as _, CutId, Epoch, Round, Vote, VoteType, limits,
 };
 
-use crate::byzantine::{ALL, Brain, ByzantineNode, Send};
+use crate::byzantine::{ALL, ByzantineNode, Collusion, Outgoing};
 use crate::plan::Trick;
 
 impl ByzantineNode {
@@ -20,7 +20,11 @@ impl ByzantineNode {
     ///
     /// Proposals go to only one half of the nodes. Certificates are dropped, because they would
     /// tell the other half that a cut is already decided.
-    pub(crate) fn once(&mut self, brain: &Brain, bytes: Vec<u8>) -> Vec<Send> {
+    pub(crate) fn without_equivocation(
+        &mut self,
+        collusion: &Collusion,
+        bytes: Vec<u8>,
+    ) -> Vec<Outgoing> {
         let message = AgreementMessage::from_bytes(&bytes, limits::AGREEMENT_BYTES);
         let to = match message {
             Ok(AgreementMessage::Vote(vote)) if vote.signer == self.me => {
@@ -29,7 +33,7 @@ impl ByzantineNode {
                 if first == vote.cut { ALL } else { 0 }
             }
             Ok(AgreementMessage::Proposal(proposal)) if proposal.round == Round::new(0) => {
-                brain.half
+                collusion.half
             }
             Ok(AgreementMessage::List(_)) => ALL,
             _ => 0,
@@ -39,40 +43,40 @@ impl ByzantineNode {
 
     /// Returns the votes sent in reply to a received message. After round 0 the node ignores its
     /// lock: it votes for every proposal and echoes every nil vote.
-    pub(crate) fn unlocked(&mut self, channel: Channel, bytes: &[u8]) -> Vec<Send> {
+    pub(crate) fn votes_ignoring_lock(&mut self, channel: Channel, bytes: &[u8]) -> Vec<Outgoing> {
         if channel != Channel::Agreement || !self.does(Trick::Unlock) {
             return Vec::new();
         }
         let both = [VoteType::Prevote, VoteType::Precommit];
         match AgreementMessage::from_bytes(bytes, limits::AGREEMENT_BYTES) {
-            Ok(AgreementMessage::Proposal(one)) if one.round > Round::new(0) => {
-                let cut = Some(one.cut.id());
+            Ok(AgreementMessage::Proposal(proposal)) if proposal.round > Round::new(0) => {
+                let cut = Some(proposal.cut.id());
                 both.into_iter()
-                    .filter_map(|kind| self.votes(one.epoch, one.round, kind, cut))
+                    .filter_map(|kind| self.vote_once(proposal.epoch, proposal.round, kind, cut))
                     .collect()
             }
             Ok(AgreementMessage::Vote(vote))
                 if vote.round > Round::new(0) && vote.cut.is_none() && vote.signer != self.me =>
             {
-                self.votes(vote.epoch, vote.round, vote.vote_type, None).into_iter().collect()
+                self.vote_once(vote.epoch, vote.round, vote.vote_type, None).into_iter().collect()
             }
             _ => Vec::new(),
         }
     }
 
-    fn votes(
+    fn vote_once(
         &mut self,
         epoch: Epoch,
         round: Round,
         kind: VoteType,
         cut: Option<CutId>,
-    ) -> Option<Send> {
+    ) -> Option<Outgoing> {
         let slot = (epoch, round, kind);
         if self.voted.contains_key(&slot) {
             return None;
         }
         self.voted.insert(slot, cut);
-        self.acts(Trick::Unlock);
+        self.record_trick(Trick::Unlock);
         let vote = Vote::sign(&self.subnet, kind, epoch, round, cut, &self.key);
         Some((ALL, Channel::Agreement, AgreementMessage::Vote(vote).to_bytes()))
     }

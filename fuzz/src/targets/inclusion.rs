@@ -38,7 +38,7 @@ fn items(u: &mut Unstructured<'_>) -> Result<BTreeSet<u8>> {
 }
 
 fn list(u: &mut Unstructured<'_>, signer: usize) -> Result<List> {
-    let body = ListBody::new(items(u)?.into_iter().map(item).collect()).expect("few, rising ids");
+    let body = ListBody::new(items(u)?.into_iter().map(item).collect()).expect("a few sorted ids");
     let epoch = if u.ratio(1_u8, 16)? { EPOCH.next() } else { EPOCH };
     let header = InclusionList {
         signer: sign::hotkey_of(&KEYS[signer]),
@@ -77,7 +77,7 @@ fn case(u: &mut Unstructured<'_>) -> Result<Case> {
     let time = if u.ratio(1_u8, 8)? {
         u64::from(u8::arbitrary(u)?)
     } else {
-        plain_time(&stakes, &lists, &cited)
+        naive_time(&stakes, &lists, &cited)
     };
     let cut = Cut {
         subnet: SUBNET,
@@ -101,7 +101,7 @@ fn stake_of(stakes: &[u64], signer: &Hotkey) -> Option<u64> {
 
 /// Computes a cut's time naively: the lower median with one entry per rao of cited stake, but later
 /// than the previous cut.
-fn plain_time(stakes: &[u64], lists: &[List], cited: &[ItemId]) -> u64 {
+fn naive_time(stakes: &[u64], lists: &[List], cited: &[ItemId]) -> u64 {
     let mut votes = Vec::new();
     // Count a duplicated list only once.
     let cited: BTreeSet<&ItemId> = cited.iter().collect();
@@ -115,7 +115,7 @@ fn plain_time(stakes: &[u64], lists: &[List], cited: &[ItemId]) -> u64 {
 }
 
 /// Returns whether the cut is valid, following `docs/spec/agreement.md` literally.
-fn plain(case: &Case) -> bool {
+fn is_valid(case: &Case) -> bool {
     let Case { stakes, lists, cut, excused } = case;
     let total: u64 = stakes.iter().sum();
     let rising = |ids: &[ItemId]| ids.windows(2).all(|pair| pair[0] < pair[1]);
@@ -145,7 +145,7 @@ fn plain(case: &Case) -> bool {
             return false;
         }
     }
-    cut.time == plain_time(stakes, lists, &cut.lists)
+    cut.time == naive_time(stakes, lists, &cut.lists)
 }
 
 pub(super) fn inclusion(bytes: &[u8]) {
@@ -165,5 +165,5 @@ pub(super) fn inclusion(bytes: &[u8]) {
     };
     let kinds = BTreeMap::from([(Kind::Weights, case.cut.items.len())]);
     let judged = check_cut(&case.cut, &context, &case.lists, &kinds);
-    assert_eq!(judged.is_ok(), plain(&case), "{judged:?} for {:?}", case.cut);
+    assert_eq!(judged.is_ok(), is_valid(&case), "{judged:?} for {:?}", case.cut);
 }

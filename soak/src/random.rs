@@ -2,9 +2,9 @@
 //! generators, OOPSLA 2014).
 
 #[derive(Debug)]
-pub(crate) struct Chance(u64);
+pub(crate) struct Random(u64);
 
-impl Chance {
+impl Random {
     pub(crate) const fn new(seed: u64) -> Self {
         Self(seed)
     }
@@ -29,14 +29,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_seed_gives_the_published_numbers() {
-        let mut chance = Chance::new(1_234_567);
-        let first: Vec<u64> = (0..3).map(|_| chance.next()).collect();
+    fn matches_published_test_vector() {
+        let mut random = Random::new(1_234_567);
+        let first: Vec<u64> = (0..3).map(|_| random.next()).collect();
         assert_eq!(
             first,
             [6_457_827_717_110_365_317, 3_203_168_211_198_807_973, 9_817_491_932_198_370_423]
         );
-        assert_eq!(chance.below(0), 0);
-        assert!((0..100).all(|_| chance.index(3) < 3));
+        assert_eq!(random.below(0), 0);
+        assert!((0..100).all(|_| random.index(3) < 3));
     }
 }
