@@ -15,6 +15,7 @@ mod byzantine;
 pub mod checkers;
 mod client;
 mod clock;
+mod compat;
 mod coverage;
 mod delivery;
 mod describe;
@@ -43,12 +44,9 @@ pub mod size;
 mod trace;
 mod workers;
 
-#[deprecated(note = "renamed to `simulation`")]
-pub use simulation as world;
-
 #[cfg(feature = "planted-bugs")]
-#[deprecated(note = "renamed to `injected`")]
-pub use injected as planted;
+pub use compat::planted;
+pub use compat::{run_plan_twice, run_twice, world};
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -251,18 +249,6 @@ fn finish(mut sim: Simulation, began: u64, progressed: Option<bool>) -> Outcome 
 /// Enables the signature cache on this thread; see [`ganglion_types::memo`].
 pub fn remember() {
     ganglion_types::memo::begin();
-}
-
-/// Runs a seed twice. Returns its plan, the first outcome, and whether both traces are equal.
-#[must_use]
-pub fn run_twice(seed: u64, mode: Mode, epochs: u64) -> (Plan, Outcome, bool) {
-    run_plan_twice(Plan::draw(seed, mode, epochs))
-}
-
-/// Runs a plan twice. Returns the plan, the first outcome, and whether both traces are equal.
-#[must_use]
-pub fn run_plan_twice(plan: Plan) -> (Plan, Outcome, bool) {
-    run_plan_twice_counting(plan, &mut Contests::default())
 }
 
 /// Runs a plan twice, and adds the first run's event counts to `contests`. Returns the plan, the

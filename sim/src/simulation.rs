@@ -40,6 +40,9 @@ use crate::random::Random;
 use crate::report::Counts;
 use crate::trace::Trace;
 
+#[allow(deprecated, reason = "keeps the released path")]
+pub use crate::compat::World;
+
 /// The genesis time of simulated subnets, in Unix milliseconds.
 pub(crate) const GENESIS: u64 = 1_800_000_000_000;
 /// The limit on events and timers in one run, about 100 times what the busiest runs need.
@@ -145,10 +148,6 @@ pub struct Simulation {
     pub(crate) gossiped: u64,
     pub(crate) by_hotkey: BTreeMap<Hotkey, usize>,
 }
-
-/// Former name of [`Simulation`].
-#[deprecated(note = "renamed to `Simulation`")]
-pub type World = Simulation;
 
 impl Simulation {
     /// Sets up the simulation of a plan, shortly before its genesis time.
