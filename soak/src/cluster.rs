@@ -1,5 +1,6 @@
 //! A subnet of real processes on this machine.
 
+use std::fmt;
 use std::fs::File;
 use std::net::Ipv4Addr;
 use std::os::unix::process::CommandExt as _;
@@ -54,6 +55,23 @@ pub(crate) struct Node {
     process: Option<Child>,
     /// The time of the node's latest start.
     started: Option<Instant>,
+}
+
+/// The exit status of a node, displayed as in `ganglion testnet`.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Exit(ExitStatus);
+
+impl Exit {
+    /// Returns the exit code, or `None` if a signal ended the process.
+    pub(crate) fn code(self) -> Option<i32> {
+        self.0.code()
+    }
+}
+
+impl fmt::Display for Exit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&process::how(self.0))
+    }
 }
 
 /// A subnet of real processes. Each exits when its pipe to this program closes.
@@ -300,9 +318,9 @@ impl Cluster {
     }
 
     /// Returns the exit status if a node has exited by itself.
-    pub(crate) fn exit_status(&mut self, at: usize) -> Option<String> {
+    pub(crate) fn exit_status(&mut self, at: usize) -> Option<Exit> {
         let status = self.nodes[at].process.as_mut()?.try_wait().ok().flatten()?;
-        Some(process::how(status))
+        Some(Exit(status))
     }
 
     /// Returns a node's `/readyz` response, or `None` if the request fails.

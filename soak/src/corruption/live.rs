@@ -9,7 +9,7 @@ use ganglion::api::types::Status;
 
 use super::damage::{Damage, Kind};
 use super::{Outcome, log_since, recover, start, until_epoch};
-use crate::cluster::{Cluster, pause};
+use crate::cluster::{Cluster, Exit, pause};
 use crate::history::History;
 use crate::report::Report;
 use crate::specimen;
@@ -32,7 +32,7 @@ pub(super) struct LiveNode {
 enum Started {
     Responds,
     /// The process exited with this status.
-    Exited(String),
+    Exited(Exit),
     TimedOut,
 }
 
@@ -107,11 +107,11 @@ impl LiveNode {
             Started::TimedOut if damage.hits_settings() => Ok(Ok(Outcome::OtherSettings)),
             Started::TimedOut => Ok(Err(format!("it neither answers nor ends: {output}"))),
             Started::Exited(how) => {
-                let coded = (1..=4).any(|code| how == format!("exit code {code}"));
+                let coded = matches!(how.code(), Some(1..=4));
                 if !coded || !output.contains("  help: ") {
                     return Ok(Err(format!("it ended without a cure, {how}: {output}")));
                 }
-                *self.refusals.entry(how).or_default() += 1;
+                *self.refusals.entry(how.to_string()).or_default() += 1;
                 if damage.hits_settings() {
                     Ok(Ok(Outcome::Refused))
                 } else {

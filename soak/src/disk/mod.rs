@@ -26,7 +26,7 @@ use ganglion::testnet::spec::Role;
 
 use self::tmpfs::{Fault, Tmpfs};
 use crate::Options;
-use crate::cluster::{Cluster, POLL_INTERVAL, Size, note, pause};
+use crate::cluster::{Cluster, Exit, POLL_INTERVAL, Size, note, pause};
 use crate::history::History;
 use crate::namespaces::{self, Isolation};
 use crate::percentiles::{millis, spread};
@@ -206,7 +206,7 @@ impl Trial {
         let began = Instant::now();
         loop {
             if let Some(how) = cluster.exit_status(self.victim) {
-                return Ok((false, self.exit_message(&how, written)?));
+                return Ok((false, self.exit_message(how, written)?));
             }
             let ready = cluster.readiness(self.victim);
             let reasons = ready.map(|ready| ready.reasons.join("; ")).unwrap_or_default();
@@ -222,13 +222,13 @@ impl Trial {
     }
 
     /// Checks that the node exited with code 3 and a hint, and returns its error message.
-    fn exit_message(&self, how: &str, written: usize) -> anyhow::Result<String> {
+    fn exit_message(&self, how: Exit, written: usize) -> anyhow::Result<String> {
         let output = self.logged(written);
         ensure!(!output.contains("panicked at"), "it panicked: {output}");
         let part = |start: &str| output.lines().find_map(|line| line.strip_prefix(start));
         let (error, help) = (part("error["), part("  help: "));
         let help = help.with_context(|| format!("it ended without a cure, {how}: {output}"))?;
-        ensure!(how == "exit code 3", "it ended with {how}: {output}");
+        ensure!(how.code() == Some(3), "it ended with {how}: {output}");
         Ok(format!("{how}; error[{}; help: {help}", error.unwrap_or_default()))
     }
 
