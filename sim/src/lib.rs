@@ -34,6 +34,7 @@ mod markers;
 pub mod marking;
 mod net;
 mod node;
+mod notes;
 pub mod plan;
 mod random;
 pub mod report;

@@ -29,7 +29,6 @@ use crate::event_queue::EventQueue;
 use crate::extras::Users;
 use crate::faults::Flapping;
 use crate::genesis;
-use crate::host::Note;
 use crate::markers::Markers;
 use crate::net::Net;
 use crate::node::Node;
@@ -410,95 +409,6 @@ impl Simulation {
             Ok(()) => self.poll_jump(at),
             Err(Stopped::Store(error)) => self.store_failed(at, &error),
             Err(Stopped::Halted(halt)) => self.halted(at, &halt.to_string()),
-        }
-    }
-
-    pub(crate) fn handle_notes(&mut self, at: usize, honest: bool, notes: Vec<Note>) {
-        self.checkers.now = self.now;
-        for note in notes {
-            match note {
-                Note::Out(out) => self.dispatch(at, out),
-                Note::Compaction(compaction) => {
-                    let incarnation = self.nodes.get(at).map_or(0, |node| node.incarnation);
-                    let after = self.random.below(EPOCH_MS / 10);
-                    self.push(after, Event::Compact { at, incarnation, compaction });
-                }
-                note => self.handle_note(at, honest, &note),
-            }
-        }
-    }
-
-    fn handle_note(&mut self, at: usize, honest: bool, note: &Note) {
-        match note {
-            Note::Committed(committed) => {
-                self.trace.note(self.now, at, "commit", &committed.cut);
-                self.counts.commits += 1;
-                if let Some(byzantine) =
-                    self.nodes.get_mut(at).and_then(|node| node.byzantine.as_mut())
-                {
-                    byzantine.on_commit(committed);
-                }
-                self.list_early(at, committed.epoch + 1);
-                self.evade_slashing(at);
-                self.schedule_mistimed(at);
-            }
-            Note::Grouped(epochs) => {
-                self.users.events.count("group commits", 1);
-                self.users.events.count("epochs in group commits", *epochs);
-            }
-            Note::Forked(epoch) => {
-                self.counts.forks += 1;
-                self.proved.insert(*epoch);
-                self.line(at, || format!("PROVED a fork of epoch {epoch}"));
-            }
-            Note::Refused(token, bytes) => {
-                let from = usize::try_from(token >> 48).unwrap_or(0);
-                let is_sender_honest = self.nodes.get(from).is_some_and(Node::is_honest);
-                if honest && !is_sender_honest {
-                    self.checkers.check_verdict(at, bytes, false);
-                }
-                if honest && is_sender_honest {
-                    let what = crate::checkers::wire::short(bytes);
-                    let facts = format!("node {at} refuses {what}… of honest node {from}");
-                    self.checkers.report("blame", facts);
-                }
-            }
-            Note::Signing(active, reason) => {
-                if let Some(node) = self.nodes.get_mut(at) {
-                    node.signing = *active;
-                }
-                self.line(at, || format!("signing: {active}, {reason}"));
-            }
-            Note::Round(step) => {
-                self.note_window(at, step);
-                self.check_round(at, || step.clone());
-            }
-            Note::Line(text) => self.line(at, || text.clone()),
-            Note::Accepted(gossip) => {
-                if honest && gossip.is_byzantine {
-                    self.checkers.check_verdict(at, &gossip.bytes, true);
-                }
-                if gossip.is_selective {
-                    self.relay(at, gossip.channel, &gossip.bytes);
-                }
-            }
-            Note::Oldest(epoch) => {
-                let incarnation = self.nodes.get(at).map_or(0, |node| node.incarnation);
-                let input = Box::new(Input::Oldest(Epoch::new(*epoch)));
-                self.push(0, Event::Input { to: at, incarnation, input });
-            }
-            Note::Logged(_)
-            | Note::Attempted(_)
-            | Note::Early(_)
-            | Note::Blamed(..)
-            | Note::Compaction(_)
-            | Note::Out(_) => {}
-        }
-        if honest {
-            self.checkers.note(at, note);
-            if matches!(note, Note::Committed(_)) {
-                self.update_fault_bound();
-            }
         }
     }
 
