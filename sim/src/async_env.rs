@@ -43,7 +43,8 @@ impl AsyncEnv {
         Self(Arc::new(Mutex::new(Pending { last: first, ..Pending::default() })))
     }
 
-    /// Tracks connections and takes the responses to its own requests. Returns every other input.
+    /// Tracks connections and consumes the responses to pending requests. Returns every other
+    /// input.
     pub(crate) fn receive(&self, input: Input) -> Option<Input> {
         let mut pending = self.pending();
         match input {

@@ -133,13 +133,13 @@ impl Simulation {
             if !self.is_running(to) {
                 continue;
             }
-            let fate = self.net.draw_delays(at, to, self.now, &mut self.random);
-            match fate {
+            let delays = self.net.draw_delays(at, to, self.now, &mut self.random);
+            match delays {
                 [None, _] => self.counts.lost += 1,
                 [_, Some(_)] => self.counts.replayed += 1,
                 _ => {}
             }
-            for after in fate.into_iter().flatten() {
+            for after in delays.into_iter().flatten() {
                 let bytes = Arc::clone(&bytes);
                 self.push(after, Event::Gossip { to, from: at, channel, bytes, is_selective });
             }

@@ -21,7 +21,7 @@ const FRESH_KEYS: std::ops::Range<usize> = 60..100;
 const NAMES: [&str; 4] = ["name", "address", "url", "about"];
 /// The value of `payout.hold` in runs with long trials.
 const LONG_HOLD: u16 = 18;
-/// Limits of a competition, each with a valid value that revisions multiply.
+/// The resource limits of a competition, each with a base value of which revisions set a multiple.
 const LIMITS: [(&str, u64); 6] = [
     ("competition.max_bytes", 1 << 20),
     ("competition.time_limit", 100),
@@ -125,8 +125,9 @@ impl Simulation {
         else {
             return Vec::new();
         };
-        // Under rules 2 a leader that submits gives up its lead. Beside long trials, newcomers stay out
-        // of the queue, so that only their immunity protects them.
+        // Under rules 2 a leader rarely submits, since that gives up its lead. In runs with long
+        // trials newcomers rarely do either, so that only their immunity protects them from
+        // pruning.
         let hesitates = (has_rules_2(state) && state.leader_uid() == Some(uid))
             || (self.has_long_trials() && seat.registered_at.get() > 0);
         if hesitates && !self.random.permille(if self.has_long_trials() { 20 } else { 100 }) {

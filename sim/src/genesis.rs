@@ -68,7 +68,7 @@ pub(crate) const fn rules(seed: u64) -> Rules {
     if matches!(seed % 500, 160..250 | 380..490) { Rules::V2 } else { Rules::V1 }
 }
 
-/// Whether a run with optional rules begins with `rules = 1` and is revised to 2.
+/// Returns whether a run with optional rules begins with `rules = 1` and is revised to 2.
 pub(crate) const fn is_upgraded(seed: u64) -> bool {
     matches!(seed % 500, 250..380)
 }
@@ -146,7 +146,7 @@ fn with_optional_rules(mut manifest: Manifest, plan: &Plan) -> Manifest {
     if plan.has_long_queue() {
         rules.immunity_period = 14;
     }
-    // Averages must follow a change of skill within a few epochs.
+    // Raise alpha, so that score averages follow a change of skill within a few epochs.
     manifest.task.alpha = 500_000;
     plan.extras().add_to(&mut manifest);
     manifest

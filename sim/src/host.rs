@@ -47,7 +47,7 @@ pub(crate) enum Note {
     Attempted(Box<Committed>),
     /// A group commit of this many epochs began.
     Grouped(usize),
-    /// The proof of two certified cuts was stored.
+    /// A fork proof was stored for this epoch.
     Forked(u64),
     /// The gossip message with this token was rejected, which penalizes its sender.
     Refused(u64, Arc<[u8]>),
@@ -83,7 +83,8 @@ pub(crate) struct Committed {
     pub(crate) header: Vec<u8>,
     /// The rows of the result.
     pub(crate) results: Vec<Vec<u8>>,
-    /// Under `[serving]`, the hotkeys that miners then serve, each with the uid of its validator.
+    /// Under `[serving]`, the hotkeys that miners serve after this epoch, each with its validator's
+    /// uid.
     pub(crate) callers: Option<BTreeMap<[u8; 32], u32>>,
 }
 

@@ -15,12 +15,12 @@ use crate::node::Node;
 use crate::plan::{EPOCH_MS, Fault, Keeping, Plan};
 use crate::simulation::{Event, Simulation};
 
-/// The event that counts the jumps of honest nodes.
+/// The name of the event counter for honest nodes' jumps to a snapshot.
 pub const JUMPS: &str = "jumps to a snapshot";
 /// Epochs whose items a node keeps, unless a revision lengthens unbonding.
 pub(crate) const RETAINED: u64 = 3;
-/// Epoch lengths within which every node must have returned once the faults have stopped. Each step
-/// of an attempt may wait for a dishonest peer.
+/// Epoch lengths within which every node must catch up once the faults have stopped. Each step of a
+/// jump may time out on a Byzantine peer.
 const RETURN_WITHIN: u64 = 40;
 const RETRY: Duration = Duration::from_secs(2);
 

@@ -503,9 +503,9 @@ impl Simulation {
                 .report("store", format!("node {at} has lost the results of epoch {epoch}"));
         }
         let held = (1..=last).filter(is_executed).map(|epoch| {
-            let items_from =
+            let has_items =
                 epoch >= items_from && reader.bundle(epoch).is_ok_and(|bundle| bundle.is_some());
-            (epoch, reader.cut(epoch).ok().flatten(), items_from)
+            (epoch, reader.cut(epoch).ok().flatten(), has_items)
         });
         self.checkers.check_stored(at, (from, items_from), held);
     }

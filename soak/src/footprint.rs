@@ -27,16 +27,16 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     let peers = options.rounds(12, 50).max(VALIDATORS);
     let watched = Duration::from_secs(if options.long { 60 } else { 10 });
     let mut report = Report::new("What a validator takes while nobody asks anything of it");
-    let few = poll(options, &mut report, 6, watched)?;
+    let few = measure(options, &mut report, 6, watched)?;
     drop(few);
-    let mut cluster = poll(options, &mut report, peers, watched)?;
+    let mut cluster = measure(options, &mut report, peers, watched)?;
     let mut history = History::default();
     history.poll(&cluster);
     history.audit_all(&cluster);
     Ok(report.end(Some(history), &mut cluster))
 }
 
-fn poll(
+fn measure(
     options: &Options,
     report: &mut Report,
     peers: usize,

@@ -21,7 +21,7 @@ use crate::routers::Position;
 const SIZE: Size = Size { validators: 2, miners: 2, epoch_ms: 3_000 };
 /// The timeout of each step. A dial-back that a router drops takes ten seconds to fail.
 const LIMIT: Duration = Duration::from_secs(60);
-/// A black image of the digits task.
+/// An all-black input image for the digits task.
 const PIXELS: [u8; 64] = [0; 64];
 
 /// Runs a subnet with one validator and both miners behind NAT, one miner behind symmetric NAT. The

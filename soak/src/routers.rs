@@ -59,7 +59,7 @@ pub(crate) fn build(positions: &[Position]) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Joins a namespace to the bridge.
+/// Connects a namespace to the bridge.
 fn connect(at: usize, namespace: &str, device: &str, host: &Ipv4Addr) -> anyhow::Result<()> {
     let outer = format!("veth{at}");
     ip(&["link", "add", &outer, "type", "veth", "peer", "name", device, "netns", namespace])?;

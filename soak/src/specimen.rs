@@ -114,7 +114,7 @@ impl Specimen {
     }
 }
 
-/// Checks that a start has removed the temporary database of a rewrite.
+/// Checks that startup has removed the temporary database of a rewrite.
 pub(crate) fn no_leftovers(dir: &Path) -> Result<(), String> {
     if dir.join("state/next").exists() {
         Err("state/next remains after a start".into())

@@ -22,7 +22,7 @@ pub(crate) struct Step {
     pub(crate) state: State,
 }
 
-/// Epochs 1 to 4.
+/// The certified epochs 1 to 4.
 pub(crate) static CHAIN: LazyLock<Vec<Step>> = LazyLock::new(|| {
     let Scenario { subnet, .. } = &*BASE;
     let mut state = State::genesis(Arc::clone(&subnet.manifest)).expect("a valid manifest");

@@ -68,7 +68,7 @@ impl Ledger {
         self.committees.get(&epoch)
     }
 
-    /// Whether a hotkey holds a uid as a validator.
+    /// Returns whether a hotkey holds a uid as a validator.
     pub(crate) fn is_validator(&self, hotkey: &super::Key) -> bool {
         self.participants().any(|(_, row)| row.hotkey == hotkey && row.role == VALIDATOR)
     }

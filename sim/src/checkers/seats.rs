@@ -31,7 +31,7 @@ fn is_heartbeat(op: &proto::RegistryOp) -> bool {
     matches!(extension.op, Some(extension_op::Op::Heartbeat(_)))
 }
 
-/// The rows of a state that these rules read.
+/// The rows of a state that the seat rules read.
 #[derive(Debug, Default)]
 struct View {
     rules: proto::Hyperparameters,
@@ -104,7 +104,7 @@ impl Seats {
         self.find(hotkey).and_then(|(_, presence)| presence.last_heartbeat).unwrap_or(0)
     }
 
-    /// Whether a validator with stake needs a heartbeat before it can have a permit.
+    /// Returns whether a validator with stake needs a heartbeat before it can have a permit.
     pub(crate) fn is_unseated(&self, hotkey: &Key) -> bool {
         let period = u64::from(self.view.committee().absence_epochs);
         self.find(hotkey).is_some_and(|(row, presence)| {

@@ -35,7 +35,7 @@ pub struct Signatures {
 }
 
 impl Signatures {
-    /// Whether this precommit was sent.
+    /// Returns whether this precommit was sent.
     pub(crate) fn precommitted(&self, signer: &Key, epoch: u64, round: u32, cut: &Key) -> bool {
         let votes = self.votes.get(signer);
         let slot = votes.and_then(|votes| votes.get(&(epoch, round, PRECOMMIT)));

@@ -32,7 +32,7 @@ impl Vector {
     /// Returns whether `weights` equal this vector, restricted to the `remaining` participants and
     /// scaled to a maximum of 65535.
     fn gives(&self, weights: &BTreeMap<u32, u32>, remaining: &BTreeSet<Membership>) -> bool {
-        let values = self.values.iter().filter(|(whose, _)| remaining.contains(whose));
+        let values = self.values.iter().filter(|(holder, _)| remaining.contains(holder));
         let largest = values.clone().map(|(_, value)| *value).max().unwrap_or(1);
         let is_scaled = |((uid, _), value): (&Membership, &u64)| {
             let weight = weights.get(uid).copied().unwrap_or(0);

@@ -87,7 +87,7 @@ impl AnyBug {
     }
 }
 
-/// Whether a run has the faults that a rare bug needs.
+/// Returns whether a run has the faults that a rare bug needs.
 fn provokes(plan: &Plan, bug: Bug) -> bool {
     let has = |fault| plan.faults.contains(&fault);
     match bug {

@@ -17,7 +17,7 @@ const FIELD: [f64; 3] = [INCUMBENT, 0.93, 0.62];
 /// The epochs of an outage, counted from the start of the measurement.
 const OUTAGE: Range<u64> = 20..23;
 const HOLD: u64 = PayoutRules::LEADER.hold as u64;
-/// The epochs of an outage that lasts for half of `hold`.
+/// The epochs of an outage that lasts half as long as `payout.hold`.
 const LONG_OUTAGE: Range<u64> = 20..20 + HOLD / 2;
 /// The share of hard rounds in thousandths, where a scenario has any. They halve every score.
 const HARD: u64 = 250;

@@ -147,7 +147,7 @@ impl Subnet {
                 seq: seq + 1,
                 committer: signer,
                 entries,
-                // Any root but the empty one marks a new evaluation.
+                // The ledger counts any score root except the empty one as a new evaluation.
                 score_root: if sheet.is_empty() { task_preimage } else { Sheet::root(&sheet) },
                 salt: Digest::ZERO,
                 task_preimage,

@@ -65,7 +65,8 @@ impl Simulation {
             since > 0 && since + STAYS_ON <= state.epoch().get()
         };
         let mut changes = vec![
-            // Other revisions may have changed these two while marking was off.
+            // Marking requires these two values, which other revisions may have changed while it
+            // was off.
             ("commit_reveal_weights_enabled", 1),
             ("weights_rate_limit", 1),
             ("marking.marks", table.marks.into()),

@@ -64,7 +64,7 @@ impl Simulation {
         self.finish_job(at, 30, Input::Redrawn { job, inputs });
     }
 
-    /// Scores the selected tasks. One job in twenty is slow, and may end after its deadline.
+    /// Scores the selected tasks. One job in twenty is slow, and may miss its deadline.
     fn mark(
         &mut self,
         at: usize,

@@ -58,7 +58,7 @@ pub(crate) struct Contest {
 }
 
 impl Contest {
-    /// Whether miners answer tasks under the leader rule, at least for a time.
+    /// Returns whether miners answer tasks under the leader rule, at least for a time.
     pub(crate) const fn has_live_leaders(&self) -> bool {
         matches!(self.feature, Feature::Leader | Feature::Switched)
     }
@@ -132,7 +132,7 @@ impl Plan {
             .then(|| Contest::draw(genesis::rules(self.seed), &mut random))
     }
 
-    /// Whether the subnet has records, a burn, the leader rule or a competition.
+    /// Returns whether the subnet has records, a burn, the leader rule or a competition.
     #[must_use]
     pub fn has_optional_rules(&self) -> bool {
         self.contest().is_some()

@@ -30,7 +30,7 @@ pub(crate) enum Cheat {
 /// Cross-marking in a run.
 #[derive(Clone, Debug)]
 pub(crate) struct MarkingPlan {
-    /// The table at genesis; `None` if a revision adds it.
+    /// The `[marking]` table at genesis, or `None` if a revision adds it.
     pub(crate) table: Option<Marking>,
     pub(crate) excuse_unanswered: bool,
     /// Whether revisions switch marking on and off. In other runs they only change its parameters.
@@ -108,7 +108,7 @@ impl MarkingPlan {
         }
     }
 
-    /// Adds the table to a manifest, with batches that are large enough to mark.
+    /// Adds the `[marking]` table to a manifest, with batches that are large enough to mark.
     pub(crate) fn apply(&self, manifest: &mut Manifest) {
         let (task, rules) = (&mut manifest.task, &mut manifest.hyperparameters);
         (task.batch_size, task.score_power) = (self.batch_size, self.score_power);
@@ -129,7 +129,7 @@ impl Plan {
         is_drawn.then(|| MarkingPlan::draw(self, &mut random))
     }
 
-    /// Whether the subnet has cross-marking, from genesis on or by a revision.
+    /// Returns whether the subnet has cross-marking, from genesis on or by a revision.
     #[must_use]
     pub fn has_marking(&self) -> bool {
         self.marking().is_some()

@@ -37,13 +37,13 @@ impl Plan {
         Some(SeatRules { committee, rewards, has_cartel: random.permille(500) })
     }
 
-    /// Whether the subnet has heartbeats, the limit on entering stake and restaking.
+    /// Returns whether the subnet has heartbeats, the limit on entering stake and restaking.
     #[must_use]
     pub fn has_seat_rules(&self) -> bool {
         self.seat_rules().is_some()
     }
 
-    /// Adds the epochs and the newcomers that these rules need.
+    /// Adds the epochs and the newcomers that the seat rules need.
     pub(super) fn fitted_to_seats(mut self) -> Self {
         if self.has_seat_rules() {
             self.epochs = self.epochs.max(EPOCHS);

@@ -41,7 +41,7 @@ pub struct Report {
     pub returned_after: u64,
     /// Epochs for which the victim kept its seat under the cartel's attack.
     pub cartel_epochs: u64,
-    /// The most epochs from one included heartbeat of the victim to the next.
+    /// The longest gap between two certified heartbeats of the victim, in epochs.
     pub longest_gap: u64,
 }
 

@@ -11,7 +11,7 @@ use crate::harness::meter::Traffic;
 
 /// Duration of every worker call.
 const WORK_MS: u64 = 100;
-/// Pause before a lost request for a part is repeated.
+/// The delay before a lost request for a bundle part is retried.
 const RETRY_MS: u64 = 250;
 /// Bytes of a `BundleRequest`.
 const REQUEST_BYTES: usize = 40;

@@ -42,7 +42,7 @@ pub(crate) fn contests_of(plan: Plan) -> Contests {
     contests
 }
 
-/// The dishonest validator publishes tasks, which no miner answers in a competition.
+/// The Byzantine validator publishes tasks, which no miner answers in a competition.
 #[test]
 fn stray_tasks_do_not_keep_a_competition_from_changing_its_leader() {
     let mut plan = Plan::draw(36, Mode::Bounded, EPOCHS);
@@ -91,8 +91,8 @@ fn amnesia_forks_implicate_nobody() {
     let mut forks = 0;
     // In seed 5, one half is several epochs ahead of the other when the partition heals.
     let few: &[u64] = &[0, 1, 5];
-    let many = if crate::SLOW { 20 } else { 0 };
-    for seed in few.iter().copied().chain(6..many) {
+    let count = if crate::SLOW { 20 } else { 0 };
+    for seed in few.iter().copied().chain(6..count) {
         let (plan, outcome, same) = run_twice(seed, Mode::Amnesia, EPOCHS);
         assert!(outcome.violations.is_empty(), "{plan}\n{:?}", outcome.violations);
         assert!(same, "{plan}");

@@ -21,7 +21,7 @@ use crate::{Options, reopen};
 const EPOCHS: u64 = 300;
 /// Older copies are taken at these epochs: one whose items are pruned later, and a recent one.
 const COPIES: [u64; 2] = [100, 280];
-/// Epochs in a file of results.
+/// The number of epochs in one results file.
 const FILE_EPOCHS: u64 = 64;
 
 /// The contents of a database directory.

@@ -18,7 +18,7 @@ use super::plan::{BOOTNODES, FOUNDERS, Plan, REFERENCE};
 use super::worker;
 use crate::cluster::Cluster;
 
-/// Epochs for which a validator's last weights still earn.
+/// Epochs for which a validator's last weights still earn dividends.
 pub(super) const ACTIVITY_CUTOFF: u64 = 3;
 
 /// Builds a `ganglion` command that runs in `home`, with the words of `line` as its arguments.
@@ -101,7 +101,7 @@ pub(super) fn launch(cluster: &mut Cluster, plan: &Plan) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Starts a miner that has a home of its own and only an invitation. Returns its index.
+/// Starts a new miner in a separate home directory, using only an invitation. Returns its index.
 pub(super) fn join(cluster: &mut Cluster) -> anyhow::Result<usize> {
     let name = format!("stranger-{}", cluster.nodes.len() + 1 - FOUNDERS.len());
     let invite = format!("subnet invite --node {}", FOUNDERS[REFERENCE].0);

@@ -146,9 +146,9 @@ impl Attack {
 
     async fn peers(&self) -> anyhow::Result<()> {
         let subnet = SubnetId::from_hex(&self.subnet).context("no subnet id")?;
-        let many = if self.flood == Flood::Sybils { self.many } else { 4 };
+        let count = if self.flood == Flood::Sybils { self.many } else { 4 };
         let mut peers = Vec::new();
-        for number in 0..many {
+        for number in 0..count {
             let mut random = Random::new(self.seed.wrapping_mul(1_000_003).wrapping_add(number));
             let secret: Vec<u8> = (0..4).flat_map(|_| random.next().to_be_bytes()).collect();
             let key = SigningKey::from_bytes(secret.as_slice().try_into()?);

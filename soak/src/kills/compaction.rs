@@ -14,7 +14,7 @@ use crate::report::Report;
 use crate::specimen::{self, Specimen};
 use crate::{Options, reopen};
 
-/// The most kills in a row before a directory is checked.
+/// The maximum number of consecutive kills before a directory is checked.
 const KILLS_MAX: u64 = 3;
 /// Paths that appear during a migration or rewrite. Each kill waits for one, since a purely random
 /// time would miss the short steps.

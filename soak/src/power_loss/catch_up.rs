@@ -15,7 +15,7 @@ use crate::generate::Generate;
 use crate::reopen::{self, Identity};
 use crate::specimen::Specimen;
 
-/// Enough for the observer to prune items and to delete files of results.
+/// The length of the history, enough for the observer to prune items and delete results files.
 const EPOCHS: u64 = 450;
 const HISTORY: u64 = 256;
 

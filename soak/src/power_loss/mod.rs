@@ -83,7 +83,7 @@ struct Trial {
 #[derive(Debug, Default)]
 struct Outcomes {
     points: usize,
-    /// Starts that rebuilt the tables, by reason.
+    /// The number of restarts that rebuilt the tables, by reason.
     rebuilt: BTreeMap<String, usize>,
     failures: usize,
 }

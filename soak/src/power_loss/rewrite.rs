@@ -21,7 +21,7 @@ use crate::specimen::Specimen;
 pub(crate) const COMMAND: &str = "rewriter";
 /// The sizes, in epochs, of the commits between two rewrites.
 const COMMITS: [usize; 4] = [1, 1, 9, 1];
-/// Enough to begin a second file of results and of the certificate log.
+/// The number of rewrites, enough to start a second results file and certificate log segment.
 const REWRITES: usize = 6;
 
 pub(super) fn run(trial: &mut Trial, points: usize) -> anyhow::Result<()> {

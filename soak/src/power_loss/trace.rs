@@ -11,7 +11,7 @@ const HEADER: usize = 40;
 /// A recorded system call that modifies or syncs a file or directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Call {
-    /// Opens a path, which `created` the file or, if `truncated`, emptied it.
+    /// Opens a path. The flags tell whether that created or truncated the file.
     Open {
         path: PathBuf,
         inode: u64,

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use super::step::{MILLION, Step};
 use super::{Check, require};
 
-/// The allowance for rounding, as a share of the emission.
+/// The tolerance for rounding errors, as a share of the emission.
 const TOLERANCE: f64 = 1e-6;
 
 pub(super) fn check(step: &Step) -> Check {
@@ -86,8 +86,8 @@ fn amounts(step: &Step) -> Check {
             let expected = shared * (claim / all);
             let is_right = (amount as f64 - expected).abs() <= TOLERANCE * shared;
             require(is_right && (claim != 0.0 || amount == 0 || uid.is_none()), || {
-                let whose = uid.map_or("the burn".into(), |uid| format!("uid {uid}"));
-                format!("{whose} gets {amount} rao, not {expected:.0}")
+                let holder = uid.map_or("the burn".into(), |uid| format!("uid {uid}"));
+                format!("{holder} gets {amount} rao, not {expected:.0}")
             })
         })
     };

@@ -138,7 +138,7 @@ impl View {
         member.map_or(0, |row| row.stake)
     }
 
-    /// Whether these uids hold over half of the committee's stake.
+    /// Returns whether these uids hold over half of the committee's stake.
     pub(super) fn is_majority(&self, uids: impl Iterator<Item = u32>) -> bool {
         let all: u64 = self.participants.keys().map(|uid| self.stake(*uid)).sum();
         2 * uids.map(|uid| self.stake(uid)).sum::<u64>() > all
@@ -281,7 +281,8 @@ impl Step {
         self.before.has_rules_2() && row.is_some_and(|row| row.submitted_at == self.epoch)
     }
 
-    /// Whether a revision changes what is measured, which restarts streaks and trials under rules 2.
+    /// Returns whether a revision changes what is measured, which restarts streaks and trials under
+    /// rules 2.
     pub(super) fn restarts(&self) -> bool {
         let [before, after] = [&self.before, &self.after].map(|view| {
             let mut limits = view.extensions().competition.unwrap_or_default();

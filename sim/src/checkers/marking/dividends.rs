@@ -5,7 +5,7 @@ use ganglion_types::proto::ResultRow;
 use super::factors::ENFORCED;
 use super::{Check, Step, WHOLE, require};
 
-/// The allowance for rounding, as a share of the emission.
+/// The tolerance for rounding errors, as a share of the emission.
 const TOLERANCE: f64 = 1e-6;
 
 fn applied(row: &ResultRow) -> u128 {

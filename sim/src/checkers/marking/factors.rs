@@ -57,7 +57,7 @@ pub(super) fn factor(measure: &Measure) -> u64 {
     }
 }
 
-/// The committee when Yuma runs.
+/// The committee at the time when Yuma runs, with its active members' stakes.
 struct Committee {
     view: View,
     active: ByUid,

@@ -46,7 +46,7 @@ impl Lines {
     }
 }
 
-/// A sheet, with the rest of its reveal.
+/// A decoded sheet, with the epoch and seed-chain element of its reveal.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Revealed {
     pub(super) epoch: u64,
@@ -91,7 +91,7 @@ fn has_sheet(reveal: &proto::WeightReveal) -> bool {
     reveal.score_root == wire::hash("ganglion/sheet", &[&reveal.sheet])
 }
 
-/// Whether a reveal comes from a round that its validator scored.
+/// Returns whether a reveal comes from a round that its validator scored.
 pub(in crate::checkers) fn is_evaluation(reveal: &proto::WeightReveal) -> bool {
     if has_sheet(reveal) {
         decode::<proto::Sheet>(&reveal.sheet).own.is_some()
@@ -147,7 +147,7 @@ fn punish(step: &mut Step<'_>) {
         }
         step.forfeits.insert(uid);
     }
-    // A slashed uid is vacant when Yuma runs.
+    // A uid without a result row was slashed and vacated before Yuma ran.
     for uid in step.before.participants.keys().filter(|uid| !step.results.contains_key(uid)) {
         step.now.forget(*uid);
     }

@@ -131,7 +131,7 @@ impl View {
         self.rules.extensions.unwrap_or_default()
     }
 
-    /// Whether `[payout]` changes the miners' pay.
+    /// Returns whether `[payout]` changes the miners' pay.
     pub(super) fn has_payout(&self) -> bool {
         let payout = self.extensions().payout.unwrap_or_default();
         payout.leader || payout.burn > 0 || payout.burn_uid.is_some()

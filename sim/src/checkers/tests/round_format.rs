@@ -67,8 +67,8 @@ fn detects_each_broken_round_rule() {
     assert!(violation(|steps| steps[7].1 = 5_100).contains("not begun scoring after 5100"));
     assert!(violation(|steps| drop(steps.drain(7..9))).contains("not begun scoring after 10000"));
     assert!(violation(|steps| drop(steps.remove(6))).contains("false; scores it: true"));
-    let nobody = Step::Scoring(BTreeMap::new());
-    assert!(violation(|steps| steps[7].2 = nobody).contains("true; scores it: false"));
+    let no_scores = Step::Scoring(BTreeMap::new());
+    assert!(violation(|steps| steps[7].2 = no_scores).contains("true; scores it: false"));
     let paid = Step::Scored([(key(HONEST), 15), (key(WITHHOLDER), 1)].into());
     assert!(violation(|steps| steps[8].2 = paid).contains("Some(1), not 0"));
     assert!(violation(|steps| steps[8].2 = Step::Void).contains("hold 14 of 14"));
