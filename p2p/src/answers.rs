@@ -10,40 +10,42 @@ use libp2p::request_response::InboundRequestId;
 use crate::gate::Origin;
 use crate::request::TIMEOUT;
 
-/// Bytes of answers that others have yet to read, beside those that each peer has to itself.
+/// Shared budget in bytes for responses that peers have not read yet, in addition to each peer's
+/// [`UNREAD_OWN`].
 pub const UNREAD_MAX: usize = 32 * 1024 * 1024;
-/// The same of one source: the largest answer, or all parts of blobs that a peer may ask for at once.
+/// Most bytes of [`UNREAD_MAX`] that one address or relay may use. This fits the largest response,
+/// or all the blob parts that a peer may request at once.
 pub const UNREAD_SOURCE_MAX: usize = 9 * 1024 * 1024;
-/// Bytes that each peer has to itself, whatever others do: what an epoch is closed with. With 160 connections this is
-/// 20 MiB.
+/// Bytes of unread responses reserved for each peer, so that other peers cannot block the small
+/// responses needed to close an epoch. With 160 connections this totals 20 MiB.
 pub const UNREAD_OWN: usize = 128 * 1024;
-/// An answer that took longer was as good as unread. All that one source may hold is read by then over 15 Mbit/s, and
-/// the 4 MiB of most large answers over 7.
+/// A source that takes this long to read a response counts as slow. Reading in time needs 15 Mbit/s
+/// for a source's full quota, and 7 Mbit/s for a typical large response of 4 MiB.
 const SLOW: Duration = Duration::from_secs(5);
-/// How long a source that left an answer unread counts as lazy.
+/// How long a source counts as slow after it read a response late or not at all.
 const LAZY: Duration = Duration::from_secs(300);
-/// Lazy sources remembered; the first to be forgotten makes room.
+/// Maximum number of slow sources remembered. The oldest entry is evicted first.
 const LAZY_MAX: usize = 1024;
 
-/// Who shares a part of the room. Keys cost nothing, so it is an address or a relay; on this machine it is each peer.
+/// The key for response quotas. Peer keys are free to create, so a quota applies to an address or a
+/// relay. On loopback it applies to each peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Source {
     Origin(Origin),
     Peer(PeerId),
 }
 
-/// An answer on its way.
 #[derive(Debug)]
 struct Answer {
     peer: PeerId,
     source: Source,
     bytes: usize,
-    /// Whether it takes of the room that all share.
+    /// Whether the response uses the shared budget instead of its peer's reserve.
     shared: bool,
     since: Instant,
 }
 
-/// Answers on their way, by the requests that they answer.
+/// The responses in flight, by request id.
 #[derive(Debug)]
 pub(crate) struct Answers<Id = InboundRequestId> {
     under_way: HashMap<Id, Answer>,
@@ -59,24 +61,25 @@ impl<Id: Copy + Eq + Hash> Answers<Id> {
         self.under_way.values().filter(|answer| which(answer)).map(|answer| answer.bytes).sum()
     }
 
-    /// Whether `bytes` more are within what `peer` has to itself.
+    /// Returns whether `bytes` more fit in the reserve of `peer`.
     fn is_own(&self, peer: &PeerId, bytes: usize) -> bool {
         bytes + self.bytes(|answer| answer.peer == *peer && !answer.shared) <= UNREAD_OWN
     }
 
-    /// Whether `bytes` more are within the share of `source`.
+    /// Returns whether `bytes` more fit in the quota of `source`.
     pub(crate) fn has_share(&self, source: &Source, bytes: usize) -> bool {
         bytes + self.bytes(|answer| answer.source == *source && answer.shared) <= UNREAD_SOURCE_MAX
     }
 
-    /// The same, and within what there is for all. Lazy sources have half of that between them, so that the same few do
-    /// not keep it from others for longer than one answer takes to fail.
+    /// Returns whether `bytes` more fit in both the quota of `source` and the shared budget. Slow
+    /// sources may fill only half of the budget, so the same few cannot block others for longer
+    /// than one response timeout.
     pub(crate) fn has_shared_capacity(&self, source: &Source, bytes: usize, now: Instant) -> bool {
         let most = if self.is_lazy(source, now) { UNREAD_MAX / 2 } else { UNREAD_MAX };
         self.has_share(source, bytes) && bytes + self.bytes(|answer| answer.shared) <= most
     }
 
-    /// Whether an answer of `bytes` may be sent.
+    /// Returns whether a response of `bytes` may be sent.
     pub(crate) fn has_capacity(
         &self,
         peer: &PeerId,
@@ -99,8 +102,11 @@ impl<Id: Copy + Eq + Hash> Answers<Id> {
         self.under_way.insert(id, Answer { peer, source, bytes, shared, since: now });
     }
 
-    /// Notes the end of an answer, and who kept room from others. A broken connection looks the same: it is no fault, but
-    /// others come first. Gives whose share is larger now.
+    /// Releases the budget of a finished response and returns its source.
+    ///
+    /// The source is marked as slow if it used the shared budget and read late or not at all. A
+    /// broken connection has the same symptoms, so this lowers its priority but costs no fault
+    /// points.
     pub(crate) fn end(&mut self, id: Id, read: bool, now: Instant) -> Option<Source> {
         let answer = self.under_way.remove(&id)?;
         let slow = now.saturating_duration_since(answer.since) >= SLOW;
@@ -119,8 +125,8 @@ impl<Id: Copy + Eq + Hash> Answers<Id> {
         self.lazy.insert(source, now);
     }
 
-    /// Ends answers past their time. libp2p dropped them by then, but tells the end of none while a connection does not
-    /// close.
+    /// Releases timed-out responses and returns their sources. libp2p has dropped them by then, but
+    /// does not report that while their connection is stuck closing.
     pub(crate) fn expire(&mut self, now: Instant) -> Vec<Source> {
         let expired = |answer: &Answer| now.saturating_duration_since(answer.since) >= TIMEOUT;
         let ids: Vec<Id> =
@@ -139,7 +145,7 @@ mod tests {
 
     const LARGE: usize = UNREAD_MAX / 4;
 
-    /// Sends an answer if there is room.
+    /// Records a response if it fits, and returns whether it did.
     fn send(
         answers: &mut Answers<u32>,
         id: u32,
@@ -155,7 +161,7 @@ mod tests {
         sent
     }
 
-    /// Another peer at the `host`th address.
+    /// Creates a new peer whose IP address ends in `host`.
     fn at(host: u8) -> (PeerId, Source) {
         (PeerId::random(), Source::Origin(Origin::Ip([198, 51, 100, host].into())))
     }
@@ -192,7 +198,8 @@ mod tests {
         assert!(answers.is_lazy(&at(1).1, now) && !answers.is_lazy(&at(1).1, now + LAZY));
     }
 
-    /// A few that read at the last moment keep the room from others once, and then never more than half.
+    /// Peers that read just before the timeout can fill the budget once, and only half of it
+    /// afterwards.
     #[test]
     fn whoever_reads_slowly_leaves_half_to_others() {
         let (mut now, mut answers) = (Instant::now(), Answers::new());

@@ -18,19 +18,20 @@ use crate::subnet_filter::SubnetFilter;
 use crate::topics::{self, Topics};
 use crate::{calls, gossip, nat, request};
 
-/// Follows the version in `identify`. Peers send the requests named here only to nodes that name
-/// them, because a node charges for a request that it does not know.
+/// Optional request kinds, appended to the agent version in `identify`. Peers send such a request
+/// only to nodes that advertise it, because an unknown request costs the sender fault points.
 const AGENT_FEATURES: &str = "+scores";
 
-/// Connections over `max_peers`: newcomers that only learn records, and second connections of peers
-/// that dialed each other at once.
+/// Connections allowed beyond `max_peers`, for new peers that only fetch peer records and for the
+/// duplicate connections of simultaneous dials.
 pub const SPARE_CONNECTIONS: usize = 32;
-/// Handshakes under way that others began. Each costs a Noise exchange, about 0.2 ms. One source has eight of them
-/// (`gate`), so that it takes many to keep everybody out.
+/// Maximum number of inbound handshakes in progress. Each costs a Noise exchange, about 0.2 ms. One
+/// source is limited to eight, so blocking all handshakes takes many addresses.
 pub const PENDING_INCOMING_MAX: u32 = 256;
-/// Dials under way: 8 of discovery and those that requests begin.
+/// Maximum number of dials in progress: 8 for discovery, and the rest for partners and requests.
 pub const PENDING_OUTGOING_MAX: u32 = 32;
-/// Providers kept of the subnet's key. libp2p answers with 20 at most, so more are of no use.
+/// Maximum number of Kademlia providers stored for the subnet's key. libp2p never returns more than
+/// 20.
 pub const PROVIDERS_MAX: usize = 20;
 
 #[derive(NetworkBehaviour)]
@@ -46,24 +47,26 @@ pub(crate) struct Behaviour {
     pub(crate) autonat: SubnetFilter<autonat::Behaviour>,
     pub(crate) relay: SubnetFilter<relay::Behaviour>,
     circuits: PanicGuard<relay::client::Behaviour>,
-    // After the limits and the gate: it never forgets a connection that a later one refuses.
+    // Must come after `limits` and `gate`: DCUtR leaks its entry for a connection that a later
+    // behaviour denies.
     pub(crate) dcutr: SubnetFilter<dcutr::Behaviour>,
 }
 
 impl Behaviour {
-    /// Lets a peer of this subnet use what carries no subnet in its name.
+    /// Allows a peer of this subnet to use the protocols whose names contain no subnet id.
     pub(crate) fn admit(&mut self, peer: PeerId) {
         self.autonat.admit(peer);
         self.relay.admit(peer);
         self.dcutr.admit(peer);
     }
 
-    /// Raises the limit on all connections by those of transfer partners, which the gate bounds.
+    /// Raises the total connection limit by the number of connections to transfer partners, which
+    /// the gate limits separately.
     pub(crate) fn update_connection_limit(&mut self, max_peers: usize) {
         *self.limits.limits_mut() = connection_limits(max_peers + self.gate.partner_connections());
     }
 
-    /// Lets a peer connect, or no longer, however many others are connected.
+    /// Sets whether a peer is exempt from the connection limits.
     pub(crate) fn exempt(&mut self, peer: &PeerId, exempt: bool) {
         if exempt {
             self.limits.bypass_peer_id(peer);
@@ -81,8 +84,10 @@ fn connection_limits(connections: usize) -> ConnectionLimits {
         .with_max_pending_outgoing(Some(PENDING_OUTGOING_MAX))
 }
 
+/// Builds the behaviour of a node.
+///
 /// # Errors
-/// gossipsub's own words, see [`gossip::behaviour`].
+/// Returns gossipsub's error message; see [`gossip::behaviour`].
 pub(crate) fn build(
     keypair: &Keypair,
     topics: &Topics,
@@ -95,7 +100,7 @@ pub(crate) fn build(
     let identity = identify::Config::new(topics::identity_protocol(subnet), keypair.public())
         .with_agent_version(format!("ganglion/{} {AGENT_FEATURES}", env!("CARGO_PKG_VERSION")))
         .with_push_listen_addr_updates(true)
-        // Addresses come from signed records.
+        // No address cache is needed, because addresses come from signed peer records.
         .with_cache_size(0);
     Ok(Behaviour {
         limits: connection_limits::Behaviour::new(limits),
@@ -105,7 +110,7 @@ pub(crate) fn build(
         calls: calls::Behaviour::new(topics::stream_protocol(topics::calls_protocol(subnet))),
         kad: kad_behaviour(peer, subnet, checked.config.discover),
         identify: identify::Behaviour::new(identity),
-        // Also what finds a dead connection: see `Service::on_ping`.
+        // Pings also detect dead connections; see `Service::on_ping`.
         ping: ping::Behaviour::new(
             ping::Config::new()
                 .with_interval(Duration::from_secs(10))
@@ -119,13 +124,13 @@ pub(crate) fn build(
             false,
         ),
         relay: SubnetFilter::new(relay::Behaviour::new(peer, nat::relay_config()), false),
-        // What a relay answers can make it panic.
+        // A malicious relay's response can make libp2p's relay client panic.
         circuits: PanicGuard(circuits),
         dcutr: SubnetFilter::new(dcutr::Behaviour::new(peer), true),
     })
 }
 
-/// Kademlia as a rendezvous: one key, nothing stored for others but who provides it.
+/// Configures Kademlia as a rendezvous, which stores only the providers of the subnet's key.
 fn kad_behaviour(peer: PeerId, subnet: &SubnetId, discover: bool) -> kad::Behaviour<MemoryStore> {
     let store = MemoryStoreConfig {
         max_records: 0,
@@ -136,14 +141,14 @@ fn kad_behaviour(peer: PeerId, subnet: &SubnetId, discover: bool) -> kad::Behavi
     let ttl = Duration::from_secs(limits::PEER_TTL_SECONDS);
     let mut config = kad::Config::new(topics::stream_protocol(topics::kad_protocol(subnet)));
     config
-        // What others put is looked at in `Service::on_kad`.
+        // `Service::on_kad` filters the records that peers ask this node to store.
         .set_record_filtering(kad::StoreInserts::FilterBoth)
         .set_provider_record_ttl(Some(ttl))
         .set_provider_publication_interval(Some(ttl / 4))
         .set_replication_interval(None)
         .set_publication_interval(None)
         .set_caching(kad::Caching::Disabled)
-        // A peer in the routing table makes Kademlia look for its neighbours by itself, and dial them.
+        // Once the routing table has an entry, Kademlia finds and dials more peers by itself.
         .set_kbucket_inserts(if discover {
             kad::BucketInserts::OnConnected
         } else {
@@ -152,7 +157,8 @@ fn kad_behaviour(peer: PeerId, subnet: &SubnetId, discover: bool) -> kad::Behavi
         .set_query_timeout(Duration::from_secs(10));
     let store = MemoryStore::with_config(peer, store);
     let mut behaviour = kad::Behaviour::with_config(peer, store, config);
-    // Left alone it waits for a confirmed external address, which a private net never has.
+    // By default, server mode waits for a confirmed external address, which a node in a private
+    // network never gets.
     behaviour.set_mode(Some(kad::Mode::Server));
     behaviour
 }

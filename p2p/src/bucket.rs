@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use ganglion_types::bucket::TokenBucket;
 
-/// Admits `burst` tokens at once and `per_second` in the long run.
+/// A rate limiter that allows a burst of `burst` tokens and refills at `per_second`.
 #[derive(Clone, Debug)]
 pub(crate) struct Bucket {
     tokens: TokenBucket,

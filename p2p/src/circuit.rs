@@ -11,21 +11,21 @@ use libp2p::{Multiaddr, PeerId};
 use crate::config::split;
 use crate::identity;
 
-/// What an address is, without the peer it may end in.
+/// A parsed peer address, with the trailing peer id split off.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Form {
-    /// Host and port, and the peer named there.
+    /// A host and port, and the trailing peer id if there is one.
     Direct(Multiaddr, Option<PeerId>),
-    /// Up to `/p2p-circuit`, the relay, and the peer named behind it.
+    /// A relayed address up to `/p2p-circuit`, with its relay and its optional destination.
     Circuit { address: Multiaddr, relay: PeerId, peer: Option<PeerId> },
-    /// A transport that no build has.
+    /// An address whose transport no build supports.
     Unknown,
-    /// No honest node writes it: a circuit in a circuit, without a relay that could be one, or to
-    /// something else than a peer.
+    /// An address that no honest node produces: a nested circuit, a circuit without a valid relay,
+    /// or a circuit whose destination is not another peer.
     Bad,
 }
 
-/// Reads an address of at most 256 bytes. Whether this build can dial it is another question.
+/// Parses an address of at most 256 bytes, without checking whether this build can dial it.
 pub(crate) fn read(address: &Multiaddr) -> Form {
     let mut halves = address.iter();
     let head: Multiaddr =
@@ -48,17 +48,17 @@ pub(crate) fn read(address: &Multiaddr) -> Form {
     }
 }
 
-/// The address of a slot at `relay`, which is reached at `base`.
+/// Returns the circuit address through `relay`, which listens at `base`.
 pub(crate) fn through(base: Multiaddr, relay: PeerId) -> Multiaddr {
     base.with(Protocol::P2p(relay)).with(Protocol::P2pCircuit)
 }
 
-/// Whether a connection with this address goes through a relay.
+/// Returns whether the address goes through a relay.
 pub(crate) fn is_circuit(address: &Multiaddr) -> bool {
     address.iter().any(|part| part == Protocol::P2pCircuit)
 }
 
-/// The relay of a circuit.
+/// Returns the relay of a circuit address.
 pub(crate) fn relay_of(address: &Multiaddr) -> Option<PeerId> {
     let mut before = None;
     for part in address {

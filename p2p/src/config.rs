@@ -10,70 +10,89 @@ use libp2p::{Multiaddr, PeerId};
 
 use ganglion_types::{Item, SubnetId, limits, sign};
 
-/// Peers at most, if nothing else is said. A gossip mesh needs about 8; the rest is redundancy, and
-/// 64 connections cost 6 MiB.
+/// Default for `max_peers`. A gossip mesh needs about 8 peers and the rest is redundancy. 64
+/// connections use 6 MiB.
 pub const MAX_PEERS: usize = 64;
-/// Largest `max_peers`: the sums of the limits in this crate assume it.
+/// Upper bound for `max_peers`, which this crate's total memory bounds assume.
 pub const MAX_PEERS_MOST: usize = 512;
-/// Bootnodes that one node may name.
+/// Maximum number of configured bootnodes.
 pub const BOOTNODES_MAX: usize = 32;
 
-/// What is known beforehand of the way from others to this node.
+/// The configured reachability of this node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Nat {
-    /// Nothing: peers are asked to connect back (`AutoNAT`), once they are connected.
+    /// Detect reachability by asking connected peers to dial back (`AutoNAT`).
     #[default]
     Auto,
-    /// Others cannot connect to it. It takes slots at relays at once and asks nobody.
+    /// The node is behind NAT. It skips detection and requests relay reservations at once.
     Behind,
-    /// Others can connect to it. Nobody is asked.
+    /// The node is publicly reachable. It skips detection.
     None,
 }
 
-/// Whether others may be reached through this node.
+/// When this node acts as a circuit relay for other nodes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Relay {
-    /// While it is found to be reachable, or was given external addresses and not found otherwise.
+    /// Relay if the node is public, or has external addresses and was not found to be behind NAT.
     #[default]
     Auto,
-    /// Always.
+    /// Always relay.
     On,
-    /// Never.
+    /// Never relay.
     Off,
 }
 
-/// How to join a subnet's network. Addresses are multiaddrs, as `/ip4/192.0.2.1/tcp/4001`.
+/// Settings for joining a subnet's network. Addresses are multiaddrs such as
+/// `/ip4/192.0.2.1/tcp/4001`.
+///
+/// # Examples
+/// ```no_run
+/// use ganglion_p2p::{Config, StartError, start};
+/// use ganglion_types::SubnetId;
+///
+/// # async fn join(key: ed25519_dalek::SigningKey, subnet: SubnetId, bootnode: String)
+/// #     -> Result<(), StartError> {
+/// let mut config = Config::new(key, subnet);
+/// config.listen = vec!["/ip4/0.0.0.0/tcp/4001".into()];
+/// config.bootnodes = vec![bootnode];
+/// let (network, _events) = start(config).await?;
+/// println!("peer id: {}", network.local_peer_id());
+/// # Ok(())
+/// # }
+/// ```
 #[derive(Clone)]
 pub struct Config {
-    /// The hotkey's secret: it authenticates every connection and signs the own peer record.
+    /// The hotkey's secret key, which authenticates every connection and signs this node's peer
+    /// record.
     pub key: SigningKey,
-    /// The subnet. Nodes of others are not talked to.
+    /// The subnet to join. Peers of other subnets are disconnected.
     pub subnet: SubnetId,
-    /// Where to listen. Default: a free TCP port of 127.0.0.1. Port 0 takes a free one.
+    /// Addresses to listen on. Port 0 picks a free port. Default: a free TCP port on 127.0.0.1.
     pub listen: Vec<String>,
-    /// Addresses to tell others, at most 8. Empty (the default): those listened at; behind NAT or a
-    /// load balancer they must be given.
+    /// Addresses to advertise, at most 8. Default: empty, which advertises the listen addresses.
+    /// Set them when the node is reached through NAT or a load balancer.
     pub external: Vec<String>,
-    /// Where to begin: addresses that end in `/p2p/<peer id>`, at most 32. Default: none.
+    /// Peers to dial first: at most 32 addresses that end in `/p2p/<peer id>`. Default: none.
     pub bootnodes: Vec<String>,
-    /// Peer records from the own store. Expired ones are tried too, but not told to others.
+    /// Peer records saved by an earlier run. Expired records are dialed too, but not shared.
     pub known: Vec<Item>,
-    /// Peers at most, 1 to 512. Default: 64. Up to 16 more may connect for a moment, to learn records.
-    /// Transfer partners ([`crate::Handle::set_partners`]) do not count.
+    /// Maximum number of peers, 1 to 512. Default: 64. Up to 32 more may connect briefly to fetch
+    /// peer records. Transfer partners ([`crate::Handle::set_partners`]) do not count.
     pub max_peers: usize,
-    /// Whether the own record says that every epoch is kept. Default: false.
+    /// Whether this node advertises that it keeps every epoch. Default: false.
     pub archive: bool,
-    /// Whether to look for peers beyond `bootnodes` and `known`. Default: true. Without it nobody
-    /// else is dialed except transfer partners, and Kademlia's routing table stays empty.
+    /// Whether to look for peers beyond `bootnodes` and `known`. Default: true. If false, the only
+    /// other peers dialed are transfer partners, and Kademlia's routing table stays empty.
     pub discover: bool,
-    /// Whether others can connect to this node. Default: found out.
+    /// Whether peers can dial this node. Default: detected automatically.
     pub nat: Nat,
-    /// Whether this node carries others' connections. Default: while it is reachable itself.
+    /// Whether this node relays connections for other nodes. Default: while it is publicly
+    /// reachable.
     pub relay: Relay,
 }
 
 impl Config {
-    /// The defaults.
+    /// Creates a configuration with default settings.
     #[must_use]
     pub fn new(key: SigningKey, subnet: SubnetId) -> Self {
         Self {
@@ -93,7 +112,7 @@ impl Config {
 }
 
 impl fmt::Debug for Config {
-    /// Leaves the secret out.
+    /// Formats the configuration without the secret key.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Config")
             .field("hotkey", &sign::hotkey_of(&self.key))
@@ -119,11 +138,11 @@ pub enum StartError {
     BadAddress {
         /// `listen`, `external` or `bootnode`.
         role: &'static str,
-        /// What was given.
+        /// The configured address.
         address: String,
-        /// What is wrong with it.
+        /// The rule that the address violates.
         rule: &'static str,
-        /// A good one.
+        /// An example of a valid address.
         example: &'static str,
     },
     /// A setting out of range.
@@ -131,12 +150,12 @@ pub enum StartError {
     OutOfRange {
         /// Name of the setting.
         field: &'static str,
-        /// Its range.
+        /// The allowed range.
         rule: &'static str,
-        /// What was given.
+        /// The configured value.
         value: usize,
     },
-    /// Another process listens there.
+    /// A listen address is already in use.
     #[error(
         "{address} is already in use: stop the process that listens there or choose another port"
     )]
@@ -144,12 +163,12 @@ pub enum StartError {
         /// The address.
         address: String,
     },
-    /// The operating system refused to listen there.
+    /// The operating system refused to bind a listen address.
     #[error("cannot listen at {address}: is it an address of this host, and is the port allowed?")]
     Listen {
         /// The address.
         address: String,
-        /// What it said.
+        /// The operating system's error.
         #[source]
         source: io::Error,
     },
@@ -158,14 +177,15 @@ pub enum StartError {
     Transport(#[source] io::Error),
 }
 
-/// A configuration that holds.
+/// A validated configuration with parsed addresses.
 #[derive(Debug)]
 pub(crate) struct Checked {
     pub(crate) config: Config,
     pub(crate) listen: Vec<Multiaddr>,
     pub(crate) external: Vec<Multiaddr>,
     pub(crate) bootnodes: Vec<(PeerId, Multiaddr)>,
-    /// Whether loopback addresses of others mean anything here.
+    /// Whether any configured address is on loopback. Only then are peers' loopback addresses
+    /// dialed.
     pub(crate) loopback: bool,
 }
 
@@ -243,17 +263,19 @@ fn bootnode(text: &str) -> Result<(PeerId, Multiaddr), StartError> {
     }
 }
 
-/// Splits host and port from a trailing peer id; `None` if a transport we lack is named.
+/// Splits an address into its host and port and its trailing peer id. Returns `None` if this build
+/// does not support the transport.
 pub(crate) fn parts(address: &Multiaddr) -> Option<(Multiaddr, Option<PeerId>)> {
     split(address).filter(|_| is_spoken(address))
 }
 
-/// Whether this build has the transports that are named.
+/// Returns false for a QUIC address in a build without QUIC, and true otherwise.
 pub(crate) fn is_spoken(address: &Multiaddr) -> bool {
     cfg!(feature = "quic") || !address.iter().any(|part| part == Protocol::QuicV1)
 }
 
-/// Like [`parts`], with the transports of every build: what one blames a sender for, all must.
+/// Like [`parts`], but accepts QUIC in every build. All builds must agree on which addresses are
+/// invalid, because their sender is penalized.
 pub(crate) fn split(address: &Multiaddr) -> Option<(Multiaddr, Option<PeerId>)> {
     let mut base = Multiaddr::empty();
     let mut protocols = address.iter().peekable();
@@ -282,7 +304,7 @@ pub(crate) fn split(address: &Multiaddr) -> Option<(Multiaddr, Option<PeerId>)> 
     protocols.next().is_none().then_some((base, peer))
 }
 
-/// The IP address an address begins with; an IPv4 address written as one of IPv6 is what it is.
+/// Returns the IP address of a multiaddr. An IPv4-mapped IPv6 address is converted to IPv4.
 pub(crate) fn ip_of(address: &Multiaddr) -> Option<IpAddr> {
     match address.iter().next()? {
         Protocol::Ip4(ip) => Some(ip.into()),
@@ -311,8 +333,8 @@ pub(crate) fn skip_unavailable_ipv6(listen: &mut Vec<Multiaddr>) {
     }
 }
 
-/// The addresses that other hosts can dial, with IPv4 and IPv6 in turns so that a limit keeps both.
-/// A link-local IPv6 address means nothing without its interface.
+/// Returns the addresses that other hosts can dial, alternating IPv4 and IPv6 so that truncation
+/// keeps both families. Link-local IPv6 addresses are omitted, as they need an interface name.
 pub(crate) fn remote_addresses(all: &[Multiaddr]) -> Vec<Multiaddr> {
     let (mut counts, mut ranked) = ([0; 2], Vec::new());
     for address in all.iter().filter(|address| !is_loopback(address)) {
@@ -330,8 +352,8 @@ pub(crate) fn remote_addresses(all: &[Multiaddr]) -> Vec<Multiaddr> {
 
 /// Fails if another socket listens at `address`.
 ///
-/// libp2p listens with `SO_REUSEPORT`, so a second node of the same user at the same port would start
-/// without a word and take half of the connections. A listener without that option tells.
+/// libp2p listens with `SO_REUSEPORT`, so a second node of the same user would silently share the
+/// port and take half of the connections. Binding without that option detects the conflict.
 pub(crate) fn probe_port(address: &Multiaddr) -> Result<(), StartError> {
     let mut protocols = address.iter();
     let (Some(ip), Some(Protocol::Tcp(port))) = (ip_of(address), protocols.nth(1)) else {

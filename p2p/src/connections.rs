@@ -1,4 +1,4 @@
-//! Handles a peer's first, additional and last connection opening or closing.
+//! Handles connections that open and close, and ping results.
 
 use std::time::Instant;
 
@@ -36,7 +36,7 @@ impl Service {
                 self.outbox.deliver(Event::Record { record: record.item.clone() });
             }
         } else if matches!(endpoint, ConnectedPoint::Dialer { port_use: PortUse::New, .. }) {
-            // Dialed for its `AutoNAT` only, from a port that nothing else uses. It got through.
+            // Only `AutoNAT` dial-backs use a new port. This one has succeeded, so close it.
             self.swarm.close_connection(id);
         } else {
             self.on_second_connection(peer, direction, link, now);
@@ -49,16 +49,19 @@ impl Service {
             let hotkey = held.hotkey;
             self.outbox.deliver(Event::Connected { peer: hotkey });
         }
-        // The other end learns our record from the question.
+        // The request carries this node's record, so only the dialer needs to send one.
         if direction == Direction::Outbound {
             self.ask_records(peer);
         }
         self.stale = true;
     }
 
-    /// Two that dial each other at once keep both connections, and a relayed one is followed by a direct one. Else,
-    /// long after the first, a second one from the peer means that it restarted and its old connection is dead:
-    /// gossipsub tells its subscriptions on a first connection only, so both are closed and begun anew.
+    /// Handles a further connection of a connected peer.
+    ///
+    /// Simultaneous dials, dial-backs and upgrades from a relay keep both connections. Any other
+    /// inbound connection long after the first means that the peer has restarted. Gossipsub sends
+    /// its subscriptions only on a peer's first connection, so both are then closed to force a
+    /// reconnect.
     fn on_second_connection(
         &mut self,
         peer: PeerId,
@@ -80,7 +83,7 @@ impl Service {
 
     pub(crate) fn on_disconnected(&mut self, peer: PeerId, now: Instant) {
         self.on_relayed_gone(&peer);
-        // Told already, of a connection that was dead for long.
+        // The disconnect may have been reported already, when a request was lost.
         if self.peers.get(&peer).is_none_or(|held| held.connected.is_none()) {
             return;
         }
@@ -93,8 +96,10 @@ impl Service {
         self.stale = true;
     }
 
-    /// libp2p keeps the first failure in a row to itself, and pings a peer without the protocol no more. So each that
-    /// it tells is of a connection that is dead, or never would be found so.
+    /// Records the round-trip time, or closes the connection if the ping failed.
+    ///
+    /// libp2p reports a failure only if it is the second in a row or the peer does not support
+    /// ping. The connection is then either dead or impossible to monitor.
     pub(crate) fn on_ping(&mut self, event: &ping::Event) {
         let Ok(rtt) = &event.result else {
             metrics::connection("ping_lost");

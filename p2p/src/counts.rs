@@ -14,10 +14,10 @@ use crate::behaviour::BehaviourEvent;
 use crate::gossip;
 use crate::topics::Topic;
 
-/// Before all names.
+/// Prefix of all metric names.
 const PREFIX: &str = "ganglion";
 
-/// The registry while a network is put together.
+/// Registers libp2p's metrics while the swarm is being built.
 pub(crate) struct Counts {
     registry: Registry,
     metrics: Metrics,
@@ -30,8 +30,9 @@ impl Counts {
         Self { registry, metrics }
     }
 
-    /// Lets gossipsub count. It listens to our topics only, so theirs are all the labels there are. They are subscribed
-    /// to before it counts, which is why it takes them for foreign ones.
+    /// Enables gossipsub's metrics. Only this subnet's topics are accepted, which bounds the
+    /// labels. They were subscribed to before this call, so gossipsub counts them as never
+    /// subscribed.
     pub(crate) fn gossip(&mut self, behaviour: gossip::Behaviour) -> gossip::Behaviour {
         let registry = self.registry.sub_registry_with_prefix("libp2p");
         let mut config = gossipsub::MetricsConfig {
@@ -43,18 +44,18 @@ impl Counts {
         behaviour.with_metrics(registry.sub_registry_with_prefix("gossipsub"), config)
     }
 
-    /// Counts the bytes of streams.
+    /// Wraps `transport` to count the bytes of its streams.
     pub(crate) fn bandwidth<T>(&mut self, transport: T) -> BandwidthTransport<T> {
         BandwidthTransport::new(transport, &mut self.registry)
     }
 
-    /// What counts from now on, and what can be read.
+    /// Ends registration, and returns the handles for recording and for rendering.
     pub(crate) fn finish(self) -> (Counting, Counted) {
         (Counting(self.metrics), Counted(Arc::new(self.registry)))
     }
 }
 
-/// Counts what happens in a swarm.
+/// Records swarm events in the metrics.
 pub(crate) struct Counting(Metrics);
 
 impl Counting {
@@ -65,7 +66,7 @@ impl Counting {
             SwarmEvent::Behaviour(BehaviourEvent::Identify(event)) => self.0.record(event),
             SwarmEvent::Behaviour(BehaviourEvent::Ping(event)) => self.0.record(event),
             SwarmEvent::Behaviour(_)
-            // Their labels are what a peer says it saw.
+            // Skipped, because their labels are addresses that peers can choose freely.
             | SwarmEvent::NewExternalAddrCandidate { .. }
             | SwarmEvent::ExternalAddrConfirmed { .. }
             | SwarmEvent::ExternalAddrExpired { .. } => {}
@@ -74,15 +75,15 @@ impl Counting {
     }
 }
 
-/// What was counted. Clones share it.
+/// A shared read handle on the metrics registry.
 #[derive(Clone, Debug)]
 pub(crate) struct Counted(Arc<Registry>);
 
 impl Counted {
-    /// In the text format of `OpenMetrics`, without its end mark.
+    /// Renders the metrics in the `OpenMetrics` text format, without the `# EOF` line.
     pub(crate) fn text(&self) -> String {
         let mut text = String::new();
-        // A string takes whatever is written to it; what libp2p refuses to write is left out.
+        // Writing to a string cannot fail. Metrics that libp2p cannot encode are omitted.
         let _ = encode_registry(&mut text, &self.0);
         text
     }

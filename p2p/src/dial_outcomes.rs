@@ -1,5 +1,5 @@
-//! Why connections failed, for operators: peers of another subnet, bootnode addresses with a wrong
-//! peer id, and bootnodes and preferred peers that cannot be reached.
+//! Records connection failures for operators: peers of another subnet, bootnode addresses with a
+//! wrong peer id, and unreachable bootnodes and preferred peers.
 
 use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
 use std::io;
@@ -15,15 +15,17 @@ use crate::identity;
 use crate::service::Service;
 use crate::transport::dial_cause;
 
-/// Mismatches kept of peers that are not bootnodes.
+/// Maximum number of mismatches kept for peers that are not bootnodes.
 const OTHERS_MAX: usize = 8;
-/// How long such a mismatch is kept: longer than its peer waits before it dials again.
+/// How long outages and the mismatches of ordinary peers are kept. This exceeds `REDIAL`, so a peer
+/// that keeps dialing stays listed.
 const KEPT: Duration = Duration::from_secs(900);
-/// A peer of another subnet is not dialed for this long ...
+/// Delay before a peer of another subnet is dialed again.
 const REDIAL: Duration = Duration::from_secs(600);
-/// ... or this long if it is a bootnode, whose operator may correct its manifest.
+/// Delay before a bootnode of another subnet is dialed again. It is short because the operator may
+/// correct the manifest.
 const REDIAL_BOOTNODE: Duration = Duration::from_secs(30);
-/// It stays connected for this long, so that it receives this node's identity too.
+/// How long a peer of another subnet stays connected, so that it receives this node's identity too.
 const LINGER: Duration = Duration::from_millis(300);
 
 /// A peer that answered, but is not the expected node of this subnet.
@@ -32,9 +34,9 @@ const LINGER: Duration = Duration::from_millis(300);
 pub struct Mismatch {
     /// The peer id that was dialed, or that connected.
     pub peer_id: String,
-    /// Its configured address, if it is a bootnode.
+    /// The peer's configured address, if it is a bootnode.
     pub bootnode: Option<String>,
-    /// What differs.
+    /// How the peer differs from the expected one.
     pub kind: MismatchKind,
 }
 
@@ -42,18 +44,18 @@ pub struct Mismatch {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum MismatchKind {
-    /// It reports this subnet.
+    /// The peer belongs to this other subnet.
     Subnet(SubnetId),
-    /// It reports this version of the network protocol.
+    /// The peer uses this other version of the network protocol.
     Version(u32),
-    /// It is some other libp2p program.
+    /// The peer is a libp2p program other than Ganglion.
     Program,
-    /// The node at that address has this peer id.
+    /// The node at the dialed address has this other peer id.
     PeerId(String),
 }
 
 impl MismatchKind {
-    /// Reads an `identify` protocol version that differs from the own one.
+    /// Parses an `identify` protocol version that differs from this node's.
     fn of(protocol: &str) -> Self {
         let parsed = || {
             let names = protocol.strip_prefix("/ganglion/")?.strip_suffix("/id")?;
@@ -94,12 +96,12 @@ struct Outage {
 /// The service's record of failed connections.
 #[derive(Debug, Default)]
 pub(crate) struct DialOutcomes {
-    /// At most one for each bootnode, and [`OTHERS_MAX`] more. Oldest first.
+    /// At most one mismatch per bootnode, plus [`OTHERS_MAX`] for other peers. Oldest first.
     mismatches: VecDeque<(PeerId, Instant, Mismatch)>,
     /// Preferred peers whose last dial failed.
     unreachable: HashSet<PeerId>,
     outages: BTreeMap<PeerId, Outage>,
-    /// Connected peers of other subnets, and since when that is known.
+    /// Peers of other subnets that are about to be disconnected, with the time of detection.
     leaving: HashMap<PeerId, Instant>,
 }
 
@@ -120,7 +122,7 @@ impl DialOutcomes {
         self.mismatches.retain(|(id, ..)| id != peer);
     }
 
-    /// A peer identified itself as a node of this subnet.
+    /// Clears the failures of a peer that has identified itself as a node of this subnet.
     pub(crate) fn on_admitted(&mut self, peer: &PeerId) {
         self.forget(peer);
         self.unreachable.remove(peer);
@@ -158,7 +160,8 @@ impl Service {
         Mismatch { peer_id: peer.to_base58(), bootnode, kind }
     }
 
-    /// A peer identified itself with another protocol version than this subnet's.
+    /// Records a peer whose `identify` protocol version is not this subnet's, and schedules its
+    /// disconnection.
     pub(crate) fn on_foreign(&mut self, peer: PeerId, protocol: &str, now: Instant) {
         let mismatch = self.mismatch(&peer, MismatchKind::of(protocol));
         let wait = if mismatch.bootnode.is_some() { REDIAL_BOOTNODE } else { REDIAL };
@@ -174,7 +177,8 @@ impl Service {
             _ if is_connected => return,
             DialError::WrongPeerId { obtained, .. } => {
                 let mismatch = self.mismatch(&peer, MismatchKind::PeerId(obtained.to_base58()));
-                // Addresses in old peer records pass to other nodes all the time.
+                // Report only bootnodes: addresses in old peer records are often reused by other
+                // nodes.
                 if mismatch.bootnode.is_some() {
                     self.outcomes.add(peer, mismatch, now);
                 }
@@ -197,7 +201,7 @@ impl Service {
         errors: &[(Multiaddr, TransportError<io::Error>)],
         now: Instant,
     ) {
-        // Founders share one list of bootnodes, which names each of them.
+        // Founders share one bootnode list, so the list may contain this node.
         let bootnode = self.peers.get(&peer).filter(|held| held.bootnode && peer != self.peer_id);
         let Some(bootnode) = bootnode else { return };
         let causes = errors.iter().filter_map(|(address, error)| {
@@ -215,7 +219,7 @@ impl Service {
     pub(crate) fn expire_outcomes(&mut self, now: Instant) {
         let age = |since: &Instant| now.saturating_duration_since(*since);
         let DialOutcomes { mismatches, unreachable, outages, leaving } = &mut self.outcomes;
-        // A node with enough peers stops dialing, and then cannot tell.
+        // A node with enough peers stops dialing, so an old outage may have ended unnoticed.
         outages.retain(|_, outage| age(&outage.last) < KEPT);
         mismatches.retain(|(_, since, one)| one.bootnode.is_some() || age(since) < KEPT);
         unreachable.retain(|peer| self.preferred.contains(peer));
@@ -225,20 +229,21 @@ impl Service {
     }
 }
 
-/// The addresses of bootnodes whose last dial failed.
+/// Returns the bootnode addresses whose last dial failed.
 #[must_use]
 pub fn bootnode_failures(network: &Handle) -> Vec<BootnodeFailure> {
     network.shared.snapshot.borrow().bootnode_failures.clone()
 }
 
 impl Handle {
-    /// Bootnodes, and a few other recent peers, that answered but are not the expected nodes of this subnet.
+    /// Returns the bootnodes, and a few other recent peers, that responded but are not the expected
+    /// nodes of this subnet.
     #[must_use]
     pub fn mismatches(&self) -> Vec<Mismatch> {
         self.shared.snapshot.borrow().mismatches.clone()
     }
 
-    /// The preferred peers whose last dial failed and that have not connected since.
+    /// Returns the preferred peers whose last dial failed and that have not connected since.
     #[must_use]
     pub fn unreachable(&self) -> Vec<Hotkey> {
         self.shared.snapshot.borrow().unreachable.clone()

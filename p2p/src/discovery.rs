@@ -1,11 +1,11 @@
-//! Peer discovery: the rendezvous, the exchange of signed peer records, and the choice of peers to
-//! dial.
+//! Peer discovery: the Kademlia rendezvous, the exchange of signed peer records, and the choice of
+//! peers to dial.
 //!
 //! ```text
-//! bootnode ──Kademlia: who provides this subnet?──► a few peers (hint only, can be squatted)
-//! any peer ──PeersRequest{own record}──► Peers{records}       at connect, then now and then
-//! any peer ──gossip on the topic `peers`──► every peer         when a record is new
-//! records  ──► dial, below the target, with back-off
+//! bootnode ──Kademlia providers of the subnet id──► a few peers (a hint: anyone can register)
+//! any peer ──PeersRequest{own record}──► Peers{records}       on connect, then periodically
+//! any peer ──gossip on the topic `peers`──► every peer        when a record is new
+//! records  ──► dials with backoff, while the node has too few peers
 //! ```
 
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
@@ -29,32 +29,33 @@ use crate::service::Service;
 use crate::topics::Topic;
 use crate::{metrics, peers};
 
-/// Own record: signed anew after this time.
+/// Interval at which this node signs a new peer record.
 const RENEW: Duration = Duration::from_secs(limits::PEER_TTL_SECONDS / 4);
-/// Own record: so much shorter than allowed, that a clock five minutes behind still takes it.
+/// Subtracted from the lifetime of this node's record, so that a peer whose clock is five minutes
+/// behind still accepts it.
 const SKEW_SECONDS: u64 = 300;
-/// A change of the wall clock after which the own record is signed again.
+/// A wall-clock jump larger than this makes the node sign a new peer record.
 const CLOCK_STEP_SECONDS: u64 = 60;
-/// Dials at a time. Each costs about 5 ms of a core.
+/// Maximum number of concurrent discovery dials. Each costs about 5 ms of CPU time.
 const DIALS: usize = 8;
-/// Records are exchanged so often while the node is young or alone ...
+/// Interval between record exchanges during startup, or while the node has few peers.
 const EXCHANGE_YOUNG: Duration = Duration::from_secs(2);
-/// ... which is for so long ...
+/// Length of the startup period, in which records are exchanged more often.
 const YOUNG: Duration = Duration::from_secs(30);
-/// ... and then so often.
+/// Normal interval between record exchanges.
 const EXCHANGE: Duration = Duration::from_secs(30);
-/// The rendezvous is asked so often while there are few peers ...
+/// Interval between Kademlia lookups while the node has few peers.
 const LOOKUP_FEW: Duration = Duration::from_secs(15);
-/// ... and then so often.
+/// Normal interval between Kademlia lookups.
 const LOOKUP: Duration = Duration::from_secs(300);
-/// Peers from which on the rendezvous has done its work.
+/// Number of connected peers at which discovery slows to its normal intervals.
 const ENOUGH: usize = 4;
-/// Head start of the peer with the lower id, so that two do not dial each other at once.
+/// Head start for the peer with the lower id, so that two peers do not dial each other at once.
 const YIELD: Duration = Duration::from_millis(400);
-/// Characters kept of what a peer says it runs.
+/// Maximum number of characters kept of a peer's agent string.
 const AGENT: usize = 64;
 
-/// What this part remembers.
+/// This node's peer record and the discovery timers.
 #[derive(Debug)]
 pub(crate) struct Discovery {
     started: Instant,
@@ -89,28 +90,28 @@ impl Discovery {
         }
     }
 
-    /// Whether the own record is old, or has its expiry from a clock that has since been set.
+    /// Returns whether this node's record is old, or the wall clock has jumped since it was signed.
     fn is_renewal_due(&self, now: Instant, unix: u64) -> bool {
         let age = now.saturating_duration_since(self.own_signed);
         age >= RENEW || unix.abs_diff(self.own_signed_unix + age.as_secs()) > CLOCK_STEP_SECONDS
     }
 }
 
-/// How a record that passed came to be.
+/// Whether an accepted record was already known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Taken {
-    /// The very record held.
+    /// Identical to the stored record.
     Known,
-    /// Another.
+    /// Newly stored.
     Fresh,
 }
 
-/// From where a record came.
+/// How a record was received.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Source {
-    /// An answer to our question: its peers do not know of us.
+    /// In a response. The record's peer probably does not know this node.
     Answer,
-    /// Its peer's own news: it may be about to dial us.
+    /// By gossip or in a request. The record's peer may be about to dial this node.
     News,
 }
 
@@ -124,12 +125,13 @@ fn unix_millis() -> u64 {
 }
 
 impl Service {
-    /// Peers to have; the rest of `max_peers` is for those that dial us.
+    /// Returns the peer count at which dialing stops. The rest of `max_peers` is left for inbound
+    /// connections.
     fn target(&self) -> usize {
         (self.max_peers * 3).div_ceil(4)
     }
 
-    /// Fills the table from the configuration.
+    /// Adds the configured bootnodes and saved records to the peer table.
     pub(crate) fn seed(
         &mut self,
         bootnodes: &[(PeerId, Multiaddr)],
@@ -161,14 +163,14 @@ impl Service {
         }
     }
 
-    /// Enters a peer into Kademlia's routing table; without discovery that stays empty.
+    /// Adds a peer to Kademlia's routing table, unless discovery is off.
     fn route(&mut self, peer: &PeerId, address: Multiaddr) {
         if self.discover_more {
             self.swarm.behaviour_mut().kad.add_address(peer, address);
         }
     }
 
-    /// The work that time brings.
+    /// Runs the periodic discovery work: record renewal, dials, record exchange and lookups.
     pub(crate) fn discover(&mut self, now: Instant) {
         self.renew_own(now);
         self.publish_own();
@@ -187,8 +189,9 @@ impl Service {
         }
     }
 
-    /// The addresses to tell: those configured, else those listened at, loopback only if there are no others.
-    /// Behind NAT those of relays come first.
+    /// Returns the addresses for this node's record: the external ones if configured, else the
+    /// listen addresses. Loopback is included only if there are no others. Behind NAT, relay
+    /// addresses come first.
     fn advertised_addresses(&self) -> Vec<Multiaddr> {
         if self.nat.reach() == Reach::Behind {
             return self.told_behind().into_iter().take(limits::PEER_ADDRESSES).collect();
@@ -221,7 +224,7 @@ impl Service {
         self.discovery.own_signed = now;
         self.discovery.own_signed_unix = unix_seconds();
         self.discovery.own_published = false;
-        // Kademlia tells only what the swarm calls external.
+        // Kademlia advertises only the swarm's external addresses.
         for address in told {
             if !is_circuit(&address) {
                 self.offer_to_punch(&address);
@@ -237,7 +240,7 @@ impl Service {
         };
         let topic = self.topics.hash(Topic::Peers);
         let result = self.swarm.behaviour_mut().gossip.publish(topic, own.to_bytes());
-        // Without a peer it is tried again; a peer that comes later is told when it connects.
+        // Retry while there is no subscriber. Later peers receive the record when they connect.
         if !matches!(result, Err(gossipsub::PublishError::NoPeersSubscribedToTopic)) {
             self.discovery.own_published = true;
             metrics::published(Topic::Peers, if result.is_ok() { "sent" } else { "failed" });
@@ -275,17 +278,17 @@ impl Service {
         }
     }
 
-    /// How long to leave the dial to a peer with a lower id.
+    /// Returns how long to wait for a peer with a lower id to dial first.
     pub(crate) fn yield_time(&mut self) -> Duration {
         YIELD + self.peers.jitter(YIELD)
     }
 
-    /// Brings the next exchange of records forward, because one is missing.
+    /// Schedules the next record exchange early, because a needed record is missing.
     pub(crate) fn exchange_soon(&mut self, now: Instant) {
         self.discovery.next_exchange = self.discovery.next_exchange.min(now + EXCHANGE_YOUNG);
     }
 
-    /// Tells a peer our record and asks for those it holds.
+    /// Sends this node's record to a peer and requests the records that the peer knows.
     pub(crate) fn ask_records(&mut self, peer: PeerId) {
         let held = self.peers.get_mut(&peer);
         let within = held.is_some_and(|held| held.rates.asked.take(1, Instant::now()));
@@ -302,7 +305,7 @@ impl Service {
         );
     }
 
-    /// Takes the asker's record and answers with those held.
+    /// Stores the requester's record and returns a response with known records.
     pub(crate) fn answer_records(
         &mut self,
         from: PeerId,
@@ -322,7 +325,7 @@ impl Service {
         proto::Response { response: Some(response::Response::Peers(proto::Peers { records })) }
     }
 
-    /// Takes the records of an answer.
+    /// Stores the records of a response, and penalizes the sender if any is invalid.
     pub(crate) fn on_records(&mut self, from: PeerId, response: proto::Response) {
         let Some(response::Response::Peers(peers)) = response.response else { return };
         let mut guilty = false;
@@ -337,10 +340,10 @@ impl Service {
         self.dial(Instant::now());
     }
 
-    /// Judges a gossiped record.
+    /// Validates and stores a gossiped record.
     pub(crate) fn judge_record(&mut self, from: PeerId, bytes: &[u8]) -> Verdict {
         match record::from_bytes(bytes).and_then(|item| self.take(item, from, Source::News)) {
-            // The very record held is passed on too: it may have come here by another way.
+            // Forward a known record too: it may have arrived by request and not been gossiped yet.
             Ok(Taken::Known | Taken::Fresh) => Verdict::Accept,
             Err(fault) if fault.is_innocent() => Verdict::Ignore,
             Err(_) => Verdict::Reject,
@@ -385,15 +388,17 @@ impl Service {
             let wait = self.yield_time();
             self.peers.wait_until(&id, now + wait);
         }
-        // Anybody can make up peers; to keep is who was met. Others follow when they are: see `on_established`.
+        // Anyone can fabricate records, so only those of peers that have connected are persisted.
+        // `on_established` reports the others on their first connection.
         if self.peers.get(&id).is_some_and(Peer::is_proven) {
             self.outbox.deliver(Event::Record { record });
         }
         Ok(Taken::Fresh)
     }
 
-    /// An own record that is not older than ours is from before a restart with a clock set back: the
-    /// next one must be newer, or nobody would take it.
+    /// Handles a received record with this node's key. If its sequence number is not below the
+    /// current one, the clock was set back across a restart. The node must then sign a record with
+    /// a higher number, or peers would reject it as stale.
     fn on_own_record(&mut self, item: &Item) {
         let Body::PeerRecord(record) = item.body() else { return };
         let newer = self.discovery.own.as_ref() != Some(item)
@@ -415,7 +420,7 @@ impl Service {
         let key = RecordKey::new(self.subnet.as_bytes());
         let kad = &mut self.swarm.behaviour_mut().kad;
         if !self.discovery.providing {
-            // Neither fails once there is a peer; if it does, the next look-up tries again.
+            // These calls should succeed once there is a peer. Otherwise the next lookup retries.
             let bootstrap = kad.bootstrap().is_ok();
             self.discovery.providing = bootstrap && kad.start_providing(key.clone()).is_ok();
         }
@@ -440,7 +445,8 @@ impl Service {
         }
     }
 
-    /// Nothing else is kept for others. That the provider is the sender, kad has checked.
+    /// Stores a provider record if it is for this subnet's key. Kademlia has already checked that
+    /// the sender is the provider.
     fn keep_provider(&mut self, record: kad::ProviderRecord) {
         let ours = record.key.as_ref() == self.subnet.as_bytes();
         if ours && self.swarm.behaviour_mut().kad.store_mut().add_provider(record).is_err() {
@@ -448,7 +454,8 @@ impl Service {
         }
     }
 
-    /// A provider is known by id only; its addresses came to the swarm beside the answer.
+    /// Dials an unknown provider if more peers are needed. Kademlia supplies its addresses to the
+    /// swarm.
     fn dial_provider(&mut self, peer: PeerId) {
         let wanted = self.peers.ordinary().count() + self.peers.dialing_count() < self.target();
         if peer == self.peer_id || !wanted || self.peers.get(&peer).is_some() {
@@ -471,7 +478,7 @@ impl Service {
         let held = self.peers.get_mut(&peer).and_then(|peer| peer.connected.as_mut());
         let Some(connected) = held else { return };
         connected.relays = info.protocols.contains(&relay::HOP_PROTOCOL_NAME);
-        // Once per connection: Kademlia would keep every address of every push.
+        // Handle only the first message, or Kademlia would accumulate the addresses of every push.
         if connected.identified {
             return;
         }

@@ -12,11 +12,11 @@ use ganglion_types::{AgreementMessage, Canonical as _, Hotkey, Item};
 use crate::service::Service;
 use crate::topics::Topic;
 
-/// Copies that a node still sends of a redundant message, on average. They cover for an author that
-/// leaves some peers out.
+/// Average number of copies of a redundant message that a node still forwards, in case the author
+/// skipped some peers.
 const REDUNDANT_COPIES: f64 = 0.75;
 
-/// The signer of a message that travels to or from the committee.
+/// Returns the signer of a message that is sent to or by the committee.
 fn author(topic: Topic, bytes: &[u8]) -> Option<Hotkey> {
     let signer = |item: &Item| Hotkey::from_slice(item.body().signer());
     match topic {
@@ -46,7 +46,7 @@ impl Service {
         }
         let (gossip, topic) = (&mut self.swarm.behaviour_mut().gossip, self.topics.direct());
         if is_direct {
-            // The subscription filter admits this topic.
+            // This cannot fail, because the subscription filter allows the topic.
             let _ = gossip.subscribe(topic);
         } else {
             gossip.unsubscribe(topic);
@@ -58,7 +58,7 @@ impl Service {
         connected.is_some_and(|connected| connected.is_direct)
     }
 
-    /// Whether to forward a message that `from` has sent, should it be accepted.
+    /// Decides whether a message received from `from` is forwarded if it is accepted.
     pub(crate) fn should_forward(
         &self,
         from: (&PeerId, &Hotkey),

@@ -24,24 +24,24 @@ use ganglion_types::proto;
 use crate::request::{REQUEST_BYTES, RESPONSE_BYTES};
 use crate::wire::{Counts, RequestShape, ResponseShape};
 
-/// Bytes of requests being read or waiting that all connections share, and the same again of responses: sixteen of the
-/// largest requests, four of the largest responses.
+/// Read budget in bytes that all connections share, once for requests and once for responses. It
+/// covers frames being read or queued, and fits 16 requests or 4 responses of maximum size.
 const SHARED: usize = 32 * 1024 * 1024;
-/// Bytes beside these that each connection has to itself, whatever others do: a dozen questions with all the ids that one
-/// may hold. With 160 connections this is 20 MiB each way.
+/// Read budget in bytes reserved for each connection, enough for a dozen requests with the maximum
+/// number of ids. With 160 connections this totals 20 MiB per direction.
 const OWN: usize = 128 * 1024;
-/// A frame is read in steps, each as long as all before it and the first so long: a length that is only promised costs
-/// next to nothing, and silent streams leave their own connection room.
+/// Initial size of a frame's buffer, which doubles as data arrives. A large length prefix alone
+/// therefore costs little, and idle streams cannot exhaust their connection's budget.
 const FIRST_STEP: usize = 1024;
-/// Bytes after which a frame has moved on.
+/// A frame's progress time is updated after each chunk of this size.
 const PART: usize = 64 * 1024;
 
-/// What travels on one stream.
+/// A request or response on a stream.
 #[derive(Debug)]
 pub(crate) enum Frame<T> {
-    /// To be sent, or received. The permits of what was received give its bytes back when they are dropped.
+    /// A complete message. Dropping the permits of a received message releases its read budget.
     Whole(T, Permits),
-    /// Received, but not to be used.
+    /// A received frame that was rejected.
     Bad(BadFrame),
 }
 
@@ -58,13 +58,13 @@ pub(crate) type Permits = Vec<OwnedSemaphorePermit>;
 pub(crate) enum BadFrame {
     Oversize,
     Malformed,
-    /// There was no room for it.
+    /// The read budget is exhausted.
     Busy,
-    /// It gave way to others that came faster.
+    /// The frame stalled and was evicted to free budget for others.
     Slow,
 }
 
-/// Bytes that the frames of all connections share.
+/// The read budget that all connections share.
 #[derive(Debug)]
 pub(crate) struct Shared {
     free: Arc<Semaphore>,
@@ -75,9 +75,9 @@ pub(crate) struct Shared {
 
 #[derive(Debug)]
 struct Progress {
-    /// What it holds of the shared bytes.
+    /// Bytes of the shared budget that the frame uses.
     held: usize,
-    /// When the last of it came.
+    /// When the frame last made progress.
     at: Instant,
     end: AbortHandle,
 }
@@ -92,8 +92,8 @@ impl Shared {
         self.reading.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Takes `bytes` for the frame `id`. When they run out, others give way, first who waits longest for more to come:
-    /// whoever promises much and stalls keeps nothing from those that send.
+    /// Acquires `bytes` for the frame `id`. If the budget is exhausted, evicts the frames that have
+    /// stalled longest, so that a stalling peer cannot block active ones.
     async fn take(&self, id: u64, bytes: u32) -> Option<OwnedSemaphorePermit> {
         let free = || Arc::clone(&self.free);
         let permit = match free().try_acquire_many_owned(bytes) {
@@ -127,23 +127,23 @@ impl Shared {
     }
 }
 
-/// Room for the frames of one connection in one direction.
+/// The read budget of one connection in one direction.
 #[derive(Clone, Debug)]
 pub(crate) struct FrameBudget {
     own: Arc<Semaphore>,
-    /// What it may take of `shared`.
+    /// The connection's quota of `shared`.
     most: Arc<Semaphore>,
     shared: Arc<Shared>,
 }
 
 impl FrameBudget {
-    /// For frames of at most `largest` bytes: two of them at a time.
+    /// Creates a budget whose quota fits two frames of `largest` bytes.
     pub(crate) fn new(shared: Arc<Shared>, largest: usize) -> Self {
         let room = |bytes| Arc::new(Semaphore::new(bytes));
         Self { own: room(OWN), most: room(2 * largest), shared }
     }
 
-    /// Begins a frame that can be ended by `end`.
+    /// Registers a new frame. `end` aborts its read on eviction.
     fn begin(&self, end: AbortHandle) -> Reading<'_> {
         let id = self.shared.next.fetch_add(1, Ordering::Relaxed);
         self.shared.reading().insert(id, Progress { held: 0, at: Instant::now(), end });
@@ -168,7 +168,7 @@ impl Reading<'_> {
         Some(vec![most, self.room.shared.take(self.id, bytes).await?])
     }
 
-    /// Reads `length` bytes; none if there is no room for them.
+    /// Reads `length` bytes. Returns `None` if they exceed the budget.
     async fn read<T>(&self, io: &mut T, length: usize) -> io::Result<Option<(Vec<u8>, Permits)>>
     where
         T: AsyncRead + Unpin + Send,
@@ -198,12 +198,12 @@ impl Drop for Reading<'_> {
     }
 }
 
-/// Reads and writes frames while there is room.
+/// Reads and writes frames, enforcing the read budgets.
 #[derive(Debug)]
 pub(crate) struct Codec {
     requests: FrameBudget,
     responses: FrameBudget,
-    /// Whether it is that of a connection.
+    /// Whether this codec belongs to a connection, as opposed to the behaviour.
     connected: bool,
 }
 
@@ -218,8 +218,9 @@ impl Codec {
     }
 }
 
-/// libp2p clones the codec of its behaviour for each connection, and the codec of a connection for each of its streams:
-/// nothing else tells here whose frames are read.
+/// libp2p clones the behaviour's codec for each connection, and a connection's codec for each
+/// stream. The first clone therefore creates the connection's budgets: a codec has no other way to
+/// identify its connection.
 impl Clone for Codec {
     fn clone(&self) -> Self {
         let (requests, responses) = if self.connected {
@@ -285,8 +286,10 @@ impl request_response::Codec for Codec {
     }
 }
 
-/// A frame that ends early is an error of the connection and nobody's fault: the other end may have given
-/// up waiting, as all do when the network between them is cut.
+/// Reads and decodes one frame of at most `limit` bytes.
+///
+/// A truncated frame is an IO error and is not penalized, because honest peers abandon their
+/// requests during a network partition.
 pub(crate) async fn read<M, C, T>(
     io: &mut T,
     limit: usize,
@@ -311,7 +314,7 @@ where
         Ok(Err(error)) => return Err(error),
         Err(Aborted) => return Ok(Frame::Bad(BadFrame::Slow)),
     };
-    // What came whole gives way to nobody.
+    // Unregister the frame: once complete, it must not be evicted.
     drop(reading);
     if !C::within(&bytes) {
         return Ok(Frame::Bad(BadFrame::Malformed));
@@ -331,7 +334,7 @@ where
         return Err(io::Error::other("a bad frame is never sent"));
     };
     let bytes = message.encode_to_vec();
-    // The other end may take its time.
+    // Free the message now, because the peer may read slowly.
     drop(message);
     let length = u32::try_from(bytes.len()).map_err(io::Error::other)?;
     io.write_all(&length.to_be_bytes()).await?;
@@ -425,7 +428,7 @@ mod tests {
         }
     }
 
-    /// What is read on a new stream of a connection on which `bytes` come and then nothing; none while it waits for more.
+    /// Starts reading a request from a new stream that delivers `bytes` and then stalls.
     fn begin(connection: &Codec, bytes: &[u8]) -> Reading {
         let (mut codec, bytes) = (connection.clone(), bytes.to_vec());
         let mut reading: Reading = Box::pin(async move {

@@ -23,19 +23,19 @@ fn received<T>(frame: std::io::Result<Frame<T>>) -> Option<T> {
     }
 }
 
-/// The request in a stream's bytes, its length in front.
+/// Decodes a length-prefixed request.
 #[must_use]
 pub fn request(bytes: &[u8]) -> Option<proto::Request> {
     let mut bytes = Cursor::new(bytes);
     let limit = request::REQUEST_BYTES;
     let frame = block_on(frame::read::<_, RequestShape, _>(&mut bytes, limit, &room()));
     let message = received(frame)?;
-    // What the node looks at before the participant does.
+    // The service classifies every request before it passes it on.
     let _ = request::kind(&message);
     Some(message)
 }
 
-/// The response in a stream's bytes, its length in front.
+/// Decodes a length-prefixed response.
 #[must_use]
 pub fn response(bytes: &[u8]) -> Option<proto::Response> {
     let mut bytes = Cursor::new(bytes);
@@ -43,7 +43,7 @@ pub fn response(bytes: &[u8]) -> Option<proto::Response> {
     received(block_on(frame::read::<_, ResponseShape, _>(&mut bytes, limit, &room())))
 }
 
-/// The record in a gossip message, checked whole at `now`, unix seconds.
+/// Decodes and verifies a gossiped peer record at `now`, in Unix seconds.
 #[must_use]
 pub fn record(bytes: &[u8], subnet: &SubnetId, now: u64) -> Option<PeerRecord> {
     let item = record::from_bytes(bytes).ok()?;
@@ -51,7 +51,7 @@ pub fn record(bytes: &[u8], subnet: &SubnetId, now: u64) -> Option<PeerRecord> {
     record::verify(item, &terms).ok().map(|verified| verified.record)
 }
 
-/// Whether an address of a record or a configuration is one to dial.
+/// Returns whether `text` is an address that this build can dial.
 #[must_use]
 pub fn address(text: &str) -> bool {
     text.parse::<Multiaddr>().is_ok_and(|address| {

@@ -22,22 +22,23 @@ use crate::config::{ip_of, is_loopback};
 use crate::identity;
 use crate::partners::{PARTNER_PEERS_MAX, Partners};
 
-/// Connections of one peer: two that dialed each other at once, through relays if need be, and a direct one after
-/// these or a dial back.
+/// Maximum number of connections to one peer: two from simultaneous dials, possibly relayed, plus a
+/// direct connection or a dial-back.
 pub const CONNECTIONS_PER_PEER: usize = 3;
-/// Connections from one address that is not loopback: a site behind one router, not a swarm of keys.
+/// Maximum number of connections from one non-loopback address. It allows a site behind one router,
+/// but limits an attacker with many keys.
 pub const PER_ADDRESS_MAX: usize = 32;
-/// Handshakes under way from one address that is not loopback, or through one relay: whoever connects and says nothing
-/// keeps these places for five seconds, and no others.
+/// Maximum number of pending handshakes from one non-loopback address or relay. A source that
+/// connects and stays silent blocks only this many, for five seconds.
 pub const PENDING_PER_SOURCE_MAX: usize = 8;
-/// Connections through one relay. Nothing is known of where they come from, and with the relay's own they
-/// stay below the ten of one address that gossip tolerates.
+/// Maximum number of connections through one relay, which hides their real addresses. Including the
+/// relay's own connection, this stays below the ten peers per address that gossip scoring allows.
 pub const PER_RELAY_MAX: usize = 8;
-/// Dials to a peer that is connected already, at once: a hole punch takes three, `AutoNAT` one.
+/// Burst limit for dials to an already connected peer. A hole punch needs three and `AutoNAT` one.
 pub const REDIAL_BURST: f64 = 6.0;
-/// The same in the long run, per second.
+/// Sustained rate limit for dials to an already connected peer.
 pub const REDIAL_PER_SECOND: f64 = 0.1;
-/// Bans remembered; the one that ends first makes room.
+/// Maximum number of bans remembered. The ban that ends first is evicted.
 pub const BANS_MAX: usize = 1024;
 
 /// Why a connection is refused.
@@ -63,7 +64,7 @@ pub(crate) enum Refusal {
     Partners,
 }
 
-/// From where a connection comes, as far as that is known.
+/// The IP address or relay that a connection comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Origin {
     Ip(IpAddr),
@@ -71,7 +72,8 @@ pub(crate) enum Origin {
 }
 
 impl Origin {
-    /// `local` is where a connection came in; of a relayed one only that tells the relay.
+    /// Returns the origin of a connection. `local` is given for inbound connections, where only the
+    /// local address names the relay.
     fn of(local: Option<&Multiaddr>, remote: &Multiaddr) -> Option<Self> {
         match local.filter(|local| is_circuit(local)).unwrap_or(remote) {
             circuit if is_circuit(circuit) => relay_of(circuit).map(Self::Relay),
@@ -87,7 +89,8 @@ impl Origin {
     }
 }
 
-/// What one host is given: an IPv4 address, or a /64 of IPv6 with as many addresses as it likes.
+/// Truncates an IPv6 address to its /64, since one host can use all of that prefix. IPv4 and
+/// loopback addresses are unchanged.
 fn site(ip: IpAddr) -> IpAddr {
     match ip {
         IpAddr::V6(ip) if !ip.is_loopback() => {
@@ -97,27 +100,26 @@ fn site(ip: IpAddr) -> IpAddr {
     }
 }
 
-/// A peer that is connected.
 #[derive(Debug)]
 struct Known {
     connections: usize,
     redials: Bucket,
 }
 
-/// The gate. It sends nothing itself.
+/// A behaviour that admits or denies connections and sends no messages.
 #[derive(Debug, Default)]
 pub(crate) struct Gate {
-    /// Whether loopback addresses of others mean anything here.
+    /// Whether peers' loopback addresses may be dialed.
     loopback: bool,
     banned: HashMap<PeerId, Instant>,
-    /// Handshakes that others began. Bounded by the limit on these.
+    /// Inbound handshakes in progress, bounded by `PENDING_INCOMING_MAX`.
     pending: HashMap<ConnectionId, Origin>,
-    /// Bounded by the limit on established connections.
+    /// The peer and origin of each established connection.
     connections: HashMap<ConnectionId, (PeerId, Origin)>,
-    /// Bounded by the same.
+    /// The connected peers, bounded by the connection limit.
     known: HashMap<PeerId, Known>,
     partners: Partners,
-    /// Admitted even if the budget of partners is used up.
+    /// Peers that are admitted even if the partner budget is exhausted.
     pub(crate) preferred: HashSet<PeerId>,
 }
 
@@ -152,7 +154,8 @@ impl Gate {
         self.connected_partners().map(|known| known.connections).sum()
     }
 
-    /// Checks the budget of partners. Own dials have spare slots that incoming connections cannot take.
+    /// Checks the connection budget for partners. Outbound dials have spare slots that inbound
+    /// connections cannot take.
     fn check_budget(&self, peer: &PeerId, role: Endpoint) -> Result<(), Refusal> {
         let new = self.partners.contains(peer) && !self.known.contains_key(peer);
         let spare = if role.is_dialer() { 2 * SPARE_CONNECTIONS } else { SPARE_CONNECTIONS };
@@ -168,7 +171,7 @@ impl Gate {
         self.banned.retain(|_, until| *until > now);
     }
 
-    /// From where a connection comes, if not from this machine.
+    /// Returns the origin of a connection, or `None` for loopback.
     pub(crate) fn origin(&self, connection: ConnectionId) -> Option<Origin> {
         self.connections
             .get(&connection)
@@ -188,7 +191,8 @@ impl Gate {
         }
         let Some(origin) = origin.filter(|origin| !is_local(*origin)) else { return Ok(()) };
         let (most, refusal) = origin.most();
-        // The limit of an address is against free keys. A partner is registered, and a site may run many.
+        // The per-address limit defends against fabricated keys. Partners are exempt, because they
+        // are registered and one site may run many.
         let counts =
             |id: &PeerId| matches!(origin, Origin::Relay(_)) || !self.partners.contains(id);
         let others = self.connections.values().filter(|(id, other)| *other == origin && counts(id));
@@ -198,7 +202,7 @@ impl Gate {
         Ok(())
     }
 
-    /// Takes a place for a handshake; it is free again when that ends, one way or the other.
+    /// Counts a handshake against the limit of its origin until it succeeds or fails.
     fn begin(&mut self, connection: ConnectionId, origin: Option<Origin>) -> Result<(), Refusal> {
         let Some(origin) = origin.filter(|origin| !is_local(*origin)) else { return Ok(()) };
         let begun = self.pending.values().filter(|other| **other == origin).count();
@@ -209,7 +213,8 @@ impl Gate {
         Ok(())
     }
 
-    /// Whether a connected peer may be dialed once more: by a hole punch or `AutoNAT`, at addresses it chose.
+    /// Limits dials to an already connected peer. Hole punching and `AutoNAT` make such dials, to
+    /// addresses that the peer chooses.
     fn redial(
         &mut self,
         peer: &PeerId,
@@ -265,7 +270,8 @@ impl NetworkBehaviour for Gate {
         local: &Multiaddr,
         remote: &Multiaddr,
     ) -> Result<(), ConnectionDenied> {
-        // What is refused here fails as a listener's connection, and so frees its place in the limit on all.
+        // A denial causes a `ListenFailure`, which also frees the slot in the global handshake
+        // limit.
         self.begin(connection, Origin::of(Some(local), remote)).map_err(ConnectionDenied::new)
     }
 
@@ -315,7 +321,7 @@ impl NetworkBehaviour for Gate {
                 self.connections.remove(&closed.connection_id);
                 self.on_closed(&closed.peer_id);
             }
-            // Another behaviour may refuse what this one let in.
+            // Another behaviour may deny a connection that the gate has admitted.
             FromSwarm::ListenFailure(failed) => {
                 self.pending.remove(&failed.connection_id);
                 self.connections.remove(&failed.connection_id);
@@ -439,7 +445,7 @@ mod tests {
         for local in ["/ip4/127.0.0.1/tcp/1", "/ip6/::1/tcp/1", "/ip6/::ffff:127.0.0.1/tcp/1"] {
             assert!((0..99).all(|_| begin(&mut gate, local).is_ok()), "{local}");
         }
-        // One becomes a connection, one gives up: two may come.
+        // One handshake succeeds and one fails, which frees two slots.
         let (id, local, remote) = held.pop().unwrap();
         gate.handle_established_inbound_connection(id, peer(1), &local, &remote).unwrap();
         let (id, local, remote) = held.pop().unwrap();

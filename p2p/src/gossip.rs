@@ -17,39 +17,44 @@ use crate::bucket::Bucket;
 use crate::handle::MessageToken;
 use crate::topics::{Topic, Topics};
 
-/// Time for a verdict. Gossipsub forgets a message after `HISTORY - 1` heartbeats, 4.9 s at least.
+/// Timeout for a verdict. Gossipsub keeps a message for at least `HISTORY - 1` heartbeats, or 4.9
+/// s.
 pub const VERDICT_TIME: Duration = Duration::from_secs(4);
-/// Messages that wait for a verdict: 4 s of 512 a second, more than two cores verify and forward.
+/// Maximum number of messages awaiting a verdict: 4 s at 512 per second, which is more than two
+/// cores can verify and forward.
 pub const PENDING_MAX: usize = 2048;
-/// Bytes first seen by gossip, all peers together: at once ...
+/// Burst limit in bytes for new gossip from all peers together.
 const INFLOW_BURST: f64 = 32.0 * 1024.0 * 1024.0;
-/// ... and per second. Gossipsub keeps each message `HISTORY` heartbeats (5.6 s), so it holds at most
-/// 32 + 6 * 4 = 56 MiB of others' messages, while refused ones leave it at once; the copies that wait
-/// for a verdict are at most 32 + 4 * 4 = 48 MiB.
+/// Sustained limit in bytes per second for new gossip from all peers together.
+///
+/// Gossipsub drops refused messages at once and caches the others for `HISTORY` heartbeats (5.6 s),
+/// which takes at most 32 + 6 * 4 = 56 MiB. The copies awaiting a verdict take at most 32 + 4 * 4 =
+/// 48 MiB.
 const INFLOW_PER_SECOND: f64 = 4.0 * 1024.0 * 1024.0;
-/// Own messages for which no peer is there yet.
+/// Maximum number of published messages buffered while no peer is subscribed.
 pub const UNSENT_MAX: usize = 64;
-/// How long they are kept.
+/// How long a published message is buffered while no peer is subscribed.
 pub const UNSENT_TIME: Duration = Duration::from_secs(5);
 
 const HEARTBEAT: Duration = Duration::from_millis(700);
-/// Heartbeats a message is kept.
+/// Number of heartbeats for which a message is cached.
 const HISTORY: usize = 8;
-/// Room for topic name and framing beside the payload: a topic name has 84 bytes.
+/// Bytes allowed for framing and the 84-byte topic name, in addition to the payload.
 const ENVELOPE: usize = 1024;
-/// The frame reader compares its whole buffer with the limit, and reads ahead by 8 KiB.
+/// Slack in the size limit: gossipsub reads 8 KiB ahead and compares its whole buffer with the
+/// limit.
 const READ_AHEAD: usize = 16 * 1024;
-/// Message ids in one IHAVE or IWANT. At 22 bytes each 512 make 11 KiB; the receiver refuses more than
-/// 16 KiB of control in one frame.
+/// Maximum number of message ids in one IHAVE or IWANT. 512 ids of 22 bytes take 11 KiB, below the
+/// receiver's limit of 16 KiB of control data per frame.
 const CONTROL_IDS: usize = 512;
-/// Messages that wait for one slow peer. They are copies: of the largest items 32 MiB, of the usual
-/// (some KiB) less than 1 MiB. A peer that stays slow is disconnected.
+/// Length of each peer's send queue. Queued messages are copies, so a full queue takes 32 MiB with
+/// the largest items and under 1 MiB with typical ones. A peer that stays slow is disconnected.
 const QUEUE: usize = 256;
-/// Score below which a peer is not told what we have.
+/// Score below which messages are not advertised to a peer.
 const GOSSIP_BELOW: f64 = -20.0;
-/// Score below which own messages are not sent to it.
+/// Score below which this node's own messages are not sent to a peer.
 const PUBLISH_BELOW: f64 = -50.0;
-/// Score below which it is not listened to.
+/// Score below which a peer's gossip is ignored.
 const GRAYLIST_BELOW: f64 = -80.0;
 
 pub(crate) type Behaviour = gossipsub::Behaviour<
@@ -57,16 +62,17 @@ pub(crate) type Behaviour = gossipsub::Behaviour<
     MaxCountSubscriptionFilter<WhitelistSubscriptionFilter>,
 >;
 
-/// A gossipsub that is subscribed to every topic.
+/// Builds a gossipsub behaviour that is subscribed to every topic.
 ///
 /// # Errors
-/// gossipsub's own words; with these constants it has none.
+/// Returns gossipsub's error message if it rejects the configuration, which it does not with these
+/// constants.
 pub(crate) fn behaviour(topics: &Topics) -> Result<Behaviour, String> {
     let allowed = Topic::ALL.into_iter().map(|topic| topics.hash(topic));
     let allowed: HashSet<_> = allowed.chain([topics.direct().hash()]).collect();
     let filter = MaxCountSubscriptionFilter {
         max_subscribed_topics: allowed.len(),
-        // Subscribe and unsubscribe of each, and as many again.
+        // Twice the number needed to subscribe to and unsubscribe from every topic.
         max_subscriptions_per_request: allowed.len() * 4,
         filter: WhitelistSubscriptionFilter(allowed),
     };
@@ -76,10 +82,11 @@ pub(crate) fn behaviour(topics: &Topics) -> Result<Behaviour, String> {
         .validate_messages()
         .message_id_fn(message_id)
         .heartbeat_interval(HEARTBEAT)
-        // The default of 5 s would leave a fresh node without a mesh for so long.
+        // The default would leave a new node without a mesh for 5 s.
         .heartbeat_initial_delay(Duration::from_millis(100))
         .history_length(HISTORY)
-        // Authors reach most peers directly and anti-entropy finds the rest, so few advertisements do.
+        // Few advertisements are needed: authors reach most peers directly, and anti-entropy
+        // recovers the rest.
         .history_gossip(2)
         .gossip_lazy(2)
         // A mesh of 6 reaches 64 peers in two or three hops; subnets of up to 6 form a full one.
@@ -87,14 +94,14 @@ pub(crate) fn behaviour(topics: &Topics) -> Result<Behaviour, String> {
         .mesh_n_low(4)
         .mesh_n_high(12)
         .mesh_outbound_min(2)
-        // Own messages go to every peer: none of the mesh can keep them back, and votes save a hop.
+        // Publish to every peer, so that mesh peers cannot censor this node and votes save a hop.
         .flood_publish(true)
         .max_transmit_size(limits::AGREEMENT_BYTES + ENVELOPE + READ_AHEAD)
         .max_control_messages_sent(CONTROL_IDS)
-        // Our frames hold one message each.
+        // Ganglion nodes send only one message per frame.
         .max_publish_messages(16)
         .connection_handler_queue_len(QUEUE)
-        // Two busy cores can be late by a second without anything being wrong.
+        // A healthy but busy two-core host can be a second late.
         .forward_queue_duration(Duration::from_secs(3));
     for topic in Topic::ALL {
         config.max_transmit_size_for_topic(topic.limit() + ENVELOPE, topics.hash(topic));
@@ -110,8 +117,8 @@ pub(crate) fn behaviour(topics: &Topics) -> Result<Behaviour, String> {
     Ok(behaviour)
 }
 
-/// First 20 bytes of blake3 of topic name, a zero byte and payload. The payload is all that is not
-/// fixed on the wire, so no two ids stand for one message.
+/// Returns the first 20 bytes of `blake3(topic name ‖ 0x00 ‖ payload)`. A message has no other
+/// variable fields, so it has exactly one id.
 fn message_id(message: &Message) -> MessageId {
     let mut hasher = blake3::Hasher::new();
     hasher.update(message.topic.as_str().as_bytes());
@@ -120,7 +127,7 @@ fn message_id(message: &Message) -> MessageId {
     MessageId::from(hasher.finalize().as_bytes().iter().take(20).copied().collect::<Vec<u8>>())
 }
 
-/// See the scoring table in the crate's header.
+/// Returns the peer scoring parameters, which the crate documentation summarizes.
 fn score(topics: &Topics) -> PeerScoreParams {
     let topic_params = TopicScoreParams {
         topic_weight: 1.0,
@@ -128,36 +135,36 @@ fn score(topics: &Topics) -> PeerScoreParams {
         time_in_mesh_weight: 1.0 / 300.0,
         time_in_mesh_quantum: Duration::from_secs(1),
         time_in_mesh_cap: 300.0,
-        // P2: up to half a point for being first.
+        // P2: up to half a point for first deliveries.
         first_message_deliveries_weight: 0.05,
         first_message_deliveries_decay: 0.97,
         first_message_deliveries_cap: 10.0,
-        // P3 off: our topics are silent most of an epoch, and silence is no fault.
+        // P3 is off, because topics are silent for most of an epoch.
         mesh_message_deliveries_weight: 0.0,
         mesh_failure_penalty_weight: 0.0,
-        // P4: square of the rejected messages. Halves in about a minute.
+        // P4: the squared count of rejected messages. The count halves in about a minute.
         invalid_message_deliveries_weight: -5.0,
         invalid_message_deliveries_decay: 0.99,
         ..TopicScoreParams::default()
     };
     PeerScoreParams {
         topics: Topic::ALL.into_iter().map(|t| (topics.hash(t), topic_params.clone())).collect(),
-        // Merit on six topics is at most 9 points, less than two rejected messages cost.
+        // The positive score over six topics is at most 9, less than two rejected messages cost.
         topic_score_cap: 9.0,
-        // P5: minus the fault points of this crate.
+        // P5: the peer's fault points, negated.
         app_specific_weight: 1.0,
-        // P6: beyond ten peers of one address. Testnets live on loopback.
+        // P6: more than ten peers at one address. Loopback is exempt for testnets.
         ip_colocation_factor_weight: -5.0,
         ip_colocation_factor_threshold: 10.0,
         ip_colocation_factor_whitelist: HashSet::from([
             Ipv4Addr::LOCALHOST.into(),
             Ipv6Addr::LOCALHOST.into(),
         ]),
-        // P7: broken promises and grafts against the rules, a few forgiven.
+        // P7: broken IHAVE promises and invalid grafts, beyond the first six.
         behaviour_penalty_weight: -2.0,
         behaviour_penalty_threshold: 6.0,
         behaviour_penalty_decay: 0.9,
-        // A slow peer is a loaded host, not an attacker: it is disconnected when it stays so.
+        // Slowness suggests load, not an attack. A peer that stays slow is disconnected instead.
         slow_peer_weight: 0.0,
         decay_interval: Duration::from_secs(1),
         retain_score: Duration::from_secs(600),
@@ -190,7 +197,8 @@ pub(crate) struct Waiting {
 pub(crate) struct Pending {
     next: u64,
     waiting: HashMap<u64, Waiting>,
-    /// In order of age, with some already judged still in it: at most twice `PENDING_MAX`.
+    /// Deadlines and tokens, oldest first. Entries are removed lazily after their verdict, so there
+    /// are at most twice `PENDING_MAX`.
     order: VecDeque<(Instant, u64)>,
     inflow: Bucket,
 }
@@ -205,7 +213,8 @@ impl Pending {
         }
     }
 
-    /// A token, if there is room for the message and its `size` is within the inflow of all peers.
+    /// Adds a message and returns its token, or `None` if the queue is full or `size` exceeds the
+    /// rate limit for all peers.
     pub(crate) fn insert(
         &mut self,
         message: Waiting,
@@ -229,7 +238,7 @@ impl Pending {
         self.waiting.remove(&token.0)
     }
 
-    /// Takes those past their deadline.
+    /// Removes and returns the messages that are past their deadline.
     pub(crate) fn expired(&mut self, now: Instant) -> Vec<Waiting> {
         let mut expired = Vec::new();
         while let Some((_, token)) = self.order.pop_front_if(|(deadline, _)| *deadline <= now) {
@@ -239,14 +248,14 @@ impl Pending {
     }
 }
 
-/// Own messages for which no peer was there.
+/// Published messages that wait for a subscribed peer.
 #[derive(Debug, Default)]
 pub(crate) struct Unsent {
     messages: VecDeque<(Instant, Topic, Vec<u8>)>,
 }
 
 impl Unsent {
-    /// Keeps a message; the one dropped for it, if the queue was full.
+    /// Buffers a message. If the buffer is full, drops the oldest message and returns its topic.
     pub(crate) fn push(&mut self, topic: Topic, bytes: Vec<u8>, until: Instant) -> Option<Topic> {
         let dropped =
             if self.messages.len() >= UNSENT_MAX { self.messages.pop_front() } else { None };
@@ -254,7 +263,7 @@ impl Unsent {
         dropped.map(|(_, topic, _)| topic)
     }
 
-    /// Takes all.
+    /// Removes and returns all buffered messages.
     pub(crate) fn take(&mut self) -> VecDeque<(Instant, Topic, Vec<u8>)> {
         std::mem::take(&mut self.messages)
     }

@@ -18,31 +18,33 @@ use crate::nat::Reach;
 use crate::request;
 use crate::topics::Topic;
 
-/// Commands that wait for the service. It takes thousands a second; this is a pause of some 100 ms.
+/// Capacity of the command queue. The service handles thousands per second, so this covers a stall
+/// of about 100 ms.
 pub const COMMANDS_MAX: usize = 512;
-/// Peers that are preferred to others: a committee.
+/// Maximum number of preferred peers: the size of the largest committee.
 pub const PREFERRED_MAX: usize = limits::COMMITTEE;
-/// Own messages of one topic: at once, and per second in the long run. A participant says a handful
-/// per epoch; gossipsub collapses at about 200 a second over all nodes of a host.
+/// Burst limit for messages published on one topic. A participant publishes a handful per epoch.
 pub const PUBLISH_BURST: f64 = 256.0;
-/// See [`PUBLISH_BURST`].
+/// Sustained limit for messages published on one topic. Gossipsub becomes overloaded at about 200
+/// messages per second across all nodes of a host.
 pub const PUBLISH_PER_SECOND: f64 = 64.0;
-/// Own bytes of one topic at once: 64 of the largest items.
+/// Burst limit for bytes published on one topic: 64 items of maximum size.
 pub const PUBLISH_BURST_BYTES: f64 = 8.0 * 1024.0 * 1024.0;
-/// Own bytes of one topic per second: with 64 peers 64 MiB/s leave the node, all of a fast line.
+/// Sustained limit for bytes published on one topic. With 64 peers the node then sends 64 MiB/s,
+/// which saturates a fast link.
 pub const PUBLISH_BYTES_PER_SECOND: f64 = 1024.0 * 1024.0;
 
-/// Names a gossiped message until its verdict.
+/// Identifies a gossiped message that awaits its verdict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct MessageToken(pub(crate) u64);
 
 impl MessageToken {
-    /// The lowest bit records whether the message is forwarded if it is accepted.
+    /// Creates a token whose lowest bit records whether the message is forwarded if it is accepted.
     pub(crate) fn new(number: u64, forward: bool) -> Self {
         Self(number << 1 | u64::from(forward))
     }
 
-    /// Whether `verdict` forwards the message or charges its sender.
+    /// Returns whether `verdict` forwards the message or penalizes its sender.
     pub(crate) const fn is_urgent(self, verdict: Verdict) -> bool {
         match verdict {
             Verdict::Accept => self.0 & 1 == 1,
@@ -52,43 +54,44 @@ impl MessageToken {
     }
 }
 
-/// Names a request of a peer until its response.
+/// Identifies an inbound request that awaits its response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct ResponseToken(pub(crate) u64);
 
-/// Names an own request until its response.
+/// Identifies an outbound request in [`Event::Response`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RequestId(pub(crate) u64);
 
-/// What the node thinks of a gossiped message.
+/// The result of validating a gossiped message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// Good: forward it.
+    /// The message is valid and may be forwarded.
     Accept,
-    /// Not forwarded, nobody blamed: late, a duplicate, not for now.
+    /// Drop the message without a penalty, for example if it is late, early or a duplicate.
     Ignore,
-    /// Not forwarded, and the sender is to blame.
+    /// Drop the message and penalize the sender.
     Reject,
 }
 
-/// What a peer did wrong. Each costs points; at 100 the peer is banned for ten minutes. Points halve
-/// every five minutes.
+/// A kind of peer misbehaviour. Each fault adds points, which halve every five minutes. At 100
+/// points the peer is banned for ten minutes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
-    /// Bytes that are not what they must be. 20 points.
+    /// Data that cannot be decoded. 20 points.
     Malformed,
-    /// A frame over the limit. 20 points.
+    /// A frame over the size limit. 20 points.
     Oversize,
-    /// Well formed and wrong: a bad signature, a foreign subnet, an answer to another question. 10 points.
+    /// Well-formed but invalid data, such as a bad signature, another subnet's item or a mismatched
+    /// response. 10 points.
     Invalid,
-    /// More than its rate. 1 point, by this crate at most once a second.
+    /// An exceeded rate limit. 1 point, which this crate adds at most once per second.
     Flood,
-    /// No answer, or none of use. 0.2 points, 50 at most: a loaded or unreachable host is not an attacker.
+    /// A missing or useless response. 0.2 points, up to a total of 50, so that an overloaded or
+    /// unreachable peer is not banned.
     Unhelpful,
 }
 
 impl Fault {
-    /// Every one.
     pub(crate) const ALL: [Self; 5] =
         [Self::Malformed, Self::Oversize, Self::Invalid, Self::Flood, Self::Unhelpful];
 
@@ -112,64 +115,70 @@ impl Fault {
     }
 }
 
-/// What happened. The channel holds 1,024; if the node is slower than that, gossip is dropped as if
-/// ignored and requests are refused as busy, while the other events wait their turn.
+/// A notification from the network.
+///
+/// The channel has a capacity of 1,024. If the receiver falls behind, gossip is ignored, requests
+/// are refused as busy, and other events are queued.
 #[derive(Debug)]
 #[allow(clippy::large_enum_variant, reason = "boxing the item would change a released type")]
 pub enum Event {
-    /// A message that waits for [`Handle::verdict`], at most 4 s. Never of [`Topic::Peers`], and never
-    /// an own one.
+    /// A gossiped message, which needs a [`Handle::verdict`] within 4 s. This node's own messages
+    /// and those on [`Topic::Peers`] are not reported.
     Gossip {
-        /// Its topic.
+        /// The message's topic.
         topic: Topic,
-        /// Who passed it on; not its author.
+        /// The peer that forwarded the message, which need not be its author.
         from: Hotkey,
-        /// For the verdict.
+        /// The token to pass to [`Handle::verdict`].
         token: MessageToken,
         /// The payload as published.
         bytes: Vec<u8>,
     },
-    /// A request that waits for [`Handle::respond`], at most 8 s. Never a `PeersRequest`.
+    /// An inbound request, which needs a [`Handle::respond`] within 8 s. A `PeersRequest` is
+    /// handled internally and not reported.
     Request {
-        /// Who asks.
+        /// The requesting peer.
         from: Hotkey,
-        /// What.
+        /// The request.
         request: proto::Request,
-        /// For the response.
+        /// The token to pass to [`Handle::respond`].
         token: ResponseToken,
     },
-    /// How an own request ended. Each request that [`Handle::request`] took ends exactly once.
+    /// The result of an outbound request, reported exactly once for each successful call of
+    /// [`Handle::request`].
     Response {
-        /// Of the request.
+        /// The id that [`Handle::request`] returned.
         id: RequestId,
-        /// Whom it was sent to.
+        /// The peer that the request was sent to.
         peer: Hotkey,
-        /// A response of the right kind, or why there is none.
+        /// A response that matches the request's kind, or the error.
         result: Result<proto::Response, RequestError>,
     },
-    /// A peer has its first connection.
+    /// The first connection to a peer has opened.
     Connected {
         /// The peer.
         peer: Hotkey,
     },
-    /// A peer lost its last connection.
+    /// The last connection to a peer has closed.
     Disconnected {
         /// The peer.
         peer: Hotkey,
     },
-    /// A verified peer record, of a peer that was connected at least once: to be kept for [`crate::Config::known`].
+    /// A verified record of a peer that has connected at least once. Save it for
+    /// [`crate::Config::known`].
     Record {
-        /// Of kind `PeerRecord`.
+        /// An item of kind `PeerRecord`.
         record: Item,
     },
-    /// An address now listened at. Those of the start are in [`Handle::listen_addresses`] at once.
+    /// The node listens on a new address. The initial addresses are also in
+    /// [`Handle::listen_addresses`] as soon as it has started.
     Listening {
         /// Multiaddr without a peer id.
         address: String,
     },
-    /// The service ended. Nothing follows.
+    /// The service has stopped. This is the last event.
     Stopped {
-        /// Why.
+        /// The reason for stopping.
         reason: StopReason,
     },
 }
@@ -177,7 +186,7 @@ pub enum Event {
 /// Why the service ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StopReason {
-    /// [`Handle::shutdown`].
+    /// [`Handle::shutdown`] was called.
     Asked,
     /// The last handle was dropped.
     NoHandle,
@@ -185,10 +194,10 @@ pub enum StopReason {
     NoListener,
 }
 
-/// Why a message was not taken for publishing.
+/// Why a message could not be published.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PublishError {
-    /// Over the topic's limit.
+    /// The message exceeds the topic's size limit.
     #[error("{size} bytes, over the limit of {limit}")]
     TooLarge {
         /// Size in bytes.
@@ -196,18 +205,18 @@ pub enum PublishError {
         /// The limit in bytes.
         limit: usize,
     },
-    /// Nothing in it.
+    /// The message is empty.
     #[error("the message is empty")]
     Empty,
-    /// Peer records are published by the network itself.
+    /// The topic is [`Topic::Peers`], on which only this crate publishes.
     #[error("the topic is reserved for the network layer")]
     Reserved,
-    /// Over the own rate.
+    /// This node has exceeded its publish rate for the topic.
     #[error(
         "rate limit exceeded: more than {PUBLISH_PER_SECOND} messages a second or 1 MiB a second on one topic"
     )]
     RateLimited,
-    /// The service is behind.
+    /// The command queue is full.
     #[error("the network's queue is full at {COMMANDS_MAX} commands")]
     Full,
     /// The service has ended.
@@ -216,17 +225,17 @@ pub enum PublishError {
 }
 
 impl PublishError {
-    /// Whether the same message may pass a moment later.
+    /// Returns whether a retry may succeed.
     #[must_use]
     pub const fn is_transient(&self) -> bool {
         matches!(self, Self::RateLimited | Self::Full)
     }
 }
 
-/// Why there is no response.
+/// Why a request failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RequestError {
-    /// Over the limit of a request.
+    /// The request exceeds the size limit.
     #[error("{size} bytes, over the limit of {limit}")]
     TooLarge {
         /// Size in bytes.
@@ -237,11 +246,11 @@ pub enum RequestError {
     /// A request without a kind.
     #[error("the request is empty")]
     Empty,
-    /// Too many own requests: under way, to this peer (32, or 224 at once and 56 a second), or waiting for
-    /// the service.
+    /// A local limit was reached: on requests in flight, on requests to this peer (32 in flight; a
+    /// burst of 224, then 56 per second), or on the command queue.
     #[error("too many requests in flight")]
     Busy,
-    /// No connection, and none could be made.
+    /// The peer is not connected and could not be dialed.
     #[error("the peer cannot be reached")]
     Unreachable,
     /// No response in time.
@@ -250,21 +259,23 @@ pub enum RequestError {
     /// The connection broke.
     #[error("the connection was lost")]
     ConnectionLost,
-    /// The peer does not speak our protocol, or answered with what this version does not know.
+    /// The peer does not support the protocol, or sent a response kind that this version does not
+    /// know.
     #[error("the peer does not support this protocol")]
     Unsupported,
-    /// The response was over the limit.
+    /// The response exceeds the size limit.
     #[error("the response is over the limit")]
     Oversize,
-    /// The response was not protobuf, held too much, or answered another kind of request.
+    /// The response is not valid protobuf, has too many elements, or does not match the request's
+    /// kind.
     #[error("the response is malformed")]
     Malformed,
-    /// The peer said no.
+    /// The peer refused the request.
     #[error("refused with code {code}: {reason}")]
     Refused {
-        /// See [`crate::refused`]; the node's own codes begin at 16.
+        /// A code from [`crate::refused`], or an application code of 16 or more.
         code: u32,
-        /// In its words, at most 256 characters; not to be trusted.
+        /// The peer's explanation: untrusted text of at most 256 characters.
         reason: String,
     },
     /// The service has ended.
@@ -273,7 +284,7 @@ pub enum RequestError {
 }
 
 impl RequestError {
-    /// Whether the same request may succeed a moment later.
+    /// Returns whether a retry may succeed.
     #[must_use]
     pub const fn is_transient(&self) -> bool {
         match self {
@@ -291,43 +302,44 @@ impl RequestError {
     }
 }
 
-/// Who opened a connection.
+/// The side that opened a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Direction {
-    /// The peer.
+    /// The peer dialed this node.
     Inbound,
-    /// We.
+    /// This node dialed the peer.
     Outbound,
 }
 
-/// What is known of a peer, as of at most a second ago.
+/// A snapshot of a peer's state, at most a second old.
 #[derive(Clone, Debug, PartialEq)]
 pub struct PeerInfo {
-    /// Its key.
+    /// The peer's hotkey.
     pub hotkey: Hotkey,
-    /// The same as libp2p shows it.
+    /// The hotkey as a libp2p peer id.
     pub peer_id: String,
-    /// Where it says it can be reached.
+    /// The peer's advertised and configured addresses.
     pub addresses: Vec<String>,
     /// Whether there is a connection.
     pub connected: bool,
-    /// Of the first connection.
+    /// The direction of the first connection, if connected.
     pub direction: Option<Direction>,
     /// Whether all connections go through relays.
     pub relayed: bool,
-    /// Whether it has said that it listens to every topic: from then on gossip reaches it.
+    /// Whether the peer has subscribed to every topic, and so receives gossip.
     pub subscribed: bool,
-    /// Gossip score, faults included: about 0 for a stranger, below -80 it is not listened to.
+    /// The gossip score, including fault points. It is about 0 for a new peer. Below -80 the peer's
+    /// gossip is ignored.
     pub score: f64,
-    /// Last measured round trip.
+    /// The last measured round-trip time.
     pub rtt: Option<Duration>,
-    /// What it says it runs; not to be trusted.
+    /// The agent string that the peer reports. It is untrusted.
     pub agent: Option<String>,
-    /// Whether its record says that it keeps the items of every epoch.
+    /// Whether the peer advertises that it keeps the items of every epoch.
     pub archive: bool,
 }
 
-/// What the service shows of itself.
+/// The state that the service publishes for its handles to read.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Snapshot {
     pub(crate) peers: Arc<Vec<PeerInfo>>,
@@ -346,8 +358,8 @@ pub(crate) enum Command {
     OpenChannel { peer: Hotkey, reply: Opened },
 }
 
-/// Verdicts and responses have a channel of their own, as wide as there can be tokens: none is lost
-/// while the commands are full.
+/// A verdict or response from the node. These use a separate channel with capacity for every
+/// outstanding token, so none is lost while the command queue is full.
 #[derive(Debug)]
 #[allow(clippy::large_enum_variant, reason = "about 200 bytes, in a bounded channel")]
 pub(crate) enum Answer {
@@ -355,7 +367,25 @@ pub(crate) enum Answer {
     Response { token: ResponseToken, response: proto::Response },
 }
 
-/// A cheap handle on the network. When the last one is dropped, the network stops.
+/// A cheaply cloneable handle to the network, which stops when the last handle is dropped.
+///
+/// # Examples
+/// Every gossiped message needs a verdict before it is forwarded:
+///
+/// ```no_run
+/// use ganglion_p2p::{Config, Event, StartError, Verdict, start};
+///
+/// # async fn run(config: Config, is_valid: fn(&[u8]) -> bool) -> Result<(), StartError> {
+/// let (network, mut events) = start(config).await?;
+/// while let Some(event) = events.recv().await {
+///     if let Event::Gossip { token, bytes, .. } = event {
+///         let verdict = if is_valid(&bytes) { Verdict::Accept } else { Verdict::Reject };
+///         network.verdict(token, verdict);
+///     }
+/// }
+/// # Ok(())
+/// # }
+/// ```
 #[derive(Clone)]
 pub struct Handle {
     pub(crate) shared: Arc<Shared>,
@@ -367,14 +397,15 @@ pub(crate) struct Shared {
     pub(crate) external: Vec<String>,
     pub(crate) commands: mpsc::Sender<Command>,
     pub(crate) answers: mpsc::Sender<Answer>,
-    /// For verdicts that are not urgent.
+    /// Queue for non-urgent verdicts, which does not wake the service.
     pub(crate) deferred: mpsc::Sender<Answer>,
     pub(crate) snapshot: watch::Receiver<Snapshot>,
     pub(crate) stop: watch::Sender<bool>,
     pub(crate) preferred: watch::Sender<Vec<Hotkey>>,
     pub(crate) partners: watch::Sender<Vec<Hotkey>>,
     pub(crate) next_request: AtomicU64,
-    /// Messages and bytes of each topic. Never held across an await or another lock.
+    /// The message and byte rate limiters of each topic. The lock is never held across an await or
+    /// together with another lock.
     pub(crate) rates: Mutex<Vec<(Bucket, Bucket)>>,
     pub(crate) counted: Counted,
     pub(crate) channels: Arc<Channels>,
@@ -404,11 +435,12 @@ impl fmt::Debug for Handle {
 }
 
 impl Handle {
-    /// Gossips `bytes`. Never waits; a message for which no peer is there yet is kept for 5 s. The same
-    /// bytes again within a minute go nowhere. Nothing is delivered to this node itself.
+    /// Gossips `bytes` without blocking. If no peer is subscribed yet, the message is buffered for
+    /// 5 s. A duplicate within a minute is dropped. This node does not receive its own messages.
     ///
     /// # Errors
-    /// If the message breaks a limit, or the node publishes faster than its own rate.
+    /// Fails if the message is empty or too large, the topic is reserved, the publish rate is
+    /// exceeded, or the service cannot take the command.
     pub fn publish(&self, topic: Topic, bytes: Vec<u8>) -> Result<(), PublishError> {
         if topic == Topic::Peers {
             return Err(PublishError::Reserved);
@@ -438,7 +470,8 @@ impl Handle {
             .is_some_and(|(messages, bytes)| messages.take(1, now) && bytes.take(size, now))
     }
 
-    /// Says what becomes of a gossiped message. Once per token; later ones, and those after 4 s, do nothing.
+    /// Reports the validation result of a gossiped message. A repeated verdict, or one after 4 s,
+    /// has no effect.
     pub fn verdict(&self, token: MessageToken, verdict: Verdict) {
         let answer = || Answer::Verdict { token, verdict };
         if token.is_urgent(verdict) || self.shared.deferred.try_send(answer()).is_err() {
@@ -446,24 +479,25 @@ impl Handle {
         }
     }
 
-    /// Answers a request. Once per token; later ones, and those after 8 s, do nothing. A response over
-    /// 8 MiB becomes a refusal.
+    /// Responds to a request. A repeated response, or one after 8 s, has no effect. A response over
+    /// 8 MiB is replaced by a refusal.
     pub fn respond(&self, token: ResponseToken, response: proto::Response) {
         self.answer(Answer::Response { token, response });
     }
 
     fn answer(&self, answer: Answer) {
-        // Full only if one token is answered many times over, closed only after the end.
+        // Sending fails only if a token is used many times or the service has stopped.
         if self.shared.answers.try_send(answer).is_err() {
             tracing::debug!("an answer came too late or twice");
         }
     }
 
-    /// Sends a request; the end comes as [`Event::Response`]. Never waits. A peer that is not connected
-    /// is dialed if its addresses are known.
+    /// Sends a request without blocking. The result arrives as [`Event::Response`]. A disconnected
+    /// peer is dialed if its addresses are known.
     ///
     /// # Errors
-    /// If the request breaks a limit or too many are under way; then no event follows.
+    /// Fails if the request is empty or too large, or the service cannot take the command. No event
+    /// follows in that case.
     pub fn request(
         &self,
         peer: Hotkey,
@@ -476,10 +510,10 @@ impl Handle {
 
     /// Sends a request and waits for its response, at most `timeout` and never longer than 10 s.
     ///
-    /// Cancel safe: dropping the future forgets the response.
+    /// Cancel safe: dropping the future discards the response.
     ///
     /// # Errors
-    /// As [`Handle::request`], and all that [`Event::Response`] may say.
+    /// Any [`RequestError`].
     pub async fn ask(
         &self,
         peer: Hotkey,
@@ -515,72 +549,75 @@ impl Handle {
         })
     }
 
-    /// Charges a fault to a peer, for junk in what it sent. A full queue drops it.
+    /// Adds fault points to a peer that sent invalid data. The penalty is dropped if the command
+    /// queue is full.
     pub fn penalize(&self, peer: Hotkey, fault: Fault) {
         let _ = self.shared.commands.try_send(Command::Penalize { peer, fault });
     }
 
-    /// Says who is let in although the node is full, and sent away only after all others; at most [`PREFERRED_MAX`]. Those
-    /// named before and not now are like others again.
+    /// Replaces the preferred peers, at most [`PREFERRED_MAX`]. They are admitted even if the node
+    /// is full, and are evicted last.
     pub fn prefer(&self, mut peers: Vec<Hotkey>) {
         peers.truncate(PREFERRED_MAX);
         replace(&self.shared.preferred, peers);
     }
 
-    /// Replaces the transfer partners: the registered participants that this node exchanges bundles with, at most 4,096.
+    /// Replaces the transfer partners: the registered participants that this node exchanges bundles
+    /// with, at most 4,096.
     ///
-    /// The node dials them and keeps the connections, up to [`crate::limits::PARTNER_PEERS_MAX`] beside `max_peers`. Their
-    /// `bundle` requests are served from a queue of their own. The own hotkey is ignored.
+    /// The node keeps up to [`crate::limits::PARTNER_PEERS_MAX`] of them connected, in addition to
+    /// `max_peers`. Their `bundle` requests are served from a separate queue. This node's own
+    /// hotkey is ignored.
     pub fn set_partners(&self, mut peers: Vec<Hotkey>) {
         peers.truncate(limits::UIDS);
         replace(&self.shared.partners, peers);
     }
 
-    /// Every peer known or connected, connected ones first, at most a second old.
+    /// Returns all known peers, connected ones first. The data is at most a second old.
     #[must_use]
     pub fn peers(&self) -> Vec<PeerInfo> {
         self.shared.snapshot.borrow().peers.as_ref().clone()
     }
 
-    /// Waits until the snapshot behind [`Handle::peers`] is renewed. `false` after the end.
+    /// Waits for the next update of [`Handle::peers`]. Returns `false` if the service has stopped.
     pub async fn peers_changed(&self) -> bool {
         let mut snapshot = self.shared.snapshot.clone();
         snapshot.mark_unchanged();
         snapshot.changed().await.is_ok()
     }
 
-    /// What libp2p counted by itself, in the text format of `OpenMetrics` without its end mark. Labels are as libp2p makes
-    /// them: whoever shows them bounds them.
+    /// Returns libp2p's own metrics in the `OpenMetrics` text format, without the `# EOF` line. The
+    /// caller must bound the label cardinality before exporting them.
     #[must_use]
     pub fn libp2p_metrics(&self) -> String {
         self.shared.counted.text()
     }
 
-    /// Where the node listens, then where relays take its connections, without its peer id.
+    /// Returns the listen addresses followed by the relay addresses, without this node's peer id.
     #[must_use]
     pub fn listen_addresses(&self) -> Vec<String> {
         self.shared.snapshot.borrow().listen.as_ref().clone()
     }
 
-    /// The addresses of [`crate::Config::external`].
+    /// Returns the addresses of [`crate::Config::external`].
     #[must_use]
     pub fn external_addresses(&self) -> Vec<String> {
         self.shared.external.clone()
     }
 
-    /// Whether others can connect to this node, as far as it knows.
+    /// Returns this node's configured or detected reachability.
     #[must_use]
     pub fn reach(&self) -> Reach {
         self.shared.snapshot.borrow().reach
     }
 
-    /// The own peer id, to be appended to an address as `/p2p/...`.
+    /// Returns this node's peer id, as it appears after `/p2p/` in an address.
     #[must_use]
     pub fn local_peer_id(&self) -> String {
         self.shared.peer_id.clone()
     }
 
-    /// The own hotkey.
+    /// Returns this node's hotkey.
     #[must_use]
     pub fn local_hotkey(&self) -> Hotkey {
         self.shared.hotkey

@@ -1,4 +1,5 @@
-//! A hotkey is a `PeerId`: an identity multihash of the ed25519 public key.
+//! Converts between hotkeys and peer ids. A `PeerId` is the identity multihash of the ed25519
+//! public key.
 
 use libp2p::PeerId;
 use libp2p::identity::{Keypair, PublicKey, ed25519};
@@ -6,7 +7,8 @@ use libp2p::identity::{Keypair, PublicKey, ed25519};
 use ed25519_dalek::SigningKey;
 use ganglion_types::Hotkey;
 
-/// The peer id of a hotkey, as `/p2p/...` addresses show it; `None` for bytes that are no key.
+/// Returns the peer id of a hotkey, as it appears after `/p2p/` in an address, or `None` if the
+/// hotkey is not a valid ed25519 key.
 #[must_use]
 pub fn peer_id(hotkey: &Hotkey) -> Option<String> {
     peer_of(hotkey).map(|peer| peer.to_base58())
@@ -17,7 +19,7 @@ pub(crate) fn peer_of(hotkey: &Hotkey) -> Option<PeerId> {
     Some(PublicKey::from(key).to_peer_id())
 }
 
-/// The hotkey in a peer id; `None` if the peer has a key of another type.
+/// Returns the hotkey in a peer id, or `None` if the peer's key is not ed25519.
 pub(crate) fn hotkey_of(peer: &PeerId) -> Option<Hotkey> {
     const IDENTITY: u64 = 0;
     let hash = peer.as_ref();
@@ -48,7 +50,7 @@ mod tests {
 
     #[test]
     fn a_hashed_peer_id_has_no_hotkey() {
-        // What longer keys (RSA, for one) get: a sha-256 multihash.
+        // A SHA-256 multihash, as used for long keys such as RSA.
         let mut bytes = vec![0x12, 0x20];
         bytes.extend([5; 32]);
         let peer = PeerId::from_bytes(&bytes).unwrap();

@@ -108,7 +108,7 @@ pub use request::refused;
 pub use service::start;
 pub use topics::Topic;
 
-/// Every bound of this crate in one list.
+/// The size, rate and time limits of this crate.
 pub mod limits {
     pub use crate::answers::{UNREAD_MAX, UNREAD_OWN, UNREAD_SOURCE_MAX};
     pub use crate::behaviour::{

@@ -32,8 +32,8 @@ const RELAY_ASKED: &str = "ganglion_p2p_relay_requests_total";
 const HOLE_PUNCHES: &str = "ganglion_p2p_hole_punches_total";
 const EVENTS_DROPPED: &str = "ganglion_p2p_events_dropped_total";
 
-/// Shows troubles that have not happened yet as 0, so that the first time can raise an alarm: what
-/// comes into being with its first event has no increase. Call once, after the recorder is installed.
+/// Initializes the metrics to 0, so that an alert can fire on the first failure: a counter that
+/// first appears with the value 1 shows no increase. Call once, after installing the recorder.
 pub fn begin() {
     for name in [PEERS, RECORDS, SLOTS, SERVED_SLOTS, CIRCUITS] {
         gauge!(name).set(0.0);
@@ -75,7 +75,7 @@ pub(crate) fn peers_connected(count: usize) {
     gauge!(PEERS).set(as_f64(count));
 }
 
-/// Peers by direction (out, in) and way.
+/// Sets the peer counts by direction (outbound, inbound) and transport.
 pub(crate) fn peers_by_way(ways: [[usize; Way::ALL.len()]; 2]) {
     for (direction, counts) in ["out", "in"].into_iter().zip(ways) {
         for (way, count) in Way::ALL.into_iter().zip(counts) {
@@ -84,19 +84,19 @@ pub(crate) fn peers_by_way(ways: [[usize; Way::ALL.len()]; 2]) {
     }
 }
 
-/// One of the states is 1, the others are 0.
+/// Sets the gauge of the current reachability to 1 and the others to 0.
 pub(crate) fn reach(now: Reach) {
     for state in Reach::ALL {
         gauge!(REACH, "state" => state.name()).set(f64::from(u8::from(state == now)));
     }
 }
 
-/// Slots that this node holds at relays.
+/// Sets the number of reservations that this node has at relays.
 pub(crate) fn slots(held: usize) {
     gauge!(SLOTS).set(as_f64(held));
 }
 
-/// What this node carries as a relay.
+/// Sets the numbers of reservations and circuits that this node serves as a relay.
 pub(crate) fn relaying(slots: usize, circuits: usize) {
     gauge!(SERVED_SLOTS).set(as_f64(slots));
     gauge!(CIRCUITS).set(as_f64(circuits));
@@ -110,12 +110,12 @@ pub(crate) fn hole_punch(result: &'static str) {
     counter!(HOLE_PUNCHES, "result" => result).increment(1);
 }
 
-/// Peers in the mesh of a topic.
+/// Sets the number of peers in a topic's mesh.
 pub(crate) fn mesh(topic: Topic, count: usize) {
     gauge!(MESH, "topic" => topic.name()).set(as_f64(count));
 }
 
-/// Gossip scores of the connected peers.
+/// Sets the lowest gossip score and the number of negative scores among connected peers.
 pub(crate) fn scores(scores: &[f64]) {
     gauge!(BELOW).set(as_f64(scores.iter().filter(|score| **score < 0.0).count()));
     gauge!(LOWEST).set(scores.iter().copied().reduce(f64::min).unwrap_or(0.0));

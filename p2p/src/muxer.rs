@@ -20,24 +20,26 @@ use yamux::{Connection, ConnectionError, DEFAULT_CREDIT, Mode};
 use crate::batched::Batched;
 use crate::bucket::Bucket;
 
-/// Streams of one connection: gossip 2, Kademlia 32, requests 32 each way, the rest identify, ping
-/// and room for what is just closing.
+/// Maximum number of streams per connection: 2 for gossip, 32 for Kademlia, 32 for requests in each
+/// direction, and the rest for identify, ping and closing streams.
 const STREAMS: usize = 128;
-/// Bytes by which the windows of one connection may grow together. Each begins with the 256 KiB of the specification:
-/// where a round trip takes 200 ms, the largest answer comes in 10 s with these alone, and in one with all of this.
+/// Total bytes by which a connection's receive windows may grow beyond their initial 256 KiB each.
+/// At a round-trip time of 200 ms, the largest response takes 10 s without growth and 1 s with it.
 const GROWTH: usize = 4 << 20;
-/// Bytes of one connection that arrived and were not read.
+/// Maximum number of received but unread bytes per connection.
 pub const UNREAD_STREAMS_MAX: usize = STREAMS * DEFAULT_CREDIT as usize + GROWTH;
-/// Yamux keeps each frame as it came, which takes some 40 bytes more. From this size on that is no matter.
+/// Frames below this size are rate-limited, because Yamux buffers each frame separately with about
+/// 40 bytes of overhead.
 const SMALL: usize = 64;
-/// Smaller frames of one connection at once.
+/// Burst limit for frames under 64 bytes on one connection.
 pub const SMALL_FRAMES_BURST: f64 = 16_384.0;
-/// The same in the long run, per second. A peer at the limits of requests and gossip sends half as many.
+/// Sustained limit for frames under 64 bytes on one connection. A peer at its request and gossip
+/// limits sends half as many.
 pub const SMALL_FRAMES_PER_SECOND: f64 = 2048.0;
-/// How long a connection with more of them is left alone.
+/// How long reading pauses when a connection exceeds its rate of small frames.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// Makes a secure connection one of many streams.
+/// Upgrades an encrypted connection to a multiplexed one.
 #[derive(Clone, Debug)]
 pub(crate) struct Upgrade;
 
@@ -70,10 +72,10 @@ impl<S: AsyncRead + AsyncWrite + Unpin> OutboundConnectionUpgrade<S> for Upgrade
     }
 }
 
-/// A connection of many streams.
+/// A Yamux connection.
 pub(crate) struct Muxer<S> {
     connection: Connection<Batched<Paced<S>>>,
-    /// Streams that the other end opened and nobody took yet. They count to `STREAMS` like all others.
+    /// Inbound streams that the swarm has not accepted yet. They count toward `STREAMS`.
     opened: VecDeque<yamux::Stream>,
 }
 
@@ -125,8 +127,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> StreamMuxer for Muxer<S> {
         self.connection.poll_close(cx).map_err(error)
     }
 
-    /// Moves all streams. The swarm calls it before `poll_inbound`, from the same task: nobody is to be woken for what
-    /// is put by here.
+    /// Drives the connection. Queuing an inbound stream needs no wake-up, because the swarm calls
+    /// `poll_inbound` next from the same task.
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<StreamMuxerEvent>> {
         loop {
             let stream = ready!(self.poll_opened(cx))?;
@@ -135,9 +137,10 @@ impl<S: AsyncRead + AsyncWrite + Unpin> StreamMuxer for Muxer<S> {
     }
 }
 
-/// A stream under Yamux that brings small frames only so fast.
+/// The stream below Yamux, which rate-limits small inbound frames.
 ///
-/// Yamux reads the head of a frame, 12 bytes, and then its body: a small frame is two short reads in a row.
+/// Yamux reads a frame's 12-byte header and then its body, so a small frame appears as two
+/// consecutive short reads.
 struct Paced<S> {
     stream: S,
     was_short: bool,
@@ -201,12 +204,12 @@ mod tests {
     use libp2p::core::muxing::StreamMuxerExt as _;
     use tokio::time::{sleep_until, timeout};
 
-    /// From one end to the other.
+    /// One-way latency of the simulated link.
     const WAY: Duration = Duration::from_millis(100);
 
     type Parcel = (tokio::time::Instant, Vec<u8>);
 
-    /// One end of a connection on which bytes take their time.
+    /// One end of a simulated link with latency.
     struct End {
         sender: Sender<Parcel>,
         arriving: Pin<Box<dyn AsyncRead + Send>>,
@@ -251,7 +254,7 @@ mod tests {
         }
     }
 
-    /// A stream, from the end that opened it to the other.
+    /// Opens a stream, and returns its outbound and inbound ends.
     async fn connected() -> (yamux::Stream, yamux::Stream) {
         let ((to_us, from_them), (to_them, from_us)) = (channel(4096), channel(4096));
         let mut us = Muxer::new(End::new(to_them, from_them), Mode::Server);
@@ -287,7 +290,7 @@ mod tests {
         assert!((2 * window..=window + GROWTH).contains(&unread), "{unread}");
     }
 
-    /// As many as wait for nothing, of frames with a body of this size.
+    /// Returns how many frames with a body of `size` bytes can be read before reading pauses.
     fn taken(size: usize) -> usize {
         const FRAMES: usize = 100_000;
         let frame = vec![7; 12 + size];

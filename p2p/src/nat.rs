@@ -22,60 +22,61 @@ use crate::peers::{Link, Way};
 use crate::request::TIMEOUT;
 use crate::service::Service;
 
-/// Relays at which a node behind NAT holds a slot.
+/// Maximum number of relays at which a node behind NAT has a reservation.
 pub const SLOTS_MAX: usize = 2;
-/// A relay that gave no slot, or ended it, is asked again after this time.
+/// Delay before retrying a relay that refused or ended a reservation.
 pub const SLOT_WAIT: Duration = Duration::from_secs(30);
-/// Nodes with a slot at one relay.
+/// Maximum number of reservations that one relay grants.
 pub const RESERVATIONS_MAX: usize = 64;
-/// Slots that one peer may ask for at once; one more each minute.
+/// Burst limit for one peer's reservation requests. It refills by one per minute.
 pub const RESERVATIONS_BURST: u32 = 4;
-/// Circuits through one relay. Each takes a stream of two connections.
+/// Maximum number of circuits through one relay. Each uses a stream on two connections.
 pub const CIRCUITS_MAX: usize = 24;
-/// Circuits that one peer may ask for at once; one more every two minutes.
+/// Burst limit for one peer's circuit requests. It refills by one every two minutes.
 pub const CIRCUITS_BURST: u32 = 8;
-/// Circuits of one peer at a time, by either end, over which it is given no more.
+/// Maximum number of concurrent circuits with the same peer at either end.
 pub const CIRCUITS_PEER_MAX: usize = 8;
-/// How long a circuit lasts. Whoever still needs it dials again.
+/// Maximum lifetime of a circuit. Peers that still need it must dial again.
 pub const CIRCUIT_TIME: Duration = Duration::from_secs(600);
-/// Bytes of a circuit, both ways together: a few of the largest responses. With `CIRCUITS_BURST` renewed every
-/// two minutes, one peer moves 140 KiB a second in the long run.
+/// Maximum bytes through one circuit in both directions together, enough for a few large responses.
+/// At one new circuit every two minutes, a peer can sustain 140 KiB/s.
 pub const CIRCUIT_BYTES: u64 = 16 * 1024 * 1024;
-/// `AutoNAT`: dials for others in a minute.
+/// Maximum number of `AutoNAT` dial-backs per minute for all peers.
 pub const PROBES_MAX: usize = 30;
-/// `AutoNAT`: dials for one peer in a minute.
+/// Maximum number of `AutoNAT` dial-backs per minute for one peer.
 pub const PROBES_PEER_MAX: usize = 2;
-/// A slot ends with its connection, which pings watch. libp2p's relay panics if an answer to a renewal is still
-/// being written while the slot runs out, and a peer that stops reading can bring that about: none runs out.
+/// Lifetime of a reservation, long enough never to expire. It ends with its connection instead,
+/// which pings monitor. libp2p's relay panics if a reservation expires while a renewal response is
+/// being written, and a peer can cause that by not reading.
 const SLOT_TIME: Duration = Duration::from_secs(365 * 24 * 60 * 60);
-/// `AutoNAT`: from the start to the first question, so that there are peers to ask.
+/// Delay before the first `AutoNAT` probe, so that peers can connect first.
 const PROBE_FIRST: Duration = Duration::from_secs(5);
-/// `AutoNAT`: between questions until three answers agree, ...
+/// Interval between `AutoNAT` probes until three results agree.
 const PROBE: Duration = Duration::from_secs(20);
-/// ... and then.
+/// Interval between `AutoNAT` probes once three results agree.
 const PROBE_SETTLED: Duration = Duration::from_secs(15 * 60);
-/// Time for a direct connection to stand at both ends before circuits are closed.
+/// Time allowed for both ends to establish a direct connection before their circuits are closed.
 const BOTH_ENDS: Duration = Duration::from_secs(1);
-/// A peer asked to connect back does it within this time.
+/// Timeout for a peer's dial-back.
 const PROBE_TIME: Duration = Duration::from_secs(30);
 
-/// Whether others can connect to this node.
+/// Whether peers can dial this node directly.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Reach {
-    /// Not known: nobody said yet, or the subnet is a private net in which it does not matter.
+    /// No probe has completed yet, or the subnet is on a private network, where it does not matter.
     #[default]
     Unknown,
-    /// They can.
+    /// Peers can dial this node directly.
     Public,
-    /// They cannot, but through a relay.
+    /// The node is behind NAT, so peers need a relay to reach it.
     Behind,
 }
 
 impl Reach {
-    /// Each of them.
+    /// All reachability states.
     pub const ALL: [Self; 3] = [Self::Unknown, Self::Public, Self::Behind];
 
-    /// Metric label, and word for people.
+    /// Returns the name used in metric labels and status output.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -86,7 +87,7 @@ impl Reach {
     }
 }
 
-/// A place at a relay, asked for or held.
+/// A requested or accepted reservation at a relay.
 #[derive(Debug)]
 struct Slot {
     relay: PeerId,
@@ -94,18 +95,19 @@ struct Slot {
     held: bool,
 }
 
-/// What this part remembers.
+/// This node's reachability, and its state as a relay client and server.
 #[derive(Debug)]
 pub(crate) struct State {
     reach: Reach,
     relay: Relay,
-    /// At most `SLOTS_MAX`.
+    /// This node's reservations, at most `SLOTS_MAX`.
     slots: HashMap<ListenerId, Slot>,
-    /// Relays to leave alone until then. Bounded by the connected peers.
+    /// The earliest retry time for each relay that refused or ended a reservation. Bounded by the
+    /// number of connected peers.
     refused: HashMap<PeerId, Instant>,
-    /// Whom this node asked last to connect back.
+    /// The peer that was last asked to dial back, and when.
     probed: Option<(PeerId, Instant)>,
-    /// Peers with a slot here, at most `RESERVATIONS_MAX`.
+    /// Peers with a reservation at this node, at most `RESERVATIONS_MAX`.
     served: HashSet<PeerId>,
     circuits: usize,
 }
@@ -132,12 +134,12 @@ impl State {
         self.reach
     }
 
-    /// Where this node is reached through relays.
+    /// Returns the circuit addresses of the accepted reservations.
     pub(crate) fn circuits(&self) -> impl Iterator<Item = &Multiaddr> {
         self.slots.values().filter(|slot| slot.held).map(|slot| &slot.address)
     }
 
-    /// Notes that a relay took this node in; whether it is one of ours.
+    /// Marks the reservation at `relay` as accepted. Returns false if none was requested.
     fn on_held(&mut self, relay: PeerId) -> bool {
         let slot = self.slots.values_mut().find(|slot| slot.relay == relay);
         slot.map(|slot| slot.held = true).is_some()
@@ -147,7 +149,7 @@ impl State {
         self.slots.contains_key(&listener)
     }
 
-    /// Whether a new connection of `peer` may be the answer to our question.
+    /// Returns whether a new connection from `peer` may be a dial-back that this node requested.
     pub(crate) fn is_probed_by(&self, peer: &PeerId, now: Instant) -> bool {
         self.probed.is_some_and(|(asked, at)| {
             asked == *peer && now.saturating_duration_since(at) < PROBE_TIME
@@ -163,7 +165,8 @@ impl State {
     }
 }
 
-/// The limits of a relay. What libp2p counts "more than" is one less here.
+/// Returns the relay's limits. libp2p allows one more than its per-peer limits, so those are set
+/// one lower.
 pub(crate) fn relay_config() -> relay::Config {
     relay::Config {
         max_reservations: RESERVATIONS_MAX,
@@ -184,8 +187,9 @@ const fn at_once(burst: u32) -> NonZeroU32 {
     NonZeroU32::MIN.saturating_add(burst.saturating_sub(1))
 }
 
-/// `asks` others to connect back; they may always ask. With `loopback` addresses of any kind count, else only those
-/// of the public internet: that a neighbour behind the same router gets through says nothing.
+/// Returns the `AutoNAT` configuration. The node always serves dial-backs, and requests them if
+/// `asks` is set. Without `loopback`, only public addresses count, because a dial from behind the
+/// same router proves nothing.
 pub(crate) fn probe_config(asks: bool, loopback: bool) -> autonat::Config {
     autonat::Config {
         timeout: PROBE_TIME,
@@ -204,7 +208,7 @@ pub(crate) fn probe_config(asks: bool, loopback: bool) -> autonat::Config {
 }
 
 impl Service {
-    /// What was known before the first peer.
+    /// Applies the configured external addresses and reachability at startup.
     pub(crate) fn begin_nat(&mut self) {
         for address in self.external.clone() {
             self.swarm.behaviour_mut().autonat.inner_mut().probe_address(address);
@@ -212,7 +216,7 @@ impl Service {
         self.show_reach();
     }
 
-    /// Once a second: slots to ask for, and circuits that a direct connection replaced.
+    /// Requests missing reservations and closes redundant circuits. Runs once per second.
     pub(crate) fn tend_circuits(&mut self, now: Instant) {
         self.nat.refused.retain(|_, until| *until > now);
         if self.nat.reach == Reach::Behind && self.nat.slots.len() < SLOTS_MAX {
@@ -221,7 +225,8 @@ impl Service {
         self.leave_circuits(now);
     }
 
-    /// Asks the nearest relay among the peers that this node connected to itself: others can, too.
+    /// Requests a reservation from the relay with the lowest round-trip time. Only relays that this
+    /// node dialed qualify, because their addresses are known to work.
     fn ask_for_slot(&mut self) {
         let taken = |id: &PeerId| self.nat.slots.values().any(|slot| slot.relay == *id);
         let nearest = self
@@ -248,7 +253,8 @@ impl Service {
         }
     }
 
-    /// Closes circuits beside a direct connection, once no request is on its way or none can be left.
+    /// Closes the circuits to peers that have a direct connection, once their requests have
+    /// finished or timed out.
     fn leave_circuits(&mut self, now: Instant) {
         let mut left = Vec::new();
         for (id, _, connected) in self.peers.connected() {
@@ -265,7 +271,7 @@ impl Service {
         }
     }
 
-    /// A slot is gone: refused, or its connection closed.
+    /// Handles a reservation that was refused or lost its connection.
     pub(crate) fn on_slot_closed(&mut self, listener: ListenerId) {
         let Some(slot) = self.nat.slots.remove(&listener) else { return };
         tracing::info!(address = %slot.address, held = slot.held, "relay reservation ended");
@@ -329,13 +335,14 @@ impl Service {
             relay::Event::CircuitClosed { .. } => {
                 self.nat.circuits = self.nat.circuits.saturating_sub(1);
             }
-            // Also told of connections that never had a slot: see `Self::on_relayed_gone`.
+            // libp2p also reports closed reservations for connections that never had one, so
+            // `Self::on_relayed_gone` tracks that instead.
             _ => {}
         }
         metrics::relaying(self.nat.served.len(), self.nat.circuits);
     }
 
-    /// A peer is gone, and its slot with it.
+    /// Removes the reservation of a disconnected peer.
     pub(crate) fn on_relayed_gone(&mut self, peer: &PeerId) {
         if self.nat.served.remove(peer) {
             metrics::relaying(self.nat.served.len(), self.nat.circuits);
@@ -348,7 +355,7 @@ impl Service {
         metrics::hole_punch(if result.is_ok() { "direct" } else { "failed" });
     }
 
-    /// Notes one more connection of a peer that may be connected already.
+    /// Adds a connection to the entry of a connected peer.
     pub(crate) fn on_link(&mut self, peer: PeerId, link: Link) {
         if let Some(connected) = self.peers.get_mut(&peer).and_then(|held| held.connected.as_mut())
         {
@@ -356,13 +363,15 @@ impl Service {
         }
     }
 
-    /// A node behind NAT tells where relays take its connections, and where neighbours find it.
+    /// Returns the addresses to advertise from behind NAT: relay addresses first, then direct ones
+    /// for peers on the same network.
     pub(crate) fn told_behind(&self) -> Vec<Multiaddr> {
         let direct = if self.external.is_empty() { &self.listening } else { &self.external };
         self.nat.circuits().cloned().chain(remote_addresses(direct)).collect()
     }
 
-    /// `DCUtR` offers what peers say they see, which libp2p hides from it where it is known to be true.
+    /// Gives `DCUtR` an address for hole punching. It uses only candidate addresses, and libp2p no
+    /// longer reports an address as a candidate once it is confirmed.
     pub(crate) fn offer_to_punch(&mut self, address: &Multiaddr) {
         let candidate = NewExternalAddrCandidate { addr: address };
         let dcutr = self.swarm.behaviour_mut().dcutr.inner_mut();

@@ -19,25 +19,25 @@ use libp2p::{Multiaddr, PeerId};
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion_p2p::caught";
 
-/// What `work` gives, unless it panics.
+/// Runs `work`, and returns `None` if it panics.
 fn catch<T>(work: impl FnOnce() -> T) -> Option<T> {
-    // Whatever it left half done is not used again, or was not begun.
+    // Unwind safety: after a panic, the state is either discarded or still unmodified.
     catch_unwind(AssertUnwindSafe(work)).ok()
 }
 
-/// A behaviour whose handlers end alone.
+/// Wraps a behaviour so that a panic stops only the affected handler, not its connection.
 pub(crate) struct PanicGuard<B>(pub(crate) B);
 
-/// The part of [`PanicGuard`] on one connection.
+/// The connection handler of [`PanicGuard`].
 pub(crate) struct Handler<H> {
-    /// None once it panicked.
+    /// The wrapped handler, or `None` after it has panicked.
     running: Option<H>,
-    /// Never runs. The connection goes on asking which protocol is spoken.
+    /// A handler that is never polled. It supplies `listen_protocol` after a panic.
     spare: H,
 }
 
 impl<H: ConnectionHandler> Handler<H> {
-    /// Lets the handler work if it still runs, and ends it if it panics.
+    /// Calls `work` on the handler unless it has stopped. Stops the handler if `work` panics.
     fn run<T>(&mut self, work: impl FnOnce(&mut H) -> T) -> Option<T> {
         let running = self.running.as_mut()?;
         let done = catch(|| work(running));
@@ -116,7 +116,7 @@ impl<B: NetworkBehaviour> NetworkBehaviour for PanicGuard<B> {
         local: &Multiaddr,
         remote: &Multiaddr,
     ) -> Result<THandler<Self>, ConnectionDenied> {
-        // The first takes what waited for the connection.
+        // The first handler created receives the commands queued for this connection.
         let mut handler =
             || self.0.handle_established_inbound_connection(connection, peer, local, remote);
         Ok(Handler { running: Some(handler()?), spare: handler()? })
@@ -155,7 +155,8 @@ impl<B: NetworkBehaviour> NetworkBehaviour for PanicGuard<B> {
         connection: ConnectionId,
         event: THandlerOutEvent<Self>,
     ) {
-        // The relay's client panics before it changes anything if the slot of which it hears has just ended.
+        // The relay client panics on an event for a reservation that has just ended, before it
+        // modifies any state.
         catch(|| self.0.on_connection_handler_event(peer, connection, event));
     }
 

@@ -17,15 +17,17 @@ use crate::peers::{Connected, Peer};
 use crate::service::{NEWCOMER, Service};
 use crate::{identity, metrics};
 
-/// Partners that stay connected: the largest committee, and one peer for each own work request in flight.
+/// Maximum number of partners that stay connected: the largest committee, plus one peer for each
+/// outbound work request in flight.
 pub const PARTNER_PEERS_MAX: usize = 384;
-/// Longest wait before a node that is not known to be reachable dials a partner again: the partner cannot dial it.
+/// Maximum dial backoff for partners while this node is not known to be public. It is short because
+/// the partner may be unable to dial this node.
 pub const PARTNER_DIAL_WAIT: Duration = Duration::from_secs(5);
-/// Concurrent dials to partners, beside those of discovery.
+/// Maximum number of concurrent dials to partners, in addition to discovery dials.
 const DIALS: usize = 8;
 /// A connection counts as in use for this long after a bundle request, which covers the pause before a retry.
 const IN_USE: Duration = Duration::from_secs(5);
-/// Time left to hole punching before a relayed partner is dialed directly.
+/// Time allowed for hole punching before a relayed partner is dialed directly.
 const HOLE_PUNCH: Duration = Duration::from_secs(2);
 
 /// The current partners, shared by the gate and the peer table.
@@ -36,14 +38,14 @@ pub(crate) type Partners = Arc<HashSet<PeerId>>;
 struct Candidate {
     in_use: bool,
     preferred: bool,
-    /// It could not be dialed back.
+    /// Whether the partner has no known direct address to reconnect to.
     undialable: bool,
     last_transfer: Option<Instant>,
     since: Reverse<Instant>,
     id: PeerId,
 }
 
-/// The partners to disconnect so that `budget` remain, except those in use.
+/// Returns the partners to disconnect so that `budget` remain. Partners in use are never chosen.
 fn surplus(mut candidates: Vec<Candidate>, budget: usize) -> Vec<PeerId> {
     let excess = candidates.len().saturating_sub(budget);
     candidates.sort_unstable();
@@ -80,7 +82,7 @@ impl Service {
         self.swarm.behaviour_mut().update_connection_limit(self.max_peers);
     }
 
-    /// Exempts a peer from the limit on all connections if it is preferred or a partner, and else ends its exemption.
+    /// Exempts a peer from the total connection limit if and only if it is preferred or a partner.
     pub(crate) fn update_exemption(&mut self, id: &PeerId) {
         let exempt = self.preferred.contains(id) || self.peers.is_partner(id);
         self.swarm.behaviour_mut().exempt(id, exempt);
@@ -93,7 +95,8 @@ impl Service {
         }
     }
 
-    /// Dials the partners that need it, fewest failures first, while the budget has room. Preferred ones always fit.
+    /// Dials the partners that need a connection, fewest failures first, within the partner budget.
+    /// Preferred peers are exempt from the budget.
     pub(crate) fn dial_partners(&mut self, now: Instant) {
         let reach = self.nat.reach();
         self.peers.set_partner_wait((reach != Reach::Public).then_some(PARTNER_DIAL_WAIT));
@@ -121,7 +124,8 @@ impl Service {
         }
     }
 
-    /// Disconnects idle partners over the budget. Newcomers get time for a first request, and displace nobody without one.
+    /// Disconnects idle partners over the budget. A new connection is not counted until its first
+    /// transfer or the end of its grace period.
     pub(crate) fn trim_partners(&mut self, now: Instant) {
         let counts = |connected: &Connected| {
             connected.last_transfer.is_some()

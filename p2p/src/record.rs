@@ -9,7 +9,7 @@ use crate::config::is_spoken;
 use crate::identity;
 use crate::topics::RECORD_BYTES;
 
-/// Why a peer record is not taken.
+/// Why a peer record was rejected.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum RecordFault {
     #[error("the record is not a canonical item of at most {RECORD_BYTES} bytes")]
@@ -35,7 +35,8 @@ pub(crate) enum RecordFault {
 }
 
 impl RecordFault {
-    /// Whether an honest peer may have sent it: clocks differ, and records cross on the way.
+    /// Returns whether an honest peer may have sent the record, for example because of clock skew
+    /// or reordering.
     pub(crate) const fn is_innocent(&self) -> bool {
         match self {
             Self::Own | Self::Expired | Self::TooFarAhead | Self::Stale | Self::Full => true,
@@ -59,22 +60,22 @@ impl RecordFault {
     }
 }
 
-/// A record whose every check passed.
+/// A record that passed all checks.
 #[derive(Clone, Debug)]
 pub(crate) struct Verified {
     pub(crate) item: Item,
     pub(crate) record: PeerRecord,
     pub(crate) peer: PeerId,
-    /// Those this build can dial.
+    /// The record's addresses that this build can dial.
     pub(crate) addresses: Vec<Multiaddr>,
 }
 
-/// Reads a gossiped record.
+/// Decodes a gossiped record.
 pub(crate) fn from_bytes(bytes: &[u8]) -> Result<Item, RecordFault> {
     Item::from_bytes(bytes, RECORD_BYTES).map_err(|_| RecordFault::Malformed)
 }
 
-/// Reads a record out of a request or response.
+/// Decodes a record from a request or response.
 pub(crate) fn from_proto(item: proto::Item) -> Result<Item, RecordFault> {
     if item.body.len() > RECORD_BYTES {
         return Err(RecordFault::Malformed);
@@ -82,19 +83,19 @@ pub(crate) fn from_proto(item: proto::Item) -> Result<Item, RecordFault> {
     Item::from_proto(item).map_err(|_| RecordFault::Malformed)
 }
 
-/// What a record is checked against.
+/// The context in which a record is validated.
 #[derive(Debug)]
 pub(crate) struct Terms<'a> {
     pub(crate) subnet: &'a SubnetId,
-    /// Unix seconds.
+    /// The current time in Unix seconds.
     pub(crate) now: u64,
-    /// The record held of this signer.
+    /// The sequence number of the signer's stored record.
     pub(crate) held: Option<u64>,
-    /// Records from the own store may have expired: they are tried, not told.
+    /// Whether to accept an expired record. Saved records are dialed after expiry, but not shared.
     pub(crate) expired_too: bool,
 }
 
-/// The signer that a record claims, before anything is proven.
+/// Returns the record's signer without verifying the signature.
 pub(crate) fn claimed(item: &Item) -> Result<Hotkey, RecordFault> {
     match item.body() {
         Body::PeerRecord(record) => Ok(record.signer),
@@ -125,7 +126,7 @@ pub(crate) fn check_form(
     Ok((peer, addresses))
 }
 
-/// Checks the form, and the signature last.
+/// Validates a record, checking the signature last.
 pub(crate) fn verify(item: Item, terms: &Terms<'_>) -> Result<Verified, RecordFault> {
     let (peer, addresses) = check_form(&item, terms)?;
     if !item.verify() {
@@ -135,7 +136,8 @@ pub(crate) fn verify(item: Item, terms: &Terms<'_>) -> Result<Verified, RecordFa
     Ok(Verified { item, record, peer, addresses })
 }
 
-/// The addresses this build can dial, one of each relay. One it cannot read is a fault, a transport it lacks is not.
+/// Returns the addresses that this build can dial, at most one per relay. An invalid address is an
+/// error, while an unsupported transport is skipped.
 fn addresses_of(record: &PeerRecord, peer: &PeerId) -> Result<Vec<Multiaddr>, RecordFault> {
     let (mut dialable, mut relays) = (Vec::new(), Vec::new());
     for text in &record.addresses {
@@ -235,7 +237,7 @@ pub(crate) mod tests {
         assert!(RecordFault::Stale.is_innocent() && !RecordFault::Signature.is_innocent());
     }
 
-    /// Invariant I5: what a cheaper check refuses never costs a signature.
+    /// A record that fails a cheap check must not cost a signature verification.
     #[test]
     fn the_signature_is_checked_last() {
         let stale = Terms { held: Some(9), ..terms() };
@@ -252,7 +254,7 @@ pub(crate) mod tests {
         assert_eq!(verify(item, &terms()).unwrap().addresses.len(), 1);
     }
 
-    /// Else whoever forwards the record is blamed by some nodes for what others let pass.
+    /// If builds disagreed, a node could be penalized for forwarding a record that it found valid.
     #[test]
     fn a_made_up_quic_address_is_a_fault_whether_or_not_this_build_has_quic() {
         let id = |seed| identity::peer_of(&record(seed).signer).unwrap();

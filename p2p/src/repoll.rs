@@ -12,7 +12,7 @@ use std::task::{Context, Poll, Wake, Waker};
 use futures::future::poll_fn;
 use futures::task::AtomicWaker;
 
-/// Polls in a row, after which other tasks get their turn.
+/// Maximum number of consecutive polls before yielding to other tasks.
 const POLLS_MAX: usize = 8;
 
 const POLLING: u8 = 1;
@@ -36,7 +36,8 @@ impl Wake for Signal {
     }
 }
 
-/// Runs `future`, and handles the wake-ups that arrive while it is polled without the scheduler.
+/// Runs `future`. A wake-up during a poll causes another poll instead of going through the
+/// scheduler.
 pub(crate) async fn repoll<F: Future>(future: F) -> F::Output {
     let signal = Arc::new(Signal::default());
     let waker = Waker::from(Arc::clone(&signal));
@@ -64,7 +65,7 @@ mod tests {
 
     use super::*;
 
-    /// Counts its wake-ups.
+    /// A waker that counts its wake-ups.
     #[derive(Default)]
     struct Task(AtomicUsize);
 
@@ -74,7 +75,8 @@ mod tests {
         }
     }
 
-    /// Polls a future that wakes itself `times` times: whether it ended, and its task's wake-ups.
+    /// Polls a future that wakes itself `times` times. Returns whether it finished, and how often
+    /// the outer task was woken.
     fn poll_once(mut times: usize) -> (bool, usize) {
         let future = poll_fn(|cx| {
             let Some(left) = times.checked_sub(1) else { return Poll::Ready(()) };

@@ -15,49 +15,55 @@ use crate::frame::{BadFrame, Codec, Frame, Permits};
 use crate::handle::{RequestError, RequestId, ResponseToken};
 use crate::topics;
 
-/// Bytes of one request. The largest is a push of several proposals with full cuts.
+/// Maximum size of a request. The largest is a push of several proposals with full cuts.
 pub const REQUEST_BYTES: usize = 2 * 1024 * 1024;
-/// Bytes of one response.
+/// Maximum size of a response.
 pub const RESPONSE_BYTES: usize = limits::RPC_BYTES;
-/// Time for request and response together.
+/// Timeout for a request and its response together.
 pub const TIMEOUT: Duration = Duration::from_secs(10);
-/// Time after which a request has lost its connection unnoticed: libp2p ends each after a dial, the opening of a stream and
-/// `TIMEOUT`, but not those of a connection whose task died, or that it cannot close.
+/// Age at which an outbound request counts as lost. libp2p normally ends a request within the time
+/// for a dial, a new stream and `TIMEOUT`, but not if the connection's task has died or the
+/// connection cannot close.
 pub(crate) const FORGOTTEN: Duration = Duration::from_secs(60);
-/// Time for the node to answer: two seconds less, so that the refusal still arrives from a busy host.
+/// Time for the node to respond. It is two seconds below [`TIMEOUT`], so that even a busy host's
+/// refusal arrives in time.
 pub const ANSWER_TIME: Duration = Duration::from_secs(8);
-/// Streams of one connection at a time, both ways together.
+/// Maximum number of concurrent request streams per connection, in both directions together.
 const STREAMS: usize = 64;
-/// Requests of others that wait for the node. At 1 KiB, the usual size, this is 256 KiB; the largest
-/// are bounded by the room in `frame`.
+/// Maximum number of pending inbound requests. At the typical size of 1 KiB they take 256 KiB.
+/// Larger requests are also bounded by the read budget in `frame`.
 pub const INBOUND_MAX: usize = 256;
-/// The same of one peer, ...
+/// Maximum number of pending inbound requests from one peer.
 pub const INBOUND_PEER_MAX: usize = 32;
-/// ... and once half of all places are taken: four peers take that half, and the other is for 32 more.
+/// Maximum number of pending inbound requests from one peer once half of [`INBOUND_MAX`] is in use.
+/// Four peers can fill the first half, but the second takes 32 more.
 pub const INBOUND_PEER_CROWDED: usize = 4;
-/// Of all, those that the node answers from its store, which takes it longer than others. They are shared alike, by address.
+/// Maximum number of pending inbound requests that need a store read, which is slow. The per-peer
+/// limits apply to these per address.
 pub const INBOUND_READS_MAX: usize = INBOUND_MAX / 2;
-/// Own requests under way.
+/// Maximum number of outbound requests in flight.
 pub const OUTBOUND_MAX: usize = 256;
-/// Own requests for tasks, blobs, bundles and samples under way: miners may take seconds over them, and an epoch is closed with the others.
+/// Maximum number of outbound requests in flight for tasks, blobs, bundles and samples. Miners may
+/// take seconds to respond, and must not block the requests needed to close an epoch.
 pub const OUTBOUND_WORK_MAX: usize = OUTBOUND_MAX / 2;
-/// The same to one peer: half the streams, the other half is for its requests.
+/// Maximum number of outbound requests in flight to one peer. This leaves half of the streams for
+/// the peer's requests.
 pub const OUTBOUND_PEER_MAX: usize = 32;
 
 /// The kind of request that fetches a part of a bundle or of a submission.
 pub(crate) const BUNDLE: &str = "bundle";
 
-/// Codes of `Refused` that this crate gives. The node's own begin at 16.
+/// The `Refused` codes that this crate sends. Application codes start at 16.
 pub mod refused {
-    /// The request is not protobuf, or holds too many elements.
+    /// The request is not valid protobuf, or has too many elements.
     pub const MALFORMED: u32 = 1;
-    /// The request is over the limit.
+    /// The request exceeds the size limit.
     pub const OVERSIZE: u32 = 2;
-    /// Too many requests, of this peer or of all.
+    /// There are too many requests from this peer or from all peers.
     pub const BUSY: u32 = 3;
     /// The node did not answer in time.
     pub const UNANSWERED: u32 = 4;
-    /// The request is of no kind that this version knows.
+    /// This version does not know the request's kind.
     pub const UNKNOWN: u32 = 5;
 }
 
@@ -76,7 +82,7 @@ pub(crate) fn behaviour(subnet: &SubnetId) -> Behaviour {
     )
 }
 
-/// Kind of a request, for logs and metrics.
+/// Returns the kind of a request, as used in logs and metrics.
 pub(crate) fn kind(request: &proto::Request) -> Option<&'static str> {
     Some(match request.request.as_ref()? {
         request::Request::Status(_) => "status",
@@ -101,7 +107,8 @@ pub(crate) fn kind(request: &proto::Request) -> Option<&'static str> {
     })
 }
 
-/// Kind of a response by the request it answers; a refusal answers any.
+/// Returns the request kind that a response belongs to, or `None` for a refusal, which fits any
+/// kind.
 fn answers(response: &response::Response) -> Option<&'static str> {
     Some(match response {
         response::Response::Status(_) => "status",
@@ -127,7 +134,7 @@ fn answers(response: &response::Response) -> Option<&'static str> {
     })
 }
 
-/// What a frame means to whoever asked for `kind`.
+/// Converts a received frame into the result of a request of `kind`.
 pub(crate) fn outcome(
     frame: Frame<proto::Response>,
     kind: &'static str,
@@ -146,30 +153,30 @@ pub(crate) fn outcome(
             }),
             Some(response) if answers(response) == Some(kind) => Ok(message),
             Some(_) => Err(RequestError::Malformed),
-            // Every kind that this version does not know decodes to none: the peer may be newer.
+            // Unknown kinds decode to `None`. The peer may run a newer version.
             None => Err(RequestError::Unsupported),
         },
     }
 }
 
-/// A refusal.
+/// Builds a `Refused` response.
 pub(crate) fn refusal(code: u32, reason: &str) -> proto::Response {
     let refused = proto::Refused { code, reason: reason.to_owned() };
     proto::Response { response: Some(response::Response::Refused(refused)) }
 }
 
-/// Where the answer to an own request goes.
+/// The recipient of an outbound request's result.
 #[derive(Debug)]
 pub(crate) enum Reply {
-    /// To the node's event channel.
+    /// The node's event channel.
     Event(RequestId),
-    /// To the task that waits in `Handle::ask`.
+    /// The task that waits in `Handle::ask`.
     Once(oneshot::Sender<Result<proto::Response, RequestError>>),
-    /// To this crate: an exchange of peer records.
+    /// Discovery, which requested peer records.
     Records,
 }
 
-/// An own request under way.
+/// An outbound request in flight.
 #[derive(Debug)]
 pub(crate) struct Asked {
     pub(crate) peer: PeerId,
@@ -178,19 +185,19 @@ pub(crate) struct Asked {
     pub(crate) since: Instant,
 }
 
-/// Whether a request of `kind` is for the work of miners, and not for what the subnet agrees on.
+/// Returns whether requests of `kind` carry miners' work, as opposed to consensus data.
 fn is_work(kind: &str) -> bool {
     matches!(kind, "task" | "blob" | BUNDLE | "sample")
 }
 
-/// Own requests under way.
+/// The outbound requests in flight.
 #[derive(Debug, Default)]
 pub(crate) struct Outbound {
     asked: HashMap<OutboundRequestId, Asked>,
 }
 
 impl Outbound {
-    /// Whether one more of `kind` to `peer` may be sent.
+    /// Returns whether another request of `kind` may be sent to `peer`.
     pub(crate) fn has_capacity(&self, peer: &PeerId, kind: &str) -> bool {
         let count = |which: &dyn Fn(&Asked) -> bool| {
             self.asked.values().filter(|asked| which(asked)).count()
@@ -200,7 +207,7 @@ impl Outbound {
             && (!is_work(kind) || count(&|asked| is_work(asked.kind)) < OUTBOUND_WORK_MAX)
     }
 
-    /// Whether an answer of `peer` is awaited.
+    /// Returns whether a request to `peer` is in flight.
     pub(crate) fn is_asked(&self, peer: &PeerId) -> bool {
         self.asked.values().any(|asked| asked.peer == *peer)
     }
@@ -213,17 +220,18 @@ impl Outbound {
         self.asked.remove(&id)
     }
 
-    /// Takes those that libp2p has forgotten.
+    /// Removes and returns the requests that libp2p has neither completed nor failed in time.
     pub(crate) fn forgotten(&mut self, now: Instant) -> Vec<Asked> {
         let forgotten = |asked: &Asked| now.saturating_duration_since(asked.since) >= FORGOTTEN;
         self.asked.extract_if(|_, asked| forgotten(asked)).map(|(_, asked)| asked).collect()
     }
 }
 
-/// The largest answer that the node reads from its store for a request of `kind`, which takes it more than all others.
+/// Returns the maximum response size for a request kind that needs a slow store read, or 0 for
+/// other kinds.
 pub(crate) fn largest_read(kind: &str) -> usize {
     match kind {
-        // One epoch may be larger than what several may add up to.
+        // A single epoch may exceed the byte limit for a batch of epochs.
         "epochs" => limits::RPC_BYTES,
         "items" | "cuts" => limits::RESPONSE_ITEMS_BYTES,
         "chunk" => limits::SNAPSHOT_CHUNK_BYTES,
@@ -231,7 +239,7 @@ pub(crate) fn largest_read(kind: &str) -> usize {
     }
 }
 
-/// Who waits for an answer, and where it goes.
+/// The sender of an inbound request, and the channel for the response.
 #[derive(Debug)]
 pub(crate) struct Asker {
     pub(crate) peer: PeerId,
@@ -240,18 +248,18 @@ pub(crate) struct Asker {
     pub(crate) channel: Channel,
 }
 
-/// A request of another that waits for the node.
+/// An inbound request that awaits its response.
 #[derive(Debug)]
 pub(crate) struct Waiting {
     pub(crate) asker: Asker,
     pub(crate) kind: &'static str,
     deadline: Instant,
-    /// What the node is not asked yet.
+    /// The request, while it is deferred and not yet passed to the node.
     held: Option<proto::Request>,
     _permits: Permits,
 }
 
-/// Requests of others that wait for the node. Each is answered: by the node or, late, by a refusal.
+/// The pending inbound requests. Each gets the node's response, or a refusal after its deadline.
 #[derive(Debug, Default)]
 pub(crate) struct Inbound {
     next: u64,
@@ -264,13 +272,14 @@ impl Inbound {
         Self::fits(INBOUND_MAX, self.waiting.len(), its)
     }
 
-    /// Whether there is one of `most` places beside `all`, for whoever has `its`.
+    /// Returns whether another request fits, given the capacity `most`, `all` requests pending in
+    /// total, and `its` from the same sender.
     const fn fits(most: usize, all: usize, its: usize) -> bool {
         let crowded = all >= most / 2;
         all < most && its < if crowded { INBOUND_PEER_CROWDED } else { INBOUND_PEER_MAX }
     }
 
-    /// Whether `peer` awaits an answer.
+    /// Returns whether a request from `peer` is pending.
     pub(crate) fn is_asking(&self, peer: &PeerId) -> bool {
         self.waiting.values().any(|waiting| waiting.asker.peer == *peer)
     }
@@ -289,28 +298,28 @@ impl Inbound {
         ResponseToken(self.next)
     }
 
-    /// Whether one more of `source` may wait that the node answers from its store.
+    /// Returns whether `source` may queue another request that needs a store read.
     pub(crate) fn has_capacity_to_read(&self, source: &Source) -> bool {
         let reads = || self.waiting.values().filter(|waiting| largest_read(waiting.kind) > 0);
         let its = reads().filter(|waiting| waiting.asker.source == *source).count();
         Self::fits(INBOUND_READS_MAX, reads().count(), its)
     }
 
-    /// Keeps a request from the node until [`Inbound::next_read`] gives it.
+    /// Defers a request until [`Inbound::next_read`] releases it.
     pub(crate) fn hold(&mut self, token: ResponseToken, request: proto::Request) {
         if let Some(waiting) = self.waiting.get_mut(&token.0) {
             waiting.held = Some(request);
         }
     }
 
-    /// The first request of `source` that was kept from the node, if `fits` says so of the bytes that it and those being
-    /// read for the same source may take to answer.
+    /// Releases the oldest deferred request of `source`, provided that `fits` accepts the maximum
+    /// total response size of that request and the source's reads in progress.
     pub(crate) fn next_read(
         &mut self,
         source: &Source,
         fits: impl Fn(usize) -> bool,
     ) -> Option<(ResponseToken, PeerId, proto::Request)> {
-        // Nobody waits for the others any more.
+        // Drop deferred requests whose sender has given up.
         self.waiting.retain(|_, waiting| waiting.held.is_none() || waiting.asker.channel.is_open());
         let its = || self.waiting.iter().filter(|(_, waiting)| waiting.asker.source == *source);
         let (token, next) =
@@ -329,7 +338,7 @@ impl Inbound {
         self.waiting.remove(&token.0)
     }
 
-    /// Takes those past their deadline.
+    /// Removes and returns the requests that are past their deadline.
     pub(crate) fn expired(&mut self, now: Instant) -> Vec<Waiting> {
         self.waiting.extract_if(|_, waiting| waiting.deadline <= now).map(|(_, w)| w).collect()
     }

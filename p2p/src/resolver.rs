@@ -1,4 +1,4 @@
-//! Dials host names with the name servers that the system has now.
+//! Resolves host names for dialing, following changes to the system's DNS configuration.
 
 use std::io;
 use std::pin::Pin;
@@ -21,7 +21,7 @@ type Versions = [Option<(SystemTime, u64)>; 2];
 /// A transport that replaces its resolver when the system's files change. Listeners stay open.
 pub(crate) struct Resolving {
     numeric: Arc<Mutex<Numeric>>,
-    /// It dials what it has resolved through a second handle on `numeric`.
+    /// The cached resolver, which dials resolved addresses through a second handle on `numeric`.
     resolver: Option<(Versions, Box<dns::tokio::Transport<Self>>)>,
 }
 
@@ -55,7 +55,7 @@ impl Resolving {
     }
 }
 
-/// The error of the last attempt, in one line.
+/// Returns the error of the last attempt, with a one-line message.
 fn last_cause(error: dns::Error<io::Error>) -> io::Error {
     match error {
         dns::Error::Transport(error) => error,

@@ -35,23 +35,25 @@ use crate::topics::{Topic, Topics};
 use crate::uploads::Uploads;
 use crate::{identity, metrics, nat, transport};
 
-/// Events that wait for the node. What they hold is bounded by the inflow of `gossip` (48 MiB) and the room for requests in
-/// `frame` (32 MiB, and 128 KiB for each connection).
+/// Capacity of the event channel. The queued payloads are bounded by the rate limit in `gossip` (48
+/// MiB) and the read budget in `frame` (32 MiB, plus 128 KiB per connection).
 pub const EVENTS_MAX: usize = 1024;
-/// The part of them that gossip and requests leave free for the other events.
+/// Channel capacity reserved for events other than gossip and requests.
 const EVENTS_RESERVED: usize = 256;
-/// Events other than gossip and requests that wait for room in the channel. At most 256 are responses.
+/// Maximum number of events buffered while the channel is full. These exclude gossip and requests,
+/// and at most 256 are responses.
 pub const BACKLOG_MAX: usize = 1024;
-/// Peers over `max_peers` are sent away after this time, in which they got their records.
+/// Grace period in which a new peer is not evicted, so that it can fetch peer records.
 pub(crate) const NEWCOMER: Duration = Duration::from_secs(3);
-/// A peer that did not say who it is by then is not one of us.
+/// A peer that has not completed `identify` within this time is disconnected.
 const IDENTIFY: Duration = Duration::from_secs(15);
-/// Connections without a stream are kept: the limits, pings and the trimming below decide.
+/// Idle timeout, long enough to keep connections without streams. Limits, pings and eviction close
+/// connections instead.
 const IDLE: Duration = Duration::from_secs(24 * 60 * 60);
-/// Time for the addresses listened at to be known.
+/// Timeout for the listeners to report their addresses.
 const LISTEN: Duration = Duration::from_secs(5);
 
-/// Events on their way to the node.
+/// The event channel to the node, with an overflow buffer.
 #[derive(Debug)]
 pub(crate) struct Outbox {
     sender: mpsc::Sender<Event>,
@@ -59,12 +61,13 @@ pub(crate) struct Outbox {
 }
 
 impl Outbox {
-    /// Whether gossip and requests may go in.
+    /// Returns whether another gossip or request event may be delivered.
     pub(crate) fn has_capacity(&self) -> bool {
         self.backlog.is_empty() && self.sender.capacity() > EVENTS_RESERVED
     }
 
-    /// Sends or keeps an event; if even the backlog is full, the oldest is lost.
+    /// Sends an event, or buffers it if the channel is full. If the buffer is full too, drops its
+    /// oldest event.
     pub(crate) fn deliver(&mut self, event: Event) {
         if self.backlog.len() >= BACKLOG_MAX {
             self.backlog.pop_front();
@@ -88,7 +91,7 @@ impl Outbox {
     }
 }
 
-/// Owner of the swarm.
+/// The state of the task that owns the swarm.
 pub(crate) struct Service {
     pub(crate) swarm: Swarm<Behaviour>,
     pub(crate) key: SigningKey,
@@ -105,7 +108,7 @@ pub(crate) struct Service {
     pub(crate) nat: nat::State,
     pub(crate) peers: Table,
     pub(crate) preferred: HashSet<PeerId>,
-    /// Whether this node announces that it is connected to all of them.
+    /// Whether this node announces that it is connected to all preferred peers.
     pub(crate) is_direct: bool,
     pub(crate) discovery: Discovery,
     pub(crate) outcomes: DialOutcomes,
@@ -117,18 +120,19 @@ pub(crate) struct Service {
     pub(crate) outbound: Outbound,
     pub(crate) outbox: Outbox,
     snapshot: watch::Sender<Snapshot>,
-    /// Whether the snapshot says less than is known. Peers can make it so as often as they like, and each renewal
-    /// writes the whole table: it waits for the next tick.
+    /// Whether the snapshot is out of date. Peers can cause changes at any rate and an update
+    /// copies the whole table, so updates wait for the next tick.
     pub(crate) stale: bool,
     pub(crate) ticks: Ticks,
-    /// Verdicts that send nothing. They do not wake the service, which reads them with the next message or tick.
+    /// Verdicts that neither forward nor penalize. They do not wake the service, which reads them
+    /// on the next message or tick.
     pub(crate) deferred: mpsc::Receiver<Answer>,
     defer: mpsc::Sender<Answer>,
     counting: Counting,
     counted: Counted,
 }
 
-/// What the service listens to.
+/// The channels from the handles to the service.
 struct Inputs {
     commands: mpsc::Receiver<Command>,
     answers: mpsc::Receiver<Answer>,
@@ -140,15 +144,16 @@ struct Inputs {
 /// Starts the network of one node on the current tokio runtime and returns once it listens.
 ///
 /// # Errors
-/// If the configuration does not hold or an address cannot be listened at.
+/// Fails if the configuration is invalid or a listen address cannot be bound.
 pub async fn start(config: Config) -> Result<(Handle, mpsc::Receiver<Event>), StartError> {
     launch(config, true).await
 }
 
-/// Like [`start`], for a short visit: the node signs no peer record, so nobody remembers or dials it.
+/// Like [`start`], for a short-lived client. The node signs no peer record, so peers neither
+/// remember nor dial it.
 ///
 /// # Errors
-/// As [`start`].
+/// See [`start`].
 pub async fn start_unlisted(config: Config) -> Result<(Handle, mpsc::Receiver<Event>), StartError> {
     launch(config, false).await
 }
@@ -263,7 +268,7 @@ impl Service {
         })
     }
 
-    /// Listens, and waits until every address is known.
+    /// Starts the listeners, and waits until each has reported an address.
     async fn listen(&mut self, addresses: Vec<Multiaddr>) -> Result<(), StartError> {
         let mut open = Vec::new();
         for address in addresses {
@@ -343,7 +348,7 @@ impl Service {
         };
         tracing::info!(?reason, "network stopped");
         let Self { swarm, outbox, .. } = self;
-        // The sockets first: whoever waits for the end may want the port.
+        // Close the sockets before reporting the stop, so that the caller can reuse the port.
         drop(swarm);
         for event in outbox.backlog.into_iter().chain([Event::Stopped { reason }]) {
             // A node that no longer reads its events sees the channel close.
@@ -355,7 +360,7 @@ impl Service {
         drop(inputs);
     }
 
-    /// Whether something waits for a tick that should not wait a second.
+    /// Returns whether there is pending work that needs the fast tick rate.
     fn has_work_for_tick(&self) -> bool {
         self.stale
             || !self.outbox.backlog.is_empty()
@@ -389,7 +394,8 @@ impl Service {
         }
     }
 
-    /// Once a second: bans, peers that never said who they are, and one too many.
+    /// Runs once per second: expires bans, updates scores and circuits, and disconnects
+    /// unidentified and surplus peers.
     fn tidy(&mut self, now: Instant) {
         self.swarm.behaviour_mut().gate.forget_old(now);
         let mut silent = Vec::new();
@@ -428,7 +434,8 @@ impl Service {
         self.swarm.behaviour_mut().gate.preferred = preferred;
     }
 
-    /// The peer with the lowest score, and of equals the newest; a preferred one, or one in a call, only if all are.
+    /// Disconnects the peer with the lowest score, or the newest among equals. Peers with open
+    /// calls, and then preferred peers, are chosen last.
     fn send_one_away(&mut self, now: Instant) {
         let gossip = &self.swarm.behaviour().gossip;
         let victim = self
@@ -448,7 +455,7 @@ impl Service {
         }
     }
 
-    /// Charges a fault, and bans whoever has too many.
+    /// Adds fault points to a peer, and bans it if they reach the limit.
     pub(crate) fn charge(&mut self, id: PeerId, fault: Fault) {
         let now = Instant::now();
         let Some(peer) = self.peers.get_mut(&id) else { return };
@@ -465,7 +472,7 @@ impl Service {
         }
     }
 
-    /// Whether nothing is left to listen at.
+    /// Handles a swarm event. Returns true if the last listener has closed.
     fn on_swarm(&mut self, event: SwarmEvent<BehaviourEvent>) -> bool {
         let now = Instant::now();
         self.counting.record(&event);
@@ -510,7 +517,8 @@ impl Service {
         false
     }
 
-    /// Whether nothing is left to listen at. What a relay says of its addresses is not told on.
+    /// Handles a listener event. Returns true if the last listener has closed. Addresses reported
+    /// by a relay are ignored, so they are never advertised.
     fn on_listener(&mut self, event: SwarmEvent<BehaviourEvent>) -> bool {
         match event {
             SwarmEvent::NewListenAddr { listener_id, address }
@@ -560,7 +568,7 @@ impl Service {
         }
     }
 
-    /// Who is connected and how, in which mesh, with which score.
+    /// Updates the gauges for connected peers, mesh sizes and scores.
     fn show_connections(&self) {
         let gossip = &self.swarm.behaviour().gossip;
         let mut ways = [[0; Way::ALL.len()]; 2];
@@ -684,7 +692,7 @@ mod tests {
         }
     }
 
-    /// As with a connection whose task died: nothing comes of what is sent to it.
+    /// Simulates a connection whose task has died, so its requests never complete.
     #[tokio::test]
     async fn a_request_that_libp2p_forgets_ends_and_its_peer_with_it() {
         let (now, key) = (Instant::now(), SigningKey::from_bytes(&[3; 32]));

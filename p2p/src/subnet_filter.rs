@@ -18,16 +18,18 @@ use libp2p::{Multiaddr, PeerId};
 
 use crate::circuit::is_circuit;
 
-/// Events of one connection that wait until its peer said who it is; more are dropped.
+/// Maximum number of events buffered per connection until its peer has identified itself. Further
+/// events are dropped.
 pub const HELD_MAX: usize = 4;
 
-/// A protocol that only members see.
+/// Wraps a behaviour so that it serves only peers of this subnet.
 pub(crate) struct SubnetFilter<B: NetworkBehaviour> {
     inner: B,
-    /// Whether it is told of addresses that others make up, and tells of some: where they say they see us, and circuits.
+    /// Whether addresses that peers control pass the filter: observed addresses, circuit addresses
+    /// and confirmations of external addresses.
     candidates: bool,
     members: HashSet<PeerId>,
-    /// Bounded by the limit on established connections.
+    /// Buffered events of unidentified peers, bounded by the connection limit.
     held: HashMap<ConnectionId, (PeerId, Vec<THandlerOutEvent<B>>)>,
 }
 
@@ -40,7 +42,7 @@ impl<B: NetworkBehaviour> SubnetFilter<B> {
         &mut self.inner
     }
 
-    /// Lets a connected peer of this subnet in, with what it asked for meanwhile.
+    /// Admits a connected peer of this subnet, and delivers its buffered events.
     pub(crate) fn admit(&mut self, peer: PeerId) {
         if !self.members.insert(peer) {
             return;
@@ -130,7 +132,7 @@ impl<B: NetworkBehaviour> NetworkBehaviour for SubnetFilter<B> {
     fn poll(&mut self, cx: &mut Context<'_>) -> Poll<ToSwarm<B::ToSwarm, THandlerInEvent<Self>>> {
         loop {
             match ready!(self.inner.poll(cx)) {
-                // Where a dial back got through is what its peer says.
+                // The address of a successful dial-back is only the peer's claim.
                 ToSwarm::ExternalAddrConfirmed(_) if !self.candidates => {}
                 other => return Poll::Ready(other),
             }

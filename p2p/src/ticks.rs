@@ -5,14 +5,14 @@ use std::time::{Duration, Instant};
 
 /// Time between ticks after a change.
 const FAST: Duration = Duration::from_millis(200);
-/// How long they stay so. The short waits before a dial all end within it.
+/// How long ticks stay fast after a change. This covers all short dial backoffs.
 const FAST_FOR: Duration = Duration::from_secs(5);
-/// Time between tidying ticks, which are the only ones of a settled node.
+/// Time between maintenance ticks, which are the only ticks of an idle node.
 const TIDY: Duration = Duration::from_secs(1);
 /// Time between sweeps of the peer table.
 const SWEEP: Duration = Duration::from_secs(60);
 
-/// The rarer work that is due at a tick.
+/// The infrequent jobs that are due at a tick.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Due {
     pub(crate) tidy: bool,
@@ -32,12 +32,12 @@ impl Ticks {
         Self { next: now, fast_until: now + FAST_FOR, tidy: now + TIDY, sweep: now + SWEEP }
     }
 
-    /// When the next tick is due.
+    /// Returns when the next tick is due.
     pub(crate) fn next(&self) -> Instant {
         self.next
     }
 
-    /// Notes a change that leaves work for the next ticks.
+    /// Switches to fast ticks, after a change that needs follow-up work.
     pub(crate) fn hurry(&mut self, now: Instant) {
         self.fast_until = now + FAST_FOR;
         self.next = self.next.min(now + FAST);
@@ -62,7 +62,7 @@ impl Ticks {
 mod tests {
     use super::*;
 
-    /// Ticks, tidying ticks and sweeps before `end`.
+    /// Runs until `end`, and returns the counts of all ticks, maintenance ticks and sweeps.
     fn run(ticks: &mut Ticks, end: Instant) -> [u32; 3] {
         let mut counts = [0; 3];
         while ticks.next() < end {

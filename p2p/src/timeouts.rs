@@ -11,18 +11,18 @@ use libp2p::core::StreamMuxer;
 use libp2p::core::muxing::{StreamMuxerBox, StreamMuxerEvent, SubstreamBox};
 use tokio::time::{Sleep, sleep};
 
-/// Time for what is still to be sent when a connection is closed.
+/// Timeout for flushing the remaining data when a connection closes.
 pub const CLOSE_TIME: Duration = Duration::from_secs(5);
-/// Time in which a stream must take something of what is written to it. A connection that is dead as a whole ends
-/// sooner, by its pings.
+/// Timeout for a stream write that makes no progress. Pings detect a completely dead connection
+/// sooner.
 pub const WRITE_TIME: Duration = Duration::from_secs(30);
 
-/// How long something has been pending.
+/// A timer that runs while an operation is pending.
 #[derive(Debug, Default)]
 struct Wait(Option<Pin<Box<Sleep>>>);
 
 impl Wait {
-    /// What was polled, or an error once that has been pending for `most`.
+    /// Returns `polled`, or a timeout error once the operation has been pending for `most`.
     fn limit<T>(
         &mut self,
         polled: Poll<io::Result<T>>,
@@ -38,7 +38,7 @@ impl Wait {
     }
 }
 
-/// A connection that closes in time.
+/// A connection with a timeout on closing.
 pub(crate) struct Connection {
     muxer: StreamMuxerBox,
     closing: Wait,
@@ -72,7 +72,7 @@ impl StreamMuxer for Connection {
     }
 }
 
-/// A stream that fails once nobody takes what is written to it.
+/// A stream with a timeout on writes.
 pub(crate) struct Stream {
     stream: SubstreamBox,
     writing: Wait,

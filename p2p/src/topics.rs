@@ -11,21 +11,21 @@ use libp2p::gossipsub::{IdentTopic, TopicHash};
 
 use ganglion_types::{PROTOCOL_VERSION, SubnetId, limits};
 
-/// Bytes of one peer record on the wire: 8 addresses of 256 bytes, keys, numbers and signature.
+/// Maximum encoded size of a peer record, enough for 8 addresses of 256 bytes and the other fields.
 pub const RECORD_BYTES: usize = 4 * 1024;
 
-/// What a gossiped message is for.
+/// A gossip topic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Topic {
     /// Task batches.
     Tasks,
     /// Output commitments and batches.
     Outputs,
-    /// Rows of weights.
+    /// Weight vectors.
     Weights,
     /// Operations on registry and stake.
     Ops,
-    /// Lists, votes and proposals.
+    /// Inclusion lists, votes and proposals.
     Agreement,
     /// Peer records. This crate alone publishes and validates them.
     Peers,
@@ -36,7 +36,7 @@ impl Topic {
     pub const ALL: [Self; 6] =
         [Self::Tasks, Self::Outputs, Self::Weights, Self::Ops, Self::Agreement, Self::Peers];
 
-    /// Last part of the name, and metric label.
+    /// Returns the last segment of the topic's name, which is also its metric label.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -49,7 +49,7 @@ impl Topic {
         }
     }
 
-    /// Bytes of the largest message.
+    /// Returns the maximum message size in bytes.
     #[must_use]
     pub const fn limit(self) -> usize {
         match self {
@@ -60,32 +60,32 @@ impl Topic {
         }
     }
 
-    /// The full name: `/ganglion/1/<subnet>/<topic>`.
+    /// Returns the full name: `/ganglion/1/<subnet>/<topic>`.
     #[must_use]
     pub fn path(self, subnet: &SubnetId) -> String {
         name(subnet, self.name())
     }
 }
 
-/// Protocol of the Kademlia table: `/ganglion/1/<subnet>/kad`.
+/// Returns the Kademlia protocol name: `/ganglion/1/<subnet>/kad`.
 #[must_use]
 pub fn kad_protocol(subnet: &SubnetId) -> String {
     name(subnet, "kad")
 }
 
-/// Protocol of requests and responses: `/ganglion/1/<subnet>/rpc`.
+/// Returns the request-response protocol name: `/ganglion/1/<subnet>/rpc`.
 #[must_use]
 pub fn rpc_protocol(subnet: &SubnetId) -> String {
     name(subnet, "rpc")
 }
 
-/// Protocol of call channels: `/ganglion/1/<subnet>/calls`.
+/// Returns the call channel protocol name: `/ganglion/1/<subnet>/calls`.
 #[must_use]
 pub fn calls_protocol(subnet: &SubnetId) -> String {
     name(subnet, "calls")
 }
 
-/// What a node of this subnet calls itself when it identifies: `/ganglion/1/<subnet>/id`.
+/// Returns the protocol version that nodes report in `identify`: `/ganglion/1/<subnet>/id`.
 #[must_use]
 pub fn identity_protocol(subnet: &SubnetId) -> String {
     name(subnet, "id")
@@ -95,12 +95,11 @@ fn name(subnet: &SubnetId, last: &str) -> String {
     format!("/ganglion/{PROTOCOL_VERSION}/{subnet}/{last}")
 }
 
-/// A protocol name as libp2p wants it.
 pub(crate) fn stream_protocol(name: String) -> StreamProtocol {
     StreamProtocol::try_from_owned(name).expect("our protocol names start with a slash")
 }
 
-/// The topics of one subnet, both ways.
+/// Maps between a subnet's topics and their gossipsub hashes.
 #[derive(Debug)]
 pub(crate) struct Topics {
     subnet: SubnetId,
@@ -117,7 +116,8 @@ impl Topics {
         Self { subnet, topics, direct: IdentTopic::new(name(&subnet, "direct")) }
     }
 
-    /// The topic without messages whose subscribers are connected to the whole committee.
+    /// Returns the topic that a node subscribes to while it is connected to the whole committee. It
+    /// carries no messages.
     pub(crate) const fn direct(&self) -> &IdentTopic {
         &self.direct
     }

@@ -23,11 +23,12 @@ use crate::topics::Topic;
 use crate::uploads::{Queued, Upload};
 use crate::{identity, metrics};
 
-/// Why an answer is not sent.
+/// Refusal reason when the budget for unread responses is exhausted.
 const UNREAD: &str = "too many answers are not read yet";
-/// Why a bundle request is not served now.
+/// Refusal reason when no upload slot is available.
 const UPLOADS_BUSY: &str = "too many bundle parts are being sent";
-/// Heartbeats in which a peer was too slow, minus one for each second, after which it is disconnected.
+/// A peer is disconnected when its slowness count reaches this value. The count rises with each
+/// heartbeat in which the peer is slow, and falls by one per second.
 const SLOW_MOST: u8 = 10;
 
 impl Service {
@@ -77,7 +78,7 @@ impl Service {
         let result = self.swarm.behaviour_mut().gossip.publish(hash, bytes.as_slice());
         let result = match result {
             Ok(_) => "sent",
-            // It is out already, by us or by another.
+            // This node or a peer has already published the message.
             Err(gossipsub::PublishError::Duplicate) => "duplicate",
             Err(gossipsub::PublishError::NoPeersSubscribedToTopic) => {
                 if until <= Instant::now() {
@@ -89,7 +90,7 @@ impl Service {
                     return;
                 }
             }
-            // Some peers still hear of it by the ids of the next heartbeat.
+            // Some peers can still fetch the message after the next heartbeat advertises it.
             Err(gossipsub::PublishError::AllQueuesFull(_)) => "queues_full",
             Err(error) => {
                 tracing::warn!(%error, topic = topic.name(), "not published");
@@ -99,7 +100,7 @@ impl Service {
         metrics::published(topic, result);
     }
 
-    /// Tries again what had no peer.
+    /// Retries the messages that had no subscribed peer.
     pub(crate) fn publish_unsent(&mut self) {
         if self.unsent.is_empty() {
             return;
@@ -131,7 +132,7 @@ impl Service {
         let Some(connected) = held else { return };
         match self.topics.of(topic) {
             Some(topic) => self.stale |= connected.subscribe(topic, listens),
-            // The subscription filter lets only one other topic in.
+            // The only other topic that the subscription filter allows is `direct`.
             None => connected.is_direct = listens,
         }
     }
@@ -148,7 +149,7 @@ impl Service {
         }
     }
 
-    /// Everything here is cheap; what costs is left to whoever gives the verdict.
+    /// Runs the cheap checks on a gossiped message, and passes it to the node for full validation.
     fn on_message(
         &mut self,
         from: PeerId,
@@ -157,7 +158,7 @@ impl Service {
         now: Instant,
     ) {
         let Some(topic) = self.topics.of(&message.topic) else {
-            // Nothing is published on the one other topic.
+            // This must be the `direct` topic, on which no message is valid.
             let gossip = &mut self.swarm.behaviour_mut().gossip;
             gossip.report_message_validation_result(&id, &from, MessageAcceptance::Reject);
             return self.charge(from, Fault::Invalid);
@@ -199,7 +200,7 @@ impl Service {
         }
     }
 
-    /// Drops what got no verdict in time.
+    /// Ignores the messages whose verdict has timed out.
     pub(crate) fn expire_pending(&mut self, now: Instant) {
         for waiting in self.pending.expired(now) {
             self.judge(&waiting, Verdict::Ignore, "expired");
@@ -227,7 +228,7 @@ impl Service {
         reply: Reply,
         now: Instant,
     ) {
-        // `Handle::send` refused a request without a kind.
+        // `Handle::send` has already rejected requests without a kind.
         let kind = request::kind(&request).unwrap_or("none");
         let Some(peer) = identity::peer_of(&hotkey).filter(|peer| *peer != self.peer_id) else {
             return self.finish(hotkey, kind, reply, Err(RequestError::Unreachable));
@@ -260,7 +261,7 @@ impl Service {
         metrics::request(kind, label(&result));
         match reply {
             Reply::Event(id) => self.outbox.deliver(Event::Response { id, peer, result }),
-            // Whoever asked may have gone.
+            // The caller may have dropped the receiver.
             Reply::Once(sender) => drop(sender.send(result)),
             Reply::Records => {
                 if let (Ok(response), Some(from)) = (result, identity::peer_of(&peer)) {
@@ -290,7 +291,7 @@ impl Service {
                 self.on_response(request_id, response, now);
             }
             Rpc::OutboundFailure { request_id, error, .. } => self.on_failed(request_id, &error),
-            // The asker went away or gave up; it may do so.
+            // The requester disconnected or gave up, which is not a fault.
             Rpc::InboundFailure { peer, request_id, error, .. } => {
                 self.on_answer_ended(request_id, false, now);
                 tracing::debug!(%peer, %error, "a request was not answered");
@@ -309,7 +310,7 @@ impl Service {
             Frame::Bad(bad) => return self.on_bad_request(from, bad, asker.channel),
         };
         let Some(kind) = request::kind(&request) else {
-            // A newer peer may ask for what this version does not know.
+            // A newer peer may send a request kind that this version does not know.
             let reason = "no request that this version knows";
             self.refuse(asker.channel, "unknown", refused::UNKNOWN, reason);
             return self.charge(from, Fault::Unhelpful);
@@ -339,7 +340,7 @@ impl Service {
                 let request = proto::Request { request: Some(Request::Extension(asked)) };
                 self.queue_upload(Upload { asker, request, permits }, now);
             }
-            // Anyone may fetch a submission. A report is small, and must not wait behind parts.
+            // Anyone may fetch a submission. Reports are small, so they bypass the upload queue.
             Some(Request::Extension(proto::ExtensionRequest {
                 submission: Some(asked), ..
             })) if !matches!(asked.wanted, Some(proto::submission_request::Wanted::Report(_))) => {
@@ -411,14 +412,15 @@ impl Service {
     }
 
     fn ask_node(&mut self, token: ResponseToken, peer: &PeerId, request: proto::Request) {
-        // The gate lets nobody else in.
+        // The gate admits only peers whose id is a hotkey.
         if let Some(from) = identity::hotkey_of(peer) {
             self.outbox.deliver(Event::Request { from, request, token });
         }
     }
 
-    /// Has the node read from its store for `source` only what its share of unread answers has room for: many large answers
-    /// are cheap to ask for, and were built in vain.
+    /// Passes the deferred store reads of `source` to the node while their responses would fit in
+    /// its quota. Otherwise cheap requests could make the node build large responses only to
+    /// discard them.
     fn read_on(&mut self, source: &Source) {
         while self.outbox.has_capacity() {
             let fits = |bytes| self.answers.has_share(source, bytes);
@@ -443,7 +445,7 @@ impl Service {
         self.send_response(channel, kind, "refused", request::refusal(code, reason));
     }
 
-    /// Whether it is on its way. If not, the connection is gone, and nobody waits.
+    /// Sends a response. Returns false if the connection has closed.
     fn send_response(
         &mut self,
         channel: Channel,
@@ -472,14 +474,15 @@ impl Service {
         }
     }
 
-    /// Gives back the room of answers whose end is never told.
+    /// Releases the budget of responses whose completion libp2p never reported.
     pub(crate) fn expire_answers(&mut self, now: Instant) {
         for source in self.answers.expire(now) {
             self.read_on(&source);
         }
     }
 
-    /// Sends what was asked for, while there is room for what may never be read. Refusals need none.
+    /// Sends a response if it fits in the budget for unread responses. Otherwise sends a refusal,
+    /// which needs no budget.
     fn answer(&mut self, asker: Asker, kind: &'static str, response: proto::Response) {
         let (Asker { peer, source, id, channel }, now) = (asker, Instant::now());
         let size = response.encoded_len();
@@ -496,7 +499,7 @@ impl Service {
         }
     }
 
-    /// Refuses what the node did not answer in time.
+    /// Refuses the requests that the node has not answered in time.
     pub(crate) fn expire_inbound(&mut self, now: Instant) {
         for waiting in self.inbound.expired(now) {
             let refusal = request::refusal(refused::UNANSWERED, "not answered in time");
@@ -521,7 +524,8 @@ impl Service {
         self.finish_asked(asked, result);
     }
 
-    /// A bundle part is late whenever either link is full. Charging for it would lower an honest peer's gossip score.
+    /// Penalizes a timeout, except for bundle requests. Those time out whenever either peer's link
+    /// is saturated, so a penalty would hit honest peers.
     fn charge_timeout(&mut self, asked: &Asked) {
         if asked.kind != BUNDLE {
             self.charge(asked.peer, Fault::Unhelpful);
@@ -544,8 +548,8 @@ impl Service {
         self.finish_asked(asked, Err(error));
     }
 
-    /// Ends what libp2p has forgotten. The connection is dead and never ends for the swarm; here its peer is gone, unless it
-    /// has connected anew since.
+    /// Fails the requests that libp2p has lost. The swarm never reports their dead connection as
+    /// closed, so the peer is marked as disconnected here, unless it has reconnected since.
     pub(crate) fn end_forgotten(&mut self, now: Instant) {
         for asked in self.outbound.forgotten(now) {
             let (peer, since) = (asked.peer, asked.since);
@@ -560,7 +564,7 @@ impl Service {
     }
 
     fn finish_asked(&mut self, asked: Asked, result: Result<proto::Response, RequestError>) {
-        // Requests go to hotkeys only.
+        // Requests are addressed by hotkey, so the conversion always succeeds.
         if let Some(hotkey) = identity::hotkey_of(&asked.peer) {
             self.finish(hotkey, asked.kind, asked.reply, result);
         }

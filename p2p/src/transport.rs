@@ -23,17 +23,18 @@ use crate::muxer::Upgrade;
 use crate::resolver::Resolving;
 use crate::timeouts::Connection;
 
-/// Time from the first packet to a secure connection. Ten seconds are three lost SYNs.
+/// Timeout for an outbound connection, including its handshake. It allows for three lost SYNs.
 const CONNECT: Duration = Duration::from_secs(10);
-/// The same for connections that others begin, whose first packet has arrived: silence takes a place for so long.
+/// Timeout for an inbound handshake. It is short because a silent peer occupies a handshake slot
+/// until then.
 const ACCEPT: Duration = Duration::from_secs(5);
-/// Characters kept of a dial error.
+/// Maximum number of characters kept of a dial error.
 const CAUSE_CHARS: usize = 200;
 
-/// Streams of one connection over QUIC, as over Yamux.
+/// Maximum number of streams per QUIC connection, equal to the Yamux limit.
 #[cfg(feature = "quic")]
 const QUIC_STREAMS: u32 = 128;
-/// Bytes of one of them that arrived and were not read; of all together twice as many.
+/// Receive window of one QUIC stream. The connection's window is twice as large.
 #[cfg(feature = "quic")]
 const QUIC_STREAM_BYTES: u32 = 4 << 20;
 
@@ -43,7 +44,7 @@ pub(crate) fn build(
     counts: &mut Counts,
 ) -> Result<Boxed<(PeerId, StreamMuxerBox)>, io::Error> {
     let named = Resolving::new(numeric(keypair)?);
-    // Bytes of a circuit are bytes of the connection to its relay, and counted there.
+    // Count only direct connections: a circuit's bytes are part of the connection to its relay.
     let direct = counts.bandwidth(named).map(|(peer, muxer), _| (peer, StreamMuxerBox::new(muxer)));
     let circuits = circuits
         .upgrade(Version::V1Lazy)
@@ -75,7 +76,7 @@ pub(crate) fn dial_cause(address: &Multiaddr, error: &TransportError<io::Error>)
     format!("timed out, {silent} did not answer within {} s", CONNECT.as_secs())
 }
 
-/// The transports proper, which dial IP addresses only.
+/// Builds the TCP and QUIC transports, which dial only IP addresses.
 fn numeric(keypair: &Keypair) -> Result<Boxed<(PeerId, StreamMuxerBox)>, io::Error> {
     let read = counter!(BYTES, "direction" => "in");
     let written = counter!(BYTES, "direction" => "out");

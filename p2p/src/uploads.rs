@@ -14,22 +14,24 @@ use ganglion_types::proto;
 use crate::frame::Permits;
 use crate::request::{Asker, TIMEOUT};
 
-/// Parts being read by the node or sent: 16 MiB.
+/// Number of upload slots. Each is for one part that is being read or sent, 16 MiB in total.
 pub const UPLOADS_MAX: usize = 32;
-/// The same for one partner. As many again may wait.
+/// Maximum number of upload slots for one partner. The same number of its requests may be queued.
 pub const UPLOADS_PEER_MAX: usize = 2;
-/// The same for all slow partners together. If the own uplink is the cause, every partner becomes slow, and these 4 MiB still
-/// arrive within the request timeout at 4 Mbit/s.
+/// Maximum number of upload slots for all slow partners together. A slow local uplink makes every
+/// partner slow, and these 4 MiB still arrive within the request timeout at 4 Mbit/s.
 pub const UPLOADS_SLOW_MAX: usize = 8;
-/// The same for all peers that are not partners, which may fetch submissions. Even if they are slow, they leave slots to slow partners.
+/// Maximum number of upload slots for all non-partners, which may fetch submissions. It is below
+/// `UPLOADS_SLOW_MAX`, so that they cannot starve slow partners.
 const UPLOADS_PUBLIC_MAX: usize = 6;
-/// Requests that wait for a slot.
+/// Maximum number of requests that wait for an upload slot.
 pub const UPLOAD_QUEUE_MAX: usize = 1024;
-/// How long one waits before it is refused as busy. The rest of the request timeout is for sending.
+/// How long a request waits for a slot before it is refused as busy. The rest of the request
+/// timeout is left for sending.
 pub const UPLOAD_QUEUE_TIME: Duration = Duration::from_secs(2);
-/// A partner is slow once it has held a slot for this long ...
+/// A partner counts as slow once it has used a slot for this long.
 const SLOW: Duration = Duration::from_secs(2);
-/// ... and stays so for this long.
+/// How long a partner stays marked as slow.
 const SLOW_FOR: Duration = Duration::from_secs(30);
 
 /// A bundle request that the node has not seen yet.
@@ -40,7 +42,7 @@ pub(crate) struct Upload {
     pub(crate) permits: Permits,
 }
 
-/// An entry of the queue.
+/// A request in the upload queue.
 #[derive(Debug)]
 pub(crate) struct Queued<Id, T> {
     pub(crate) id: Id,
@@ -49,7 +51,7 @@ pub(crate) struct Queued<Id, T> {
     pub(crate) upload: T,
 }
 
-/// The queue and the slots.
+/// The upload slots and the requests that wait for one.
 #[derive(Debug)]
 pub(crate) struct Uploads<Id = InboundRequestId, T = Upload> {
     queue: VecDeque<Queued<Id, T>>,
@@ -96,7 +98,7 @@ impl<Id: Copy + Eq + Hash, T> Uploads<Id, T> {
         self.queue.push_back(queued);
     }
 
-    /// Gives a slot to the oldest request that may have one and whose peer is `ready`.
+    /// Assigns a slot to the oldest request whose peer is within its limits and `ready`.
     pub(crate) fn start_next(
         &mut self,
         ready: impl Fn(&PeerId) -> bool,
@@ -123,7 +125,8 @@ impl<Id: Copy + Eq + Hash, T> Uploads<Id, T> {
         }
     }
 
-    /// Notes who is slow, frees slots whose end libp2p never reported, and returns the requests that waited too long.
+    /// Marks slow peers, frees slots whose completion libp2p never reported, and returns the
+    /// requests that waited too long.
     pub(crate) fn expire(&mut self, now: Instant) -> Vec<T> {
         let age = |since: Instant| now.saturating_duration_since(since);
         self.slow.retain(|_, at| age(*at) < SLOW_FOR);
@@ -159,7 +162,7 @@ mod tests {
         assert_eq!(start_all(&mut uploads, now), (0..2).chain(4..34).collect::<Vec<_>>());
         uploads.end(0);
         uploads.end(4);
-        // Its asker gave up while it waited.
+        // The sender of this queued request gives up.
         uploads.end(34);
         assert_eq!(start_all(&mut uploads, now), [2, 35]);
         assert!(uploads.expire(now + UPLOAD_QUEUE_TIME / 2).is_empty());

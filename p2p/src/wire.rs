@@ -6,12 +6,13 @@
 
 use ganglion_types::limits;
 
-/// What a message may hold: its repeated and nested fields. Any other field is a plain value.
+/// The repeated and nested fields of a message type, with their limits. All other fields are
+/// scalars.
 struct Shape {
     fields: &'static [Field],
 }
 
-/// A field that repeats or holds a message.
+/// A repeated or nested field.
 struct Field {
     number: u64,
     most: usize,
@@ -26,7 +27,8 @@ const fn repeated(number: u64, most: usize) -> Field {
     Field { number, most, inner: None }
 }
 
-/// Plain fields of one message, repeats included: the widest has 10, and canonical ones never repeat.
+/// Maximum number of scalar fields in one message, including duplicates. The largest message has
+/// 10, and canonical encodings have no duplicates.
 const PLAIN: usize = 16;
 
 const LEAF: Shape = Shape { fields: &[] };
@@ -55,14 +57,14 @@ const BUNDLE: Shape = Shape {
     ],
 };
 
-/// The published `Request`.
+/// The element limits of `proto::Request`.
 pub(crate) struct RequestShape;
-/// The published `Response`.
+/// The element limits of `proto::Response`.
 pub(crate) struct ResponseShape;
 
-/// A message whose counts can be checked.
+/// Checks a message's element counts without decoding it.
 pub(crate) trait Counts {
-    /// Whether `bytes` are protobuf fields within the bounds.
+    /// Returns whether `bytes` are well-formed protobuf fields within the limits.
     fn within(bytes: &[u8]) -> bool;
 }
 
@@ -179,10 +181,11 @@ impl Counts for ResponseShape {
     }
 }
 
-/// Fields that one shape lists at most; the tests hold the largest to it.
+/// Maximum number of fields in one shape. The tests exercise the largest shape.
 const SHAPE_FIELDS: usize = 32;
 
-/// Recursion follows the shape, never the bytes, so its depth is that of the shapes above.
+/// Returns whether `bytes` stay within the limits of `shape`. The recursion depth is bounded by the
+/// static shapes, not by the input.
 fn fits(mut bytes: &[u8], shape: &Shape) -> bool {
     let mut seen = [0usize; SHAPE_FIELDS];
     let mut plain = 0;
@@ -210,7 +213,7 @@ fn fits(mut bytes: &[u8], shape: &Shape) -> bool {
     true
 }
 
-/// The next field's number and, if it is length-delimited, its content.
+/// Reads the next field, and returns its number and, if it is length-delimited, its content.
 fn next_field<'a>(bytes: &mut &'a [u8]) -> Option<(u64, Option<&'a [u8]>)> {
     let tag = varint(bytes)?;
     let content = match tag & 7 {
@@ -230,7 +233,7 @@ fn next_field<'a>(bytes: &mut &'a [u8]) -> Option<(u64, Option<&'a [u8]>)> {
             skip(bytes, 4)?;
             None
         }
-        // Groups are long gone from protobuf.
+        // The other wire types are invalid or are deprecated groups.
         _ => return None,
     };
     Some((tag >> 3, content))

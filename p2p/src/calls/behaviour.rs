@@ -21,7 +21,8 @@ use tokio::sync::oneshot;
 use super::{CallError, Channels};
 use crate::identity;
 
-/// Receives a new stream, and whether it goes through a relay. Dropped if the peer is unreachable.
+/// Reply channel for a newly opened stream and whether it is relayed. It is dropped if the peer is
+/// unreachable.
 pub(crate) type Opened = oneshot::Sender<Result<(Stream, bool), CallError>>;
 
 pub(crate) struct Behaviour {
@@ -110,7 +111,7 @@ impl NetworkBehaviour for Behaviour {
                 let connections = self.connections.entry(closed.peer_id).or_default();
                 connections.retain(|(id, _)| *id != closed.connection_id);
             }
-            // With that error another dial is under way, and its outcome counts.
+            // `DialPeerConditionFalse` means that another dial is in progress, so keep waiting.
             FromSwarm::DialFailure(failed)
                 if !matches!(failed.error, DialError::DialPeerConditionFalse(_)) =>
             {
@@ -132,7 +133,8 @@ impl NetworkBehaviour for Behaviour {
     }
 }
 
-/// Offers the protocol only while the node takes calls, so that callers can fall back to requests.
+/// Advertises the protocol only while the node accepts calls, so that callers can fall back to
+/// requests.
 pub(crate) struct Offer(Option<StreamProtocol>);
 
 impl UpgradeInfo for Offer {
@@ -160,7 +162,7 @@ type HandlerEvent = ConnectionHandlerEvent<Outbound, (Opened, bool), Stream>;
 pub(crate) struct Handler {
     protocol: StreamProtocol,
     channels: Arc<Channels>,
-    /// Bounded by the streams of the connection.
+    /// Pending events, bounded by the connection's stream limit.
     events: VecDeque<HandlerEvent>,
 }
 

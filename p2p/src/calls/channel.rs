@@ -10,15 +10,17 @@ use bytes::{Buf as _, Bytes, BytesMut};
 use super::CallError;
 use super::frame::{self, Frame, Kind, PAYLOAD_BYTES, Violation};
 
-/// Unread bytes of one call, besides the message that its receiver is waiting for.
+/// Flow-control window of one call in bytes. It grows to fit a larger message that the receiver is
+/// waiting for.
 pub const CALL_WINDOW: usize = 32 << 10;
-/// Open calls on one channel.
+/// Maximum number of open calls on one channel.
 pub const CHANNEL_CALLS_MAX: usize = 4_096;
-/// Senders wait while so many bytes are not written yet.
+/// Size of the write buffer at which senders start to wait.
 const BACKLOG_BYTES: usize = 256 << 10;
-/// Control frames do not wait. A peer that lets this much accumulate has stopped reading.
+/// Size of the write buffer at which the channel closes because the peer has stopped reading.
+/// Control frames bypass `BACKLOG_BYTES`, so they need this limit.
 const BACKLOG_BYTES_MAX: usize = 2 << 20;
-/// Bytes of the length that precedes each message.
+/// Size of the length prefix of each message.
 const PREFIX: usize = 4;
 
 #[derive(Debug, Default)]
@@ -33,7 +35,7 @@ struct State {
     writer: Option<Waker>,
     /// Whether a sender waits for `out` to be written.
     congested: bool,
-    /// Whether the channel ends with its last call.
+    /// Whether the channel closes when its last call ends.
     retired: bool,
     closed: bool,
 }
@@ -127,8 +129,8 @@ impl Channel {
         Ok(Call { channel: Arc::clone(self), id })
     }
 
-    /// Handles the complete frames of `input`, up to one that opens a call, which it returns with
-    /// its head. Only the end that accepted the stream `serves` calls.
+    /// Processes complete frames from `input` until one opens a call, and returns that call with
+    /// its head. `serves` is true at the end that accepted the stream; only that end accepts calls.
     pub(super) fn receive(
         self: &Arc<Self>,
         input: &mut BytesMut,
@@ -156,7 +158,7 @@ impl Channel {
         Ok(None)
     }
 
-    /// Everything that is to be written next; `None` once the channel has ended.
+    /// Waits for the next bytes to write. Returns `None` once the channel has closed.
     pub(super) async fn output(&self) -> Option<Vec<u8>> {
         poll_fn(|context| {
             let mut state = self.state();
@@ -207,10 +209,12 @@ pub struct Call {
 }
 
 impl Call {
-    /// Sends a message, waiting while the other end does not read. If it is cancelled, later sends fail.
+    /// Sends a message, waiting while the other end does not read. If it is cancelled, later sends
+    /// fail.
     ///
     /// # Errors
-    /// [`CallError::Closed`]; what the other end sent before can still be received.
+    /// [`CallError::Closed`] if the call has ended. Messages that already arrived can still be
+    /// received.
     pub async fn send(&self, message: &[u8]) -> Result<(), CallError> {
         let length = u32::try_from(message.len()).map_err(|_| CallError::TooLarge)?;
         let (first, rest) = message.split_at(message.len().min(PAYLOAD_BYTES - PREFIX));
@@ -223,7 +227,7 @@ impl Call {
         Ok(())
     }
 
-    /// Returns the earlier value.
+    /// Sets whether a message is partly sent, and returns the previous value.
     fn set_torn(&self, is_torn: bool) -> bool {
         let mut state = self.channel.state();
         state
@@ -287,7 +291,7 @@ impl Call {
                 return Poll::Ready(Err(CallError::Closed));
             }
             slot.waker = Some(context.waker().clone());
-            // A message that is awaited is buffered whole anyway, so it need not wait for credit.
+            // The awaited message must be buffered in full anyway, so grant credit for all of it.
             let wanted = missing.max(CALL_WINDOW.saturating_sub(slot.inbox.len()));
             let more = wanted.saturating_sub(slot.window);
             if slot.window < missing || more >= CALL_WINDOW / 2 {
@@ -300,7 +304,8 @@ impl Call {
         .await
     }
 
-    /// The bytes of the next message that have arrived, and its length; 0 until that is known.
+    /// Returns the number of buffered bytes and the length of the next message, which is 0 until
+    /// its prefix has arrived.
     #[must_use]
     pub fn progress(&self) -> (usize, usize) {
         self.channel
@@ -342,7 +347,7 @@ mod tests {
 
     use super::*;
 
-    /// Both ends of a channel, with frames moved by hand.
+    /// Both ends of a channel. The test copies frames between them.
     struct Pair(Arc<Channel>, Arc<Channel>);
 
     impl Pair {

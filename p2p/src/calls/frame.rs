@@ -3,22 +3,22 @@
 use bytes::{Buf as _, BytesMut};
 
 const HEADER_BYTES: usize = 9;
-/// Payload of one frame.
+/// Maximum payload size of one frame.
 pub(super) const PAYLOAD_BYTES: usize = 32 << 10;
-/// Bytes of the head with which a call is opened.
+/// Maximum size of the head, the caller's data that is sent when a call opens.
 pub const CALL_HEAD_BYTES: usize = 256;
-/// Shortest write. The connection throttles peers that send many smaller ones.
+/// Writes are padded to this size, because the receiver's muxer throttles smaller frames.
 const WRITE_BYTES_MIN: usize = 64;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
-    /// Ignored.
+    /// Filler that the receiver ignores.
     Padding = 0,
     /// Starts a call; the payload is its head.
     Open = 1,
     /// The next bytes of a call's messages.
     Data = 2,
-    /// Allows so many more bytes of data, as a `u32`.
+    /// Grants flow-control credit; the payload is the number of bytes as a `u32`.
     Credit = 3,
     /// Ends a call in both directions.
     Close = 4,

@@ -26,11 +26,13 @@ use crate::handle::{Command, Handle};
 
 /// Channels that one peer may have open to this node.
 pub const CHANNELS_PEER_MAX: usize = 8;
-/// New calls that wait for the node. Beyond that, their channels are not read.
+/// Capacity of the queue of incoming calls. While it is full, a channel with a new call is not
+/// read.
 pub const INCOMING_CALLS_MAX: usize = 256;
-/// Time to connect and open a channel.
+/// Timeout for connecting and opening a channel.
 const OPEN_TIME: Duration = Duration::from_secs(5);
-/// A relayed channel takes new calls for this long, since a direct connection may appear.
+/// How long a relayed channel is used for new calls. It is then replaced, since a direct connection
+/// may exist by then.
 const RELAYED_TIME: Duration = Duration::from_secs(60);
 /// How long a failure to open a channel is remembered.
 const UNREACHABLE_TIME: Duration = Duration::from_millis(250);
@@ -43,10 +45,10 @@ pub enum CallError {
     /// There is no connection, and none could be made.
     #[error("the peer cannot be reached")]
     Unreachable,
-    /// The peer runs a release without calls, or takes none.
+    /// The peer runs a release without calls, or does not accept them.
     #[error("the peer does not support calls")]
     Unsupported,
-    /// The channel has as many calls as it may.
+    /// The channel has reached its limit of open calls.
     #[error("too many calls to this peer")]
     Busy,
     /// A head or message is over its limit.
@@ -62,16 +64,16 @@ pub enum CallError {
 pub struct IncomingCall {
     /// The authenticated caller.
     pub from: Hotkey,
-    /// What it opened the call with; at most [`CALL_HEAD_BYTES`].
+    /// The data that the caller opened the call with, at most [`CALL_HEAD_BYTES`].
     pub head: Vec<u8>,
     /// The call.
     pub call: Call,
 }
 
-/// The outcome of opening a channel, and until when it is used.
+/// The cached result of opening a channel, and its expiry time if it has one.
 type Link = (Result<Arc<Channel>, CallError>, Option<Instant>);
 
-/// A channel with a live stream, and whether this node serves on it.
+/// A channel with an open stream, and whether this node accepts calls on it.
 type Live = (Arc<Channel>, bool);
 
 /// The channels of a node.
@@ -79,7 +81,8 @@ type Live = (Arc<Channel>, bool);
 pub(crate) struct Channels {
     incoming: OnceLock<mpsc::Sender<IncomingCall>>,
     live: Mutex<HashMap<Hotkey, Vec<Live>>>,
-    /// For new calls. The lock is held while a channel is opened, so that callers share one.
+    /// The channel for new calls to each peer. The inner lock is held while a channel opens, so
+    /// that concurrent callers share it.
     links: Mutex<HashMap<Hotkey, Arc<tokio::sync::Mutex<Option<Link>>>>>,
 }
 
@@ -97,7 +100,7 @@ impl Channels {
         self.incoming.get().is_some_and(|sender| !sender.is_closed())
     }
 
-    /// Whether a call with `peer` is under way, in either direction.
+    /// Returns whether a call to or from `peer` is open.
     pub(crate) fn has_calls(&self, peer: &Hotkey) -> bool {
         lock(&self.live).get(peer).is_some_and(|all| all.iter().any(|(one, _)| one.has_calls()))
     }
@@ -139,7 +142,8 @@ impl Channels {
         channel
     }
 
-    /// Hands received bytes to a channel; `None` if that must end it.
+    /// Feeds received bytes to a channel and queues its new calls. Returns `None` if the channel
+    /// must close.
     async fn deliver(
         &self,
         from: Hotkey,
@@ -153,7 +157,7 @@ impl Channels {
         Some(())
     }
 
-    /// A channel from this node to itself.
+    /// Opens a channel from this node to itself.
     fn loopback(self: &Arc<Self>, me: Hotkey) -> Result<Arc<Channel>, CallError> {
         let incoming = self.incoming.get().ok_or(CallError::Unsupported)?.clone();
         let (caller, server) = (Arc::new(Channel::default()), Arc::new(Channel::default()));
@@ -188,7 +192,7 @@ impl Channels {
 }
 
 impl Handle {
-    /// Starts taking calls. Returns `None` if that was done before.
+    /// Starts accepting calls. Returns `None` if this method was called before.
     #[must_use]
     pub fn accept_calls(&self) -> Option<mpsc::Receiver<IncomingCall>> {
         let (sender, receiver) = mpsc::channel(INCOMING_CALLS_MAX);

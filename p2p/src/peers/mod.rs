@@ -21,38 +21,40 @@ use crate::identity;
 use crate::partners::Partners;
 use crate::record::{RecordFault, Verified};
 
-/// Peers in the table. A record takes 2.2 KiB at most, an entry about 1 KiB more: 4 MiB in all.
+/// Capacity of the peer table. A record takes at most 2.2 KiB and its entry about 1 KiB more, so
+/// the table stays under 4 MiB.
 pub const PEERS_MAX: usize = 1024;
-/// Peers in the table that never were connected and share one /24 (or /48): one host cannot fill it.
+/// Maximum number of never-connected peers per /24 (or /48), so that one host cannot fill the
+/// table.
 pub const UNPROVEN_PER_PREFIX: usize = 32;
-/// First wait after a failed dial; it doubles with each failure.
+/// Initial backoff after a failed dial. It doubles with each failure.
 pub const DIAL_WAIT: Duration = Duration::from_millis(500);
-/// Longest wait after one of the first ten failed dials in a row.
+/// Maximum dial backoff before the tenth consecutive failure.
 pub const DIAL_WAIT_MOST: Duration = Duration::from_secs(30);
-/// Wait after the tenth.
+/// Maximum dial backoff from the tenth consecutive failure on.
 pub const DIAL_WAIT_GONE: Duration = Duration::from_secs(300);
-/// The same while there is no connection at all.
+/// Maximum dial backoff while this node has no connections.
 pub const DIAL_WAIT_ALONE: Duration = Duration::from_secs(4);
-/// A connection that the other end ends sooner says: full, go elsewhere.
+/// Age at which a connection counts as stable. A peer that closes it earlier is assumed to be full.
 pub(crate) const SETTLED: Duration = Duration::from_secs(30);
-/// First wait after being sent away; it doubles each time.
+/// Initial backoff after a short-lived connection. It doubles each time.
 const AWAY_WAIT: Duration = Duration::from_secs(10);
-/// Longest wait after being sent away.
+/// Maximum backoff after a short-lived connection.
 const AWAY_WAIT_MOST: Duration = Duration::from_secs(300);
-/// Failures in a row after which a peer counts as gone: it is seldom dialed and, without a valid record,
-/// forgotten if it never was connected.
+/// Consecutive failures after which a peer counts as offline and is rarely dialed. It is then
+/// removed if it has no valid record and has never connected.
 const FAILURES_GONE: u32 = 10;
 
-/// What became of a record.
+/// The effect of inserting a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Inserted {
-    /// Of a peer that had none.
+    /// The peer had no record.
     New,
-    /// In place of an older one.
+    /// The record replaced an older one.
     Renewed,
 }
 
-/// Every peer known.
+/// All known peers.
 #[derive(Debug)]
 pub(crate) struct Table {
     peers: HashMap<PeerId, Peer>,
@@ -64,7 +66,7 @@ pub(crate) struct Table {
 
 impl Table {
     pub(crate) fn new() -> Self {
-        // Not for secrets: it spreads dials and picks whom to tell and to ask.
+        // Not cryptographic: used only for dial jitter and for sampling peers.
         let random = fastrand::Rng::with_seed(RandomState::new().build_hasher().finish());
         Self { peers: HashMap::new(), partners: Partners::default(), partner_wait: None, random }
     }
@@ -89,12 +91,12 @@ impl Table {
         self.connected().count()
     }
 
-    /// The connected peers that count toward `max_peers`: all but the transfer partners.
+    /// Returns the connected peers that count toward `max_peers`: all but the transfer partners.
     pub(crate) fn ordinary(&self) -> impl Iterator<Item = (&PeerId, &Peer, &Connected)> {
         self.connected().filter(|(id, _, _)| !self.is_partner(id))
     }
 
-    /// The transfer partners that are in the table.
+    /// Returns the transfer partners that are in the table.
     pub(crate) fn partners(&self) -> impl Iterator<Item = (&PeerId, &Peer)> {
         self.partners.iter().filter_map(|id| self.peers.get_key_value(id))
     }
@@ -120,8 +122,8 @@ impl Table {
         self.peers.values().filter(|peer| peer.record.is_some()).count()
     }
 
-    /// The entry of a peer, made if need be. `None` if its key is no hotkey or the table is full of
-    /// connected peers, which the connection limits forbid.
+    /// Returns a peer's entry, creating it if needed. Returns `None` if the key is not ed25519, or
+    /// if the table is full of connected peers, which the connection limits prevent.
     pub(crate) fn entry(&mut self, id: PeerId, now: Instant) -> Option<&mut Peer> {
         if !self.peers.contains_key(&id) {
             let hotkey = identity::hotkey_of(&id)?;
@@ -133,7 +135,7 @@ impl Table {
         self.peers.get_mut(&id)
     }
 
-    /// Notes an address that is dialed whatever the records say.
+    /// Sets configured addresses for a peer, which are dialed in addition to those in its record.
     pub(crate) fn hint(
         &mut self,
         id: PeerId,
@@ -148,7 +150,7 @@ impl Table {
         }
     }
 
-    /// Takes a verified record.
+    /// Stores a verified record, and resets the peer's backoff if its addresses changed.
     pub(crate) fn insert(
         &mut self,
         record: Verified,
@@ -193,7 +195,8 @@ impl Table {
         self.peers.values().filter(|p| !p.proven && shares(p)).count() >= UNPROVEN_PER_PREFIX
     }
 
-    /// Below the limit, or one idle peer the fewer: partners last, unproven before proven, most failures first.
+    /// Evicts an idle peer if the table is full, and returns whether an entry is now free. Eviction
+    /// prefers non-partners, then peers that never connected, then those with the most failures.
     fn free_capacity(&mut self) -> bool {
         if self.peers.len() < PEERS_MAX {
             return true;
@@ -205,24 +208,25 @@ impl Table {
         victim.is_some_and(|id| self.peers.remove(&id).is_some())
     }
 
-    /// Drops expired records, and peers of whom nothing is left to try.
+    /// Drops expired records, and idle peers without an address worth dialing.
     pub(crate) fn sweep(&mut self, now: Instant, unix: u64) {
         self.peers.retain(|_, peer| {
             if let Some(old) = peer.record.take_if(|held| held.record.expires <= unix) {
-                // Its addresses may still be good: a clock may be wrong, a peer be slow to renew.
+                // Keep the addresses: the record may have expired through clock skew or a late
+                // renewal.
                 if peer.hints.is_empty() {
                     peer.hints = old.addresses;
                 }
             }
             let gone = peer.failures >= FAILURES_GONE && !peer.proven;
             let hopeless = gone || peer.hints.is_empty();
-            // Faults are remembered as long as they weigh.
+            // Keep the entry until its fault points have decayed.
             let clean = peer.points(now) < 1.0;
             !(peer.is_idle() && peer.record.is_none() && hopeless && clean)
         });
     }
 
-    /// Notes a connection; whether it is the peer's first.
+    /// Records a connection, and returns whether it is the peer's first.
     pub(crate) fn on_connected(&mut self, id: PeerId, direction: Direction, now: Instant) -> bool {
         let Some(peer) = self.entry(id, now) else { return false };
         peer.dialing = None;
@@ -234,9 +238,9 @@ impl Table {
         true
     }
 
-    /// Notes that the last connection of a peer is gone, and when to try it again.
+    /// Records that a peer's last connection has closed, and schedules the next dial.
     pub(crate) fn on_disconnected(&mut self, id: &PeerId, now: Instant) {
-        // Both ends may want to come back: not in the same instant.
+        // Jitter keeps the two ends from redialing at the same instant.
         let jitter = self.jitter(DIAL_WAIT);
         let Some(peer) = self.peers.get_mut(id) else { return };
         let Some(connected) = peer.connected.take() else { return };
@@ -260,7 +264,7 @@ impl Table {
         }
     }
 
-    /// Notes a failed dial and when to try again.
+    /// Records a failed dial, and schedules the next.
     pub(crate) fn on_dial_failed(&mut self, id: &PeerId, connection: ConnectionId, now: Instant) {
         let alone = self.connected().next().is_none();
         let jitter = self.jitter(DIAL_WAIT);
@@ -281,14 +285,16 @@ impl Table {
         peer.next_dial = peer.next_dial.max(now + wait + jitter);
     }
 
-    /// Dials of discovery under way. Partners are dialed and counted separately.
+    /// Returns the number of discovery dials in progress. Dials to partners are counted separately.
     pub(crate) fn dialing_count(&self) -> usize {
         self.peers.iter().filter(|(id, peer)| peer.is_dialing() && !self.is_partner(id)).count()
     }
 
-    /// Whom to dial now, at most `most`: few failures first, the rest by chance. Three of four are proven, as long as
-    /// there are such: anybody can make up others, and as many as would use up all dials for an hour.
-    /// With `given` only those of the configuration.
+    /// Picks up to `most` peers to dial, fewest failures first, with ties broken at random. With
+    /// `given`, only configured peers qualify.
+    ///
+    /// Three of four picks go to previously connected peers while there are any, because fabricated
+    /// records could otherwise occupy all dials for an hour.
     pub(crate) fn pick_dials(
         &mut self,
         most: usize,
@@ -319,7 +325,8 @@ impl Table {
         picked.take(most).map(|(_, _, id, _)| id).collect()
     }
 
-    /// Records to tell: connected peers first, then proven ones, then the rest; by chance within each.
+    /// Returns up to `most` unexpired records to share: those of connected peers, then of
+    /// previously connected peers, then the rest. Each group is in random order.
     pub(crate) fn sample(&mut self, most: usize, unix: u64) -> Vec<Item> {
         let mut random = self.random.fork();
         let mut held: Vec<(u8, u64, &Item)> = self
@@ -335,26 +342,26 @@ impl Table {
         held.into_iter().take(most).map(|(_, _, item)| item.clone()).collect()
     }
 
-    /// A connected peer, by chance.
+    /// Returns a random connected peer.
     pub(crate) fn any_connected(&mut self) -> Option<PeerId> {
         let count = u64::try_from(self.connected_count()).ok().filter(|count| *count > 0)?;
         let at = usize::try_from(self.random.u64(..) % count).ok()?;
         self.connected().nth(at).map(|(id, _, _)| *id)
     }
 
-    /// Between nothing and `most`.
+    /// Returns a random duration below `most`.
     pub(crate) fn jitter(&mut self, most: Duration) -> Duration {
         let share = u32::try_from(self.random.u64(..) >> 40).unwrap_or(0);
         most.mul_f64(f64::from(share) / f64::from(1u32 << 24))
     }
 }
 
-/// `first`, doubled with each failure after the first.
+/// Returns the exponential backoff: `first`, doubled for each failure after the first.
 fn doubled(first: Duration, failures: u32) -> Duration {
     first.saturating_mul(1 << failures.saturating_sub(1).min(10))
 }
 
-/// The network a public address lies in; loopback lies in none.
+/// Returns the /24 or /48 prefix of an address, or `None` for loopback and host names.
 fn prefix(address: &Multiaddr) -> Option<[u8; 6]> {
     let ip = ip_of(address).filter(|ip| !ip.is_loopback())?;
     let mut prefix = [0; 6];
@@ -413,7 +420,7 @@ mod tests {
         let one_more = table.insert(numbered(most, &address(most)), now);
         assert_eq!(one_more, Err(RecordFault::Full));
         assert!(table.insert(numbered(most, "/ip4/203.0.113.1/tcp/1"), now).is_ok());
-        // A peer already known is renewed all the same.
+        // A known peer can still renew its record.
         assert_eq!(table.insert(numbered(0, &address(0)), now), Ok(Inserted::Renewed));
     }
 
@@ -485,7 +492,7 @@ mod tests {
         assert!(table.pick_dials(8, true, false, now + Duration::from_secs(12)).is_empty());
         let back = now + Duration::from_secs(14);
         assert_eq!(table.pick_dials(8, true, false, back), [id]);
-        // A connection that lasted is sought again at once.
+        // A peer is redialed at once after a long-lived connection.
         table.on_connected(id, Direction::Outbound, back);
         let gone = back + SETTLED;
         table.on_disconnected(&id, gone);

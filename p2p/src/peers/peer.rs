@@ -17,14 +17,14 @@ use crate::topics::Topic;
 
 /// Fault points at which a peer is banned.
 pub const BAN_POINTS: f64 = 100.0;
-/// The points that answers which never came can add up to: alone they ban nobody.
+/// Cap on the fault points from missing responses, so that they alone never cause a ban.
 const UNHELPFUL_MOST: f64 = 50.0;
 /// How long a ban lasts.
 pub const BAN_TIME: Duration = Duration::from_secs(600);
 /// Time in which fault points halve.
 pub const POINTS_HALF_LIFE: Duration = Duration::from_secs(300);
 
-/// By what a connection goes.
+/// The transport of a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Way {
     Tcp,
@@ -46,7 +46,7 @@ impl Way {
         }
     }
 
-    /// Metric label.
+    /// Returns the metric label.
     pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Tcp => "tcp",
@@ -62,29 +62,29 @@ pub(crate) struct Link {
     pub(crate) id: ConnectionId,
     pub(crate) way: Way,
     pub(crate) since: Instant,
-    /// Where this node dialed it, if it did.
+    /// The dialed address, for an outbound connection.
     pub(crate) dialed: Option<Multiaddr>,
 }
 
 /// A connected peer.
 #[derive(Debug)]
 pub(crate) struct Connected {
-    /// Of the first connection.
+    /// The direction of the first connection.
     pub(crate) direction: Direction,
-    /// Bounded by the limit on connections of one peer.
+    /// The open connections, at most `CONNECTIONS_PER_PEER`.
     links: Vec<Link>,
-    /// Whether it takes slots of others.
+    /// Whether the peer acts as a circuit relay.
     pub(crate) relays: bool,
     pub(crate) since: Instant,
     pub(crate) rtt: Option<Duration>,
     pub(crate) agent: Option<String>,
     pub(crate) identified: bool,
     pub(crate) slow: u8,
-    /// When a bundle was last requested or received on it.
+    /// When a bundle was last requested by or received from the peer.
     pub(crate) last_transfer: Option<Instant>,
-    /// A bit for each topic it listens to.
+    /// Bit set of the topics that the peer subscribes to.
     pub(super) topics: u8,
-    /// Whether it announces that it is connected to the whole committee.
+    /// Whether the peer announces that it is connected to the whole committee.
     pub(crate) is_direct: bool,
 }
 
@@ -117,12 +117,12 @@ impl Connected {
         self.links.iter()
     }
 
-    /// The oldest connection without a relay.
+    /// Returns the oldest direct connection.
     pub(crate) fn direct(&self) -> Option<&Link> {
         self.links.iter().find(|link| link.way != Way::Relay)
     }
 
-    /// Where this node reached it, without a relay.
+    /// Returns the address at which this node dialed the peer directly.
     pub(crate) fn dialed(&self) -> Option<&Multiaddr> {
         let direct = self.links.iter().filter(|link| link.way != Way::Relay);
         direct.filter_map(|link| link.dialed.as_ref()).next()
@@ -132,7 +132,8 @@ impl Connected {
         self.direct().or(self.links.first()).map_or(Way::Tcp, |link| link.way)
     }
 
-    /// Notes a topic; whether it is the last that was missing.
+    /// Records a subscription change. Returns true if it completes the peer's subscription to all
+    /// topics.
     pub(crate) fn subscribe(&mut self, topic: Topic, listens: bool) -> bool {
         let before = self.is_subscribed();
         let at = Topic::ALL.iter().position(|other| *other == topic).unwrap_or(0);
@@ -146,7 +147,7 @@ impl Connected {
     }
 }
 
-/// One peer.
+/// An entry of the peer table.
 #[derive(Debug)]
 pub(crate) struct Peer {
     pub(crate) hotkey: Hotkey,
@@ -154,7 +155,7 @@ pub(crate) struct Peer {
     /// Addresses from the configuration or an expired record.
     pub(crate) hints: Vec<Multiaddr>,
     pub(crate) bootnode: bool,
-    /// Whether it was ever connected, or comes from the own store.
+    /// Whether the peer has ever connected, or was saved or configured.
     pub(super) proven: bool,
     pub(crate) connected: Option<Connected>,
     pub(super) dialing: Option<ConnectionId>,
@@ -183,7 +184,7 @@ impl Peer {
         }
     }
 
-    /// Where to dial it, the record first.
+    /// Returns the addresses to dial, starting with those in the peer's record.
     pub(crate) fn addresses(&self, loopback: bool) -> Vec<Multiaddr> {
         let recorded = self.record.iter().flat_map(|record| &record.addresses);
         let mut addresses: Vec<Multiaddr> = Vec::new();
@@ -195,7 +196,8 @@ impl Peer {
         addresses
     }
 
-    /// Whether its record names a relay, which means that it cannot be dialed directly.
+    /// Returns whether the peer's record names a relay, which means that it cannot be dialed
+    /// directly.
     pub(crate) fn is_behind_relay(&self) -> bool {
         self.record.iter().flat_map(|record| &record.addresses).any(is_circuit)
     }
@@ -204,28 +206,28 @@ impl Peer {
         self.dialing.is_some()
     }
 
-    /// Whether no dial runs and its back-off is over.
+    /// Returns whether the backoff has elapsed and no dial is in progress.
     pub(crate) fn is_due(&self, now: Instant) -> bool {
         !self.is_dialing() && self.next_dial <= now
     }
 
-    /// Failed dials and short connections in a row.
+    /// Returns the number of consecutive failed dials and short-lived connections.
     pub(crate) const fn failures(&self) -> u32 {
         self.failures
     }
 
-    /// Fault points now.
+    /// Returns the fault points, decayed to `now`.
     pub(crate) fn points(&self, now: Instant) -> f64 {
         let halvings = now.saturating_duration_since(self.points_at).as_secs_f64()
             / POINTS_HALF_LIFE.as_secs_f64();
         self.points * (-halvings).exp2()
     }
 
-    /// Adds a fault; whether the peer is now to be banned.
+    /// Adds the points for `fault`, and returns whether the peer must be banned.
     pub(crate) fn charge(&mut self, fault: Fault, now: Instant) -> bool {
         let points = self.points(now);
         self.points = match fault {
-            // A network that is cut time and again leaves many requests unanswered.
+            // Capped, because repeated partitions leave many requests to honest peers unanswered.
             Fault::Unhelpful => points.max((points + fault.points()).min(UNHELPFUL_MOST)),
             _ => points + fault.points(),
         };
@@ -238,12 +240,12 @@ impl Peer {
         banned
     }
 
-    /// Whether it was ever connected, or comes from the own store or configuration.
+    /// Returns whether the peer has ever connected, or was saved or configured.
     pub(crate) const fn is_proven(&self) -> bool {
         self.proven
     }
 
-    /// Room is made of those that never showed themselves.
+    /// Returns whether the entry may be evicted from the table.
     pub(super) const fn is_idle(&self) -> bool {
         self.connected.is_none() && self.dialing.is_none() && !self.bootnode
     }

@@ -5,36 +5,40 @@ use std::time::{Duration, Instant};
 use crate::bucket::Bucket;
 use crate::request::BUNDLE;
 
-/// Requests of one peer at once: a blob of the largest size is 16, the anti-entropy of an epoch some ten.
+/// Burst limit for one peer's requests. The largest blob takes 16 requests, and an epoch's
+/// anti-entropy about ten.
 const REQUEST_BURST: f64 = 256.0;
-/// Requests of one peer per second: blob parts at 16 MiB/s.
+/// Sustained limit for one peer's requests, which allows fetching blobs at 16 MiB/s.
 const REQUESTS_PER_SECOND: f64 = 64.0;
-/// Own requests keep to so much of that, so that no honest node is over.
+/// Fraction of a peer's request limits that this node uses, so that honest nodes never exceed them.
 const OWN_SHARE: f64 = 0.875;
-/// Part of the own burst that bundle requests leave to other kinds: a fast transfer uses up any rate.
+/// Outbound request tokens that bundle requests may not use, since a fast transfer would otherwise
+/// starve other requests.
 const BUNDLE_RESERVE: u64 = 64;
-/// Gossip messages first seen from one peer at once: an epoch's weights of 4,096 uids, should a newcomer
-/// get them all from one peer.
+/// Burst limit for new gossip messages from one peer. It fits an epoch's weights from 4,096 uids,
+/// in case a new node gets them all from one peer.
 const GOSSIP_BURST: f64 = 4096.0;
-/// Gossip messages of one peer per second: 512 signature checks are 23 ms of a core. One peer publishes
-/// 320 a second at most.
+/// Sustained limit for gossip messages from one peer. 512 signature checks take 23 ms of CPU time,
+/// and an honest peer publishes at most 320 messages per second.
 const GOSSIP_PER_SECOND: f64 = 512.0;
-/// Gossip bytes of one peer at once: 128 of the largest items.
+/// Burst limit for gossip bytes from one peer: 128 items of maximum size.
 const GOSSIP_BURST_BYTES: f64 = 16.0 * 1024.0 * 1024.0;
-/// Gossip bytes of one peer per second.
+/// Sustained limit for gossip bytes from one peer.
 const GOSSIP_BYTES_PER_SECOND: f64 = 4.0 * 1024.0 * 1024.0;
-/// New records from one peer at once: several full answers.
+/// Burst limit for new records from one peer, enough for several full responses.
 const RECORD_BURST: f64 = 256.0;
-/// New records from one peer per second.
+/// Sustained limit for new records from one peer.
 const RECORDS_PER_SECOND: f64 = 4.0;
-/// A peer over a rate is charged so often at most: it may only pass on what others overdo.
+/// Minimum interval between flood penalties for a peer, which may merely be forwarding others'
+/// traffic.
 const FLOOD_CHARGE: Duration = Duration::from_secs(1);
 
-/// Rates of one peer. They outlive its connections, so that connecting anew gives no fresh burst.
+/// The rate limiters of one peer. They outlive its connections, so that reconnecting does not reset
+/// them.
 #[derive(Debug)]
 pub(crate) struct Rates {
     pub(crate) requests: Bucket,
-    /// What we ask of it.
+    /// Limits this node's requests to the peer.
     pub(crate) asked: Bucket,
     flood_charged: Option<Instant>,
     messages: Bucket,
@@ -54,7 +58,7 @@ impl Rates {
         }
     }
 
-    /// Whether one more own request of `kind` is within the rate.
+    /// Takes a token for an outbound request of `kind`. Returns false if none is available.
     pub(crate) fn ask(&mut self, kind: &str, now: Instant) -> bool {
         let reserve = if kind == BUNDLE { BUNDLE_RESERVE } else { 0 };
         self.asked.take_leaving(1, reserve, now)
@@ -64,7 +68,7 @@ impl Rates {
         self.messages.take(1, now) && self.bytes.take(size, now)
     }
 
-    /// Whether a flood is to be charged now.
+    /// Records an exceeded rate limit, and returns whether a penalty is due.
     pub(crate) fn flooded(&mut self, now: Instant) -> bool {
         let due = self.flood_charged.is_none_or(|last| now.duration_since(last) >= FLOOD_CHARGE);
         if due {

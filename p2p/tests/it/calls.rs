@@ -6,7 +6,7 @@ use tokio::time::timeout;
 
 use crate::support::{LIMIT, Node, config, hotkey};
 
-/// The second node answers each call's message with the same.
+/// Starts a caller and a server that echoes every message.
 async fn pair() -> (Node, Node) {
     let server = Node::start(config(2, &[])).await;
     let mut calls = server.handle.accept_calls().expect("the first time");
@@ -25,7 +25,7 @@ async fn pair() -> (Node, Node) {
     (caller, server)
 }
 
-/// A connection has 128 streams, and ends if one more is opened.
+/// Calls must share a stream, because a connection fails if it has more than 128.
 #[tokio::test]
 async fn a_thousand_calls_are_open_at_once_and_end_with_the_connection() {
     let (caller, server) = pair().await;

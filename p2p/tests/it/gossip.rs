@@ -1,4 +1,4 @@
-//! What is passed on, what is not, and what it costs the sender.
+//! Gossip forwarding, verdicts and their effect on the sender's score.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use ganglion_types::{AgreementMessage, Canonical as _, Epoch, Round, Vote, VoteT
 
 use crate::support::{Node, SUBNET, config, hotkey, key};
 
-/// A, B and C, where A and C are connected to B only.
+/// Starts nodes A, B and C, where A and C are connected only to B.
 async fn line() -> (Node, Node, Node) {
     let fixed = |seed, bootnodes: &[String]| Config { discover: false, ..config(seed, bootnodes) };
     let b = Node::start(fixed(2, &[])).await;
@@ -44,7 +44,7 @@ async fn a_rejected_message_stops_and_costs_its_sender() {
     assert_eq!(b.judge(Verdict::Reject).await.1, b"bad");
     a.handle.publish(Topic::Tasks, b"good".to_vec()).unwrap();
     assert_eq!(b.judge(Verdict::Accept).await.1, b"good");
-    // Had the first gone on, it would be here before the second.
+    // If the rejected message had been forwarded, it would have arrived first.
     assert_eq!(c.judge(Verdict::Accept).await.1, b"good");
     b.peers_until("a lower score", |peers| score(peers, 1) < -5.0).await;
     assert!(score(&b.handle.peers(), 3) >= 0.0);

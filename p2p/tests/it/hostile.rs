@@ -1,4 +1,4 @@
-//! Bytes from a client that keeps no rule. The node stays up, blames the sender and serves the others.
+//! A node must survive a misbehaving client, penalize it and keep serving other peers.
 
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ fn code(response: &proto::Response) -> Option<u32> {
     }
 }
 
-/// A second, well-behaved node gets an answer.
+/// Asserts that a new, well-behaved peer gets a response from `node`.
 async fn serves(node: &Node) {
     let honest = Node::start(config(50, &[node.address()])).await;
     honest.connected_until(1).await;
@@ -48,7 +48,7 @@ async fn broken_requests_are_refused_with_a_code_and_end_in_a_ban() {
     let answer = client.ask(proto::Request { request: Some(many) }).await;
     assert_eq!(code(&answer), Some(refused::MALFORMED));
 
-    // That one may come from a newer version, and costs next to nothing.
+    // An unknown request kind may come from a newer version, so its penalty is tiny.
     let answer = client.ask(proto::Request::default()).await;
     assert_eq!(code(&answer), Some(refused::UNKNOWN));
 
@@ -59,7 +59,7 @@ async fn broken_requests_are_refused_with_a_code_and_end_in_a_ban() {
     })
     .await;
 
-    // Three more pass 100 points, although points fade: the peer is banned, and not let in again.
+    // Three more faults exceed 100 points despite decay. The peer is banned and cannot reconnect.
     for _ in 0..3 {
         let _ = client.exchange(frame(&[0xff; 40])).await;
     }
@@ -98,7 +98,7 @@ async fn more_requests_than_may_wait_are_refused_as_busy() {
     }
 }
 
-/// Much is cheap to ask for and dear to read: the node is asked for no more of it than its asker has room for.
+/// Store reads are expensive, so the node receives only as many as fit in the requester's quota.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_is_read_from_the_store_is_read_in_turn() {
     const ASKED: usize = 8;
@@ -137,7 +137,7 @@ async fn what_is_read_from_the_store_is_read_in_turn() {
     assert_eq!(others, 1);
 }
 
-/// Bytes of requests that wait for the node count for the connection they came by, whatever its streams.
+/// The read budget for pending requests applies to a connection, across all of its streams.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn large_requests_of_one_peer_leave_room_for_those_of_others() {
     let mut node = Node::start(config(1, &[])).await;
@@ -178,7 +178,8 @@ async fn serve_blobs(node: &mut Node, size: usize) {
     }
 }
 
-/// Connects a peer that asks for several answers at once and reads none, and waits until all but `granted` are refused.
+/// Connects a peer that sends several requests and reads no large response. Waits until all but
+/// `granted` are refused.
 async fn lazy(address: &str, seed: u8, granted: usize) -> Client {
     const ASKED: usize = 8;
     let manners = Manners { lazy: true, ..Manners::good(seed, &SUBNET) };
@@ -200,7 +201,7 @@ fn blob() -> proto::Request {
     proto::Request { request: Some(blob) }
 }
 
-/// Each answer that is not read is held in memory until it times out.
+/// An unread response stays in memory until it times out.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn peers_that_read_no_answers_get_few_and_leave_room_for_others() {
     const SIZE: usize = limits::RESPONSE_BYTES - 1024;
@@ -210,7 +211,8 @@ async fn peers_that_read_no_answers_get_few_and_leave_room_for_others() {
     honest.connected_until(1).await;
     let hotkey = node.hotkey();
     let ask = || honest.handle.ask(hotkey, blob(), LIMIT);
-    // Each gets one of the largest, until there is no room; known for that, they get half of it together.
+    // At first, each peer gets one large response until the budget is full. Once marked as slow,
+    // they get half of the budget together.
     for all in [[1, 1, 1, 1], [1, 1, 0, 0]] {
         let attack = async {
             let mut held = Vec::new();
@@ -228,13 +230,13 @@ async fn peers_that_read_no_answers_get_few_and_leave_room_for_others() {
             () = serve_blobs(&mut node, SIZE) => unreachable!(),
         };
         assert_eq!(answer.is_ok(), all.contains(&0), "{answer:?}");
-        // When they are gone, so is what was meant for them.
+        // Disconnecting the peers releases their responses.
         drop(held);
         node.connected_until(1).await;
     }
 }
 
-/// What it was sent fills the buffers on the way to it, so that not even a farewell gets through.
+/// Unread responses fill the socket buffers, so the connection cannot close gracefully.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_banned_peer_that_reads_nothing_more_loses_its_connection() {
     const SIZE: usize = 270 * 1024;
@@ -257,7 +259,7 @@ async fn a_banned_peer_that_reads_nothing_more_loses_its_connection() {
             () = drive(&mut client) => {}
         }
     }
-    // From here on nobody runs the client. Its streams took credit for 8 MiB, more than a socket holds.
+    // The client is no longer polled. Its streams have 8 MiB of credit, more than a socket buffers.
     for token in tokens {
         let part = proto::BlobPart { bytes: vec![7; SIZE], size: 0 };
         node.handle.respond(token, proto::Response { response: Some(Response::Blob(part)) });
@@ -266,7 +268,7 @@ async fn a_banned_peer_that_reads_nothing_more_loses_its_connection() {
     while sent(&node) < 1 << 20 {
         look.tick().await;
     }
-    // Points fade: five of these are just short of a ban.
+    // Points decay, so five faults fall just short of a ban.
     for _ in 0..6 {
         node.handle.penalize(hotkey(HOSTILE), Fault::Malformed);
     }
@@ -275,7 +277,7 @@ async fn a_banned_peer_that_reads_nothing_more_loses_its_connection() {
     drop(client);
 }
 
-/// Whoever refuses them would never be found dead.
+/// Without pings, a dead connection would never be detected.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_peer_without_pings_is_sent_away() {
     let mut node = Node::start(config(1, &[])).await;
@@ -286,7 +288,7 @@ async fn a_peer_without_pings_is_sent_away() {
     drop(client);
 }
 
-/// Bytes that a node wrote to its sockets.
+/// Returns the number of bytes that a node has sent.
 fn sent(node: &Node) -> u64 {
     let text = node.handle.libp2p_metrics();
     let sent = |line: &&str| line.contains("bandwidth_bytes_total") && line.contains("Outbound");
@@ -305,7 +307,7 @@ fn answered(event: SwarmEvent<ProtocolsEvent>) -> Option<Vec<u8>> {
     }
 }
 
-/// Garbage on a stream of each protocol that the node speaks.
+/// Sends invalid bytes on a stream of each supported protocol.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn garbage_on_any_protocol_leaves_the_node_up() {
     let node = Node::start(config(1, &[])).await;
@@ -320,11 +322,11 @@ async fn garbage_on_any_protocol_leaves_the_node_up() {
     for (at, protocol) in (100u8..).zip(protocols) {
         let manners = Manners { protocol: protocol.clone(), ..Manners::good(at, &SUBNET) };
         let mut client = Client::connect(&SUBNET, manners, &node.address()).await;
-        // A huge length, a length with nothing behind, bad protobuf, an endless varint.
+        // A huge length, a length without data, invalid protobuf and an unterminated varint.
         let frames: [&[u8]; 4] =
             [&[0xff, 0xff, 0xff, 0xff, 0x0f, 1, 2, 3], &[40], &[3, 0xff, 0xff, 0xff], &[0xff; 64]];
         for frame in frames {
-            // Whatever it answers, or not: the stream ends one way or another.
+            // Any outcome is fine, as long as the stream ends.
             let _ = client.exchange(frame.to_vec()).await;
         }
     }
@@ -354,7 +356,7 @@ async fn gossip_that_breaks_the_form_is_dropped_and_blamed() {
             () = drive(&mut client) => {}
         }
     }
-    // None of it reached the node: what comes first is the good one.
+    // The invalid messages were not delivered, so the valid one arrives first.
     let honest = Node::start(config(50, &[node.address()])).await;
     honest.handle.publish(Topic::Tasks, b"good".to_vec()).unwrap();
     assert_eq!(node.judge(Verdict::Accept).await.1, b"good");
@@ -377,7 +379,7 @@ async fn subscribed(client: &mut Client, topic: &IdentTopic) {
         .await;
 }
 
-/// Runs the client for ever.
+/// Polls the client forever.
 async fn drive(client: &mut Client) {
     use futures::StreamExt as _;
     loop {

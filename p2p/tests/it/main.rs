@@ -1,4 +1,4 @@
-//! The network of this crate over real TCP connections on 127.0.0.1.
+//! Integration tests over real connections on 127.0.0.1.
 
 mod calls;
 mod gossip;

@@ -1,4 +1,4 @@
-//! Nodes that find each other.
+//! Peer discovery and connection limits.
 
 use std::time::{Duration, Instant};
 
@@ -18,7 +18,7 @@ async fn twelve_nodes_meet_through_one_bootnode() {
     eprintln!("12 nodes in a full mesh after {elapsed:?}");
     assert!(elapsed < Duration::from_secs(10), "{elapsed:?}");
 
-    // Each holds a signed record of each other, and told the node about it.
+    // Every node has reported a signed record of every other node.
     for node in &mut nodes {
         assert!(node.records(11).await.iter().all(Item::verify));
     }
@@ -84,7 +84,7 @@ async fn a_full_node_lets_newcomers_learn_and_sends_them_on() {
     hub.peers_until("two peers at most", within).await;
 }
 
-/// Idle peers cost nothing and can take every place, those to spare too.
+/// Idle connections are cheap for an attacker, and can fill every slot including the spare ones.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_full_node_lets_a_preferred_peer_in_and_sends_others_away() {
     let mut hub = Node::start(Config { max_peers: 1, ..config(1, &[]) }).await;
@@ -95,7 +95,7 @@ async fn a_full_node_lets_a_preferred_peer_in_and_sends_others_away() {
     }
     let _returned = Node::start(config(2, &[hub.address()])).await;
     let mut came = false;
-    // By the last of them it is no newcomer any more.
+    // By the fourth eviction, the preferred peer's grace period has ended.
     for _ in 0..4 {
         let gone = hub.event("an end", |event| match event {
             Event::Disconnected { peer } => Some(peer),

@@ -1,4 +1,4 @@
-//! What is counted, as the exporter shows it.
+//! The metrics as the Prometheus exporter renders them.
 
 use std::time::Duration;
 
@@ -8,13 +8,13 @@ use tokio::time::timeout;
 
 use crate::support::{LIMIT, full_mesh};
 
-/// The sum of all series that begin with `prefix`.
+/// Returns the sum of all series that begin with `prefix`.
 fn sum(text: &str, prefix: &str) -> f64 {
     let series = text.lines().filter(|line| line.starts_with(prefix));
     series.filter_map(|line| line.rsplit(' ').next()?.parse::<f64>().ok()).sum()
 }
 
-/// Waits until every one of `expected` is above zero: what happened is counted a moment later.
+/// Waits until every series in `expected` is above zero, since metrics lag behind their events.
 async fn all_count(expected: &[&str], render: impl Fn() -> String) {
     let counted = async {
         let mut look = tokio::time::interval(Duration::from_millis(20));
@@ -69,6 +69,6 @@ async fn traffic_shows_in_the_metrics() {
         });
         assert!(found, "{topic:?} in {text}");
     }
-    // What a peer says of itself or of us is no label, and an address that anybody may make up is not counted.
+    // Values that peers control, such as observed addresses, must not become labels.
     assert!(!text.contains("external_addr_candidates_total{"), "{text}");
 }

@@ -1,4 +1,4 @@
-//! Nodes that nobody can connect to, and what strangers get of a relay. That of real routers is in `soak`.
+//! Nodes behind NAT, and access to relays. Tests with real routers are in `soak`.
 
 use futures::StreamExt as _;
 use ganglion_p2p::{Config, Event, Nat, PeerInfo, Reach, Relay, Topic, Verdict, limits, topics};
@@ -38,7 +38,7 @@ fn is_hidden(peer: &PeerInfo) -> bool {
     !peer.addresses.is_empty() && peer.addresses.iter().all(|address| is_circuit(address))
 }
 
-/// Neither tells an address of its own, so they can only meet through the relay.
+/// Neither node advertises a direct address, so they must first connect through the relay.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn two_nodes_behind_nat_meet_through_a_relay_and_then_directly() {
     let relay = relay_node(1).await;
@@ -84,13 +84,13 @@ async fn a_node_that_others_connect_to_finds_that_out_and_serves() {
         let changed = timeout_at(deadline, node.handle.peers_changed()).await;
         assert!(changed.is_ok(), "{:?}", node.handle.reach());
     }
-    // The dial back was no restart: the first connection is still there.
+    // The dial-back was not mistaken for a restart, so the first connection is still open.
     node.connected_until(1).await;
     let mut member = Member::connect(7, &SUBNET, &node).await;
     assert!(member.ask_for_slot().await);
 }
 
-/// A slot that runs out after the end of all clocks makes libp2p panic.
+/// A reservation whose expiry overflows the clock makes libp2p panic.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_relay_that_promises_an_absurd_slot_ends_nothing_but_that() {
     let protocol = relay::HOP_PROTOCOL_NAME.to_string();
@@ -106,7 +106,7 @@ async fn a_relay_that_promises_an_absurd_slot_ends_nothing_but_that() {
     let config = Config { nat: Nat::Behind, ..config(1, &[address.to_string()]) };
     let mut node = Node::start(config).await;
 
-    // Status, OK, and a reservation: expiry 2^64 - 1 and one address.
+    // Encode a STATUS message with OK and a reservation that has expiry 2^64 - 1 and one address.
     let there = address.to_vec();
     let length = |bytes: &[u8]| u8::try_from(bytes.len()).unwrap();
     let expire = [&[0x08][..], &[0xff; 9], &[0x01]].concat();
@@ -149,14 +149,14 @@ struct Protocols {
     relay: relay::client::Behaviour,
 }
 
-/// A client of another make, with the key of nobody.
+/// A plain libp2p relay client with an unregistered key.
 struct Member {
     swarm: Swarm<Protocols>,
     relay: Multiaddr,
 }
 
 impl Member {
-    /// Connects, and waits until it was told who the node is.
+    /// Dials `node` and waits for the connection.
     async fn connect(seed: u8, subnet: &SubnetId, node: &Node) -> Self {
         let keypair = Keypair::ed25519_from_bytes([seed; 32]).unwrap();
         let protocol = topics::identity_protocol(subnet);
@@ -188,7 +188,7 @@ impl Member {
         timeout_at(Instant::now() + LIMIT, self.swarm.select_next_some()).await.expect("an event")
     }
 
-    /// Whether it gets one.
+    /// Requests a reservation, and returns whether it was accepted.
     async fn ask_for_slot(&mut self) -> bool {
         let slot = self.relay.clone().with(libp2p::multiaddr::Protocol::P2pCircuit);
         let listener = self.swarm.listen_on(slot).unwrap();

@@ -1,4 +1,4 @@
-//! The same network over UDP.
+//! Gossip over QUIC.
 
 use ganglion_p2p::{Topic, Verdict};
 

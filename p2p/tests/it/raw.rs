@@ -1,4 +1,4 @@
-//! A second libp2p client that keeps none of our rules.
+//! A plain libp2p client that can violate Ganglion's protocol rules.
 
 use std::io;
 use std::time::Duration;
@@ -19,10 +19,10 @@ use tokio::time::{Instant, timeout_at};
 
 use crate::support::LIMIT;
 
-/// Writes what it is given and reads what comes.
+/// A codec that reads and writes raw bytes.
 #[derive(Clone, Default)]
 pub(crate) struct Bytes {
-    /// Whether it leaves answers of more than a few bytes unread.
+    /// Whether to leave responses over 1 KiB unread.
     lazy: bool,
 }
 
@@ -98,15 +98,15 @@ pub(crate) struct Client {
     pub(crate) node: PeerId,
 }
 
-/// How a client differs from a good one.
+/// The ways in which a client deviates from a well-behaved one.
 pub(crate) struct Manners {
     pub(crate) seed: u8,
     pub(crate) protocol: String,
     pub(crate) signed_gossip: bool,
     pub(crate) lazy: bool,
-    /// Whether its sockets stand still while nobody runs it.
+    /// Whether connections do IO only while the test polls the swarm.
     pub(crate) still: bool,
-    /// Whether it knows pings.
+    /// Whether the client supports ping.
     pub(crate) pings: bool,
 }
 
@@ -136,7 +136,7 @@ impl Client {
         client
     }
 
-    /// Runs until `pick` takes an event.
+    /// Polls the swarm until `pick` returns a value for an event.
     pub(crate) async fn until<T>(
         &mut self,
         what: &str,
@@ -156,7 +156,7 @@ impl Client {
         }
     }
 
-    /// Sends raw bytes on a stream and returns the raw answer, or how it failed.
+    /// Sends raw bytes on a stream, and returns the raw response or the error.
     pub(crate) async fn exchange(&mut self, bytes: Vec<u8>) -> Result<Vec<u8>, String> {
         let node = self.node;
         let id = self.swarm.behaviour_mut().rpc.send_request(&node, bytes);
@@ -178,14 +178,14 @@ impl Client {
         .await
     }
 
-    /// The same with a whole request, framed, and the answer decoded.
+    /// Sends a correctly framed request, and decodes the response.
     pub(crate) async fn ask(&mut self, request: proto::Request) -> proto::Response {
         let answer = self.exchange(frame(&request.encode_to_vec())).await.unwrap();
         decode(&answer)
     }
 }
 
-/// One that is neither connected nor listens.
+/// Builds a swarm without connections or listeners.
 pub(crate) fn swarm(subnet: &SubnetId, manners: &Manners) -> Swarm<Protocols> {
     let keypair = Keypair::ed25519_from_bytes([manners.seed; 32]).unwrap();
     SwarmBuilder::with_existing_identity(keypair)
@@ -241,7 +241,7 @@ fn protocols(keypair: &Keypair, subnet: &SubnetId, manners: &Manners) -> Protoco
     }
 }
 
-/// Length and bytes.
+/// Prefixes `bytes` with their length.
 pub(crate) fn frame(bytes: &[u8]) -> Vec<u8> {
     let length = u32::try_from(bytes.len()).unwrap();
     [length.to_be_bytes().as_slice(), bytes].concat()

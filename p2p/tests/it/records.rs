@@ -1,4 +1,4 @@
-//! Peer records over the wire: what is taken, and what is not.
+//! Validation of peer records received over the network.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -31,7 +31,7 @@ fn sign(record: PeerRecord, subnet: SubnetId, seed: u8) -> Item {
     Item::sign(subnet, Body::PeerRecord(record), &key(seed))
 }
 
-/// Records that must not be taken, each of its own signer from 100 on.
+/// Returns invalid records with distinct signers, whose seeds start at 100.
 fn bad() -> Vec<Item> {
     let far = now() + limits::PEER_TTL_SECONDS + 600;
     vec![
@@ -67,7 +67,7 @@ async fn only_a_record_that_holds_is_kept_and_told() {
     assert_eq!(records.len(), 2, "its own and the good one: {records:?}");
     assert!(records.contains(&good));
 
-    // An older one does not replace it, a newer one does.
+    // Only a newer record replaces the stored one.
     let older = sign(PeerRecord { seq: 0, ..record(110) }, SUBNET, 110);
     assert!(!told(client.ask(peers(vec![older.clone()])).await).contains(&older));
     let newer = sign(PeerRecord { seq: 2, ..record(110) }, SUBNET, 110);
@@ -75,7 +75,7 @@ async fn only_a_record_that_holds_is_kept_and_told() {
     assert!(records.contains(&newer) && !records.contains(&good));
 }
 
-/// Whoever makes up keys by the thousand would else fill the node's store with them.
+/// Persisting every record would let an attacker fill the store with fabricated keys.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn only_records_of_peers_that_were_connected_are_given_to_keep() {
     let mut node = Node::start(config(1, &[])).await;
@@ -86,7 +86,7 @@ async fn only_records_of_peers_that_were_connected_are_given_to_keep() {
         client.ask(peers(vec![item])).await;
     }
     let mut kept = node.records(1).await;
-    // Its record was held before it came.
+    // This peer's record arrived earlier, and is reported once the peer connects.
     let _held = Client::connect(&SUBNET, Manners::good(80, &SUBNET), &node.address()).await;
     kept.extend(node.records(1).await);
     assert_eq!(kept, [own, later]);
@@ -111,7 +111,7 @@ async fn a_gossiped_record_is_checked_before_it_goes_on() {
         .await;
     let good = sign(record(110), SUBNET, 110);
     let gossip = &mut client.swarm.behaviour_mut().gossip;
-    // One with a bad signature and one that expired; more guilty ones would graylist the client.
+    // Send one expired and one forged record. More rejections would graylist the client.
     let bad = bad();
     for item in [&bad[0], &bad[2], &good] {
         gossip.publish(topic.clone(), item.to_bytes()).unwrap();

@@ -40,7 +40,7 @@ async fn answer(node: &mut Node, with: proto::Response) -> (Hotkey, proto::Reque
     (from, request)
 }
 
-/// Anti-entropy at its bounds.
+/// Returns anti-entropy requests and responses with the maximum element counts.
 fn compared(item: &proto::Item, message: &proto::AgreementMessage) -> [(Request, Response); 2] {
     let id = || vec![7; 32];
     let (items, messages) = (vec![item.clone(); 256], vec![message.clone(); 64]);
@@ -113,7 +113,7 @@ async fn every_kind_goes_there_and_back() {
         assert_eq!((from, heard), (a.hotkey(), ask));
         assert_eq!(got, Ok(tell));
     }
-    // Records the network answers by itself.
+    // The network layer answers requests for peer records itself.
     let peers = request(Request::Peers(proto::PeersRequest { mine: Vec::new() }));
     let Some(Response::Peers(peers)) =
         a.handle.ask(b.hotkey(), peers, LIMIT).await.unwrap().response
@@ -200,9 +200,9 @@ async fn requests_under_way_are_bounded_and_late_ones_refused() {
             other => panic!("{other:?}"),
         }
     }
-    // The exchange of peer records may have had a place of its own.
+    // The exchange of peer records may have used one of the request slots.
     assert!([8, 9].contains(&busy) && late == count - busy, "{busy} busy, {late} late");
-    // Those that were late still reached the node, and answering them now does nothing.
+    // The expired requests still reached the node, but responding now has no effect.
     answer(&mut b, response(Response::Blob(proto::BlobPart::default()))).await;
     let asked = a.handle.ask(b.hotkey(), blob(1000), LIMIT);
     let serve = async {

@@ -1,4 +1,4 @@
-//! Nodes under test, and waiting for conditions.
+//! Test nodes, and helpers that wait for conditions.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -10,7 +10,7 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout_at};
 
 pub(crate) const SUBNET: SubnetId = SubnetId::new([0x5a; 32]);
-/// No condition of these tests takes a tenth of it on an idle machine.
+/// Timeout for every wait, over ten times the longest on an idle machine.
 pub(crate) const LIMIT: Duration = Duration::from_secs(30);
 
 pub(crate) struct Node {
@@ -36,7 +36,7 @@ impl Node {
         Self { handle, events }
     }
 
-    /// Address with peer id.
+    /// Returns the first listen address, with the peer id.
     pub(crate) fn address(&self) -> String {
         let listen = self.handle.listen_addresses();
         format!("{}/p2p/{}", listen.first().expect("it listens"), self.handle.local_peer_id())
@@ -46,7 +46,7 @@ impl Node {
         self.handle.local_hotkey()
     }
 
-    /// Waits for a state of the peer table.
+    /// Waits until the peer table satisfies a condition.
     pub(crate) async fn peers_until(&self, what: &str, holds: impl Fn(&[PeerInfo]) -> bool) {
         let deadline = Instant::now() + LIMIT;
         while !holds(&self.handle.peers()) {
@@ -61,13 +61,13 @@ impl Node {
         self.peers_until(&format!("{count} peers"), connected).await;
     }
 
-    /// Connected peers may not have said yet what they listen to, and are then not gossiped to.
+    /// Waits until `count` peers have subscribed. A connected peer receives no gossip before that.
     pub(crate) async fn subscribed_until(&self, count: usize) {
         let listens = |peers: &[PeerInfo]| peers.iter().filter(|p| p.subscribed).count() == count;
         self.peers_until(&format!("{count} peers that listen"), listens).await;
     }
 
-    /// The next event that `pick` takes; others are dropped.
+    /// Discards events until `pick` returns a value for one.
     pub(crate) async fn event<T>(
         &mut self,
         what: &str,
@@ -99,7 +99,7 @@ impl Node {
         (topic, bytes)
     }
 
-    /// Waits for records of `count` peers and returns all that came.
+    /// Waits for the records of `count` distinct peers, and returns all records received.
     pub(crate) async fn records(&mut self, count: usize) -> Vec<Item> {
         let mut records: Vec<Item> = Vec::new();
         let mut signers = BTreeSet::new();
@@ -122,7 +122,8 @@ impl Node {
     }
 }
 
-/// A bootnode and `count - 1` nodes that know only it, all connected and listening to each other.
+/// Starts a bootnode and `count - 1` other nodes, and waits until all are connected and subscribed
+/// to each other.
 pub(crate) async fn full_mesh(count: u8) -> Vec<Node> {
     let boot = Node::start(config(1, &[])).await;
     let bootnodes = [boot.address()];

@@ -29,7 +29,7 @@ fn part() -> proto::Response {
     proto::Response { response: Some(Response::Bundle(part)) }
 }
 
-/// A signed record that places `seed` at `address`.
+/// Returns a record that advertises `address`, signed with the key of `seed`.
 fn record(seed: u8, address: String) -> Item {
     let expires = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs() + 600;
     let addresses = vec![address];
@@ -37,7 +37,7 @@ fn record(seed: u8, address: String) -> Item {
     Item::sign(SUBNET, Body::PeerRecord(record), &key(seed))
 }
 
-/// A node that dials nobody but its bootnodes and its partners.
+/// Returns the configuration of a node that dials only its bootnodes and partners.
 fn quiet(seed: u8, bootnodes: &[String]) -> Config {
     Config { discover: false, nat: Nat::None, relay: Relay::Off, ..config(seed, bootnodes) }
 }
@@ -125,7 +125,8 @@ async fn partners_leave_the_spare_connections_to_newcomers() {
     }
 }
 
-/// The miner advertises no address, has no free connection, and is told of the validators only by its bootnode.
+/// The miner advertises no address, is at `max_peers`, and learns of the validators only from its
+/// bootnode.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_miner_behind_nat_dials_the_validators_and_returns_after_their_restart() {
     let boot = Node::start(quiet(1, &[])).await;
@@ -194,7 +195,7 @@ struct Relayed {
     rpc: request_response::Behaviour<raw::Bytes>,
 }
 
-/// Takes a slot at `circuit` and answers every request with a part.
+/// Makes a reservation at `circuit` and answers every request with a part.
 async fn serve_through(seed: u8, circuit: Multiaddr) {
     let protocol = StreamProtocol::try_from_owned(topics::rpc_protocol(&SUBNET)).unwrap();
     let keypair = Keypair::ed25519_from_bytes([seed; 32]).unwrap();
