@@ -9,37 +9,56 @@ use ganglion_types::{Epoch, SubnetId, hex};
 
 use crate::{AnchorError, AnchorPayload, Reason, limits};
 
-/// What a method of [`Anchor`] returns: a future that may move between threads. Dropping it leaves no state behind but
-/// what the chain's node has already been told.
+/// The boxed future that [`Anchor`] methods return. It is safe to cancel, but a request that was
+/// already sent may still take effect.
 pub type Answer<'a, T> = Pin<Box<dyn Future<Output = Result<T, AnchorError>> + Send + 'a>>;
 
-/// A chain that keeps anchors.
+/// A backend that publishes and reads anchors on one chain.
 ///
-/// Backends hold no memory that matters: each answer comes from the chain as it is now, so that a process which
-/// starts anew asks the same questions and gets the same answers. They put time limits of their own on what they ask.
+/// Backends keep no essential state. Every result reflects the chain's current state, so a
+/// restarted process gets the same results. Each backend enforces its own request timeouts.
 ///
 /// ```text
 ///   prepare ──bytes, synced by the caller──► submit ──► status: Pending ► Included ► Final
 ///      ▲                                                  │         ▲         │
 ///      └─ with the transactions it replaces ◄─ too slow ──┤         └─ reorg ─┤
-///      └─ anew ◄──────────────────────────────── Dead ◄───┘                   ▼
+///      └─ start over ◄────────────────────────── Dead ◄───┘                   ▼
+/// ```
+///
+/// # Examples
+/// List the anchors that cover an epoch, and verify that each is on the chain:
+///
+/// ```no_run
+/// use ganglion_chain::{Anchor, AnchorError};
+/// use ganglion_types::{Epoch, SubnetId};
+///
+/// async fn list(chain: &dyn Anchor, subnet: SubnetId, epoch: Epoch) -> Result<(), AnchorError> {
+///     for found in chain.find(subnet, epoch..=epoch).await? {
+///         let verified = chain.verify(&found.payload, &found.point).await?;
+///         println!("block {}: anchored by {}", found.point.height, verified.publisher);
+///     }
+///     Ok(())
+/// }
 /// ```
 pub trait Anchor: fmt::Debug + Send + Sync {
-    /// Which chain this is.
+    /// Returns the chain's name.
     fn chain(&self) -> &ChainName;
 
-    /// Who anchors here; `None` where the settings hold no key and the chain is only read.
+    /// Returns the account that publishes anchors, or `None` for a read-only backend without a key.
     fn publisher(&self) -> Option<&Publisher>;
 
-    /// Makes and signs a transaction. Tells nobody.
+    /// Builds and signs a transaction without submitting it.
     ///
-    /// `replaces` are the transactions made before for this payload, oldest first. If there are any, the new one must
-    /// exclude them: at most one of all may ever be included. Without any it takes the account's next place, above
-    /// `used` if there is one: the highest place of what is under way for other payloads. It may have left the chain in a
-    /// reorganisation a moment ago, and goes back there.
+    /// `replaces` lists the earlier transactions for this payload, oldest first. The new
+    /// transaction must conflict with them, so that at most one is ever included.
+    ///
+    /// If `replaces` is empty, the transaction takes the account's next nonce above `used`, the
+    /// highest nonce in flight for other payloads. The chain may show that nonce as free after a
+    /// reorganisation, but its transaction will be resubmitted.
     ///
     /// # Errors
-    /// [`AnchorError::Funds`] and [`AnchorError::FeeCap`] before anything is signed; [`AnchorError::Refused`] without a key.
+    /// [`AnchorError::Funds`] or [`AnchorError::FeeCap`] if the fee cannot be paid, and
+    /// [`AnchorError::Refused`] if there is no key.
     fn prepare<'a>(
         &'a self,
         payload: &'a AnchorPayload,
@@ -47,88 +66,95 @@ pub trait Anchor: fmt::Debug + Send + Sync {
         used: Option<u64>,
     ) -> Answer<'a, Prepared>;
 
-    /// Gives a transaction to the chain's node. Giving the same bytes again does nothing more, and is no error.
+    /// Sends a transaction to the chain's node. Resubmitting the same bytes is harmless.
     ///
     /// # Errors
-    /// [`AnchorError::Stale`] if it can not be included any more: [`Anchor::status`] says why. A lost connection says nothing
-    /// about whether it arrived.
+    /// [`AnchorError::Stale`] if the transaction can no longer be included; [`Anchor::status`]
+    /// gives the reason. After a connection error, the transaction may still have arrived.
     fn submit<'a>(&'a self, prepared: &'a Prepared) -> Answer<'a, ()>;
 
-    /// Where `payload` stands, as put there by this publisher; `attempts` are all transactions made for it.
+    /// Returns the status of this publisher's anchor of `payload`. `attempts` lists all
+    /// transactions prepared for it.
     ///
     /// # Errors
-    /// [`AnchorError::Conflict`] if this publisher anchored other cut ids for the payload's last epoch.
+    /// [`AnchorError::Conflict`] if this publisher anchored other cut ids for the payload's last
+    /// epoch.
     fn status<'a>(
         &'a self,
         payload: &'a AnchorPayload,
         attempts: &'a [Prepared],
     ) -> Answer<'a, Status>;
 
-    /// Anchors of any publisher that speak about one of `epochs`, newest first, at most [`limits::FOUND`].
+    /// Returns up to [`limits::FOUND`] anchors of any publisher that cover one of `epochs`, newest
+    /// first.
     ///
-    /// Anybody may write to a public chain, so what is found is a claim: compare its cut ids.
+    /// Anyone can write to a public chain, so compare the cut ids with certified ones before
+    /// trusting an anchor.
     ///
     /// # Errors
-    /// What the chain's node says.
+    /// Fails if an RPC request fails.
     fn find(&self, subnet: SubnetId, epochs: RangeInclusive<Epoch>) -> Answer<'_, Vec<Found>>;
 
-    /// Like [`Anchor::find`], but reads only as much of the chain as `effort` allows, newest blocks first. The next search
-    /// continues where this one ended.
+    /// Like [`Anchor::find`], but reads only as much of the chain as `effort` allows, newest blocks
+    /// first. The next search continues where this one ended.
     ///
     /// # Errors
-    /// The errors of the chain's node.
+    /// Fails if an RPC request fails.
     fn search(
         &self,
         subnet: SubnetId,
         epochs: RangeInclusive<Epoch>,
         effort: Effort,
     ) -> Answer<'_, Searched> {
-        // For chains that can always be read completely.
+        // The default suits backends that can always read their whole chain.
         let _ = effort;
         let found = self.find(subnet, epochs);
         Box::pin(async { Ok(Searched { found: found.await?, complete: true }) })
     }
 
-    /// Whether requests are being spaced because the endpoint has reported a rate limit.
+    /// Returns whether requests are being throttled because the endpoint has reported a rate limit.
     fn is_rate_limited(&self) -> bool {
         false
     }
 
-    /// Checks that `payload` stands at `point` of the canonical chain, without a key and without trusting [`Anchor::find`].
+    /// Verifies that `payload` is at `point` in the canonical chain. This needs no key and does not
+    /// rely on [`Anchor::find`].
     ///
     /// # Errors
-    /// [`AnchorError::Mismatch`] says what does not hold.
+    /// [`AnchorError::Mismatch`] names the check that failed.
     fn verify<'a>(
         &'a self,
         payload: &'a AnchorPayload,
         point: &'a ChainPoint,
     ) -> Answer<'a, Verified>;
 
-    /// What transactions of this publisher have cost, in the chain's smallest unit; those that are in no block cost nothing.
-    /// Asked once what became of them is final.
+    /// Returns the total fees of this publisher's `transactions`, in the chain's smallest unit.
+    /// Transactions that were not included count as 0. Call this once their outcome is final.
     ///
     /// # Errors
-    /// What the chain's node says.
+    /// Fails if an RPC request fails.
     fn cost<'a>(&'a self, transactions: &'a [[u8; 32]]) -> Answer<'a, u128> {
-        // For chains that cost nothing.
+        // The default suits backends without fees.
         let _ = transactions;
         Box::pin(async { Ok(0) })
     }
 
-    /// How far the chain is, and what the publisher's account holds.
+    /// Returns the block heights, the publisher's balance and the current price of an anchor.
     ///
     /// # Errors
-    /// What the chain's node says.
+    /// Fails if an RPC request fails.
     fn survey(&self) -> Answer<'_, Survey>;
 }
 
-/// A chain and the place on it where anchors stand, such as `evm:31337:0x5fbd…`. Stable: it is kept with what was signed, and
-/// nothing that was signed for one name is given to another.
+/// Identifies a chain and the location of anchors on it, such as `evm:31337:0x5fbd…`.
+///
+/// The name must be stable, because it is stored with signed transactions to keep them from being
+/// sent to another chain.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ChainName(String);
 
 impl ChainName {
-    /// A name of printable ASCII without spaces, at most [`limits::REASON_BYTES`].
+    /// Validates a name: 1 to [`limits::REASON_BYTES`] bytes of printable ASCII without spaces.
     #[must_use]
     pub fn new(name: &str) -> Option<Self> {
         let plain = !name.is_empty()
@@ -137,7 +163,7 @@ impl ChainName {
         plain.then(|| Self(name.to_owned()))
     }
 
-    /// The name.
+    /// Returns the name as a string.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
@@ -150,19 +176,19 @@ impl fmt::Display for ChainName {
     }
 }
 
-/// The account that put an anchor on a chain, as that chain knows it.
+/// The on-chain address of the account that published an anchor.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Publisher(Vec<u8>);
 
 impl Publisher {
-    /// At most [`limits::PUBLISHER_BYTES`] bytes and at least one.
+    /// Wraps an address. Returns `None` unless it has 1 to [`limits::PUBLISHER_BYTES`] bytes.
     #[must_use]
     pub fn new(bytes: &[u8]) -> Option<Self> {
         let fits = (1..=limits::PUBLISHER_BYTES).contains(&bytes.len());
         fits.then(|| Self(bytes.to_vec()))
     }
 
-    /// The bytes.
+    /// Returns the address bytes.
     #[must_use]
     pub fn as_bytes(&self) -> &[u8] {
         &self.0
@@ -181,69 +207,70 @@ impl fmt::Debug for Publisher {
     }
 }
 
-/// A signed transaction. All of it is kept on the disk before it is submitted.
+/// A signed transaction, which must be synced to disk before it is submitted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Prepared {
-    /// What the chain will call it: its hash.
+    /// The transaction hash.
     pub id: [u8; 32],
-    /// Its place among the transactions of the account; of two with one place at most one is included.
+    /// The account nonce. At most one transaction per nonce is included.
     pub nonce: u64,
-    /// Height after which it can not be included; `None` where a transaction stays valid for ever.
+    /// The last height at which the transaction can be included, or `None` if it never expires.
     pub expires: Option<u64>,
-    /// Most that it may cost, in the chain's smallest unit.
+    /// The maximum fee, in the chain's smallest unit.
     pub fee_max: u128,
-    /// What is submitted, at most [`limits::TRANSACTION_BYTES`].
+    /// The encoded transaction, at most [`limits::TRANSACTION_BYTES`].
     pub bytes: Vec<u8>,
 }
 
-/// A place in a chain.
+/// The location of a transaction in a chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ChainPoint {
     /// Number of the block.
     pub height: u64,
     /// Hash of the block.
     pub block: [u8; 32],
-    /// Place of the transaction in the block.
+    /// Index of the transaction in the block.
     pub index: u32,
     /// Hash of the transaction.
     pub transaction: [u8; 32],
 }
 
-/// Where an anchor stands, by the chain's word.
+/// The status of an anchor, as the chain reports it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Status {
-    /// Not on the chain and not with its node, and a transaction given may still be included: submit it again. Without
-    /// transactions: prepare one.
+    /// The anchor is neither in a block nor in the transaction pool. Resubmit its transaction, or
+    /// prepare one if there is none.
     Absent,
-    /// The chain's node holds a transaction of it.
+    /// A transaction for the anchor is in the pool.
     Pending,
-    /// None of the transactions can ever be included, and the anchor is not there: prepare another one.
+    /// The anchor is not on the chain and none of its transactions can ever be included. Prepare a
+    /// new one.
     Dead,
-    /// In a block that may yet be undone.
+    /// The anchor is in a block that is not final yet.
     Included(ChainPoint),
-    /// In a block that the chain does not undo.
+    /// The anchor is in a final block.
     Final(ChainPoint),
 }
 
-/// How firmly a block stands.
+/// How safe a block is from reorganisation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Finality {
-    /// So many blocks on top of its own, its own included.
+    /// The block is not final and has this many confirmations, counting itself.
     Confirmations(u64),
-    /// Final by the chain's own rule.
+    /// The block is final under the chain's finality rule.
     Final,
 }
 
-/// An anchor that somebody put on a chain.
+/// An anchor found on a chain, from any publisher.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Found {
-    /// What it says.
+    /// The anchored data.
     pub payload: AnchorPayload,
-    /// Who put it there.
+    /// The account that published the anchor.
     pub publisher: Publisher,
-    /// Where.
+    /// The location of the anchor's transaction.
     pub point: ChainPoint,
-    /// How firmly.
+    /// The finality of the anchor's block.
     pub finality: Finality,
 }
 
@@ -251,9 +278,9 @@ pub struct Found {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Effort {
-    /// A few requests, because an anchor is waiting.
+    /// A few requests, for when this node is about to publish an anchor.
     Quick,
-    /// Up to 40 s, because another publisher has probably anchored the epochs.
+    /// Up to 40 s, for when another publisher has probably anchored the epochs.
     Thorough,
     /// A few seconds, for a user who wants the anchors of all publishers.
     Lookup,
@@ -264,39 +291,42 @@ pub enum Effort {
 pub struct Searched {
     /// The anchors found, newest first.
     pub found: Vec<Found>,
-    /// Whether all blocks since the anchors of earlier epochs have been read.
+    /// Whether the search has read all blocks that can contain the wanted epochs.
     pub complete: bool,
 }
 
-/// What [`Anchor::verify`] looked at.
+/// The report of a successful [`Anchor::verify`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verified {
-    /// Who put it there.
+    /// The account that published the anchor.
     pub publisher: Publisher,
-    /// How firmly the block stands.
+    /// The finality of the anchor's block.
     pub finality: Finality,
-    /// Time of the block by the chain's clock, Unix seconds, if it has one.
+    /// The block's timestamp in Unix seconds, if it has one.
     pub time: Option<u64>,
-    /// What was compared and held, one sentence each.
+    /// The checks that passed, one sentence each.
     pub checked: Vec<&'static str>,
-    /// What this backend takes on the word of the chain's node, one sentence each.
+    /// The facts taken on trust from the chain's node, one sentence each.
     pub not_checked: Vec<&'static str>,
 }
 
-/// How far a chain is, and what an account on it holds.
+/// The current state of a chain and of the publisher's account.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Survey {
     /// Height of the newest block.
     pub height: u64,
     /// Height of the newest final block.
     pub finalized: u64,
-    /// What the publisher's account holds, in the chain's smallest unit; `None` where nothing is paid or there is no key.
+    /// The publisher's balance in the chain's smallest unit, or `None` if there are no fees or no
+    /// key.
     pub balance: Option<u128>,
-    /// What one more anchor may cost at most now, in the same unit; 0 where nothing is paid.
+    /// The current maximum fee for one anchor in the chain's smallest unit, or 0 if there are no
+    /// fees.
     pub price: u128,
-    /// Name and decimals of the unit that people see, such as `("TAO", 9)`; the name is `units` if it is not known.
+    /// The currency's symbol and decimals, such as `("TAO", 9)`. An unknown symbol is given as
+    /// `units`.
     pub unit: (&'static str, u8),
-    /// What the operator should know, if anything.
+    /// A problem to report to the operator.
     pub warning: Option<Reason>,
 }
 
@@ -304,7 +334,7 @@ pub struct Survey {
 mod tests {
     use super::*;
 
-    /// Backends are chosen by a setting, so the node holds them behind one pointer.
+    /// The backend is chosen at run time, so the node uses it as a trait object.
     #[test]
     fn the_trait_serves_as_an_object() {
         fn held(_: Option<Box<dyn Anchor>>) {}

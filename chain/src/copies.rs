@@ -2,10 +2,10 @@
 //! node that kept the original.
 //!
 //! ```text
-//! answer to "from your last on" ─► take ─┬─► added
-//!                                        ├─► another entry at a known position ─► compare, page by page back ─┬─► Rewrite
-//!                                        │                                                                └─► another log: start over
-//!                                        └─► odd: of another witness, a gap, not chained
+//! entries from the last stored one on ─► take ─┬─► Added
+//!                                              ├─► Odd: another witness, a gap or a broken hash chain
+//!                                              └─► Differs ─► compare earlier pages ─┬─► Rewritten
+//!                                                                                    └─► a new log: restart
 //! ```
 
 use std::io;
@@ -15,43 +15,43 @@ use ganglion_types::{Epoch, Hotkey, SubnetId};
 use crate::embedded::{ENTRY_BYTES, Entry, Rewrite};
 use crate::{Medium, limits};
 
-/// The newest entries of one witness's log, without a gap.
+/// A local copy of the newest consecutive entries of one witness's log.
 #[derive(Debug)]
 pub struct Copy<M> {
     witness: Hotkey,
     subnet: SubnetId,
     medium: M,
-    /// First and last entry that are kept.
+    /// The oldest and newest stored entries.
     ends: Option<(Entry, Entry)>,
 }
 
-/// What became of an answer.
+/// The result of [`Copy::take`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Taken {
-    /// So many entries are new.
+    /// This many new entries were stored.
     Added(usize),
-    /// The log has another entry where one is kept, or has become shorter: compare earlier ones.
+    /// The witness's log differs from the copy or has become shorter. Compare earlier entries next.
     Differs,
-    /// Not entries of this witness that follow each other.
+    /// The entries are not a consecutive part of this witness's log.
     Odd,
 }
 
-/// What a page of a log that differs from its copy shows.
+/// The result of [`Copy::compare`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Compared {
-    /// The log was written anew: proof.
+    /// The witness has rewritten its log, and this is the proof.
     Rewritten(Box<Rewrite>),
-    /// Some entries are those that are kept: it is the same log, as far as this page goes.
+    /// Some entries match the copy, so this page belongs to the same log.
     Shared,
-    /// No entry is one that is kept.
+    /// No entry matches the copy.
     Strange,
 }
 
 impl<M: Medium> Copy<M> {
-    /// Opens a copy. An end that was not written whole, and whatever does not follow what is before it, is cut off.
+    /// Opens a copy, truncating it at the first incomplete entry or break in the hash chain.
     ///
     /// # Errors
-    /// What the medium says.
+    /// An IO error from the medium.
     pub fn open(mut medium: M, witness: Hotkey, subnet: SubnetId) -> io::Result<Self> {
         let size = medium.size()?;
         let most = limits::COPY_ENTRIES.saturating_mul(2).saturating_mul(ENTRY_BYTES);
@@ -76,36 +76,38 @@ impl<M: Medium> Copy<M> {
         Ok(Self { witness, subnet, medium, ends })
     }
 
-    /// Whose log it is.
+    /// Returns the hotkey of the log's witness.
     #[must_use]
     pub const fn witness(&self) -> Hotkey {
         self.witness
     }
 
-    /// The newest entry that is kept.
+    /// Returns the newest stored entry.
     #[must_use]
     pub fn last(&self) -> Option<&Entry> {
         self.ends.as_ref().map(|(_, last)| last)
     }
 
-    /// Number of the first entry that is kept.
+    /// Returns the number of the oldest stored entry.
     #[must_use]
     pub fn first(&self) -> Option<u64> {
         self.ends.as_ref().map(|(first, _)| first.number)
     }
 
-    /// Number from which on the witness is asked: that of the last entry, so that a change of it is seen. Of a log of `count`
-    /// entries that is not known yet, as many as a copy keeps.
+    /// Returns the first entry number to request from a witness whose log has `count` entries.
+    ///
+    /// This is the last stored entry, so that a change to it is detected. An empty copy starts
+    /// [`limits::COPY_ENTRIES`] before the end of the log.
     #[must_use]
     pub fn wanted(&self, count: u64) -> u64 {
         let kept = u64::try_from(limits::COPY_ENTRIES).unwrap_or(u64::MAX);
         self.last().map_or(count.saturating_sub(kept), |last| last.number)
     }
 
-    /// Takes an answer to [`Copy::wanted`].
+    /// Appends the entries that the witness returned, which start at [`Copy::wanted`].
     ///
     /// # Errors
-    /// What the medium says; then the copy is to be opened anew.
+    /// An IO error from the medium. The copy must then be reopened.
     pub fn take(&mut self, entries: &[Entry]) -> io::Result<Taken> {
         if !self.is_chain(entries) {
             return Ok(Taken::Odd);
@@ -126,10 +128,11 @@ impl<M: Medium> Copy<M> {
         Ok(Taken::Added(new.len()))
     }
 
-    /// Looks for the place where the log was written anew, in entries that the witness shows now: two entries after the same one.
+    /// Compares a page of the witness's current log with the copy, looking for two different
+    /// entries with the same predecessor.
     ///
     /// # Errors
-    /// What the medium says.
+    /// An IO error from the medium.
     pub fn compare(&self, entries: &[Entry]) -> io::Result<Compared> {
         let mut compared = Compared::Strange;
         for theirs in entries {
@@ -144,10 +147,10 @@ impl<M: Medium> Copy<M> {
         Ok(compared)
     }
 
-    /// The entry that speaks about an epoch, if one does.
+    /// Returns the entry that covers `epoch`, if there is one.
     ///
     /// # Errors
-    /// What the medium says.
+    /// An IO error from the medium.
     pub fn covering(&self, epoch: Epoch) -> io::Result<Option<Entry>> {
         let Some((first, last)) = &self.ends else { return Ok(None) };
         let (mut low, mut high) = (first.number, last.number.saturating_add(1));
@@ -161,10 +164,10 @@ impl<M: Medium> Copy<M> {
         Ok(self.entry(low)?.filter(|entry| entry.payload.covers(epoch)))
     }
 
-    /// Forgets all entries: the witness shows another log, which proves nothing against it.
+    /// Discards all entries, for when the witness has started a new log. That is not misbehaviour.
     ///
     /// # Errors
-    /// What the medium says.
+    /// An IO error from the medium.
     pub fn restart(&mut self) -> io::Result<()> {
         self.medium.truncate(0)?;
         self.ends = None;
@@ -177,10 +180,11 @@ impl<M: Medium> Copy<M> {
         self.restart()
     }
 
-    /// At most `max` entries from number `from` on, in order, at most [`limits::ENTRIES`].
+    /// Returns up to `max` consecutive entries starting at number `from`, but no more than
+    /// [`limits::ENTRIES`].
     ///
     /// # Errors
-    /// What the medium says.
+    /// An IO error from the medium.
     pub fn entries(&self, from: u64, max: usize) -> io::Result<Vec<Entry>> {
         let mut entries = Vec::new();
         let mut number = self.first().map_or(from, |first| first.max(from));
@@ -210,7 +214,7 @@ impl<M: Medium> Copy<M> {
             && entries.windows(2).all(follows)
     }
 
-    /// Keeps the newer half of a copy that has grown to twice what is kept.
+    /// Drops the older half once the copy exceeds twice [`limits::COPY_ENTRIES`].
     fn shorten(&mut self) -> io::Result<()> {
         let Some((first, last)) = &self.ends else { return Ok(()) };
         let kept = u64::try_from(limits::COPY_ENTRIES).unwrap_or(u64::MAX);

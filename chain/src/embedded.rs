@@ -35,24 +35,24 @@ use crate::{
     PAYLOAD_BYTES, Prepared, Publisher, Reason, Status, Survey, Verified, limits,
 };
 
-/// Bytes of every entry.
+/// Size of an encoded entry.
 pub const ENTRY_BYTES: usize = SIGNED_BYTES + 64;
 const SIGNED_BYTES: usize = 8 + 8 + 32 + 32 + PAYLOAD_BYTES;
 
-/// One line of a witness's log.
+/// A signed entry of a witness log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// Place in the log, from 0.
+    /// Position in the log, starting at 0.
     pub number: u64,
-    /// The witness's clock when it was written, Unix milliseconds. Its word alone.
+    /// The time of writing in Unix milliseconds, as claimed by the witness.
     pub time: u64,
-    /// Id of the entry before; random bytes in the first.
+    /// The id of the previous entry, or random bytes in the first entry.
     pub prev: Digest,
-    /// The witness.
+    /// The witness's hotkey.
     pub hotkey: Hotkey,
-    /// What it saw certified.
+    /// The certified epochs that the witness attests to.
     pub payload: AnchorPayload,
-    /// Over [`Entry::id`].
+    /// The witness's signature over [`Entry::id`].
     pub signature: Signature,
 }
 
@@ -67,13 +67,13 @@ impl Entry {
         bytes
     }
 
-    /// What the signature covers and the next entry names.
+    /// Returns the entry's hash, which is signed and becomes the next entry's `prev`.
     #[must_use]
     pub fn id(&self) -> Digest {
         sign::tagged_hash("ganglion/anchor-entry", &[&self.signed_bytes()])
     }
 
-    /// The bytes in the log.
+    /// Encodes the entry as it is stored in the log.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = self.signed_bytes();
@@ -108,7 +108,8 @@ impl Entry {
         })
     }
 
-    /// The entry as an anchor that was found: final, as nothing follows another one in its place unseen.
+    /// Converts the entry to a search result. It counts as final, because replacing it would be
+    /// detectable.
     #[must_use]
     pub fn found(&self) -> Option<Found> {
         Some(Found {
@@ -119,7 +120,7 @@ impl Entry {
         })
     }
 
-    /// Whether this entry may stand right after `before` in one log.
+    /// Returns whether this entry is a valid successor of `before`.
     #[must_use]
     pub fn follows(&self, before: &Self) -> bool {
         self.number == before.number.saturating_add(1)
@@ -129,17 +130,19 @@ impl Entry {
     }
 }
 
-/// Two entries after the same one in one witness's log: it was written anew. Who has both can show it to anybody.
+/// Proof that a witness rewrote its log: two different signed entries with the same predecessor.
+/// Anyone can verify it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rewrite {
-    /// One of them.
+    /// The first of the conflicting entries.
     pub one: Entry,
-    /// The other.
+    /// The second of the conflicting entries.
     pub other: Entry,
 }
 
 impl Rewrite {
-    /// Both, if they prove that a log was written anew. Entries have sound signatures by construction.
+    /// Returns a proof if the two entries conflict. Their signatures must already be verified, as
+    /// [`Entry::from_bytes`] does.
     #[must_use]
     pub fn of(one: &Entry, other: &Entry) -> Option<Self> {
         let proves = one.hotkey == other.hotkey
@@ -150,7 +153,7 @@ impl Rewrite {
     }
 }
 
-/// Where the log is kept, and who signs it.
+/// The backend that anchors in this node's own witness log.
 pub struct Embedded<M> {
     name: ChainName,
     publisher: Publisher,
@@ -158,7 +161,7 @@ pub struct Embedded<M> {
     subnet: SubnetId,
     key: SigningKey,
     salt: Digest,
-    /// Unix milliseconds, for the time of entries.
+    /// Supplies entry timestamps in Unix milliseconds.
     clock: Box<dyn Fn() -> u64 + Send + Sync>,
     log: Arc<Mutex<Log<M>>>,
 }
@@ -177,7 +180,7 @@ struct Log<M> {
     /// Number of the next entry.
     entries: u64,
     last: Option<Entry>,
-    /// Entries to keep at least; `None` for all.
+    /// Minimum number of entries to retain, or `None` to retain all.
     kept: Option<u64>,
 }
 
@@ -189,7 +192,7 @@ impl<M: Medium> Log<M> {
         Ok(Entry::from_bytes(&bytes))
     }
 
-    /// Drops the oldest entries once there are a quarter more than are kept.
+    /// Drops the oldest entries once the log exceeds its retention limit by a quarter.
     fn prune(&mut self) -> io::Result<()> {
         let stored = self.entries.saturating_sub(self.first);
         let Some(kept) = self.kept.filter(|kept| stored > kept.saturating_add(kept / 4)) else {
@@ -200,12 +203,12 @@ impl<M: Medium> Log<M> {
         let size = usize::try_from(kept.saturating_mul(length)).map_err(io::Error::other)?;
         let bytes = self.medium.read(dropped.saturating_mul(length), size)?;
         let replaced = self.medium.replace(&bytes);
-        // After a failure the file has either content.
+        // After a failure the file has the old or the new content, so derive `first` from its size.
         self.first = self.entries.saturating_sub(self.medium.size()? / length);
         replaced
     }
 
-    /// The first entry whose payload ends at `epoch` or later: entries rise.
+    /// Finds the first entry whose payload ends at or after `epoch`, by binary search.
     fn lower_bound(&self, epoch: Epoch) -> io::Result<u64> {
         let (mut low, mut high) = (self.first, self.entries);
         while low < high {
@@ -220,11 +223,14 @@ impl<M: Medium> Log<M> {
 }
 
 impl<M: Medium> Embedded<M> {
-    /// Opens a log, or begins one that `salt` tells from all others: fresh random bytes each time. An end that was not written
-    /// whole is cut off; damage before it is told, and for an operator to mend: a log that goes on from an older entry is a [`Rewrite`].
+    /// Opens a log or creates one. `salt` identifies a new log and must be fresh random bytes.
+    ///
+    /// An incomplete last entry is truncated. Other damage is an error for the operator to resolve,
+    /// because continuing from an older entry would be a [`Rewrite`].
     ///
     /// # Errors
-    /// What the medium says; [`io::ErrorKind::InvalidData`] if the log's last whole entry is not of this node and subnet.
+    /// An IO error from the medium, or [`io::ErrorKind::InvalidData`] if the last complete entry is
+    /// damaged or belongs to another hotkey or subnet.
     pub fn open(
         mut medium: M,
         subnet: SubnetId,
@@ -242,8 +248,8 @@ impl<M: Medium> Embedded<M> {
             medium.truncate(whole)?;
         }
         let mut log = Log { medium, first: 0, entries, last: None, kept: None };
-        // A pruned log begins with a later number. If its first entry is damaged, the last must show
-        // that nothing was pruned.
+        // A pruned log starts at a number above 0. If the first entry is damaged, assume 0; the
+        // check of the last entry's number below catches a wrong guess.
         log.first = log.read(0)?.map_or(0, |first| first.number);
         log.entries = log.first.saturating_add(entries);
         if let Some(number) = log.entries.checked_sub(1) {
@@ -263,14 +269,14 @@ impl<M: Medium> Embedded<M> {
         Ok(Self { name, publisher, hotkey, subnet, key, salt, clock, log })
     }
 
-    /// A view of the log for others to read, that outlives the backend.
+    /// Returns a shared read handle, which may outlive the backend.
     #[must_use]
     pub fn reader(&self) -> Reader<M> {
         Reader(self.log.clone())
     }
 
     fn log(&self) -> MutexGuard<'_, Log<M>> {
-        // A thread that panicked while it held the log changed nothing half: appends are whole or cut off.
+        // Poisoning can be ignored, because an append either completes or is truncated.
         self.log.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
     }
 
@@ -310,7 +316,7 @@ impl<M: Medium> Embedded<M> {
         log.prune().map_err(lost)?;
         let end = log.medium.size().map_err(lost)?;
         if let Err(error) = log.medium.append(&prepared.bytes) {
-            // What is there of it must not stand before the next one.
+            // Remove the partial write, so that the next entry is aligned.
             log.medium.truncate(end).map_err(lost)?;
             return Err(lost(error));
         }
@@ -354,10 +360,11 @@ impl<M: Medium> Reader<M> {
             entries.map(|entries| entries.max(1));
     }
 
-    /// At most `max` entries from number `from` on, or from the oldest one kept, in order, at most [`limits::ENTRIES`].
+    /// Returns up to `max` consecutive entries, but no more than [`limits::ENTRIES`]. They start at
+    /// number `from`, or at the oldest entry if that one was pruned.
     ///
     /// # Errors
-    /// What the medium says; [`io::ErrorKind::InvalidData`] at a damaged entry.
+    /// An IO error from the medium, or [`io::ErrorKind::InvalidData`] for a damaged entry.
     pub fn entries(&self, from: u64, max: usize) -> io::Result<Vec<Entry>> {
         let log = self.0.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
         let mut entries = Vec::new();
@@ -370,7 +377,7 @@ impl<M: Medium> Reader<M> {
         Ok(entries)
     }
 
-    /// How many entries were written, pruned ones included.
+    /// Returns the number of entries ever written, including pruned ones.
     #[must_use]
     pub fn count(&self) -> u64 {
         self.0.lock().unwrap_or_else(std::sync::PoisonError::into_inner).entries
@@ -401,7 +408,7 @@ impl<M: Medium> Anchor for Embedded<M> {
         _: &'a [Prepared],
         _: Option<u64>,
     ) -> Answer<'a, Prepared> {
-        // An entry is appended in the moment it is submitted, so there is never another one under way.
+        // `submit` appends at once, so no other entry is ever in flight.
         Box::pin(std::future::ready(self.make(payload)))
     }
 

@@ -6,73 +6,73 @@ use ganglion_types::Epoch;
 
 use crate::{AnchorPayload, limits};
 
-/// Why a chain did not do what it was asked.
+/// An error from a chain backend. Its class decides how the outbox handles it.
 ///
-/// ```text
-/// transient   time mends it                 retried with back-off, without end
-/// held        the operator's money mends it tried again slowly, warned about
-/// permanent   only the operator's hand      parked until `ganglion anchor retry`
-/// ```
+/// | class | resolved by | handling |
+/// |---|---|---|
+/// | transient | waiting | retried indefinitely with backoff |
+/// | held | more funds or lower fees | retried slowly, with a warning |
+/// | permanent | the operator | parked until `ganglion anchor retry` |
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AnchorError {
-    /// No connection, a time limit, an answer that is none.
+    /// The connection failed, the request timed out, or the response was invalid.
     #[error("the chain's node does not answer: {0}")]
     Unreachable(Reason),
-    /// The chain or its node takes no more from us for now.
+    /// The chain or its node has imposed a rate limit.
     #[error("the chain or its node is rate-limiting requests: {reason}")]
     RateLimited {
-        /// How long it asked to wait.
+        /// The requested delay before a retry, if known.
         wait: Option<Duration>,
-        /// In its words.
+        /// The explanation of the limit.
         reason: Reason,
     },
-    /// The transaction can not be included as things stand on the chain: its nonce is used, its era is over, or another one
-    /// stands in its place. Ask for the status.
+    /// The transaction cannot be included, because its nonce is used, it has expired or it was
+    /// replaced. Query the anchor's status next.
     #[error("the transaction is no longer valid in the chain's state: {0}")]
     Stale(Reason),
-    /// A replacement that offers too little more than what it replaces.
+    /// The transaction's fee is too low, usually to replace a pending one.
     #[error("the chain's node requires a higher fee to replace a transaction: {0}")]
     Underpriced(Reason),
-    /// Nothing is wrong with the chain: the store of this node is being opened again.
+    /// A cut is temporarily unavailable, as while this node's store is being reopened.
     #[error("this node does not have the cut of epoch {0}")]
     Missing(Epoch),
-    /// The account can not pay.
+    /// The account cannot pay the fee.
     #[error("insufficient funds: the account has {have}, and a transaction may cost {need}")]
     Funds {
         /// Balance, in the chain's smallest unit.
         have: u128,
-        /// Most that the transaction may cost, in the same unit.
+        /// The transaction's maximum fee, in the chain's smallest unit.
         need: u128,
     },
-    /// Fees are above what the operator allows.
+    /// The gas price exceeds the configured cap.
     #[error("a transaction costs {need} per unit of gas now, above the limit of {cap}")]
     FeeCap {
-        /// Price now, in the chain's smallest unit.
+        /// The current price, in the chain's smallest unit.
         need: u128,
-        /// Limit of the settings, in the same unit.
+        /// The configured cap, in the chain's smallest unit.
         cap: u128,
     },
     /// This publisher anchored other cut ids for these epochs.
     #[error("this account anchored a different cut for epoch {}", .0.last())]
     Conflict(Box<AnchorPayload>),
-    /// The chain refuses for good: not registered there, a call it does not know, a contract that is none.
+    /// A permanent refusal, such as an unregistered hotkey, an unknown call or a missing contract.
     #[error("the chain request was refused: {0}")]
     Refused(Reason),
-    /// The node speaks for another chain than the settings name.
+    /// The endpoint serves a different chain from the configured one.
     #[error("the chain's node is on {found}, but the settings specify {expected}")]
     WrongChain {
-        /// As configured.
+        /// The configured chain id or genesis hash.
         expected: String,
-        /// As answered.
+        /// The value that the endpoint reported.
         found: String,
     },
-    /// What the chain holds is not what it was said to hold.
+    /// The data on the chain does not match the claim being checked.
     #[error("{0}")]
     Mismatch(Reason),
 }
 
 impl AnchorError {
-    /// Whether trying again later, with nothing else changed, may succeed.
+    /// Returns whether a later retry may succeed without intervention.
     #[must_use]
     pub const fn is_transient(&self) -> bool {
         matches!(
@@ -85,7 +85,8 @@ impl AnchorError {
         )
     }
 
-    /// Whether only an operator's hand helps. What is neither this nor transient is held: money helps.
+    /// Returns whether the operator must intervene. An error that is neither permanent nor
+    /// transient needs more funds or lower fees.
     #[must_use]
     pub const fn is_permanent(&self) -> bool {
         matches!(
@@ -94,7 +95,7 @@ impl AnchorError {
         )
     }
 
-    /// A word for metrics; one per kind.
+    /// Returns the variant's name as a metric label.
     #[must_use]
     pub const fn kind(&self) -> &'static str {
         match self {
@@ -113,12 +114,13 @@ impl AnchorError {
     }
 }
 
-/// What somebody else said, cut to [`limits::REASON_BYTES`] and without control characters: it goes to logs and terminals.
+/// Untrusted text that is safe for logs and terminals: at most [`limits::REASON_BYTES`] long and
+/// free of control characters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reason(String);
 
 impl Reason {
-    /// Keeps what is printable of `text`.
+    /// Truncates `text`, and replaces control and bidirectional formatting characters with spaces.
     #[must_use]
     pub fn new(text: impl AsRef<str>) -> Self {
         let mut kept = String::new();
@@ -132,7 +134,7 @@ impl Reason {
         Self(kept)
     }
 
-    /// The text.
+    /// Returns the sanitized text.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0

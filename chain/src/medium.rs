@@ -3,25 +3,26 @@
 use std::fmt;
 use std::io;
 
-/// One file that is appended to, owned by one writer.
+/// A durable append-oriented file with a single writer.
 ///
-/// A node gives a real file, the tests one that loses power between any two operations.
+/// The node implements it with a real file. Tests use one that simulates power loss.
 pub trait Medium: fmt::Debug + Send {
-    /// Bytes in the file.
+    /// Returns the file's size in bytes.
     ///
     /// # Errors
-    /// What the medium says; the same below.
+    /// Like all methods of this trait, returns the underlying IO error.
     fn size(&self) -> io::Result<u64>;
 
-    /// Reads `length` bytes from `offset` on, fewer at the end of the file.
+    /// Reads `length` bytes at `offset`, or fewer at the end of the file.
     fn read(&self, offset: u64, length: usize) -> io::Result<Vec<u8>>;
 
-    /// Adds `bytes` at the end, and returns once they are on the medium. After an error any part of them may be there.
+    /// Appends `bytes` and syncs them. After an error, they may have been written in part.
     fn append(&mut self, bytes: &[u8]) -> io::Result<()>;
 
-    /// Cuts the file to `size` bytes, durably.
+    /// Truncates the file to `size` bytes and syncs it.
     fn truncate(&mut self, size: u64) -> io::Result<()>;
 
-    /// Puts `content` in place of all there is: after a crash either the old or the new content is there, whole.
+    /// Replaces the content atomically: after a crash the file has either the old or the new
+    /// content.
     fn replace(&mut self, content: &[u8]) -> io::Result<()>;
 }

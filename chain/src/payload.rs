@@ -12,50 +12,72 @@ use ganglion_types::{Cut, CutId, Digest, Epoch, MerkleProof, SubnetId, merkle};
 
 use crate::limits;
 
-/// Begins every payload, so that it is known among other bytes of a chain.
+/// The prefix that identifies a payload among other data on a chain.
 pub const MAGIC: [u8; 4] = *b"GANC";
 
-/// Layout of the bytes.
+/// Version of the payload encoding.
 pub const VERSION: u8 = 1;
 
-/// Length of every payload.
+/// Size of an encoded payload.
 pub const PAYLOAD_BYTES: usize = 184;
 
-/// Why bytes or cuts are no payload.
+/// Why a payload could not be decoded or built.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PayloadError {
-    /// Of another length.
+    /// The input has the wrong length.
     #[error("invalid anchor length: {0} bytes, expected {PAYLOAD_BYTES}")]
     Length(usize),
-    /// Not begun by the magic.
+    /// The input does not start with [`MAGIC`].
     #[error("the bytes are not an anchor")]
     Magic,
-    /// A version this code does not know, or reserved bytes that are not zero.
+    /// The version is unknown, or the reserved bytes are not zero.
     #[error("unsupported anchor version: expected {VERSION}")]
     Version,
-    /// No epochs, epochs of genesis, or more than [`limits::RANGE_EPOCHS`].
+    /// The range is empty, includes genesis, or exceeds [`limits::RANGE_EPOCHS`].
     #[error(
         "epochs {first} to {last} are not a valid range of at most {} epochs",
         limits::RANGE_EPOCHS
     )]
     Range {
-        /// First epoch named.
+        /// The first epoch of the invalid range.
         first: u64,
-        /// Last epoch named.
+        /// The last epoch of the invalid range.
         last: u64,
     },
-    /// One epoch, whose range root is not that of its cut.
+    /// The range root of a single epoch does not match its cut id.
     #[error("the range root of a single epoch does not match its cut")]
     RangeRoot,
-    /// Cuts that do not name each other, or are of several subnets.
+    /// The list of cut ids does not end with the cut of this epoch.
     #[error("the cut of epoch {0} does not follow the previous one")]
     Chain(Epoch),
 }
 
-/// One statement about the epochs `first` to `last` of a subnet.
+/// A commitment to the cuts of the epochs `first` to `last` of a subnet.
 ///
-/// It names cuts and their roots and never a certificate: two honest nodes may hold different
-/// signatures for one decision, and both have to anchor the same bytes.
+/// It contains no certificate, because honest nodes may store different signatures for one decision
+/// and must all anchor the same bytes.
+///
+/// # Examples
+/// Anchor the epochs 8 to 10, and prove the cut of epoch 9:
+///
+/// ```
+/// use ganglion_chain::{AnchorPayload, CutHead, range_path};
+/// use ganglion_types::{CutId, Digest, Epoch, SubnetId};
+///
+/// let cuts = [CutId::new([8; 32]), CutId::new([9; 32]), CutId::new([10; 32])];
+/// let last = CutHead {
+///     subnet: SubnetId::new([1; 32]),
+///     epoch: Epoch::new(10),
+///     cut: cuts[2],
+///     result_root: Digest::new([2; 32]),
+///     next_committee_root: Digest::new([3; 32]),
+/// };
+/// let bytes = AnchorPayload::new(&cuts, &last)?.to_bytes();
+///
+/// let anchor = AnchorPayload::from_bytes(&bytes)?;
+/// assert!(anchor.names(Epoch::new(9), &cuts[1], range_path(&cuts, 1).as_ref()));
+/// # Ok::<(), ganglion_chain::PayloadError>(())
+/// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct AnchorPayload {
     subnet: SubnetId,
@@ -67,14 +89,14 @@ pub struct AnchorPayload {
     range_root: Digest,
 }
 
-/// The part of a cut that an anchor speaks about.
+/// The fields of a cut that go into an anchor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CutHead {
     /// The subnet.
     pub subnet: SubnetId,
-    /// The epoch it closes.
+    /// The epoch that the cut closes.
     pub epoch: Epoch,
-    /// Its id.
+    /// The cut's id.
     pub cut: CutId,
     /// Merkle root of the epoch's result.
     pub result_root: Digest,
@@ -83,7 +105,7 @@ pub struct CutHead {
 }
 
 impl CutHead {
-    /// What an anchor says of `cut`.
+    /// Extracts the anchored fields of `cut`.
     #[must_use]
     pub fn of(cut: &Cut) -> Self {
         Self {
@@ -96,25 +118,25 @@ impl CutHead {
     }
 }
 
-/// Merkle root over the ids of consecutive cuts. The number of leaves is part of it.
+/// Returns the Merkle root over the ids of consecutive cuts. It also commits to their number.
 #[must_use]
 pub fn range_root(cuts: &[CutId]) -> Digest {
     merkle::root(cuts.iter().map(|cut| cut.as_bytes()))
 }
 
-/// The inclusion path of the cut at place `index` of a range; `None` beyond its end.
+/// Returns the Merkle proof for the cut at `index`, or `None` if that is out of range.
 #[must_use]
 pub fn range_path(cuts: &[CutId], index: usize) -> Option<MerkleProof> {
     merkle::prove(cuts.iter().map(|cut| cut.as_bytes()), index)
 }
 
 impl AnchorPayload {
-    /// The anchor of the epochs that end with `last`; `cuts` are the ids of all of them, in order, that of
-    /// `last` included.
+    /// Builds the payload for a range of epochs that ends with `last`. `cuts` lists their cut ids
+    /// in order, including that of `last`.
     ///
     /// # Errors
-    /// [`PayloadError::Range`] for no cuts, too many, or more than there are epochs before; [`PayloadError::Chain`]
-    /// if the last id is not that of `last`.
+    /// [`PayloadError::Range`] if `cuts` is empty, is too long or reaches back to genesis, and
+    /// [`PayloadError::Chain`] if it does not end with the id of `last`.
     pub fn new(cuts: &[CutId], last: &CutHead) -> Result<Self, PayloadError> {
         let count = u64::try_from(cuts.len()).unwrap_or(u64::MAX);
         let before = last.epoch.get().checked_sub(count);
@@ -149,7 +171,7 @@ impl AnchorPayload {
         Ok(self)
     }
 
-    /// The bytes that stand on a chain.
+    /// Encodes the payload as it is published on a chain.
     #[must_use]
     pub fn to_bytes(&self) -> [u8; PAYLOAD_BYTES] {
         let mut bytes = [0; PAYLOAD_BYTES];
@@ -170,11 +192,11 @@ impl AnchorPayload {
         bytes
     }
 
-    /// Reads the bytes of [`AnchorPayload::to_bytes`] and nothing else.
+    /// Decodes a payload, accepting only the encoding of [`AnchorPayload::to_bytes`]. This checks
+    /// its form only: compare the cut ids with certified ones before trusting it.
     ///
     /// # Errors
-    /// Says what the bytes are not. No error means that they are the only bytes of this payload, not that what
-    /// they say is true: compare the cut ids with certified ones.
+    /// Fails if the length, magic, version, epoch range or range root is invalid.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, PayloadError> {
         let bytes: &[u8; PAYLOAD_BYTES] =
             bytes.try_into().map_err(|_| PayloadError::Length(bytes.len()))?;
@@ -199,10 +221,10 @@ impl AnchorPayload {
         .checked()
     }
 
-    /// Builds a payload of fields that a chain keeps apart.
+    /// Builds a payload from separately stored fields, such as those of a contract event.
     ///
     /// # Errors
-    /// As [`AnchorPayload::from_bytes`].
+    /// Fails if the epoch range or range root is invalid.
     pub fn from_fields(
         (first, last): (Epoch, Epoch),
         head: &CutHead,
@@ -220,61 +242,62 @@ impl AnchorPayload {
         .checked()
     }
 
-    /// The subnet.
+    /// Returns the subnet id.
     #[must_use]
     pub const fn subnet(&self) -> SubnetId {
         self.subnet
     }
 
-    /// The first epoch it speaks about.
+    /// Returns the first epoch covered.
     #[must_use]
     pub const fn first(&self) -> Epoch {
         self.first
     }
 
-    /// The last one, whose cut it names in full.
+    /// Returns the last epoch covered.
     #[must_use]
     pub const fn last(&self) -> Epoch {
         self.last
     }
 
-    /// Epochs it speaks about, at least 1.
+    /// Returns the number of epochs covered, at least 1.
     #[must_use]
     pub const fn span(&self) -> u64 {
         self.last.get().saturating_sub(self.first.get()).saturating_add(1)
     }
 
-    /// Id of the cut of the last epoch.
+    /// Returns the cut id of the last epoch.
     #[must_use]
     pub const fn last_cut(&self) -> CutId {
         self.last_cut
     }
 
-    /// Result root of the last epoch.
+    /// Returns the result root of the last epoch.
     #[must_use]
     pub const fn result_root(&self) -> Digest {
         self.result_root
     }
 
-    /// Committee that closes the epoch after the last.
+    /// Returns the digest of the committee that closes the epoch after the last.
     #[must_use]
     pub const fn next_committee_root(&self) -> Digest {
         self.next_committee_root
     }
 
-    /// Root over the ids of all its cuts.
+    /// Returns the Merkle root over the cut ids of all covered epochs.
     #[must_use]
     pub const fn range_root(&self) -> Digest {
         self.range_root
     }
 
-    /// Whether it speaks about `epoch`.
+    /// Returns whether `epoch` is in the anchored range.
     #[must_use]
     pub fn covers(&self, epoch: Epoch) -> bool {
         (self.first..=self.last).contains(&epoch)
     }
 
-    /// Whether `cut` is the one it says closed `epoch`. `path` may be left out for the last epoch, which is named in full.
+    /// Returns whether the payload commits to `cut` for `epoch`. The last epoch needs no `path`,
+    /// because its cut id is stored directly.
     #[must_use]
     pub fn names(&self, epoch: Epoch, cut: &CutId, path: Option<&MerkleProof>) -> bool {
         if epoch == self.last && path.is_none() {
@@ -287,8 +310,9 @@ impl AnchorPayload {
             && merkle::verify_proof(&self.range_root, cut.as_bytes(), path)
     }
 
-    /// Whether the two cannot both be true. Only known cut ids decide: two ranges that overlap without ending in the
-    /// same epoch, or without beginning in the same one, may name the same cuts under different roots.
+    /// Returns whether the two payloads provably conflict: they have different cuts for the same
+    /// last epoch, or different roots for the same range. Other overlaps cannot be compared without
+    /// the cuts.
     #[must_use]
     pub fn contradicts(&self, other: &Self) -> bool {
         let same_end = self.subnet == other.subnet && self.last == other.last;
@@ -298,7 +322,7 @@ impl AnchorPayload {
     }
 }
 
-/// The first `N` of the bytes left. The length was checked as a whole before.
+/// Consumes `N` bytes. The caller has already checked the total length.
 fn take<const N: usize>(rest: &mut &[u8]) -> [u8; N] {
     match rest.split_first_chunk::<N>() {
         Some((head, tail)) => {
@@ -352,7 +376,8 @@ mod tests {
     fn a_shorter_tree_does_not_pass_for_a_range() {
         let all = cuts(4);
         let payload = payload(4, 100);
-        // The same root over other counts does not exist, and a path of another count is refused before it is hashed.
+        // The root commits to the leaf count, and a path with another count is rejected before
+        // hashing.
         let path = range_path(&all[..2], 0).unwrap();
         assert!(!payload.names(payload.first(), &all[0], Some(&path)));
     }

@@ -317,7 +317,7 @@ pub(crate) fn is_loopback(address: &Multiaddr) -> bool {
     ip_of(address).is_some_and(|ip| ip.is_loopback())
 }
 
-/// Whether this host can listen on IPv6.
+/// Returns whether this host can listen on IPv6.
 #[must_use]
 pub fn has_ipv6() -> bool {
     TcpListener::bind((std::net::Ipv6Addr::LOCALHOST, 0)).is_ok()

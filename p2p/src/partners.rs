@@ -53,7 +53,8 @@ fn surplus(mut candidates: Vec<Candidate>, budget: usize) -> Vec<PeerId> {
     idle.take(excess).map(|candidate| candidate.id).collect()
 }
 
-/// Whether a partner needs a dial: it has no connection, or only a circuit although it is reachable directly.
+/// Returns whether a partner needs a dial: it has no connection, or only a circuit although it is
+/// reachable directly.
 fn needs_dial(peer: &Peer, reach: Reach, now: Instant) -> bool {
     match &peer.connected {
         // A partner behind NAT dials a public node itself, which spares the relays.

@@ -69,17 +69,17 @@ impl<Id: Copy + Eq + Hash, T> Uploads<Id, T> {
         self.slots.values().filter(|(other, _)| other == peer).count()
     }
 
-    /// Whether a part is being read for `peer` or sent to it.
+    /// Returns whether a part is being read for `peer` or sent to it.
     pub(crate) fn is_serving(&self, peer: &PeerId) -> bool {
         self.slots_of(peer) > 0
     }
 
-    /// Whether a peer that is not a partner may have a slot.
+    /// Returns whether a peer that is not a partner may have a slot.
     pub(crate) fn has_public_slot(&self, is_partner: impl Fn(&PeerId) -> bool) -> bool {
         self.slots.values().filter(|(peer, _)| !is_partner(peer)).count() < UPLOADS_PUBLIC_MAX
     }
 
-    /// Whether a request waits for a slot.
+    /// Returns whether a request waits for a slot.
     pub(crate) fn has_queued(&self) -> bool {
         !self.queue.is_empty()
     }
@@ -88,7 +88,7 @@ impl<Id: Copy + Eq + Hash, T> Uploads<Id, T> {
         self.slots.contains_key(&id)
     }
 
-    /// Whether another request of `peer` may be queued.
+    /// Returns whether another request of `peer` may be queued.
     pub(crate) fn has_capacity(&self, peer: &PeerId) -> bool {
         let queued = self.queue.iter().filter(|queued| queued.peer == *peer).count();
         self.queue.len() < UPLOAD_QUEUE_MAX && queued + self.slots_of(peer) < 2 * UPLOADS_PEER_MAX

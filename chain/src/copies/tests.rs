@@ -10,7 +10,7 @@ fn key(byte: u8) -> SigningKey {
     SigningKey::from_bytes(&[byte; 32])
 }
 
-/// A log of so many entries, of which those from `other` on say something else than they would.
+/// Builds a log of `count` entries. Those from number `other` on get a different timestamp.
 fn log(byte: u8, salt: u8, count: u64, other: u64) -> Vec<Entry> {
     let (key, mut prev) = (key(byte), Digest::new([salt; 32]));
     let entry = |number: u64, prev: Digest| {
@@ -48,7 +48,7 @@ fn a_copy_grows_with_the_log_and_is_there_after_a_restart() {
     assert_eq!(kept.entries(290, 99).unwrap(), all[290..]);
     assert_eq!(kept.covering(Epoch::new(8)).unwrap().as_ref(), Some(&all[7]));
     assert_eq!(kept.covering(Epoch::new(301)).unwrap(), None);
-    // A write that broke off.
+    // Simulate a torn write.
     paper.clone().append(&all[0].to_bytes()[..100]).unwrap();
     assert_eq!(copy(&paper).last(), Some(&all[299]));
     assert_eq!(kept.take(&[]).unwrap(), Taken::Differs);
@@ -78,9 +78,9 @@ fn a_log_that_was_written_anew_is_found_at_the_place_where_it_was() {
     let Compared::Rewritten(rewrite) = kept.compare(&anew[20..40]).unwrap() else { panic!() };
     assert_eq!((&rewrite.one, &rewrite.other), (&all[25], &anew[25]));
     assert_eq!(kept.compare(&all[3..9]).unwrap(), Compared::Shared);
-    // Behind that place both logs have other predecessors: no two entries prove anything.
+    // After the fork the entries have different predecessors, so no pair is a proof.
     assert_eq!(kept.compare(&anew[26..40]).unwrap(), Compared::Strange);
-    // Another salt is another log.
+    // A different salt starts a new log.
     let restarted = log(7, 2, 60, 999);
     assert_eq!(kept.take(&restarted[39..]).unwrap(), Taken::Differs);
     assert_eq!(kept.compare(&restarted).unwrap(), Compared::Strange);

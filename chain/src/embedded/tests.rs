@@ -24,7 +24,7 @@ fn salted(paper: &Paper, byte: u8, salt: u8) -> io::Result<Embedded<Paper>> {
     Embedded::open(paper.clone(), SUBNET, key(byte), salt, || 1_790_000_000_123)
 }
 
-/// Nothing here ever waits.
+/// Returns the result of a future that must be ready at once.
 fn now<T>(future: impl Future<Output = T>) -> T {
     match pin!(future).poll(&mut Context::from_waker(Waker::noop())) {
         Poll::Ready(value) => value,
@@ -98,7 +98,7 @@ fn a_log_written_anew_is_proven_by_one_remembered_entry() {
     );
 }
 
-/// A disk that was lost is no crime: the log after it has another beginning.
+/// Losing a disk is not misbehaviour. The new log has a different salt.
 #[test]
 fn a_log_begun_again_proves_nothing_against_its_witness() {
     let (first, second) = (Paper::default(), Paper::default());

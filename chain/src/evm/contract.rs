@@ -6,7 +6,7 @@ use ganglion_types::{CutId, Digest, Epoch, SubnetId};
 
 use crate::{AnchorPayload, CutHead};
 
-/// `chain/contract/GanglionAnchor.sol`, read by the compiler.
+/// Bindings generated from `chain/contract/GanglionAnchor.sol`.
 #[expect(
     clippy::too_many_arguments,
     reason = "the event has eight, and so has what alloy makes of it"
@@ -18,16 +18,16 @@ mod source {
 pub(super) use source::GanglionAnchor::{Anchored, Conflict};
 use source::GanglionAnchor::{anchorCall, statedCall, statedReturn};
 
-/// The committed artifact of the compiler.
+/// The checked-in output of the Solidity compiler.
 const ARTIFACT: &str = include_str!("../../contract/GanglionAnchor.json");
 
-/// What makes the contract (`bytecode`), or what stands on the chain then (`runtime`).
+/// Returns the contract's creation code (`name` = `bytecode`) or deployed code (`runtime`).
 pub(super) fn code(name: &str) -> Option<Bytes> {
     let artifact: serde_json::Value = serde_json::from_str(ARTIFACT).ok()?;
     hex::decode(artifact.get(name)?.as_str()?).ok().map(Bytes::from)
 }
 
-/// The call that anchors.
+/// Encodes a call to the contract's `anchor` function.
 pub(super) fn anchor(payload: &AnchorPayload) -> Vec<u8> {
     let call = anchorCall {
         subnet: payload.subnet().as_bytes().into(),
@@ -41,7 +41,7 @@ pub(super) fn anchor(payload: &AnchorPayload) -> Vec<u8> {
     call.abi_encode()
 }
 
-/// The call that asks what a publisher said.
+/// Encodes a call to `stated`, which reads what `publisher` has anchored for the payload's epochs.
 pub(super) fn stated(payload: &AnchorPayload, publisher: Address) -> Vec<u8> {
     let call = statedCall {
         subnet: payload.subnet().as_bytes().into(),
@@ -52,17 +52,18 @@ pub(super) fn stated(payload: &AnchorPayload, publisher: Address) -> Vec<u8> {
     call.abi_encode()
 }
 
-/// The answer: last cut and range root, zeros for nothing.
+/// Decodes the result of `stated`: the last cut and the range root, each zero if not stored.
 pub(super) fn stated_answer(answer: &[u8]) -> Option<([u8; 32], [u8; 32])> {
     let statedReturn { lastCut, rangeRoot } = statedCall::abi_decode_returns(answer).ok()?;
-    // Nothing but these two words.
+    // Reject trailing bytes.
     (answer.len() == 64).then_some((lastCut.0, rangeRoot.0))
 }
 
-/// Reads a log of the contract; `None` if it is none of ours, or says what no payload may.
+/// Decodes an `Anchored` log. Returns `None` for another event or an invalid payload.
 pub(super) fn log(log: &LogData) -> Option<(AnchorPayload, Address)> {
     let said = Anchored::decode_log_data_validate(log).ok()?;
-    // One form per statement: numbers beyond their type and bytes behind the last word are no log of this contract.
+    // Accept only the canonical encoding. The contract never emits out-of-range numbers or trailing
+    // bytes.
     if said.encode_log_data() != *log {
         return None;
     }
@@ -100,7 +101,7 @@ mod tests {
         let runtime = code("runtime").unwrap();
         let holds = |word: &[u8]| runtime.windows(word.len()).any(|part| part == word);
         assert!(holds(Anchored::SIGNATURE_HASH.as_slice()));
-        // As a word that begins with it; its zeros are shifted in.
+        // The selector is stored without its trailing zero bits, which a left shift restores.
         let conflict = keccak256(Conflict::SIGNATURE);
         let shifted = u32::from_be_bytes(conflict[..4].try_into().unwrap());
         let shifted = shifted >> shifted.trailing_zeros();
@@ -143,7 +144,7 @@ mod tests {
         assert_eq!(read(&topics, &wide), None, "a first epoch over 64 bits");
     }
 
-    /// The same statement with another end: a log says what it says, whatever was called.
+    /// Returns `payload` with a different last epoch.
     fn payload_with_last(payload: &AnchorPayload, last: u64) -> AnchorPayload {
         let head = CutHead {
             subnet: payload.subnet(),

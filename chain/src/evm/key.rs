@@ -9,12 +9,12 @@ use alloy::signers::local::PrivateKeySigner;
 /// An account of an EVM chain.
 pub type Address = [u8; 20];
 
-/// A secp256k1 key. Its debug form does not show it.
+/// A secp256k1 secret key. Its `Debug` output shows only the address.
 #[derive(Clone)]
 pub struct EvmKey(PrivateKeySigner);
 
 impl EvmKey {
-    /// Takes 32 bytes, if they are a key.
+    /// Creates a key, or returns `None` if the bytes are not a valid secp256k1 secret.
     #[must_use]
     pub fn new(bytes: &[u8; 32]) -> Option<Self> {
         PrivateKeySigner::from_bytes(&B256::from(*bytes)).ok().map(Self)
@@ -26,14 +26,14 @@ impl EvmKey {
         text.trim().parse().ok().map(Self)
     }
 
-    /// The account.
+    /// Returns the account's address.
     #[must_use]
     pub fn address(&self) -> Address {
         self.0.address().into_array()
     }
 
-    /// The bytes to submit, and their hash; `None` if the key can not sign, which does not happen. The same transaction gives
-    /// the same bytes.
+    /// Signs a transaction deterministically, and returns its encoding and hash. Returns `None` if
+    /// signing fails, which cannot happen with a valid key.
     pub(super) fn sign(&self, made: TxEip1559) -> Option<(Vec<u8>, [u8; 32])> {
         let signature = self.0.sign_hash_sync(&made.signature_hash()).ok()?;
         let signed = made.into_signed(signature);
@@ -47,7 +47,7 @@ impl std::fmt::Debug for EvmKey {
     }
 }
 
-/// Tip and most per unit of gas that a signed transaction bids.
+/// Returns the priority fee and the maximum fee per gas of a signed transaction.
 pub(super) fn bids(signed: &[u8]) -> Option<(u128, u128)> {
     let signed = Signed::<TxEip1559>::decode_2718_exact(signed).ok()?;
     Some((signed.tx().max_priority_fee_per_gas, signed.tx().max_fee_per_gas))
@@ -59,7 +59,7 @@ mod tests {
 
     use super::*;
 
-    /// The key, account and address that every development chain begins with.
+    /// The well-known key of the first account on development chains.
     const KEY: &str = "0xac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80";
 
     fn example(tip: u128, fee: u128) -> TxEip1559 {
@@ -97,7 +97,8 @@ mod tests {
         }
     }
 
-    /// What was synced is what is sent again, by this version and by those before it, whose own encoder made these hashes.
+    /// Stored transactions are resubmitted after an upgrade, so the encoding must not change. The
+    /// expected hashes come from an independent encoder.
     #[test]
     fn the_same_transaction_has_the_same_bytes_in_every_version() {
         let key = EvmKey::from_hex(KEY).unwrap();

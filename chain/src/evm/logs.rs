@@ -17,7 +17,7 @@ use crate::{
     AnchorError, AnchorPayload, ChainPoint, Effort, Found, Publisher, Reason, Searched, limits,
 };
 
-/// Log requests that look for a transaction of this account in the blocks after the last search.
+/// Maximum number of log requests with which `locate` scans forward from the last search.
 const LOCATE_READS: u32 = 8;
 
 /// The end of a range from which blocks are read.
@@ -47,7 +47,7 @@ impl Source for Logs<'_> {
         let old = *gap.end() < self.best;
         match self.evm.window(self.subnet, gap, End::Newest).await {
             Ok((blocks, logs)) => Ok(Some(self.evm.entries(self.subnet, blocks, logs)?)),
-            // It serves the newest logs but not a single older block: it has pruned them.
+            // An endpoint that refuses even one older block has pruned its logs.
             Err(error) if old && range::refusal(&error).is_some() => Ok(None),
             Err(error) => Err(retryable(error)),
         }
@@ -58,7 +58,8 @@ impl Source for Logs<'_> {
     }
 }
 
-/// A refused range is no reason to park: it depends on the blocks and on the endpoint's load.
+/// Converts an error, treating a refused block range as transient, since it depends on the blocks
+/// and the endpoint's load.
 fn retryable(error: TransportError) -> AnchorError {
     let refused = range::refusal(&error).is_some();
     match error.into() {
@@ -95,7 +96,8 @@ impl Evm {
                     self.memo().range.accept(span, reduced);
                     return Ok((blocks, logs));
                 }
-                // Kept at once: the caller may give up before a range is accepted.
+                // Save the smaller range now, since the caller may cancel before a request
+                // succeeds.
                 Err(error) if span > 1 && range::is_too_much(&error) => {
                     span /= 2;
                     self.memo().range = LogRange::new(span);
@@ -108,7 +110,7 @@ impl Evm {
         }
     }
 
-    /// The anchors in the `logs` of `blocks`.
+    /// Extracts the anchors from the `logs` returned for `blocks`.
     fn entries(
         &self,
         subnet: SubnetId,
@@ -118,7 +120,7 @@ impl Evm {
         let mut found = Vec::new();
         for log in logs {
             let Some((payload, publisher)) = self.read_log(&log) else { continue };
-            // The filter is not trusted.
+            // Do not trust the endpoint to have applied the filter.
             if payload.subnet() != subnet {
                 continue;
             }
@@ -136,7 +138,7 @@ impl Evm {
         Ok((blocks, found))
     }
 
-    /// The anchors in at least the oldest block of `gap`.
+    /// Reads the anchors in one or more blocks at the start of `gap`.
     pub(super) async fn read_oldest(
         &self,
         subnet: SubnetId,
@@ -224,7 +226,7 @@ impl Evm {
         let mut windows = 0_u32;
         for (index, blocks) in [(&mut *settled, from..=finalized), (&mut young, above..=height)] {
             while let Some(gap) = index.gaps(&blocks).into_iter().next() {
-                // A search ends whatever height the node claims.
+                // Bound the work even if the endpoint reports an absurd height.
                 if windows >= limits::LOG_WINDOWS {
                     let next = gap.start();
                     let text = format!(

@@ -45,35 +45,36 @@ use crate::{
 use range::LogRange;
 use wire::Wire;
 
-/// How long a rate-limited endpoint is not asked again for its chain id and the contract's code.
+/// How long the chain id and contract code checks are cached while the endpoint is rate-limited.
 const CHECK_REUSE: Duration = Duration::from_secs(600);
 
-/// Gas that one anchor is given at least: measured 51,000 for one epoch, 73,000 for a range.
+/// Minimum gas limit for an anchor. One epoch uses about 51,000 gas and a range about 73,000.
 const GAS: u64 = 90_000;
 
 /// When a block counts as final.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum EvmFinality {
-    /// When the chain's node says `finalized`.
+    /// When the chain's node reports it as `finalized`.
     Finalized,
-    /// With so many blocks on top, for chains without that word.
+    /// When this many blocks follow it. Use this for chains without the `finalized` tag.
     Blocks(u64),
 }
 
-/// Where to anchor and at what price.
+/// Settings of the EVM backend.
 #[derive(Clone, PartialEq, Eq)]
 pub struct EvmSettings {
-    /// The chain's node, `https://…` or `http://…`.
+    /// The RPC URL, `https://…` or `http://…`.
     pub rpc: String,
-    /// Number of the chain; a node of another one is refused.
+    /// The expected chain id. An endpoint of another chain is refused.
     pub chain_id: u64,
-    /// The contract.
+    /// The address of the anchor contract.
     pub contract: Address,
-    /// Height of the block that made the contract, from which anchors are looked for; 0 looks through the whole chain.
+    /// The contract's deployment height, below which no search goes. With 0, the whole chain is
+    /// searched.
     pub from_block: u64,
-    /// Most per unit of gas, wei.
+    /// The maximum fee per gas, in wei.
     pub fee_cap: u128,
-    /// When a block is final.
+    /// The rule for when a block counts as final.
     pub finality: EvmFinality,
 }
 
@@ -90,12 +91,13 @@ impl fmt::Debug for EvmSettings {
     }
 }
 
-/// The backend.
+/// The anchor backend for EVM chains.
 #[derive(Debug)]
 pub struct Evm {
     settings: EvmSettings,
     contract: Account,
-    /// Without fillers: nonces, fees and gas are the outbox's business and ours, and nothing of them is remembered here.
+    /// A provider without alloy's fillers. The backend and the outbox choose nonces, fees and gas,
+    /// which must not be cached.
     node: RootProvider<AnyNetwork>,
     name: ChainName,
     account: Option<(EvmKey, Publisher)>,
@@ -109,7 +111,7 @@ pub struct Evm {
     memo: Mutex<Memo>,
 }
 
-/// Answers of the endpoint that save requests.
+/// Cached facts about the endpoint, which save requests.
 #[derive(Debug)]
 struct Memo {
     range: LogRange,
@@ -121,10 +123,11 @@ struct Memo {
 }
 
 impl Evm {
-    /// A backend; with a key it can anchor. Asks nobody: the chain may be down.
+    /// Creates a backend, which is read-only without a key. No request is made, so the chain may be
+    /// down.
     ///
     /// # Errors
-    /// [`AnchorError::Refused`] for an address of a node that is none.
+    /// [`AnchorError::Refused`] if the RPC URL is invalid.
     pub fn new(settings: EvmSettings, key: Option<EvmKey>) -> Result<Self, AnchorError> {
         if is_open(&settings.rpc).is_none() {
             let reason = "the address of the chain's node must be like https://host or http://host";
@@ -134,11 +137,11 @@ impl Evm {
         Self::over(wire, settings, key)
     }
 
-    /// A backend whose node answers these bytes, one element a request, and then nothing more: what a node may say is tried
-    /// without one. The address in the settings is not looked at.
+    /// Creates a backend for tests that replays `answers`, one response body per request, and then
+    /// fails. The RPC URL in `settings` is ignored.
     ///
     /// # Errors
-    /// As [`Self::new`].
+    /// See [`Self::new`].
     pub fn recorded(
         settings: EvmSettings,
         key: Option<EvmKey>,
@@ -149,7 +152,7 @@ impl Evm {
 
     fn over(wire: Wire, settings: EvmSettings, key: Option<EvmKey>) -> Result<Self, AnchorError> {
         let contract = Account::from(settings.contract);
-        // Lowercase and for ever: outboxes keep it.
+        // Outbox files store this name, so its lowercase format must never change.
         let name = format!("evm:{}:{contract:#x}", settings.chain_id);
         let name = ChainName::new(&name).ok_or_else(|| {
             AnchorError::Refused(Reason::new("cannot derive a name for this chain"))
@@ -204,7 +207,7 @@ impl Evm {
         self.memo.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Whether a check that passed at this time need not be repeated.
+    /// Returns whether a check that passed at `checked` may be skipped now.
     fn is_current(&self, checked: Option<Instant>) -> bool {
         self.wire.throttle().is_limited() && checked.is_some_and(|at| at.elapsed() < CHECK_REUSE)
     }
@@ -214,7 +217,7 @@ impl Evm {
         self.account.as_ref().map(|(key, _)| key).ok_or_else(none)
     }
 
-    /// The right chain, and our contract on it. Asked before anything is paid.
+    /// Checks the chain id and the contract's code. This runs before any fee is paid.
     async fn check(&self) -> Result<(), AnchorError> {
         self.check_chain().await?;
         self.check_code().await
@@ -250,10 +253,10 @@ impl Evm {
         Err(AnchorError::WrongChain { expected, found })
     }
 
-    /// The tip that the chain's node suggests, or the floor if that is more.
+    /// Returns the tip that the chain's node suggests, but at least the configured floor.
     async fn tip(&self, base: u128) -> Result<u128, AnchorError> {
         let suggested = match self.node.get_max_priority_fee_per_gas().await {
-            // Older nodes suggest only the whole price.
+            // Older nodes suggest only a total gas price.
             Err(TransportError::ErrorResp(_)) => {
                 self.node.get_gas_price().await?.saturating_sub(base)
             }
@@ -262,7 +265,8 @@ impl Evm {
         Ok(suggested.max(self.tip_floor))
     }
 
-    /// Tip and most per unit of gas for a transaction that is to be included soon, above `before` by an eighth.
+    /// Returns the tip and the maximum fee per gas for prompt inclusion. For a replacement, both
+    /// exceed `before` by an eighth.
     async fn bid(&self, before: Option<(u128, u128)>) -> Result<(u128, u128), AnchorError> {
         let base = self.base_fee().await?;
         let tip = self.tip(base).await?;
@@ -274,7 +278,7 @@ impl Evm {
         if least > cap {
             return Err(AnchorError::FeeCap { need: least, cap });
         }
-        // Twice the base fee lasts for six full blocks.
+        // Twice the base fee covers its growth over six full blocks.
         let fee = base.saturating_mul(2).saturating_add(tip).max(old_fee).min(cap);
         Ok((tip, fee))
     }
@@ -311,7 +315,7 @@ impl Evm {
         self.sign(key, made).await
     }
 
-    /// Signs what the account can pay.
+    /// Signs a transaction after checking that the account can pay its maximum fee.
     async fn sign(&self, key: &EvmKey, made: TxEip1559) -> Result<Prepared, AnchorError> {
         let need = made.max_fee_per_gas.saturating_mul(u128::from(made.gas_limit));
         let have = self.balance(&key.address()).await?;
@@ -324,8 +328,10 @@ impl Evm {
         Ok(Prepared { id, nonce, expires: None, fee_max: need, bytes })
     }
 
-    /// Gas by trial on the newest block, and a quarter more. On that block and no other: on one with our own waiting transaction
-    /// the anchor would be a repeat, and too little gas for the real thing. Gas that is not used is not paid.
+    /// Estimates the gas limit and adds a quarter, since unused gas is not charged.
+    ///
+    /// The estimate must use the latest block. In the pending block, this account's earlier
+    /// transaction would make the call a cheap duplicate, and the limit too low.
     async fn gas(
         &self,
         key: &EvmKey,
@@ -347,7 +353,8 @@ impl Evm {
         }
     }
 
-    /// A call of the contract that is only tried. Nodes differ in the name of the field, so it has both.
+    /// Builds a contract call for simulation. It sets both `input` and `data`, because nodes differ
+    /// in which they read.
     fn request(&self, call: &[u8]) -> TransactionRequest {
         let input = TransactionInput::both(call.to_vec().into());
         TransactionRequest { to: Some(TxKind::Call(self.contract)), input, ..Default::default() }
@@ -378,7 +385,7 @@ impl Evm {
         } else if says(&["gas limit", "intrinsic gas", "chain id", "not supported"]) {
             AnchorError::Refused(reason)
         } else {
-            // Whatever it means, the chain's state says what to do.
+            // For an unknown error, `Stale` makes the outbox query the chain's state.
             AnchorError::Stale(reason)
         })
     }
@@ -401,11 +408,12 @@ impl Evm {
         Ok(Survey { height, finalized, balance, price, unit, warning })
     }
 
-    /// Makes the contract with the given key, waits until its block is there, and says its address and that block's height.
-    /// `settings.contract` is not looked at.
+    /// Deploys the contract, waits for its inclusion, and returns its address and block height.
+    /// `settings.contract` is ignored.
     ///
     /// # Errors
-    /// What the chain says; [`AnchorError::Unreachable`] if it is in no block after `looks` looks, one every `pause`.
+    /// Fails if an RPC request fails, and with [`AnchorError::Unreachable`] if there is no receipt
+    /// after `looks` polls at intervals of `pause`.
     pub async fn deploy(&self, looks: u32, pause: Duration) -> Result<(Address, u64), AnchorError> {
         let key = self.key()?;
         self.check_chain().await?;
@@ -438,7 +446,7 @@ impl Evm {
                 "transaction 0x{id} may have deployed the contract at 0x{address}, or may still: {cause}"
             )))
         };
-        // Without an answer the chain's node may have taken the transaction all the same.
+        // The transaction may have been accepted even if no response arrived.
         let mut cause = match self.submit(&prepared).await {
             Ok(()) => Reason::new("it is not in a block yet"),
             Err(AnchorError::Unreachable(cause)) => cause,

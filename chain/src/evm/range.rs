@@ -11,13 +11,14 @@ use crate::limits::LOG_BLOCKS;
 
 /// Ranges that are tried if a refusal names no limit.
 const STEPS: [u64; 9] = [LOG_BLOCKS, 1_000, 500, 100, 50, 10, 5, 2, 1];
-/// Words after a number, without a final `s`, that show it is not a number of blocks. The first is `s` itself.
+/// Units, without a plural `s`, that mark a number in an error message as not being a block count.
+/// The leading empty entry matches `s` for seconds.
 const OTHER_UNITS: &str =
     " m sec second millisecond min minute byte kb kib mb mib result log event";
-/// Accepted requests of the full range after which a larger one is tried.
+/// Number of successful full-range requests after which a larger range is tried.
 const GROW_AFTER: u32 = 32;
 
-/// The range of one endpoint.
+/// The number of blocks per log request that an endpoint accepts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct LogRange {
     pub(super) blocks: u64,
@@ -30,7 +31,8 @@ impl LogRange {
         Self { blocks: if known { blocks } else { LOG_BLOCKS }, accepted: 0 }
     }
 
-    /// Records an accepted request for `blocks`; `reduced` if a larger one was refused just before.
+    /// Records a successful request for `blocks`. `reduced` is true if a larger request was refused
+    /// just before.
     pub(super) fn accept(&mut self, blocks: u64, reduced: bool) {
         if reduced {
             *self = Self::new(blocks);
@@ -43,7 +45,8 @@ impl LogRange {
     }
 }
 
-/// Whether a request ran out of time, here, at the endpoint or at its proxy, or its answer was too large.
+/// Returns whether the response was too large, or the request timed out locally, at the endpoint or
+/// at its proxy.
 pub(super) fn is_too_much(error: &TransportError) -> bool {
     match error {
         TransportError::Transport(TransportErrorKind::Custom(cause)) => cause.is::<TooMuch>(),
@@ -59,7 +62,7 @@ pub(super) fn is_too_much(error: &TransportError) -> bool {
     }
 }
 
-/// The text of an error that may be the refusal of a range.
+/// Returns the error's text if it may mean that the block range was refused.
 pub(super) fn refusal(error: &TransportError) -> Option<String> {
     match error {
         _ if is_too_much(error) => None,
@@ -74,7 +77,8 @@ pub(super) fn refusal(error: &TransportError) -> Option<String> {
     }
 }
 
-/// The range to try after `refused` blocks: the limit that `text` names, else the next step.
+/// Returns the range to try after one of `refused` blocks: the limit named in `text`, or else the
+/// next smaller step.
 pub(super) fn smaller(refused: u64, text: &str) -> Option<u64> {
     let text = text.replace(',', "").to_lowercase();
     let words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '.');
@@ -85,7 +89,7 @@ pub(super) fn smaller(refused: u64, text: &str) -> Option<u64> {
     let numbers = pairs
         .filter(|(_, unit)| unit.is_empty() || is_blocks(unit))
         .filter_map(|(n, _)| n.parse().ok());
-    // Messages also repeat the refused range, which some count one short.
+    // Skip large numbers: messages often quote the refused range, sometimes off by one.
     let named = numbers.filter(|limit| (1..=refused / 2).contains(limit)).max();
     named.or_else(|| STEPS.into_iter().find(|step| *step < refused))
 }

@@ -14,17 +14,17 @@ use super::{Account, Address, Evm, EvmFinality, contract};
 use crate::search::{self, Heads, Mark};
 use crate::{AnchorError, AnchorPayload, ChainPoint, Publisher, Reason, Verified};
 
-/// How long a rate-limited endpoint is not asked again for its final block, where an older one
-/// serves as well.
+/// How long the final block is cached while the endpoint is rate-limited, for callers that tolerate
+/// an older one.
 const FINAL_BLOCK_REUSE: Duration = Duration::from_secs(10);
 
-/// What became of a transaction.
+/// The outcome of an included transaction.
 #[derive(Debug)]
 pub(super) struct Receipt {
     pub(super) point: ChainPoint,
     pub(super) succeeded: bool,
     logs: Vec<Log>,
-    /// Wei.
+    /// The fee paid, in wei.
     cost: u128,
 }
 
@@ -34,7 +34,7 @@ impl Evm {
     }
 
     pub(super) async fn balance(&self, of: &Address) -> Result<u128, AnchorError> {
-        // More than u128 holds is enough.
+        // Saturating is safe, because a balance above `u128::MAX` covers any fee.
         Ok(self.node.get_balance(of.into()).latest().await?.saturating_to())
     }
 
@@ -46,13 +46,13 @@ impl Evm {
         Ok(self.block(height.into()).await?.map(|block| block.header.hash.0))
     }
 
-    /// The final block that was read a moment ago, if requests are scarce.
+    /// Returns the cached final block if it is recent and the endpoint is rate-limited.
     fn recent_final(&self) -> Option<Mark> {
         let (at, mark) = self.memo().finalized?;
         (self.wire.throttle().is_limited() && at.elapsed() < FINAL_BLOCK_REUSE).then_some(mark)
     }
 
-    /// The newest final block, given the newest height if that is known.
+    /// Fetches the newest final block. `height` is the latest height, if the caller knows it.
     async fn final_block(&self, height: Option<u64>) -> Result<Mark, AnchorError> {
         let which = match (self.settings.finality, height) {
             (EvmFinality::Finalized, _) => BlockNumberOrTag::Finalized,
@@ -61,7 +61,7 @@ impl Evm {
                 self.node.get_block_number().await?.saturating_sub(depth).into()
             }
         };
-        // Before the first final block there is nothing to keep across a reorganisation.
+        // Without a final block, this placeholder makes a reorganisation clear the whole index.
         let none = Mark { height: 0, hash: [0; 32] };
         let finalized = self.block(which).await?.map_or(none, |block| mark(&block));
         self.memo().finalized = Some((Instant::now(), finalized));
@@ -98,7 +98,7 @@ impl Evm {
         newest.header.inner.base_fee_per_gas.map(u128::from).ok_or_else(none)
     }
 
-    /// Heights of the newest and of the newest final block.
+    /// Returns the heights of the latest block and of the newest final block.
     pub(super) async fn heights(&self) -> Result<(u64, u64), AnchorError> {
         let height = self.node.get_block_number().await?;
         let finalized = match self.settings.finality {
@@ -111,7 +111,8 @@ impl Evm {
         Ok((height, finalized.min(height)))
     }
 
-    /// `None` also for a transaction in a block that the endpoint has not indexed.
+    /// Fetches a receipt. Returns `None` if the transaction is not included or the endpoint has not
+    /// indexed it.
     pub(super) async fn receipt(&self, id: &[u8; 32]) -> Result<Option<Receipt>, AnchorError> {
         let Some(receipt) = indexed(self.node.get_transaction_receipt(id.into()).await)? else {
             return Ok(None);
@@ -130,7 +131,7 @@ impl Evm {
         Ok(Some(Receipt { point, succeeded, logs, cost }))
     }
 
-    /// Gas used times the price paid, summed. A rollup's share for the chain beneath it is not in there.
+    /// Sums the gas used times the price paid. This excludes a rollup's fee for its base chain.
     pub(super) async fn cost(&self, transactions: &[[u8; 32]]) -> Result<u128, AnchorError> {
         let mut cost = 0_u128;
         for id in transactions {
@@ -140,7 +141,7 @@ impl Evm {
         Ok(cost)
     }
 
-    /// Anchors in the logs of a receipt.
+    /// Returns the anchors in the logs of a receipt.
     pub(super) fn logged(
         &self,
         receipt: &Receipt,
@@ -153,7 +154,7 @@ impl Evm {
         counts.then(|| contract::log(&log.inner.data))?
     }
 
-    /// The account whose transaction at `point` logged `payload`.
+    /// Returns the account whose transaction at `point` logged `payload`.
     async fn publisher_at(
         &self,
         payload: &AnchorPayload,
@@ -224,8 +225,8 @@ fn mismatch(text: impl AsRef<str>) -> AnchorError {
     AnchorError::Mismatch(Reason::new(text))
 }
 
-/// Reads a lookup by transaction hash. While its index is incomplete, geth answers "transaction
-/// indexing is in progress" for every hash that it does not find.
+/// Maps a "not indexed" error of a lookup by transaction hash to `None`. While its index is
+/// incomplete, geth answers "transaction indexing is in progress" for every unknown hash.
 pub(super) fn indexed<T>(
     answer: Result<Option<T>, TransportError>,
 ) -> Result<Option<T>, AnchorError> {
@@ -239,7 +240,7 @@ pub(super) fn indexed<T>(
     }
 }
 
-/// Height, hash and place in it, if all are told.
+/// Builds a location from the block height, block hash and transaction index, if all are present.
 pub(super) fn point(
     (height, block, index): (Option<u64>, Option<B256>, Option<u64>),
     transaction: [u8; 32],
@@ -252,7 +253,8 @@ pub(super) fn point(
     })
 }
 
-/// An answer that makes no sense: the node's fault, and perhaps another one answers next time.
+/// Builds the error for an invalid response. It is transient, because a retry may reach another
+/// server.
 pub(super) fn odd(what: &str) -> AnchorError {
     AnchorError::Unreachable(Reason::new(format!("unexpected response: {what}")))
 }

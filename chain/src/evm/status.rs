@@ -18,7 +18,8 @@ impl Evm {
     ) -> Result<Status, AnchorError> {
         let account = self.key()?.address();
         self.check_chain().await?;
-        // The usual case takes the fewest requests: the newest transaction is in a block.
+        // Check the newest transaction's receipt first, which settles the usual case in the fewest
+        // requests.
         let (older, newest) = attempts.split_at(attempts.len().saturating_sub(1));
         let mut point = self.included(payload, newest).await?;
         let stated = point.is_some() || self.states(payload, &account).await?;
@@ -35,8 +36,9 @@ impl Evm {
             return Ok(if stated { Status::Pending } else { Status::Absent });
         };
         if self.nonce(&account, BlockId::latest()).await? > highest {
-            // A transaction may have been included since the contract was asked. An anchor that
-            // is stated but cannot be located is given up, and its epochs go into the next one.
+            // Query the contract again, since a transaction may have been included meanwhile. An
+            // anchor that is stored but cannot be located counts as dead, so its epochs are
+            // anchored again.
             let dead = self.is_used_for_good(&account, highest).await?
                 && (stated || !self.states(payload, &account).await?);
             return Ok(if dead { Status::Dead } else { Status::Pending });
@@ -50,7 +52,7 @@ impl Evm {
         Ok(Status::Absent)
     }
 
-    /// Where one of `attempts` logged the payload, according to its receipt.
+    /// Returns the location of the attempt whose receipt logged `payload`.
     async fn included(
         &self,
         payload: &AnchorPayload,
@@ -65,17 +67,17 @@ impl Evm {
         Ok(None)
     }
 
-    /// The status of an anchor that was just seen at `point`.
+    /// Returns the status of an anchor that was just seen at `point`.
     async fn depth(&self, point: ChainPoint) -> Result<Status, AnchorError> {
         if !self.is_final(point.height).await? {
             return Ok(Status::Included(point));
         }
-        // Read after the final height, so that a reorganisation in between is noticed.
+        // Read the hash after the final height, so that a reorganisation in between is noticed.
         let canonical = self.hash_at(point.height).await? == Some(point.block);
         Ok(if canonical { Status::Final(point) } else { Status::Pending })
     }
 
-    /// Whether `nonce`, which is used in the newest state, is used in a final block.
+    /// Returns whether `nonce`, which is used in the newest state, is used in a final block.
     async fn is_used_for_good(&self, account: &Address, nonce: u64) -> Result<bool, AnchorError> {
         let (height, finalized) = self.heights().await?;
         let count = self.node.get_transaction_count(account.into());
@@ -92,7 +94,7 @@ impl Evm {
         }
     }
 
-    /// Whether the contract states the payload as this publisher's in the newest block.
+    /// Returns whether the contract stores `payload` for the account `by` at the latest block.
     async fn states(&self, payload: &AnchorPayload, by: &Address) -> Result<bool, AnchorError> {
         let call = self.request(&contract::stated(payload, by.into()));
         let answer = self.node.call(call.into()).block(BlockId::latest()).await;
@@ -114,7 +116,7 @@ impl Evm {
         Ok(cut != none && (payload.span() == 1 || root != none))
     }
 
-    /// The error for a payload that contradicts an earlier anchor of this publisher.
+    /// Builds the error for a payload that contradicts an earlier anchor of this publisher.
     pub(super) async fn conflict(&self, payload: &AnchorPayload) -> AnchorError {
         let ours = self.account.as_ref().map(|(_, publisher)| publisher);
         let last = payload.last()..=payload.last();

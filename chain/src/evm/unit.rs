@@ -1,6 +1,6 @@
 //! The name of a chain's native unit, which JSON-RPC does not report.
 
-/// Name and decimals of the unit of the chain with this id.
+/// Returns the symbol and decimals of a chain's native currency.
 pub(super) const fn of(chain_id: u64) -> (&'static str, u8) {
     let name = match chain_id {
         // Ethereum, OP Mainnet, Base and Arbitrum One, then their test networks.

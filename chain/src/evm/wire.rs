@@ -21,10 +21,9 @@ use ureq::tls::{RootCerts, TlsConfig};
 use crate::rpc::{Endpoint, Throttle, is_rate_limit};
 use crate::{AnchorError, Reason, limits};
 
-/// Time of one request, from the connection to the last byte.
+/// Timeout for one request, from connecting to the last byte of the response.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Too many requests.
 const BUSY: u16 = 429;
 
 /// "Limit exceeded" of EIP-1474, which providers use for rates and for log ranges.
@@ -33,8 +32,8 @@ const LIMIT_EXCEEDED: i64 = -32_005;
 /// How long a rate-limited request is retried by default.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// Whether requests and answers to this address pass over a network as anybody may read and change them; `None` if it is
-/// no address of a chain's node.
+/// Returns whether traffic to the RPC URL crosses a network unencrypted, or `None` if it is not a
+/// valid HTTP or HTTPS URL.
 #[must_use]
 pub fn is_open(rpc: &str) -> Option<bool> {
     let uri: Uri = rpc.parse().ok()?;
@@ -52,18 +51,20 @@ fn is_loopback(host: &str) -> bool {
         || address.is_ok_and(|address| address.to_canonical().is_loopback())
 }
 
-/// The proxy to use for `url`. A proxy cannot reach this machine's loopback, and would see the requests.
+/// Returns the proxy for `url`. Local endpoints get none, because a proxy could not reach them and
+/// would see the requests.
 fn proxy_for(url: &str, of_environment: Option<Proxy>) -> Option<Proxy> {
     let is_local = |host: &str| is_loopback(host) || matches!(host, "0.0.0.0" | "[::]");
     of_environment.filter(|_| !url.parse::<Uri>().is_ok_and(|uri| uri.host().is_some_and(is_local)))
 }
 
-/// A request whose answer took too long or was too large. One that asks for less may succeed.
+/// The error for a request that timed out or whose response was too large. A smaller request may
+/// succeed.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub(super) struct TooMuch(String);
 
-/// A node of the chain.
+/// The JSON-RPC transport to one endpoint.
 #[derive(Clone, Debug)]
 pub(super) struct Wire {
     node: Arc<Node>,
@@ -76,26 +77,25 @@ enum Node {
         agent: ureq::Agent,
         url: Endpoint,
     },
-    /// What it will have answered.
+    /// Response bodies to replay in order.
     Recorded(Mutex<VecDeque<Vec<u8>>>),
 }
 
-/// What came over HTTP.
 struct Answer {
     status: u16,
-    /// How long the node asks to wait.
+    /// The delay from the `Retry-After` header.
     wait: Option<Duration>,
     body: Vec<u8>,
 }
 
 impl Wire {
-    /// Asks nobody yet.
+    /// Creates a transport without connecting.
     pub(super) fn new(url: &str) -> Self {
         Self::with_timeout(url, TIMEOUT)
     }
 
     fn with_timeout(url: &str, timeout: Duration) -> Self {
-        // The certificates that the machine trusts, so that an operator's own authority counts as well.
+        // Use the system's trust store, so that an operator's private certificate authority works.
         let tls = TlsConfig::builder().root_certs(RootCerts::PlatformVerifier).build();
         let config = ureq::Agent::config_builder()
             .timeout_global(Some(timeout))
@@ -107,7 +107,7 @@ impl Wire {
         Self::of(Node::Http { agent: config.into(), url: Endpoint::new(url) })
     }
 
-    /// A node that answers these, one a request, and then nothing more.
+    /// Creates a transport that replays one response per request, and then fails.
     pub(super) fn recorded(answers: Vec<Vec<u8>>) -> Self {
         Self::of(Node::Recorded(Mutex::new(answers.into())))
     }
@@ -139,7 +139,8 @@ impl Wire {
             let asked = tokio::task::spawn_blocking(move || ask(&agent, &url, body.get(), limit));
             let mut answer =
                 asked.await.unwrap_or_else(|_| Err(lost("the request was cancelled")))?;
-            // An unexplained limit on logs is taken for a rate once, and then for a range.
+            // For `eth_getLogs`, an ambiguous "limit exceeded" is treated as a rate limit the first
+            // time, and then as a range limit.
             let Some(text) = rate_limit(&answer, logs, paced.refusals() == 0) else {
                 paced.accepted();
                 if answer.status == BUSY {
@@ -191,7 +192,8 @@ fn ask(agent: &ureq::Agent, url: &Endpoint, body: &str, limit: u64) -> Transport
     Ok(Answer { status, wait, body })
 }
 
-/// The endpoint's words, if it refused the request for its rate. `logs` is set for `eth_getLogs`.
+/// Returns the endpoint's message if the response reports a rate limit. `logs` is true for
+/// `eth_getLogs`.
 fn rate_limit(answer: &Answer, logs: bool, first: bool) -> Option<String> {
     let (code, text) = match read(answer) {
         Ok(packet) => match packet.as_error() {
@@ -211,7 +213,8 @@ fn rate_limit(answer: &Answer, logs: bool, first: bool) -> Option<String> {
     (named || (limited && !(logs && of_range))).then_some(text)
 }
 
-/// Some nodes send the errors of JSON-RPC with an error of HTTP: then the former says more.
+/// Parses a response. A JSON-RPC error takes precedence over an HTTP error status, because it is
+/// more specific.
 fn read(answer: &Answer) -> TransportResult<ResponsePacket> {
     let status = answer.status;
     serde_json::from_slice(&answer.body).map_err(|error| match status {
@@ -233,7 +236,7 @@ fn lost(reason: &str) -> TransportError {
 }
 
 impl From<TransportError> for AnchorError {
-    /// For requests that change nothing.
+    /// Classifies the error of a read-only request.
     fn from(error: TransportError) -> Self {
         match error {
             TransportError::ErrorResp(said) => {
@@ -254,7 +257,7 @@ impl From<TransportError> for AnchorError {
                     _ => Self::Unreachable(reason),
                 }
             }
-            // Its text is the whole answer.
+            // Omit the error's `text` field, which contains the whole response.
             TransportError::DeserError { err, .. } => {
                 Self::Unreachable(Reason::new(format!("unexpected response format: {err}")))
             }
@@ -301,7 +304,7 @@ mod tests {
             assert!(range::is_too_much(&error(TIMEOUT)));
             drop(server.join());
         });
-        // Nobody accepts this one.
+        // The second connection is never accepted, so the request times out.
         assert!(range::is_too_much(&error(Duration::from_millis(50))));
         assert!(!range::is_too_much(&lost("connection refused")));
     }

@@ -5,7 +5,8 @@ use ganglion_types::Epoch;
 use super::{Flight, Judged, Notice, Outbox, OutboxError, Record, Reply, Request, Truth, TxStatus};
 use crate::{AnchorError, AnchorPayload, Medium, Prepared, Reason, Status, limits};
 
-/// Pending costs from which they no longer wait until nothing else is due.
+/// Number of pending cost queries at which they get priority instead of waiting until the outbox is
+/// idle.
 const COSTS_BEHIND: usize = 2;
 
 impl<M: Medium> Outbox<M> {
@@ -37,7 +38,7 @@ impl<M: Medium> Outbox<M> {
             (Request::Cost { transactions }, Reply::Cost(result)) => {
                 self.counted(now, &transactions, result)
             }
-            // An answer to another question says nothing.
+            // Ignore a reply that does not match the request.
             _ => Ok(()),
         }
     }
@@ -61,7 +62,8 @@ impl<M: Medium> Outbox<M> {
             }
         }
         let same = |judged: &&Judged| judged.truth == Truth::Same;
-        // What we rely on of somebody else's may have moved, or be gone.
+        // A reorganisation may have moved or removed another publisher's anchor that this node
+        // relies on.
         let (poll, mut gone) = (self.pace.poll, Vec::new());
         for flight in self.flights.iter_mut().filter(|flight| {
             flight.by.is_some() && flight.payload.first() == first && flight.last() == last
@@ -118,7 +120,7 @@ impl<M: Medium> Outbox<M> {
         self.succeeded();
         self.released(notices);
         self.looked = None;
-        // On the medium before anybody sees it.
+        // Persist the transaction before it can be submitted or reported.
         self.write(&Record::Prepared { payload: *payload, prepared: prepared.clone() })?;
         notices.push(Notice::Prepared(*payload, prepared.clone()));
         match self.flight_mut(payload.last()).filter(|_| replaces) {
@@ -158,8 +160,8 @@ impl<M: Medium> Outbox<M> {
             }
             Err(error @ AnchorError::Underpriced(_)) => {
                 if let Some(flight) = self.flights.get_mut(at) {
-                    // A first bid is raised at once. A refused replacement leaves an earlier
-                    // transaction in the pool, which gets time to be included.
+                    // An underpriced first transaction is replaced at once. If a replacement is
+                    // refused, the earlier transaction is still in the pool, so give it time.
                     flight.replace = flight.attempts.len() == 1;
                     if !flight.replace {
                         (flight.refused_at, flight.pending_since) = (Some(now), Some(now));
@@ -194,11 +196,12 @@ impl<M: Medium> Outbox<M> {
         }
         let waiting = flight.refused_at.is_some_and(|at| now.saturating_sub(at) < pace.replace);
         match status {
-            // Not every endpoint shows its pool, but the refusal has shown that the nonce is in it.
+            // Some endpoints hide their pool, but the refused replacement proved that a transaction
+            // with this nonce is in it.
             Status::Absent if waiting => flight.standing = TxStatus::Pending,
             Status::Absent => {
                 flight.standing = TxStatus::Absent;
-                // An endpoint that refused the last bid would refuse it again.
+                // Raise the fee, because the endpoint would refuse the same transaction again.
                 flight.replace |= flight.refused_at.is_some() && flight.may_replace();
             }
             Status::Pending => {
@@ -214,7 +217,7 @@ impl<M: Medium> Outbox<M> {
                     records.push(Record::Included { payload, point, by: None });
                 }
             }
-            // Recorded as it is passed.
+            // `settle` writes the record once all earlier epochs are final.
             Status::Final(point) => {
                 (flight.standing, flight.replace) = (TxStatus::Final(point), false)
             }
@@ -241,14 +244,15 @@ impl<M: Medium> Outbox<M> {
         Ok(())
     }
 
-    /// After one block is gone others may be: every anchor is looked at again.
+    /// Schedules a recheck of all included anchors, since a reorganisation may have removed more
+    /// than one.
     fn suspect_all(&mut self, now: u64) {
         for flight in self.flights.iter_mut().filter(|flight| flight.is_included()) {
             (flight.suspect, flight.check_at) = (true, now);
         }
     }
 
-    /// Records what became final, in order.
+    /// Records and reports the anchors that have become final, in epoch order.
     pub(super) fn settle(&mut self, notices: &mut Vec<Notice>) -> Result<(), OutboxError> {
         let told = self.history.back().map(Flight::last);
         self.pass();
@@ -264,7 +268,8 @@ impl<M: Medium> Outbox<M> {
         Ok(())
     }
 
-    /// Sorts an error by who can mend it. `last` names the anchor that it is about, if it is about one.
+    /// Handles an error by its class: backs off, waits for funds, or parks. `last` is the last
+    /// epoch of the affected anchor, if any.
     fn failed(
         &mut self,
         now: u64,
@@ -301,7 +306,8 @@ impl<M: Medium> Outbox<M> {
         };
         let until = now.saturating_add(wait);
         self.not_before = self.not_before.max(until);
-        // The chain is asked before anything is sent a second time: it may have arrived although the line broke.
+        // Query the status before resubmitting, since the transaction may have arrived despite the
+        // error.
         if let Some(flight) = last.and_then(|last| self.flight_mut(last)) {
             flight.check_at = until;
             if flight.standing == TxStatus::Absent {
@@ -319,7 +325,7 @@ impl<M: Medium> Outbox<M> {
         self.failures = 0;
     }
 
-    /// Something was paid for, or is about to be.
+    /// Ends the wait for funds after a transaction was prepared or submitted.
     fn released(&mut self, notices: &mut Vec<Notice>) {
         if std::mem::take(&mut self.held) {
             notices.push(Notice::Released);
@@ -337,7 +343,8 @@ impl<M: Medium> Outbox<M> {
         Ok(())
     }
 
-    /// Doubles with every failure, and is between half and all of that, so that many nodes do not come back at once.
+    /// Returns the exponential backoff in milliseconds. Half of it is random, so that nodes do not
+    /// retry in step.
     fn back_off(&mut self) -> u64 {
         let (first, most) = self.pace.back_off;
         let doubled = first.saturating_mul(1_u64 << self.failures.saturating_sub(1).min(30));

@@ -5,16 +5,17 @@ use ganglion_types::{CutId, Epoch, SubnetId};
 use super::{Judged, Reply, Request, Truth};
 use crate::{Anchor, AnchorError, AnchorPayload, CutHead, Effort, Reason};
 
-/// The certified cuts that a node holds.
+/// Access to the certified cuts that a node has stored.
 pub trait Cuts: Send + Sync {
-    /// What an anchor says of the cut of `epoch`; `None` if it is not held, or not certified.
+    /// Returns the anchored fields of the cut of `epoch`, or `None` if it is not stored or not
+    /// certified.
     fn head(&self, epoch: Epoch) -> Option<CutHead>;
 }
 
-/// The payload of the epochs `first` to `last`.
+/// Builds the payload for the epochs `first` to `last`.
 ///
 /// # Errors
-/// [`AnchorError::Missing`] if a cut is not held.
+/// [`AnchorError::Missing`] if a cut is not stored.
 pub fn payload(cuts: &dyn Cuts, first: Epoch, last: Epoch) -> Result<AnchorPayload, AnchorError> {
     let mut ids: Vec<CutId> = Vec::new();
     let mut newest = None;
@@ -29,7 +30,7 @@ pub fn payload(cuts: &dyn Cuts, first: Epoch, last: Epoch) -> Result<AnchorPaylo
         .map_err(|error| AnchorError::Refused(Reason::new(error.to_string())))
 }
 
-/// What a node's cuts say to an anchor. Only cut ids that differ make another one.
+/// Compares an anchor with this node's cuts. Only differing cut ids count as a conflict.
 pub fn judge(cuts: &dyn Cuts, found: &AnchorPayload) -> Truth {
     let last = cuts.head(found.last());
     if last.is_some_and(|last| last.subnet == found.subnet() && last.cut != found.last_cut()) {
@@ -52,8 +53,8 @@ pub async fn carry_out(
     carry_out_with(anchor, cuts, subnet, request, Effort::Quick).await
 }
 
-/// Performs a request of the outbox. An anchor that a search with this `effort` misses is paid for
-/// a second time, which is harmless otherwise.
+/// Performs a request of the outbox. If a search with this `effort` misses an existing anchor, the
+/// epochs are anchored again, which only costs a fee.
 pub async fn carry_out_with(
     anchor: &dyn Anchor,
     cuts: &dyn Cuts,
@@ -94,7 +95,7 @@ mod tests {
 
     use super::*;
 
-    /// Epochs 3 to 9.
+    /// A store with the cuts of epochs 3 to 9.
     struct Held;
 
     impl Cuts for Held {

@@ -5,18 +5,18 @@ use ganglion_types::Epoch;
 use super::Record;
 use crate::{AnchorPayload, ChainPoint, Finality, Found, Prepared, Publisher, limits};
 
-/// Where an anchor stands, as far as the chain was asked.
+/// The last known status of an anchor's transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TxStatus {
-    /// Not asked since the start of this process.
+    /// The chain must be queried, as after a restart or a failed submission.
     Unknown,
-    /// Signed, and to be given to the chain's node.
+    /// The transaction is signed and needs to be submitted.
     Absent,
-    /// With the chain's node.
+    /// The transaction is in the pool.
     Pending,
-    /// In a block.
+    /// The transaction is in a block that is not final yet.
     Included(ChainPoint),
-    /// In a block that stays.
+    /// The transaction is in a final block.
     Final(ChainPoint),
 }
 
@@ -24,26 +24,28 @@ pub enum TxStatus {
 #[deprecated(note = "renamed to `TxStatus`")]
 pub use TxStatus as Standing;
 
-/// An anchor between its first signature and finality: ours, or somebody else's that says the same.
+/// An anchor that the outbox tracks until finality: this node's own, or another publisher's with
+/// the same cuts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Flight {
-    /// What it says.
+    /// The anchored data.
     pub payload: AnchorPayload,
-    /// Transactions made for it, oldest first; empty for somebody else's.
+    /// The transactions prepared for the anchor, oldest first. Empty for another publisher's
+    /// anchor.
     pub attempts: Vec<Prepared>,
-    /// Whose it is; `None` is ours.
+    /// The publisher, or `None` for this node.
     pub by: Option<Publisher>,
-    /// Where it stands.
+    /// The last known status.
     pub standing: TxStatus,
-    /// When the chain is asked next, milliseconds.
+    /// The time of the next status query, in milliseconds.
     pub(super) check_at: u64,
-    /// When the newest transaction was first seen to wait.
+    /// When the newest transaction was first seen as pending.
     pub(super) pending_since: Option<u64>,
-    /// Whether a transaction that bids more is wanted.
+    /// Whether a replacement with a higher fee is due.
     pub(super) replace: bool,
     /// When the chain's node last refused a replacement.
     pub(super) refused_at: Option<u64>,
-    /// Whether it has to be looked at because another one's block is gone.
+    /// Whether the anchor needs a recheck because a reorganisation removed another one.
     pub(super) suspect: bool,
 }
 
@@ -80,14 +82,15 @@ impl Flight {
         }
     }
 
-    /// Whether it is in a block.
+    /// Returns whether the anchor is in a block.
     #[must_use]
     pub const fn is_included(&self) -> bool {
         matches!(self.standing, TxStatus::Included(_) | TxStatus::Final(_))
     }
 
-    /// Whether a transaction that bids more may be made. Chains whose transactions expire may
-    /// ignore the bid, as subtensor does, so there a refusal is followed by waiting for the expiry.
+    /// Returns whether a replacement with a higher fee may be prepared. Chains with expiring
+    /// transactions, such as subtensor, may ignore tips, so after one refusal the outbox waits for
+    /// the expiry instead.
     pub(super) fn may_replace(&self) -> bool {
         let expires = self.attempts.iter().any(|attempt| attempt.expires.is_some());
         self.attempts.len() < limits::ATTEMPTS && !(expires && self.refused_at.is_some())
@@ -101,7 +104,7 @@ impl Flight {
         self.payload.last()
     }
 
-    /// What has to be known of it after a restart.
+    /// Returns the records that restore this anchor after a restart.
     pub(super) fn records(&self) -> Vec<Record> {
         let (payload, by) = (self.payload, self.by.clone());
         let prepared = |prepared: &Prepared| Record::Prepared {

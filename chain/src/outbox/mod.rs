@@ -1,24 +1,27 @@
-//! Anchors every certified epoch once, despite crashes of either side (`docs/spec/anchors.md`, section 4).
+//! Anchors every certified epoch once, despite crashes of either side (`docs/spec/anchors.md`,
+//! section 4).
 //!
-//! A state machine without a clock, a network or a thread: [`Outbox::step`] takes an event and returns what to ask
-//! the chain next. State that must survive a crash is written to its [`Medium`] first.
+//! The outbox is a state machine without a clock, a network or a thread: [`Outbox::step`] takes an
+//! event and returns the next request for the chain. State that must survive a crash is written to
+//! its [`Medium`] first.
 //!
 //! ```text
-//! certified ──► queued ──find: somebody did it?──► prepared ══synced══► submitted ──► included ──► final
+//! certified ──► queued ──find: not anchored yet──► prepared ══synced══► submitted ──► included ──► final
 //!                 ▲ ▲                                 ▲ ▲                   │            │
-//!                 │ └── dropped: all transactions dead┘ └─ replaced: waits ─┘◄── undone ─┘
-//!                 └──── undone: somebody else's block is gone
+//!                 │ └── dropped: all transactions dead┘ └─ replaced: stuck ─┘◄── undone ─┘
+//!                 └──── undone: another publisher's anchor was reorganised away
 //! ```
-//! The queue stores no epochs: it is the range between the pending epochs and the newest certified one, and the
-//! cuts are in the node's own log. So it needs no bound, and an epoch that waits is coalesced with those after it.
+//! The queue is only the range between the epochs in flight and the newest certified one, and the
+//! cuts are in the node's own log. It therefore needs no bound, and waiting epochs are combined
+//! into one anchor.
 //!
-//! # Why a crash is harmless
-//! | crash after | what a restart finds and does |
+//! # Crash recovery
+//! | crash after | effect of a restart |
 //! |---|---|
-//! | signing | nothing; the bytes are gone, nobody saw them, the epochs are queued |
-//! | syncing | the bytes; the chain says absent; the same bytes are submitted |
-//! | submitting | the bytes; the chain says pending or included |
-//! | any record after that | the bytes; the chain is asked again, whatever was recorded |
+//! | signing | The transaction is lost but was never sent. Its epochs are still queued. |
+//! | syncing | The chain reports the stored transaction as absent, so it is submitted. |
+//! | submitting | The chain reports the stored transaction as pending or included. |
+//! | any later record | The chain is queried again, whatever was recorded. |
 
 use std::collections::VecDeque;
 
@@ -41,20 +44,20 @@ pub use open::OutboxError;
 use pending_costs::PendingCosts;
 pub use record::Record;
 
-/// How the outbox goes about its work. Times in milliseconds.
+/// The outbox's batching and timing settings. Times are in milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Pace {
-    /// Epochs that have to be queued before an anchor is made, at least 1.
+    /// Minimum number of epochs per anchor, at least 1.
     pub every: u64,
-    /// How long each rank waits for the ones before it.
+    /// Delay per rank before a node anchors epochs that lower-numbered ranks have not anchored.
     pub takeover: u64,
-    /// Between two looks at an anchor under way.
+    /// Interval between status queries for an anchor in flight.
     pub poll: u64,
-    /// How long a transaction waits before one that bids more takes its place.
+    /// How long a transaction may stay pending before it is replaced with a higher fee.
     pub replace: u64,
-    /// First and longest wait after a failure.
+    /// Initial and maximum backoff after a transient error.
     pub back_off: (u64, u64),
-    /// Between two looks at an account that could not pay.
+    /// Interval between retries while the fee cannot be paid.
     pub held: u64,
 }
 
@@ -71,177 +74,180 @@ impl Default for Pace {
     }
 }
 
-/// What happened.
+/// An event for [`Outbox::step`].
 #[derive(Clone, Debug)]
 #[expect(clippy::large_enum_variant, reason = "one at a time, and never kept")]
 pub enum Input {
-    /// This epoch, and so every one before it, is certified. `rank` is this node's place among those who anchor, from 0.
+    /// All epochs up to `epoch` are certified.
     Certified {
         /// The newest certified epoch.
         epoch: Epoch,
-        /// This node's rank for it.
+        /// This node's position in the order in which nodes anchor, starting at 0.
         rank: u32,
     },
-    /// What came of the last request.
+    /// The reply to the last request.
     Answer(Reply),
-    /// The time asked for has come.
+    /// The time given in [`Next::Sleep`] has been reached.
     Wake,
-    /// An operator wants everything tried again now.
+    /// The operator has requested an immediate retry.
     Retry,
 }
 
-/// What came of a [`Request`].
+/// The result of a [`Request`].
 #[derive(Clone, Debug)]
 pub enum Reply {
-    /// Of [`Request::Find`].
+    /// The result of [`Request::Find`].
     Found(Result<Vec<Judged>, AnchorError>),
-    /// Of [`Request::Prepare`].
+    /// The result of [`Request::Prepare`].
     Prepared(Result<(AnchorPayload, Prepared), AnchorError>),
-    /// Of [`Request::Submit`].
+    /// The result of [`Request::Submit`].
     Submitted(Result<(), AnchorError>),
-    /// Of [`Request::Status`].
+    /// The result of [`Request::Status`].
     Status(Result<Status, AnchorError>),
-    /// Of [`Request::Cost`].
+    /// The result of [`Request::Cost`].
     Cost(Result<u128, AnchorError>),
 }
 
-/// An anchor that was found, compared with the cuts this node holds.
+/// An anchor found on the chain, compared with this node's cuts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Judged {
-    /// What was found.
+    /// The anchor.
     pub found: Found,
-    /// What the node's own cuts say to it.
+    /// The result of the comparison.
     pub truth: Truth,
 }
 
-/// What certified cuts say to an anchor.
+/// How an anchor compares with this node's certified cuts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Truth {
-    /// It names exactly the cuts this node holds.
+    /// The anchor matches this node's cuts exactly.
     Same,
-    /// It names others.
+    /// The anchor has different cut ids.
     Other,
-    /// This node does not hold all of the epochs.
+    /// The anchor neither matches nor conflicts, usually because this node lacks some of the cuts.
     Unknown,
 }
 
-/// What to ask the chain. One at a time; the answer comes back as [`Input::Answer`].
+/// A request for the chain. Only one is outstanding at a time, and its result returns as
+/// [`Input::Answer`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Request {
-    /// Who anchored any of these epochs?
+    /// Search for anchors of any of these epochs.
     Find {
         /// First epoch.
         first: Epoch,
         /// Last epoch.
         last: Epoch,
     },
-    /// Make a transaction for the payload of these epochs, out of the node's own cuts.
+    /// Build the payload for these epochs from this node's cuts, and sign a transaction for it.
     Prepare {
         /// First epoch.
         first: Epoch,
         /// Last epoch.
         last: Epoch,
-        /// Transactions made for it before.
+        /// The earlier transactions for this payload.
         replaces: Vec<Prepared>,
-        /// Highest place of what is under way for other epochs.
+        /// The highest nonce in flight for other epochs.
         used: Option<u64>,
     },
-    /// Give this to the chain's node.
+    /// Submit this transaction.
     Submit(Prepared),
-    /// Where does this stand?
+    /// Query the status of an anchor.
     Status {
-        /// What was anchored.
+        /// The anchored data.
         payload: AnchorPayload,
-        /// Transactions made for it.
+        /// All transactions prepared for the payload.
         attempts: Vec<Prepared>,
     },
-    /// What did these cost? All of them are done with.
+    /// Query the fees of transactions that are final or dead.
     Cost {
-        /// Their hashes.
+        /// The transaction hashes.
         transactions: Vec<[u8; 32]>,
     },
 }
 
-/// What to do now.
+/// The action that the caller of [`Outbox::step`] must take next.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Next {
-    /// Ask the chain.
+    /// Perform this request.
     Ask(Request),
-    /// Nothing until this time, milliseconds, or the next input.
+    /// Wait for the next input, or until this time in milliseconds.
     Sleep(Option<u64>),
 }
 
-/// What people and metrics should hear of.
+/// An event for logs and metrics.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Notice {
-    /// A signed transaction is kept; the second of one payload and later ones replace those before.
+    /// A signed transaction was stored. It replaces any earlier one for the same payload.
     Prepared(AnchorPayload, Prepared),
-    /// It stands in a block.
+    /// An anchor was included in a block.
     Included(Flight),
-    /// Its block is gone.
+    /// A reorganisation removed an anchor's block.
     Undone(AnchorPayload),
-    /// It is final.
+    /// An anchor became final.
     Settled(Flight),
-    /// Trying failed; it is tried again.
+    /// A request failed with a transient error and will be retried.
     Failed(AnchorError),
-    /// Money is needed.
+    /// Anchoring is paused because the fee cannot be paid.
     Held(AnchorError),
-    /// Money was there.
+    /// Anchoring has resumed after [`Notice::Held`].
     Released,
-    /// An operator is needed.
+    /// Anchoring has stopped until the operator retries.
     Parked(AnchorError),
-    /// Somebody anchored other cuts for epochs that this node holds. Told once each.
+    /// An anchor conflicts with this node's cuts. Each is reported once.
     Stranger(Box<Found>),
 }
 
-/// The state machine. Owned by one task.
+/// The state machine that publishes certified epochs on one chain. One task owns it.
 #[derive(Debug)]
 pub struct Outbox<M> {
     medium: M,
     chain: ChainName,
     pace: Pace,
-    /// Splitmix state for the jitter.
+    /// Random source for backoff jitter.
     jitter: fastrand::Rng,
-    /// No epoch up to this one has anything left to do.
+    /// The last epoch up to which all are anchored with finality or skipped.
     done: Epoch,
-    /// Newest certified epoch and the rank for it.
+    /// The newest certified epoch.
     tip: Epoch,
     rank: u32,
-    /// The first queued epoch, and since when it is the first.
+    /// The first queued epoch, and the time when it became the first.
     queued_since: Option<(Epoch, u64)>,
-    /// In order of epochs, without overlap of our own.
+    /// The anchors in flight, in epoch order. This node's own never overlap.
     flights: Vec<Flight>,
-    /// The last request, until it is answered.
+    /// The request that awaits its reply.
     asked: Option<Request>,
-    /// The range that was looked for last, until something is made of it.
+    /// The epoch range of the last search, until a transaction is prepared or the result becomes
+    /// stale.
     looked: Option<(Epoch, Epoch)>,
-    /// Whether what is under way was looked after last.
+    /// Whether the last request polled an anchor in flight.
     looked_after: bool,
     parked: Option<(String, crate::Reason)>,
     held: bool,
-    /// Nothing new is begun before.
+    /// The earliest time at which a transaction may be prepared or submitted.
     not_before: u64,
     failures: u32,
     deaths: u32,
     history: VecDeque<Flight>,
-    /// What is done with and not counted yet, oldest first.
+    /// Finished anchors whose fees are not accounted yet, oldest first.
     owed: VecDeque<PendingCosts>,
-    /// What has been counted, in the chain's smallest unit.
+    /// Total accounted fees, in the chain's smallest unit.
     spent: u128,
-    /// Costs are not asked for before.
+    /// The earliest time for the next cost query.
     cost_at: u64,
-    /// Whether the next request is for a cost. Set only while one is pending.
+    /// Whether a cost query has priority for the next request. Set only while a cost is pending.
     costs_first: bool,
     strangers: VecDeque<AnchorPayload>,
-    /// Size of the file when it was last written anew.
+    /// The file size that triggers the next compaction.
     compact_at: u64,
 }
 
 impl<M: Medium> Outbox<M> {
-    /// Takes one thing that happened; says what people should hear of, and what to do next.
+    /// Handles one input at `now`, in milliseconds. Returns the notices to report and the next
+    /// action.
     ///
     /// # Errors
-    /// What the medium says. The outbox is of no use then: open it again.
+    /// An IO error from the medium. The outbox must then be reopened.
     pub fn step(&mut self, now: u64, input: Input) -> Result<(Vec<Notice>, Next), OutboxError> {
         let mut notices = Vec::new();
         match input {
@@ -267,18 +273,20 @@ impl<M: Medium> Outbox<M> {
         Ok((notices, next))
     }
 
-    /// What to do now. What is under way and what is queued take turns, so that a slow chain starves neither.
+    /// Chooses the next action. Anchors in flight and queued epochs take turns, so that a slow
+    /// chain starves neither.
     fn decide(&mut self, now: u64) -> Next {
         let (tended, then) = self.tend(now);
         let (begun, later) = self.begin(now);
-        // A search is followed by its transaction at once, while its result is fresh.
+        // Prepare right after a search, while its result is fresh.
         let searched = matches!(begun, Some(Request::Prepare { .. }));
         let first = if self.looked_after || searched { begun.or(tended) } else { tended.or(begun) };
-        // Behind a slow endpoint something is always due, so costs take the turn after a submission.
+        // With a slow endpoint the outbox is never idle, so a backlog of cost queries gets one turn
+        // after each submission.
         let first = first.filter(|_| !(self.costs_first && now >= self.cost_at));
         self.costs_first = false;
         let Some(request) = first else {
-            // Nothing else waits for what something has cost.
+            // Cost queries come last, because no other work depends on them.
             let owed = self.owed.front().filter(|_| now >= self.cost_at);
             if let Some(PendingCosts { transactions, .. }) = owed {
                 return Next::Ask(Request::Cost { transactions: transactions.clone() });
@@ -292,7 +300,8 @@ impl<M: Medium> Outbox<M> {
         Next::Ask(request)
     }
 
-    /// What has to be done for what is under way, what is due longest first; else when.
+    /// Returns the most overdue request for the anchors in flight, or else the time when one is
+    /// due.
     fn tend(&self, now: u64) -> (Option<Request>, Option<u64>) {
         let (oldest, newest) = self.ends();
         let looked_at = |flight: &&Flight| {
@@ -306,7 +315,8 @@ impl<M: Medium> Outbox<M> {
         if let Some(flight) = hand.filter(|_| now >= self.not_before) {
             return (Some(self.hand_on(flight)), None);
         }
-        // After a start all are due, and the one that is not in a block holds up the next anchor.
+        // After a restart all are due. Check the anchor that is not included first, because it
+        // blocks the next one.
         let urgency = |flight: &&Flight| (flight.check_at, flight.is_included());
         let due = self.flights.iter().filter(looked_at).min_by_key(urgency);
         match due {
@@ -318,7 +328,7 @@ impl<M: Medium> Outbox<M> {
         }
     }
 
-    /// What has to be done for what is queued; else when.
+    /// Returns the next request for the queued epochs, or else the time when one is due.
     fn begin(&mut self, now: u64) -> (Option<Request>, Option<u64>) {
         let Some((first, last)) = self.queued() else {
             self.queued_since = None;
@@ -342,17 +352,19 @@ impl<M: Medium> Outbox<M> {
         if now < begin {
             return (None, Some(begin));
         }
-        // Before anything is paid the chain is asked whether somebody else has.
+        // Before paying, search for another publisher's anchor of these epochs.
         let Some(last) = self.looked.filter(|looked| looked.0 == first && looked.1 <= last) else {
             return (Some(Request::Find { first, last }), None);
         };
-        // What was certified meanwhile waits for the next: else a slow chain would be asked for ever.
+        // Leave epochs certified since the search for the next anchor. Otherwise a slow chain would
+        // be searched forever.
         let last = last.1;
         let used = self.used(None);
         (Some(Request::Prepare { first, last, replaces: Vec::new(), used }), None)
     }
 
-    /// The anchors in blocks that are looked at: the oldest becomes final first, the newest is undone first.
+    /// Returns the oldest and the newest anchor awaiting finality. Polling these suffices: the
+    /// oldest becomes final first, and a reorganisation removes the newest first.
     fn ends(&self) -> (Option<Epoch>, Option<Epoch>) {
         let mut open =
             self.flights.iter().filter(|flight| !flight.is_final() && flight.is_included());
@@ -373,13 +385,14 @@ impl<M: Medium> Outbox<M> {
         }
     }
 
-    /// The highest place that our transactions under way have, but for those of one anchor.
+    /// Returns the highest nonce in flight, excluding the anchor whose last epoch is `but`.
     fn used(&self, but: Option<Epoch>) -> Option<u64> {
         let others = self.flights.iter().filter(|flight| Some(flight.last()) != but);
         others.flat_map(|flight| &flight.attempts).map(|attempt| attempt.nonce).max()
     }
 
-    /// The first epochs with nothing under way, as many as one anchor may speak about.
+    /// Returns the first range of certified epochs without an anchor, limited to the size of one
+    /// anchor.
     #[must_use]
     pub fn queued(&self) -> Option<(Epoch, Epoch)> {
         let mut first = self.done.next();
@@ -394,49 +407,49 @@ impl<M: Medium> Outbox<M> {
         (first <= last).then_some((first, last))
     }
 
-    /// What anchors of ours have cost, in the chain's smallest unit: those that are done with, in all the time that this file
-    /// was kept.
+    /// Returns the total fees of this node's finished anchors since the file was created, in the
+    /// chain's smallest unit.
     #[must_use]
     pub const fn spent(&self) -> u128 {
         self.spent
     }
 
-    /// The chain it is for.
+    /// Returns the name of the outbox's chain.
     #[must_use]
     pub const fn chain(&self) -> &ChainName {
         &self.chain
     }
 
-    /// No epoch up to this one has anything left to do.
+    /// Returns the last epoch up to which all are anchored with finality or skipped.
     #[must_use]
     pub const fn done(&self) -> Epoch {
         self.done
     }
 
-    /// The newest certified epoch it was told of.
+    /// Returns the newest epoch that was reported as certified.
     #[must_use]
     pub const fn tip(&self) -> Epoch {
         self.tip
     }
 
-    /// What is under way.
+    /// Returns the anchors in flight.
     #[must_use]
     pub fn flights(&self) -> &[Flight] {
         &self.flights
     }
 
-    /// What is final, oldest first; at most [`limits::HISTORY`].
+    /// Returns the last [`limits::HISTORY`] final anchors, oldest first.
     pub fn history(&self) -> impl Iterator<Item = &Flight> {
         self.history.iter()
     }
 
-    /// Kind and words of what an operator has to mend, if anything.
+    /// Returns the kind and message of the permanent error that parked the outbox, if any.
     #[must_use]
     pub const fn parked(&self) -> Option<&(String, crate::Reason)> {
         self.parked.as_ref()
     }
 
-    /// Whether it waits for money.
+    /// Returns whether anchoring is paused because the fee cannot be paid.
     #[must_use]
     pub const fn needs_funds(&self) -> bool {
         self.held
@@ -450,7 +463,7 @@ impl<M: Medium> Outbox<M> {
     }
 }
 
-/// How the chain is asked about something under way.
+/// Returns the request that polls an anchor in flight.
 fn look_at(flight: &Flight) -> Request {
     if flight.by.is_some() {
         let (first, last) = (flight.payload.first(), flight.payload.last());

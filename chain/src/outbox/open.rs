@@ -9,18 +9,18 @@ use super::record::read_all;
 use super::{Flight, Outbox, Pace, PendingCosts, Record, TxStatus};
 use crate::{ChainName, Medium, limits};
 
-/// Why the outbox cannot go on.
+/// An error from the outbox's file.
 #[derive(Debug, thiserror::Error)]
 pub enum OutboxError {
-    /// The medium failed.
+    /// Reading or writing the file failed.
     #[error("the file of pending anchors cannot be read or written")]
     Medium(#[from] io::Error),
     /// The file belongs to another chain.
     #[error("the file of pending anchors belongs to chain {found}, not {expected}")]
     Chain {
-        /// As configured.
+        /// The configured chain.
         expected: ChainName,
-        /// As found.
+        /// The chain recorded in the file.
         found: ChainName,
     },
     /// The file is larger than anything this code writes.
@@ -29,13 +29,14 @@ pub enum OutboxError {
 }
 
 impl<M: Medium> Outbox<M> {
-    /// Opens a file, or begins one: `done` is then the last epoch that is not to be anchored.
+    /// Opens the outbox's file or creates it. A new outbox starts anchoring after the epoch `done`.
+    /// `entropy` seeds the retry jitter and may be any number.
     ///
-    /// What follows the last whole record is cut off: it was never acted upon, as acts come after the sync. `entropy` spreads
-    /// the retries of many nodes, any number will do.
+    /// The file is truncated after its last intact record. This is safe because an action is taken
+    /// only after its record is synced.
     ///
     /// # Errors
-    /// [`OutboxError`].
+    /// Any [`OutboxError`].
     pub fn open(
         medium: M,
         chain: ChainName,
@@ -91,11 +92,11 @@ impl<M: Medium> Outbox<M> {
         Ok(outbox)
     }
 
-    /// Goes on behind `done`, for a node that does not hold the cuts up to there any more: it joined anew, by a snapshot.
-    /// Gives the first and the last epoch that are left out, if any are.
+    /// Skips the epochs up to `done`, for a node that rejoined from a snapshot and lacks their
+    /// cuts. Returns the first and last skipped epoch, if any.
     ///
     /// # Errors
-    /// What the medium says.
+    /// An IO error from the medium.
     pub fn leave_out(&mut self, done: Epoch) -> Result<Option<(Epoch, Epoch)>, OutboxError> {
         if done <= self.done {
             return Ok(None);
@@ -113,7 +114,7 @@ impl<M: Medium> Outbox<M> {
                     return Err(OutboxError::Chain { expected: self.chain.clone(), found: chain });
                 }
                 self.done = done;
-                // What was settled behind epochs that were left out.
+                // Final anchors that follow skipped epochs can now move to the history.
                 self.pass();
             }
             Record::Prepared { payload, prepared } => match self.flight_mut(payload.last()) {
@@ -123,7 +124,7 @@ impl<M: Medium> Outbox<M> {
                     self.flights.push(Flight { standing: TxStatus::Unknown, ..flight });
                 }
             },
-            // Only the chain says where a transaction stands now.
+            // The chain is queried for the current status, so there is nothing to restore.
             Record::Submitted { .. } => {}
             Record::Included { payload, point, by } => {
                 self.stands(payload, by, TxStatus::Included(point));
@@ -175,7 +176,7 @@ impl<M: Medium> Outbox<M> {
         self.flights.iter_mut().find(|flight| flight.last() == last)
     }
 
-    /// What was under way for the epochs up to `last` is not any more.
+    /// Abandons the anchor that ends at epoch `last`, and queues its cost query.
     pub(super) fn drop_flight(&mut self, last: Epoch) {
         while let Some(at) = self.flights.iter().position(|flight| flight.last() == last) {
             let flight = self.flights.remove(at);
@@ -183,7 +184,7 @@ impl<M: Medium> Outbox<M> {
         }
     }
 
-    /// Moves what is final out of the way, as far as nothing before it is missing.
+    /// Moves final anchors to the history and advances `done`, up to the first gap in the epochs.
     pub(super) fn pass(&mut self) {
         self.flights.sort_by_key(|flight| flight.payload.first());
         while let Some(at) = self.flights.iter().position(|flight| {
@@ -199,12 +200,12 @@ impl<M: Medium> Outbox<M> {
                 self.history.pop_front();
             }
         }
-        // What somebody else covered meanwhile and lies behind is not worth a look any more.
+        // Stop tracking other publishers' anchors of epochs that are already done.
         let done = self.done;
         self.flights.retain(|flight| flight.by.is_none() || flight.last() > done);
     }
 
-    /// Appends a record, durably.
+    /// Appends a record and syncs it.
     pub(super) fn write(&mut self, record: &Record) -> Result<(), OutboxError> {
         Ok(self.medium.append(&record.to_frame())?)
     }
@@ -214,7 +215,7 @@ impl<M: Medium> Outbox<M> {
         if size < self.compact_at {
             return Ok(());
         }
-        // Settled records move `done` forward by themselves as they are read, so the file begins before them.
+        // Replaying `Settled` records advances `done`, so start at the epoch before the history.
         let before = self.history.front().map_or(self.done, |flight| {
             Epoch::new(flight.payload.first().get().saturating_sub(1)).min(self.done)
         });

@@ -7,18 +7,18 @@
 use super::{Flight, Outbox, OutboxError, Record};
 use crate::{AnchorError, Medium, limits};
 
-/// The transactions of one anchor that is done with.
+/// The transactions of a final or dead anchor whose fee is not accounted yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct PendingCosts {
-    /// Their hashes, at most [`limits::ATTEMPTS`].
+    /// The transaction hashes, at most [`limits::ATTEMPTS`].
     pub(super) transactions: Vec<[u8; 32]>,
-    /// Most that they may have cost: one of them is included at most.
+    /// The highest maximum fee among the transactions, of which at most one is included.
     pub(super) most: u128,
 }
 
 impl PendingCosts {
     fn of(flight: &Flight) -> Option<Self> {
-        // Somebody else's has no attempts here, and what may cost nothing does.
+        // The maximum is 0 for another publisher's anchor and on backends without fees.
         let most = flight.attempts.iter().map(|attempt| attempt.fee_max).max().unwrap_or(0);
         (most > 0).then(|| Self {
             transactions: flight.attempts.iter().map(|attempt| attempt.id).collect(),
@@ -35,7 +35,7 @@ impl<M: Medium> Outbox<M> {
         }
     }
 
-    /// The oldest is paid for, and all there was costs `spent`.
+    /// Removes the oldest pending cost, and sets the total to `spent`.
     pub(super) fn paid(&mut self, spent: u128) {
         self.owed.pop_front();
         self.spent = spent;
@@ -51,12 +51,12 @@ impl<M: Medium> Outbox<M> {
         let Some(most) = most.map(|owed| owed.most) else { return Ok(()) };
         match cost {
             Ok(cost) => {
-                // The chain's node may say anything, and the signatures say how much at most.
+                // The endpoint is untrusted, so cap its figure at the signed maximum.
                 let spent = self.spent.saturating_add(cost.min(most));
                 self.write(&Record::Paid { spent })?;
                 self.paid(spent);
             }
-            // It hinders nothing, and is no failure of anchoring.
+            // Retry later without a notice, since anchoring does not depend on costs.
             Err(_) => self.cost_at = now.saturating_add(self.pace.held),
         }
         Ok(())

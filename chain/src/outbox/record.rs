@@ -11,81 +11,83 @@ use crate::{
     AnchorPayload, ChainName, ChainPoint, PAYLOAD_BYTES, Prepared, Publisher, Reason, limits,
 };
 
-/// Bytes before the body of a frame.
+/// Size of a frame's length and checksum.
 const HEAD: usize = 12;
 
-/// One thing that has to be known after a restart.
+/// A record in the outbox's file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Record {
-    /// The file is of this chain, and the epochs up to `done` are not its business any more.
+    /// Names the file's chain and the epoch after which anchoring continues.
     Opened {
         /// The chain.
         chain: ChainName,
-        /// The last epoch with nothing left to do.
+        /// The last epoch that is already anchored or skipped.
         done: Epoch,
     },
-    /// A signed transaction. On the medium before anybody sees it.
+    /// A transaction was signed. This record is synced before the submission.
     Prepared {
-        /// What it anchors.
+        /// The anchored data.
         payload: AnchorPayload,
         /// The transaction.
         prepared: Prepared,
     },
-    /// The chain's node took a transaction.
+    /// The chain's node accepted a transaction.
     Submitted {
-        /// Its hash.
+        /// The transaction hash.
         transaction: [u8; 32],
     },
-    /// It stands in a block: ours, or somebody else's that says the same.
+    /// An anchor was included in a block: this node's own, or another publisher's with the same
+    /// cuts.
     Included {
-        /// What stands there.
+        /// The anchored data.
         payload: AnchorPayload,
-        /// Where.
+        /// The transaction's location.
         point: ChainPoint,
-        /// Somebody else, if it is not ours.
+        /// The publisher, or `None` for this node.
         by: Option<Publisher>,
     },
-    /// The block is not part of the chain any more, or none of the transactions can be included.
+    /// A reorganisation removed an anchor, or all of its transactions are dead.
     Undone {
         /// Last epoch of the payload.
         last: Epoch,
-        /// Whether its transactions are dead and its epochs wait again.
+        /// Whether the transactions are dead, so that the epochs are queued again.
         dropped: bool,
     },
-    /// It is final.
+    /// An anchor became final.
     Settled {
-        /// What stands there.
+        /// The anchored data.
         payload: AnchorPayload,
-        /// Where.
+        /// The transaction's location.
         point: ChainPoint,
-        /// Somebody else, if it is not ours.
+        /// The publisher, or `None` for this node.
         by: Option<Publisher>,
     },
-    /// Nothing more is prepared or submitted until an operator says so.
+    /// A permanent error stopped anchoring until the operator retries.
     Parked {
         /// Kind of the error.
         kind: String,
-        /// In words.
+        /// The error message.
         reason: Reason,
     },
-    /// An operator said so.
+    /// The operator resumed a parked outbox.
     Resumed,
-    /// The cost of what was owed for longest is known.
+    /// The fee of the oldest unaccounted anchor is now known.
     Paid {
-        /// What all anchors have cost, this one included.
+        /// The total fees of all anchors, including this one.
         spent: u128,
     },
-    /// An anchor is done with and its cost is not known; written where the records that say so are left out.
+    /// A finished anchor whose fee is not accounted yet. Compaction writes this in place of its
+    /// transactions' records.
     Owed {
-        /// Hashes of its transactions.
+        /// The hashes of the anchor's transactions.
         transactions: Vec<[u8; 32]>,
-        /// Most that they may have cost.
+        /// The maximum fee that the anchor can have cost.
         most: u128,
     },
 }
 
 impl Record {
-    /// The frame of this record.
+    /// Encodes the record with its length and checksum.
     pub(crate) fn to_frame(&self) -> Vec<u8> {
         let body = self.to_body();
         let mut frame = u32::try_from(body.len()).unwrap_or(u32::MAX).to_be_bytes().to_vec();
@@ -178,8 +180,8 @@ impl Record {
     }
 }
 
-/// The records at the beginning of `file`, and how many bytes of it they are. What follows them is damaged or was
-/// never written whole.
+/// Decodes the intact records at the start of `file`, and returns them with their total size. Any
+/// remaining bytes are damaged or incomplete.
 pub(crate) fn read_all(file: &[u8]) -> (Vec<Record>, usize) {
     let (mut records, mut rest) = (Vec::new(), file);
     while let Some((record, after)) = read_one(rest) {
@@ -305,7 +307,7 @@ pub(crate) mod tests {
         AnchorPayload::new(&cuts, &head).unwrap()
     }
 
-    /// One of every kind, with every choice within.
+    /// Returns records of every kind, with and without their optional fields.
     pub(crate) fn every_kind() -> Vec<Record> {
         let point = ChainPoint { height: 9, block: [4; 32], index: 3, transaction: [5; 32] };
         let prepared = |expires| Prepared {

@@ -1,5 +1,5 @@
-//! The outbox against a chain in memory that mines, forgets, reorganises and fails, and a file that loses power at
-//! every operation. Beside it one claim at a time.
+//! Simulates the outbox against an in-memory chain with dropped transactions, reorganisations and
+//! failures, and a file that can lose power at any operation.
 
 mod claims;
 mod limited;
@@ -7,12 +7,12 @@ pub(crate) mod world;
 
 use world::{Faults, World};
 
-/// How many worlds: `.ci/run slow` asks for more.
+/// Returns the number of simulation seeds, which `.ci/run slow` raises.
 fn seeds() -> u64 {
     std::env::var("GANGLION_TEST_SEEDS").map_or(96, |many| many.parse().expect("a number"))
 }
 
-/// No fault, a fault of every kind, and all of them, over many seeds: each epoch ends on the chain, once, in order.
+/// With every combination of faults, each epoch must be anchored once and in order.
 #[test]
 fn every_epoch_is_anchored_exactly_once_through_crashes_reorgs_and_failures() {
     let mut crashes = 0;
@@ -33,7 +33,7 @@ fn every_epoch_is_anchored_exactly_once_through_crashes_reorgs_and_failures() {
     assert!(crashes > seeds, "only {crashes} crashes: is the power still cut?");
 }
 
-/// A crash after each single operation of a life without other faults.
+/// Crashes once at each possible point of a run without other faults.
 #[test]
 fn a_crash_between_any_two_steps_loses_and_doubles_nothing() {
     let mut places = 0;

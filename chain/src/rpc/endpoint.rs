@@ -7,17 +7,19 @@ use std::fmt;
 /// Shorter parts of a URL, such as `v2` or `rpc`, are not keys and also occur in ordinary text.
 const SECRET_BYTES_MIN: usize = 5;
 
-/// Displays only its scheme, host and port.
+/// An RPC URL that displays only its scheme, host and port.
 #[derive(Clone)]
 pub(crate) struct Endpoint {
     url: String,
     origin: String,
-    /// Longest first, so that a part does not break up the text that contains it.
+    /// Parts of the URL to redact. They are sorted longest first, so that replacing a short one
+    /// does not hide a longer match.
     secrets: Vec<String>,
 }
 
 impl Endpoint {
-    /// Accepts any text, because invalid URLs are reported too.
+    /// Splits a URL into its origin and secrets. Accepts any text, because errors also show invalid
+    /// URLs.
     pub(crate) fn new(url: &str) -> Self {
         let (scheme, rest) = url.split_at(url.find("://").map_or(0, |at| at.saturating_add(3)));
         let (authority, tail) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
@@ -33,7 +35,7 @@ impl Endpoint {
         Self { url: url.to_owned(), origin: format!("{scheme}{host}"), secrets }
     }
 
-    /// The complete URL, for connecting only.
+    /// Returns the complete URL. Use it only for connecting.
     pub(crate) fn expose(&self) -> &str {
         &self.url
     }

@@ -9,18 +9,19 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// Spacing after the first refusal: the strictest common limit, one request a second, and a margin.
+/// Interval between requests after the first refusal: the strictest common limit of one per second,
+/// plus a margin.
 const SPACING: Duration = Duration::from_millis(1_050);
-/// Widest spacing, and longest pause before a retry unless the endpoint asks for more.
+/// Maximum interval between requests and retries, unless the endpoint asks for a longer pause.
 const SPACING_MAX: Duration = Duration::from_secs(4);
-/// Below this, spacing ends.
+/// Throttling ends when the interval falls below this value.
 const SPACING_MIN: Duration = Duration::from_millis(100);
-/// Accepted requests in a row after which the spacing is halved.
+/// Number of consecutive successful requests after which the interval is halved.
 const PROBE_AFTER: u32 = 32;
 /// Longest `Retry-After` that is honoured.
 const PAUSE_MAX: Duration = Duration::from_secs(300);
 
-/// Whether a JSON-RPC error code or message reports a rate limit. No standard exists.
+/// Returns whether a JSON-RPC error code or message reports a rate limit. No standard exists.
 pub(crate) fn is_rate_limit(code: i64, message: &str) -> bool {
     const PHRASES: [&str; 15] = [
         "rate limit",
@@ -40,16 +41,16 @@ pub(crate) fn is_rate_limit(code: i64, message: &str) -> bool {
         "slow down",
     ];
     let message = message.to_lowercase().replace(['-', '_'], " ");
-    // -32999 is polkadot-sdk's.
+    // polkadot-sdk uses -32999.
     matches!(code, 429 | -32_029 | -32_429 | -32_999)
         || PHRASES.iter().any(|phrase| message.contains(phrase))
 }
 
-/// The pace of all requests to one endpoint.
+/// An adaptive rate limiter for all requests to one endpoint.
 #[derive(Debug)]
 pub(crate) struct Throttle {
     state: Mutex<State>,
-    /// Held while waiting for a turn, so that callers are served in order.
+    /// Locked while a request waits, so that requests are sent in arrival order.
     queue: tokio::sync::Mutex<()>,
 }
 
@@ -59,7 +60,7 @@ struct State {
     patience: Duration,
     spacing: Duration,
     accepted: u32,
-    /// No request is sent before.
+    /// The earliest time for the next request.
     next: Instant,
 }
 
@@ -75,7 +76,8 @@ impl State {
         }
     }
 
-    /// Returns the pause after a refusal of a request that was refused `before` times already.
+    /// Records a refusal and returns the delay before the retry. `before` counts the request's
+    /// earlier refusals.
     fn refuse(&mut self, before: u32, asked: Option<Duration>) -> Duration {
         let widen = |time: Duration| time.saturating_add(time / 4).clamp(SPACING, SPACING_MAX);
         self.accepted = 0;
@@ -103,12 +105,12 @@ impl Throttle {
         self.state().patience = patience;
     }
 
-    /// Whether requests are being spaced.
+    /// Returns whether requests are being throttled.
     pub(crate) fn is_limited(&self) -> bool {
         !self.state().spacing.is_zero()
     }
 
-    /// Begins one request.
+    /// Starts tracking a request and its retries.
     pub(crate) const fn request(&self) -> Paced<'_> {
         Paced { throttle: self, refusals: 0, waited: Duration::ZERO }
     }
@@ -126,7 +128,8 @@ impl Paced<'_> {
     /// Waits until the request may be sent.
     ///
     /// # Errors
-    /// The rest of a pause that the endpoint asked for, if that is too long to wait here.
+    /// Returns the remaining delay if the endpoint asked for a pause that exceeds the retry
+    /// timeout.
     pub(crate) async fn turn(&self) -> Result<(), Duration> {
         let _first = self.throttle.queue.lock().await;
         loop {
@@ -147,12 +150,12 @@ impl Paced<'_> {
         }
     }
 
-    /// The endpoint has answered without a rate limit.
+    /// Records a response that was not rate-limited.
     pub(crate) fn accepted(&self) {
         self.throttle.state().accept();
     }
 
-    /// The endpoint has refused, perhaps asking for a pause. Returns whether to try again.
+    /// Records a rate-limited response and its `Retry-After` delay. Returns whether to retry.
     pub(crate) fn refused(&mut self, asked: Option<Duration>) -> bool {
         let mut state = self.throttle.state();
         let pause = state.refuse(self.refusals, asked);

@@ -29,7 +29,7 @@ pub(super) fn to_bytes(contents: &Contents) -> Vec<u8> {
     [merkle::leaf(&out.0).as_bytes().as_slice(), &out.0].concat()
 }
 
-/// `None` unless the file is intact.
+/// Decodes an index file. Returns `None` if it is damaged or has another version.
 pub(super) fn from_bytes(file: &[u8]) -> Option<Contents> {
     let (check, body) = file.split_first_chunk::<32>()?;
     let mut from = Reader(body);

@@ -11,8 +11,8 @@ use ganglion_types::{Epoch, SubnetId};
 use super::{Heads, Mark, Source, file};
 use crate::{AnchorError, AnchorPayload, ChainPoint, Found, Medium, Publisher, Reason, limits};
 
-/// Time between two saves per stored anchor: a small index is saved after every search, a full one
-/// once a minute.
+/// Minimum interval between saves, multiplied by the number of stored anchors. A small index is
+/// saved after every search, and a full one once a minute.
 const SAVE_PAUSE: Duration = Duration::from_millis(15);
 
 /// An anchor in a block.
@@ -23,7 +23,7 @@ pub(crate) struct Entry {
     pub(crate) point: ChainPoint,
     /// Whether its transaction is known to have succeeded.
     pub(crate) succeeded: bool,
-    /// What it cost, in the chain's smallest unit; 0 if unknown.
+    /// The transaction's fee in the chain's smallest unit, or 0 if unknown.
     pub(crate) fee: u128,
 }
 
@@ -34,11 +34,11 @@ pub(super) struct Contents {
     pub(super) subnet: SubnetId,
     /// The final and the newest block at the last use.
     pub(super) marks: Option<(Mark, Mark)>,
-    /// Blocks whose logs the endpoint serves at once; 0 if it has refused no range.
+    /// The number of blocks per log request that the endpoint accepts, or 0 if unknown.
     pub(super) log_blocks: u64,
     /// First and last heights of the searched ranges: ascending, and not adjacent.
     pub(super) searched: Vec<(u64, u64)>,
-    /// In the order of the chain.
+    /// The anchors found, in chain order.
     pub(super) entries: Vec<Entry>,
 }
 
@@ -52,14 +52,14 @@ pub(crate) struct Index {
 }
 
 impl Index {
-    /// Continues the index in `medium`. An unreadable or damaged one starts empty.
+    /// Loads the index from `medium`, or starts empty if it is unreadable or damaged.
     pub(crate) fn open(medium: Box<dyn Medium>) -> Self {
         let bytes = medium.read(0, limits::INDEX_BYTES).unwrap_or_default();
         let contents = file::from_bytes(&bytes).unwrap_or_default();
         Self { contents, medium: Some(medium), ..Self::default() }
     }
 
-    /// Writes the index if it has changed and is due.
+    /// Writes the index if it has changed and the save interval has passed.
     pub(crate) fn save(&mut self) {
         let Some(medium) = &mut self.medium else { return };
         let entries = u32::try_from(self.contents.entries.len()).unwrap_or(u32::MAX);
@@ -75,7 +75,7 @@ impl Index {
             .map(|error| Reason::new(format!("cannot save the anchor index: {error}")));
     }
 
-    /// Why the last save failed, if it did.
+    /// Returns the error of the last save, if it failed.
     pub(crate) fn failure(&self) -> Option<Reason> {
         self.failure.clone()
     }
@@ -88,7 +88,7 @@ impl Index {
         }
     }
 
-    /// The learned limit of a log request, or 0.
+    /// Returns the learned number of blocks per log request, which is 0 if unknown.
     #[cfg(feature = "evm")]
     pub(crate) const fn log_blocks(&mut self) -> &mut u64 {
         &mut self.contents.log_blocks
@@ -108,7 +108,8 @@ impl Index {
         if let Some((finalized, best)) = self.contents.marks
             && !is_canonical(source, heads, best).await?
         {
-            // Final blocks are replaced too: on a development chain, or at a configured depth.
+            // Even final blocks can be replaced on a development chain, or if finality is a
+            // configured depth.
             let kept = is_canonical(source, heads, finalized).await?;
             self.forget_from(if kept { finalized.height.saturating_add(1) } else { 0 });
         }
@@ -143,7 +144,7 @@ impl Index {
         searched.drain(..searched.len().saturating_sub(limits::INDEX_RANGES));
     }
 
-    /// The ranges within `blocks` that have not been searched, in ascending order.
+    /// Returns the ranges within `blocks` that have not been searched, in ascending order.
     pub(crate) fn gaps(&self, blocks: &RangeInclusive<u64>) -> Vec<RangeInclusive<u64>> {
         let (mut gaps, mut next) = (Vec::new(), Some(*blocks.start()));
         for (first, last) in &self.contents.searched {
@@ -158,18 +159,19 @@ impl Index {
         gaps
     }
 
-    /// The height after the newest searched block.
+    /// Returns the height after the newest searched block.
     pub(crate) fn cursor(&self) -> Option<u64> {
         self.contents.searched.last().map(|(_, last)| last.saturating_add(1))
     }
 
-    /// The anchors of `subnet` that took effect, newest first.
+    /// Returns the anchors of `subnet` whose transactions succeeded, newest first.
     pub(crate) fn anchors(&self, subnet: SubnetId) -> impl Iterator<Item = &Entry> {
         let entries = self.contents.entries.iter().rev();
         entries.filter(move |entry| entry.succeeded && entry.payload.subnet() == subnet)
     }
 
-    /// The anchors that cover one of `epochs`, newest first. `heights` are the final and the newest.
+    /// Returns the anchors that cover one of `epochs`, newest first. `heights` are those of the
+    /// final and the newest block.
     pub(crate) fn found(
         &self,
         subnet: SubnetId,

@@ -27,7 +27,7 @@ pub(crate) struct Mark {
     pub(crate) hash: [u8; 32],
 }
 
-/// The ends of the chain at one moment.
+/// A snapshot of the chain's finalized and best blocks.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Heads {
     pub(crate) finalized: Mark,
@@ -37,14 +37,14 @@ pub(crate) struct Heads {
 }
 
 impl Heads {
-    /// The hash at `height`, if it is known without a request.
+    /// Returns the block hash at `height`, if it is known without a request.
     pub(crate) fn hash_at(&self, height: u64) -> Option<[u8; 32]> {
         let known = [self.best, self.finalized].into_iter().find(|mark| mark.height == height);
         let is_parent = height.checked_add(1) == Some(self.best.height);
         known.map(|mark| mark.hash).or(is_parent.then_some(self.parent))
     }
 
-    /// The final and the newest height.
+    /// Returns the finalized and the best height.
     pub(crate) const fn heights(&self) -> (u64, u64) {
         (self.finalized.height, self.best.height)
     }
@@ -55,7 +55,7 @@ pub(crate) type Blocks = (RangeInclusive<u64>, Vec<Entry>);
 
 /// Reads blocks from a chain's endpoint.
 pub(crate) trait Source: Send {
-    /// Hash of the canonical block at `height`.
+    /// Returns the hash of the canonical block at `height`.
     fn hash_at(
         &mut self,
         height: u64,
@@ -77,8 +77,8 @@ pub(crate) struct Bounds {
     pub(crate) reads: u32,
     /// Replaces `reads` while the endpoint limits the rate.
     pub(crate) limited_reads: u32,
-    /// Whether to read all blocks, also those before the anchors of earlier epochs, unless the
-    /// endpoint limits the rate.
+    /// Whether to continue past the anchors of earlier epochs and read all blocks. Ignored while
+    /// the endpoint is rate-limited.
     pub(crate) exhaustive: bool,
 }
 
@@ -99,14 +99,14 @@ impl From<Effort> for Bounds {
 pub(crate) enum Ended {
     /// All blocks that may contain the epochs have been read.
     Complete,
-    /// Its bounds were reached; the next search continues.
+    /// The time or read limit was reached. The next search continues from there.
     Bounded,
     /// The endpoint does not have the remaining blocks.
     Unavailable,
 }
 
-/// Extends `index` within `blocks`, looking for anchors of `subnet` from `epoch` on. The index is
-/// saved also after an error.
+/// Extends `index` within `blocks`, looking for anchors of `subnet` from `epoch` on. Saves the
+/// index even after an error.
 pub(crate) async fn extend(
     index: &mut Index,
     source: &mut impl Source,
@@ -115,7 +115,8 @@ pub(crate) async fn extend(
     bounds: Bounds,
 ) -> Result<Ended, AnchorError> {
     let (began, mut reads) = (Instant::now(), 0_u32);
-    // New blocks are read whatever they contain, so that a false anchor cannot hide the true ones.
+    // Always read all blocks since the last search, so that a bogus anchor cannot end the search
+    // early and hide real ones.
     let cursor = index.cursor().unwrap_or(u64::MAX);
     let needed = |index: &Index| {
         let earlier = index.anchors(subnet).find(|entry| entry.payload.first() <= epoch);
@@ -142,7 +143,7 @@ pub(crate) async fn extend(
     ended.map(|ended| if complete { Ended::Complete } else { ended })
 }
 
-/// The finality of the block at `height`, given the final and the newest height.
+/// Returns the finality of the block at `height`, given the finalized and the best height.
 pub(crate) const fn finality(height: u64, (finalized, best): (u64, u64)) -> Finality {
     if height <= finalized {
         return Finality::Final;

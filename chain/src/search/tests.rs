@@ -10,7 +10,7 @@ struct Chain {
     best: u64,
     /// Blocks from this height on are those of a second branch.
     fork: Option<u64>,
-    /// Heights and epochs.
+    /// The block height and epoch of each anchor.
     anchors: Vec<(u64, u64)>,
     kept_from: u64,
     reads: Vec<RangeInclusive<u64>>,

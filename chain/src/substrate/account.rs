@@ -14,7 +14,7 @@ use ganglion_types::Hotkey;
 
 use super::link::Head;
 
-/// A call with its arguments by name.
+/// A runtime call with named arguments.
 pub(super) type Call = DynamicPayload<Composite<()>>;
 
 /// Signs extrinsics with the hotkey. Its account id is the public key itself, so hotkey and account have one address.
@@ -35,9 +35,11 @@ impl Signer<SubstrateConfig> for Account {
         AccountId32(self.0.verifying_key().to_bytes())
     }
 
-    /// Chains take an ed25519 signature beside sr25519 and ecdsa ones; which it is stands in front of it. What is signed
-    /// is an extrinsic, or its blake2 hash if it is long, and never begins as items of a subnet do: those begin with
-    /// "ganglion/1 ", whose first two bytes would call pallet 0x67, call 0x61.
+    /// Signs an extrinsic's payload, or its BLAKE2 hash if it is long, and tags the signature as
+    /// ed25519.
+    ///
+    /// The payload cannot be confused with a subnet item signed by the same key. Items start with
+    /// "ganglion/1 ", which would be call 0x61 of pallet 0x67.
     fn sign(&self, payload: &[u8]) -> MultiSignature {
         MultiSignature::Ed25519(self.0.sign(payload).to_bytes())
     }
@@ -49,17 +51,18 @@ impl fmt::Debug for Account {
     }
 }
 
-/// What a transaction says besides its call.
+/// A transaction's parameters other than its call.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Terms {
     pub(super) nonce: u64,
-    /// In the chain's smallest unit.
+    /// The tip, in the chain's smallest unit.
     pub(super) tip: u128,
-    /// Blocks for which it can be included and the block they are counted from; `None` for ever.
+    /// The era's length in blocks and its first block, or `None` for a transaction that never
+    /// expires.
     pub(super) mortal: Option<(u64, Head)>,
 }
 
-/// A transaction, ready to sign. Nothing is asked of a node, so what is signed depends on the arguments alone.
+/// Builds an unsigned transaction offline, so that it depends only on the arguments.
 pub(super) fn signable<'call, C: OfflineClientAtBlockT<SubstrateConfig>>(
     at: &ClientAtBlock<SubstrateConfig, C>,
     call: &'call Call,

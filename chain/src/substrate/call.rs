@@ -18,29 +18,30 @@ use subxt::metadata::Metadata;
 use super::account::Call;
 use crate::{AnchorPayload, PAYLOAD_BYTES};
 
-/// Longest piece that one field of a commitment holds.
+/// Maximum size of one field of a commitment.
 const FIELD_BYTES: usize = 128;
 
-/// Where on a Substrate chain anchors are put.
+/// How anchors are published on a Substrate chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Place {
-    /// A remark, on any chain: costs a fee, needs no registration, stands in blocks only.
+    /// As a remark. This works on any chain without registration, but costs a fee and leaves no
+    /// state.
     Remark,
-    /// The hotkey's commitment on a subnet of subtensor: free for a registered hotkey, and the newest one can be
-    /// looked up in state. At most some 16 per tempo.
+    /// As the hotkey's commitment on a subtensor subnet. This is free for a registered hotkey, and
+    /// the newest one is kept in state. The limit is about 16 per tempo.
     Commitment {
-        /// Number of the subnet there.
+        /// The subtensor subnet on which the hotkey is registered.
         netuid: u16,
     },
-    /// Both in one transaction.
+    /// As a remark and a commitment in one transaction.
     Both {
-        /// Number of the subnet there.
+        /// The subtensor subnet on which the hotkey is registered.
         netuid: u16,
     },
 }
 
 impl Place {
-    /// The subnet whose commitments are used.
+    /// Returns the netuid for commitments, or `None` for remarks only.
     #[must_use]
     pub const fn netuid(self) -> Option<u16> {
         match self {
@@ -49,7 +50,7 @@ impl Place {
         }
     }
 
-    /// The calls of a runtime that it needs.
+    /// Returns the pallet and name of each runtime call that this mode needs.
     pub(super) const fn needs(self) -> &'static [(&'static str, &'static str)] {
         const REMARK: (&str, &str) = ("System", "remark_with_event");
         const COMMIT: (&str, &str) = ("Commitments", "set_commitment");
@@ -60,7 +61,7 @@ impl Place {
         }
     }
 
-    /// The first call that `metadata` lacks.
+    /// Returns the first required call that `metadata` lacks.
     pub(super) fn missing(self, metadata: &Metadata) -> Option<(&'static str, &'static str)> {
         let knows = |&&(pallet, call): &&(&str, &str)| {
             let found = metadata.pallet_by_name(pallet);
@@ -70,7 +71,7 @@ impl Place {
     }
 }
 
-/// The call that puts `payload` at `place`.
+/// Builds the call that publishes `payload`.
 pub(super) fn anchor(place: Place, payload: &AnchorPayload) -> Call {
     let bytes = payload.to_bytes();
     match place {
@@ -103,7 +104,7 @@ fn commitment(netuid: u16, bytes: &[u8]) -> Call {
     )
 }
 
-/// A call that may carry an anchor; any other does not decode as this.
+/// A call that can carry an anchor. Other calls fail to decode as this type.
 #[derive(DecodeAsType)]
 #[decode_as_type(crate_path = "subxt::ext::scale_decode")]
 enum Carrier {
@@ -112,7 +113,8 @@ enum Carrier {
     Utility(UtilityCall),
 }
 
-/// A call inside a batch: not another batch, so that a block cannot make the decoder recurse.
+/// A call inside a batch. Nested batches are excluded, so that block data cannot make the decoder
+/// recurse.
 #[derive(DecodeAsType)]
 #[decode_as_type(crate_path = "subxt::ext::scale_decode")]
 enum Inner {
@@ -141,7 +143,7 @@ enum UtilityCall {
     batch_all { calls: Vec<Inner> },
 }
 
-/// What a hotkey committed to, in calls and in state.
+/// The data of a commitment, as encoded in calls and in state.
 #[derive(Debug, DecodeAsType)]
 #[decode_as_type(crate_path = "subxt::ext::scale_decode")]
 pub(super) struct Commitment {
@@ -149,7 +151,8 @@ pub(super) struct Commitment {
 }
 
 impl Commitment {
-    /// The bytes of its raw fields together; `None` if a field is of another kind or there are more than a payload has.
+    /// Concatenates the raw fields. Returns `None` if a field is not raw or the total exceeds a
+    /// payload's size.
     fn bytes(&self) -> Option<Vec<u8>> {
         let mut bytes = Vec::new();
         for field in &self.fields {
@@ -162,18 +165,20 @@ impl Commitment {
         Some(bytes)
     }
 
-    /// The anchor it is, if it is one.
+    /// Decodes the commitment as an anchor payload.
     pub(super) fn payload(&self) -> Option<AnchorPayload> {
         AnchorPayload::from_bytes(&self.bytes()?).ok()
     }
 }
 
-/// Appends bytes, however deeply the runtime's types wrap them: an array in a variant, a bounded vector around a vector.
+/// Appends the bytes in `values` to `to`, unwrapping nested runtime types such as arrays and
+/// bounded vectors.
 fn octets<'a>(values: impl Iterator<Item = &'a Value>, to: &mut Vec<u8>) -> Option<()> {
     for value in values {
         match &value.value {
             ValueDef::Primitive(Primitive::U128(byte)) => to.push(u8::try_from(*byte).ok()?),
-            // What an anchor can be has no more values than this, wrapped in two or three layers.
+            // Stop once the data is too long for an anchor. Real types nest two or three levels
+            // deep.
             ValueDef::Composite(inner) if to.len() <= PAYLOAD_BYTES => {
                 octets(inner.values(), to)?;
             }
@@ -186,7 +191,7 @@ fn octets<'a>(values: impl Iterator<Item = &'a Value>, to: &mut Vec<u8>) -> Opti
     Some(())
 }
 
-/// The anchors in the bytes of a call, at most one per call of a batch.
+/// Extracts the anchors from an encoded call, at most one per call in a batch.
 pub(super) fn payloads(call: &[u8], metadata: &Metadata) -> Vec<AnchorPayload> {
     let call_type = metadata.outer_enums().call_enum_ty();
     let Ok(call) = Carrier::decode_as_type(&mut &*call, call_type, metadata.types()) else {

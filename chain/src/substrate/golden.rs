@@ -1,5 +1,5 @@
-//! Against bytes that others made: what a node of subtensor's spec version 461 was told and said, recorded by the authors of its
-//! Python tools, and calls encoded by an independent implementation. No node is needed.
+//! Offline tests against third-party data: traffic of a subtensor node at spec version 461,
+//! recorded by the authors of its Python tools, and calls from an independent encoder.
 
 use std::io::Read as _;
 use std::sync::Arc;
@@ -46,7 +46,7 @@ fn hash(hex: &Json) -> H256 {
     H256(bytes(hex).try_into().unwrap())
 }
 
-/// The metadata of spec version 461 as a node gives it.
+/// Returns the encoded metadata of spec version 461.
 pub(super) fn metadata_bytes() -> Vec<u8> {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/subtensor-461-metadata.scale.gz");
     let mut plain = Vec::new();
@@ -59,12 +59,12 @@ pub(super) fn metadata() -> Metadata {
     Metadata::decode_from(&metadata_bytes()).unwrap()
 }
 
-/// The first block of the recording's chain.
+/// Returns the genesis hash of the recorded chain.
 pub(super) fn genesis() -> [u8; 32] {
     hash(&json("subtensor-461.json")["network"]["genesis_hash"]).0
 }
 
-/// The chain of the recording, without a node.
+/// Returns an offline client for the recorded chain.
 fn offline() -> Offline {
     let genesis = H256(genesis());
     let versions =
@@ -77,7 +77,7 @@ fn offline() -> Offline {
     OfflineClient::new_with_config(config).at_block(67_u64).unwrap()
 }
 
-/// The payload of `anchor-calls-461.json`.
+/// Returns the payload used in `anchor-calls-461.json`.
 pub(super) fn payload() -> AnchorPayload {
     let cut = CutId::new([7; 32]);
     let head = CutHead {
@@ -90,14 +90,14 @@ pub(super) fn payload() -> AnchorPayload {
     AnchorPayload::new(&[cut], &head).unwrap()
 }
 
-/// An extrinsic with that payload, valid for ever.
+/// Returns a signed, non-expiring extrinsic that anchors `payload()`.
 pub(super) fn anchored(place: Place) -> Vec<u8> {
     let account = Account::new(SigningKey::from_bytes(&[7; 32]));
     let (call, terms) = (call::anchor(place, &payload()), Terms { nonce: 0, tip: 0, mortal: None });
     account::signable(&offline(), &call, terms).unwrap().sign(&account).unwrap().into_encoded()
 }
 
-/// A transfer as in the recording: 12345 rao to the account of the signed extrinsics' call.
+/// Rebuilds the recorded transfer of 12345 rao, taking the recipient from `call`.
 fn transfer(call: &[u8]) -> account::Call {
     let to = Value::unnamed_variant("Id", [Value::from_bytes(&call[3..35])]);
     let fields = [("dest", to), ("value", Value::u128(12_345))];
@@ -128,7 +128,7 @@ fn our_calls_are_those_of_another_encoder() {
         let call = call::anchor(place, &payload());
         let ours = at.tx().call_data(&call).unwrap();
         assert_eq!(ours, bytes(&golden["calls"][name]), "{name}");
-        // And we read back what we wrote, also twice in a batch.
+        // The call decodes to the same payload, which a batch contains twice.
         let found = call::payloads(&ours, at.metadata_ref());
         assert!(!found.is_empty() && found.iter().all(|found| *found == payload()), "{name}");
     }
@@ -144,7 +144,7 @@ fn calls_that_are_not_anchors_say_nothing() {
     for end in 0..ours.len() {
         assert!(call::payloads(&ours[..end], at.metadata_ref()).is_empty(), "cut to {end}");
     }
-    // `batch` goes on after a failed call, so that its success says nothing about one call in it.
+    // `batch` continues after a failed call, so its success does not prove an anchor.
     let mut batch = ours;
     assert_eq!(batch[1], 2, "Utility.batch_all");
     batch[1] = 0;
@@ -173,7 +173,8 @@ fn extrinsics_are_the_recorded_ones() {
     for case in cases {
         let call = transfer(&bytes(&case["call_data_hex"]));
         let mut signable = account::signable(&at, &call, terms(case, None)).unwrap();
-        // The recording is signed with another scheme; a signature in an extrinsic is its scheme and 64 bytes.
+        // The recording uses sr25519. An extrinsic encodes a signature as a scheme tag and 64
+        // bytes.
         let signature = MultiSignature::Sr25519(bytes(&case["signature_hex"]).try_into().unwrap());
         let account = AccountId32(bytes(&case["public_key_hex"]).try_into().unwrap());
         let signed = signable.sign_with_account_and_signature(&account, &signature).unwrap();
@@ -194,12 +195,13 @@ fn an_anchor_is_signed_by_the_hotkey_itself() {
     let signed = signable.sign(&account).unwrap().into_encoded();
     assert!(signed.len() <= crate::limits::TRANSACTION_BYTES);
 
-    // Length 2, version 4 with the signed bit, address form 0, account, scheme 0 for ed25519, signature, era.
+    // Layout: two length bytes, version 4 with the signed bit, address type 0, account, scheme 0
+    // (ed25519), signature, era.
     assert_eq!(signed[2..4], [0x84, 0]);
     assert_eq!(&signed[4..36], account.hotkey().as_bytes());
     assert_eq!(signed[36], 0);
     let signature = ed25519_dalek::Signature::from_bytes(signed[37..101].try_into().unwrap());
-    // What is longer than 256 bytes is hashed first; the payload here is the hash already.
+    // A signing payload over 256 bytes is replaced by its hash.
     assert_eq!(message.len(), 32);
     key.verifying_key().verify_strict(&message, &signature).unwrap();
     assert_eq!(signed[101..103], [0x25, 0], "an era of 64 blocks from 66");
@@ -207,7 +209,7 @@ fn an_anchor_is_signed_by_the_hotkey_itself() {
     assert!(signed.ends_with(&called));
 }
 
-/// What a reader without a key can check of an extrinsic without believing the node that gave it.
+/// Anyone can check an extrinsic's signature without trusting the node that served it.
 #[tokio::test]
 async fn a_signature_holds_for_its_call_chain_and_block_only() {
     let (at, account) = (offline(), Account::new(SigningKey::from_bytes(&[7; 32])));
@@ -234,7 +236,7 @@ async fn a_signature_holds_for_its_call_chain_and_block_only() {
         for place in [40, 103, bytes.len() - 1] {
             let mut forged = bytes.clone();
             forged[place] ^= 1;
-            // What still decodes does not hold.
+            // A tampered extrinsic must fail to decode or to verify.
             assert_ne!(checked(forged, hotkey, begins).await, Some(Signed::Holds), "byte {place}");
         }
         let mut sr25519 = bytes;
@@ -255,7 +257,7 @@ async fn an_era_names_the_block_it_begins_with() {
         let body = at.extrinsics().from_bytes(vec![bytes]).await;
         let extrinsic = body.iter().next().unwrap().unwrap();
         assert_eq!(signature::birth(&extrinsic, included), Some(birth));
-        // One block later the same bytes speak of another block, and no runtime takes them.
+        // After its last block, the era implies a different birth block, so the runtime rejects it.
         assert_eq!(signature::birth(&extrinsic, birth + 64), Some(birth + 64));
     }
 }
@@ -269,7 +271,7 @@ async fn the_recorded_block_tells_which_of_its_calls_succeeded() {
         assert_eq!(history::outcome(&at.metadata(), &events, index), Outcome::Done);
     }
     assert_eq!(history::outcome(&at.metadata(), &events, 3), Outcome::Unknown);
-    // And what the signed one cost; nobody pays for the others.
+    // Only the signed extrinsic has a fee.
     let place = golden["receipt"]["extrinsic_idx"].as_u64().unwrap();
     for index in 0..4 {
         let paid = if u64::from(index) == place {
@@ -281,7 +283,7 @@ async fn the_recorded_block_tells_which_of_its_calls_succeeded() {
     }
 }
 
-/// Errors of pallets are known by name: their numbers are looked up in the metadata of the block.
+/// Pallet errors are matched by name, after their indices are resolved with the block's metadata.
 #[test]
 fn dispatch_errors_of_spec_461_are_told_apart() {
     let metadata = Arc::new(metadata());
@@ -299,7 +301,7 @@ fn dispatch_errors_of_spec_461_are_told_apart() {
     assert_eq!(kind("Balances", "InsufficientBalance"), "funds");
 }
 
-/// Whatever the recording called, this metadata and this encoder give the same bytes.
+/// Every recorded call round-trips through this metadata and encoder.
 #[test]
 fn recorded_calls_are_encoded_as_they_were() {
     let (at, golden) = (offline(), json("subtensor-461.json"));

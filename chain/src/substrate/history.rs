@@ -25,18 +25,18 @@ pub(super) struct Sighting {
     pub(super) publisher: Hotkey,
     pub(super) point: ChainPoint,
     pub(super) outcome: Outcome,
-    /// What it cost, in the chain's smallest unit; 0 where the node does not say.
+    /// The fee in the chain's smallest unit, or 0 if unknown.
     pub(super) fee: u128,
 }
 
-/// What became of the extrinsic.
+/// The execution result of an included extrinsic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Outcome {
-    /// It did all that it says.
+    /// The call succeeded.
     Done,
-    /// It was included and undone.
+    /// The call failed and was reverted.
     Failed(AnchorError),
-    /// The node does not keep the events of that block any more.
+    /// The block's events are pruned or do not report a result.
     Unknown,
 }
 
@@ -48,7 +48,8 @@ impl Sighting {
     }
 }
 
-/// Reads canonical blocks. Going down, each takes one request, because it names its parent.
+/// Reads canonical blocks. In descending order each takes one request, because a block contains its
+/// parent's hash.
 pub(super) struct Reader<'a> {
     pub(super) chain: &'a Chain,
     pub(super) heads: Heads,
@@ -61,7 +62,8 @@ impl<'a> Reader<'a> {
         Self { chain, heads, parent: None }
     }
 
-    /// The anchors at `height`; `None` if the node does not keep that block, as after a warp sync.
+    /// Returns the anchors at `height`, or `None` if the node lacks that block, as after a warp
+    /// sync.
     async fn read(&mut self, height: u64) -> Result<Option<Vec<Entry>>, AnchorError> {
         let parent = self.parent.filter(|parent| parent.height == height).map(|parent| parent.hash);
         let hash = match self.heads.hash_at(height).or(parent) {
@@ -84,8 +86,8 @@ impl<'a> Reader<'a> {
         Ok(Some(found.into_iter().filter_map(Sighting::into_entry).collect()))
     }
 
-    /// Adds the unread ones of `blocks` to `index` until `done`. Returns `false` if it stopped at a
-    /// block that the node does not keep.
+    /// Indexes the unread part of `blocks` until `done` returns true. Returns `false` if it reaches
+    /// a block that the node lacks.
     pub(super) async fn read_until(
         &mut self,
         index: &mut Index,
@@ -96,7 +98,8 @@ impl<'a> Reader<'a> {
         while !done(index) {
             let gaps = index.gaps(blocks);
             let height = match ascending {
-                // In groups of four, each read downwards, which saves requests for hashes.
+                // Ascend in groups of four and read each group in descending order, which saves
+                // hash lookups.
                 true => gaps.first().map(|gap| (gap.start() | 3).min(*gap.end())),
                 false => gaps.last().map(|gap| *gap.end()),
             };
@@ -126,7 +129,7 @@ impl Source for Reader<'_> {
     }
 }
 
-/// The anchors in the `body` of a block.
+/// Extracts the anchors from the `body` of a block.
 pub(super) async fn block(
     chain: &Chain,
     head: Head,
@@ -166,36 +169,37 @@ pub(super) async fn block(
     Ok(found)
 }
 
-/// The events of a block; `None` if the node answers that it has that block's state no more.
+/// Fetches the events of a block, or returns `None` if the node has pruned its state.
 ///
 /// # Errors
-/// [`AnchorError::Unreachable`] for any other failure.
+/// A transient error for any other failure.
 pub(super) async fn events(at: &At) -> Result<Option<Events<SubstrateConfig>>, AnchorError> {
     match at.events().fetch().await {
-        // Every block has an event for each of its extrinsics, and no block is without one.
+        // Every block has at least one extrinsic and so an event. An empty list means pruned state.
         Ok(events) => Ok(Some(events).filter(|events| !events.is_empty())),
         Err(EventsError::CannotFetchEventBytes(error)) if refusal::is_pruned(&error) => Ok(None),
         Err(error) => Err(unreachable(&error)),
     }
 }
 
-/// What a signed extrinsic carries.
+/// The signer, hash and anchors of a signed extrinsic.
 #[derive(Debug)]
 pub(super) struct Carried {
     pub(super) publisher: Hotkey,
     pub(super) transaction: [u8; 32],
     pub(super) payloads: Vec<AnchorPayload>,
-    /// Whether it did what it says wherever it is included: a remark does, and a batch or a commitment may not.
+    /// Whether inclusion implies success. This is true for a remark, but not for a batch or a
+    /// commitment.
     pub(super) never_fails: bool,
 }
 
-/// What an extrinsic carries; `None` if it is not signed or its bytes are none.
+/// Decodes an extrinsic. Returns `None` if it is unsigned or invalid.
 pub(super) async fn extrinsic(at: &At, bytes: Vec<u8>) -> Option<Carried> {
     let body = at.extrinsics().from_bytes(vec![bytes]).await;
     let extrinsic = body.iter().next()?.ok()?;
     let publisher = account(extrinsic.address_bytes()?)?;
     let mut payloads = call::payloads(extrinsic.call_data_bytes(), at.metadata_ref());
-    // `both` says the same twice.
+    // `Place::Both` carries the same payload twice.
     payloads.dedup();
     let H256(transaction) = extrinsic.hash();
     let never_fails =
@@ -203,7 +207,8 @@ pub(super) async fn extrinsic(at: &At, bytes: Vec<u8>) -> Option<Carried> {
     Some(Carried { publisher, transaction, payloads, never_fails })
 }
 
-/// The account of an address: `MultiAddress::Id`, or the bare id of chains without address forms.
+/// Extracts the account from a `MultiAddress::Id`, or from a bare id on chains without
+/// `MultiAddress`.
 fn account(address: &[u8]) -> Option<Hotkey> {
     match address {
         [0, id @ ..] if id.len() == 32 => Hotkey::from_slice(id),
@@ -211,14 +216,14 @@ fn account(address: &[u8]) -> Option<Hotkey> {
     }
 }
 
-/// What the events of a block say about its extrinsic at `index`.
+/// Returns the result of the extrinsic at `index`, according to the block's events.
 pub(super) fn outcome(
     metadata: &ArcMetadata,
     events: &Events<SubstrateConfig>,
     index: u32,
 ) -> Outcome {
     for event in events.iter() {
-        // After one that does not decode there are no more.
+        // Later events cannot be decoded once one has failed.
         let Ok(event) = event else { return Outcome::Unknown };
         if event.phase() != Phase::ApplyExtrinsic(index) || event.pallet_name() != "System" {
             continue;
@@ -238,14 +243,14 @@ pub(super) fn outcome(
     Outcome::Unknown
 }
 
-/// What an extrinsic cost whoever signed it.
+/// The `TransactionFeePaid` event.
 #[derive(DecodeAsType)]
 #[decode_as_type(crate_path = "subxt::ext::scale_decode")]
 struct FeePaid {
     actual_fee: u128,
 }
 
-/// What the events of a block say that its extrinsic at `index` cost, tip included. One that nobody pays has no such event.
+/// Returns the fee of the extrinsic at `index`, including the tip, or 0 if it has no fee event.
 pub(super) fn fee(events: &Events<SubstrateConfig>, index: u32) -> u128 {
     let paid = events.iter().map_while(Result::ok).find(|event| {
         event.phase() == Phase::ApplyExtrinsic(index)

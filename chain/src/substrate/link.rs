@@ -1,4 +1,4 @@
-//! A node of the chain, and the queries that need no metadata.
+//! The client for a Substrate node, and the queries that need no metadata.
 
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -21,19 +21,20 @@ use crate::rpc::Endpoint;
 use crate::search::{Heads, Mark};
 use crate::{AnchorError, Prepared, Reason};
 
-/// How long a rate-limited endpoint is not asked again for its heads, where older ones serve as well.
+/// How long the chain's heads are cached while the endpoint is rate-limited, for callers that
+/// tolerate older ones.
 const HEADS_REUSE: Duration = Duration::from_secs(15);
 
-/// How to reach the chain.
+/// A lazily connected client for one chain.
 pub(super) struct Link {
     genesis: H256,
-    /// Absent only in tests, which bring their own client.
+    /// `None` only in tests, which supply their own RPC client.
     transport: Option<Arc<Transport>>,
-    /// Outlives connections, so that the metadata is fetched once.
+    /// The client outlives reconnections, so that the metadata is fetched once.
     chain: OnceCell<Arc<Chain>>,
 }
 
-/// A node of the right chain.
+/// A client for a node whose genesis hash has been verified.
 pub(super) struct Chain {
     transport: Option<Arc<Transport>>,
     pub(super) rpc: LegacyRpcMethods<RpcConfigFor<SubstrateConfig>>,
@@ -61,12 +62,14 @@ impl From<Mark> for Head {
     }
 }
 
-/// The client at one block: metadata, calls and state there.
+/// A client bound to one block's metadata and state.
 pub(super) type At = OnlineClientAtBlock<SubstrateConfig>;
 
 impl Link {
+    /// Validates the URL without connecting.
+    ///
     /// # Errors
-    /// [`AnchorError::Refused`] for an address that is none, or that crosses a network in clear text.
+    /// [`AnchorError::Refused`] if the URL is invalid, or is remote and unencrypted.
     pub(super) fn new(url: &str, genesis: [u8; 32]) -> Result<Self, AnchorError> {
         let endpoint = Endpoint::new(url);
         let refused = |text: &str| AnchorError::Refused(Reason::new(format!("{endpoint} {text}")));
@@ -81,10 +84,10 @@ impl Link {
         Ok(Self { genesis: H256(genesis), transport, chain: OnceCell::new() })
     }
 
-    /// Connects if necessary.
+    /// Returns the client, connecting if necessary.
     ///
     /// # Errors
-    /// [`AnchorError::Unreachable`], or [`AnchorError::WrongChain`] if the node's first block is another one.
+    /// [`AnchorError::Unreachable`], or [`AnchorError::WrongChain`] if the genesis hash differs.
     pub(super) async fn chain(&self) -> Result<Arc<Chain>, AnchorError> {
         if let Some(transport) = &self.transport {
             transport.socket().await?;
@@ -106,7 +109,7 @@ impl Link {
         self.transport.as_ref().is_some_and(|transport| transport.throttle.is_limited())
     }
 
-    /// A link over an open connection.
+    /// Wraps an existing RPC client.
     #[cfg(test)]
     pub(super) async fn over(raw: RpcClient, genesis: [u8; 32]) -> Result<Self, AnchorError> {
         let (chain, genesis) = (Chain::over(raw, None, H256(genesis)).await?, H256(genesis));
@@ -127,7 +130,7 @@ impl Chain {
         transport: Option<Arc<Transport>>,
         genesis: H256,
     ) -> Result<Arc<Self>, AnchorError> {
-        // The default backend would try three sets of methods and tell the error of the last.
+        // The default backend would try three RPC APIs and report only the last one's error.
         let backend = Arc::new(LegacyBackend::builder().build(raw.clone()));
         let config = SubstrateConfigBuilder::new().set_genesis_hash(genesis).build();
         let api = OnlineClient::from_backend_with_config(config, backend)
@@ -141,7 +144,7 @@ impl Chain {
         self.transport.as_ref().is_some_and(|transport| transport.throttle.is_limited())
     }
 
-    /// The newest block that the chain does not undo.
+    /// Fetches the finalized head.
     pub(super) async fn finalized(&self) -> Result<Head, AnchorError> {
         let hash =
             self.rpc.chain_get_finalized_head().await.map_err(|error| unreachable(&error))?;
@@ -149,7 +152,7 @@ impl Chain {
         Ok(Head { height, hash })
     }
 
-    /// The final and the newest block.
+    /// Fetches the finalized and the best head.
     pub(super) async fn heads(&self) -> Result<Heads, AnchorError> {
         let Head { height, hash } = self.finalized().await?;
         let finalized = Mark { height, hash: hash.0 };
@@ -163,7 +166,7 @@ impl Chain {
         Ok(heads)
     }
 
-    /// Like [`Self::heads`], but a few seconds old if requests are scarce.
+    /// Like [`Self::heads`], but may return a cached result while the endpoint is rate-limited.
     pub(super) async fn recent_heads(&self) -> Result<Heads, AnchorError> {
         let known = *self.heads.lock().unwrap_or_else(PoisonError::into_inner);
         match known.filter(|(at, _)| self.is_rate_limited() && at.elapsed() < HEADS_REUSE) {
@@ -172,7 +175,7 @@ impl Chain {
         }
     }
 
-    /// Height and parent of a block.
+    /// Fetches a block's height and parent hash.
     async fn header(&self, hash: H256) -> Result<(u64, H256), AnchorError> {
         let header = self.rpc.chain_get_header(Some(hash)).await;
         let header = header.map_err(|error| unreachable(&error))?.ok_or_else(|| {
@@ -181,13 +184,13 @@ impl Chain {
         Ok((header.number(), header.parent_hash))
     }
 
-    /// Hash of the canonical block of this height.
+    /// Fetches the hash of the canonical block at `height`.
     pub(super) async fn hash_at(&self, height: u64) -> Result<Option<H256>, AnchorError> {
         let hash = self.rpc.chain_get_block_hash(Some(height.into())).await;
         hash.map_err(|error| unreachable(&error))
     }
 
-    /// `None` if the node does not have the block's body.
+    /// Fetches a block's body, or returns `None` if the node lacks it.
     pub(super) async fn body(&self, hash: H256) -> Result<Option<Body>, AnchorError> {
         let block = match self.rpc.chain_get_block(Some(hash)).await {
             Err(error) if refusal::lacks_block(&error) => None,
@@ -199,14 +202,14 @@ impl Chain {
         }))
     }
 
-    /// What the runtime of a block knows and says.
+    /// Returns a client for the runtime and state at `head`.
     pub(super) async fn at(&self, head: Head) -> Result<At, AnchorError> {
         let at = self.api.at_block_hash_and_number(head.hash, head.height).await;
         at.map_err(|error| unreachable(&error))
     }
 
-    /// What knows the form of a block's content, and whether it is the runtime of that block itself. A node that has dropped the
-    /// block's state cannot tell which runtime that was; its content is then read by that of the final block.
+    /// Returns a client for decoding a block, and whether it uses that block's own runtime. If the
+    /// block's state is pruned, its runtime is unknown and the finalized block's is used instead.
     pub(super) async fn reading(&self, head: Head) -> Result<(At, bool), AnchorError> {
         match self.api.at_block_hash_and_number(head.hash, head.height).await {
             Ok(at) => Ok((at, true)),
@@ -220,7 +223,8 @@ impl Chain {
         }
     }
 
-    /// Whether the node's pool has one of `attempts`; `false` too if it does not show its pool.
+    /// Returns whether the transaction pool contains one of `attempts`, or false if the node hides
+    /// its pool.
     pub(super) async fn holds_any(&self, attempts: &[&Prepared]) -> bool {
         let wanted = |attempt: &Prepared| format!("0x{}", ganglion_types::hex(&attempt.bytes));
         let pool: Result<Vec<String>, _> =

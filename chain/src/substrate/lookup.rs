@@ -14,13 +14,14 @@ use crate::{
     AnchorError, AnchorPayload, ChainPoint, Effort, Prepared, Reason, Searched, Status, limits,
 };
 
-/// Unread blocks that are read without first asking whether the nonce has been used.
+/// Up to this many unread blocks are read directly, without checking the account's nonce first.
 const FEW_BLOCKS: u64 = 2;
 
-/// With more unread blocks than this, the status of a transaction has not been followed.
+/// With more unread blocks than this, the transaction was not polled recently, so its era is
+/// scanned oldest first.
 const RECENT_BLOCKS: u64 = 24;
 
-/// The bounds of `find`: all blocks of the lookback.
+/// The bounds of `find`, which reads the whole lookback window.
 pub(super) const EVERYTHING: Bounds = Bounds {
     time: Duration::MAX,
     reads: limits::SEARCH_READS,
@@ -29,7 +30,8 @@ pub(super) const EVERYTHING: Bounds = Bounds {
 };
 
 impl Substrate {
-    /// The blocks that are searched. The first has no extrinsics, and not every node has its body.
+    /// Returns the range of blocks to search. It excludes genesis, which has no extrinsics and
+    /// whose body some nodes lack.
     fn searched_blocks(&self, heads: &Heads) -> RangeInclusive<u64> {
         heads.finalized.height.saturating_sub(self.lookback).max(1)..=heads.best.height
     }
@@ -158,8 +160,8 @@ impl Substrate {
         if attempts.iter().all(|attempt| attempt.nonce >= nonce) {
             return Ok(Some(nonce));
         }
-        // A transaction that this process has followed is in one of the newest blocks. Any other
-        // was probably included soon after the search that preceded it.
+        // A recently polled transaction is in one of the newest blocks. Any other was probably
+        // included soon after the search that preceded it, so scan forward.
         if unread > RECENT_BLOCKS || !self.has_submitted.load(Ordering::Relaxed) {
             for gap in index.gaps(&blocks).iter().rev() {
                 if !reader.read_until(index, gap, true, seen).await? {
@@ -167,12 +169,12 @@ impl Substrate {
                 }
             }
         }
-        // This also reads the blocks above those whose bodies are gone.
+        // Scanning backward also covers the blocks above any pruned body.
         reader.read_until(index, &blocks, false, seen).await?;
         Ok(None)
     }
 
-    /// The block at which the era of a transaction begins.
+    /// Returns the height at which a transaction's era begins.
     async fn birth(&self, at: &At, attempt: &Prepared, expires: u64) -> u64 {
         let body = at.extrinsics().from_bytes(vec![attempt.bytes.clone()]).await;
         let extrinsic = body.iter().next().and_then(Result::ok);
@@ -180,8 +182,8 @@ impl Substrate {
         birth.unwrap_or_else(|| expires.saturating_sub(era(self.era, 0)))
     }
 
-    /// The fees of this account's `transactions`. A fee in a block whose state was pruned before it
-    /// was read counts as 0.
+    /// Returns the total fees of this account's `transactions`. A fee counts as 0 if its block's
+    /// state was pruned before the block was indexed.
     pub(super) async fn spent(&self, transactions: &[[u8; 32]]) -> Result<u128, AnchorError> {
         let paid = |index: &Index| {
             let ours = index.entries().iter().filter(|entry| {
@@ -202,10 +204,10 @@ impl Substrate {
     }
 }
 
-/// Where `payload` is among the anchors of `publisher`.
+/// Returns the status of `payload` if it is among the anchors of `publisher` in `entries`.
 ///
 /// # Errors
-/// [`AnchorError::Conflict`] if one of them contradicts it.
+/// [`AnchorError::Conflict`] if one of those anchors contradicts it.
 fn place_of(
     payload: &AnchorPayload,
     publisher: Hotkey,
@@ -219,7 +221,7 @@ fn place_of(
         if entry.payload.contradicts(payload) {
             return Err(AnchorError::Conflict(Box::new(entry.payload)));
         }
-        // The first of several counts: it is the oldest proof.
+        // Among duplicates, use the earliest, which is the oldest proof.
         if entry.payload == *payload && here.is_none_or(|here| entry.point < here) {
             here = Some(entry.point);
         }

@@ -34,11 +34,11 @@ pub struct RegistryReader {
 }
 
 impl RegistryReader {
-    /// Connects to nothing yet. `every` is the number of blocks whose multiples are read; nodes that drop states after 256 blocks,
-    /// as they do by default, have those of up to some 200.
+    /// Creates a reader without connecting. It reads blocks whose height is a multiple of `every`.
+    /// Keep that at about 200 or less, because nodes prune state after 256 blocks by default.
     ///
     /// # Errors
-    /// [`AnchorError::Refused`] for an address that is none or that is not safe.
+    /// [`AnchorError::Refused`] if the URL is invalid, or is remote and unencrypted.
     pub fn new(
         url: &str,
         genesis: [u8; 32],
@@ -58,11 +58,11 @@ impl RegistryReader {
         Self { link, genesis, netuid, every }
     }
 
-    /// The registry at the newest final block whose height is a multiple of `every`.
+    /// Reads the registry at the newest finalized block whose height is a multiple of `every`.
     ///
     /// # Errors
-    /// [`AnchorError::Refused`] if the runtime is too old, has no such subnet, or does not run Yuma Consensus for it;
-    /// [`AnchorError::Mismatch`] if what it says is no registry; what the node says.
+    /// [`AnchorError::Refused`] if the runtime is too old, has no such subnet, or does not run Yuma
+    /// Consensus for it; [`AnchorError::Mismatch`] if the registry is invalid; or an RPC error.
     pub async fn newest(&self) -> Result<ExternalRegistry, AnchorError> {
         let chain = self.link.chain().await?;
         let finalized = chain.finalized().await?.height;
@@ -75,10 +75,10 @@ impl RegistryReader {
         }
     }
 
-    /// Why the node's finalized block says nothing about the chain today, if it does not.
+    /// Returns a reason if the node's finalized block is out of date, as while it is syncing.
     ///
     /// # Errors
-    /// If the node does not answer.
+    /// Fails if an RPC request fails.
     pub async fn lag(&self) -> Result<Option<&'static str>, AnchorError> {
         let chain = self.link.chain().await?;
         // Some hosted endpoints do not offer this method.
@@ -89,8 +89,8 @@ impl RegistryReader {
         Ok(has_none.then_some("the chain's node has finalized no block after genesis"))
     }
 
-    /// A refusal at an old block may not hold today. The text does not name the finalized block, so
-    /// that a node logs it once. `ganglion registry show` recognizes "current registry is unknown".
+    /// Replaces the reason for a refusal at an old block if it may not apply today. The text omits
+    /// the finalized height, so that it stays constant and a node logs it once.
     async fn explain(
         &self,
         reason: Reason,
@@ -112,10 +112,11 @@ impl RegistryReader {
         Ok(reason)
     }
 
-    /// The registry at the canonical block of a height that is final.
+    /// Reads the registry at a finalized height.
     ///
     /// # Errors
-    /// As [`RegistryReader::newest`], and [`AnchorError::Refused`] above the final block.
+    /// Those of [`RegistryReader::newest`], and [`AnchorError::Refused`] if `height` is not
+    /// finalized.
     pub async fn at(&self, height: u64) -> Result<ExternalRegistry, AnchorError> {
         let chain = self.link.chain().await?;
         let finalized = chain.finalized().await?;
@@ -139,7 +140,7 @@ impl RegistryReader {
     }
 }
 
-/// What is needed of a metagraph. All lists are indexed by uid.
+/// The metagraph fields that a registry needs. All lists are indexed by uid.
 #[derive(DecodeAsType)]
 #[decode_as_type(crate_path = "subxt::ext::scale_decode")]
 struct Metagraph {
@@ -148,14 +149,14 @@ struct Metagraph {
     coldkeys: Vec<AccountId32>,
     validator_permit: Vec<bool>,
     block_at_registration: Vec<u64>,
-    /// Alpha, and TAO at the weight that the chain gives it: what Yuma weighs there.
+    /// The stake that Yuma uses on the chain: alpha plus weighted TAO.
     total_stake: Vec<u64>,
 }
 
-/// Whether a runtime tells the type of its answer.
+/// Returns the type id of the result of `get_metagraph`.
 ///
 /// # Errors
-/// [`AnchorError::Refused`] names the version that does not.
+/// [`AnchorError::Refused`], naming the spec version, if the metadata does not describe that type.
 pub(super) fn typed(metadata: &Metadata, spec: u32) -> Result<u32, AnchorError> {
     let refused = |what: &str| {
         let text = format!(
@@ -167,14 +168,14 @@ pub(super) fn typed(metadata: &Metadata, spec: u32) -> Result<u32, AnchorError> 
     let api = api.ok_or_else(|| refused("does not describe SubnetInfoRuntimeApi"))?;
     let method = api.method_by_name(METHOD).ok_or_else(|| refused("has no get_metagraph"))?;
     let answer = metadata.types().resolve(method.output_ty());
-    // Before it was typed, the answer was bytes in bytes.
+    // Older runtimes return an opaque byte vector instead of an `Option`.
     if answer.is_none_or(|answer| answer.path.segments.last().is_none_or(|name| name != "Option")) {
         return Err(refused("returns opaque bytes from get_metagraph"));
     }
     Ok(method.output_ty())
 }
 
-/// Makes a registry of a runtime's answer.
+/// Decodes the result of `get_metagraph` into a registry.
 pub(super) fn registry(
     bytes: &[u8],
     metadata: &Metadata,

@@ -65,28 +65,30 @@ use crate::{
     Medium, Prepared, Publisher, Reason, Searched, Status, Survey, Verified, limits,
 };
 
-/// Blocks for which a transaction can be included where the settings do not say: 13 minutes at 12 s.
+/// Default lifetime of a transaction in blocks: 13 minutes at 12 s per block.
 pub const ERA: u64 = 64;
 
-/// Shortest era that there is.
+/// Shortest era that Substrate can encode.
 const ERA_MIN: u64 = 4;
 
-/// Longest era that a runtime accepts: it keeps the hashes of 2,400 blocks or more.
+/// Longest era used. A runtime needs the hash of the era's first block, and keeps at least 2,400
+/// hashes.
 const ERA_MAX: u64 = 2_048;
 
-/// What a node is told about a Substrate chain.
+/// Settings of the Substrate backend.
 #[derive(Clone)]
 pub struct Settings {
-    /// Address of a node's RPC, `wss://`, or `ws://` on this machine.
+    /// The RPC URL: `wss://`, or `ws://` on this machine.
     pub url: String,
-    /// Hash of the chain's first block. A node of any other chain is refused.
+    /// The expected genesis hash. An endpoint of another chain is refused.
     pub genesis: [u8; 32],
-    /// Where anchors are put.
+    /// How anchors are published.
     pub place: Place,
-    /// Blocks for which a transaction can be included, at least; made a power of two from 4 to 2,048. [`ERA`] is usual.
+    /// Minimum lifetime of a transaction in blocks, usually [`ERA`]. It is rounded up to a power of
+    /// two from 4 to 2,048.
     pub era: u64,
-    /// Blocks below the final one that are searched for anchors. An older one is found if it was seen before, or
-    /// if it is its hotkey's current commitment.
+    /// Search depth below the finalized block. An older anchor is found only if it is already
+    /// indexed or is its hotkey's current commitment.
     pub lookback: u64,
 }
 
@@ -102,7 +104,7 @@ impl fmt::Debug for Settings {
     }
 }
 
-/// A Substrate chain.
+/// The anchor backend for Substrate chains.
 #[derive(Debug)]
 pub struct Substrate {
     name: ChainName,
@@ -113,15 +115,16 @@ pub struct Substrate {
     link: Link,
     lookback: u64,
     index: tokio::sync::Mutex<Index>,
-    /// Decides only in which order blocks are read.
+    /// Whether this process has submitted a transaction. It affects only the order in which blocks
+    /// are scanned.
     has_submitted: AtomicBool,
 }
 
 impl Substrate {
-    /// Makes the backend; connects to nothing yet. Without a key the chain is only read.
+    /// Creates a backend without connecting. It is read-only without a key.
     ///
     /// # Errors
-    /// [`AnchorError::Refused`] for an address that is none or that is not safe.
+    /// [`AnchorError::Refused`] if the URL is invalid, or is remote and unencrypted.
     pub fn new(settings: &Settings, key: Option<SigningKey>) -> Result<Self, AnchorError> {
         let place = match settings.place {
             Place::Remark => "remark".to_owned(),
@@ -172,7 +175,7 @@ impl Substrate {
         let refused = |text: &str| AnchorError::Refused(Reason::new(text));
         let account = self.account.as_ref().ok_or_else(|| refused("no key is set"))?;
         let chain = self.link.chain().await?;
-        // A replacement depends on whether its nonce has just been used.
+        // A replacement needs fresh heads, because its nonce may just have been used.
         let heads =
             if replaces.is_empty() { chain.recent_heads().await } else { chain.heads().await };
         let (finalized, best): (Head, Head) =
@@ -195,7 +198,7 @@ impl Substrate {
         };
         let mut signed = sign(0)?;
         let fee = signed.partial_fee_estimate().await.map_err(|error| unreachable(&error))?;
-        // Where tips set the priority, any higher one displaces the pooled transaction.
+        // On chains that prioritize by tip, any higher tip replaces the pooled transaction.
         let tip = (fee.max(8) / 8).saturating_mul(seat.displaces);
         if tip > 0 {
             signed = sign(tip)?;
@@ -214,7 +217,7 @@ impl Substrate {
         })
     }
 
-    /// The nonce to take, and how many transactions that may still be in the pool it displaces.
+    /// Fetches the account's nonces, and chooses one for a new transaction.
     async fn seat(
         &self,
         chain: &Chain,
@@ -222,7 +225,7 @@ impl Substrate {
         hotkey: Hotkey,
         (replaces, used): (&[Prepared], Option<u64>),
     ) -> Result<NonceSlot, AnchorError> {
-        // A first transaction needs only `next`, which is never below the other two.
+        // A first transaction needs only `next`, which is never below `settled` or `newest`.
         let (mut settled, mut newest) = (0, 0);
         if !replaces.is_empty() {
             settled = state::nonce(&chain.at(finalized).await?, hotkey).await?;
@@ -280,7 +283,7 @@ impl Substrate {
         })
     }
 
-    /// What an anchor costs now, by the runtime's word about one that nobody sends.
+    /// Estimates the current fee for an anchor, using a dummy transaction that is never submitted.
     async fn price(&self, at: &At, account: &Account) -> Result<u128, AnchorError> {
         let cut = CutId::default();
         let head = CutHead {
@@ -301,21 +304,24 @@ impl Substrate {
     }
 }
 
-/// A place among the transactions of an account.
+/// The nonce chosen for a new transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct NonceSlot {
     nonce: u64,
-    /// Transactions with this nonce that may be in the pool of a node.
+    /// The number of earlier transactions with this nonce that may still be in the pool.
     displaces: u128,
 }
 
-/// Chooses the nonce of a new transaction. `settled` is the account's nonce at the final block, `newest` at the newest one, `next`
-/// counts what is in the pool as well. `used` is the highest nonce of what is under way for other payloads: a reorganisation may
-/// just have thrown it out of the chain, and it goes back there.
+/// Chooses the nonce of a new transaction.
+///
+/// `settled` is the account's nonce at the finalized block, `newest` at the best block, and `next`
+/// also counts the pool. `used` is the highest nonce in flight for other payloads, which stays
+/// reserved even if a reorganisation has just freed it.
 ///
 /// # Errors
-/// [`AnchorError::Stale`] if one of `replaces` may just have been included: a new one beside it could be a second. Also if it
-/// waits for a nonce before its own that nobody holds: it dies with its era, and one that lived longer would wait longer.
+/// [`AnchorError::Stale`] if one of `replaces` may just have been included, since a new transaction
+/// could duplicate it. The same error is returned if they wait for an unused lower nonce: they must
+/// expire, and a replacement would only prolong the wait.
 fn seat(
     (replaces, used): (&[Prepared], Option<u64>),
     (finalized, settled): (u64, u64),
@@ -336,7 +342,7 @@ fn seat(
         let text = format!("nonce {next} is missing before {lowest}");
         return Err(AnchorError::Stale(Reason::new(text)));
     }
-    // One nonce for all that live: the runtime admits one of them.
+    // All live attempts must share one nonce, so that the runtime includes only one.
     let displaces = alive.iter().filter(|one| one.nonce == lowest).count();
     if displaces != alive.len() {
         let text = "transactions with several nonces are pending for one anchor";
@@ -345,13 +351,14 @@ fn seat(
     Ok(NonceSlot { nonce: lowest, displaces: u128::try_from(displaces).unwrap_or(u128::MAX) })
 }
 
-/// Whether a transaction may still be included above the final block: its nonce is not used there and its era not over.
+/// Returns whether a transaction can still be included: at the finalized block, its nonce is unused
+/// and its era has not ended.
 fn is_alive(prepared: &Prepared, finalized: u64, settled: u64) -> bool {
     prepared.nonce >= settled && prepared.expires.is_none_or(|expires| expires > finalized)
 }
 
-/// The era of a transaction whose birth is the final block, when the newest one is `lag` blocks above it: of what is asked for, and
-/// at least as much again as has gone by.
+/// Returns the era length for a transaction whose era starts at the finalized block, `lag` blocks
+/// behind the best. It covers both `asked` and twice the lag, up to `ERA_MAX`.
 fn era(asked: u64, lag: u64) -> u64 {
     let blocks = lag.saturating_mul(2).max(asked);
     blocks.checked_next_power_of_two().unwrap_or(ERA_MAX).clamp(ERA_MIN, ERA_MAX)
@@ -450,21 +457,21 @@ mod tests {
         let one = std::slice::from_ref(&low);
         let free = |nonce| Ok(NonceSlot { nonce, displaces: 0 });
         assert_eq!(seated(&[], (100, 5), 5, 5), free(5));
-        // Two of ours wait in the pool already.
+        // Two transactions of this account are already in the pool.
         assert_eq!(seated(&[], (100, 5), 5, 7), free(7));
         assert_eq!(seated(one, (163, 5), 5, 5), free(5));
         assert_eq!(seated(one, (100, 6), 6, 6), free(6));
         let both = [low.clone(), low.clone()];
         assert_eq!(seated(&both, (100, 5), 5, 6), Ok(NonceSlot { nonce: 5, displaces: 2 }));
-        // Used, but not in a final block: it may be the anchor itself.
+        // The nonce was used in a non-final block, possibly by this anchor.
         assert_eq!(seated(one, (100, 5), 6, 6), Err("stale"));
         assert_eq!(seated(&[low.clone(), high.clone()], (100, 5), 5, 7), Err("stale"));
-        // One before it is gone and comes from nowhere.
+        // No transaction uses the preceding nonce.
         let alone = std::slice::from_ref(&high);
         assert_eq!(seated(alone, (100, 5), 5, 5), Err("stale"));
         let seated = |replaces, used| seat((replaces, Some(used)), (100, 5), 5, 5);
         assert_eq!(seated(alone, 5), Ok(NonceSlot { nonce: 6, displaces: 1 }));
-        // Thrown out of the chain with its payload, and on its way back: the next is above it.
+        // A nonce that a reorganisation freed stays reserved for its payload.
         assert_eq!(seated(&[], 7), Ok(NonceSlot { nonce: 8, displaces: 0 }));
         assert_eq!(seated(&[], 4), Ok(NonceSlot { nonce: 5, displaces: 0 }));
     }

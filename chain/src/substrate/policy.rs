@@ -30,8 +30,7 @@ fn has(at: &At, (pallet, item): (&str, &str)) -> bool {
 /// Checks that the subnet's permits come from Yuma Consensus.
 ///
 /// # Errors
-/// [`AnchorError::Refused`] for every other mode. The text does not depend on the block, so a node
-/// logs it once. `ganglion registry show` recognizes it by the words "consensus mode".
+/// Fails for every other mode. The text does not depend on the block, so a node logs it once.
 pub(super) async fn require_yuma(at: &At, netuid: u16) -> Result<(), AnchorError> {
     if !has(at, CONSENSUS) {
         return Ok(());
@@ -53,8 +52,8 @@ pub(super) async fn require_yuma(at: &At, netuid: u16) -> Result<(), AnchorError
     ))))
 }
 
-/// Checks that the subnet takes `set_commitment`. Without this check the call would be included, fail
-/// with `FreeCommitmentDisabled` and be sent again without end.
+/// Checks that the subnet accepts `set_commitment`. Otherwise the call would be included, fail with
+/// `FreeCommitmentDisabled` and be resent repeatedly.
 ///
 /// # Errors
 /// [`AnchorError::Refused`] if commitments must be paid for.
@@ -68,7 +67,8 @@ pub(super) async fn require_free_commitments(at: &At, netuid: u16) -> Result<(),
             Err(AnchorError::Refused(Reason::new(FREE_COMMITMENT_DISABLED)))
         }
         Err(error @ StorageError::CannotFetchValue(_)) => Err(unreachable(&error)),
-        // An item whose layout has changed must not stop anchors that the chain would take.
+        // Ignore decoding errors: a changed storage layout must not block anchors that the chain
+        // would accept.
         _ => Ok(()),
     }
 }

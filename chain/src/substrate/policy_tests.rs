@@ -1,5 +1,5 @@
-//! The owner's settings, without a node: the metadata of spec version 461 is given the two storage items
-//! as newer runtimes declare them.
+//! Offline tests of the subnet owner's settings. They extend the metadata of spec version 461 with
+//! the two storage items of newer runtimes.
 
 use std::num::NonZeroU64;
 
@@ -42,7 +42,7 @@ fn composite(types: &mut PortableRegistry, fields: &[(Option<&str>, u32)]) -> u3
     add(types, TypeDefComposite::new(fields.iter().map(field)))
 }
 
-/// The metadata with both items. `Later` stands for a mode that does not exist yet.
+/// Returns the metadata with both storage items. `Later` stands for a future consensus mode.
 fn newer_metadata() -> Vec<u8> {
     let mut prefixed = RuntimeMetadataPrefixed::decode(&mut &golden::metadata_bytes()[..]).unwrap();
     let RuntimeMetadata::V15(metadata) = &mut prefixed.1 else { panic!("version 15") };
@@ -78,7 +78,7 @@ fn newer_metadata() -> Vec<u8> {
     prefixed.encode()
 }
 
-/// A storage key with its value.
+/// Returns a storage key with its value.
 fn stored((pallet, item): (&str, &str), key: &[u8], value: &[u8]) -> (Vec<u8>, Vec<u8>) {
     ([&encode_storage_key_prefix(pallet, item)[..], key].concat(), value.to_vec())
 }
@@ -116,7 +116,8 @@ async fn a_registry_is_read_only_in_yuma_mode() {
     }
 }
 
-/// Why an unregistered hotkey cannot anchor in `place` if channel `channel` of netuid 11 has a price.
+/// Returns the error, if any, for an unregistered hotkey that anchors in `place` while `channel` of
+/// netuid 11 has a commitment price.
 async fn obstacle(place: Place, channel: u8, enabled: bool) -> Option<String> {
     let burn = stored(COMMIT_BURN, &[11, 0, channel], &(enabled, 5_u64).encode());
     let chain = newer_chain([burn]).await.chain().await.unwrap();

@@ -7,19 +7,20 @@
 
 use crate::PAYLOAD_BYTES;
 
-/// What the runtime says of its limit.
+/// The runtime's limits on commitments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct RateLimit {
-    /// Bytes that a hotkey may commit per tempo; `None` where the runtime has no such limit.
+    /// Bytes that a hotkey may commit per tempo, or `None` if the runtime has no such limit.
     pub(super) space: Option<u64>,
-    /// Blocks of a tempo.
+    /// The subnet's tempo, in blocks.
     pub(super) tempo: u64,
-    /// Blocks that an older runtime wants between two commitments, 0 without such a rule.
+    /// Minimum number of blocks between commitments on older runtimes, or 0.
     pub(super) pause: u64,
 }
 
 impl RateLimit {
-    /// Blocks from one commitment of an anchor to the next; `None` if not even one fits a tempo.
+    /// Returns the number of blocks between anchors, or `None` if a single anchor exceeds the space
+    /// limit.
     pub(super) fn spacing(self) -> Option<u64> {
         let counted = u64::try_from(PAYLOAD_BYTES.max(100)).unwrap_or(u64::MAX);
         let even = match self.space {
@@ -36,10 +37,11 @@ impl RateLimit {
         Some(even.max(self.pause))
     }
 
-    /// Blocks to wait at `height` after a commitment at `last`; 0 if there is room now.
+    /// Returns how many blocks to wait at `height` after a commitment at `last`, or 0 if one is
+    /// allowed now.
     pub(super) fn wait(self, last: Option<u64>, height: u64) -> Option<u64> {
         let spacing = self.spacing()?;
-        // What is prepared now is in the next block at the earliest.
+        // A transaction prepared now is included in the next block at the earliest.
         let due = last.map_or(0, |last| last.saturating_add(spacing));
         Some(due.saturating_sub(height.saturating_add(1)))
     }
@@ -54,7 +56,7 @@ mod tests {
     #[test]
     fn sixteen_anchors_fit_a_tempo_of_the_main_network() {
         assert_eq!(TODAY.spacing(), Some(23));
-        // Wherever a window of 361 blocks begins, no more than 16 heights 23 apart are in it.
+        // Any window of 361 blocks contains at most 16 heights that are 23 apart.
         for begins in 0..23_u64 {
             let heights = (0..100_u64).map(|n| n * 23);
             let inside = heights.filter(|h| (begins..begins + 361).contains(h)).count();

@@ -1,4 +1,4 @@
-//! A node of subtensor's spec version 461 for tests: it answers what it was given to answer, and nothing else.
+//! A mock subtensor node of spec version 461, which panics on unexpected requests.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -9,7 +9,7 @@ use subxt::rpcs::{Error, UserError};
 
 use super::golden;
 
-/// What the node knows. Its first block is that of the recording.
+/// The mock node's state. Its genesis hash is that of the recorded chain.
 #[derive(Default)]
 pub(super) struct Node {
     pub(super) finalized: u64,
@@ -17,19 +17,19 @@ pub(super) struct Node {
     pub(super) metagraph: Vec<u8>,
     /// The first block that has the subnet.
     pub(super) subnet_from: u64,
-    /// Arguments and blocks of the questions for a metagraph.
+    /// The argument and block hash of each metagraph request received.
     pub(super) asked: Arc<Mutex<Vec<(String, String)>>>,
-    /// The extrinsics of blocks; others have none.
+    /// Extrinsics by block height. All other blocks are empty.
     pub(super) bodies: BTreeMap<u64, Vec<Vec<u8>>>,
-    /// The first block whose state it keeps.
+    /// The first block whose state is not pruned.
     pub(super) states_from: u64,
     /// Replaces the metadata of spec version 461.
     pub(super) metadata: Option<Vec<u8>>,
-    /// Storage values by key, the same in every block. Without them it must not be asked for any.
+    /// Storage values by key, identical in every block. With `None`, a storage request panics.
     pub(super) storage: Option<BTreeMap<Vec<u8>, Vec<u8>>>,
 }
 
-/// Hash of the block of a height on that node's chain.
+/// Returns the mock chain's block hash at `height`.
 pub(super) fn block(height: u64) -> [u8; 32] {
     if height == 0 {
         return golden::genesis();
@@ -141,8 +141,8 @@ mod tests {
     use crate::substrate::link::{Head, Link};
     use crate::substrate::verify;
 
-    /// Nodes keep all blocks and the states of the last 256. An anchor in an older block is found and verified, and the
-    /// report says what could not be looked at.
+    /// Nodes keep all blocks but only the last 256 states. An older anchor is still found and
+    /// verified, and the report lists the skipped checks.
     #[tokio::test]
     async fn an_anchor_in_a_block_whose_state_is_gone_is_found_and_verified() {
         let bodies = [(100, Place::Remark), (101, Place::Both { netuid: 11 })]
@@ -167,7 +167,7 @@ mod tests {
                 verified.not_checked.iter().any(|one| one.contains("dropped that block's state"))
             );
         }
-        // A remark does what it says wherever it is included; of a batch only events tell.
+        // An included remark always succeeds, but a batch's result is known only from its events.
         assert_eq!(outcomes, [Outcome::Done, Outcome::Unknown]);
     }
 }

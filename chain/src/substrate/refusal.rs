@@ -1,18 +1,19 @@
 //! Classifies the errors with which a Substrate node rejects a transaction.
 //!
-//! | from the node | meaning | what follows |
+//! | error | meaning | handling |
 //! |---|---|---|
-//! | 1013 | it already has this transaction | treated as accepted |
-//! | 1010 stale, ancient birth block, bad proof | nonce used, era over, or signed for a runtime that was replaced | ask the chain, prepare again |
-//! | 1010 future | the chain has gone back behind our nonce | ask the chain, prepare again |
-//! | 1010 payment | the account cannot pay | held until it is funded |
-//! | 1010 exhausts resources, 1012 banned, 1016 pool full | not now | later |
-//! | 1014 | another transaction has this nonce in the pool | prepare with a tip, once; then wait for inclusion or expiry |
-//! | 1011, any other code | unknown | later; the chain's state decides |
-//! | 1010 call, custom error, mandatory, bad signer; 1002, 1015, 1018 | the runtime does not take it | parked |
+//! | 1013 | already in the pool | treat as accepted |
+//! | 1010 stale, ancient birth block, bad proof | nonce used, era over, or signed for an older runtime | query the status, prepare again |
+//! | 1010 future | a reorganisation lowered the account's nonce | query the status, prepare again |
+//! | 1010 payment | the account cannot pay | wait for funds |
+//! | 1010 exhausts resources, 1012 banned, 1016 pool full | temporary | retry later |
+//! | 1014 | a pooled transaction has this nonce | replace once with a tip, then wait for inclusion or expiry |
+//! | 1011, any other code | unknown | query the status later |
+//! | 1010 call, custom error, mandatory, bad signer; 1002, 1015, 1018 | permanently invalid | park |
 //!
-//! A real node says "Invalid Transaction" and puts the reason into `data` as a sentence; the node of the chain tests, which runs the
-//! real runtime, gives the runtime's answer as JSON in the message. Both are read. Codes are those of `sc-rpc-api` of polkadot-sdk.
+//! The codes are those of polkadot-sdk's `sc-rpc-api`. A real node reports "Invalid Transaction"
+//! with the reason as a sentence in `data`, while chopsticks puts the runtime's result in the
+//! message as JSON. Both forms are parsed.
 
 use subxt::error::{BackendError, DispatchError, RpcError as QuestionError, TokenError};
 use subxt::rpcs::{Error as RpcError, UserError};
@@ -20,50 +21,52 @@ use subxt::rpcs::{Error as RpcError, UserError};
 use crate::rpc::is_rate_limit;
 use crate::{AnchorError, Reason};
 
-/// Code of the runtime's own "too often", the same in every version of subtensor.
+/// Subtensor's custom error code for an exceeded rate limit, in all versions.
 const CUSTOM_RATE_LIMIT: u8 = 6;
 
-/// Explains the error of that name.
+/// The operator's message for the runtime error `FreeCommitmentDisabled`.
 pub(super) const FREE_COMMITMENT_DISABLED: &str = "the subnet's owner has disabled free commitments \
     (FreeCommitmentDisabled), and paid ones need the coldkey. Set anchor_place = \"remark\", fund \
     the hotkey and restart the node";
 
-/// A refused submission, by what is to be done.
+/// The class of a rejected submission.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Refusal {
-    /// The node has it already.
+    /// The transaction is already in the pool.
     Known,
-    /// It can not be included as the chain stands.
+    /// The transaction is invalid in the chain's current state.
     Stale,
-    /// The account can not pay.
+    /// The account cannot pay the fee.
     Payment,
-    /// Another transaction with this nonce offers as much.
+    /// A pooled transaction with this nonce has at least the same priority.
     Underpriced,
-    /// Not now.
+    /// The rejection is temporary.
     Later,
-    /// The runtime does not take it.
+    /// The transaction is permanently invalid.
     Never,
-    /// The node does not say.
+    /// The reason is not recognized.
     Unknown,
 }
 
 impl Refusal {
-    /// Reads a node's answer.
+    /// Classifies a node's error response.
     pub(super) fn of(error: &UserError) -> Self {
         let data = error.data.as_ref().map_or("", |data| data.get());
         match error.code {
             1013 => Self::Known,
             1014 => Self::Underpriced,
             1012 | 1016 => Self::Later,
-            // 1010 of a node, and of one that only reads the runtime's answer.
+            // "Invalid Transaction": the reason is only in the text.
             1010 => Self::of_words(&error.message, data),
-            // Bytes that are no extrinsic, a cycle of what it needs, one that may not be propagated.
+            // An undecodable extrinsic, a dependency cycle, or a transaction that may not be
+            // propagated.
             1002 | 1015 | 1018 => Self::Never,
             _ => Self::Unknown,
         }
     }
 
-    /// The reason of an invalid transaction: a variant's name in JSON, or the sentence of a node.
+    /// Classifies an invalid transaction by its reason, given as a JSON variant name or as a
+    /// sentence.
     fn of_words(message: &str, data: &str) -> Self {
         const STALE: [&str; 7] = [
             "stale",
@@ -92,7 +95,7 @@ impl Refusal {
     }
 }
 
-/// The number of a custom error: `{"invalid":{"custom":6}}` or `Custom error: 6`.
+/// Parses the code of a custom error from `{"invalid":{"custom":6}}` or `Custom error: 6`.
 fn custom(text: &str) -> Option<u8> {
     let (_, after) = text.split_once("custom")?;
     let digits = after.trim_start_matches(|c: char| !c.is_ascii_digit());
@@ -100,10 +103,10 @@ fn custom(text: &str) -> Option<u8> {
     digits.get(..end)?.parse().ok()
 }
 
-/// What a failed submission is to the caller; `Ok` if the node holds the transaction.
+/// Converts a submission error. Returns `Ok` if the node already has the transaction.
 ///
 /// # Errors
-/// `Funds` says what the transaction costs and not what the account has: the caller asks for that.
+/// The classified error. In `Funds`, `have` is 0, and the caller must fetch the balance.
 pub(super) fn submission(error: RpcError, fee: u128) -> Result<(), AnchorError> {
     if is_too_frequent(&error) {
         let reason = Reason::new(error.to_string());
@@ -122,7 +125,7 @@ pub(super) fn submission(error: RpcError, fee: u128) -> Result<(), AnchorError> 
     })
 }
 
-/// A node's words.
+/// Formats a node's error with its code and data.
 fn said(error: &UserError) -> Reason {
     match &error.data {
         Some(data) => Reason::new(format!("{} ({}): {}", error.message, error.code, data.get())),
@@ -130,9 +133,9 @@ fn said(error: &UserError) -> Reason {
     }
 }
 
-/// A question that got no usable answer.
+/// Converts a failed request into a transient error.
 pub(super) fn unreachable(error: &(dyn std::error::Error + 'static)) -> AnchorError {
-    // The outer errors say what was asked, the innermost what went wrong.
+    // Include the source chain: outer errors name the request, and the innermost names the cause.
     let mut text = error.to_string();
     let mut source = error.source();
     while let Some(cause) = source {
@@ -150,11 +153,12 @@ pub(super) fn unreachable(error: &(dyn std::error::Error + 'static)) -> AnchorEr
 }
 
 fn names_rate_limit(text: &str) -> bool {
-    // The second is how a refused handshake is reported.
+    // A rate-limited WebSocket handshake is reported only by its status code.
     is_rate_limit(0, text) || text.contains("status code: 429")
 }
 
-/// Whether the endpoint refused a request for its rate. Codes from 1000 are the pool's verdicts.
+/// Returns whether the endpoint rate-limited a request. Codes 1000 to 1999 are transaction pool
+/// errors and never count.
 pub(super) fn is_too_frequent(error: &RpcError) -> bool {
     match error {
         RpcError::User(error) if (1_000..2_000).contains(&error.code) => false,
@@ -165,14 +169,14 @@ pub(super) fn is_too_frequent(error: &RpcError) -> bool {
     }
 }
 
-/// Whether the node says that it has dropped a block's state. The code is the same for all errors
-/// of its database, so the message decides, and any other error is transient.
+/// Returns whether the node reports a block's state as pruned. All its database errors share one
+/// code, so the message decides. Any other error is transient.
 pub(super) fn is_pruned(error: &BackendError) -> bool {
     let BackendError::Rpc(QuestionError::ClientError(error)) = error else { return false };
     mentions(error, &["discarded", "pruned", "state not available", "state is not available"])
 }
 
-/// Whether a request for a block failed because the node does not have it.
+/// Returns whether a request for a block failed because the node does not have it.
 pub(super) fn lacks_block(error: &RpcError) -> bool {
     mentions(error, &["discarded", "pruned", "unknown block", "unknownblock", "block not found"])
 }
@@ -183,7 +187,7 @@ fn mentions(error: &RpcError, phrases: &[&str]) -> bool {
     phrases.iter().any(|phrase| text.contains(phrase))
 }
 
-/// What a call that was included and failed says.
+/// Classifies the error of a call that was included but failed.
 pub(super) fn dispatch(error: &DispatchError, fee: u128) -> AnchorError {
     let reason = Reason::new(error.to_string());
     match error {
@@ -198,7 +202,7 @@ pub(super) fn dispatch(error: &DispatchError, fee: u128) -> AnchorError {
     }
 }
 
-/// An error of a pallet, by name: numbers move between versions.
+/// Classifies a pallet error by name, because indices change between runtime versions.
 fn named(name: &str, reason: Reason) -> AnchorError {
     match name {
         "Commitments::SpaceLimitExceeded" | "Commitments::CommitmentSetRateLimitExceeded" => {
@@ -216,7 +220,7 @@ fn named(name: &str, reason: Reason) -> AnchorError {
 mod tests {
     use super::*;
 
-    /// An answer as it comes over the wire.
+    /// Parses a JSON-RPC error object.
     fn answer(json: &str) -> UserError {
         serde_json::from_str(json).unwrap()
     }
@@ -224,7 +228,7 @@ mod tests {
     #[test]
     fn answers_of_nodes_are_known() {
         let cases = [
-            // What the node of the chain tests says.
+            // Errors from chopsticks.
             (r#"{"code":1010,"message":"{\"invalid\":{\"stale\":null}}"}"#, Refusal::Stale),
             (r#"{"code":1010,"message":"{\"invalid\":{\"payment\":null}}"}"#, Refusal::Payment),
             (r#"{"code":1010,"message":"{\"invalid\":{\"badProof\":null}}"}"#, Refusal::Stale),
@@ -240,7 +244,7 @@ mod tests {
                 Refusal::Later,
             ),
             (r#"{"code":1010,"message":"{\"invalid\":{\"future\":null}}"}"#, Refusal::Stale),
-            // What polkadot-sdk says.
+            // Errors from polkadot-sdk.
             (
                 r#"{"code":1010,"message":"Invalid Transaction","data":"Transaction is outdated"}"#,
                 Refusal::Stale,

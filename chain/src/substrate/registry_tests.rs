@@ -1,5 +1,5 @@
-//! The registry of spec version 461, without a node: an answer of the runtime is encoded through the types of its own metadata, all
-//! fields of it, and has to come out of our decoder. An older runtime is made by taking away what it lacked.
+//! Offline tests of the registry decoder. Complete metagraphs are encoded with the metadata of spec
+//! version 461, and an older runtime is simulated by removing type information.
 
 use std::collections::BTreeSet;
 use std::num::NonZeroU64;
@@ -22,7 +22,7 @@ use crate::AnchorError;
 
 const PLACE: ([u8; 32], u64, H256) = ([1; 32], 4_200, H256([2; 32]));
 
-/// The least value of a type: numbers are 0, lists empty, options none.
+/// Returns the minimal value of a type: zero, an empty list or `None`.
 fn least(types: &PortableRegistry, id: u32) -> Value {
     let fields = |fields: &[scale_info::Field<scale_info::form::PortableForm>]| {
         let named = fields.iter().all(|field| field.name.is_some());
@@ -58,10 +58,10 @@ fn least(types: &PortableRegistry, id: u32) -> Value {
     }
 }
 
-/// Key, stake, permit and block of registration of a member.
+/// A member's key byte, stake, permit and registration block.
 type Row = (u8, u64, bool, u64);
 
-/// Lists of a metagraph, by name.
+/// Returns the metagraph fields for `rows`, by name.
 fn lists(rows: &[Row]) -> Vec<(&'static str, Value)> {
     let list = |of: &dyn Fn(&Row) -> Value| Value::unnamed_composite(rows.iter().map(of));
     vec![
@@ -71,14 +71,15 @@ fn lists(rows: &[Row]) -> Vec<(&'static str, Value)> {
         ("validator_permit", list(&|row| Value::bool(row.2))),
         ("total_stake", list(&|row| Value::u128(row.1.into()))),
         ("block_at_registration", list(&|row| Value::u128(row.3.into()))),
-        // Beside those that are read: lists that are full, and one that the runtime leaves empty.
+        // Fields that the decoder must skip: two populated lists, and one that the runtime leaves
+        // empty.
         ("alpha_stake", list(&|row| Value::u128(u128::from(row.1) + 7))),
         ("active", list(&|_| Value::bool(true))),
         ("trust", Value::unnamed_composite([])),
     ]
 }
 
-/// The runtime's answer with these fields, every other one at its least.
+/// Encodes a metagraph with the given fields, and minimal values for all others.
 fn answer(metadata: &Metadata, given: Vec<(&'static str, Value)>) -> Vec<u8> {
     let types = metadata.types();
     let optional = typed(metadata, 461).unwrap();
@@ -106,7 +107,7 @@ fn answer(metadata: &Metadata, given: Vec<(&'static str, Value)>) -> Vec<u8> {
 const ROWS: [Row; 3] =
     [(10, 5_000_000_000, true, 100), (11, 7, false, 200), (12, u64::MAX / 8, true, 300)];
 
-/// The runtime's answer for netuid 11 with three members.
+/// Encodes a metagraph for netuid 11 with three members.
 pub(super) fn metagraph() -> Vec<u8> {
     answer(&golden::metadata(), lists(&ROWS))
 }
@@ -127,7 +128,7 @@ fn what_the_runtime_encodes_is_what_we_decode() {
         assert_eq!((member.stake.get(), member.permit), (row.1, row.2));
         assert_eq!(member.registered_at, row.3);
     }
-    // Two hotkeys signed for themselves; the third is sr25519 for all that anybody can tell.
+    // Two hotkeys have proven that they are ed25519. The third might be sr25519.
     let proven = [10, 11].map(|key| Hotkey::new([key; 32])).into();
     let standings: Vec<PermitStatus> =
         registry.listed(&proven).iter().map(|listed| listed.standing).collect();
@@ -135,7 +136,7 @@ fn what_the_runtime_encodes_is_what_we_decode() {
         standings,
         [PermitStatus::Permitted, PermitStatus::NotPermitted, PermitStatus::KeyUnproven]
     );
-    // Whoever reads the same block has the same digest, also by way of the wire.
+    // The digest survives an encoding round trip.
     let bytes = registry.to_bytes();
     let again = ganglion_types::ExternalRegistry::from_bytes(&bytes, bytes.len()).unwrap();
     assert_eq!(again.digest(), registry.digest());
@@ -212,7 +213,7 @@ async fn nodes_that_share_a_number_read_the_same_final_block_and_have_one_digest
         assert_eq!((read.height(), read.block().as_bytes()), (4_200, &block(4_200)));
         assert_eq!((read.genesis().as_bytes(), read.members().len()), (&block(0), 3));
         digests.insert(read.digest());
-        // Above the final block nothing is settled yet.
+        // Blocks above the finalized one are refused.
         let error = reader.at(finalized + 1).await.unwrap_err();
         assert!(error.is_permanent() && error.to_string().contains("above the final"), "{error}");
         asked.extend(questions.lock().unwrap().clone());

@@ -16,24 +16,25 @@ use subxt::utils::Era;
 
 use ganglion_types::Hotkey;
 
-/// Longest payload that is signed as it is; a longer one is hashed first.
+/// A signing payload longer than this is hashed before it is signed.
 const PLAIN_BYTES: usize = 256;
 
-/// The version of the extensions of an extrinsic that names none.
+/// The transaction extension version of extrinsics that do not specify one.
 const EXTENSIONS: u8 = 0;
 
-/// What can be said of a signature.
+/// The result of checking an extrinsic's signature.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Signed {
-    /// The account's key made it over this call for this chain.
+    /// The account signed this call for this chain.
     Holds,
-    /// It did not.
+    /// The signature does not verify.
     Fails,
-    /// Of another scheme than ed25519, or over something that is not known here.
+    /// The signature is not ed25519, or covers implicit data that cannot be reconstructed.
     Unknown,
 }
 
-/// Height of the block whose hash the era of an extrinsic in block `height` implies; `None` if it has no end.
+/// Returns the first height of the era of an extrinsic included at `height`, or `None` if it never
+/// expires.
 pub(super) fn birth<C: OfflineClientAtBlockT<SubstrateConfig>>(
     extrinsic: &Extrinsic<'_, SubstrateConfig, C>,
     height: u64,
@@ -53,8 +54,8 @@ fn is_mortality(name: &str) -> bool {
     name == "CheckMortality" || name == "CheckEra"
 }
 
-/// Checks the signature of `extrinsic`, whose account is `signer`. `birth` is the hash of the block that [`birth`] names, or of the
-/// chain's first one.
+/// Checks that `signer` signed `extrinsic`. `birth` is the hash of the era's first block, or the
+/// genesis hash if the extrinsic never expires.
 pub(super) fn check<C: OfflineClientAtBlockT<SubstrateConfig>>(
     at: &ClientAtBlock<SubstrateConfig, C>,
     extrinsic: &Extrinsic<'_, SubstrateConfig, C>,
@@ -79,7 +80,7 @@ pub(super) fn check<C: OfflineClientAtBlockT<SubstrateConfig>>(
     }
 }
 
-/// The bytes that the account signed; `None` if an extension implies something that is not known here.
+/// Reconstructs the signed bytes. Returns `None` if an unknown extension has implicit data.
 fn message<C: OfflineClientAtBlockT<SubstrateConfig>>(
     at: &ClientAtBlock<SubstrateConfig, C>,
     extrinsic: &Extrinsic<'_, SubstrateConfig, C>,
@@ -94,7 +95,7 @@ fn message<C: OfflineClientAtBlockT<SubstrateConfig>>(
             "CheckTxVersion" => message.extend(at.transaction_version().encode()),
             "CheckGenesis" => message.extend(at.genesis_hash()?.0),
             name if is_mortality(name) => message.extend(birth.0),
-            // No hash of the metadata was signed; one that was is not known here.
+            // Assume that no metadata hash was signed, since it cannot be computed here.
             "CheckMetadataHash" => message.push(0),
             _ if is_empty(metadata, extension.additional_ty()) => {}
             _ => return None,
@@ -106,7 +107,7 @@ fn message<C: OfflineClientAtBlockT<SubstrateConfig>>(
     Some(message)
 }
 
-/// Whether values of a type have no bytes.
+/// Returns whether values of a type encode to zero bytes.
 fn is_empty(metadata: &Metadata, type_id: u32) -> bool {
     decode_with_visitor(&mut [].as_slice(), type_id, metadata.types(), IgnoreVisitor::new()).is_ok()
 }

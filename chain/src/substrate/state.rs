@@ -18,7 +18,7 @@ use super::refusal::unreachable;
 use crate::search::Entry;
 use crate::{AnchorError, AnchorPayload, Reason, limits};
 
-/// Time of a block where the runtime does not say, as on subtensor.
+/// The block time assumed if the runtime does not declare one, as on subtensor.
 const BLOCK_TIME: Duration = Duration::from_secs(12);
 
 #[derive(DecodeAsType)]
@@ -41,13 +41,13 @@ struct Registration {
     info: Commitment,
 }
 
-/// Transactions of an account that the chain has executed.
+/// Fetches an account's nonce.
 pub(super) async fn nonce(at: &At, hotkey: Hotkey) -> Result<u64, AnchorError> {
     let account = AccountId32(*hotkey.as_bytes());
     at.tx().account_nonce(&account).await.map_err(|error| unreachable(&error))
 }
 
-/// What an account holds free, in the chain's smallest unit.
+/// Fetches an account's free balance, in the chain's smallest unit.
 pub(super) async fn balance(at: &At, hotkey: Hotkey) -> Result<u128, AnchorError> {
     let entry = dynamic::storage::<([u8; 32],), AccountInfo>("System", "Account");
     let value = at.storage().try_fetch(entry, (*hotkey.as_bytes(),)).await;
@@ -55,7 +55,7 @@ pub(super) async fn balance(at: &At, hotkey: Hotkey) -> Result<u128, AnchorError
     Ok(value.decode().map_err(|error| unreachable(&error))?.data.free)
 }
 
-/// Whether subtensor takes commitments of the hotkey at all, where `place` needs it to.
+/// Checks that the hotkey is allowed to set commitments, if `place` uses them.
 ///
 /// # Errors
 /// [`AnchorError::Refused`] if the subnet has no free commitments or the hotkey is not registered.
@@ -71,10 +71,11 @@ pub(super) async fn permission(at: &At, place: Place, hotkey: Hotkey) -> Result<
     Ok(())
 }
 
-/// Whether the runtime lets the hotkey commit in the next block.
+/// Checks that the hotkey may set a commitment in the next block, if `place` uses them.
 ///
 /// # Errors
-/// [`AnchorError::RateLimited`] with the time until it does; [`AnchorError::Refused`] if it never will.
+/// [`AnchorError::RateLimited`] with the remaining wait, or [`AnchorError::Refused`] if waiting
+/// will not help.
 pub(super) async fn room(at: &At, place: Place, hotkey: Hotkey) -> Result<(), AnchorError> {
     let Some(netuid) = place.netuid() else { return Ok(()) };
     permission(at, place, hotkey).await?;
@@ -123,7 +124,7 @@ pub(super) async fn room(at: &At, place: Place, hotkey: Hotkey) -> Result<(), An
     }
 }
 
-/// A constant of 4 or 8 bytes, little-endian.
+/// Decodes a little-endian runtime constant of 4 or 8 bytes.
 fn number(bytes: &[u8]) -> Option<u64> {
     match bytes.len() {
         4 => u32::decode(&mut &*bytes).ok().map(u64::from),
@@ -140,10 +141,11 @@ fn block_time(at: &At) -> Duration {
     slot.map_or(BLOCK_TIME, Duration::from_millis)
 }
 
-/// The anchors that hotkeys of a subnet are committed to at the final block: of `of`, or of all.
+/// Returns the anchors among a subnet's commitments at the finalized block, for one hotkey or for
+/// all.
 ///
-/// State keeps the newest commitment of each; the block that set it gives the place. That block is
-/// read only if its payload and height are `wanted`.
+/// The state has each hotkey's newest commitment and its height. That block is read to locate the
+/// transaction, but only if `wanted` accepts the payload and height.
 pub(super) async fn committed(
     chain: &Chain,
     finalized: Head,
@@ -181,7 +183,7 @@ pub(super) async fn committed(
         let Some(body) = chain.body(hash).await? else { continue };
         let mut sightings = history::block(chain, Head { height, hash }, body.extrinsics).await?;
         sightings.retain(|one| wanted(&one.payload, height));
-        // State says that the commitment holds, also where the events of its block are gone.
+        // A commitment that is in the state has succeeded, even if its block's events are pruned.
         found.extend(sightings.into_iter().filter_map(|sighting| match sighting.outcome {
             Outcome::Failed(_) => None,
             _ => Sighting { outcome: Outcome::Done, ..sighting }.into_entry(),
@@ -190,7 +192,7 @@ pub(super) async fn committed(
     Ok(found)
 }
 
-/// Name and decimals of the chain's unit.
+/// Returns the symbol and decimals of the chain's currency.
 pub(super) async fn unit(chain: &Chain) -> (&'static str, u8) {
     const KNOWN: [&str; 4] = ["TAO", "DOT", "KSM", "UNIT"];
     let Ok(properties) = chain.rpc.system_properties().await else { return ("units", 0) };

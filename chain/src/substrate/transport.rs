@@ -16,24 +16,25 @@ use super::refusal::{is_too_frequent, unreachable};
 use crate::rpc::{Endpoint, Paced, Throttle};
 use crate::{AnchorError, Reason};
 
-/// Longest that one request may take, and one attempt to connect.
+/// Timeout for one request or connection attempt.
 const ANSWER_WITHIN: Duration = Duration::from_secs(20);
 
-/// Bytes of one answer. The metadata of subtensor has 0.4 MB, a full block 5 MB of extrinsics in hexadecimal.
+/// Maximum size of a response. Subtensor's metadata takes 0.4 MB, and a full block 5 MB in
+/// hexadecimal.
 const ANSWER_BYTES: u32 = 16 * 1024 * 1024;
 
-/// Requests that may be in flight at once.
+/// Maximum number of requests in flight.
 const REQUESTS: usize = 64;
 
 /// How long a rate-limited request is retried by default.
 const PATIENCE: Duration = Duration::from_secs(20);
 
-/// Cached answers; each is a header or a runtime version of about 1 KiB.
+/// Maximum number of cached responses. Each is a header or a runtime version of about 1 KiB.
 const CACHED: usize = 32;
-/// Larger answers are not cached.
+/// Maximum size of a cached response.
 const CACHED_BYTES: usize = 16 * 1024;
 
-/// Times that a request is repeated because its connection was closed.
+/// Maximum number of retries of a request whose connection was closed.
 const RECONNECTS: u32 = 2;
 
 /// The connection to one endpoint.
@@ -43,9 +44,11 @@ pub(super) struct Transport {
     genesis: H256,
     pub(super) throttle: Throttle,
     socket: tokio::sync::Mutex<Option<Arc<WsClient>>>,
-    /// Answers that follow from a block hash, by their parameters.
+    /// Responses that a block hash determines and that never change, keyed by their request
+    /// parameters.
     cache: Mutex<VecDeque<(String, Box<RawValue>)>>,
-    /// Whether the last request for the metadata versions failed although the runtime may have them.
+    /// Whether the last request for the metadata versions failed, other than because the runtime
+    /// lacks that function.
     versions_failed: AtomicBool,
 }
 
@@ -61,10 +64,10 @@ impl Transport {
         }
     }
 
-    /// An open connection to a node of the right chain.
+    /// Returns the open connection, or reconnects and checks the genesis hash.
     ///
     /// # Errors
-    /// [`AnchorError::WrongChain`] if the node's first block is another one; else transient ones.
+    /// [`AnchorError::WrongChain`] if the genesis hash differs. All other errors are transient.
     pub(super) async fn socket(&self) -> Result<Arc<WsClient>, AnchorError> {
         let mut open = self.socket.lock().await;
         if let Some(socket) = open.as_ref().filter(|socket| socket.is_connected()) {
@@ -136,8 +139,8 @@ impl Transport {
         if let Some((_, answer)) = cached {
             return Ok(answer);
         }
-        // After any error, subxt would fall back to the old metadata, which describes no runtime
-        // APIs, and keep it.
+        // After any error, subxt would fall back to the legacy metadata, which describes no runtime
+        // APIs, and cache it. Make that fallback fail.
         if calls("Metadata_metadata") && self.versions_failed.load(Ordering::Relaxed) {
             return Err(Error::Client("the request for the metadata versions failed".into()));
         }
@@ -180,8 +183,8 @@ pub(super) fn same_chain(expected: H256, found: H256) -> Result<(), AnchorError>
     Err(AnchorError::WrongChain { expected: format!("{expected:?}"), found: format!("{found:?}") })
 }
 
-/// Tells the throttle how a request went, and returns whether to repeat it. Some endpoints enforce
-/// their rate by closing the connection.
+/// Reports a request's result to the throttle, and returns whether to retry. Some endpoints enforce
+/// their rate limit by closing the connection.
 fn retries<T>(paced: &mut Paced<'_>, answer: &Result<T, Error>, lost: bool) -> bool {
     match answer {
         Err(error) if is_too_frequent(error) => paced.refused(None),
@@ -193,7 +196,7 @@ fn retries<T>(paced: &mut Paced<'_>, answer: &Result<T, Error>, lost: bool) -> b
     }
 }
 
-/// Whether a runtime call failed because the runtime does not export that function.
+/// Returns whether a runtime call failed because the runtime does not export that function.
 fn lacks_function(error: &Error) -> bool {
     let Error::User(error) = error else { return false };
     let text = format!("{} {:?}", error.message, error.data).to_lowercase().replace(' ', "");

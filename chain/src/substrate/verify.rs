@@ -15,16 +15,16 @@ fn mismatch(text: impl AsRef<str>) -> AnchorError {
     AnchorError::Mismatch(Reason::new(text))
 }
 
-/// Not a mismatch: the anchor may be there.
+/// Builds the error for a pruned block. It is not a mismatch, because the anchor may exist.
 fn not_kept(height: u64) -> AnchorError {
     let text = format!("it does not keep block {height}; use an archive node");
     AnchorError::Unreachable(Reason::new(text))
 }
 
-/// Checks `payload` at `point`.
+/// Verifies that `payload` is at `point` in the canonical chain.
 ///
 /// # Errors
-/// [`AnchorError::Mismatch`] names what does not hold.
+/// [`AnchorError::Mismatch`] names the check that failed.
 pub(super) async fn verify(
     link: &Link,
     payload: &AnchorPayload,
@@ -91,7 +91,7 @@ pub(super) async fn verify(
     Ok(Verified { publisher, finality, time, checked, not_checked })
 }
 
-/// Whether the account of an extrinsic in the block of a height signed it. `at` knows its form.
+/// Checks the signature of an extrinsic included at `height`, decoding it with `at`.
 async fn signed(
     chain: &Chain,
     (at, height): (&At, u64),
@@ -119,7 +119,7 @@ async fn canonical(chain: &Chain, point: &ChainPoint, best: u64) -> Result<Head,
     }
 }
 
-/// The time that the block's author put into it, Unix seconds.
+/// Returns the timestamp that the block's author set, in Unix seconds.
 async fn time(at: &At, body: &[Vec<u8>]) -> Option<u64> {
     let body = at.extrinsics().from_bytes(body.to_vec()).await;
     let set = body

@@ -1,5 +1,5 @@
-//! What the EVM backend makes of answers that a chain's node should not give, or gives when it is busy, on a real socket and
-//! without one.
+//! The EVM backend's handling of invalid and rate-limited RPC responses, both replayed and over a
+//! socket.
 
 use std::io::{Read as _, Write as _};
 use std::net::{SocketAddr, TcpListener, TcpStream};
@@ -27,7 +27,7 @@ fn settings(rpc: &str) -> EvmSettings {
     }
 }
 
-/// A backend whose node gives these results, one after the other.
+/// Creates a backend whose endpoint returns these results in order.
 fn answered(results: &[Value]) -> Evm {
     let answer =
         |result: &Value| json!({ "jsonrpc": "2.0", "id": 0, "result": result }).to_string();
@@ -111,13 +111,13 @@ async fn what_a_node_says_to_a_transaction_is_sorted_by_what_is_to_be_done() {
     for message in ["already known", "Known transaction: 0x1", "transaction already imported"] {
         said(-32_000, message).submit(&given).await.unwrap();
     }
-    // Another hash than that of what was given changes nothing: the chain is asked what became of ours.
+    // A wrong hash in the response is ignored, because status queries use the locally computed one.
     answered(&[json!(format!("0x{}", "77".repeat(32)))]).submit(&given).await.unwrap();
     let lost = answered(&[json!("0x12")]).submit(&given).await.unwrap_err();
     assert_eq!(lost.kind(), "unreachable");
 }
 
-/// A log of the contract as a node tells it.
+/// Returns an `Anchored` log in JSON-RPC form.
 fn log(payload: &AnchorPayload, height: u64) -> Value {
     let word = |bytes: &[u8]| format!("0x{:0>64}", hex::encode(bytes));
     let event = "Anchored(bytes32,address,uint64,uint64,bytes32,bytes32,bytes32,bytes32)";
@@ -147,7 +147,8 @@ fn log(payload: &AnchorPayload, height: u64) -> Value {
 }
 
 fn found(logs: &Value) -> impl Future<Output = Result<Vec<Found>, AnchorError>> {
-    // Height 100; the window ends at the final height, 98, and another one holds the rest.
+    // At height 100, one log request covers the final blocks up to 98, and a second covers the
+    // rest.
     let evm = answered(&[json!("0x64"), logs.clone(), json!([])]);
     async move { evm.find(SUBNET, Epoch::new(1)..=Epoch::new(9)).await }
 }
@@ -191,7 +192,7 @@ async fn logs_that_were_not_asked_for_are_not_believed() {
     }
 }
 
-/// A search ends, however high the node says it is, and the next one goes on behind it.
+/// A search stops even if the endpoint reports an absurd height, and the next one resumes there.
 #[tokio::test]
 async fn a_height_without_end_makes_no_search_without_end() {
     let windows = usize::try_from(limits::LOG_WINDOWS).unwrap();
@@ -204,7 +205,7 @@ async fn a_height_without_end_makes_no_search_without_end() {
     }
 }
 
-/// A node of the chain that says the same to everybody, for a number of connections.
+/// Starts a server that sends one canned response per connection.
 fn serve(answers: Vec<Vec<u8>>) -> (SocketAddr, JoinHandle<()>) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
@@ -212,7 +213,7 @@ fn serve(answers: Vec<Vec<u8>>) -> (SocketAddr, JoinHandle<()>) {
         for answer in answers {
             let (mut stream, _) = listener.accept().unwrap();
             read_request(&mut stream);
-            // The other side may have had enough of it.
+            // The client may already have closed the connection.
             let _ = stream.write_all(&answer);
         }
     });
@@ -221,7 +222,7 @@ fn serve(answers: Vec<Vec<u8>>) -> (SocketAddr, JoinHandle<()>) {
 
 fn read_request(stream: &mut TcpStream) {
     let (mut text, mut part) = (Vec::new(), [0; 4_096]);
-    // Its body ends with the brace of the only object in it.
+    // The request body is one JSON object, so it ends with a brace.
     while !text.ends_with(b"}") {
         let read = stream.read(&mut part).unwrap();
         assert!(read > 0, "a whole request");
@@ -252,12 +253,12 @@ async fn states_of_http_are_sorted_as_well() {
         panic!("busy is busy")
     };
     assert_eq!(wait, Some(Duration::from_secs(7)));
-    // The error within says more than the one without.
+    // The JSON-RPC error takes precedence over the HTTP status.
     let inner = http("500 Internal Server Error", "", &refusal(-32_601, "no such method"));
     assert_eq!(over_http(vec![inner]).await.kind(), "refused");
     let error = over_http(vec![http("502 Bad Gateway", "", b"<html>")]).await;
     assert!(error.kind() == "unreachable" && error.to_string().contains("502"), "{error}");
-    // Nobody else is asked, whoever says so.
+    // Redirects are not followed.
     let elsewhere = TcpListener::bind("127.0.0.1:0").unwrap();
     elsewhere.set_nonblocking(true).unwrap();
     let there = format!("location: http://{}/\r\n", elsewhere.local_addr().unwrap());
@@ -266,7 +267,8 @@ async fn states_of_http_are_sorted_as_well() {
     assert!(elsewhere.accept().is_err(), "it was asked");
 }
 
-/// The bound is filled to the last byte, and one more is too many; so is an answer that does not say how long it is.
+/// A response of exactly the maximum size is accepted. A longer one is rejected, with or without a
+/// `content-length`.
 #[tokio::test]
 async fn answers_beyond_the_bound_are_given_up() {
     let room = usize::try_from(limits::RPC_BYTES).unwrap();
@@ -287,7 +289,6 @@ async fn answers_beyond_the_bound_are_given_up() {
     assert_eq!(error.kind(), "unreachable", "{error}");
 }
 
-/// Of logs more fits: the same length is taken there.
 #[tokio::test]
 async fn logs_have_a_larger_bound_of_their_own() {
     let height = http("200 OK", "", br#"{"jsonrpc":"2.0","id":0,"result":"0x2"}"#);
@@ -307,7 +308,7 @@ async fn logs_have_a_larger_bound_of_their_own() {
     }
 }
 
-/// It accepts and says nothing: a request has an end all the same.
+/// The listener accepts the connection but never responds.
 #[tokio::test]
 async fn a_node_that_says_nothing_is_given_up() {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();

@@ -1,4 +1,4 @@
-//! Frozen bytes of what stands on chains: an anchor of today must be readable for as long as its chain is.
+//! Frozen encodings of on-chain data. An anchor must stay readable for as long as its chain exists.
 
 use ganglion_chain::{AnchorPayload, CutHead, range_path, range_root};
 use ganglion_types::{Canonical, CutId, Digest, Epoch, SubnetId, merkle};
@@ -20,7 +20,7 @@ fn lines() -> Vec<Line> {
     let cuts: Vec<CutId> = (1..=5).map(|n| CutId::new([n; 32])).collect();
     let path = range_path(&cuts, 4).unwrap();
     let line = |name: &str, bytes: Vec<u8>| {
-        // The one hash of bytes that this crate may name.
+        // Use the Merkle leaf hash, since this crate has no direct dependency on a hash function.
         let digest = merkle::leaf(&bytes);
         Line::new(name, bytes, digest.as_bytes())
     };

@@ -1,4 +1,4 @@
-//! What the crate promises as a whole.
+//! Integration tests that need no chain.
 
 #[cfg(feature = "evm")]
 mod answers;

@@ -16,10 +16,10 @@ use subxt::rpcs::client::{RpcClient, RpcParams};
 
 pub(crate) const SUBNET: SubnetId = SubnetId::new([0xaa; 32]);
 
-/// Blocks for which a transaction can be included. Short, because blocks take time.
+/// Transaction lifetime in blocks. It is short because building blocks is slow.
 pub(crate) const ERA: u64 = 8;
 
-/// What an account is given: a hundred units of that chain.
+/// The balance of a funded test account: 100 DOT.
 pub(crate) const FUNDS: u128 = 1_000_000_000_000;
 
 pub(crate) struct Node {
@@ -27,12 +27,12 @@ pub(crate) struct Node {
     pub(crate) url: String,
     pub(crate) genesis: [u8; 32],
     rpc: RpcClient,
-    // Holds the settings file for as long as the process may read it.
+    // Keeps the configuration file alive while the process runs.
     _directory: tempfile::TempDir,
 }
 
 impl Node {
-    /// Starts a node that makes blocks only when told, and waits until it answers.
+    /// Starts a node that builds blocks only on request, and waits until it responds.
     pub(crate) async fn start() -> Self {
         let installed = std::env::var_os("GANGLION_CHOPSTICKS")
             .expect("GANGLION_CHOPSTICKS names where scripts/chopsticks.sh installed it");
@@ -55,7 +55,7 @@ impl Node {
             .expect("node starts");
         let output = BufReader::new(child.stdout.take().unwrap());
         let (tell, told) = tokio::sync::oneshot::channel();
-        // Reads on to the end, so that the process never waits for a reader.
+        // Keep draining stdout, or the process blocks once the pipe is full.
         std::thread::spawn(move || {
             let mut tell = Some(tell);
             for line in output.lines().map_while(Result::ok) {
@@ -91,19 +91,19 @@ impl Node {
         self.ask("dev_setStorage", &[change]).await;
     }
 
-    /// Makes blocks, with what the pool holds in the first.
+    /// Builds `count` blocks. The first includes the pooled transactions.
     pub(crate) async fn blocks(&self, count: u64) {
         self.ask("dev_newBlock", &[json!({ "count": count })]).await;
     }
 
-    /// Makes a block if a transaction waits for one.
+    /// Builds a block if the pool is not empty.
     pub(crate) async fn block_if_wanted(&self) {
         if self.ask("author_pendingExtrinsics", &[]).await != json!([]) {
             self.blocks(1).await;
         }
     }
 
-    /// Goes back to a block, as if what came after had never been.
+    /// Resets the chain's head to `height`, discarding later blocks.
     pub(crate) async fn rewind(&self, height: u64) {
         self.ask("dev_setHead", &[json!(height)]).await;
     }
@@ -114,7 +114,7 @@ impl Node {
         u64::from_str_radix(number, 16).unwrap()
     }
 
-    /// The backend, by way of `url`.
+    /// Creates a backend that connects through `url`.
     pub(crate) fn chain_at(&self, url: &str, key: Option<u8>) -> Substrate {
         let settings = Settings {
             url: url.to_owned(),
@@ -146,7 +146,7 @@ pub(crate) fn hotkey(key: u8) -> Hotkey {
     sign::hotkey_of(&signing(key))
 }
 
-/// An anchor of the epochs `first` to `last`, whose cut ids all begin with `fork`.
+/// Returns a payload for the epochs `first` to `last`, whose cut ids all begin with `fork`.
 pub(crate) fn payload(first: u64, last: u64, fork: u8) -> AnchorPayload {
     let cut = |epoch: u64| {
         let mut id = [fork; 32];

@@ -1,4 +1,5 @@
-//! Against real nodes of chains, whose paths are in the environment; `.ci/run anchors` installs and names them.
+//! Tests against real chain nodes. `.ci/run anchors` installs them and passes their paths in the
+//! environment.
 #![cfg(all(feature = "evm", feature = "substrate"))]
 
 mod anvil;

@@ -14,17 +14,17 @@ pub(crate) const API_KEY: &str = "k3y-0f-th3-pr0v1d3r";
 /// The method under which a `WebSocket` handshake is recorded.
 pub(crate) const HANDSHAKE: &str = "handshake";
 
-/// One request.
+/// A recorded request.
 #[derive(Clone, Debug)]
 pub(crate) struct Call {
     pub(crate) method: String,
     pub(crate) params: Value,
-    /// Whether it reached the node.
+    /// Whether the request was forwarded to the node.
     pub(crate) passed: bool,
 }
 
 impl Call {
-    /// First and last block of a request for logs.
+    /// Returns the first and last block of a log request.
     pub(crate) fn log_range(&self) -> Option<(u64, u64)> {
         let height =
             |name: &str| u64::from_str_radix(self.params[0][name].as_str()?.get(2..)?, 16).ok();
@@ -36,13 +36,13 @@ impl Call {
     }
 }
 
-/// What the provider answers instead of the node.
+/// A response that the proxy sends instead of forwarding the request.
 #[derive(Clone, Debug)]
 pub(crate) enum Reply {
     Result(Value),
     /// A JSON-RPC error: HTTP status, code, message.
     Error(u16, i64, &'static str),
-    /// No JSON-RPC: HTTP status, header lines, body.
+    /// A plain HTTP response: status, header lines, body.
     Plain(u16, &'static str, &'static str),
     Close,
 }
@@ -54,14 +54,14 @@ struct State {
     calls: Vec<Call>,
 }
 
-/// Its threads end with the test's process.
+/// A running proxy. Its threads last until the test process exits.
 pub(crate) struct Provider {
     pub(crate) url: String,
     state: Arc<Mutex<State>>,
 }
 
 impl Provider {
-    /// Passes everything on to `node` until a rule is set.
+    /// Starts a proxy that forwards every request to `node` until a rule is set.
     pub(crate) fn start(node: &str) -> Self {
         let (scheme, node) = node.split_once("://").unwrap();
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
@@ -100,7 +100,7 @@ fn judge(state: &Mutex<State>, request: &Value) -> Option<Reply> {
     reply
 }
 
-/// Status, headers and body; `None` closes the connection.
+/// Returns the status, headers and body of a reply, or `None` to close the connection.
 fn render(reply: Reply, id: &Value) -> Option<(u16, &'static str, String)> {
     Some(match reply {
         Reply::Result(result) => {
@@ -141,7 +141,7 @@ fn serve(mut client: TcpStream, node: &str, state: &Mutex<State>) -> Option<()> 
     }
 }
 
-/// Passes `WebSocket` frames on until the client's side ends.
+/// Forwards `WebSocket` frames until the client disconnects.
 fn relay(client: &mut TcpStream, far: &mut TcpStream, state: &Mutex<State>) -> Option<()> {
     let writer = Arc::new(Mutex::new(client.try_clone().ok()?));
     let (mut answers, shared) = (far.try_clone().ok()?, writer.clone());
@@ -173,7 +173,7 @@ fn take(stream: &mut impl Read, length: usize) -> Option<Vec<u8>> {
     stream.read_exact(&mut bytes).ok().map(|()| bytes)
 }
 
-/// One frame as it came, and its unmasked payload.
+/// Reads one frame, and returns its raw bytes and its unmasked payload.
 fn frame(stream: &mut impl Read) -> Option<(Vec<u8>, Vec<u8>)> {
     let head = take(stream, 2)?;
     let short = usize::from(head[1] & 0x7f);
@@ -185,7 +185,7 @@ fn frame(stream: &mut impl Read) -> Option<(Vec<u8>, Vec<u8>)> {
     Some(([head, long, mask, payload].concat(), plain))
 }
 
-/// Head and body of one HTTP message.
+/// Reads the head and body of one HTTP message.
 fn message(stream: &mut impl Read) -> Option<(String, Vec<u8>)> {
     let mut head = String::new();
     while !head.ends_with("\r\n\r\n") {

@@ -11,7 +11,7 @@ use tokio::net::{TcpListener, TcpStream};
 
 use crate::chopsticks::{ERA, FUNDS, Node, SUBNET, hotkey, payload};
 
-/// Gives a transaction to the chain's node, which puts it into its next block.
+/// Submits a transaction and builds a block that includes it.
 async fn include(node: &Node, chain: &Substrate, prepared: &Prepared) {
     chain.submit(prepared).await.unwrap();
     node.blocks(1).await;
@@ -37,12 +37,12 @@ async fn an_anchor_is_made_found_and_verified_and_forgeries_are_not() {
     let attempts = [prepared];
     let place = point(chain.status(&said, &attempts).await.unwrap());
     assert_eq!(place.transaction, attempts[0].id);
-    // It is there whatever is remembered of it, and a second copy is not taken.
+    // The anchor is found without its transactions or a warm index, and a resubmission is stale.
     assert_eq!(chain.status(&said, &[]).await, Ok(Status::Final(place)));
     assert_eq!(node.chain(Some(1)).status(&said, &[]).await, Ok(Status::Final(place)));
     assert_eq!(chain.submit(&attempts[0]).await.unwrap_err().kind(), "stale");
 
-    // Anybody finds it, without a key.
+    // A reader without a key finds the anchor.
     let reader = node.chain(None);
     let found = reader.find(SUBNET, Epoch::new(3)..=Epoch::new(9)).await.unwrap();
     assert_eq!(found.len(), 1);
@@ -75,7 +75,7 @@ async fn an_anchor_is_made_found_and_verified_and_forgeries_are_not() {
         assert!(error.to_string().contains(reason), "{error} does not say {reason}");
     }
 
-    // The same publisher cannot tell another story about the same epoch.
+    // A different cut for the same epoch conflicts with the publisher's anchor.
     match chain.status(&payload(5, 5, 8), &[]).await {
         Err(AnchorError::Conflict(held)) => assert_eq!(*held, said),
         other => panic!("{other:?}"),
@@ -84,7 +84,7 @@ async fn an_anchor_is_made_found_and_verified_and_forgeries_are_not() {
     let survey = chain.survey().await.unwrap();
     assert_eq!((survey.unit, survey.warning), (("DOT", 10), None));
     assert_eq!((survey.height, survey.finalized), (node.height().await, node.height().await));
-    // What it cost is what it was said to cost at most, or less.
+    // The actual fee does not exceed the estimate.
     let spent = FUNDS - survey.balance.unwrap();
     assert!(spent > 0 && spent <= attempts[0].fee_max, "{spent} of {}", attempts[0].fee_max);
     assert!(survey.price > 0);
@@ -102,7 +102,7 @@ async fn an_empty_account_is_held_and_goes_on_when_it_is_funded() {
     };
     assert!(need > 0);
 
-    // Emptied after the transaction was made: the node refuses it, and nothing is lost.
+    // If the account is emptied after signing, the submission fails but can be retried.
     node.fund(&hotkey(2), FUNDS).await;
     let prepared = chain.prepare(&said, &[], None).await.unwrap();
     node.fund(&hotkey(2), 1_000).await;
@@ -129,7 +129,7 @@ async fn a_transaction_dies_with_its_era_and_another_takes_its_nonce() {
     let expires = first.expires.unwrap();
     assert_eq!(expires, node.height().await + ERA - 1);
 
-    // One block before the end it may still come.
+    // One block before its expiry, the transaction is still alive.
     node.blocks(expires - 1 - node.height().await).await;
     assert_eq!(chain.status(&said, std::slice::from_ref(&first)).await, Ok(Status::Absent));
     node.blocks(1).await;
@@ -139,7 +139,7 @@ async fn a_transaction_dies_with_its_era_and_another_takes_its_nonce() {
 
     let second = chain.prepare(&said, std::slice::from_ref(&first), None).await.unwrap();
     assert_eq!(second.nonce, first.nonce);
-    // And in its last block it is still taken.
+    // A transaction can be included in the last block of its era.
     node.blocks(second.expires.unwrap() - 1 - node.height().await).await;
     include(&node, &chain, &second).await;
     let attempts = [first, second];
@@ -158,7 +158,7 @@ async fn of_a_transaction_and_its_replacement_one_is_included() {
     chain.submit(&first).await.unwrap();
     assert_eq!(chain.status(&said, std::slice::from_ref(&first)).await, Ok(Status::Pending));
 
-    // What replaces it takes its place and offers more.
+    // The replacement has the same nonce and a higher fee.
     let second = chain.prepare(&said, std::slice::from_ref(&first), None).await.unwrap();
     assert_eq!(second.nonce, first.nonce);
     assert!(second.id != first.id && second.fee_max > first.fee_max);
@@ -186,7 +186,7 @@ async fn an_anchor_that_the_chain_took_back_is_submitted_again() {
     let reader = node.chain(None);
     assert!(reader.verify(&said, &first).await.is_ok());
 
-    // Two blocks deep: what stood there is gone, for whoever looked before too.
+    // A reorganisation of two blocks removes the anchor, also for backends that have indexed it.
     node.rewind(before - 1).await;
     node.blocks(3).await;
     assert_eq!(chain.status(&said, &attempts).await, Ok(Status::Absent));
@@ -200,7 +200,7 @@ async fn an_anchor_that_the_chain_took_back_is_submitted_again() {
     assert_ne!(second.block, first.block);
 }
 
-/// A way to the node that can be cut.
+/// A TCP proxy to the node that the test can disconnect.
 struct Line {
     url: String,
     cut: Arc<AtomicBool>,
@@ -277,7 +277,7 @@ async fn a_node_of_another_chain_and_a_runtime_without_the_call_are_refused() {
     assert!(refused.to_string().contains("no call Commitments.set_commitment"), "{refused}");
     assert!(both.survey().await.unwrap().warning.is_some());
 
-    // A runtime that describes no registry is not guessed at.
+    // A runtime whose metadata describes no registry is refused.
     let every = std::num::NonZeroU64::new(1).unwrap();
     let reader = RegistryReader::new(&node.url, node.genesis, 1, every).unwrap();
     let refused = reader.newest().await.unwrap_err();

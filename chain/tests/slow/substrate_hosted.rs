@@ -11,7 +11,7 @@ use crate::provider::{API_KEY, HANDSHAKE, Provider, Reply};
 
 const SUCCEEDED: &str = "the runtime reports that the call succeeded";
 
-/// A chain whose newest block has an anchor of epoch 1, and a provider in front of it.
+/// Starts a chain whose newest block anchors epoch 1, and a provider in front of it.
 async fn anchored() -> (Node, Provider, ChainPoint) {
     let node = Node::start().await;
     node.fund(&hotkey(1), FUNDS).await;
@@ -106,14 +106,14 @@ async fn every_way_of_refusing_a_rate_leads_to_a_retry() {
     }
 }
 
-/// As on subtensor, where all transactions have one priority.
+/// Subtensor refuses replacements, because it gives all transactions the same priority.
 #[tokio::test]
 async fn after_a_refused_replacement_the_outbox_waits_for_the_expiry() {
     let node = Node::start().await;
     node.fund(&hotkey(2), FUNDS).await;
     node.blocks(1).await;
     let (provider, dir) = (Provider::start(&node.url), tempfile::tempdir().unwrap());
-    // The first transaction stays in a pool from which no block takes it.
+    // The first transaction stays in a fake pool and is never included.
     let mut pool = Vec::new();
     provider.set(move |call| match call.method.as_str() {
         "author_pendingExtrinsics" => Some(Reply::Result(json!(pool))),

@@ -1,4 +1,4 @@
-//! The outbox with the Substrate backend: every epoch gets to a chain with a real runtime once, whatever ends in between.
+//! Tests that the outbox anchors every epoch once on a real Substrate runtime, despite crashes.
 
 use ganglion_chain::outbox::Notice;
 use ganglion_chain::substrate::Substrate;
@@ -19,7 +19,7 @@ impl Place {
         for key in keys {
             place.chain.fund(&hotkey(*key), FUNDS).await;
         }
-        // What is set is seen from the next block on.
+        // Storage changes take effect in the next block.
         place.chain.blocks(1).await;
         place
     }
@@ -29,7 +29,8 @@ impl Place {
         Outboxed::new(self.chain.chain(Some(key)), file, rank)
     }
 
-    /// Every anchor of the subnet, oldest first, each epoch up to `last` in one of them.
+    /// Returns all anchors of the subnet, oldest first, and asserts that they cover each epoch up
+    /// to `last` once.
     async fn each_once(&self, last: u64) -> Vec<Found> {
         let all = Epoch::new(1)..=Epoch::new(u64::MAX);
         let mut anchors = self.chain.chain(None).find(SUBNET, all).await.unwrap();
@@ -49,8 +50,8 @@ impl Place {
 async fn a_kill_at_any_request_loses_and_doubles_nothing() {
     let place = Place::new(&[21]).await;
     let (mut tip, mut kills) = (0, 0);
-    // Each round goes on with the same chain and file, and ends the process one step later. A step is a search, a signature, a
-    // submission or a look; the last kills come where all is done.
+    // Each round reuses the chain and the file, and crashes one request later: at the search, the
+    // signing, the submission or the status query. The last crashes may come too late to fire.
     for step in 1..=4 {
         for kill in [Kill::Before(step), Kill::After(step)] {
             let mut node = place.node(21, 0);
@@ -104,7 +105,7 @@ async fn an_empty_account_waits_is_told_once_and_goes_on_when_it_is_funded() {
     assert_eq!(node.told(|notice| matches!(notice, Notice::Released)), 1);
 }
 
-/// A transaction that is with the chain's node when the fork comes is lost with it; its era ends, and another one is made.
+/// The fork invalidates the pooled transaction. Once its era ends, the outbox prepares a new one.
 #[tokio::test]
 async fn an_anchor_that_a_fork_drops_from_the_pool_comes_back() {
     let place = Place::new(&[24]).await;
@@ -131,7 +132,7 @@ async fn the_second_in_rank_pays_nothing_while_the_first_is_there() {
     second.settle_while(async || place.chain.block_if_wanted().await).await;
     let anchors = place.each_once(3).await;
     assert!(anchors.iter().all(|found| Some(&found.publisher) == first.evm.publisher()));
-    // The first is silent from here on.
+    // The first node is offline from here on.
     second.certify(5).await;
     second.pass(59_000).await;
     assert_eq!(second.done(), 3);

@@ -1,4 +1,4 @@
-//! One claim each, by hand.
+//! Tests of individual outbox rules, mostly with scripted replies.
 
 use ganglion_types::Epoch;
 
@@ -47,7 +47,7 @@ fn found(last: u64, truth: Truth, finality: Finality) -> Judged {
     Judged { found: Found { payload: payload(1, last), publisher, point, finality }, truth }
 }
 
-/// A node of the chain that lies about costs is believed up to what was signed, and one that does not know is asked again.
+/// A reported fee is capped at the signed maximum, and a failed cost query is retried.
 #[test]
 fn costs_are_counted_once_and_up_to_what_was_signed() {
     let paper = Paper::default();
@@ -66,7 +66,7 @@ fn costs_are_counted_once_and_up_to_what_was_signed() {
         (Vec::new(), Next::Sleep(Some(4_000))),
         "no failure, and not parked"
     );
-    // What is owed for survives, and is asked for again.
+    // The pending cost survives a restart and is queried again.
     let mut outbox = open(&paper, "memory:1").unwrap();
     assert_eq!(asks(&mut outbox, 0, certified(1, 0)).1, cost);
     let lie = Input::Answer(Reply::Cost(Ok(u128::MAX)));
@@ -75,7 +75,7 @@ fn costs_are_counted_once_and_up_to_what_was_signed() {
     assert_eq!((asks(&mut outbox, 0, certified(1, 0)).1, outbox.spent()), (None, 100));
 }
 
-/// A chain that never tells what anything cost: the list of what is owed for ends.
+/// The list of pending costs stays bounded even if every cost query fails.
 #[test]
 fn what_is_owed_for_is_bounded() {
     let mut world = World::new(1, Faults::default());
@@ -94,7 +94,7 @@ pub(super) fn signed(nonce: u64, bid: u128) -> Prepared {
     Prepared { id: [nonce as u8; 32], nonce, expires: None, fee_max: bid, bytes: vec![1] }
 }
 
-/// Brings the epochs 1 to `last` as far as a submitted transaction.
+/// Drives the outbox until a transaction for the epochs 1 to `last` is submitted.
 pub(super) fn under_way(outbox: &mut Outbox<Paper>, last: u64) {
     let (_, find) = asks(outbox, 0, certified(last, 0));
     assert!(matches!(find, Some(Request::Find { .. })), "{find:?}");
@@ -356,7 +356,7 @@ fn epochs_whose_cuts_are_gone_are_left_out_for_good() {
     }
 }
 
-/// As while the store is opened again after its disk was full.
+/// This happens while the store is reopened after its disk was full.
 #[test]
 fn a_cut_that_is_missing_for_a_moment_parks_nothing() {
     let mut outbox = open(&Paper::default(), "c").unwrap();

@@ -8,7 +8,8 @@ use crate::{AnchorError, ChainPoint, Prepared, Reason, Status};
 
 const POINT: ChainPoint = ChainPoint { height: 1, block: [1; 32], index: 0, transaction: [2; 32] };
 
-/// Returns when transactions were made and submitted in a minute in which all are refused.
+/// Refuses every submission for a minute, and returns the times of all preparations and
+/// submissions.
 fn refused_for_a_minute(expires: Option<u64>, shows_pool: bool) -> (Vec<u64>, Vec<u64>) {
     let mut outbox = open(&Paper::default(), "c").unwrap();
     under_way(&mut outbox, 1);
@@ -44,7 +45,7 @@ fn a_refused_replacement_is_followed_by_a_wait() {
         let (made, submitted) = refused_for_a_minute(expires, shows_pool);
         assert!(submitted.windows(2).all(|pair| pair[1] - pair[0] >= 5_000), "{submitted:?}");
         assert_eq!(made.len() == 1, expires.is_some(), "{made:?}");
-        // What the pool may have lost is offered again.
+        // A transaction that the pool may have dropped is resubmitted.
         assert_eq!(submitted.len() == 1, expires.is_some() && shows_pool, "{submitted:?}");
     }
 }

@@ -1,4 +1,4 @@
-//! A chain, a file and a driver in memory, all from one seed.
+//! A deterministic simulation of a chain, a file and the task that drives the outbox.
 
 use std::io;
 use std::sync::{Arc, Mutex};
@@ -13,7 +13,7 @@ use crate::{
     Publisher, Reason, Status,
 };
 
-/// Blocks on top of its own after which a block stays.
+/// Depth at which a block becomes final.
 const DEPTH: usize = 4;
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -24,7 +24,7 @@ pub(super) struct Faults {
     pub(super) fees: bool,
 }
 
-/// Small and repeatable.
+/// A seeded random number generator.
 #[derive(Clone, Debug)]
 struct Dice(u64);
 
@@ -34,7 +34,6 @@ impl Dice {
     }
 }
 
-/// A transaction as the chain sees it: what it says, its place, its bid.
 #[derive(Clone, Debug, PartialEq)]
 struct Transaction {
     payload: AnchorPayload,
@@ -45,9 +44,9 @@ struct Transaction {
 pub(super) struct Chain {
     blocks: Vec<Vec<Transaction>>,
     pool: Vec<Transaction>,
-    /// Blocks that no reorganisation undoes.
+    /// Number of final blocks.
     settled: usize,
-    /// Lowest bid that is mined.
+    /// Minimum fee for inclusion.
     floor: u128,
     pub(super) balance: u128,
     made: u64,
@@ -77,7 +76,8 @@ impl Chain {
         self.pool.retain(|tx| tx.prepared.nonce >= nonce);
     }
 
-    /// Undoes blocks that are not final. What was in them comes back, or is forgotten.
+    /// Removes up to `depth` non-final blocks. Their transactions return to the pool unless
+    /// `forgets` is set.
     fn reorganise(&mut self, depth: usize, forgets: bool) {
         let depth = depth.min(self.blocks.len() - self.final_blocks());
         for _ in 0..depth {
@@ -191,14 +191,15 @@ impl Chain {
     }
 }
 
-/// A file whose power can be cut: then the last append may be there in part.
+/// An in-memory file that simulates power loss, including torn appends.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Paper(Arc<Mutex<Sheet>>);
 
 #[derive(Debug, Default)]
 struct Sheet {
     content: Vec<u8>,
-    /// Operations until the power goes, and how many bytes of that one stay.
+    /// The number of operations before the power loss, and how many bytes of the interrupted write
+    /// survive.
     fuse: Option<(u64, usize)>,
     dead: bool,
 }
@@ -269,7 +270,7 @@ impl Medium for Paper {
     }
 }
 
-/// Where a run is to crash once: before or after carrying out a request, or within an operation on the file.
+/// The point of a single crash: before or after a request, or during a file operation.
 #[derive(Clone, Copy, Debug)]
 enum Place {
     Before(u64),
@@ -290,7 +291,7 @@ pub(super) struct World {
     tip: u64,
     seed: u64,
     pub(super) crashes: u64,
-    /// Whether the chain's node never says what something has cost.
+    /// Whether every cost query fails.
     pub(super) costs_nothing_known: bool,
     notices: Vec<Notice>,
 }
@@ -357,7 +358,8 @@ impl World {
         self.outbox = None;
     }
 
-    /// Gives an input, and carries out what is asked until nothing more is. Crashes where it has to.
+    /// Feeds an input to the outbox and performs its requests until it sleeps or a crash is
+    /// injected.
     pub(super) fn feed(&mut self, input: Input) {
         let mut input = Some(input);
         while let Some(next) = input.take() {
@@ -402,7 +404,7 @@ impl World {
                 wait: Some(Duration::from_secs(2)),
                 reason: Reason::new("slow down"),
             })),
-            // It may have arrived although the line broke.
+            // The transaction may arrive even though the connection breaks.
             Request::Submit(prepared) if fails => {
                 if self.dice.roll(2) == 0 {
                     let _ = self.chain.submit(&prepared);
@@ -426,12 +428,12 @@ impl World {
         self.tell_tip();
     }
 
-    /// An epoch of which the outbox hears later.
+    /// Certifies an epoch without notifying the outbox yet.
     pub(super) const fn certify_unseen(&mut self) {
         self.tip += 1;
     }
 
-    /// How often something was told.
+    /// Counts the notices that match a predicate.
     pub(super) fn told(&self, what: impl Fn(&Notice) -> bool) -> usize {
         self.notices.iter().filter(|notice| what(notice)).count()
     }
@@ -445,7 +447,7 @@ impl World {
         self.feed(Input::Certified { epoch: Epoch::new(self.tip), rank: 0 });
     }
 
-    /// Half a second, in which the chain may mine, and what the faults allow happens.
+    /// Advances by half a second, randomly mining a block and injecting the enabled faults.
     pub(super) fn tick(&mut self) {
         self.now += 500;
         if self.faults.crashes && self.dice.roll(30) == 0 {
@@ -463,7 +465,7 @@ impl World {
         if self.dice.roll(2) == 0 {
             self.chain.mine();
         }
-        // After a restart the node tells what is certified; telling it again changes nothing.
+        // A restarted outbox needs the certified tip. Repeating it is harmless.
         self.tell_tip();
         self.feed(Input::Wake);
     }
@@ -477,7 +479,7 @@ impl World {
         }
     }
 
-    /// No more faults, until everything is final.
+    /// Disables all faults and runs until every epoch is final.
     pub(super) fn heal(&mut self) {
         (self.faults, self.chain.floor, self.chain.balance) = (Faults::default(), 0, 1 << 40);
         self.paper.power_back();
@@ -499,7 +501,7 @@ impl World {
         panic!("seed {seed}: at {now} done {} of {tip}, {open:?} is not done", outbox.done());
     }
 
-    /// Each epoch stands on the chain once, in order, and was counted once.
+    /// Asserts that each epoch is anchored once and in order, and that each fee was counted once.
     pub(super) fn check(&mut self) {
         let paid: u128 = self.chain.blocks.iter().flatten().map(|tx| tx.prepared.fee_max).sum();
         assert_eq!(self.reopened().spent(), paid, "seed {}", self.seed);

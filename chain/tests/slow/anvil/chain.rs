@@ -1,4 +1,4 @@
-//! A real EVM node, mined by the test: `anvil`, whose path is in `GANGLION_ANVIL`.
+//! Runs the EVM node `anvil`, whose path is in `GANGLION_ANVIL`, with manual mining.
 
 use std::io::{BufRead as _, BufReader};
 use std::process::{Child, Command, Stdio};
@@ -6,10 +6,10 @@ use std::process::{Child, Command, Stdio};
 use ganglion_chain::evm::{Address, Evm, EvmFinality, EvmKey, EvmSettings};
 use serde_json::{Value, json};
 
-/// The first account of every development chain. Its key is known to everybody.
+/// The well-known key of the first account on development chains.
 pub(crate) const KEY: &str = "ac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80";
 
-/// Its second one, for strangers.
+/// The key of the second development account, used as another publisher.
 pub(crate) const OTHER: &str = "59c6995e998f97a5a0044966f0945389dc9e86dae88c7a8412f4603b6b78690d";
 
 pub(crate) const GWEI: u128 = 1_000_000_000;
@@ -22,7 +22,7 @@ pub(crate) struct Anvil {
 }
 
 impl Anvil {
-    /// A chain that mines only when it is told to, and calls a block final four blocks later.
+    /// Starts a chain that mines only on request and finalizes a block four blocks later.
     pub(crate) fn start() -> Self {
         let path = std::env::var("GANGLION_ANVIL").expect(
             "GANGLION_ANVIL is the path of anvil, which `.ci/run anchors` installs from npm",
@@ -41,7 +41,7 @@ impl Anvil {
             .map_while(Result::ok)
             .find_map(|line| line.strip_prefix("Listening on ").map(str::to_owned))
             .expect("anvil says where it listens");
-        // Whatever else it says has to go somewhere, or it stops when the pipe is full.
+        // Keep draining stdout, or anvil blocks once the pipe is full.
         std::thread::spawn(move || lines.map_while(Result::ok).for_each(drop));
         let agent = ureq::Agent::config_builder().build().into();
         Self { child, url: format!("http://{address}"), agent }
@@ -64,7 +64,7 @@ impl Anvil {
         self.rpc("anvil_setBalance", json!([of, format!("0x{wei:x}")]));
     }
 
-    /// The contract, made by the first account and final.
+    /// Deploys the contract from the first account, and mines until it is final.
     pub(crate) async fn deploy(&self) -> Address {
         let maker = self.backend([0; 20], KEY, 100);
         let mined = async {
@@ -79,7 +79,7 @@ impl Anvil {
         made.expect("the contract is made").0
     }
 
-    /// A backend on this chain. Fees up to `cap_gwei` per unit of gas.
+    /// Creates a backend for this chain with a fee cap of `cap_gwei` per gas.
     pub(crate) fn backend(&self, contract: Address, key: &str, cap_gwei: u128) -> Evm {
         let settings = EvmSettings {
             rpc: self.url.clone(),
@@ -95,7 +95,7 @@ impl Anvil {
 
 impl Drop for Anvil {
     fn drop(&mut self) {
-        // It may have ended by itself.
+        // The process may already have exited.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }

@@ -24,7 +24,8 @@ fn behind(provider: &Provider, place: &Place) -> Evm {
     Evm::new(settings, EvmKey::from_hex(KEY)).unwrap()
 }
 
-/// A node that has only the newest state and answers lookups by transaction hash with `unindexed`.
+/// Simulates a node that has only the newest state and answers lookups by transaction hash with
+/// `unindexed`.
 fn pruned(unindexed: Reply) -> impl FnMut(&Call) -> Option<Reply> + Send {
     move |call| match call.method.as_str() {
         "eth_getTransactionReceipt" | "eth_getTransactionByHash" => Some(unindexed.clone()),
@@ -58,7 +59,7 @@ async fn every_way_of_refusing_a_log_range_leads_to_a_smaller_one() {
         let shown = format!("{refusal:?}");
         provider.set(move |call| (call.log_blocks() > limit).then(|| refusal.clone()));
         let (evm, first) = (behind(&provider, &place), Epoch::new(1)..=Epoch::new(1));
-        // The time bound of one search may end it on a loaded machine.
+        // On a loaded machine, the first search may reach its time limit.
         let mut searched = evm.search(SUBNET, first.clone(), Effort::Thorough).await.unwrap();
         if !searched.complete {
             searched = evm.search(SUBNET, first.clone(), Effort::Thorough).await.unwrap();
@@ -109,7 +110,7 @@ async fn anchors_become_final_and_are_verified_without_old_states_and_receipts()
         let mut node = Node::new(behind(&provider, &place), place.dir.path().join("outbox"), 0);
         node.certify(1).await;
         node.settle(&place.chain).await;
-        // The second is far below the newest block when the node next looks.
+        // The second anchor is 200 blocks deep by the next status query.
         node.certify(2).await;
         place.chain.mine(200);
         provider.set(pruned(Reply::Result(Value::Null)));
@@ -162,7 +163,7 @@ async fn the_tip_follows_the_suggestion_down_to_the_floor() {
     let survey = behind(&provider, &place).survey().await.unwrap();
     assert_eq!(survey.unit, ("units", 18));
 
-    // Without that method, the tip is what the suggested price leaves above the base fee.
+    // Without `eth_maxPriorityFeePerGas`, the tip is the gas price minus the base fee.
     let block = place.chain.rpc("eth_getBlockByNumber", json!(["latest", false]));
     let base = u128::from_str_radix(&block["baseFeePerGas"].as_str().unwrap()[2..], 16).unwrap();
     assert_eq!(survey.price, (2 * base + 1_000) * 90_000);

@@ -1,4 +1,4 @@
-//! The backend and the outbox against a real EVM node, whose blocks and reorganisations the test makes.
+//! Tests of the EVM backend and the outbox against anvil, with scripted mining and reorganisations.
 
 pub(crate) mod chain;
 mod hosted;
@@ -31,7 +31,7 @@ impl Place {
         Node::new(evm, self.dir.path().join(name), rank)
     }
 
-    /// Every anchor of the subnet, oldest first.
+    /// Returns all anchors of the subnet, oldest first.
     async fn anchors(&self) -> Vec<Found> {
         let reader = self.chain.backend(self.contract, KEY, 100);
         let all = Epoch::new(1)..=Epoch::new(u64::MAX);
@@ -40,7 +40,7 @@ impl Place {
         found
     }
 
-    /// What the first account holds, wei.
+    /// Returns the first account's balance in wei.
     fn held(&self) -> u128 {
         let account = EvmKey::from_hex(KEY).unwrap().address();
         let account = format!("0x{}", ganglion_types::hex(&account));
@@ -48,7 +48,7 @@ impl Place {
         u128::from_str_radix(held.as_str().unwrap().trim_start_matches("0x"), 16).unwrap()
     }
 
-    /// Each of the epochs 1 to `last` stands in a final block, once, in order.
+    /// Asserts that the epochs 1 to `last` are anchored once, in order and in final blocks.
     async fn each_once(&self, last: u64) -> Vec<Found> {
         let anchors = self.anchors().await;
         let mut next = 1;
@@ -86,7 +86,7 @@ async fn every_epoch_is_anchored_and_final_and_can_be_verified() {
         assert_eq!((verified.finality, &verified.publisher), (Finality::Final, &found.publisher));
         assert!(verified.time.is_some_and(|time| time > 1_600_000_000));
     }
-    // Whatever is said of another transaction, block, place or payload does not hold.
+    // Verification fails for a wrong payload, block, index or transaction.
     let (one, two) = (&anchors[0], &anchors[1]);
     for (payload, point) in [
         (two.payload, one.point),
@@ -124,7 +124,7 @@ async fn a_stuck_transaction_is_replaced_by_one_that_bids_more() {
     let place = Place::new().await;
     let (mut node, held) = (place.node("outbox", KEY, 0), place.held());
     node.certify(1).await;
-    // The price has risen above what the first transaction bids: the next blocks pass it over.
+    // Raise the base fee above the first transaction's maximum, so that it is not mined.
     place
         .chain
         .rpc("anvil_setNextBlockBaseFeePerGas", json!([format!("0x{:x}", 20 * chain::GWEI)]));
@@ -157,7 +157,7 @@ async fn above_the_limit_nothing_is_paid_until_the_price_falls() {
     node.certify(1).await;
     let held = |notice: &Notice| matches!(notice, Notice::Held(AnchorError::FeeCap { .. }));
     assert_eq!((node.told(held), place.anchors().await.len()), (1, 0));
-    // Empty blocks are cheaper by an eighth each.
+    // Each empty block lowers the base fee by an eighth.
     place.chain.mine(40);
     node.pass(61_000).await;
     node.settle(&place.chain).await;
@@ -187,7 +187,8 @@ async fn an_empty_account_waits_is_told_once_and_goes_on_when_it_is_funded() {
 async fn a_kill_at_any_request_loses_and_doubles_nothing() {
     let place = Place::new().await;
     let (mut tip, mut kills) = (0, 0);
-    // Each round goes on with the same chain and file, and ends the process one step later; after nine all is settled.
+    // Each round reuses the chain and the file, and crashes one request later. An anchor is final
+    // within nine requests.
     for step in (1..=9).cycle() {
         for kill in [Kill::Before(step), Kill::After(step)] {
             let mut node = place.node("outbox", KEY, 0);
@@ -231,7 +232,7 @@ async fn a_chain_that_was_away_gets_its_backlog_as_one_range() {
     node.certify(2).await;
     node.settle(&place.chain).await;
     let url = place.chain.url.clone();
-    // The same node of the chain, at an address where nobody listens.
+    // Simulate an outage by pointing the backend at a closed port.
     let gone = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let nobody = format!("http://{}", gone.local_addr().unwrap());
     drop(gone);
@@ -279,7 +280,7 @@ async fn the_second_in_rank_pays_nothing_while_the_first_is_there_and_takes_over
     let by = |found: &Found| found.publisher.clone();
     let paid: Vec<_> = place.each_once(4).await.iter().map(by).collect();
     assert!(paid.iter().all(|by| Some(by) == first.evm.publisher()));
-    // The first is silent from here on.
+    // The first node is offline from here on.
     second.certify(6).await;
     second.pass(59_000).await;
     assert_eq!(place.anchors().await.len(), paid.len());
@@ -297,7 +298,7 @@ async fn the_contract_takes_a_repeat_and_refuses_other_cuts_of_one_publisher_onl
     let put = async |evm: &ganglion_chain::evm::Evm, payload: &AnchorPayload| {
         let prepared = Anchor::prepare(evm, payload, &[], None).await?;
         Anchor::submit(evm, &prepared).await?;
-        // The same bytes again are no error.
+        // Resubmitting the same bytes succeeds.
         Anchor::submit(evm, &prepared).await?;
         place.chain.mine(1);
         let id = format!("0x{}", ganglion_types::hex(&prepared.id));
@@ -312,9 +313,9 @@ async fn the_contract_takes_a_repeat_and_refuses_other_cuts_of_one_publisher_onl
     assert_eq!(place.anchors().await.len(), 1, "and it says nothing new");
     assert!(included(put(&evm, &range(2, 3)).await), "another range with the same end");
     assert!(included(put(&evm, &range(4, 4)).await));
-    // A range, a repeat, a second range with one end, a single epoch.
+    // Gas used by a range, a duplicate, another range with the same end, and a single epoch.
     assert!(gas.borrow().iter().all(|gas| *gas < 80_000), "{gas:?}");
-    // Other cuts, at the end or within.
+    // A different last cut conflicts, and so do different inner cuts.
     let lie = payload(&Decided { branch: 9 }, Epoch::new(1), Epoch::new(3)).unwrap();
     let refused = Anchor::prepare(&evm, &lie, &[], None).await;
     assert!(
@@ -328,7 +329,7 @@ async fn the_contract_takes_a_repeat_and_refuses_other_cuts_of_one_publisher_onl
     let within = AnchorPayload::new(&within, &head).unwrap();
     let refused = Anchor::prepare(&evm, &within, &[], None).await;
     assert!(matches!(refused, Err(AnchorError::Conflict(_))), "{refused:?}");
-    // Somebody else's word stands beside it, under another name.
+    // Another publisher can anchor conflicting cuts under its own address.
     let stranger = place.chain.backend(place.contract, OTHER, 100);
     assert!(included(put(&stranger, &lie).await));
     let found = Anchor::find(&evm, SUBNET, Epoch::new(2)..=Epoch::new(2)).await.unwrap();

@@ -1,4 +1,4 @@
-//! As much of a node as anchors need: cuts, a clock that only the test moves, an outbox on a real file.
+//! A minimal anchoring node: synthetic cuts, a manual clock and an outbox on a real file.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
@@ -13,7 +13,7 @@ use super::chain::Anvil;
 
 pub(crate) const SUBNET: SubnetId = SubnetId::new([0x5b; 32]);
 
-/// Every epoch is certified, by a cut that follows from its number and a branch.
+/// A cut store in which every epoch is certified. Cut ids derive from the epoch and `branch`.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Decided {
     pub(crate) branch: u8,
@@ -77,7 +77,7 @@ impl Medium for Paper {
     }
 }
 
-/// Where the process ends, counted in requests to the chain.
+/// The request before or after which a crash is simulated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kill {
     Before(u64),
@@ -147,11 +147,11 @@ impl<A: Anchor> Node<A> {
         self.feed(Input::Retry).await;
     }
 
-    /// Time passes: whatever is due is done.
+    /// Advances the clock and performs all due work.
     pub(crate) async fn pass(&mut self, ms: u64) {
         self.now += ms;
         let (epoch, rank) = (Epoch::new(self.tip), self.rank);
-        // After a restart the node tells what is certified; telling it again changes nothing.
+        // A restarted outbox needs the certified tip. Repeating it is harmless.
         self.feed(Input::Certified { epoch, rank }).await;
         self.feed(Input::Wake).await;
     }
@@ -175,7 +175,7 @@ impl<A: Anchor> Node<A> {
         }
     }
 
-    /// What was in memory is gone.
+    /// Simulates a crash by dropping the in-memory outbox.
     fn die(&mut self) {
         self.kills += 1;
         self.outbox = None;
@@ -185,7 +185,7 @@ impl<A: Anchor> Node<A> {
         carry_out(&self.evm, &Decided::default(), SUBNET, request).await
     }
 
-    /// Time, and whatever else goes on meanwhile, until everything is final.
+    /// Alternately advances the clock and runs `meanwhile`, until all epochs are final.
     pub(crate) async fn settle_while(&mut self, mut meanwhile: impl AsyncFnMut()) {
         for _ in 0..200 {
             if self.done() == self.tip {
@@ -200,7 +200,7 @@ impl<A: Anchor> Node<A> {
 }
 
 impl Node {
-    /// Blocks and time until everything is final.
+    /// Mines blocks and advances the clock until all epochs are final.
     pub(crate) async fn settle(&mut self, chain: &Anvil) {
         self.settle_while(async || chain.mine(1)).await;
     }
