@@ -23,6 +23,8 @@ pub mod embedded;
 mod error;
 #[cfg(feature = "evm")]
 pub mod evm;
+#[doc(hidden)]
+pub mod internal;
 pub mod limits;
 mod medium;
 pub mod outbox;

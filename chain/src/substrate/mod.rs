@@ -26,7 +26,7 @@ mod golden;
 mod history;
 mod link;
 mod lookup;
-mod metagraph;
+pub(crate) mod metagraph;
 mod policy;
 #[cfg(test)]
 mod policy_tests;

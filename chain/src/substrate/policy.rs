@@ -8,6 +8,7 @@ use subxt::ext::scale_decode::DecodeAsType;
 use subxt::ext::scale_value::ValueDef;
 
 use super::link::At;
+use super::metagraph::RegistryError;
 use super::refusal::{FREE_COMMITMENT_DISABLED, unreachable};
 use crate::{AnchorError, Reason};
 
@@ -31,7 +32,7 @@ fn has(at: &At, (pallet, item): (&str, &str)) -> bool {
 ///
 /// # Errors
 /// Fails for every other mode. The text does not depend on the block, so a node logs it once.
-pub(super) async fn require_yuma(at: &At, netuid: u16) -> Result<(), AnchorError> {
+pub(super) async fn require_yuma(at: &At, netuid: u16) -> Result<(), RegistryError> {
     if !has(at, CONSENSUS) {
         return Ok(());
     }
@@ -46,7 +47,7 @@ pub(super) async fn require_yuma(at: &At, netuid: u16) -> Result<(), AnchorError
         "Null" => "only its largest staker has a permit, which would give a committee of one",
         _ => "this release does not know how that mode assigns permits",
     };
-    Err(AnchorError::Refused(Reason::new(format!(
+    Err(RegistryError::ConsensusMode(Reason::new(format!(
         "netuid {netuid} is in {name} consensus mode: {problem}. Its registry is not adopted until \
          the subnet's owner switches to Yuma"
     ))))

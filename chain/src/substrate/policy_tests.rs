@@ -27,6 +27,7 @@ use super::recorded::{Node, block};
 use super::registry_tests::metagraph;
 use super::{golden, state};
 use crate::AnchorError;
+use crate::internal::{RegistryError, read_registry};
 
 fn add(types: &mut PortableRegistry, definition: impl Into<TypeDef<PortableForm>>) -> u32 {
     let id = u32::try_from(types.types.len()).unwrap();
@@ -94,9 +95,10 @@ async fn newer_chain(storage: impl IntoIterator<Item = (Vec<u8>, Vec<u8>)>) -> L
     Link::over(RpcClient::new(node), block(0)).await.unwrap()
 }
 
-async fn read_with_mode(netuid: u16, mode: u8) -> Result<ExternalRegistry, AnchorError> {
+async fn read_with_mode(netuid: u16, mode: u8) -> Result<ExternalRegistry, RegistryError> {
     let link = newer_chain([stored(CONSENSUS, &netuid.to_le_bytes(), &[mode])]).await;
-    RegistryReader::over(link, block(0), 11, NonZeroU64::new(100).unwrap()).newest().await
+    let reader = RegistryReader::over(link, block(0), 11, NonZeroU64::new(100).unwrap());
+    read_registry(&reader, None).await
 }
 
 #[tokio::test]
@@ -110,6 +112,8 @@ async fn a_registry_is_read_only_in_yuma_mode() {
         (9, "netuid 11 is in unknown consensus mode"),
     ] {
         let error = read_with_mode(11, mode).await.unwrap_err();
+        assert!(matches!(error, RegistryError::ConsensusMode(_)), "{error:?}");
+        let error = AnchorError::from(error);
         let text = error.to_string();
         assert_eq!(error.kind(), "refused", "{text}");
         assert!(text.contains(words) && text.ends_with("switches to Yuma"), "{text}");

@@ -19,6 +19,7 @@ use super::link::Link;
 use super::metagraph::{RegistryReader, registry, typed};
 use super::recorded::{Node, block};
 use crate::AnchorError;
+use crate::internal::{RegistryError, read_registry};
 
 const PLACE: ([u8; 32], u64, H256) = ([1; 32], 4_200, H256([2; 32]));
 
@@ -238,7 +239,11 @@ async fn a_subnet_that_an_old_block_lacks_is_not_called_missing() {
         let metagraph = metagraph();
         let node = Node { finalized, is_syncing, metagraph, subnet_from: 50, ..Node::default() };
         let link = Link::over(RpcClient::new(node), block(0)).await.unwrap();
-        let error = RegistryReader::over(link, block(0), 11, every).newest().await.unwrap_err();
+        let reader = RegistryReader::over(link, block(0), 11, every);
+        let error = read_registry(&reader, None).await.unwrap_err();
+        let is_behind = finalized == 0 || is_syncing;
+        assert_eq!(matches!(error, RegistryError::NodeBehind(_)), is_behind, "{error:?}");
+        let error = AnchorError::from(error);
         assert!(error.to_string().contains(expected), "{error}");
     }
 }

@@ -7,7 +7,10 @@ use std::num::NonZeroU64;
 use clap::Subcommand;
 use comfy_table::Cell;
 #[cfg(feature = "substrate")]
-use ganglion_chain::AnchorError;
+use ganglion_chain::{
+    AnchorError,
+    internal::{RegistryError, read_registry},
+};
 use ganglion_types::{ExternalRegistry, Hotkey, ListedMember, PermitStatus};
 use serde_json::{Value, json};
 
@@ -170,40 +173,42 @@ fn read(_: &ShowArgs, _: [u8; 32]) -> Result<ExternalRegistry, Failure> {
 fn read(args: &ShowArgs, genesis: [u8; 32]) -> Result<ExternalRegistry, Failure> {
     use ganglion_chain::substrate::RegistryReader;
     let reader = RegistryReader::new(&args.rpc, genesis, args.netuid, args.every)
-        .map_err(|error| failed(&error))?;
+        .map_err(|error| failed(error.into()))?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime =
         runtime.map_err(|error| Failure::environment(Code::SYSTEM_REFUSED, error.to_string()))?;
     let registry = runtime.block_on(async {
-        match args.height {
-            Some(height) => reader.at(height).await,
-            None => {
-                let newest = reader.newest().await?;
-                if let Some(lag) = reader.lag().await? {
-                    output::note(&format!("Not current: {lag}."));
-                }
-                Ok(newest)
-            }
+        let registry = read_registry(&reader, args.height).await?;
+        if args.height.is_none()
+            && let Some(lag) = reader.lag().await?
+        {
+            output::note(&format!("Not current: {lag}."));
         }
+        Ok(registry)
     });
-    registry.map_err(|error| failed(&error))
+    registry.map_err(failed)
 }
 
 #[cfg(feature = "substrate")]
-fn failed(error: &AnchorError) -> Failure {
-    let sentence = error.to_string();
+fn failed(error: RegistryError) -> Failure {
+    let message = |error| AnchorError::from(error).to_string();
     match error {
-        AnchorError::Unreachable(_) => Failure::environment(Code::CHAIN_UNREACHABLE, sentence),
-        AnchorError::WrongChain { .. } => Failure::input(Code::CHAIN_OTHER, sentence),
-        AnchorError::Mismatch(_) => Failure::check(Code::CHAIN_MISMATCH, sentence),
-        // `AnchorError` is released and has no variant for this.
-        _ if sentence.contains("consensus mode") => Failure::check(Code::CHAIN_CONSENSUS, sentence),
-        _ if sentence.contains("current registry is unknown") => {
-            Failure::environment(Code::CHAIN_REFUSED, sentence).with_hint(
+        RegistryError::ConsensusMode(_) => Failure::check(Code::CHAIN_CONSENSUS, message(error)),
+        RegistryError::NodeBehind(_) => Failure::environment(Code::CHAIN_REFUSED, message(error))
+            .with_hint(
                 "Wait until the chain's node has synced and finalizes blocks, or use another.",
-            )
+            ),
+        RegistryError::Other(error) => {
+            let message = error.to_string();
+            match error {
+                AnchorError::Unreachable(_) => {
+                    Failure::environment(Code::CHAIN_UNREACHABLE, message)
+                }
+                AnchorError::WrongChain { .. } => Failure::input(Code::CHAIN_OTHER, message),
+                AnchorError::Mismatch(_) => Failure::check(Code::CHAIN_MISMATCH, message),
+                _ => Failure::input(Code::CHAIN_REFUSED, message),
+            }
         }
-        _ => Failure::input(Code::CHAIN_REFUSED, sentence),
     }
 }
 
