@@ -174,12 +174,6 @@ impl<M: Medium> Copy<M> {
         Ok(())
     }
 
-    /// Former name of [`Self::restart`].
-    #[deprecated(note = "renamed to `restart`")]
-    pub fn begin_anew(&mut self) -> io::Result<()> {
-        self.restart()
-    }
-
     /// Returns up to `max` consecutive entries starting at number `from`, but no more than
     /// [`limits::ENTRIES`].
     ///

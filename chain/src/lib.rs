@@ -18,6 +18,7 @@
 //! ```
 
 mod anchor;
+mod compat;
 pub mod copies;
 pub mod embedded;
 mod error;

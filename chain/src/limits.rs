@@ -1,5 +1,8 @@
 //! The limits of this crate. `docs/spec/limits.md` lists them with their reasons.
 
+#[allow(deprecated, reason = "released names")]
+pub use crate::compat::{OWED, STRANGERS};
+
 /// Maximum number of epochs in one anchor: about half a day at 10 s each. Their cut ids take 128
 /// KiB, so any node can recompute the range root, and a Merkle path has 12 hashes.
 pub const RANGE_EPOCHS: u64 = 4_096;
@@ -40,17 +43,9 @@ pub const OUTBOX_BYTES_MAX: u64 = 8 << 20;
 /// and may be reported again.
 pub const OTHER_CUTS: usize = 64;
 
-/// Former name of [`OTHER_CUTS`].
-#[deprecated(note = "renamed to `OTHER_CUTS`")]
-pub const STRANGERS: usize = OTHER_CUTS;
-
 /// Maximum number of finished anchors whose fees are not accounted yet. Beyond it, the oldest go
 /// uncounted. Up to [`FLIGHTS`] can become final at once.
 pub const COSTS_PENDING: usize = 2 * FLIGHTS;
-
-/// Former name of [`COSTS_PENDING`].
-#[deprecated(note = "renamed to `COSTS_PENDING`")]
-pub const OWED: usize = COSTS_PENDING;
 
 /// Number of consecutive transactions that may be dropped or included without effect before the
 /// outbox parks.

@@ -6,7 +6,8 @@ use ganglion_types::CutId;
 
 use super::*;
 use crate::CutHead;
-use crate::outbox::{Cuts, Input, Next, Outbox, Pace, carry_out, tests_paper::Paper};
+use crate::Effort;
+use crate::outbox::{Cuts, Input, Next, Outbox, Pace, carry_out_with, tests_paper::Paper};
 use crate::outbox::{Reply, tests_payload};
 
 const SUBNET: SubnetId = SubnetId::new([1; 32]);
@@ -202,7 +203,8 @@ fn with_the_outbox_every_epoch_is_in_the_log_once_even_if_the_outbox_is_lost() {
             }
             input = Some(match next {
                 Next::Ask(request) => {
-                    let reply: Reply = now(carry_out(&log, &All, SUBNET, request));
+                    let reply: Reply =
+                        now(carry_out_with(&log, &All, SUBNET, request, Effort::Quick));
                     Input::Answer(reply)
                 }
                 Next::Sleep(until) => {

@@ -43,16 +43,6 @@ pub fn judge(cuts: &dyn Cuts, found: &AnchorPayload) -> Truth {
     }
 }
 
-/// Performs a request of the outbox, searching with [`Effort::Quick`].
-pub async fn carry_out(
-    anchor: &dyn Anchor,
-    cuts: &dyn Cuts,
-    subnet: SubnetId,
-    request: Request,
-) -> Reply {
-    carry_out_with(anchor, cuts, subnet, request, Effort::Quick).await
-}
-
 /// Performs a request of the outbox. If a search with this `effort` misses an existing anchor, the
 /// epochs are anchored again, which only costs a fee.
 pub async fn carry_out_with(

@@ -20,10 +20,6 @@ pub enum TxStatus {
     Final(ChainPoint),
 }
 
-/// Former name of [`TxStatus`].
-#[deprecated(note = "renamed to `TxStatus`")]
-pub use TxStatus as Standing;
-
 /// An anchor that the outbox tracks until finality: this node's own, or another publisher's with
 /// the same cuts.
 #[derive(Clone, Debug, PartialEq, Eq)]

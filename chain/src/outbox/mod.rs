@@ -36,9 +36,9 @@ mod open;
 mod pending_costs;
 pub(crate) mod record;
 
-pub use carry::{Cuts, carry_out, carry_out_with, judge, payload};
 #[allow(deprecated, reason = "released name")]
-pub use flight::Standing;
+pub use crate::compat::{Standing, carry_out};
+pub use carry::{Cuts, carry_out_with, judge, payload};
 pub use flight::{Flight, TxStatus};
 pub use open::OutboxError;
 use pending_costs::PendingCosts;
@@ -453,13 +453,6 @@ impl<M: Medium> Outbox<M> {
     #[must_use]
     pub const fn needs_funds(&self) -> bool {
         self.held
-    }
-
-    /// Former name of [`Self::needs_funds`].
-    #[deprecated(note = "renamed to `needs_funds`")]
-    #[must_use]
-    pub const fn is_held(&self) -> bool {
-        self.needs_funds()
     }
 }
 

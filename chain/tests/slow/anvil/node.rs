@@ -5,8 +5,10 @@ use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
 
 use ganglion_chain::evm::Evm;
-use ganglion_chain::outbox::{Cuts, Input, Next, Notice, Outbox, Pace, Reply, Request, carry_out};
-use ganglion_chain::{Anchor, CutHead, Medium};
+use ganglion_chain::outbox::{
+    Cuts, Input, Next, Notice, Outbox, Pace, Reply, Request, carry_out_with,
+};
+use ganglion_chain::{Anchor, CutHead, Effort, Medium};
 use ganglion_types::{CutId, Digest, Epoch, SubnetId, merkle};
 
 use super::chain::Anvil;
@@ -182,7 +184,7 @@ impl<A: Anchor> Node<A> {
     }
 
     async fn ask(&self, request: Request) -> Reply {
-        carry_out(&self.evm, &Decided::default(), SUBNET, request).await
+        carry_out_with(&self.evm, &Decided::default(), SUBNET, request, Effort::Quick).await
     }
 
     /// Alternately advances the clock and runs `meanwhile`, until all epochs are final.
