@@ -10,9 +10,9 @@ use libp2p::{PeerId, autonat, dcutr, identify, kad, ping, relay};
 
 use ganglion_types::{SubnetId, limits};
 
-use crate::config::{Checked, Nat};
-use crate::counts::Counts;
+use crate::config::{Nat, ValidatedConfig};
 use crate::gate::Gate;
+use crate::libp2p_metrics::MetricsBuilder;
 use crate::panic_guard::PanicGuard;
 use crate::subnet_filter::SubnetFilter;
 use crate::topics::{self, Topics};
@@ -91,12 +91,12 @@ fn connection_limits(connections: usize) -> ConnectionLimits {
 pub(crate) fn build(
     keypair: &Keypair,
     topics: &Topics,
-    checked: &Checked,
+    validated: &ValidatedConfig,
     circuits: relay::client::Behaviour,
-    counts: &mut Counts,
+    metrics_builder: &mut MetricsBuilder,
 ) -> Result<Behaviour, String> {
-    let (subnet, peer) = (&checked.config.subnet, keypair.public().to_peer_id());
-    let limits = connection_limits(checked.config.max_peers);
+    let (subnet, peer) = (&validated.config.subnet, keypair.public().to_peer_id());
+    let limits = connection_limits(validated.config.max_peers);
     let identity = identify::Config::new(topics::identity_protocol(subnet), keypair.public())
         .with_agent_version(format!("ganglion/{} {AGENT_FEATURES}", env!("CARGO_PKG_VERSION")))
         .with_push_listen_addr_updates(true)
@@ -104,11 +104,11 @@ pub(crate) fn build(
         .with_cache_size(0);
     Ok(Behaviour {
         limits: connection_limits::Behaviour::new(limits),
-        gate: Gate::new(checked.loopback),
-        gossip: counts.gossip(gossip::behaviour(topics)?),
+        gate: Gate::new(validated.loopback),
+        gossip: metrics_builder.instrument_gossip(gossip::behaviour(topics)?),
         rpc: request::behaviour(subnet),
         calls: calls::Behaviour::new(topics::stream_protocol(topics::calls_protocol(subnet))),
-        kad: kad_behaviour(peer, subnet, checked.config.discover),
+        kad: kad_behaviour(peer, subnet, validated.config.discover),
         identify: identify::Behaviour::new(identity),
         // Pings also detect dead connections; see `Service::on_ping`.
         ping: ping::Behaviour::new(
@@ -119,7 +119,7 @@ pub(crate) fn build(
         autonat: SubnetFilter::new(
             autonat::Behaviour::new(
                 peer,
-                nat::probe_config(checked.config.nat == Nat::Auto, checked.loopback),
+                nat::probe_config(validated.config.nat == Nat::Auto, validated.loopback),
             ),
             false,
         ),

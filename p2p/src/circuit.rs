@@ -8,12 +8,12 @@
 use libp2p::multiaddr::Protocol;
 use libp2p::{Multiaddr, PeerId};
 
-use crate::config::split;
+use crate::config::split_address;
 use crate::identity;
 
 /// A parsed peer address, with the trailing peer id split off.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Form {
+pub(crate) enum ParsedAddress {
     /// A host and port, and the trailing peer id if there is one.
     Direct(Multiaddr, Option<PeerId>),
     /// A relayed address up to `/p2p-circuit`, with its relay and its optional destination.
@@ -26,30 +26,33 @@ pub(crate) enum Form {
 }
 
 /// Parses an address of at most 256 bytes, without checking whether this build can dial it.
-pub(crate) fn read(address: &Multiaddr) -> Form {
-    let mut halves = address.iter();
+pub(crate) fn parse(address: &Multiaddr) -> ParsedAddress {
+    let mut protocols = address.iter();
     let head: Multiaddr =
-        halves.by_ref().take_while(|part| *part != Protocol::P2pCircuit).collect();
+        protocols.by_ref().take_while(|part| *part != Protocol::P2pCircuit).collect();
     if head.len() == address.len() {
-        return split(address).map_or(Form::Unknown, |(base, peer)| Form::Direct(base, peer));
+        return split_address(address)
+            .map_or(ParsedAddress::Unknown, |(base, peer)| ParsedAddress::Direct(base, peer));
     }
-    let peer = match (halves.next(), halves.next()) {
+    let peer = match (protocols.next(), protocols.next()) {
         (None, _) => None,
         (Some(Protocol::P2p(peer)), None) => Some(peer),
-        _ => return Form::Bad,
+        _ => return ParsedAddress::Bad,
     };
-    let Some(Protocol::P2p(relay)) = head.iter().last() else { return Form::Bad };
+    let Some(Protocol::P2p(relay)) = head.iter().last() else { return ParsedAddress::Bad };
     if identity::hotkey_of(&relay).is_none() || peer == Some(relay) {
-        return Form::Bad;
+        return ParsedAddress::Bad;
     }
-    match split(&head) {
-        Some((base, _)) => Form::Circuit { address: through(base, relay), relay, peer },
-        None => Form::Unknown,
+    match split_address(&head) {
+        Some((base, _)) => {
+            ParsedAddress::Circuit { address: circuit_address(base, relay), relay, peer }
+        }
+        None => ParsedAddress::Unknown,
     }
 }
 
 /// Returns the circuit address through `relay`, which listens at `base`.
-pub(crate) fn through(base: Multiaddr, relay: PeerId) -> Multiaddr {
+pub(crate) fn circuit_address(base: Multiaddr, relay: PeerId) -> Multiaddr {
     base.with(Protocol::P2p(relay)).with(Protocol::P2pCircuit)
 }
 
@@ -80,8 +83,8 @@ mod tests {
         identity::peer_of(&record(seed).signer).unwrap()
     }
 
-    fn form(text: &str) -> Form {
-        read(&text.parse().unwrap())
+    fn parse_text(text: &str) -> ParsedAddress {
+        parse(&text.parse().unwrap())
     }
 
     #[test]
@@ -90,13 +93,19 @@ mod tests {
         for host in ["ip4/192.0.2.1", "ip6/2001:db8::1", "dns/relay.example", "dns4/a.example"] {
             let text = format!("/{host}/tcp/4001/p2p/{relay}/p2p-circuit");
             let address: Multiaddr = text.parse().unwrap();
-            assert_eq!(form(&text), Form::Circuit { address: address.clone(), relay, peer: None });
+            assert_eq!(
+                parse_text(&text),
+                ParsedAddress::Circuit { address: address.clone(), relay, peer: None }
+            );
             assert_eq!(relay_of(&address), Some(relay));
             let named = format!("{text}/p2p/{}", peer(2));
-            assert_eq!(form(&named), Form::Circuit { address, relay, peer: Some(peer(2)) });
+            assert_eq!(
+                parse_text(&named),
+                ParsedAddress::Circuit { address, relay, peer: Some(peer(2)) }
+            );
         }
         let direct = "/ip4/192.0.2.1/tcp/4001";
-        assert_eq!(form(direct), Form::Direct(direct.parse().unwrap(), None));
+        assert_eq!(parse_text(direct), ParsedAddress::Direct(direct.parse().unwrap(), None));
         assert_eq!(relay_of(&format!("{direct}/p2p/{relay}").parse().unwrap()), None);
     }
 
@@ -106,18 +115,18 @@ mod tests {
         let mut hashed = vec![0x12, 0x20];
         hashed.extend([5; 32]);
         let hashed = PeerId::from_bytes(&hashed).unwrap();
-        let place = "/ip4/192.0.2.1/tcp/4001";
+        let base = "/ip4/192.0.2.1/tcp/4001";
         for text in [
-            format!("{place}/p2p/{relay}/p2p-circuit/p2p/{other}/p2p-circuit"),
-            format!("{place}/p2p/{relay}/p2p-circuit/p2p-circuit"),
-            format!("{place}/p2p/{relay}/p2p-circuit/p2p/{other}/p2p/{other}"),
-            format!("{place}/p2p/{relay}/p2p-circuit/ip4/127.0.0.1/tcp/1"),
-            format!("{place}/p2p/{relay}/p2p-circuit/p2p/{relay}"),
-            format!("{place}/p2p/{hashed}/p2p-circuit"),
-            format!("{place}/p2p-circuit"),
+            format!("{base}/p2p/{relay}/p2p-circuit/p2p/{other}/p2p-circuit"),
+            format!("{base}/p2p/{relay}/p2p-circuit/p2p-circuit"),
+            format!("{base}/p2p/{relay}/p2p-circuit/p2p/{other}/p2p/{other}"),
+            format!("{base}/p2p/{relay}/p2p-circuit/ip4/127.0.0.1/tcp/1"),
+            format!("{base}/p2p/{relay}/p2p-circuit/p2p/{relay}"),
+            format!("{base}/p2p/{hashed}/p2p-circuit"),
+            format!("{base}/p2p-circuit"),
             "/p2p-circuit".to_owned(),
         ] {
-            assert_eq!(form(&text), Form::Bad, "{text}");
+            assert_eq!(parse_text(&text), ParsedAddress::Bad, "{text}");
         }
     }
 
@@ -129,7 +138,7 @@ mod tests {
             format!("/p2p/{relay}/p2p-circuit"),
             "/unix/tmp".to_owned(),
         ] {
-            assert_eq!(form(&text), Form::Unknown, "{text}");
+            assert_eq!(parse_text(&text), ParsedAddress::Unknown, "{text}");
         }
     }
 }

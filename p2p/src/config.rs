@@ -179,7 +179,7 @@ pub enum StartError {
 
 /// A validated configuration with parsed addresses.
 #[derive(Debug)]
-pub(crate) struct Checked {
+pub(crate) struct ValidatedConfig {
     pub(crate) config: Config,
     pub(crate) listen: Vec<Multiaddr>,
     pub(crate) external: Vec<Multiaddr>,
@@ -189,30 +189,33 @@ pub(crate) struct Checked {
     pub(crate) loopback: bool,
 }
 
-impl Checked {
+impl ValidatedConfig {
     pub(crate) fn new(config: Config) -> Result<Self, StartError> {
-        within("max_peers", "1 to 512", config.max_peers, 1, MAX_PEERS_MOST)?;
-        within(
+        check_range("max_peers", "1 to 512", config.max_peers, 1, MAX_PEERS_MOST)?;
+        check_range(
             "external addresses",
             "at most 8",
             config.external.len(),
             0,
             limits::PEER_ADDRESSES,
         )?;
-        within("bootnodes", "at most 32", config.bootnodes.len(), 0, BOOTNODES_MAX)?;
-        within("listen addresses", "1 to 8", config.listen.len(), 1, limits::PEER_ADDRESSES)?;
+        check_range("bootnodes", "at most 32", config.bootnodes.len(), 0, BOOTNODES_MAX)?;
+        check_range("listen addresses", "1 to 8", config.listen.len(), 1, limits::PEER_ADDRESSES)?;
         let listen = config
             .listen
             .iter()
-            .map(|text| plain("listen", text))
+            .map(|text| parse_address("listen", text))
             .collect::<Result<Vec<_>, _>>()?;
         let external = config
             .external
             .iter()
-            .map(|text| plain("external", text))
+            .map(|text| parse_address("external", text))
             .collect::<Result<Vec<_>, _>>()?;
-        let bootnodes =
-            config.bootnodes.iter().map(|text| bootnode(text)).collect::<Result<Vec<_>, _>>()?;
+        let bootnodes = config
+            .bootnodes
+            .iter()
+            .map(|text| parse_bootnode(text))
+            .collect::<Result<Vec<_>, _>>()?;
         let all =
             listen.iter().chain(&external).chain(bootnodes.iter().map(|(_, address)| address));
         let loopback = all.into_iter().any(is_loopback);
@@ -220,40 +223,40 @@ impl Checked {
     }
 }
 
-fn within(
+fn check_range(
     field: &'static str,
     rule: &'static str,
     value: usize,
-    least: usize,
-    most: usize,
+    min: usize,
+    max: usize,
 ) -> Result<(), StartError> {
-    if (least..=most).contains(&value) {
+    if (min..=max).contains(&value) {
         Ok(())
     } else {
         Err(StartError::OutOfRange { field, rule, value })
     }
 }
 
-fn plain(role: &'static str, text: &str) -> Result<Multiaddr, StartError> {
+fn parse_address(role: &'static str, text: &str) -> Result<Multiaddr, StartError> {
     let example = "/ip4/192.0.2.1/tcp/4001";
     let bad = |rule| StartError::BadAddress { role, address: text.into(), rule, example };
     if text.len() > limits::ADDRESS_BYTES {
         return Err(bad("is longer than 256 bytes"));
     }
     let address: Multiaddr = text.parse().map_err(|_| bad("is not a multiaddr"))?;
-    match parts(&address) {
+    match split_supported(&address) {
         Some((_, None)) => Ok(address),
         Some((_, Some(_))) => Err(bad("must not end in a peer id")),
         None => Err(bad("is not a host and a TCP port")),
     }
 }
 
-fn bootnode(text: &str) -> Result<(PeerId, Multiaddr), StartError> {
+fn parse_bootnode(text: &str) -> Result<(PeerId, Multiaddr), StartError> {
     let example = "/ip4/192.0.2.1/tcp/4001/p2p/12D3KooW...";
     let bad =
         |rule| StartError::BadAddress { role: "bootnode", address: text.into(), rule, example };
     let address: Multiaddr = text.parse().map_err(|_| bad("is not a multiaddr"))?;
-    match parts(&address) {
+    match split_supported(&address) {
         Some((address, Some(peer))) if crate::identity::hotkey_of(&peer).is_some() => {
             Ok((peer, address))
         }
@@ -265,18 +268,18 @@ fn bootnode(text: &str) -> Result<(PeerId, Multiaddr), StartError> {
 
 /// Splits an address into its host and port and its trailing peer id. Returns `None` if this build
 /// does not support the transport.
-pub(crate) fn parts(address: &Multiaddr) -> Option<(Multiaddr, Option<PeerId>)> {
-    split(address).filter(|_| is_spoken(address))
+pub(crate) fn split_supported(address: &Multiaddr) -> Option<(Multiaddr, Option<PeerId>)> {
+    split_address(address).filter(|_| is_supported(address))
 }
 
 /// Returns false for a QUIC address in a build without QUIC, and true otherwise.
-pub(crate) fn is_spoken(address: &Multiaddr) -> bool {
+pub(crate) fn is_supported(address: &Multiaddr) -> bool {
     cfg!(feature = "quic") || !address.iter().any(|part| part == Protocol::QuicV1)
 }
 
-/// Like [`parts`], but accepts QUIC in every build. All builds must agree on which addresses are
+/// Like [`split_supported`], but accepts QUIC in every build. All builds must agree on which addresses are
 /// invalid, because their sender is penalized.
-pub(crate) fn split(address: &Multiaddr) -> Option<(Multiaddr, Option<PeerId>)> {
+pub(crate) fn split_address(address: &Multiaddr) -> Option<(Multiaddr, Option<PeerId>)> {
     let mut base = Multiaddr::empty();
     let mut protocols = address.iter().peekable();
     match protocols.next()? {
@@ -394,9 +397,9 @@ mod tests {
 
     #[test]
     fn the_defaults_hold_and_listen_on_loopback() {
-        let checked = Checked::new(config()).unwrap();
-        assert!(checked.loopback);
-        assert!(checked.bootnodes.is_empty());
+        let validated = ValidatedConfig::new(config()).unwrap();
+        assert!(validated.loopback);
+        assert!(validated.bootnodes.is_empty());
     }
 
     #[test]
@@ -413,7 +416,7 @@ mod tests {
         for (rule, change) in cases {
             let mut config = config();
             change(&mut config);
-            let text = Checked::new(config).unwrap_err().to_string();
+            let text = ValidatedConfig::new(config).unwrap_err().to_string();
             assert!(text.contains(rule) && text.contains("write it as"), "{text}");
         }
     }
@@ -427,9 +430,9 @@ mod tests {
     #[test]
     fn ranges_are_checked() {
         for max_peers in [0, 513] {
-            let error = Checked::new(Config { max_peers, ..config() }).unwrap_err();
+            let error = ValidatedConfig::new(Config { max_peers, ..config() }).unwrap_err();
             assert!(matches!(error, StartError::OutOfRange { field: "max_peers", .. }));
         }
-        assert!(Checked::new(Config { listen: Vec::new(), ..config() }).is_err());
+        assert!(ValidatedConfig::new(Config { listen: Vec::new(), ..config() }).is_err());
     }
 }

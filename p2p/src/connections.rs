@@ -7,10 +7,10 @@ use libp2p::core::transport::PortUse;
 use libp2p::swarm::{ConnectionId, DialError};
 use libp2p::{PeerId, ping};
 
-use crate::config::parts;
+use crate::config::split_supported;
 use crate::handle::{Direction, Event};
 use crate::metrics;
-use crate::peers::{Link, Peer, SETTLED, Way};
+use crate::peers::{Link, Peer, STABLE_AFTER, TransportKind};
 use crate::service::Service;
 
 impl Service {
@@ -24,16 +24,16 @@ impl Service {
         metrics::connection("established");
         let dialer = endpoint.is_dialer();
         let direction = if dialer { Direction::Outbound } else { Direction::Inbound };
-        let dialed = dialer.then(|| parts(endpoint.get_remote_address())).flatten();
+        let dialed = dialer.then(|| split_supported(endpoint.get_remote_address())).flatten();
         let dialed = dialed.map(|(base, _)| base);
-        let link = Link { id, way: Way::of(endpoint), since: now, dialed };
-        let met = self.peers.get(&peer).is_none_or(Peer::is_proven);
+        let link = Link { id, transport: TransportKind::of(endpoint), since: now, dialed };
+        let was_proven = self.peers.get(&peer).is_none_or(Peer::is_proven);
         if self.peers.on_connected(peer, direction, now) {
             self.on_link(peer, link);
             self.on_connected(peer, direction);
             let record = self.peers.get(&peer).and_then(|peer| peer.record.as_ref());
-            if let Some(record) = record.filter(|_| !met) {
-                self.outbox.deliver(Event::Record { record: record.item.clone() });
+            if let Some(record) = record.filter(|_| !was_proven) {
+                self.event_queue.deliver(Event::Record { record: record.item.clone() });
             }
         } else if matches!(endpoint, ConnectedPoint::Dialer { port_use: PortUse::New, .. }) {
             // Only `AutoNAT` dial-backs use a new port. This one has succeeded, so close it.
@@ -45,13 +45,13 @@ impl Service {
 
     fn on_connected(&mut self, peer: PeerId, direction: Direction) {
         metrics::peers_connected(self.peers.connected_count());
-        if let Some(held) = self.peers.get(&peer) {
-            let hotkey = held.hotkey;
-            self.outbox.deliver(Event::Connected { peer: hotkey });
+        if let Some(entry) = self.peers.get(&peer) {
+            let hotkey = entry.hotkey;
+            self.event_queue.deliver(Event::Connected { peer: hotkey });
         }
         // The request carries this node's record, so only the dialer needs to send one.
         if direction == Direction::Outbound {
-            self.ask_records(peer);
+            self.request_records(peer);
         }
         self.stale = true;
     }
@@ -70,28 +70,29 @@ impl Service {
         now: Instant,
     ) {
         let first = self.peers.get(&peer).and_then(|peer| peer.connected.as_ref());
-        let settled =
-            first.is_some_and(|first| now.saturating_duration_since(first.since) >= SETTLED);
-        let relayed = link.way == Way::Relay || first.is_some_and(|first| first.direct().is_none());
-        let asked_for = direction == Direction::Outbound || self.nat.is_probed_by(&peer, now);
+        let stable =
+            first.is_some_and(|first| now.saturating_duration_since(first.since) >= STABLE_AFTER);
+        let relayed = link.transport == TransportKind::Relay
+            || first.is_some_and(|first| first.direct().is_none());
+        let expected = direction == Direction::Outbound || self.nat.is_probed_by(&peer, now);
         self.on_link(peer, link);
-        if settled && !relayed && !asked_for {
+        if stable && !relayed && !expected {
             metrics::connection("restarted");
             let _ = self.swarm.disconnect_peer_id(peer);
         }
     }
 
     pub(crate) fn on_disconnected(&mut self, peer: PeerId, now: Instant) {
-        self.on_relayed_gone(&peer);
+        self.remove_served_reservation(&peer);
         // The disconnect may have been reported already, when a request was lost.
-        if self.peers.get(&peer).is_none_or(|held| held.connected.is_none()) {
+        if self.peers.get(&peer).is_none_or(|entry| entry.connected.is_none()) {
             return;
         }
         self.peers.on_disconnected(&peer, now);
         metrics::peers_connected(self.peers.connected_count());
-        if let Some(held) = self.peers.get(&peer) {
-            let hotkey = held.hotkey;
-            self.outbox.deliver(Event::Disconnected { peer: hotkey });
+        if let Some(entry) = self.peers.get(&peer) {
+            let hotkey = entry.hotkey;
+            self.event_queue.deliver(Event::Disconnected { peer: hotkey });
         }
         self.stale = true;
     }
@@ -106,8 +107,8 @@ impl Service {
             self.swarm.close_connection(event.connection);
             return;
         };
-        let held = self.peers.get_mut(&event.peer).and_then(|peer| peer.connected.as_mut());
-        if let Some(connected) = held {
+        let entry = self.peers.get_mut(&event.peer).and_then(|peer| peer.connected.as_mut());
+        if let Some(connected) = entry {
             connected.rtt = Some(*rtt);
         }
     }

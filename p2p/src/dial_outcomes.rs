@@ -9,7 +9,7 @@ use ganglion_types::{Hotkey, PROTOCOL_VERSION, SubnetId};
 use libp2p::swarm::DialError;
 use libp2p::{Multiaddr, PeerId, TransportError};
 
-use crate::config::parts;
+use crate::config::split_supported;
 use crate::handle::Handle;
 use crate::identity;
 use crate::service::Service;
@@ -17,14 +17,14 @@ use crate::transport::dial_cause;
 
 /// Maximum number of mismatches kept for peers that are not bootnodes.
 const OTHERS_MAX: usize = 8;
-/// How long outages and the mismatches of ordinary peers are kept. This exceeds `REDIAL`, so a peer
+/// How long outages and the mismatches of ordinary peers are kept. This exceeds `REDIAL_DELAY`, so a peer
 /// that keeps dialing stays listed.
-const KEPT: Duration = Duration::from_secs(900);
+const RETENTION: Duration = Duration::from_secs(900);
 /// Delay before a peer of another subnet is dialed again.
-const REDIAL: Duration = Duration::from_secs(600);
+const REDIAL_DELAY: Duration = Duration::from_secs(600);
 /// Delay before a bootnode of another subnet is dialed again. It is short because the operator may
 /// correct the manifest.
-const REDIAL_BOOTNODE: Duration = Duration::from_secs(30);
+const BOOTNODE_REDIAL_DELAY: Duration = Duration::from_secs(30);
 /// How long a peer of another subnet stays connected, so that it receives this node's identity too.
 const LINGER: Duration = Duration::from_millis(300);
 
@@ -110,8 +110,8 @@ impl DialOutcomes {
         self.forget(&peer);
         self.outages.remove(&peer);
         self.mismatches.push_back((peer, now, mismatch));
-        let is_other = |(.., one): &(PeerId, Instant, Mismatch)| one.bootnode.is_none();
-        if self.mismatches.iter().filter(|one| is_other(one)).count() > OTHERS_MAX
+        let is_other = |(.., mismatch): &(PeerId, Instant, Mismatch)| mismatch.bootnode.is_none();
+        if self.mismatches.iter().filter(|mismatch| is_other(mismatch)).count() > OTHERS_MAX
             && let Some(oldest) = self.mismatches.iter().position(is_other)
         {
             self.mismatches.remove(oldest);
@@ -131,7 +131,7 @@ impl DialOutcomes {
     }
 
     pub(crate) fn mismatches(&self) -> Vec<Mismatch> {
-        self.mismatches.iter().map(|(.., one)| one.clone()).collect()
+        self.mismatches.iter().map(|(.., mismatch)| mismatch.clone()).collect()
     }
 
     pub(crate) fn bootnode_failures(&self) -> Vec<BootnodeFailure> {
@@ -155,16 +155,16 @@ impl DialOutcomes {
 
 impl Service {
     fn mismatch(&self, peer: &PeerId, kind: MismatchKind) -> Mismatch {
-        let bootnode = self.peers.get(peer).filter(|held| held.bootnode);
-        let bootnode = bootnode.and_then(|held| held.hints.first()).map(ToString::to_string);
+        let bootnode = self.peers.get(peer).filter(|entry| entry.bootnode);
+        let bootnode = bootnode.and_then(|entry| entry.hints.first()).map(ToString::to_string);
         Mismatch { peer_id: peer.to_base58(), bootnode, kind }
     }
 
     /// Records a peer whose `identify` protocol version is not this subnet's, and schedules its
     /// disconnection.
-    pub(crate) fn on_foreign(&mut self, peer: PeerId, protocol: &str, now: Instant) {
+    pub(crate) fn on_other_subnet(&mut self, peer: PeerId, protocol: &str, now: Instant) {
         let mismatch = self.mismatch(&peer, MismatchKind::of(protocol));
-        let wait = if mismatch.bootnode.is_some() { REDIAL_BOOTNODE } else { REDIAL };
+        let wait = if mismatch.bootnode.is_some() { BOOTNODE_REDIAL_DELAY } else { REDIAL_DELAY };
         self.peers.wait_until(&peer, now + wait);
         self.outcomes.add(peer, mismatch, now);
         self.outcomes.leaving.entry(peer).or_insert(now);
@@ -172,7 +172,7 @@ impl Service {
     }
 
     pub(crate) fn on_dial_error(&mut self, peer: PeerId, error: &DialError, now: Instant) {
-        let is_connected = self.peers.get(&peer).is_some_and(|held| held.connected.is_some());
+        let is_connected = self.peers.get(&peer).is_some_and(|entry| entry.connected.is_some());
         match error {
             _ if is_connected => return,
             DialError::WrongPeerId { obtained, .. } => {
@@ -202,10 +202,11 @@ impl Service {
         now: Instant,
     ) {
         // Founders share one bootnode list, so the list may contain this node.
-        let bootnode = self.peers.get(&peer).filter(|held| held.bootnode && peer != self.peer_id);
+        let bootnode = self.peers.get(&peer).filter(|entry| entry.bootnode && peer != self.peer_id);
         let Some(bootnode) = bootnode else { return };
         let causes = errors.iter().filter_map(|(address, error)| {
-            let (address, _) = parts(address).filter(|(base, _)| bootnode.hints.contains(base))?;
+            let (address, _) =
+                split_supported(address).filter(|(base, _)| bootnode.hints.contains(base))?;
             Some((address.to_string(), dial_cause(&address, error)))
         });
         let new =
@@ -220,8 +221,9 @@ impl Service {
         let age = |since: &Instant| now.saturating_duration_since(*since);
         let DialOutcomes { mismatches, unreachable, outages, leaving } = &mut self.outcomes;
         // A node with enough peers stops dialing, so an old outage may have ended unnoticed.
-        outages.retain(|_, outage| age(&outage.last) < KEPT);
-        mismatches.retain(|(_, since, one)| one.bootnode.is_some() || age(since) < KEPT);
+        outages.retain(|_, outage| age(&outage.last) < RETENTION);
+        mismatches
+            .retain(|(_, since, mismatch)| mismatch.bootnode.is_some() || age(since) < RETENTION);
         unreachable.retain(|peer| self.preferred.contains(peer));
         for (peer, _) in leaving.extract_if(|_, since| age(since) >= LINGER) {
             let _ = self.swarm.disconnect_peer_id(peer);

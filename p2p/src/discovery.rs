@@ -18,48 +18,48 @@ use ganglion_types::proto::{self, request, response};
 use ganglion_types::{Body, Canonical as _, Item, PeerRecord, limits};
 
 use crate::circuit::is_circuit;
-use crate::config::{is_loopback, parts, remote_addresses};
+use crate::config::{is_loopback, remote_addresses, split_supported};
 use crate::frame::Frame;
 use crate::handle::{Event, Fault, Verdict};
 use crate::nat::Reach;
 use crate::peers::Peer;
-use crate::record::{self, RecordFault, Terms};
-use crate::request::{Asked, Reply};
+use crate::record::{self, RecordContext, RecordError};
+use crate::request::{OutboundRequest, Reply};
 use crate::service::Service;
 use crate::topics::Topic;
 use crate::{metrics, peers};
 
 /// Interval at which this node signs a new peer record.
-const RENEW: Duration = Duration::from_secs(limits::PEER_TTL_SECONDS / 4);
+const RENEW_INTERVAL: Duration = Duration::from_secs(limits::PEER_TTL_SECONDS / 4);
 /// Subtracted from the lifetime of this node's record, so that a peer whose clock is five minutes
 /// behind still accepts it.
 const SKEW_SECONDS: u64 = 300;
 /// A wall-clock jump larger than this makes the node sign a new peer record.
 const CLOCK_STEP_SECONDS: u64 = 60;
 /// Maximum number of concurrent discovery dials. Each costs about 5 ms of CPU time.
-const DIALS: usize = 8;
+const DIALS_MAX: usize = 8;
 /// Interval between record exchanges during startup, or while the node has few peers.
-const EXCHANGE_YOUNG: Duration = Duration::from_secs(2);
+const FAST_EXCHANGE_INTERVAL: Duration = Duration::from_secs(2);
 /// Length of the startup period, in which records are exchanged more often.
-const YOUNG: Duration = Duration::from_secs(30);
+const STARTUP_PERIOD: Duration = Duration::from_secs(30);
 /// Normal interval between record exchanges.
-const EXCHANGE: Duration = Duration::from_secs(30);
+const EXCHANGE_INTERVAL: Duration = Duration::from_secs(30);
 /// Interval between Kademlia lookups while the node has few peers.
-const LOOKUP_FEW: Duration = Duration::from_secs(15);
+const FAST_LOOKUP_INTERVAL: Duration = Duration::from_secs(15);
 /// Normal interval between Kademlia lookups.
-const LOOKUP: Duration = Duration::from_secs(300);
+const LOOKUP_INTERVAL: Duration = Duration::from_secs(300);
 /// Number of connected peers at which discovery slows to its normal intervals.
-const ENOUGH: usize = 4;
+const ENOUGH_PEERS: usize = 4;
 /// Head start for the peer with the lower id, so that two peers do not dial each other at once.
-const YIELD: Duration = Duration::from_millis(400);
+const DIAL_HEAD_START: Duration = Duration::from_millis(400);
 /// Maximum number of characters kept of a peer's agent string.
-const AGENT: usize = 64;
+const AGENT_CHARS_MAX: usize = 64;
 
 /// This node's peer record and the discovery timers.
 #[derive(Debug)]
 pub(crate) struct Discovery {
     started: Instant,
-    own: Option<Item>,
+    own_record: Option<Item>,
     own_addresses: Vec<String>,
     own_seq: u64,
     own_signed: Instant,
@@ -77,13 +77,13 @@ impl Discovery {
     pub(crate) fn new(now: Instant) -> Self {
         Self {
             started: now,
-            own: None,
+            own_record: None,
             own_addresses: Vec::new(),
             own_seq: 0,
             own_signed: now,
             own_signed_unix: 0,
             own_published: false,
-            next_exchange: now + EXCHANGE_YOUNG,
+            next_exchange: now + FAST_EXCHANGE_INTERVAL,
             next_lookup: now,
             providing: false,
             is_listed: true,
@@ -93,13 +93,14 @@ impl Discovery {
     /// Returns whether this node's record is old, or the wall clock has jumped since it was signed.
     fn is_renewal_due(&self, now: Instant, unix: u64) -> bool {
         let age = now.saturating_duration_since(self.own_signed);
-        age >= RENEW || unix.abs_diff(self.own_signed_unix + age.as_secs()) > CLOCK_STEP_SECONDS
+        age >= RENEW_INTERVAL
+            || unix.abs_diff(self.own_signed_unix + age.as_secs()) > CLOCK_STEP_SECONDS
     }
 }
 
 /// Whether an accepted record was already known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Taken {
+enum Accepted {
     /// Identical to the stored record.
     Known,
     /// Newly stored.
@@ -110,9 +111,9 @@ enum Taken {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Source {
     /// In a response. The record's peer probably does not know this node.
-    Answer,
+    Response,
     /// By gossip or in a request. The record's peer may be about to dial this node.
-    News,
+    Announcement,
 }
 
 pub(crate) fn unix_seconds() -> u64 {
@@ -127,7 +128,7 @@ fn unix_millis() -> u64 {
 impl Service {
     /// Returns the peer count at which dialing stops. The rest of `max_peers` is left for inbound
     /// connections.
-    fn target(&self) -> usize {
+    fn target_peers(&self) -> usize {
         (self.max_peers * 3).div_ceil(4)
     }
 
@@ -140,8 +141,13 @@ impl Service {
     ) {
         let unix = unix_seconds();
         for item in known.into_iter().take(peers::PEERS_MAX / 2) {
-            let terms = Terms { subnet: &self.subnet, now: unix, held: None, expired_too: true };
-            match record::verify(item, &terms) {
+            let context = RecordContext {
+                subnet: &self.subnet,
+                now: unix,
+                stored_seq: None,
+                allow_expired: true,
+            };
+            match record::verify(item, &context) {
                 Ok(verified) if verified.record.signer == self.hotkey => {
                     self.discovery.own_seq = self.discovery.own_seq.max(verified.record.seq);
                 }
@@ -155,36 +161,36 @@ impl Service {
             }
         }
         for (peer, address) in bootnodes {
-            let held = self.peers.get(peer).filter(|held| held.bootnode);
-            let mut addresses = held.map_or_else(Vec::new, |held| held.hints.clone());
+            let entry = self.peers.get(peer).filter(|entry| entry.bootnode);
+            let mut addresses = entry.map_or_else(Vec::new, |entry| entry.hints.clone());
             addresses.push(address.clone());
             self.peers.hint(*peer, addresses, true, now);
-            self.route(peer, address.clone());
+            self.add_route(peer, address.clone());
         }
     }
 
     /// Adds a peer to Kademlia's routing table, unless discovery is off.
-    fn route(&mut self, peer: &PeerId, address: Multiaddr) {
-        if self.discover_more {
+    fn add_route(&mut self, peer: &PeerId, address: Multiaddr) {
+        if self.discovery_enabled {
             self.swarm.behaviour_mut().kad.add_address(peer, address);
         }
     }
 
     /// Runs the periodic discovery work: record renewal, dials, record exchange and lookups.
     pub(crate) fn discover(&mut self, now: Instant) {
-        self.renew_own(now);
-        self.publish_own();
+        self.renew_own_record(now);
+        self.publish_own_record();
         self.dial(now);
         if now >= self.discovery.next_exchange {
-            let young = now.saturating_duration_since(self.discovery.started) < YOUNG;
-            let few = self.peers.connected_count() < ENOUGH;
-            self.discovery.next_exchange =
-                now + if young || few { EXCHANGE_YOUNG } else { EXCHANGE };
-            if let Some(peer) = self.peers.any_connected() {
-                self.ask_records(peer);
+            let starting = now.saturating_duration_since(self.discovery.started) < STARTUP_PERIOD;
+            let few_peers = self.peers.connected_count() < ENOUGH_PEERS;
+            self.discovery.next_exchange = now
+                + if starting || few_peers { FAST_EXCHANGE_INTERVAL } else { EXCHANGE_INTERVAL };
+            if let Some(peer) = self.peers.random_connected() {
+                self.request_records(peer);
             }
         }
-        if self.discover_more && now >= self.discovery.next_lookup {
+        if self.discovery_enabled && now >= self.discovery.next_lookup {
             self.look_up(now);
         }
     }
@@ -194,19 +200,19 @@ impl Service {
     /// addresses come first.
     fn advertised_addresses(&self) -> Vec<Multiaddr> {
         if self.nat.reach() == Reach::Behind {
-            return self.told_behind().into_iter().take(limits::PEER_ADDRESSES).collect();
+            return self.addresses_behind_nat().into_iter().take(limits::PEER_ADDRESSES).collect();
         }
         let all = if self.external.is_empty() { &self.listening } else { &self.external };
         let public = remote_addresses(all);
-        let told = if public.is_empty() { all.clone() } else { public };
-        told.into_iter().take(limits::PEER_ADDRESSES).collect()
+        let advertised = if public.is_empty() { all.clone() } else { public };
+        advertised.into_iter().take(limits::PEER_ADDRESSES).collect()
     }
 
-    fn renew_own(&mut self, now: Instant) {
-        let told = self.advertised_addresses();
-        let texts: Vec<String> = told.iter().map(ToString::to_string).collect();
+    fn renew_own_record(&mut self, now: Instant) {
+        let advertised = self.advertised_addresses();
+        let texts: Vec<String> = advertised.iter().map(ToString::to_string).collect();
         let due = self.discovery.is_renewal_due(now, unix_seconds());
-        let signed = self.discovery.own.is_some() && texts == self.discovery.own_addresses;
+        let signed = self.discovery.own_record.is_some() && texts == self.discovery.own_addresses;
         if texts.is_empty() || (signed && !due) || !self.discovery.is_listed {
             return;
         }
@@ -218,28 +224,30 @@ impl Service {
             addresses: texts.clone(),
             archive: self.archive,
         };
-        self.discovery.own = Some(Item::sign(self.subnet, Body::PeerRecord(record), &self.key));
+        self.discovery.own_record =
+            Some(Item::sign(self.subnet, Body::PeerRecord(record), &self.key));
         self.discovery.own_addresses = texts;
         self.discovery.own_seq = seq;
         self.discovery.own_signed = now;
         self.discovery.own_signed_unix = unix_seconds();
         self.discovery.own_published = false;
         // Kademlia advertises only the swarm's external addresses.
-        for address in told {
+        for address in advertised {
             if !is_circuit(&address) {
-                self.offer_to_punch(&address);
+                self.add_hole_punch_candidate(&address);
             }
             self.swarm.add_external_address(address);
         }
     }
 
-    fn publish_own(&mut self) {
-        let Some(own) = self.discovery.own.as_ref().filter(|_| !self.discovery.own_published)
+    fn publish_own_record(&mut self) {
+        let Some(own_record) =
+            self.discovery.own_record.as_ref().filter(|_| !self.discovery.own_published)
         else {
             return;
         };
         let topic = self.topics.hash(Topic::Peers);
-        let result = self.swarm.behaviour_mut().gossip.publish(topic, own.to_bytes());
+        let result = self.swarm.behaviour_mut().gossip.publish(topic, own_record.to_bytes());
         // Retry while there is no subscriber. Later peers receive the record when they connect.
         if !matches!(result, Err(gossipsub::PublishError::NoPeersSubscribedToTopic)) {
             self.discovery.own_published = true;
@@ -249,14 +257,17 @@ impl Service {
 
     fn dial(&mut self, now: Instant) {
         let dialing = self.peers.dialing_count();
-        let missing = self.target().saturating_sub(self.peers.ordinary().count() + dialing);
-        let most = missing.min(DIALS.saturating_sub(dialing));
-        if most == 0 {
+        let missing = self.target_peers().saturating_sub(self.peers.ordinary().count() + dialing);
+        let limit = missing.min(DIALS_MAX.saturating_sub(dialing));
+        if limit == 0 {
             return;
         }
-        for peer in self.peers.pick_dials(most, self.loopback, !self.discover_more, now) {
-            let addresses =
-                self.peers.get(&peer).map(|held| held.addresses(self.loopback)).unwrap_or_default();
+        for peer in self.peers.pick_dials(limit, self.loopback, !self.discovery_enabled, now) {
+            let addresses = self
+                .peers
+                .get(&peer)
+                .map(|entry| entry.addresses(self.loopback))
+                .unwrap_or_default();
             self.dial_peer(peer, addresses, PeerCondition::DisconnectedAndNotDialing, now);
         }
     }
@@ -279,121 +290,139 @@ impl Service {
     }
 
     /// Returns how long to wait for a peer with a lower id to dial first.
-    pub(crate) fn yield_time(&mut self) -> Duration {
-        YIELD + self.peers.jitter(YIELD)
+    pub(crate) fn dial_delay(&mut self) -> Duration {
+        DIAL_HEAD_START + self.peers.jitter(DIAL_HEAD_START)
     }
 
     /// Schedules the next record exchange early, because a needed record is missing.
     pub(crate) fn exchange_soon(&mut self, now: Instant) {
-        self.discovery.next_exchange = self.discovery.next_exchange.min(now + EXCHANGE_YOUNG);
+        self.discovery.next_exchange =
+            self.discovery.next_exchange.min(now + FAST_EXCHANGE_INTERVAL);
     }
 
     /// Sends this node's record to a peer and requests the records that the peer knows.
-    pub(crate) fn ask_records(&mut self, peer: PeerId) {
-        let held = self.peers.get_mut(&peer);
-        let within = held.is_some_and(|held| held.rates.asked.take(1, Instant::now()));
-        if !within || !self.outbound.has_capacity(&peer, "peers") {
+    pub(crate) fn request_records(&mut self, peer: PeerId) {
+        let entry = self.peers.get_mut(&peer);
+        let within_rate = entry.is_some_and(|entry| entry.rates.outbound.take(1, Instant::now()));
+        if !within_rate || !self.outbound.has_capacity(&peer, "peers") {
             return;
         }
-        let mine = self.discovery.own.iter().map(Item::to_proto).collect();
+        let mine = self.discovery.own_record.iter().map(Item::to_proto).collect();
         let request = request::Request::Peers(proto::PeersRequest { mine });
         let request = proto::Request { request: Some(request) };
         let id = self.swarm.behaviour_mut().rpc.send_request(&peer, Frame::new(request));
         self.outbound.insert(
             id,
-            Asked { peer, kind: "peers", reply: Reply::Records, since: Instant::now() },
+            OutboundRequest { peer, kind: "peers", reply: Reply::Records, since: Instant::now() },
         );
     }
 
     /// Stores the requester's record and returns a response with known records.
-    pub(crate) fn answer_records(
+    pub(crate) fn serve_records(
         &mut self,
         from: PeerId,
-        asked: proto::PeersRequest,
+        request: proto::PeersRequest,
     ) -> proto::Response {
-        for item in asked.mine {
-            let taken =
-                record::from_proto(item).and_then(|item| self.take(item, from, Source::News));
-            if taken.is_err_and(|fault| !fault.is_innocent()) {
-                self.charge(from, Fault::Invalid);
+        for item in request.mine {
+            let result = record::from_proto(item)
+                .and_then(|item| self.receive_record(item, from, Source::Announcement));
+            if result.is_err_and(|fault| !fault.is_benign()) {
+                self.penalize(from, Fault::Invalid);
             }
         }
-        let own = self.discovery.own.clone();
+        let own_record = self.discovery.own_record.clone();
         let mut records = self.peers.sample(limits::RESPONSE_PEERS, unix_seconds());
-        records.truncate(limits::RESPONSE_PEERS - usize::from(own.is_some()));
-        let records = own.iter().chain(&records).map(Item::to_proto).collect();
+        records.truncate(limits::RESPONSE_PEERS - usize::from(own_record.is_some()));
+        let records = own_record.iter().chain(&records).map(Item::to_proto).collect();
         proto::Response { response: Some(response::Response::Peers(proto::Peers { records })) }
     }
 
     /// Stores the records of a response, and penalizes the sender if any is invalid.
     pub(crate) fn on_records(&mut self, from: PeerId, response: proto::Response) {
         let Some(response::Response::Peers(peers)) = response.response else { return };
-        let mut guilty = false;
+        let mut any_invalid = false;
         for item in peers.records {
-            let taken =
-                record::from_proto(item).and_then(|item| self.take(item, from, Source::Answer));
-            guilty |= taken.is_err_and(|fault| !fault.is_innocent());
+            let result = record::from_proto(item)
+                .and_then(|item| self.receive_record(item, from, Source::Response));
+            any_invalid |= result.is_err_and(|fault| !fault.is_benign());
         }
-        if guilty {
-            self.charge(from, Fault::Invalid);
+        if any_invalid {
+            self.penalize(from, Fault::Invalid);
         }
         self.dial(Instant::now());
     }
 
     /// Validates and stores a gossiped record.
-    pub(crate) fn judge_record(&mut self, from: PeerId, bytes: &[u8]) -> Verdict {
-        match record::from_bytes(bytes).and_then(|item| self.take(item, from, Source::News)) {
+    pub(crate) fn validate_record(&mut self, from: PeerId, bytes: &[u8]) -> Verdict {
+        match record::from_bytes(bytes)
+            .and_then(|item| self.receive_record(item, from, Source::Announcement))
+        {
             // Forward a known record too: it may have arrived by request and not been gossiped yet.
-            Ok(Taken::Known | Taken::Fresh) => Verdict::Accept,
-            Err(fault) if fault.is_innocent() => Verdict::Ignore,
+            Ok(Accepted::Known | Accepted::Fresh) => Verdict::Accept,
+            Err(fault) if fault.is_benign() => Verdict::Ignore,
             Err(_) => Verdict::Reject,
         }
     }
 
-    fn take(&mut self, item: Item, from: PeerId, source: Source) -> Result<Taken, RecordFault> {
-        let taken = self.try_take(item, from, source);
-        if let Err(fault) = &taken
-            && !matches!(fault, RecordFault::Own | RecordFault::Stale)
+    fn receive_record(
+        &mut self,
+        item: Item,
+        from: PeerId,
+        source: Source,
+    ) -> Result<Accepted, RecordError> {
+        let result = self.verify_and_store(item, from, source);
+        if let Err(fault) = &result
+            && !matches!(fault, RecordError::Own | RecordError::Stale)
         {
             metrics::record_refused(fault.name());
             tracing::debug!(%fault, %from, "peer record refused");
         }
-        taken
+        result
     }
 
-    fn try_take(&mut self, item: Item, from: PeerId, source: Source) -> Result<Taken, RecordFault> {
+    fn verify_and_store(
+        &mut self,
+        item: Item,
+        from: PeerId,
+        source: Source,
+    ) -> Result<Accepted, RecordError> {
         let now = Instant::now();
-        let signer = record::claimed(&item)?;
+        let signer = record::claimed_signer(&item)?;
         if signer == self.hotkey {
             self.on_own_record(&item);
-            return Err(RecordFault::Own);
+            return Err(RecordError::Own);
         }
-        let id = crate::identity::peer_of(&signer).ok_or(RecordFault::Signature)?;
-        let held = self.peers.get(&id).and_then(|peer| peer.record.as_ref());
-        if held.is_some_and(|held| held.item == item) {
-            return Ok(Taken::Known);
+        let id = crate::identity::peer_of(&signer).ok_or(RecordError::Signature)?;
+        let stored = self.peers.get(&id).and_then(|peer| peer.record.as_ref());
+        if stored.is_some_and(|stored| stored.item == item) {
+            return Ok(Accepted::Known);
         }
-        let held = held.map(|held| held.record.seq);
-        let terms = Terms { subnet: &self.subnet, now: unix_seconds(), held, expired_too: false };
+        let stored_seq = stored.map(|stored| stored.record.seq);
+        let context = RecordContext {
+            subnet: &self.subnet,
+            now: unix_seconds(),
+            stored_seq,
+            allow_expired: false,
+        };
         let sender = self.peers.get_mut(&from);
-        record::check_form(&item, &terms)?;
+        record::check_form(&item, &context)?;
         if sender.is_some_and(|sender| !sender.rates.records.take(1, now)) {
-            return Err(RecordFault::Full);
+            return Err(RecordError::Full);
         }
-        let verified = record::verify(item, &terms)?;
+        let verified = record::verify(item, &context)?;
         let record = verified.item.clone();
         let inserted = self.peers.insert(verified, now)?;
-        self.ticks.hurry(now);
-        if inserted == peers::Inserted::New && source == Source::News && self.peer_id > id {
-            let wait = self.yield_time();
+        self.ticks.speed_up(now);
+        if inserted == peers::Inserted::New && source == Source::Announcement && self.peer_id > id {
+            let wait = self.dial_delay();
             self.peers.wait_until(&id, now + wait);
         }
         // Anyone can fabricate records, so only those of peers that have connected are persisted.
         // `on_established` reports the others on their first connection.
         if self.peers.get(&id).is_some_and(Peer::is_proven) {
-            self.outbox.deliver(Event::Record { record });
+            self.event_queue.deliver(Event::Record { record });
         }
-        Ok(Taken::Fresh)
+        Ok(Accepted::Fresh)
     }
 
     /// Handles a received record with this node's key. If its sequence number is not below the
@@ -401,12 +430,12 @@ impl Service {
     /// a higher number, or peers would reject it as stale.
     fn on_own_record(&mut self, item: &Item) {
         let Body::PeerRecord(record) = item.body() else { return };
-        let newer = self.discovery.own.as_ref() != Some(item)
+        let newer = self.discovery.own_record.as_ref() != Some(item)
             && *item.subnet() == self.subnet
             && record.seq >= self.discovery.own_seq;
         if newer && item.verify() {
             self.discovery.own_seq = record.seq;
-            self.discovery.own = None;
+            self.discovery.own_record = None;
         }
     }
 
@@ -415,7 +444,7 @@ impl Service {
         if connected == 0 {
             return;
         }
-        let wait = if connected < ENOUGH { LOOKUP_FEW } else { LOOKUP };
+        let wait = if connected < ENOUGH_PEERS { FAST_LOOKUP_INTERVAL } else { LOOKUP_INTERVAL };
         self.discovery.next_lookup = now + wait;
         let key = RecordKey::new(self.subnet.as_bytes());
         let kad = &mut self.swarm.behaviour_mut().kad;
@@ -431,7 +460,7 @@ impl Service {
         match event {
             kad::Event::InboundRequest {
                 request: kad::InboundRequest::AddProvider { record: Some(record) },
-            } => self.keep_provider(record),
+            } => self.store_provider(record),
             kad::Event::OutboundQueryProgressed {
                 result:
                     QueryResult::GetProviders(Ok(GetProvidersOk::FoundProviders { providers, .. })),
@@ -447,9 +476,10 @@ impl Service {
 
     /// Stores a provider record if it is for this subnet's key. Kademlia has already checked that
     /// the sender is the provider.
-    fn keep_provider(&mut self, record: kad::ProviderRecord) {
-        let ours = record.key.as_ref() == self.subnet.as_bytes();
-        if ours && self.swarm.behaviour_mut().kad.store_mut().add_provider(record).is_err() {
+    fn store_provider(&mut self, record: kad::ProviderRecord) {
+        let is_subnet_key = record.key.as_ref() == self.subnet.as_bytes();
+        if is_subnet_key && self.swarm.behaviour_mut().kad.store_mut().add_provider(record).is_err()
+        {
             tracing::debug!("cannot store a provider record");
         }
     }
@@ -457,7 +487,8 @@ impl Service {
     /// Dials an unknown provider if more peers are needed. Kademlia supplies its addresses to the
     /// swarm.
     fn dial_provider(&mut self, peer: PeerId) {
-        let wanted = self.peers.ordinary().count() + self.peers.dialing_count() < self.target();
+        let wanted =
+            self.peers.ordinary().count() + self.peers.dialing_count() < self.target_peers();
         if peer == self.peer_id || !wanted || self.peers.get(&peer).is_some() {
             return;
         }
@@ -471,25 +502,25 @@ impl Service {
     pub(crate) fn on_identified(&mut self, peer: PeerId, info: identify::Info, now: Instant) {
         if info.protocol_version != crate::topics::identity_protocol(&self.subnet) {
             metrics::connection("foreign_subnet");
-            return self.on_foreign(peer, &info.protocol_version, now);
+            return self.on_other_subnet(peer, &info.protocol_version, now);
         }
         self.outcomes.on_admitted(&peer);
         self.swarm.behaviour_mut().admit(peer);
-        let held = self.peers.get_mut(&peer).and_then(|peer| peer.connected.as_mut());
-        let Some(connected) = held else { return };
+        let entry = self.peers.get_mut(&peer).and_then(|peer| peer.connected.as_mut());
+        let Some(connected) = entry else { return };
         connected.relays = info.protocols.contains(&relay::HOP_PROTOCOL_NAME);
         // Handle only the first message, or Kademlia would accumulate the addresses of every push.
         if connected.identified {
             return;
         }
-        let shown = info.agent_version.chars().filter(|c| !c.is_control()).take(AGENT);
-        connected.agent = Some(shown.collect());
+        let agent = info.agent_version.chars().filter(|c| !c.is_control()).take(AGENT_CHARS_MAX);
+        connected.agent = Some(agent.collect());
         connected.identified = true;
         for address in info.listen_addrs.iter().take(limits::PEER_ADDRESSES) {
             if let Some((base, _)) =
-                parts(address).filter(|_| self.loopback || !is_loopback(address))
+                split_supported(address).filter(|_| self.loopback || !is_loopback(address))
             {
-                self.route(&peer, base);
+                self.add_route(&peer, base);
             }
         }
     }

@@ -21,33 +21,33 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use ganglion_types::proto;
 
+use crate::element_limits::{ElementLimits, RequestShape, ResponseShape};
 use crate::request::{REQUEST_BYTES, RESPONSE_BYTES};
-use crate::wire::{Counts, RequestShape, ResponseShape};
 
 /// Read budget in bytes that all connections share, once for requests and once for responses. It
 /// covers frames being read or queued, and fits 16 requests or 4 responses of maximum size.
-const SHARED: usize = 32 * 1024 * 1024;
+const SHARED_BYTES: usize = 32 * 1024 * 1024;
 /// Read budget in bytes reserved for each connection, enough for a dozen requests with the maximum
 /// number of ids. With 160 connections this totals 20 MiB per direction.
-const OWN: usize = 128 * 1024;
+const RESERVED_BYTES: usize = 128 * 1024;
 /// Initial size of a frame's buffer, which doubles as data arrives. A large length prefix alone
 /// therefore costs little, and idle streams cannot exhaust their connection's budget.
-const FIRST_STEP: usize = 1024;
+const INITIAL_BUFFER_BYTES: usize = 1024;
 /// A frame's progress time is updated after each chunk of this size.
-const PART: usize = 64 * 1024;
+const PROGRESS_BYTES: usize = 64 * 1024;
 
 /// A request or response on a stream.
 #[derive(Debug)]
 pub(crate) enum Frame<T> {
     /// A complete message. Dropping the permits of a received message releases its read budget.
-    Whole(T, Permits),
+    Complete(T, Permits),
     /// A received frame that was rejected.
     Bad(BadFrame),
 }
 
 impl<T> Frame<T> {
     pub(crate) const fn new(message: T) -> Self {
-        Self::Whole(message, Permits::new())
+        Self::Complete(message, Permits::new())
     }
 }
 
@@ -66,7 +66,7 @@ pub(crate) enum BadFrame {
 
 /// The read budget that all connections share.
 #[derive(Debug)]
-pub(crate) struct Shared {
+pub(crate) struct SharedBudget {
     free: Arc<Semaphore>,
     /// Frames that are being read. Bounded by the streams of all connections.
     reading: Mutex<HashMap<u64, Progress>>,
@@ -76,13 +76,13 @@ pub(crate) struct Shared {
 #[derive(Debug)]
 struct Progress {
     /// Bytes of the shared budget that the frame uses.
-    held: usize,
+    acquired: usize,
     /// When the frame last made progress.
-    at: Instant,
+    updated_at: Instant,
     end: AbortHandle,
 }
 
-impl Shared {
+impl SharedBudget {
     pub(crate) fn new(bytes: usize) -> Arc<Self> {
         let free = Arc::new(Semaphore::new(bytes));
         Arc::new(Self { free, reading: Mutex::default(), next: AtomicU64::new(0) })
@@ -98,28 +98,30 @@ impl Shared {
         let free = || Arc::clone(&self.free);
         let permit = match free().try_acquire_many_owned(bytes) {
             Ok(permit) => permit,
-            Err(_) if self.free_capacity(id, bytes) => {
+            Err(_) if self.evict_stalled(id, bytes) => {
                 free().acquire_many_owned(bytes).await.ok()?
             }
             Err(_) => return None,
         };
         if let Some(progress) = self.reading().get_mut(&id) {
-            progress.held += permit.num_permits();
+            progress.acquired += permit.num_permits();
         }
         Some(permit)
     }
 
-    fn free_capacity(&self, id: u64, bytes: u32) -> bool {
+    fn evict_stalled(&self, id: u64, bytes: u32) -> bool {
         let bytes = usize::try_from(bytes).unwrap_or(usize::MAX);
         let mut reading = self.reading();
         let mut free = self.free.available_permits();
         while free < bytes {
-            let others = reading.iter().filter(|(other, frame)| **other != id && frame.held > 0);
-            let Some(slowest) = others.min_by_key(|(_, frame)| frame.at).map(|(id, _)| *id) else {
+            let others =
+                reading.iter().filter(|(other, frame)| **other != id && frame.acquired > 0);
+            let Some(slowest) = others.min_by_key(|(_, frame)| frame.updated_at).map(|(id, _)| *id)
+            else {
                 return false;
             };
             if let Some(frame) = reading.remove(&slowest) {
-                free += frame.held;
+                free += frame.acquired;
                 frame.end.abort();
             }
         }
@@ -130,42 +132,42 @@ impl Shared {
 /// The read budget of one connection in one direction.
 #[derive(Clone, Debug)]
 pub(crate) struct FrameBudget {
-    own: Arc<Semaphore>,
+    reserved: Arc<Semaphore>,
     /// The connection's quota of `shared`.
-    most: Arc<Semaphore>,
-    shared: Arc<Shared>,
+    quota: Arc<Semaphore>,
+    shared: Arc<SharedBudget>,
 }
 
 impl FrameBudget {
     /// Creates a budget whose quota fits two frames of `largest` bytes.
-    pub(crate) fn new(shared: Arc<Shared>, largest: usize) -> Self {
-        let room = |bytes| Arc::new(Semaphore::new(bytes));
-        Self { own: room(OWN), most: room(2 * largest), shared }
+    pub(crate) fn new(shared: Arc<SharedBudget>, largest: usize) -> Self {
+        let semaphore = |bytes| Arc::new(Semaphore::new(bytes));
+        Self { reserved: semaphore(RESERVED_BYTES), quota: semaphore(2 * largest), shared }
     }
 
     /// Registers a new frame. `end` aborts its read on eviction.
     fn begin(&self, end: AbortHandle) -> Reading<'_> {
         let id = self.shared.next.fetch_add(1, Ordering::Relaxed);
-        self.shared.reading().insert(id, Progress { held: 0, at: Instant::now(), end });
-        Reading { room: self, id }
+        self.shared.reading().insert(id, Progress { acquired: 0, updated_at: Instant::now(), end });
+        Reading { budget: self, id }
     }
 }
 
 /// A frame that is being read.
 struct Reading<'a> {
-    room: &'a FrameBudget,
+    budget: &'a FrameBudget,
     id: u64,
 }
 
 impl Reading<'_> {
     async fn take(&self, bytes: usize) -> Option<Permits> {
         let bytes = u32::try_from(bytes).ok()?;
-        let take = |room: &Arc<Semaphore>| Arc::clone(room).try_acquire_many_owned(bytes).ok();
-        if let Some(own) = take(&self.room.own) {
-            return Some(vec![own]);
+        let take = |budget: &Arc<Semaphore>| Arc::clone(budget).try_acquire_many_owned(bytes).ok();
+        if let Some(reserved) = take(&self.budget.reserved) {
+            return Some(vec![reserved]);
         }
-        let most = take(&self.room.most)?;
-        Some(vec![most, self.room.shared.take(self.id, bytes).await?])
+        let quota = take(&self.budget.quota)?;
+        Some(vec![quota, self.budget.shared.take(self.id, bytes).await?])
     }
 
     /// Reads `length` bytes. Returns `None` if they exceed the budget.
@@ -174,27 +176,27 @@ impl Reading<'_> {
         T: AsyncRead + Unpin + Send,
     {
         let mut bytes = Vec::new();
-        let mut held = Permits::new();
+        let mut acquired = Permits::new();
         while bytes.len() < length {
             let start = bytes.len();
-            let step = (length - start).min(start.max(FIRST_STEP));
+            let step = (length - start).min(start.max(INITIAL_BUFFER_BYTES));
             let Some(permits) = self.take(step).await else { return Ok(None) };
-            held.extend(permits);
+            acquired.extend(permits);
             bytes.resize(start + step, 0);
-            for part in bytes[start..].chunks_mut(PART) {
+            for part in bytes[start..].chunks_mut(PROGRESS_BYTES) {
                 io.read_exact(part).await?;
-                if let Some(progress) = self.room.shared.reading().get_mut(&self.id) {
-                    progress.at = Instant::now();
+                if let Some(progress) = self.budget.shared.reading().get_mut(&self.id) {
+                    progress.updated_at = Instant::now();
                 }
             }
         }
-        Ok(Some((bytes, held)))
+        Ok(Some((bytes, acquired)))
     }
 }
 
 impl Drop for Reading<'_> {
     fn drop(&mut self) {
-        self.room.shared.reading().remove(&self.id);
+        self.budget.shared.reading().remove(&self.id);
     }
 }
 
@@ -209,7 +211,7 @@ pub(crate) struct Codec {
 
 impl Codec {
     pub(crate) fn new() -> Self {
-        let shared = || Shared::new(SHARED);
+        let shared = || SharedBudget::new(SHARED_BYTES);
         Self {
             requests: FrameBudget::new(shared(), REQUEST_BYTES),
             responses: FrameBudget::new(shared(), RESPONSE_BYTES),
@@ -226,9 +228,13 @@ impl Clone for Codec {
         let (requests, responses) = if self.connected {
             (self.requests.clone(), self.responses.clone())
         } else {
-            let anew =
-                |room: &FrameBudget, largest| FrameBudget::new(Arc::clone(&room.shared), largest);
-            (anew(&self.requests, REQUEST_BYTES), anew(&self.responses, RESPONSE_BYTES))
+            let per_connection = |budget: &FrameBudget, largest| {
+                FrameBudget::new(Arc::clone(&budget.shared), largest)
+            };
+            (
+                per_connection(&self.requests, REQUEST_BYTES),
+                per_connection(&self.responses, RESPONSE_BYTES),
+            )
         };
         Self { requests, responses, connected: true }
     }
@@ -293,11 +299,11 @@ impl request_response::Codec for Codec {
 pub(crate) async fn read<M, C, T>(
     io: &mut T,
     limit: usize,
-    room: &FrameBudget,
+    budget: &FrameBudget,
 ) -> io::Result<Frame<M>>
 where
     M: Message + Default,
-    C: Counts,
+    C: ElementLimits,
     T: AsyncRead + Unpin + Send,
 {
     let mut head = [0; 4];
@@ -307,8 +313,8 @@ where
         return Ok(Frame::Bad(BadFrame::Oversize));
     }
     let (end, ended) = AbortHandle::new_pair();
-    let reading = room.begin(end);
-    let (bytes, held) = match Abortable::new(reading.read(io, length), ended).await {
+    let reading = budget.begin(end);
+    let (bytes, acquired) = match Abortable::new(reading.read(io, length), ended).await {
         Ok(Ok(Some(read))) => read,
         Ok(Ok(None)) => return Ok(Frame::Bad(BadFrame::Busy)),
         Ok(Err(error)) => return Err(error),
@@ -320,7 +326,7 @@ where
         return Ok(Frame::Bad(BadFrame::Malformed));
     }
     Ok(match M::decode(bytes.as_slice()) {
-        Ok(message) => Frame::Whole(message, held),
+        Ok(message) => Frame::Complete(message, acquired),
         Err(_) => Frame::Bad(BadFrame::Malformed),
     })
 }
@@ -330,7 +336,7 @@ where
     M: Message,
     T: AsyncWrite + Unpin + Send,
 {
-    let Frame::Whole(message, _) = frame else {
+    let Frame::Complete(message, _) = frame else {
         return Err(io::Error::other("a bad frame is never sent"));
     };
     let bytes = message.encode_to_vec();
@@ -352,20 +358,20 @@ mod tests {
 
     use super::*;
 
-    fn free(room: &FrameBudget) -> usize {
-        room.own.available_permits() + room.shared.free.available_permits()
+    fn free(budget: &FrameBudget) -> usize {
+        budget.reserved.available_permits() + budget.shared.free.available_permits()
     }
 
-    fn room() -> FrameBudget {
+    fn new_budget() -> FrameBudget {
         Codec::new().requests
     }
 
-    async fn try_decode(bytes: Vec<u8>, room: &FrameBudget) -> io::Result<Frame<proto::Request>> {
-        read::<_, RequestShape, _>(&mut Cursor::new(bytes), REQUEST_BYTES, room).await
+    async fn try_decode(bytes: Vec<u8>, budget: &FrameBudget) -> io::Result<Frame<proto::Request>> {
+        read::<_, RequestShape, _>(&mut Cursor::new(bytes), REQUEST_BYTES, budget).await
     }
 
-    async fn decode(bytes: Vec<u8>, room: &FrameBudget) -> Frame<proto::Request> {
-        try_decode(bytes, room).await.unwrap()
+    async fn decode(bytes: Vec<u8>, budget: &FrameBudget) -> Frame<proto::Request> {
+        try_decode(bytes, budget).await.unwrap()
     }
 
     fn task(input: usize) -> proto::Request {
@@ -381,39 +387,47 @@ mod tests {
 
     #[tokio::test]
     async fn a_frame_round_trips_and_gives_its_room_back() {
-        let room = room();
-        for size in [0, 1, FIRST_STEP - 20, FIRST_STEP, 3 * FIRST_STEP, OWN, REQUEST_BYTES - 64] {
+        let budget = new_budget();
+        for size in [
+            0,
+            1,
+            INITIAL_BUFFER_BYTES - 20,
+            INITIAL_BUFFER_BYTES,
+            3 * INITIAL_BUFFER_BYTES,
+            RESERVED_BYTES,
+            REQUEST_BYTES - 64,
+        ] {
             let request = task(size);
-            let frame = decode(encode(request.clone()).await, &room).await;
-            let Frame::Whole(read, permits) = frame else { panic!("{size}: {frame:?}") };
+            let frame = decode(encode(request.clone()).await, &budget).await;
+            let Frame::Complete(read, permits) = frame else { panic!("{size}: {frame:?}") };
             assert_eq!(read, request);
-            assert_eq!(free(&room), OWN + SHARED - request.encoded_len());
+            assert_eq!(free(&budget), RESERVED_BYTES + SHARED_BYTES - request.encoded_len());
             drop(permits);
-            assert_eq!(free(&room), OWN + SHARED);
+            assert_eq!(free(&budget), RESERVED_BYTES + SHARED_BYTES);
         }
     }
 
     #[tokio::test]
     async fn a_promised_length_costs_no_memory_and_oversize_is_not_read() {
-        let room = room();
+        let budget = new_budget();
         let over = u32::try_from(REQUEST_BYTES + 1).unwrap().to_be_bytes().to_vec();
-        assert!(matches!(decode(over, &room).await, Frame::Bad(BadFrame::Oversize)));
-        let promised = u32::try_from(REQUEST_BYTES).unwrap().to_be_bytes().to_vec();
-        assert!(try_decode(promised, &room).await.is_err());
-        assert_eq!(free(&room), OWN + SHARED);
+        assert!(matches!(decode(over, &budget).await, Frame::Bad(BadFrame::Oversize)));
+        let prefix_only = u32::try_from(REQUEST_BYTES).unwrap().to_be_bytes().to_vec();
+        assert!(try_decode(prefix_only, &budget).await.is_err());
+        assert_eq!(free(&budget), RESERVED_BYTES + SHARED_BYTES);
     }
 
     #[tokio::test]
     async fn foreign_bytes_are_malformed_and_a_frame_cut_short_is_nobodys_fault() {
-        let room = room();
-        let whole = encode(task(50)).await;
-        for end in 0..whole.len() {
-            let error = try_decode(whole[..end].to_vec(), &room).await.unwrap_err();
+        let budget = new_budget();
+        let encoded = encode(task(50)).await;
+        for end in 0..encoded.len() {
+            let error = try_decode(encoded[..end].to_vec(), &budget).await.unwrap_err();
             assert_eq!(error.kind(), io::ErrorKind::UnexpectedEof, "cut at {end}");
         }
-        let frame = decode(vec![0, 0, 0, 3, 0xff, 0xff, 0xff], &room).await;
+        let frame = decode(vec![0, 0, 0, 3, 0xff, 0xff, 0xff], &budget).await;
         assert!(matches!(frame, Frame::Bad(BadFrame::Malformed)));
-        assert_eq!(free(&room), OWN + SHARED);
+        assert_eq!(free(&budget), RESERVED_BYTES + SHARED_BYTES);
     }
 
     struct Silent;
@@ -446,7 +460,7 @@ mod tests {
     type Reading = Pin<Box<dyn Future<Output = io::Result<Frame<proto::Request>>>>>;
 
     fn is_received(reading: Reading) -> bool {
-        matches!(reading.now_or_never(), Some(Ok(Frame::Whole(..))))
+        matches!(reading.now_or_never(), Some(Ok(Frame::Complete(..))))
     }
 
     #[tokio::test]
@@ -465,10 +479,10 @@ mod tests {
     #[tokio::test]
     async fn one_connection_takes_little_of_the_room_and_all_together_leave_each_its_own() {
         let (codec, large) = (Codec::new(), encode(task(REQUEST_BYTES - 64)).await);
-        let mut held = Vec::new();
-        for _ in 0..SHARED / (2 * REQUEST_BYTES) {
+        let mut acquired = Vec::new();
+        for _ in 0..SHARED_BYTES / (2 * REQUEST_BYTES) {
             let connection = codec.clone();
-            held.extend((0..2).map(|_| begin(&connection, &large)));
+            acquired.extend((0..2).map(|_| begin(&connection, &large)));
             assert!(matches!(
                 begin(&connection, &large).now_or_never(),
                 Some(Ok(Frame::Bad(BadFrame::Busy)))
@@ -481,7 +495,7 @@ mod tests {
         ));
         let small = encode(task(8 * 1024)).await;
         assert!((0..8).map(|_| begin(&honest, &small)).all(is_received));
-        drop(held);
+        drop(acquired);
         assert!(is_received(begin(&honest, &large)));
     }
 
@@ -489,15 +503,15 @@ mod tests {
     async fn whoever_promises_much_and_stalls_gives_way_to_whoever_sends() {
         let (codec, large) = (Codec::new(), encode(task(REQUEST_BYTES - 64)).await);
         let mut stalled: Vec<Reading> = Vec::new();
-        for _ in 0..SHARED / (2 * REQUEST_BYTES) {
+        for _ in 0..SHARED_BYTES / (2 * REQUEST_BYTES) {
             let connection = codec.clone();
             stalled.extend((0..2).map(|_| begin(&connection, &large[..REQUEST_BYTES / 2 + 5])));
         }
         let mut honest = begin(&codec.clone(), &large);
-        let mut gone = 0;
+        let mut evicted = 0;
         stalled.retain_mut(|stalled| match stalled.now_or_never() {
             Some(Ok(Frame::Bad(BadFrame::Slow))) => {
-                gone += 1;
+                evicted += 1;
                 false
             }
             other => {
@@ -505,7 +519,7 @@ mod tests {
                 true
             }
         });
-        assert_eq!(gone, 1, "no more than needed");
-        assert!(matches!((&mut honest).now_or_never(), Some(Ok(Frame::Whole(..)))));
+        assert_eq!(evicted, 1, "no more than needed");
+        assert!(matches!((&mut honest).now_or_never(), Some(Ok(Frame::Complete(..)))));
     }
 }

@@ -5,20 +5,20 @@ use futures::io::Cursor;
 use ganglion_types::{PeerRecord, SubnetId, proto};
 use libp2p::Multiaddr;
 
-use crate::circuit::{self, Form};
-use crate::config::is_spoken;
-use crate::frame::{self, Frame, FrameBudget, Shared};
-use crate::record::{self, Terms};
+use crate::circuit::{self, ParsedAddress};
+use crate::config::is_supported;
+use crate::element_limits::{RequestShape, ResponseShape};
+use crate::frame::{self, Frame, FrameBudget, SharedBudget};
+use crate::record::{self, RecordContext};
 use crate::request;
-use crate::wire::{RequestShape, ResponseShape};
 
-fn room() -> FrameBudget {
-    FrameBudget::new(Shared::new(request::RESPONSE_BYTES), request::RESPONSE_BYTES)
+fn budget() -> FrameBudget {
+    FrameBudget::new(SharedBudget::new(request::RESPONSE_BYTES), request::RESPONSE_BYTES)
 }
 
 fn received<T>(frame: std::io::Result<Frame<T>>) -> Option<T> {
     match frame {
-        Ok(Frame::Whole(message, _)) => Some(message),
+        Ok(Frame::Complete(message, _)) => Some(message),
         _ => None,
     }
 }
@@ -28,7 +28,7 @@ fn received<T>(frame: std::io::Result<Frame<T>>) -> Option<T> {
 pub fn request(bytes: &[u8]) -> Option<proto::Request> {
     let mut bytes = Cursor::new(bytes);
     let limit = request::REQUEST_BYTES;
-    let frame = block_on(frame::read::<_, RequestShape, _>(&mut bytes, limit, &room()));
+    let frame = block_on(frame::read::<_, RequestShape, _>(&mut bytes, limit, &budget()));
     let message = received(frame)?;
     // The service classifies every request before it passes it on.
     let _ = request::kind(&message);
@@ -40,23 +40,26 @@ pub fn request(bytes: &[u8]) -> Option<proto::Request> {
 pub fn response(bytes: &[u8]) -> Option<proto::Response> {
     let mut bytes = Cursor::new(bytes);
     let limit = request::RESPONSE_BYTES;
-    received(block_on(frame::read::<_, ResponseShape, _>(&mut bytes, limit, &room())))
+    received(block_on(frame::read::<_, ResponseShape, _>(&mut bytes, limit, &budget())))
 }
 
 /// Decodes and verifies a gossiped peer record at `now`, in Unix seconds.
 #[must_use]
 pub fn record(bytes: &[u8], subnet: &SubnetId, now: u64) -> Option<PeerRecord> {
     let item = record::from_bytes(bytes).ok()?;
-    let terms = Terms { subnet, now, held: None, expired_too: true };
-    record::verify(item, &terms).ok().map(|verified| verified.record)
+    let context = RecordContext { subnet, now, stored_seq: None, allow_expired: true };
+    record::verify(item, &context).ok().map(|verified| verified.record)
 }
 
 /// Returns whether `text` is an address that this build can dial.
 #[must_use]
 pub fn address(text: &str) -> bool {
     text.parse::<Multiaddr>().is_ok_and(|address| {
-        is_spoken(&address)
-            && matches!(circuit::read(&address), Form::Direct(..) | Form::Circuit { .. })
+        is_supported(&address)
+            && matches!(
+                circuit::parse(&address),
+                ParsedAddress::Direct(..) | ParsedAddress::Circuit { .. }
+            )
     })
 }
 

@@ -77,11 +77,11 @@ impl Origin {
     fn of(local: Option<&Multiaddr>, remote: &Multiaddr) -> Option<Self> {
         match local.filter(|local| is_circuit(local)).unwrap_or(remote) {
             circuit if is_circuit(circuit) => relay_of(circuit).map(Self::Relay),
-            direct => ip_of(direct).map(|ip| Self::Ip(site(ip))),
+            direct => ip_of(direct).map(|ip| Self::Ip(host_prefix(ip))),
         }
     }
 
-    const fn most(self) -> (usize, Refusal) {
+    const fn limit(self) -> (usize, Refusal) {
         match self {
             Self::Ip(_) => (PER_ADDRESS_MAX, Refusal::Address),
             Self::Relay(_) => (PER_RELAY_MAX, Refusal::Relay),
@@ -91,7 +91,7 @@ impl Origin {
 
 /// Truncates an IPv6 address to its /64, since one host can use all of that prefix. IPv4 and
 /// loopback addresses are unchanged.
-fn site(ip: IpAddr) -> IpAddr {
+fn host_prefix(ip: IpAddr) -> IpAddr {
     match ip {
         IpAddr::V6(ip) if !ip.is_loopback() => {
             Ipv6Addr::from_bits(ip.to_bits() & !u128::from(u64::MAX)).into()
@@ -101,7 +101,7 @@ fn site(ip: IpAddr) -> IpAddr {
 }
 
 #[derive(Debug)]
-struct Known {
+struct ConnectedPeer {
     connections: usize,
     redials: Bucket,
 }
@@ -117,7 +117,7 @@ pub(crate) struct Gate {
     /// The peer and origin of each established connection.
     connections: HashMap<ConnectionId, (PeerId, Origin)>,
     /// The connected peers, bounded by the connection limit.
-    known: HashMap<PeerId, Known>,
+    connected: HashMap<PeerId, ConnectedPeer>,
     partners: Partners,
     /// Peers that are admitted even if the partner budget is exhausted.
     pub(crate) preferred: HashSet<PeerId>,
@@ -146,18 +146,21 @@ impl Gate {
         self.partners = partners;
     }
 
-    fn connected_partners(&self) -> impl Iterator<Item = &Known> {
-        self.known.iter().filter(|(id, _)| self.partners.contains(id)).map(|(_, known)| known)
+    fn connected_partners(&self) -> impl Iterator<Item = &ConnectedPeer> {
+        self.connected
+            .iter()
+            .filter(|(id, _)| self.partners.contains(id))
+            .map(|(_, connected)| connected)
     }
 
     pub(crate) fn partner_connections(&self) -> usize {
-        self.connected_partners().map(|known| known.connections).sum()
+        self.connected_partners().map(|connected| connected.connections).sum()
     }
 
     /// Checks the connection budget for partners. Outbound dials have spare slots that inbound
     /// connections cannot take.
     fn check_budget(&self, peer: &PeerId, role: Endpoint) -> Result<(), Refusal> {
-        let new = self.partners.contains(peer) && !self.known.contains_key(peer);
+        let new = self.partners.contains(peer) && !self.connected.contains_key(peer);
         let spare = if role.is_dialer() { 2 * SPARE_CONNECTIONS } else { SPARE_CONNECTIONS };
         let full = || self.connected_partners().count() >= PARTNER_PEERS_MAX + spare;
         if new && !self.preferred.contains(peer) && full() {
@@ -167,7 +170,7 @@ impl Gate {
         }
     }
 
-    pub(crate) fn forget_old(&mut self, now: Instant) {
+    pub(crate) fn expire_bans(&mut self, now: Instant) {
         self.banned.retain(|_, until| *until > now);
     }
 
@@ -186,24 +189,32 @@ impl Gate {
         if self.is_banned(peer, now) {
             return Err(Refusal::Banned);
         }
-        if self.known.get(peer).is_some_and(|known| known.connections >= CONNECTIONS_PER_PEER) {
+        if self
+            .connected
+            .get(peer)
+            .is_some_and(|connected| connected.connections >= CONNECTIONS_PER_PEER)
+        {
             return Err(Refusal::Peer);
         }
         let Some(origin) = origin.filter(|origin| !is_local(*origin)) else { return Ok(()) };
-        let (most, refusal) = origin.most();
+        let (limit, refusal) = origin.limit();
         // The per-address limit defends against fabricated keys. Partners are exempt, because they
         // are registered and one site may run many.
         let counts =
             |id: &PeerId| matches!(origin, Origin::Relay(_)) || !self.partners.contains(id);
         let others = self.connections.values().filter(|(id, other)| *other == origin && counts(id));
-        if counts(peer) && others.count() >= most {
+        if counts(peer) && others.count() >= limit {
             return Err(refusal);
         }
         Ok(())
     }
 
     /// Counts a handshake against the limit of its origin until it succeeds or fails.
-    fn begin(&mut self, connection: ConnectionId, origin: Option<Origin>) -> Result<(), Refusal> {
+    fn begin_handshake(
+        &mut self,
+        connection: ConnectionId,
+        origin: Option<Origin>,
+    ) -> Result<(), Refusal> {
         let Some(origin) = origin.filter(|origin| !is_local(*origin)) else { return Ok(()) };
         let begun = self.pending.values().filter(|other| **other == origin).count();
         if begun >= PENDING_PER_SOURCE_MAX {
@@ -215,17 +226,17 @@ impl Gate {
 
     /// Limits dials to an already connected peer. Hole punching and `AutoNAT` make such dials, to
     /// addresses that the peer chooses.
-    fn redial(
+    fn check_redial(
         &mut self,
         peer: &PeerId,
         addresses: &[Multiaddr],
         now: Instant,
     ) -> Result<(), Refusal> {
-        let Some(known) = self.known.get_mut(peer) else { return Ok(()) };
+        let Some(connected) = self.connected.get_mut(peer) else { return Ok(()) };
         if !self.loopback && addresses.iter().any(is_loopback) {
             return Err(Refusal::Loopback);
         }
-        if known.redials.take(1, now) { Ok(()) } else { Err(Refusal::Redial) }
+        if connected.redials.take(1, now) { Ok(()) } else { Err(Refusal::Redial) }
     }
 
     fn admit(
@@ -243,15 +254,15 @@ impl Gate {
 
     fn on_established(&mut self, peer: PeerId, now: Instant) {
         let redials = || Bucket::new(REDIAL_BURST, REDIAL_PER_SECOND, now);
-        let fresh = || Known { connections: 0, redials: redials() };
-        self.known.entry(peer).or_insert_with(fresh).connections += 1;
+        let fresh = || ConnectedPeer { connections: 0, redials: redials() };
+        self.connected.entry(peer).or_insert_with(fresh).connections += 1;
     }
 
     fn on_closed(&mut self, peer: &PeerId) {
-        let Some(known) = self.known.get_mut(peer) else { return };
-        known.connections = known.connections.saturating_sub(1);
-        if known.connections == 0 {
-            self.known.remove(peer);
+        let Some(connected) = self.connected.get_mut(peer) else { return };
+        connected.connections = connected.connections.saturating_sub(1);
+        if connected.connections == 0 {
+            self.connected.remove(peer);
         }
     }
 }
@@ -272,7 +283,8 @@ impl NetworkBehaviour for Gate {
     ) -> Result<(), ConnectionDenied> {
         // A denial causes a `ListenFailure`, which also frees the slot in the global handshake
         // limit.
-        self.begin(connection, Origin::of(Some(local), remote)).map_err(ConnectionDenied::new)
+        self.begin_handshake(connection, Origin::of(Some(local), remote))
+            .map_err(ConnectionDenied::new)
     }
 
     fn handle_established_inbound_connection(
@@ -295,7 +307,7 @@ impl NetworkBehaviour for Gate {
         _: Endpoint,
     ) -> Result<Vec<Multiaddr>, ConnectionDenied> {
         if let Some(peer) = peer {
-            self.redial(&peer, addresses, Instant::now()).map_err(ConnectionDenied::new)?;
+            self.check_redial(&peer, addresses, Instant::now()).map_err(ConnectionDenied::new)?;
         }
         Ok(Vec::new())
     }
@@ -370,7 +382,7 @@ mod tests {
         }
         assert_eq!(gate.banned.len(), BANS_MAX);
         assert_eq!(gate.check(&peer(1), None, now), Ok(()));
-        gate.forget_old(now + Duration::from_secs(9));
+        gate.expire_bans(now + Duration::from_secs(9));
         assert!(gate.banned.is_empty());
     }
 
@@ -393,13 +405,13 @@ mod tests {
     fn partners_neither_use_nor_need_the_connections_of_their_address() {
         let mut gate = Gate::default();
         gate.set_partners(Partners::new([peer(1)].into()));
-        let site = Origin::of(None, &"/ip4/198.51.100.1/tcp/1".parse().unwrap());
+        let host_prefix = Origin::of(None, &"/ip4/198.51.100.1/tcp/1".parse().unwrap());
         for number in 0..PER_ADDRESS_MAX {
-            gate.admit(ConnectionId::new_unchecked(number), &peer(1), site).unwrap();
-            gate.admit(ConnectionId::new_unchecked(1000 + number), &peer(2), site).unwrap();
+            gate.admit(ConnectionId::new_unchecked(number), &peer(1), host_prefix).unwrap();
+            gate.admit(ConnectionId::new_unchecked(1000 + number), &peer(2), host_prefix).unwrap();
         }
-        assert_eq!(gate.check(&peer(1), site, Instant::now()), Ok(()));
-        assert_eq!(gate.check(&peer(3), site, Instant::now()), Err(Refusal::Address));
+        assert_eq!(gate.check(&peer(1), host_prefix, Instant::now()), Ok(()));
+        assert_eq!(gate.check(&peer(3), host_prefix, Instant::now()), Err(Refusal::Address));
     }
 
     #[test]
@@ -413,7 +425,7 @@ mod tests {
                     gate.on_established(*id, Instant::now());
                 }
             }
-            assert_eq!(gate.known.len(), PARTNER_PEERS_MAX + spare * SPARE_CONNECTIONS);
+            assert_eq!(gate.connected.len(), PARTNER_PEERS_MAX + spare * SPARE_CONNECTIONS);
         }
         let last = ids[ids.len() - 1];
         gate.preferred.insert(last);
@@ -432,9 +444,9 @@ mod tests {
             let begun = gate.handle_pending_inbound_connection(id, &local, &remote);
             begun.map(|()| (id, local, remote))
         };
-        let mut held = Vec::new();
+        let mut handshakes = Vec::new();
         for port in 0..PENDING_PER_SOURCE_MAX {
-            held.push(begin(&mut gate, &format!("/ip4/198.51.100.1/tcp/{port}")).unwrap());
+            handshakes.push(begin(&mut gate, &format!("/ip4/198.51.100.1/tcp/{port}")).unwrap());
             begin(&mut gate, &format!("/ip6/2001:db8::{port}/tcp/1")).unwrap();
         }
         assert!(begin(&mut gate, "/ip4/198.51.100.1/tcp/99").is_err());
@@ -446,9 +458,9 @@ mod tests {
             assert!((0..99).all(|_| begin(&mut gate, local).is_ok()), "{local}");
         }
         // One handshake succeeds and one fails, which frees two slots.
-        let (id, local, remote) = held.pop().unwrap();
+        let (id, local, remote) = handshakes.pop().unwrap();
         gate.handle_established_inbound_connection(id, peer(1), &local, &remote).unwrap();
-        let (id, local, remote) = held.pop().unwrap();
+        let (id, local, remote) = handshakes.pop().unwrap();
         gate.on_swarm_event(FromSwarm::ListenFailure(ListenFailure {
             local_addr: &local,
             send_back_addr: &remote,
@@ -498,23 +510,28 @@ mod tests {
         let mut gate = Gate::new(false);
         let public: Vec<Multiaddr> = vec!["/ip4/198.51.100.1/tcp/1".parse().unwrap()];
         let local = [public[0].clone(), "/ip4/127.0.0.1/tcp/1".parse().unwrap()];
-        assert_eq!(gate.redial(&peer(1), &local, now), Ok(()), "discovery filters its own dials");
+        assert_eq!(
+            gate.check_redial(&peer(1), &local, now),
+            Ok(()),
+            "discovery filters its own dials"
+        );
         gate.on_established(peer(1), now);
         gate.on_established(peer(1), now);
-        assert_eq!(gate.redial(&peer(1), &local, now), Err(Refusal::Loopback));
-        let granted = (0..100).filter(|_| gate.redial(&peer(1), &public, now).is_ok()).count();
+        assert_eq!(gate.check_redial(&peer(1), &local, now), Err(Refusal::Loopback));
+        let granted =
+            (0..100).filter(|_| gate.check_redial(&peer(1), &public, now).is_ok()).count();
         assert_eq!(granted, 6);
-        assert_eq!(gate.redial(&peer(1), &public, now), Err(Refusal::Redial));
+        assert_eq!(gate.check_redial(&peer(1), &public, now), Err(Refusal::Redial));
         let later = now + Duration::from_secs_f64(1.0 / REDIAL_PER_SECOND);
-        assert_eq!(gate.redial(&peer(1), &public, later), Ok(()));
+        assert_eq!(gate.check_redial(&peer(1), &public, later), Ok(()));
         assert_eq!(gate.check(&peer(1), None, now), Ok(()));
         gate.on_established(peer(1), now);
         assert_eq!(gate.check(&peer(1), None, now), Err(Refusal::Peer));
         gate.on_closed(&peer(1));
         gate.on_closed(&peer(1));
-        assert_eq!(gate.known.len(), 1);
+        assert_eq!(gate.connected.len(), 1);
         gate.on_closed(&peer(1));
-        assert!(gate.known.is_empty());
+        assert!(gate.connected.is_empty());
     }
 
     #[test]

@@ -40,22 +40,22 @@ const HEARTBEAT: Duration = Duration::from_millis(700);
 /// Number of heartbeats for which a message is cached.
 const HISTORY: usize = 8;
 /// Bytes allowed for framing and the 84-byte topic name, in addition to the payload.
-const ENVELOPE: usize = 1024;
+const ENVELOPE_BYTES: usize = 1024;
 /// Slack in the size limit: gossipsub reads 8 KiB ahead and compares its whole buffer with the
 /// limit.
-const READ_AHEAD: usize = 16 * 1024;
+const READ_AHEAD_BYTES: usize = 16 * 1024;
 /// Maximum number of message ids in one IHAVE or IWANT. 512 ids of 22 bytes take 11 KiB, below the
 /// receiver's limit of 16 KiB of control data per frame.
-const CONTROL_IDS: usize = 512;
+const CONTROL_IDS_MAX: usize = 512;
 /// Length of each peer's send queue. Queued messages are copies, so a full queue takes 32 MiB with
 /// the largest items and under 1 MiB with typical ones. A peer that stays slow is disconnected.
-const QUEUE: usize = 256;
+const SEND_QUEUE_MAX: usize = 256;
 /// Score below which messages are not advertised to a peer.
-const GOSSIP_BELOW: f64 = -20.0;
+const GOSSIP_THRESHOLD: f64 = -20.0;
 /// Score below which this node's own messages are not sent to a peer.
-const PUBLISH_BELOW: f64 = -50.0;
+const PUBLISH_THRESHOLD: f64 = -50.0;
 /// Score below which a peer's gossip is ignored.
-const GRAYLIST_BELOW: f64 = -80.0;
+const GRAYLIST_THRESHOLD: f64 = -80.0;
 
 pub(crate) type Behaviour = gossipsub::Behaviour<
     IdentityTransform,
@@ -96,21 +96,21 @@ pub(crate) fn behaviour(topics: &Topics) -> Result<Behaviour, String> {
         .mesh_outbound_min(2)
         // Publish to every peer, so that mesh peers cannot censor this node and votes save a hop.
         .flood_publish(true)
-        .max_transmit_size(limits::AGREEMENT_BYTES + ENVELOPE + READ_AHEAD)
-        .max_control_messages_sent(CONTROL_IDS)
+        .max_transmit_size(limits::AGREEMENT_BYTES + ENVELOPE_BYTES + READ_AHEAD_BYTES)
+        .max_control_messages_sent(CONTROL_IDS_MAX)
         // Ganglion nodes send only one message per frame.
         .max_publish_messages(16)
-        .connection_handler_queue_len(QUEUE)
+        .connection_handler_queue_len(SEND_QUEUE_MAX)
         // A healthy but busy two-core host can be a second late.
         .forward_queue_duration(Duration::from_secs(3));
     for topic in Topic::ALL {
-        config.max_transmit_size_for_topic(topic.limit() + ENVELOPE, topics.hash(topic));
+        config.max_transmit_size_for_topic(topic.limit() + ENVELOPE_BYTES, topics.hash(topic));
     }
-    config.max_transmit_size_for_topic(ENVELOPE, topics.direct().hash());
+    config.max_transmit_size_for_topic(ENVELOPE_BYTES, topics.direct().hash());
     let config = config.build().map_err(|error| error.to_string())?;
     let mut behaviour =
         Behaviour::new_with_subscription_filter(MessageAuthenticity::Anonymous, config, filter)?;
-    behaviour.with_peer_score(score(topics), thresholds())?;
+    behaviour.with_peer_score(score_params(topics), thresholds())?;
     for topic in Topic::ALL {
         behaviour.subscribe(&topics.ident(topic)).map_err(|error| error.to_string())?;
     }
@@ -128,7 +128,7 @@ fn message_id(message: &Message) -> MessageId {
 }
 
 /// Returns the peer scoring parameters, which the crate documentation summarizes.
-fn score(topics: &Topics) -> PeerScoreParams {
+fn score_params(topics: &Topics) -> PeerScoreParams {
     let topic_params = TopicScoreParams {
         topic_weight: 1.0,
         // P1: up to 1 point for five minutes in the mesh.
@@ -174,9 +174,9 @@ fn score(topics: &Topics) -> PeerScoreParams {
 
 pub(crate) fn thresholds() -> PeerScoreThresholds {
     PeerScoreThresholds {
-        gossip_threshold: GOSSIP_BELOW,
-        publish_threshold: PUBLISH_BELOW,
-        graylist_threshold: GRAYLIST_BELOW,
+        gossip_threshold: GOSSIP_THRESHOLD,
+        publish_threshold: PUBLISH_THRESHOLD,
+        graylist_threshold: GRAYLIST_THRESHOLD,
         accept_px_threshold: 1000.0,
         opportunistic_graft_threshold: 1.0,
     }
@@ -184,7 +184,7 @@ pub(crate) fn thresholds() -> PeerScoreThresholds {
 
 /// A message that waits for its verdict.
 #[derive(Clone, Debug)]
-pub(crate) struct Waiting {
+pub(crate) struct PendingMessage {
     pub(crate) id: MessageId,
     pub(crate) from: PeerId,
     pub(crate) topic: Topic,
@@ -196,7 +196,7 @@ pub(crate) struct Waiting {
 #[derive(Debug)]
 pub(crate) struct Pending {
     next: u64,
-    waiting: HashMap<u64, Waiting>,
+    waiting: HashMap<u64, PendingMessage>,
     /// Deadlines and tokens, oldest first. Entries are removed lazily after their verdict, so there
     /// are at most twice `PENDING_MAX`.
     order: VecDeque<(Instant, u64)>,
@@ -217,7 +217,7 @@ impl Pending {
     /// rate limit for all peers.
     pub(crate) fn insert(
         &mut self,
-        message: Waiting,
+        message: PendingMessage,
         size: usize,
         now: Instant,
     ) -> Option<MessageToken> {
@@ -234,12 +234,12 @@ impl Pending {
         Some(token)
     }
 
-    pub(crate) fn take(&mut self, token: MessageToken) -> Option<Waiting> {
+    pub(crate) fn take(&mut self, token: MessageToken) -> Option<PendingMessage> {
         self.waiting.remove(&token.0)
     }
 
     /// Removes and returns the messages that are past their deadline.
-    pub(crate) fn expired(&mut self, now: Instant) -> Vec<Waiting> {
+    pub(crate) fn expired(&mut self, now: Instant) -> Vec<PendingMessage> {
         let mut expired = Vec::new();
         while let Some((_, token)) = self.order.pop_front_if(|(deadline, _)| *deadline <= now) {
             expired.extend(self.waiting.remove(&token));
@@ -278,8 +278,8 @@ mod tests {
     use super::*;
     use ganglion_types::SubnetId;
 
-    fn waiting() -> Waiting {
-        Waiting {
+    fn waiting() -> PendingMessage {
+        PendingMessage {
             id: MessageId::from(vec![1]),
             from: PeerId::random(),
             topic: Topic::Tasks,

@@ -11,9 +11,9 @@ use tokio::sync::{mpsc, oneshot, watch};
 use ganglion_types::{Hotkey, Item, limits, proto};
 
 use crate::bucket::Bucket;
-use crate::calls::{Channels, Opened};
-use crate::counts::Counted;
+use crate::calls::{Channels, StreamReply};
 use crate::dial_outcomes::{BootnodeFailure, Mismatch};
+use crate::libp2p_metrics::MetricsReader;
 use crate::nat::Reach;
 use crate::request;
 use crate::topics::Topic;
@@ -355,14 +355,14 @@ pub(crate) enum Command {
     Publish { topic: Topic, bytes: Vec<u8> },
     Request { peer: Hotkey, request: proto::Request, reply: request::Reply },
     Penalize { peer: Hotkey, fault: Fault },
-    OpenChannel { peer: Hotkey, reply: Opened },
+    OpenChannel { peer: Hotkey, reply: StreamReply },
 }
 
 /// A verdict or response from the node. These use a separate channel with capacity for every
 /// outstanding token, so none is lost while the command queue is full.
 #[derive(Debug)]
 #[allow(clippy::large_enum_variant, reason = "about 200 bytes, in a bounded channel")]
-pub(crate) enum Answer {
+pub(crate) enum Completion {
     Verdict { token: MessageToken, verdict: Verdict },
     Response { token: ResponseToken, response: proto::Response },
 }
@@ -396,9 +396,9 @@ pub(crate) struct Shared {
     pub(crate) peer_id: String,
     pub(crate) external: Vec<String>,
     pub(crate) commands: mpsc::Sender<Command>,
-    pub(crate) answers: mpsc::Sender<Answer>,
+    pub(crate) completions: mpsc::Sender<Completion>,
     /// Queue for non-urgent verdicts, which does not wake the service.
-    pub(crate) deferred: mpsc::Sender<Answer>,
+    pub(crate) deferred: mpsc::Sender<Completion>,
     pub(crate) snapshot: watch::Receiver<Snapshot>,
     pub(crate) stop: watch::Sender<bool>,
     pub(crate) preferred: watch::Sender<Vec<Hotkey>>,
@@ -407,23 +407,23 @@ pub(crate) struct Shared {
     /// The message and byte rate limiters of each topic. The lock is never held across an await or
     /// together with another lock.
     pub(crate) rates: Mutex<Vec<(Bucket, Bucket)>>,
-    pub(crate) counted: Counted,
+    pub(crate) metrics_reader: MetricsReader,
     pub(crate) channels: Arc<Channels>,
 }
 
 pub(crate) fn rates(now: Instant) -> Mutex<Vec<(Bucket, Bucket)>> {
-    let one = (
+    let limiters = (
         Bucket::new(PUBLISH_BURST, PUBLISH_PER_SECOND, now),
         Bucket::new(PUBLISH_BURST_BYTES, PUBLISH_BYTES_PER_SECOND, now),
     );
-    Mutex::new(vec![one; Topic::ALL.len()])
+    Mutex::new(vec![limiters; Topic::ALL.len()])
 }
 
 /// Replaces a list of peers, and wakes the service only if it differs.
 fn replace(list: &watch::Sender<Vec<Hotkey>>, peers: Vec<Hotkey>) {
-    list.send_if_modified(|held| {
-        let changed = *held != peers;
-        *held = peers;
+    list.send_if_modified(|current| {
+        let changed = *current != peers;
+        *current = peers;
         changed
     });
 }
@@ -473,21 +473,21 @@ impl Handle {
     /// Reports the validation result of a gossiped message. A repeated verdict, or one after 4 s,
     /// has no effect.
     pub fn verdict(&self, token: MessageToken, verdict: Verdict) {
-        let answer = || Answer::Verdict { token, verdict };
-        if token.is_urgent(verdict) || self.shared.deferred.try_send(answer()).is_err() {
-            self.answer(answer());
+        let completion = || Completion::Verdict { token, verdict };
+        if token.is_urgent(verdict) || self.shared.deferred.try_send(completion()).is_err() {
+            self.complete(completion());
         }
     }
 
     /// Responds to a request. A repeated response, or one after 8 s, has no effect. A response over
     /// 8 MiB is replaced by a refusal.
     pub fn respond(&self, token: ResponseToken, response: proto::Response) {
-        self.answer(Answer::Response { token, response });
+        self.complete(Completion::Response { token, response });
     }
 
-    fn answer(&self, answer: Answer) {
+    fn complete(&self, completion: Completion) {
         // Sending fails only if a token is used many times or the service has stopped.
-        if self.shared.answers.try_send(answer).is_err() {
+        if self.shared.completions.try_send(completion).is_err() {
             tracing::debug!("an answer came too late or twice");
         }
     }
@@ -590,7 +590,7 @@ impl Handle {
     /// caller must bound the label cardinality before exporting them.
     #[must_use]
     pub fn libp2p_metrics(&self) -> String {
-        self.shared.counted.text()
+        self.shared.metrics_reader.text()
     }
 
     /// Returns the listen addresses followed by the relay addresses, without this node's peer id.

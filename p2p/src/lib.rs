@@ -53,7 +53,6 @@
 //! This crate persists nothing. The node stores the records of [`Event::Record`] and gives them back as
 //! [`Config::known`]; with them a node finds the subnet even if every bootnode is down.
 
-mod answers;
 mod batched;
 mod behaviour;
 mod bucket;
@@ -61,9 +60,9 @@ mod calls;
 mod circuit;
 mod config;
 mod connections;
-mod counts;
 mod dial_outcomes;
 mod discovery;
+mod element_limits;
 mod forwarding;
 mod frame;
 #[cfg(feature = "fuzzing")]
@@ -74,6 +73,7 @@ mod handle;
 mod identity;
 #[doc(hidden)]
 pub mod internal;
+mod libp2p_metrics;
 mod metrics;
 mod muxer;
 mod nat;
@@ -84,6 +84,7 @@ mod record;
 mod repoll;
 mod request;
 mod resolver;
+mod response_budget;
 mod service;
 mod subnet_filter;
 mod ticks;
@@ -92,7 +93,6 @@ pub mod topics;
 mod traffic;
 mod transport;
 mod uploads;
-mod wire;
 
 pub use calls::{Call, CallError, IncomingCall};
 pub use config::{Config, Nat, Relay, StartError};
@@ -110,7 +110,6 @@ pub use topics::Topic;
 
 /// The size, rate and time limits of this crate.
 pub mod limits {
-    pub use crate::answers::{UNREAD_MAX, UNREAD_OWN, UNREAD_SOURCE_MAX};
     pub use crate::behaviour::{
         PENDING_INCOMING_MAX, PENDING_OUTGOING_MAX, PROVIDERS_MAX, SPARE_CONNECTIONS,
     };
@@ -141,6 +140,7 @@ pub mod limits {
         ANSWER_TIME, INBOUND_MAX, INBOUND_PEER_CROWDED, INBOUND_PEER_MAX, INBOUND_READS_MAX,
         OUTBOUND_MAX, OUTBOUND_PEER_MAX, OUTBOUND_WORK_MAX, REQUEST_BYTES, RESPONSE_BYTES, TIMEOUT,
     };
+    pub use crate::response_budget::{UNREAD_MAX, UNREAD_OWN, UNREAD_SOURCE_MAX};
     pub use crate::service::{BACKLOG_MAX, EVENTS_MAX};
     pub use crate::subnet_filter::HELD_MAX;
     pub use crate::timeouts::{CLOSE_TIME, WRITE_TIME};

@@ -5,14 +5,14 @@ use metrics::{counter, gauge};
 
 use crate::handle::Fault;
 use crate::nat::Reach;
-use crate::peers::Way;
+use crate::peers::TransportKind;
 use crate::topics::Topic;
 
 const PEERS: &str = "ganglion_p2p_peers_connected";
-const WAYS: &str = "ganglion_p2p_peers";
+const PEERS_BY_TRANSPORT: &str = "ganglion_p2p_peers";
 const MESH: &str = "ganglion_p2p_mesh_peers";
-const BELOW: &str = "ganglion_p2p_peers_below_zero";
-const LOWEST: &str = "ganglion_p2p_peer_score_lowest";
+const NEGATIVE_SCORES: &str = "ganglion_p2p_peers_below_zero";
+const LOWEST_SCORE: &str = "ganglion_p2p_peer_score_lowest";
 const RECORDS: &str = "ganglion_p2p_records";
 const RECORDS_REFUSED: &str = "ganglion_p2p_records_refused_total";
 const GOSSIP: &str = "ganglion_p2p_gossip_messages_total";
@@ -28,7 +28,7 @@ const REACH: &str = "ganglion_p2p_reach";
 const SLOTS: &str = "ganglion_p2p_relay_slots";
 const SERVED_SLOTS: &str = "ganglion_p2p_relay_slots_served";
 const CIRCUITS: &str = "ganglion_p2p_relay_circuits";
-const RELAY_ASKED: &str = "ganglion_p2p_relay_requests_total";
+const RELAY_REQUESTS: &str = "ganglion_p2p_relay_requests_total";
 const HOLE_PUNCHES: &str = "ganglion_p2p_hole_punches_total";
 const EVENTS_DROPPED: &str = "ganglion_p2p_events_dropped_total";
 
@@ -57,7 +57,7 @@ pub fn begin() {
     }
     for result in ["accepted", "denied"] {
         for kind in ["reservation", "circuit"] {
-            counter!(RELAY_ASKED, "kind" => kind, "result" => result).increment(0);
+            counter!(RELAY_REQUESTS, "kind" => kind, "result" => result).increment(0);
         }
     }
     for result in ["direct", "failed"] {
@@ -76,24 +76,25 @@ pub(crate) fn peers_connected(count: usize) {
 }
 
 /// Sets the peer counts by direction (outbound, inbound) and transport.
-pub(crate) fn peers_by_way(ways: [[usize; Way::ALL.len()]; 2]) {
-    for (direction, counts) in ["out", "in"].into_iter().zip(ways) {
-        for (way, count) in Way::ALL.into_iter().zip(counts) {
-            gauge!(WAYS, "direction" => direction, "transport" => way.name()).set(as_f64(count));
+pub(crate) fn peers_by_transport(by_transport: [[usize; TransportKind::ALL.len()]; 2]) {
+    for (direction, counts) in ["out", "in"].into_iter().zip(by_transport) {
+        for (transport, count) in TransportKind::ALL.into_iter().zip(counts) {
+            gauge!(PEERS_BY_TRANSPORT, "direction" => direction, "transport" => transport.name())
+                .set(as_f64(count));
         }
     }
 }
 
 /// Sets the gauge of the current reachability to 1 and the others to 0.
-pub(crate) fn reach(now: Reach) {
+pub(crate) fn reach(current: Reach) {
     for state in Reach::ALL {
-        gauge!(REACH, "state" => state.name()).set(f64::from(u8::from(state == now)));
+        gauge!(REACH, "state" => state.name()).set(f64::from(u8::from(state == current)));
     }
 }
 
 /// Sets the number of reservations that this node has at relays.
-pub(crate) fn slots(held: usize) {
-    gauge!(SLOTS).set(as_f64(held));
+pub(crate) fn slots(count: usize) {
+    gauge!(SLOTS).set(as_f64(count));
 }
 
 /// Sets the numbers of reservations and circuits that this node serves as a relay.
@@ -102,8 +103,8 @@ pub(crate) fn relaying(slots: usize, circuits: usize) {
     gauge!(CIRCUITS).set(as_f64(circuits));
 }
 
-pub(crate) fn relay_asked(kind: &'static str, result: &'static str) {
-    counter!(RELAY_ASKED, "kind" => kind, "result" => result).increment(1);
+pub(crate) fn relay_request(kind: &'static str, result: &'static str) {
+    counter!(RELAY_REQUESTS, "kind" => kind, "result" => result).increment(1);
 }
 
 pub(crate) fn hole_punch(result: &'static str) {
@@ -117,8 +118,8 @@ pub(crate) fn mesh(topic: Topic, count: usize) {
 
 /// Sets the lowest gossip score and the number of negative scores among connected peers.
 pub(crate) fn scores(scores: &[f64]) {
-    gauge!(BELOW).set(as_f64(scores.iter().filter(|score| **score < 0.0).count()));
-    gauge!(LOWEST).set(scores.iter().copied().reduce(f64::min).unwrap_or(0.0));
+    gauge!(NEGATIVE_SCORES).set(as_f64(scores.iter().filter(|score| **score < 0.0).count()));
+    gauge!(LOWEST_SCORE).set(scores.iter().copied().reduce(f64::min).unwrap_or(0.0));
 }
 
 pub(crate) fn records(count: usize) {

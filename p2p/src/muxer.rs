@@ -22,15 +22,15 @@ use crate::bucket::Bucket;
 
 /// Maximum number of streams per connection: 2 for gossip, 32 for Kademlia, 32 for requests in each
 /// direction, and the rest for identify, ping and closing streams.
-const STREAMS: usize = 128;
+const STREAMS_MAX: usize = 128;
 /// Total bytes by which a connection's receive windows may grow beyond their initial 256 KiB each.
 /// At a round-trip time of 200 ms, the largest response takes 10 s without growth and 1 s with it.
-const GROWTH: usize = 4 << 20;
+const WINDOW_GROWTH_MAX: usize = 4 << 20;
 /// Maximum number of received but unread bytes per connection.
-pub const UNREAD_STREAMS_MAX: usize = STREAMS * DEFAULT_CREDIT as usize + GROWTH;
+pub const UNREAD_STREAMS_MAX: usize = STREAMS_MAX * DEFAULT_CREDIT as usize + WINDOW_GROWTH_MAX;
 /// Frames below this size are rate-limited, because Yamux buffers each frame separately with about
 /// 40 bytes of overhead.
-const SMALL: usize = 64;
+const SMALL_FRAME_BYTES: usize = 64;
 /// Burst limit for frames under 64 bytes on one connection.
 pub const SMALL_FRAMES_BURST: f64 = 16_384.0;
 /// Sustained limit for frames under 64 bytes on one connection. A peer at its request and gossip
@@ -75,7 +75,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> OutboundConnectionUpgrade<S> for Upgrade
 /// A Yamux connection.
 pub(crate) struct Muxer<S> {
     connection: Connection<Batched<Paced<S>>>,
-    /// Inbound streams that the swarm has not accepted yet. They count toward `STREAMS`.
+    /// Inbound streams that the swarm has not accepted yet. They count toward `STREAMS_MAX`.
     opened: VecDeque<yamux::Stream>,
 }
 
@@ -83,7 +83,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Muxer<S> {
     fn new(stream: S, mode: Mode) -> Self {
         let mut config = yamux::Config::default();
         config
-            .set_max_num_streams(STREAMS)
+            .set_max_num_streams(STREAMS_MAX)
             .set_max_connection_receive_window(Some(UNREAD_STREAMS_MAX));
         let stream = Batched::new(Paced::new(stream, Instant::now()));
         Self { connection: Connection::new(stream, config, mode), opened: VecDeque::new() }
@@ -166,7 +166,7 @@ impl<S: AsyncRead + Unpin> AsyncRead for Paced<S> {
             self.pause = None;
         }
         let bytes = ready!(Pin::new(&mut self.stream).poll_read(cx, buffer))?;
-        let is_short = bytes < SMALL;
+        let is_short = bytes < SMALL_FRAME_BYTES;
         let is_small = is_short && self.was_short;
         self.was_short = is_short && !is_small;
         if is_small && !self.small.take(1, Instant::now()) {
@@ -205,25 +205,25 @@ mod tests {
     use tokio::time::{sleep_until, timeout};
 
     /// One-way latency of the simulated link.
-    const WAY: Duration = Duration::from_millis(100);
+    const LATENCY: Duration = Duration::from_millis(100);
 
-    type Parcel = (tokio::time::Instant, Vec<u8>);
+    type Packet = (tokio::time::Instant, Vec<u8>);
 
     /// One end of a simulated link with latency.
-    struct End {
-        sender: Sender<Parcel>,
+    struct DelayedSocket {
+        sender: Sender<Packet>,
         arriving: Pin<Box<dyn AsyncRead + Send>>,
     }
 
-    impl End {
-        fn new(sender: Sender<Parcel>, receiver: Receiver<Parcel>) -> Self {
+    impl DelayedSocket {
+        fn new(sender: Sender<Packet>, receiver: Receiver<Packet>) -> Self {
             let arriving =
                 receiver.then(|(at, bytes)| sleep_until(at).map(|()| io::Result::Ok(bytes)));
             Self { sender, arriving: Box::pin(arriving.boxed().into_async_read()) }
         }
     }
 
-    impl AsyncRead for End {
+    impl AsyncRead for DelayedSocket {
         fn poll_read(
             mut self: Pin<&mut Self>,
             cx: &mut Context<'_>,
@@ -233,15 +233,15 @@ mod tests {
         }
     }
 
-    impl AsyncWrite for End {
+    impl AsyncWrite for DelayedSocket {
         fn poll_write(
             mut self: Pin<&mut Self>,
             cx: &mut Context<'_>,
             buffer: &[u8],
         ) -> Poll<io::Result<usize>> {
             ready!(self.sender.poll_ready(cx)).map_err(io::Error::other)?;
-            let parcel = (tokio::time::Instant::now() + WAY, buffer.to_vec());
-            self.sender.start_send(parcel).map_err(io::Error::other)?;
+            let packet = (tokio::time::Instant::now() + LATENCY, buffer.to_vec());
+            self.sender.start_send(packet).map_err(io::Error::other)?;
             Poll::Ready(Ok(buffer.len()))
         }
 
@@ -256,14 +256,14 @@ mod tests {
 
     /// Opens a stream, and returns its outbound and inbound ends.
     async fn connected() -> (yamux::Stream, yamux::Stream) {
-        let ((to_us, from_them), (to_them, from_us)) = (channel(4096), channel(4096));
-        let mut us = Muxer::new(End::new(to_them, from_them), Mode::Server);
-        let mut them = Muxer::new(End::new(to_us, from_us), Mode::Client);
-        let mut sending = poll_fn(|cx| them.poll_outbound_unpin(cx)).await.unwrap();
-        tokio::spawn(async move { poll_fn(|cx| them.poll_unpin(cx)).await.map(|_| ()) });
+        let ((to_server, from_client), (to_client, from_server)) = (channel(4096), channel(4096));
+        let mut server = Muxer::new(DelayedSocket::new(to_client, from_client), Mode::Server);
+        let mut client = Muxer::new(DelayedSocket::new(to_server, from_server), Mode::Client);
+        let mut sending = poll_fn(|cx| client.poll_outbound_unpin(cx)).await.unwrap();
+        tokio::spawn(async move { poll_fn(|cx| client.poll_unpin(cx)).await.map(|_| ()) });
         sending.write_all(&[7]).await.unwrap();
-        let receiving = poll_fn(|cx| us.poll_inbound_unpin(cx)).await.unwrap();
-        tokio::spawn(async move { poll_fn(|cx| us.poll_unpin(cx)).await.map(|_| ()) });
+        let receiving = poll_fn(|cx| server.poll_inbound_unpin(cx)).await.unwrap();
+        tokio::spawn(async move { poll_fn(|cx| server.poll_unpin(cx)).await.map(|_| ()) });
         (sending, receiving)
     }
 
@@ -273,7 +273,7 @@ mod tests {
         let (mut sending, mut receiving) = connected().await;
         let send = async {
             let (bytes, mut sent) = (vec![7; 1 << 16], 1);
-            while let Ok(count) = timeout(10 * WAY, sending.write(&bytes)).await {
+            while let Ok(count) = timeout(10 * LATENCY, sending.write(&bytes)).await {
                 sent += count.unwrap();
             }
             sent
@@ -287,11 +287,11 @@ mod tests {
         };
         let (sent, read) = join(send, read).await;
         let (unread, window) = (sent - read, 256 * 1024);
-        assert!((2 * window..=window + GROWTH).contains(&unread), "{unread}");
+        assert!((2 * window..=window + WINDOW_GROWTH_MAX).contains(&unread), "{unread}");
     }
 
     /// Returns how many frames with a body of `size` bytes can be read before reading pauses.
-    fn taken(size: usize) -> usize {
+    fn frames_before_pause(size: usize) -> usize {
         const FRAMES: usize = 100_000;
         let frame = vec![7; 12 + size];
         let frames = stream::iter(0..FRAMES).map(|_| io::Result::Ok(&frame)).into_async_read();
@@ -308,7 +308,7 @@ mod tests {
 
     #[tokio::test]
     async fn small_frames_of_one_connection_are_taken_only_so_fast() {
-        assert_eq!(taken(SMALL), 100_000);
-        assert!((16_384..50_000).contains(&taken(1)));
+        assert_eq!(frames_before_pause(SMALL_FRAME_BYTES), 100_000);
+        assert!((16_384..50_000).contains(&frames_before_pause(1)));
     }
 }

@@ -15,10 +15,10 @@ use libp2p::core::transport::ListenerId;
 use libp2p::swarm::{FromSwarm, NetworkBehaviour as _, NewExternalAddrCandidate};
 use libp2p::{Multiaddr, PeerId, autonat, dcutr, relay};
 
-use crate::circuit::through;
+use crate::circuit::circuit_address;
 use crate::config::{Nat, Relay, remote_addresses};
 use crate::metrics;
-use crate::peers::{Link, Way};
+use crate::peers::{Link, TransportKind};
 use crate::request::TIMEOUT;
 use crate::service::Service;
 
@@ -48,17 +48,17 @@ pub const PROBES_PEER_MAX: usize = 2;
 /// Lifetime of a reservation, long enough never to expire. It ends with its connection instead,
 /// which pings monitor. libp2p's relay panics if a reservation expires while a renewal response is
 /// being written, and a peer can cause that by not reading.
-const SLOT_TIME: Duration = Duration::from_secs(365 * 24 * 60 * 60);
+const RESERVATION_TIME: Duration = Duration::from_secs(365 * 24 * 60 * 60);
 /// Delay before the first `AutoNAT` probe, so that peers can connect first.
-const PROBE_FIRST: Duration = Duration::from_secs(5);
+const FIRST_PROBE_DELAY: Duration = Duration::from_secs(5);
 /// Interval between `AutoNAT` probes until three results agree.
-const PROBE: Duration = Duration::from_secs(20);
+const PROBE_INTERVAL: Duration = Duration::from_secs(20);
 /// Interval between `AutoNAT` probes once three results agree.
-const PROBE_SETTLED: Duration = Duration::from_secs(15 * 60);
+const PROBE_REFRESH_INTERVAL: Duration = Duration::from_secs(15 * 60);
 /// Time allowed for both ends to establish a direct connection before their circuits are closed.
-const BOTH_ENDS: Duration = Duration::from_secs(1);
+const CIRCUIT_CLOSE_DELAY: Duration = Duration::from_secs(1);
 /// Timeout for a peer's dial-back.
-const PROBE_TIME: Duration = Duration::from_secs(30);
+const PROBE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Whether peers can dial this node directly.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -89,10 +89,10 @@ impl Reach {
 
 /// A requested or accepted reservation at a relay.
 #[derive(Debug)]
-struct Slot {
+struct Reservation {
     relay: PeerId,
     address: Multiaddr,
-    held: bool,
+    accepted: bool,
 }
 
 /// This node's reachability, and its state as a relay client and server.
@@ -101,7 +101,7 @@ pub(crate) struct State {
     reach: Reach,
     relay: Relay,
     /// This node's reservations, at most `SLOTS_MAX`.
-    slots: HashMap<ListenerId, Slot>,
+    reservations: HashMap<ListenerId, Reservation>,
     /// The earliest retry time for each relay that refused or ended a reservation. Bounded by the
     /// number of connected peers.
     refused: HashMap<PeerId, Instant>,
@@ -122,7 +122,7 @@ impl State {
         Self {
             reach,
             relay,
-            slots: HashMap::new(),
+            reservations: HashMap::new(),
             refused: HashMap::new(),
             probed: None,
             served: HashSet::new(),
@@ -136,27 +136,31 @@ impl State {
 
     /// Returns the circuit addresses of the accepted reservations.
     pub(crate) fn circuits(&self) -> impl Iterator<Item = &Multiaddr> {
-        self.slots.values().filter(|slot| slot.held).map(|slot| &slot.address)
+        self.reservations
+            .values()
+            .filter(|reservation| reservation.accepted)
+            .map(|reservation| &reservation.address)
     }
 
     /// Marks the reservation at `relay` as accepted. Returns false if none was requested.
-    fn on_held(&mut self, relay: PeerId) -> bool {
-        let slot = self.slots.values_mut().find(|slot| slot.relay == relay);
-        slot.map(|slot| slot.held = true).is_some()
+    fn mark_accepted(&mut self, relay: PeerId) -> bool {
+        let reservation =
+            self.reservations.values_mut().find(|reservation| reservation.relay == relay);
+        reservation.map(|reservation| reservation.accepted = true).is_some()
     }
 
-    pub(crate) fn is_slot(&self, listener: ListenerId) -> bool {
-        self.slots.contains_key(&listener)
+    pub(crate) fn is_reservation(&self, listener: ListenerId) -> bool {
+        self.reservations.contains_key(&listener)
     }
 
     /// Returns whether a new connection from `peer` may be a dial-back that this node requested.
     pub(crate) fn is_probed_by(&self, peer: &PeerId, now: Instant) -> bool {
-        self.probed.is_some_and(|(asked, at)| {
-            asked == *peer && now.saturating_duration_since(at) < PROBE_TIME
+        self.probed.is_some_and(|(probed_peer, at)| {
+            probed_peer == *peer && now.saturating_duration_since(at) < PROBE_TIMEOUT
         })
     }
 
-    const fn serves(&self, external: bool) -> bool {
+    const fn should_relay(&self, external: bool) -> bool {
         match (self.relay, self.reach) {
             (Relay::On, _) | (Relay::Auto, Reach::Public) => true,
             (Relay::Auto, Reach::Unknown) => external,
@@ -171,7 +175,7 @@ pub(crate) fn relay_config() -> relay::Config {
     relay::Config {
         max_reservations: RESERVATIONS_MAX,
         max_reservations_per_peer: 1,
-        reservation_duration: SLOT_TIME,
+        reservation_duration: RESERVATION_TIME,
         reservation_rate_limiters: Vec::new(),
         max_circuits: CIRCUITS_MAX,
         max_circuits_per_peer: CIRCUITS_PEER_MAX - 1,
@@ -179,25 +183,25 @@ pub(crate) fn relay_config() -> relay::Config {
         max_circuit_bytes: CIRCUIT_BYTES,
         circuit_src_rate_limiters: Vec::new(),
     }
-    .reservation_rate_per_peer(at_once(RESERVATIONS_BURST), Duration::from_secs(60))
-    .circuit_src_per_peer(at_once(CIRCUITS_BURST), Duration::from_secs(120))
+    .reservation_rate_per_peer(non_zero(RESERVATIONS_BURST), Duration::from_secs(60))
+    .circuit_src_per_peer(non_zero(CIRCUITS_BURST), Duration::from_secs(120))
 }
 
-const fn at_once(burst: u32) -> NonZeroU32 {
+const fn non_zero(burst: u32) -> NonZeroU32 {
     NonZeroU32::MIN.saturating_add(burst.saturating_sub(1))
 }
 
 /// Returns the `AutoNAT` configuration. The node always serves dial-backs, and requests them if
-/// `asks` is set. Without `loopback`, only public addresses count, because a dial from behind the
+/// `probes` is set. Without `loopback`, only public addresses count, because a dial from behind the
 /// same router proves nothing.
-pub(crate) fn probe_config(asks: bool, loopback: bool) -> autonat::Config {
+pub(crate) fn probe_config(probes: bool, loopback: bool) -> autonat::Config {
     autonat::Config {
-        timeout: PROBE_TIME,
-        boot_delay: PROBE_FIRST,
-        retry_interval: PROBE,
-        refresh_interval: PROBE_SETTLED,
-        throttle_server_period: PROBE,
-        use_connected: asks,
+        timeout: PROBE_TIMEOUT,
+        boot_delay: FIRST_PROBE_DELAY,
+        retry_interval: PROBE_INTERVAL,
+        refresh_interval: PROBE_REFRESH_INTERVAL,
+        throttle_server_period: PROBE_INTERVAL,
+        use_connected: probes,
         confidence_max: 2,
         max_peer_addresses: 2,
         throttle_clients_global_max: PROBES_MAX,
@@ -209,42 +213,46 @@ pub(crate) fn probe_config(asks: bool, loopback: bool) -> autonat::Config {
 
 impl Service {
     /// Applies the configured external addresses and reachability at startup.
-    pub(crate) fn begin_nat(&mut self) {
+    pub(crate) fn init_nat(&mut self) {
         for address in self.external.clone() {
             self.swarm.behaviour_mut().autonat.inner_mut().probe_address(address);
         }
-        self.show_reach();
+        self.apply_reach();
     }
 
     /// Requests missing reservations and closes redundant circuits. Runs once per second.
-    pub(crate) fn tend_circuits(&mut self, now: Instant) {
+    pub(crate) fn maintain_circuits(&mut self, now: Instant) {
         self.nat.refused.retain(|_, until| *until > now);
-        if self.nat.reach == Reach::Behind && self.nat.slots.len() < SLOTS_MAX {
-            self.ask_for_slot();
+        if self.nat.reach == Reach::Behind && self.nat.reservations.len() < SLOTS_MAX {
+            self.request_reservation();
         }
-        self.leave_circuits(now);
+        self.close_redundant_circuits(now);
     }
 
     /// Requests a reservation from the relay with the lowest round-trip time. Only relays that this
     /// node dialed qualify, because their addresses are known to work.
-    fn ask_for_slot(&mut self) {
-        let taken = |id: &PeerId| self.nat.slots.values().any(|slot| slot.relay == *id);
+    fn request_reservation(&mut self) {
+        let is_reserved = |id: &PeerId| {
+            self.nat.reservations.values().any(|reservation| reservation.relay == *id)
+        };
         let nearest = self
             .peers
             .connected()
             .filter(|(id, _, connected)| {
-                connected.relays && !taken(id) && !self.nat.refused.contains_key(id)
+                connected.relays && !is_reserved(id) && !self.nat.refused.contains_key(id)
             })
             .filter_map(|(id, _, connected)| {
                 Some((connected.rtt.unwrap_or(Duration::MAX), *id, connected.dialed()?.clone()))
             })
             .min();
         let Some((_, relay, base)) = nearest else { return };
-        let address = through(base, relay);
+        let address = circuit_address(base, relay);
         match self.swarm.listen_on(address.clone()) {
             Ok(listener) => {
                 tracing::debug!(%address, "requesting a relay reservation");
-                self.nat.slots.insert(listener, Slot { relay, address, held: false });
+                self.nat
+                    .reservations
+                    .insert(listener, Reservation { relay, address, accepted: false });
             }
             Err(error) => {
                 tracing::debug!(%address, %error, "cannot request a relay reservation");
@@ -255,40 +263,45 @@ impl Service {
 
     /// Closes the circuits to peers that have a direct connection, once their requests have
     /// finished or timed out.
-    fn leave_circuits(&mut self, now: Instant) {
-        let mut left = Vec::new();
+    fn close_redundant_circuits(&mut self, now: Instant) {
+        let mut redundant = Vec::new();
         for (id, _, connected) in self.peers.connected() {
             let Some(direct) = connected.direct() else { continue };
             let age = now.saturating_duration_since(direct.since);
-            let busy = self.outbound.is_asked(id) || self.inbound.is_asking(id);
-            if age < BOTH_ENDS || (busy && age < TIMEOUT) {
+            let busy = self.outbound.has_request_to(id) || self.inbound.has_request_from(id);
+            if age < CIRCUIT_CLOSE_DELAY || (busy && age < TIMEOUT) {
                 continue;
             }
-            left.extend(connected.links().filter(|link| link.way == Way::Relay).map(|l| l.id));
+            redundant.extend(
+                connected
+                    .links()
+                    .filter(|link| link.transport == TransportKind::Relay)
+                    .map(|link| link.id),
+            );
         }
-        for connection in left {
+        for connection in redundant {
             self.swarm.close_connection(connection);
         }
     }
 
     /// Handles a reservation that was refused or lost its connection.
-    pub(crate) fn on_slot_closed(&mut self, listener: ListenerId) {
-        let Some(slot) = self.nat.slots.remove(&listener) else { return };
-        tracing::info!(address = %slot.address, held = slot.held, "relay reservation ended");
-        self.nat.refused.insert(slot.relay, Instant::now() + SLOT_WAIT);
+    pub(crate) fn on_reservation_closed(&mut self, listener: ListenerId) {
+        let Some(reservation) = self.nat.reservations.remove(&listener) else { return };
+        tracing::info!(address = %reservation.address, held = reservation.accepted, "relay reservation ended");
+        self.nat.refused.insert(reservation.relay, Instant::now() + SLOT_WAIT);
         metrics::slots(self.nat.circuits().count());
-        self.renew_snapshot();
+        self.update_snapshot();
     }
 
-    pub(crate) fn on_circuits(&mut self, event: &relay::client::Event) {
+    pub(crate) fn on_relay_client(&mut self, event: &relay::client::Event) {
         let relay::client::Event::ReservationReqAccepted { relay_peer_id, renewal, .. } = event
         else {
             return;
         };
-        if !renewal && self.nat.on_held(*relay_peer_id) {
+        if !renewal && self.nat.mark_accepted(*relay_peer_id) {
             tracing::info!(relay = %relay_peer_id, "reachable through a relay");
             metrics::slots(self.nat.circuits().count());
-            self.renew_snapshot();
+            self.update_snapshot();
         }
     }
 
@@ -304,17 +317,17 @@ impl Service {
                     autonat::NatStatus::Unknown => Reach::Unknown,
                 };
                 tracing::info!(reach = self.nat.reach.name(), "reachability changed");
-                self.show_reach();
-                self.renew_snapshot();
+                self.apply_reach();
+                self.update_snapshot();
             }
             autonat::Event::OutboundProbe(_) | autonat::Event::InboundProbe(_) => {}
         }
     }
 
-    fn show_reach(&mut self) {
+    fn apply_reach(&mut self) {
         metrics::reach(self.nat.reach);
-        let serves = self.nat.serves(!self.external.is_empty());
-        let status = if serves { relay::Status::Enable } else { relay::Status::Disable };
+        let should_relay = self.nat.should_relay(!self.external.is_empty());
+        let status = if should_relay { relay::Status::Enable } else { relay::Status::Disable };
         self.swarm.behaviour_mut().relay.inner_mut().set_status(Some(status));
     }
 
@@ -322,34 +335,34 @@ impl Service {
         match event {
             relay::Event::ReservationReqAccepted { src_peer_id, .. } => {
                 self.nat.served.insert(*src_peer_id);
-                metrics::relay_asked("reservation", "accepted");
+                metrics::relay_request("reservation", "accepted");
             }
             relay::Event::ReservationReqDenied { .. } => {
-                metrics::relay_asked("reservation", "denied");
+                metrics::relay_request("reservation", "denied");
             }
             relay::Event::CircuitReqAccepted { .. } => {
                 self.nat.circuits += 1;
-                metrics::relay_asked("circuit", "accepted");
+                metrics::relay_request("circuit", "accepted");
             }
-            relay::Event::CircuitReqDenied { .. } => metrics::relay_asked("circuit", "denied"),
+            relay::Event::CircuitReqDenied { .. } => metrics::relay_request("circuit", "denied"),
             relay::Event::CircuitClosed { .. } => {
                 self.nat.circuits = self.nat.circuits.saturating_sub(1);
             }
             // libp2p also reports closed reservations for connections that never had one, so
-            // `Self::on_relayed_gone` tracks that instead.
+            // `Self::remove_served_reservation` tracks that instead.
             _ => {}
         }
         metrics::relaying(self.nat.served.len(), self.nat.circuits);
     }
 
     /// Removes the reservation of a disconnected peer.
-    pub(crate) fn on_relayed_gone(&mut self, peer: &PeerId) {
+    pub(crate) fn remove_served_reservation(&mut self, peer: &PeerId) {
         if self.nat.served.remove(peer) {
             metrics::relaying(self.nat.served.len(), self.nat.circuits);
         }
     }
 
-    pub(crate) fn on_punched(&mut self, event: &dcutr::Event) {
+    pub(crate) fn on_hole_punch(&mut self, event: &dcutr::Event) {
         let dcutr::Event { remote_peer_id, result } = event;
         tracing::debug!(peer = %remote_peer_id, ?result, "hole punch");
         metrics::hole_punch(if result.is_ok() { "direct" } else { "failed" });
@@ -357,7 +370,8 @@ impl Service {
 
     /// Adds a connection to the entry of a connected peer.
     pub(crate) fn on_link(&mut self, peer: PeerId, link: Link) {
-        if let Some(connected) = self.peers.get_mut(&peer).and_then(|held| held.connected.as_mut())
+        if let Some(connected) =
+            self.peers.get_mut(&peer).and_then(|entry| entry.connected.as_mut())
         {
             connected.add(link);
         }
@@ -365,14 +379,14 @@ impl Service {
 
     /// Returns the addresses to advertise from behind NAT: relay addresses first, then direct ones
     /// for peers on the same network.
-    pub(crate) fn told_behind(&self) -> Vec<Multiaddr> {
+    pub(crate) fn addresses_behind_nat(&self) -> Vec<Multiaddr> {
         let direct = if self.external.is_empty() { &self.listening } else { &self.external };
         self.nat.circuits().cloned().chain(remote_addresses(direct)).collect()
     }
 
     /// Gives `DCUtR` an address for hole punching. It uses only candidate addresses, and libp2p no
     /// longer reports an address as a candidate once it is confirmed.
-    pub(crate) fn offer_to_punch(&mut self, address: &Multiaddr) {
+    pub(crate) fn add_hole_punch_candidate(&mut self, address: &Multiaddr) {
         let candidate = NewExternalAddrCandidate { addr: address };
         let dcutr = self.swarm.behaviour_mut().dcutr.inner_mut();
         dcutr.on_swarm_event(FromSwarm::NewExternalAddrCandidate(candidate));
@@ -385,36 +399,36 @@ mod tests {
 
     #[test]
     fn a_relay_is_who_is_reachable_unless_told_otherwise() {
-        let serves = |nat, relay, external| State::new(nat, relay).serves(external);
-        assert!(!serves(Nat::Auto, Relay::Auto, false));
-        assert!(serves(Nat::Auto, Relay::Auto, true));
-        assert!(serves(Nat::None, Relay::Auto, false));
-        assert!(!serves(Nat::Behind, Relay::Auto, true));
-        assert!(serves(Nat::Behind, Relay::On, false));
-        assert!(!serves(Nat::None, Relay::Off, true));
+        let should_relay = |nat, relay, external| State::new(nat, relay).should_relay(external);
+        assert!(!should_relay(Nat::Auto, Relay::Auto, false));
+        assert!(should_relay(Nat::Auto, Relay::Auto, true));
+        assert!(should_relay(Nat::None, Relay::Auto, false));
+        assert!(!should_relay(Nat::Behind, Relay::Auto, true));
+        assert!(should_relay(Nat::Behind, Relay::On, false));
+        assert!(!should_relay(Nat::None, Relay::Off, true));
     }
 
     #[test]
     fn a_probe_is_expected_of_the_peer_asked_and_for_a_while() {
         let now = Instant::now();
-        let (asked, other) = (PeerId::random(), PeerId::random());
+        let (probed_peer, other) = (PeerId::random(), PeerId::random());
         let mut state = State::new(Nat::Auto, Relay::Auto);
-        state.probed = Some((asked, now));
-        assert!(state.is_probed_by(&asked, now));
+        state.probed = Some((probed_peer, now));
+        assert!(state.is_probed_by(&probed_peer, now));
         assert!(!state.is_probed_by(&other, now));
-        assert!(!state.is_probed_by(&asked, now + PROBE_TIME));
+        assert!(!state.is_probed_by(&probed_peer, now + PROBE_TIMEOUT));
     }
 
     #[test]
     fn only_held_slots_are_told() {
         let mut state = State::new(Nat::Behind, Relay::Auto);
         let relay = PeerId::random();
-        let address = through("/ip4/192.0.2.1/tcp/1".parse().unwrap(), relay);
-        let slot = Slot { relay, address: address.clone(), held: false };
-        state.slots.insert(ListenerId::next(), slot);
+        let address = circuit_address("/ip4/192.0.2.1/tcp/1".parse().unwrap(), relay);
+        let reservation = Reservation { relay, address: address.clone(), accepted: false };
+        state.reservations.insert(ListenerId::next(), reservation);
         assert_eq!(state.circuits().count(), 0);
-        assert!(!state.on_held(PeerId::random()));
-        assert!(state.on_held(relay));
+        assert!(!state.mark_accepted(PeerId::random()));
+        assert!(state.mark_accepted(relay));
         assert_eq!(state.circuits().collect::<Vec<_>>(), [&address]);
     }
 
@@ -425,6 +439,6 @@ mod tests {
         assert_eq!(config.max_circuits_per_peer + 1, CIRCUITS_PEER_MAX);
         assert_eq!(config.reservation_rate_limiters.len(), 1);
         assert_eq!(config.circuit_src_rate_limiters.len(), 1);
-        assert_eq!(at_once(CIRCUITS_BURST).get(), CIRCUITS_BURST);
+        assert_eq!(non_zero(CIRCUITS_BURST).get(), CIRCUITS_BURST);
     }
 }

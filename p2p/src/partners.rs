@@ -14,7 +14,7 @@ use ganglion_types::Hotkey;
 use crate::circuit::is_circuit;
 use crate::nat::Reach;
 use crate::peers::{Connected, Peer};
-use crate::service::{NEWCOMER, Service};
+use crate::service::{GRACE_PERIOD, Service};
 use crate::{identity, metrics};
 
 /// Maximum number of partners that stay connected: the largest committee, plus one peer for each
@@ -24,11 +24,11 @@ pub const PARTNER_PEERS_MAX: usize = 384;
 /// the partner may be unable to dial this node.
 pub const PARTNER_DIAL_WAIT: Duration = Duration::from_secs(5);
 /// Maximum number of concurrent dials to partners, in addition to discovery dials.
-const DIALS: usize = 8;
+const DIALS_MAX: usize = 8;
 /// A connection counts as in use for this long after a bundle request, which covers the pause before a retry.
-const IN_USE: Duration = Duration::from_secs(5);
+const IN_USE_TIME: Duration = Duration::from_secs(5);
 /// Time allowed for hole punching before a relayed partner is dialed directly.
-const HOLE_PUNCH: Duration = Duration::from_secs(2);
+const HOLE_PUNCH_TIME: Duration = Duration::from_secs(2);
 
 /// The current partners, shared by the gate and the peer table.
 pub(crate) type Partners = Arc<HashSet<PeerId>>;
@@ -60,7 +60,7 @@ fn needs_dial(peer: &Peer, reach: Reach, now: Instant) -> bool {
         // A partner behind NAT dials a public node itself, which spares the relays.
         None => !peer.is_behind_relay() || reach != Reach::Public || peer.bootnode,
         Some(connected) => {
-            let waited = now.saturating_duration_since(connected.since) >= HOLE_PUNCH;
+            let waited = now.saturating_duration_since(connected.since) >= HOLE_PUNCH_TIME;
             waited && connected.direct().is_none() && !peer.is_behind_relay()
         }
     }
@@ -77,7 +77,7 @@ impl Service {
         }
         for id in partners.difference(&before) {
             // Both ends learn of each other at the same moment; the lower id dials first.
-            let wait = if self.peer_id > *id { self.yield_time() } else { Duration::ZERO };
+            let wait = if self.peer_id > *id { self.dial_delay() } else { Duration::ZERO };
             self.peers.dial_at(id, now + wait);
         }
         self.swarm.behaviour_mut().update_connection_limit(self.max_peers);
@@ -120,7 +120,7 @@ impl Service {
             })
             .collect();
         due.sort_by_key(|(failures, ..)| *failures);
-        for (_, id, addresses) in due.into_iter().take(DIALS.saturating_sub(dialing)) {
+        for (_, id, addresses) in due.into_iter().take(DIALS_MAX.saturating_sub(dialing)) {
             self.dial_peer(id, addresses, PeerCondition::NotDialing, now);
         }
     }
@@ -130,15 +130,15 @@ impl Service {
     pub(crate) fn trim_partners(&mut self, now: Instant) {
         let counts = |connected: &Connected| {
             connected.last_transfer.is_some()
-                || now.saturating_duration_since(connected.since) > NEWCOMER
+                || now.saturating_duration_since(connected.since) > GRACE_PERIOD
         };
         let candidates = self.peers.partners().filter_map(|(id, peer)| {
             let connected = peer.connected.as_ref().filter(|connected| counts(connected))?;
-            let recent = |at| now.saturating_duration_since(at) < IN_USE;
+            let recent = |at| now.saturating_duration_since(at) < IN_USE_TIME;
             Some(Candidate {
                 in_use: connected.last_transfer.is_some_and(recent)
-                    || self.outbound.is_asked(id)
-                    || self.inbound.is_asking(id)
+                    || self.outbound.has_request_to(id)
+                    || self.inbound.has_request_from(id)
                     || self.uploads.is_serving(id)
                     || self.has_calls(id),
                 preferred: self.preferred.contains(id),
@@ -159,9 +159,9 @@ impl Service {
 mod tests {
     use super::*;
     use crate::handle::Direction;
-    use crate::peers::{Link, Table, Way};
+    use crate::peers::{Link, PeerTable, TransportKind};
     use crate::record::tests::{NOW, SUBNET, record, signed};
-    use crate::record::{Terms, verify};
+    use crate::record::{RecordContext, verify};
     use ganglion_types::PeerRecord;
     use libp2p::swarm::ConnectionId;
 
@@ -202,21 +202,26 @@ mod tests {
         let circuit = format!("{direct}/p2p/{relay}/p2p-circuit");
         for (address, reachable) in [(direct, true), (circuit, false)] {
             let item = signed(PeerRecord { addresses: vec![address], ..record(3) }, 3);
-            let terms = Terms { subnet: &SUBNET, now: NOW, held: None, expired_too: false };
-            let verified = verify(item, &terms).unwrap();
-            let (id, mut table) = (verified.peer, Table::new());
+            let context =
+                RecordContext { subnet: &SUBNET, now: NOW, stored_seq: None, allow_expired: false };
+            let verified = verify(item, &context).unwrap();
+            let (id, mut table) = (verified.peer, PeerTable::new());
             table.insert(verified, now).unwrap();
             assert_eq!(needs_dial(table.get(&id).unwrap(), Reach::Public, now), reachable);
             assert!(needs_dial(table.get(&id).unwrap(), Reach::Behind, now));
             table.on_connected(id, Direction::Inbound, now);
             let peer = table.get_mut(&id).unwrap();
-            let link =
-                |way| Link { id: ConnectionId::new_unchecked(1), way, since: now, dialed: None };
-            peer.connected.as_mut().unwrap().add(link(Way::Relay));
+            let link = |transport| Link {
+                id: ConnectionId::new_unchecked(1),
+                transport,
+                since: now,
+                dialed: None,
+            };
+            peer.connected.as_mut().unwrap().add(link(TransportKind::Relay));
             assert!(!needs_dial(peer, Reach::Behind, now));
-            assert_eq!(needs_dial(peer, Reach::Behind, now + HOLE_PUNCH), reachable);
-            peer.connected.as_mut().unwrap().add(link(Way::Tcp));
-            assert!(!needs_dial(peer, Reach::Behind, now + HOLE_PUNCH));
+            assert_eq!(needs_dial(peer, Reach::Behind, now + HOLE_PUNCH_TIME), reachable);
+            peer.connected.as_mut().unwrap().add(link(TransportKind::Tcp));
+            assert!(!needs_dial(peer, Reach::Behind, now + HOLE_PUNCH_TIME));
         }
     }
 }

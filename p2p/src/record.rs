@@ -4,14 +4,14 @@ use libp2p::{Multiaddr, PeerId};
 
 use ganglion_types::{Body, Canonical as _, Hotkey, Item, PeerRecord, SubnetId, limits, proto};
 
-use crate::circuit::{self, Form};
-use crate::config::is_spoken;
+use crate::circuit::{self, ParsedAddress};
+use crate::config::is_supported;
 use crate::identity;
 use crate::topics::RECORD_BYTES;
 
 /// Why a peer record was rejected.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum RecordFault {
+pub(crate) enum RecordError {
     #[error("the record is not a canonical item of at most {RECORD_BYTES} bytes")]
     Malformed,
     #[error("the item is not a peer record")]
@@ -34,10 +34,10 @@ pub(crate) enum RecordFault {
     Full,
 }
 
-impl RecordFault {
+impl RecordError {
     /// Returns whether an honest peer may have sent the record, for example because of clock skew
     /// or reordering.
-    pub(crate) const fn is_innocent(&self) -> bool {
+    pub(crate) const fn is_benign(&self) -> bool {
         match self {
             Self::Own | Self::Expired | Self::TooFarAhead | Self::Stale | Self::Full => true,
             Self::Malformed | Self::Kind | Self::Subnet | Self::Address | Self::Signature => false,
@@ -62,7 +62,7 @@ impl RecordFault {
 
 /// A record that passed all checks.
 #[derive(Clone, Debug)]
-pub(crate) struct Verified {
+pub(crate) struct VerifiedRecord {
     pub(crate) item: Item,
     pub(crate) record: PeerRecord,
     pub(crate) peer: PeerId,
@@ -71,92 +71,98 @@ pub(crate) struct Verified {
 }
 
 /// Decodes a gossiped record.
-pub(crate) fn from_bytes(bytes: &[u8]) -> Result<Item, RecordFault> {
-    Item::from_bytes(bytes, RECORD_BYTES).map_err(|_| RecordFault::Malformed)
+pub(crate) fn from_bytes(bytes: &[u8]) -> Result<Item, RecordError> {
+    Item::from_bytes(bytes, RECORD_BYTES).map_err(|_| RecordError::Malformed)
 }
 
 /// Decodes a record from a request or response.
-pub(crate) fn from_proto(item: proto::Item) -> Result<Item, RecordFault> {
+pub(crate) fn from_proto(item: proto::Item) -> Result<Item, RecordError> {
     if item.body.len() > RECORD_BYTES {
-        return Err(RecordFault::Malformed);
+        return Err(RecordError::Malformed);
     }
-    Item::from_proto(item).map_err(|_| RecordFault::Malformed)
+    Item::from_proto(item).map_err(|_| RecordError::Malformed)
 }
 
 /// The context in which a record is validated.
 #[derive(Debug)]
-pub(crate) struct Terms<'a> {
+pub(crate) struct RecordContext<'a> {
     pub(crate) subnet: &'a SubnetId,
     /// The current time in Unix seconds.
     pub(crate) now: u64,
     /// The sequence number of the signer's stored record.
-    pub(crate) held: Option<u64>,
+    pub(crate) stored_seq: Option<u64>,
     /// Whether to accept an expired record. Saved records are dialed after expiry, but not shared.
-    pub(crate) expired_too: bool,
+    pub(crate) allow_expired: bool,
 }
 
 /// Returns the record's signer without verifying the signature.
-pub(crate) fn claimed(item: &Item) -> Result<Hotkey, RecordFault> {
+pub(crate) fn claimed_signer(item: &Item) -> Result<Hotkey, RecordError> {
     match item.body() {
         Body::PeerRecord(record) => Ok(record.signer),
-        _ => Err(RecordFault::Kind),
+        _ => Err(RecordError::Kind),
     }
 }
 
 /// Checks subnet, expiry, sequence and addresses: all but the signature.
 pub(crate) fn check_form(
     item: &Item,
-    terms: &Terms<'_>,
-) -> Result<(PeerId, Vec<Multiaddr>), RecordFault> {
-    let Body::PeerRecord(record) = item.body() else { return Err(RecordFault::Kind) };
-    if item.subnet() != terms.subnet {
-        return Err(RecordFault::Subnet);
+    context: &RecordContext<'_>,
+) -> Result<(PeerId, Vec<Multiaddr>), RecordError> {
+    let Body::PeerRecord(record) = item.body() else { return Err(RecordError::Kind) };
+    if item.subnet() != context.subnet {
+        return Err(RecordError::Subnet);
     }
-    if record.expires <= terms.now && !terms.expired_too {
-        return Err(RecordFault::Expired);
+    if record.expires <= context.now && !context.allow_expired {
+        return Err(RecordError::Expired);
     }
-    if record.expires > terms.now.saturating_add(limits::PEER_TTL_SECONDS) {
-        return Err(RecordFault::TooFarAhead);
+    if record.expires > context.now.saturating_add(limits::PEER_TTL_SECONDS) {
+        return Err(RecordError::TooFarAhead);
     }
-    if terms.held.is_some_and(|held| record.seq <= held) {
-        return Err(RecordFault::Stale);
+    if context.stored_seq.is_some_and(|stored| record.seq <= stored) {
+        return Err(RecordError::Stale);
     }
-    let peer = identity::peer_of(&record.signer).ok_or(RecordFault::Signature)?;
+    let peer = identity::peer_of(&record.signer).ok_or(RecordError::Signature)?;
     let addresses = addresses_of(record, &peer)?;
     Ok((peer, addresses))
 }
 
 /// Validates a record, checking the signature last.
-pub(crate) fn verify(item: Item, terms: &Terms<'_>) -> Result<Verified, RecordFault> {
-    let (peer, addresses) = check_form(&item, terms)?;
+pub(crate) fn verify(
+    item: Item,
+    context: &RecordContext<'_>,
+) -> Result<VerifiedRecord, RecordError> {
+    let (peer, addresses) = check_form(&item, context)?;
     if !item.verify() {
-        return Err(RecordFault::Signature);
+        return Err(RecordError::Signature);
     }
-    let Body::PeerRecord(record) = item.body().clone() else { return Err(RecordFault::Kind) };
-    Ok(Verified { item, record, peer, addresses })
+    let Body::PeerRecord(record) = item.body().clone() else { return Err(RecordError::Kind) };
+    Ok(VerifiedRecord { item, record, peer, addresses })
 }
 
 /// Returns the addresses that this build can dial, at most one per relay. An invalid address is an
 /// error, while an unsupported transport is skipped.
-fn addresses_of(record: &PeerRecord, peer: &PeerId) -> Result<Vec<Multiaddr>, RecordFault> {
+fn addresses_of(record: &PeerRecord, peer: &PeerId) -> Result<Vec<Multiaddr>, RecordError> {
     let (mut dialable, mut relays) = (Vec::new(), Vec::new());
     for text in &record.addresses {
-        let address: Multiaddr = text.parse().map_err(|_| RecordFault::Address)?;
-        match circuit::read(&address) {
-            Form::Direct(_, Some(named)) | Form::Circuit { peer: Some(named), .. }
+        let address: Multiaddr = text.parse().map_err(|_| RecordError::Address)?;
+        match circuit::parse(&address) {
+            ParsedAddress::Direct(_, Some(named))
+            | ParsedAddress::Circuit { peer: Some(named), .. }
                 if named != *peer =>
             {
-                return Err(RecordFault::Address);
+                return Err(RecordError::Address);
             }
-            Form::Circuit { relay, .. } if relay == *peer => return Err(RecordFault::Address),
-            Form::Bad => return Err(RecordFault::Address),
-            _ if !is_spoken(&address) => {}
-            Form::Direct(base, _) => dialable.push(base),
-            Form::Circuit { address, relay, .. } if !relays.contains(&relay) => {
+            ParsedAddress::Circuit { relay, .. } if relay == *peer => {
+                return Err(RecordError::Address);
+            }
+            ParsedAddress::Bad => return Err(RecordError::Address),
+            _ if !is_supported(&address) => {}
+            ParsedAddress::Direct(base, _) => dialable.push(base),
+            ParsedAddress::Circuit { address, relay, .. } if !relays.contains(&relay) => {
                 relays.push(relay);
                 dialable.push(address);
             }
-            Form::Circuit { .. } | Form::Unknown => {}
+            ParsedAddress::Circuit { .. } | ParsedAddress::Unknown => {}
         }
     }
     Ok(dialable)
@@ -189,8 +195,8 @@ pub(crate) mod tests {
         Item::sign(SUBNET, Body::PeerRecord(record), &key(seed))
     }
 
-    fn terms() -> Terms<'static> {
-        Terms { subnet: &SUBNET, now: NOW, held: None, expired_too: false }
+    fn context() -> RecordContext<'static> {
+        RecordContext { subnet: &SUBNET, now: NOW, stored_seq: None, allow_expired: false }
     }
 
     #[test]
@@ -198,7 +204,7 @@ pub(crate) mod tests {
         let item = signed(record(7), 7);
         let read = from_bytes(&item.to_bytes()).unwrap();
         assert_eq!(from_proto(item.to_proto()).unwrap(), read);
-        let verified = verify(read, &terms()).unwrap();
+        let verified = verify(read, &context()).unwrap();
         assert_eq!(verified.addresses.len(), 1);
         assert_eq!(identity::hotkey_of(&verified.peer), Some(record(7).signer));
     }
@@ -210,40 +216,40 @@ pub(crate) mod tests {
         let good = record(7);
         let far = NOW + limits::PEER_TTL_SECONDS;
         let cases = [
-            (signed(PeerRecord { expires: NOW, ..good.clone() }, 7), RecordFault::Expired),
-            (signed(PeerRecord { expires: far + 1, ..good.clone() }, 7), RecordFault::TooFarAhead),
+            (signed(PeerRecord { expires: NOW, ..good.clone() }, 7), RecordError::Expired),
+            (signed(PeerRecord { expires: far + 1, ..good.clone() }, 7), RecordError::TooFarAhead),
             (
                 signed(PeerRecord { addresses: named(&other), ..good.clone() }, 7),
-                RecordFault::Address,
+                RecordError::Address,
             ),
             (
                 signed(PeerRecord { addresses: vec!["x".into()], ..good.clone() }, 7),
-                RecordFault::Address,
+                RecordError::Address,
             ),
-            (signed(good.clone(), 8), RecordFault::Signature),
+            (signed(good.clone(), 8), RecordError::Signature),
             (
                 Item::sign(SubnetId::new([2; 32]), Body::PeerRecord(good.clone()), &key(7)),
-                RecordFault::Subnet,
+                RecordError::Subnet,
             ),
         ];
         for (item, fault) in cases {
-            assert_eq!(verify(item, &terms()).unwrap_err(), fault);
+            assert_eq!(verify(item, &context()).unwrap_err(), fault);
         }
-        let held = Terms { held: Some(5), ..terms() };
-        assert_eq!(verify(signed(good.clone(), 7), &held).unwrap_err(), RecordFault::Stale);
-        assert!(verify(signed(PeerRecord { expires: far, ..good.clone() }, 7), &terms()).is_ok());
-        let newer = Terms { held: Some(4), ..terms() };
+        let stored = RecordContext { stored_seq: Some(5), ..context() };
+        assert_eq!(verify(signed(good.clone(), 7), &stored).unwrap_err(), RecordError::Stale);
+        assert!(verify(signed(PeerRecord { expires: far, ..good.clone() }, 7), &context()).is_ok());
+        let newer = RecordContext { stored_seq: Some(4), ..context() };
         assert!(verify(signed(good, 7), &newer).is_ok());
-        assert!(RecordFault::Stale.is_innocent() && !RecordFault::Signature.is_innocent());
+        assert!(RecordError::Stale.is_benign() && !RecordError::Signature.is_benign());
     }
 
     /// A record that fails a cheap check must not cost a signature verification.
     #[test]
     fn the_signature_is_checked_last() {
-        let stale = Terms { held: Some(9), ..terms() };
-        assert_eq!(verify(signed(record(7), 8), &stale).unwrap_err(), RecordFault::Stale);
-        let late = Terms { now: NOW + 200, ..terms() };
-        assert_eq!(verify(signed(record(7), 8), &late).unwrap_err(), RecordFault::Expired);
+        let stale = RecordContext { stored_seq: Some(9), ..context() };
+        assert_eq!(verify(signed(record(7), 8), &stale).unwrap_err(), RecordError::Stale);
+        let late = RecordContext { now: NOW + 200, ..context() };
+        assert_eq!(verify(signed(record(7), 8), &late).unwrap_err(), RecordError::Expired);
     }
 
     #[test]
@@ -251,27 +257,27 @@ pub(crate) mod tests {
         let addresses =
             vec!["/ip4/127.0.0.1/udp/1/webrtc-direct".into(), "/ip4/127.0.0.1/tcp/1".into()];
         let item = signed(PeerRecord { addresses, ..record(7) }, 7);
-        assert_eq!(verify(item, &terms()).unwrap().addresses.len(), 1);
+        assert_eq!(verify(item, &context()).unwrap().addresses.len(), 1);
     }
 
     /// If builds disagreed, a node could be penalized for forwarding a record that it found valid.
     #[test]
     fn a_made_up_quic_address_is_a_fault_whether_or_not_this_build_has_quic() {
         let id = |seed| identity::peer_of(&record(seed).signer).unwrap();
-        let place = "/ip4/192.0.2.1/udp/1/quic-v1";
-        let taken = |address: String| {
+        let base = "/ip4/192.0.2.1/udp/1/quic-v1";
+        let dialable_count = |address: String| {
             let addresses = vec![address, "/ip4/192.0.2.1/tcp/1".into()];
-            let verified = verify(signed(PeerRecord { addresses, ..record(7) }, 7), &terms());
+            let verified = verify(signed(PeerRecord { addresses, ..record(7) }, 7), &context());
             verified.map(|verified| verified.addresses.len())
         };
         let dialed = if cfg!(feature = "quic") { 2 } else { 1 };
-        let circuit = format!("{place}/p2p/{}/p2p-circuit", id(1));
-        for good in [place.to_owned(), format!("{place}/p2p/{}", id(7)), circuit.clone()] {
-            assert_eq!(taken(good.clone()), Ok(dialed), "{good}");
+        let circuit = format!("{base}/p2p/{}/p2p-circuit", id(1));
+        for good in [base.to_owned(), format!("{base}/p2p/{}", id(7)), circuit.clone()] {
+            assert_eq!(dialable_count(good.clone()), Ok(dialed), "{good}");
         }
-        let own = format!("{place}/p2p/{}/p2p-circuit", id(7));
-        for bad in [format!("{place}/p2p/{}", id(8)), format!("{circuit}/p2p/{}", id(8)), own] {
-            assert_eq!(taken(bad.clone()), Err(RecordFault::Address), "{bad}");
+        let own = format!("{base}/p2p/{}/p2p-circuit", id(7));
+        for bad in [format!("{base}/p2p/{}", id(8)), format!("{circuit}/p2p/{}", id(8)), own] {
+            assert_eq!(dialable_count(bad.clone()), Err(RecordError::Address), "{bad}");
         }
     }
 
@@ -280,13 +286,13 @@ pub(crate) mod tests {
         let id = |seed| identity::peer_of(&record(seed).signer).unwrap();
         let circuit =
             |port, relay: PeerId| format!("/ip4/192.0.2.1/tcp/{port}/p2p/{relay}/p2p-circuit");
-        let taken = |addresses: &[String]| {
+        let dialable_count = |addresses: &[String]| {
             let record = PeerRecord { addresses: addresses.to_vec(), ..record(7) };
-            verify(signed(record, 7), &terms()).map(|verified| verified.addresses.len())
+            verify(signed(record, 7), &context()).map(|verified| verified.addresses.len())
         };
         let first = circuit(1, id(1));
-        assert_eq!(taken(&[first.clone(), circuit(2, id(1)), circuit(2, id(2))]), Ok(2));
-        assert_eq!(taken(&[format!("{first}/p2p/{}", id(7))]), Ok(1));
+        assert_eq!(dialable_count(&[first.clone(), circuit(2, id(1)), circuit(2, id(2))]), Ok(2));
+        assert_eq!(dialable_count(&[format!("{first}/p2p/{}", id(7))]), Ok(1));
         for hostile in [
             format!("{first}/p2p/{}", id(8)),
             circuit(1, id(7)),
@@ -294,8 +300,8 @@ pub(crate) mod tests {
             circuit(1, PeerId::from_bytes(&[&[0x12, 0x20][..], &[5; 32]].concat()).unwrap()),
         ] {
             assert_eq!(
-                taken(std::slice::from_ref(&hostile)),
-                Err(RecordFault::Address),
+                dialable_count(std::slice::from_ref(&hostile)),
+                Err(RecordError::Address),
                 "{hostile}"
             );
         }
@@ -303,17 +309,17 @@ pub(crate) mod tests {
 
     #[test]
     fn an_expired_record_of_the_own_store_still_gives_addresses() {
-        let own = Terms { now: NOW + 9_999, expired_too: true, ..terms() };
+        let own = RecordContext { now: NOW + 9_999, allow_expired: true, ..context() };
         assert!(verify(signed(record(7), 7), &own).is_ok());
-        assert_eq!(verify(signed(record(7), 8), &own).unwrap_err(), RecordFault::Signature);
+        assert_eq!(verify(signed(record(7), 8), &own).unwrap_err(), RecordError::Signature);
     }
 
     #[test]
     fn oversize_and_foreign_bytes_are_malformed() {
-        assert_eq!(from_bytes(&[0; RECORD_BYTES + 1]), Err(RecordFault::Malformed));
-        assert_eq!(from_bytes(b"nothing"), Err(RecordFault::Malformed));
+        assert_eq!(from_bytes(&[0; RECORD_BYTES + 1]), Err(RecordError::Malformed));
+        assert_eq!(from_bytes(b"nothing"), Err(RecordError::Malformed));
         let mut item = signed(record(7), 7).to_proto();
         item.body = vec![0; RECORD_BYTES + 1];
-        assert_eq!(from_proto(item), Err(RecordFault::Malformed));
+        assert_eq!(from_proto(item), Err(RecordError::Malformed));
     }
 }

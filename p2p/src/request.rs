@@ -10,9 +10,9 @@ use tokio::sync::oneshot;
 use ganglion_types::proto::{self, request, response};
 use ganglion_types::{SubnetId, limits};
 
-use crate::answers::Source;
 use crate::frame::{BadFrame, Codec, Frame, Permits};
 use crate::handle::{RequestError, RequestId, ResponseToken};
+use crate::response_budget::Source;
 use crate::topics;
 
 /// Maximum size of a request. The largest is a push of several proposals with full cuts.
@@ -24,12 +24,12 @@ pub const TIMEOUT: Duration = Duration::from_secs(10);
 /// Age at which an outbound request counts as lost. libp2p normally ends a request within the time
 /// for a dial, a new stream and `TIMEOUT`, but not if the connection's task has died or the
 /// connection cannot close.
-pub(crate) const FORGOTTEN: Duration = Duration::from_secs(60);
+pub(crate) const LOST_AFTER: Duration = Duration::from_secs(60);
 /// Time for the node to respond. It is two seconds below [`TIMEOUT`], so that even a busy host's
 /// refusal arrives in time.
 pub const ANSWER_TIME: Duration = Duration::from_secs(8);
 /// Maximum number of concurrent request streams per connection, in both directions together.
-const STREAMS: usize = 64;
+const STREAMS_MAX: usize = 64;
 /// Maximum number of pending inbound requests. At the typical size of 1 KiB they take 256 KiB.
 /// Larger requests are also bounded by the read budget in `frame`.
 pub const INBOUND_MAX: usize = 256;
@@ -74,7 +74,7 @@ pub(crate) fn behaviour(subnet: &SubnetId) -> Behaviour {
     let protocol = topics::stream_protocol(topics::rpc_protocol(subnet));
     let config = request_response::Config::default()
         .with_request_timeout(TIMEOUT)
-        .with_max_concurrent_streams(STREAMS);
+        .with_max_concurrent_streams(STREAMS_MAX);
     Behaviour::with_codec(
         Codec::new(),
         [(protocol, request_response::ProtocolSupport::Full)],
@@ -109,7 +109,7 @@ pub(crate) fn kind(request: &proto::Request) -> Option<&'static str> {
 
 /// Returns the request kind that a response belongs to, or `None` for a refusal, which fits any
 /// kind.
-fn answers(response: &response::Response) -> Option<&'static str> {
+fn request_kind_of(response: &response::Response) -> Option<&'static str> {
     Some(match response {
         response::Response::Status(_) => "status",
         response::Response::Items(_) => "items",
@@ -140,18 +140,18 @@ pub(crate) fn outcome(
     kind: &'static str,
 ) -> Result<proto::Response, RequestError> {
     /// Characters of a refusal's reason that are kept for logs.
-    const REASON: usize = 256;
+    const REASON_CHARS_MAX: usize = 256;
     match frame {
         Frame::Bad(BadFrame::Oversize) => Err(RequestError::Oversize),
         Frame::Bad(BadFrame::Busy) => Err(RequestError::Busy),
         Frame::Bad(BadFrame::Slow) => Err(RequestError::TimedOut),
         Frame::Bad(BadFrame::Malformed) => Err(RequestError::Malformed),
-        Frame::Whole(message, _) => match &message.response {
+        Frame::Complete(message, _) => match &message.response {
             Some(response::Response::Refused(refused)) => Err(RequestError::Refused {
                 code: refused.code,
-                reason: refused.reason.chars().take(REASON).collect(),
+                reason: refused.reason.chars().take(REASON_CHARS_MAX).collect(),
             }),
-            Some(response) if answers(response) == Some(kind) => Ok(message),
+            Some(response) if request_kind_of(response) == Some(kind) => Ok(message),
             Some(_) => Err(RequestError::Malformed),
             // Unknown kinds decode to `None`. The peer may run a newer version.
             None => Err(RequestError::Unsupported),
@@ -178,7 +178,7 @@ pub(crate) enum Reply {
 
 /// An outbound request in flight.
 #[derive(Debug)]
-pub(crate) struct Asked {
+pub(crate) struct OutboundRequest {
     pub(crate) peer: PeerId,
     pub(crate) kind: &'static str,
     pub(crate) reply: Reply,
@@ -193,43 +193,47 @@ fn is_work(kind: &str) -> bool {
 /// The outbound requests in flight.
 #[derive(Debug, Default)]
 pub(crate) struct Outbound {
-    asked: HashMap<OutboundRequestId, Asked>,
+    requests: HashMap<OutboundRequestId, OutboundRequest>,
 }
 
 impl Outbound {
     /// Returns whether another request of `kind` may be sent to `peer`.
     pub(crate) fn has_capacity(&self, peer: &PeerId, kind: &str) -> bool {
-        let count = |which: &dyn Fn(&Asked) -> bool| {
-            self.asked.values().filter(|asked| which(asked)).count()
+        let count = |filter: &dyn Fn(&OutboundRequest) -> bool| {
+            self.requests.values().filter(|request| filter(request)).count()
         };
-        self.asked.len() < OUTBOUND_MAX
-            && count(&|asked| asked.peer == *peer) < OUTBOUND_PEER_MAX
-            && (!is_work(kind) || count(&|asked| is_work(asked.kind)) < OUTBOUND_WORK_MAX)
+        self.requests.len() < OUTBOUND_MAX
+            && count(&|request| request.peer == *peer) < OUTBOUND_PEER_MAX
+            && (!is_work(kind) || count(&|request| is_work(request.kind)) < OUTBOUND_WORK_MAX)
     }
 
     /// Returns whether a request to `peer` is in flight.
-    pub(crate) fn is_asked(&self, peer: &PeerId) -> bool {
-        self.asked.values().any(|asked| asked.peer == *peer)
+    pub(crate) fn has_request_to(&self, peer: &PeerId) -> bool {
+        self.requests.values().any(|request| request.peer == *peer)
     }
 
-    pub(crate) fn insert(&mut self, id: OutboundRequestId, asked: Asked) {
-        self.asked.insert(id, asked);
+    pub(crate) fn insert(&mut self, id: OutboundRequestId, request: OutboundRequest) {
+        self.requests.insert(id, request);
     }
 
-    pub(crate) fn take(&mut self, id: OutboundRequestId) -> Option<Asked> {
-        self.asked.remove(&id)
+    pub(crate) fn take(&mut self, id: OutboundRequestId) -> Option<OutboundRequest> {
+        self.requests.remove(&id)
     }
 
     /// Removes and returns the requests that libp2p has neither completed nor failed in time.
-    pub(crate) fn forgotten(&mut self, now: Instant) -> Vec<Asked> {
-        let forgotten = |asked: &Asked| now.saturating_duration_since(asked.since) >= FORGOTTEN;
-        self.asked.extract_if(|_, asked| forgotten(asked)).map(|(_, asked)| asked).collect()
+    pub(crate) fn take_lost(&mut self, now: Instant) -> Vec<OutboundRequest> {
+        let is_lost =
+            |request: &OutboundRequest| now.saturating_duration_since(request.since) >= LOST_AFTER;
+        self.requests
+            .extract_if(|_, request| is_lost(request))
+            .map(|(_, request)| request)
+            .collect()
     }
 }
 
 /// Returns the maximum response size for a request kind that needs a slow store read, or 0 for
 /// other kinds.
-pub(crate) fn largest_read(kind: &str) -> usize {
+pub(crate) fn max_read_bytes(kind: &str) -> usize {
     match kind {
         // A single epoch may exceed the byte limit for a batch of epochs.
         "epochs" => limits::RPC_BYTES,
@@ -241,7 +245,7 @@ pub(crate) fn largest_read(kind: &str) -> usize {
 
 /// The sender of an inbound request, and the channel for the response.
 #[derive(Debug)]
-pub(crate) struct Asker {
+pub(crate) struct Requester {
     pub(crate) peer: PeerId,
     pub(crate) source: Source,
     pub(crate) id: InboundRequestId,
@@ -250,12 +254,12 @@ pub(crate) struct Asker {
 
 /// An inbound request that awaits its response.
 #[derive(Debug)]
-pub(crate) struct Waiting {
-    pub(crate) asker: Asker,
+pub(crate) struct InboundRequest {
+    pub(crate) requester: Requester,
     pub(crate) kind: &'static str,
     deadline: Instant,
     /// The request, while it is deferred and not yet passed to the node.
-    held: Option<proto::Request>,
+    deferred: Option<proto::Request>,
     _permits: Permits,
 }
 
@@ -263,52 +267,55 @@ pub(crate) struct Waiting {
 #[derive(Debug, Default)]
 pub(crate) struct Inbound {
     next: u64,
-    waiting: HashMap<u64, Waiting>,
+    waiting: HashMap<u64, InboundRequest>,
 }
 
 impl Inbound {
     pub(crate) fn has_capacity(&self, peer: &PeerId) -> bool {
-        let its = self.waiting.values().filter(|waiting| waiting.asker.peer == *peer).count();
-        Self::fits(INBOUND_MAX, self.waiting.len(), its)
+        let from_sender =
+            self.waiting.values().filter(|waiting| waiting.requester.peer == *peer).count();
+        Self::fits(INBOUND_MAX, self.waiting.len(), from_sender)
     }
 
-    /// Returns whether another request fits, given the capacity `most`, `all` requests pending in
-    /// total, and `its` from the same sender.
-    const fn fits(most: usize, all: usize, its: usize) -> bool {
-        let crowded = all >= most / 2;
-        all < most && its < if crowded { INBOUND_PEER_CROWDED } else { INBOUND_PEER_MAX }
+    /// Returns whether another request fits, given the capacity `capacity`, `total` requests pending in
+    /// total, and `from_sender` from the same sender.
+    const fn fits(capacity: usize, total: usize, from_sender: usize) -> bool {
+        let crowded = total >= capacity / 2;
+        total < capacity
+            && from_sender < if crowded { INBOUND_PEER_CROWDED } else { INBOUND_PEER_MAX }
     }
 
     /// Returns whether a request from `peer` is pending.
-    pub(crate) fn is_asking(&self, peer: &PeerId) -> bool {
-        self.waiting.values().any(|waiting| waiting.asker.peer == *peer)
+    pub(crate) fn has_request_from(&self, peer: &PeerId) -> bool {
+        self.waiting.values().any(|waiting| waiting.requester.peer == *peer)
     }
 
     pub(crate) fn insert(
         &mut self,
-        asker: Asker,
+        requester: Requester,
         kind: &'static str,
         permits: Permits,
         now: Instant,
     ) -> ResponseToken {
         self.next += 1;
         let deadline = now + ANSWER_TIME;
-        let waiting = Waiting { asker, kind, deadline, held: None, _permits: permits };
+        let waiting =
+            InboundRequest { requester, kind, deadline, deferred: None, _permits: permits };
         self.waiting.insert(self.next, waiting);
         ResponseToken(self.next)
     }
 
     /// Returns whether `source` may queue another request that needs a store read.
     pub(crate) fn has_capacity_to_read(&self, source: &Source) -> bool {
-        let reads = || self.waiting.values().filter(|waiting| largest_read(waiting.kind) > 0);
-        let its = reads().filter(|waiting| waiting.asker.source == *source).count();
-        Self::fits(INBOUND_READS_MAX, reads().count(), its)
+        let reads = || self.waiting.values().filter(|waiting| max_read_bytes(waiting.kind) > 0);
+        let from_sender = reads().filter(|waiting| waiting.requester.source == *source).count();
+        Self::fits(INBOUND_READS_MAX, reads().count(), from_sender)
     }
 
     /// Defers a request until [`Inbound::next_read`] releases it.
-    pub(crate) fn hold(&mut self, token: ResponseToken, request: proto::Request) {
+    pub(crate) fn defer(&mut self, token: ResponseToken, request: proto::Request) {
         if let Some(waiting) = self.waiting.get_mut(&token.0) {
-            waiting.held = Some(request);
+            waiting.deferred = Some(request);
         }
     }
 
@@ -320,27 +327,33 @@ impl Inbound {
         fits: impl Fn(usize) -> bool,
     ) -> Option<(ResponseToken, PeerId, proto::Request)> {
         // Drop deferred requests whose sender has given up.
-        self.waiting.retain(|_, waiting| waiting.held.is_none() || waiting.asker.channel.is_open());
-        let its = || self.waiting.iter().filter(|(_, waiting)| waiting.asker.source == *source);
-        let (token, next) =
-            its().filter(|(_, w)| w.held.is_some()).min_by_key(|(token, _)| **token)?;
-        let being_read = its().filter(|(_, waiting)| waiting.held.is_none());
-        let bytes = being_read.map(|(_, waiting)| largest_read(waiting.kind)).sum::<usize>();
-        if !fits(bytes + largest_read(next.kind)) {
+        self.waiting
+            .retain(|_, waiting| waiting.deferred.is_none() || waiting.requester.channel.is_open());
+        let of_source =
+            || self.waiting.iter().filter(|(_, waiting)| waiting.requester.source == *source);
+        let (token, next) = of_source()
+            .filter(|(_, waiting)| waiting.deferred.is_some())
+            .min_by_key(|(token, _)| **token)?;
+        let in_progress = of_source().filter(|(_, waiting)| waiting.deferred.is_none());
+        let bytes = in_progress.map(|(_, waiting)| max_read_bytes(waiting.kind)).sum::<usize>();
+        if !fits(bytes + max_read_bytes(next.kind)) {
             return None;
         }
-        let (token, peer) = (*token, next.asker.peer);
-        let request = self.waiting.get_mut(&token)?.held.take()?;
+        let (token, peer) = (*token, next.requester.peer);
+        let request = self.waiting.get_mut(&token)?.deferred.take()?;
         Some((ResponseToken(token), peer, request))
     }
 
-    pub(crate) fn take(&mut self, token: ResponseToken) -> Option<Waiting> {
+    pub(crate) fn take(&mut self, token: ResponseToken) -> Option<InboundRequest> {
         self.waiting.remove(&token.0)
     }
 
     /// Removes and returns the requests that are past their deadline.
-    pub(crate) fn expired(&mut self, now: Instant) -> Vec<Waiting> {
-        self.waiting.extract_if(|_, waiting| waiting.deadline <= now).map(|(_, w)| w).collect()
+    pub(crate) fn expired(&mut self, now: Instant) -> Vec<InboundRequest> {
+        self.waiting
+            .extract_if(|_, waiting| waiting.deadline <= now)
+            .map(|(_, waiting)| waiting)
+            .collect()
     }
 }
 
@@ -362,7 +375,10 @@ mod tests {
             let peer = PeerId::random();
             assert!(outbound.has_capacity(&peer, kind));
             let id = rpc.send_request(&peer, Frame::new(task(0)));
-            outbound.insert(id, Asked { peer, kind, reply: Reply::Records, since: Instant::now() });
+            outbound.insert(
+                id,
+                OutboundRequest { peer, kind, reply: Reply::Records, since: Instant::now() },
+            );
             peers.push(id);
         }
         let peer = PeerId::random();
@@ -378,8 +394,14 @@ mod tests {
     fn few_peers_do_not_take_all_places_for_requests() {
         let mut taken = Vec::new();
         while taken.iter().sum::<usize>() < INBOUND_MAX {
-            let all: usize = taken.iter().sum();
-            taken.push((0..).take_while(|its| Inbound::fits(INBOUND_MAX, all + its, *its)).count());
+            let total: usize = taken.iter().sum();
+            taken.push(
+                (0..)
+                    .take_while(|from_sender| {
+                        Inbound::fits(INBOUND_MAX, total + from_sender, *from_sender)
+                    })
+                    .count(),
+            );
         }
         assert_eq!(taken.len(), 4 + 32);
         assert_eq!((taken[0], taken[4]), (INBOUND_PEER_MAX, INBOUND_PEER_CROWDED));
@@ -391,12 +413,12 @@ mod tests {
         let status = || proto::Response {
             response: Some(response::Response::Status(proto::Status::default())),
         };
-        assert!(outcome(Frame::Whole(status(), Permits::new()), "status").is_ok());
-        let other = Frame::Whole(status(), Permits::new());
+        assert!(outcome(Frame::Complete(status(), Permits::new()), "status").is_ok());
+        let other = Frame::Complete(status(), Permits::new());
         assert_eq!(outcome(other, "items"), Err(RequestError::Malformed));
-        let newer = Frame::Whole(proto::Response::default(), Permits::new());
+        let newer = Frame::Complete(proto::Response::default(), Permits::new());
         assert_eq!(outcome(newer, "items"), Err(RequestError::Unsupported));
-        let refused = outcome(Frame::Whole(refusal(16, "no"), Permits::new()), "items");
+        let refused = outcome(Frame::Complete(refusal(16, "no"), Permits::new()), "items");
         assert_eq!(refused, Err(RequestError::Refused { code: 16, reason: "no".into() }));
     }
 }

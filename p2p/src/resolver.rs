@@ -14,24 +14,24 @@ use libp2p::{Multiaddr, PeerId, Transport, dns};
 /// The files that a resolver reads once, when it is created.
 const SYSTEM_FILES: [&str; 2] = ["/etc/resolv.conf", "/etc/hosts"];
 
-type Numeric = Boxed<(PeerId, StreamMuxerBox)>;
+type IpTransport = Boxed<(PeerId, StreamMuxerBox)>;
 /// The modification time and size of each of [`SYSTEM_FILES`].
-type Versions = [Option<(SystemTime, u64)>; 2];
+type FileVersions = [Option<(SystemTime, u64)>; 2];
 
 /// A transport that replaces its resolver when the system's files change. Listeners stay open.
-pub(crate) struct Resolving {
-    numeric: Arc<Mutex<Numeric>>,
-    /// The cached resolver, which dials resolved addresses through a second handle on `numeric`.
-    resolver: Option<(Versions, Box<dns::tokio::Transport<Self>>)>,
+pub(crate) struct ResolvingTransport {
+    ip_transport: Arc<Mutex<IpTransport>>,
+    /// The cached resolver, which dials resolved addresses through a second handle on `ip_transport`.
+    resolver: Option<(FileVersions, Box<dns::tokio::Transport<Self>>)>,
 }
 
-impl Resolving {
-    pub(crate) fn new(numeric: Numeric) -> Self {
-        Self { numeric: Arc::new(Mutex::new(numeric)), resolver: None }
+impl ResolvingTransport {
+    pub(crate) fn new(ip_transport: IpTransport) -> Self {
+        Self { ip_transport: Arc::new(Mutex::new(ip_transport)), resolver: None }
     }
 
-    fn numeric(&self) -> MutexGuard<'_, Numeric> {
-        self.numeric.lock().unwrap_or_else(PoisonError::into_inner)
+    fn ip_transport(&self) -> MutexGuard<'_, IpTransport> {
+        self.ip_transport.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn resolver(&mut self) -> &mut dns::tokio::Transport<Self> {
@@ -40,7 +40,7 @@ impl Resolving {
             Some((file.modified().ok()?, file.len()))
         });
         self.resolver.take_if(|(read, _)| *read != versions);
-        let inner = || Self { numeric: Arc::clone(&self.numeric), resolver: None };
+        let inner = || Self { ip_transport: Arc::clone(&self.ip_transport), resolver: None };
         let create = || match dns::tokio::Transport::system(inner()) {
             Ok(resolver) => (versions, Box::new(resolver)),
             // Names in `/etc/hosts` still resolve. The next dial reads the files again.
@@ -67,22 +67,22 @@ fn last_cause(error: dns::Error<io::Error>) -> io::Error {
     }
 }
 
-impl Transport for Resolving {
-    type Output = <Numeric as Transport>::Output;
+impl Transport for ResolvingTransport {
+    type Output = <IpTransport as Transport>::Output;
     type Error = io::Error;
-    type ListenerUpgrade = <Numeric as Transport>::ListenerUpgrade;
-    type Dial = <Numeric as Transport>::Dial;
+    type ListenerUpgrade = <IpTransport as Transport>::ListenerUpgrade;
+    type Dial = <IpTransport as Transport>::Dial;
 
     fn listen_on(
         &mut self,
         id: ListenerId,
         address: Multiaddr,
     ) -> Result<(), TransportError<io::Error>> {
-        self.numeric().listen_on(id, address)
+        self.ip_transport().listen_on(id, address)
     }
 
     fn remove_listener(&mut self, id: ListenerId) -> bool {
-        self.numeric().remove_listener(id)
+        self.ip_transport().remove_listener(id)
     }
 
     fn dial(
@@ -92,7 +92,7 @@ impl Transport for Resolving {
     ) -> Result<Self::Dial, TransportError<io::Error>> {
         use libp2p::multiaddr::Protocol::{Dns, Dns4, Dns6};
         if !matches!(address.iter().next(), Some(Dns(_) | Dns4(_) | Dns6(_))) {
-            return self.numeric().dial(address, options);
+            return self.ip_transport().dial(address, options);
         }
         let dial = self.resolver().dial(address, options).map_err(|error| error.map(last_cause))?;
         Ok(dial.map_err(last_cause).boxed())
@@ -102,6 +102,6 @@ impl Transport for Resolving {
         self: Pin<&mut Self>,
         cx: &mut Context<'_>,
     ) -> Poll<TransportEvent<Self::ListenerUpgrade, io::Error>> {
-        Pin::new(&mut *self.numeric()).poll(cx)
+        Pin::new(&mut *self.ip_transport()).poll(cx)
     }
 }

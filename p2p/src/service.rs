@@ -15,21 +15,21 @@ use tokio::sync::{mpsc, watch};
 
 use ganglion_types::{Hotkey, SubnetId, sign};
 
-use crate::answers::Answers;
 use crate::behaviour::{self, Behaviour, BehaviourEvent};
-use crate::config::{self, Checked, Config, StartError};
+use crate::config::{self, Config, StartError, ValidatedConfig};
 use crate::connections::dial_label;
-use crate::counts::{Counted, Counting, Counts};
 use crate::dial_outcomes::DialOutcomes;
 use crate::discovery::{Discovery, unix_seconds};
 use crate::gossip::{PENDING_MAX, Pending, Unsent};
 use crate::handle::{
-    Answer, COMMANDS_MAX, Command, Direction, Event, Fault, Handle, PeerInfo, Shared, Snapshot,
+    COMMANDS_MAX, Command, Completion, Direction, Event, Fault, Handle, PeerInfo, Shared, Snapshot,
     StopReason, rates,
 };
-use crate::peers::{BAN_TIME, Connected, Table, Way};
+use crate::libp2p_metrics::{MetricsBuilder, MetricsReader, MetricsRecorder};
+use crate::peers::{BAN_TIME, Connected, PeerTable, TransportKind};
 use crate::repoll::repoll;
 use crate::request::{INBOUND_MAX, Inbound, Outbound};
+use crate::response_budget::ResponseBudget;
 use crate::ticks::{Due, Ticks};
 use crate::topics::{Topic, Topics};
 use crate::uploads::Uploads;
@@ -44,23 +44,23 @@ const EVENTS_RESERVED: usize = 256;
 /// and at most 256 are responses.
 pub const BACKLOG_MAX: usize = 1024;
 /// Grace period in which a new peer is not evicted, so that it can fetch peer records.
-pub(crate) const NEWCOMER: Duration = Duration::from_secs(3);
+pub(crate) const GRACE_PERIOD: Duration = Duration::from_secs(3);
 /// A peer that has not completed `identify` within this time is disconnected.
-const IDENTIFY: Duration = Duration::from_secs(15);
+const IDENTIFY_TIMEOUT: Duration = Duration::from_secs(15);
 /// Idle timeout, long enough to keep connections without streams. Limits, pings and eviction close
 /// connections instead.
-const IDLE: Duration = Duration::from_secs(24 * 60 * 60);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(24 * 60 * 60);
 /// Timeout for the listeners to report their addresses.
-const LISTEN: Duration = Duration::from_secs(5);
+const LISTEN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The event channel to the node, with an overflow buffer.
 #[derive(Debug)]
-pub(crate) struct Outbox {
+pub(crate) struct EventQueue {
     sender: mpsc::Sender<Event>,
     backlog: VecDeque<Event>,
 }
 
-impl Outbox {
+impl EventQueue {
     /// Returns whether another gossip or request event may be delivered.
     pub(crate) fn has_capacity(&self) -> bool {
         self.backlog.is_empty() && self.sender.capacity() > EVENTS_RESERVED
@@ -101,12 +101,12 @@ pub(crate) struct Service {
     pub(crate) topics: Topics,
     pub(crate) max_peers: usize,
     pub(crate) archive: bool,
-    pub(crate) discover_more: bool,
+    pub(crate) discovery_enabled: bool,
     pub(crate) loopback: bool,
     pub(crate) external: Vec<Multiaddr>,
     pub(crate) listening: Vec<Multiaddr>,
     pub(crate) nat: nat::State,
-    pub(crate) peers: Table,
+    pub(crate) peers: PeerTable,
     pub(crate) preferred: HashSet<PeerId>,
     /// Whether this node announces that it is connected to all preferred peers.
     pub(crate) is_direct: bool,
@@ -115,10 +115,10 @@ pub(crate) struct Service {
     pub(crate) pending: Pending,
     pub(crate) unsent: Unsent,
     pub(crate) inbound: Inbound,
-    pub(crate) answers: Answers,
+    pub(crate) responses: ResponseBudget,
     pub(crate) uploads: Uploads,
     pub(crate) outbound: Outbound,
-    pub(crate) outbox: Outbox,
+    pub(crate) event_queue: EventQueue,
     snapshot: watch::Sender<Snapshot>,
     /// Whether the snapshot is out of date. Peers can cause changes at any rate and an update
     /// copies the whole table, so updates wait for the next tick.
@@ -126,16 +126,16 @@ pub(crate) struct Service {
     pub(crate) ticks: Ticks,
     /// Verdicts that neither forward nor penalize. They do not wake the service, which reads them
     /// on the next message or tick.
-    pub(crate) deferred: mpsc::Receiver<Answer>,
-    defer: mpsc::Sender<Answer>,
-    counting: Counting,
-    counted: Counted,
+    pub(crate) deferred: mpsc::Receiver<Completion>,
+    defer: mpsc::Sender<Completion>,
+    recorder: MetricsRecorder,
+    metrics_reader: MetricsReader,
 }
 
 /// The channels from the handles to the service.
 struct Inputs {
     commands: mpsc::Receiver<Command>,
-    answers: mpsc::Receiver<Answer>,
+    completions: mpsc::Receiver<Completion>,
     stop: watch::Receiver<bool>,
     preferred: watch::Receiver<Vec<Hotkey>>,
     partners: watch::Receiver<Vec<Hotkey>>,
@@ -162,24 +162,24 @@ async fn launch(
     config: Config,
     is_listed: bool,
 ) -> Result<(Handle, mpsc::Receiver<Event>), StartError> {
-    let mut checked = Checked::new(config)?;
-    config::skip_unavailable_ipv6(&mut checked.listen);
-    for address in &checked.listen {
+    let mut validated = ValidatedConfig::new(config)?;
+    config::skip_unavailable_ipv6(&mut validated.listen);
+    for address in &validated.listen {
         config::probe_port(address)?;
     }
     let now = Instant::now();
     let (sender, events) = mpsc::channel(EVENTS_MAX);
     let (snapshot, snapshots) = watch::channel(Snapshot::default());
     let (commands, command_inputs) = mpsc::channel(COMMANDS_MAX);
-    let (answers, answer_inputs) = mpsc::channel(PENDING_MAX + INBOUND_MAX);
+    let (completions, completion_inputs) = mpsc::channel(PENDING_MAX + INBOUND_MAX);
     let (stop, stop_input) = watch::channel(false);
     let (preferred, preferred_input) = watch::channel(Vec::new());
     let (partners, partners_input) = watch::channel(Vec::new());
-    let (listen, bootnodes) = (checked.listen.clone(), checked.bootnodes.clone());
-    let mut service = Service::new(&checked, sender, snapshot, now)?;
+    let (listen, bootnodes) = (validated.listen.clone(), validated.bootnodes.clone());
+    let mut service = Service::new(&validated, sender, snapshot, now)?;
     service.discovery.is_listed = is_listed;
-    service.begin_nat();
-    service.seed(&bootnodes, checked.config.known, now);
+    service.init_nat();
+    service.seed(&bootnodes, validated.config.known, now);
     service.listen(listen).await?;
     let handle = Handle {
         shared: Arc::new(Shared {
@@ -187,7 +187,7 @@ async fn launch(
             peer_id: service.peer_id.to_base58(),
             external: service.external.iter().map(ToString::to_string).collect(),
             commands,
-            answers,
+            completions,
             deferred: service.defer.clone(),
             snapshot: snapshots,
             stop,
@@ -195,13 +195,13 @@ async fn launch(
             partners,
             next_request: AtomicU64::new(1),
             rates: rates(now),
-            counted: service.counted.clone(),
+            metrics_reader: service.metrics_reader.clone(),
             channels: Arc::clone(&service.swarm.behaviour().calls.channels),
         }),
     };
     let inputs = Inputs {
         commands: command_inputs,
-        answers: answer_inputs,
+        completions: completion_inputs,
         stop: stop_input,
         preferred: preferred_input,
         partners: partners_input,
@@ -212,25 +212,26 @@ async fn launch(
 
 impl Service {
     fn new(
-        checked: &Checked,
+        validated: &ValidatedConfig,
         sender: mpsc::Sender<Event>,
         snapshot: watch::Sender<Snapshot>,
         now: Instant,
     ) -> Result<Self, StartError> {
-        let config = &checked.config;
+        let config = &validated.config;
         let keypair = identity::keypair(&config.key);
         let topics = Topics::new(config.subnet);
-        let mut counts = Counts::new();
+        let mut metrics_builder = MetricsBuilder::new();
         let peer_id = keypair.public().to_peer_id();
         let (circuits, client) = relay::client::new(peer_id);
-        let behaviour = behaviour::build(&keypair, &topics, checked, client, &mut counts)
-            .map_err(|error| StartError::Transport(std::io::Error::other(error)))?;
-        let transport =
-            transport::build(&keypair, circuits, &mut counts).map_err(StartError::Transport)?;
-        let (counting, counted) = counts.finish();
+        let behaviour =
+            behaviour::build(&keypair, &topics, validated, client, &mut metrics_builder)
+                .map_err(|error| StartError::Transport(std::io::Error::other(error)))?;
+        let transport = transport::build(&keypair, circuits, &mut metrics_builder)
+            .map_err(StartError::Transport)?;
+        let (recorder, metrics_reader) = metrics_builder.finish();
         let spawn = |task: BoxFuture<'static, ()>| drop(tokio::spawn(repoll(task)));
         let settings =
-            libp2p::swarm::Config::with_executor(spawn).with_idle_connection_timeout(IDLE);
+            libp2p::swarm::Config::with_executor(spawn).with_idle_connection_timeout(IDLE_TIMEOUT);
         let (defer, deferred) = mpsc::channel(PENDING_MAX);
         Ok(Self {
             swarm: Swarm::new(transport, behaviour, peer_id, settings),
@@ -241,12 +242,12 @@ impl Service {
             topics,
             max_peers: config.max_peers,
             archive: config.archive,
-            discover_more: config.discover,
-            loopback: checked.loopback,
-            external: checked.external.clone(),
+            discovery_enabled: config.discover,
+            loopback: validated.loopback,
+            external: validated.external.clone(),
             listening: Vec::new(),
             nat: nat::State::new(config.nat, config.relay),
-            peers: Table::new(),
+            peers: PeerTable::new(),
             preferred: HashSet::new(),
             is_direct: false,
             discovery: Discovery::new(now),
@@ -254,17 +255,17 @@ impl Service {
             pending: Pending::new(now),
             unsent: Unsent::default(),
             inbound: Inbound::default(),
-            answers: Answers::new(),
+            responses: ResponseBudget::new(),
             uploads: Uploads::new(),
             outbound: Outbound::default(),
-            outbox: Outbox { sender, backlog: VecDeque::new() },
+            event_queue: EventQueue { sender, backlog: VecDeque::new() },
             snapshot,
             stale: false,
             ticks: Ticks::new(now),
             deferred,
             defer,
-            counting,
-            counted,
+            recorder,
+            metrics_reader,
         })
     }
 
@@ -283,7 +284,7 @@ impl Service {
             })?;
             open.push((listener, address));
         }
-        let deadline = tokio::time::Instant::now() + LISTEN;
+        let deadline = tokio::time::Instant::now() + LISTEN_TIMEOUT;
         while let Some((_, address)) = open.first() {
             let address = address.clone();
             let timed_out = || std::io::Error::from(std::io::ErrorKind::TimedOut);
@@ -302,7 +303,7 @@ impl Service {
             }
             self.on_swarm(event);
         }
-        self.renew_snapshot();
+        self.update_snapshot();
         Ok(())
     }
 
@@ -310,7 +311,7 @@ impl Service {
         let mut tick = std::pin::pin!(tokio::time::sleep_until(self.ticks.next().into()));
         let reason = loop {
             if self.has_work_for_tick() {
-                self.ticks.hurry(Instant::now());
+                self.ticks.speed_up(Instant::now());
             }
             if tick.deadline() != self.ticks.next().into() {
                 tick.as_mut().reset(self.ticks.next().into());
@@ -321,8 +322,8 @@ impl Service {
                         break StopReason::NoListener;
                     }
                 }
-                answer = inputs.answers.recv() => match answer {
-                    Some(answer) => self.on_answer(answer),
+                completion = inputs.completions.recv() => match completion {
+                    Some(completion) => self.on_completion(completion),
                     None => break StopReason::NoHandle,
                 },
                 command = inputs.commands.recv() => match command {
@@ -331,11 +332,11 @@ impl Service {
                 },
                 Ok(()) = inputs.preferred.changed() => {
                     self.prefer(&inputs.preferred.borrow_and_update());
-                    self.ticks.hurry(Instant::now());
+                    self.ticks.speed_up(Instant::now());
                 }
                 Ok(()) = inputs.partners.changed() => {
                     self.set_partners(&inputs.partners.borrow_and_update(), Instant::now());
-                    self.ticks.hurry(Instant::now());
+                    self.ticks.speed_up(Instant::now());
                 }
                 () = &mut tick => {
                     let due = self.ticks.tick(Instant::now());
@@ -347,12 +348,12 @@ impl Service {
             }
         };
         tracing::info!(?reason, "network stopped");
-        let Self { swarm, outbox, .. } = self;
+        let Self { swarm, event_queue, .. } = self;
         // Close the sockets before reporting the stop, so that the caller can reuse the port.
         drop(swarm);
-        for event in outbox.backlog.into_iter().chain([Event::Stopped { reason }]) {
+        for event in event_queue.backlog.into_iter().chain([Event::Stopped { reason }]) {
             // A node that no longer reads its events sees the channel close.
-            if outbox.sender.try_send(event).is_err() {
+            if event_queue.sender.try_send(event).is_err() {
                 break;
             }
         }
@@ -363,31 +364,31 @@ impl Service {
     /// Returns whether there is pending work that needs the fast tick rate.
     fn has_work_for_tick(&self) -> bool {
         self.stale
-            || !self.outbox.backlog.is_empty()
+            || !self.event_queue.backlog.is_empty()
             || !self.unsent.is_empty()
             || self.uploads.has_queued()
     }
 
     fn on_tick(&mut self, due: Due) {
         let now = Instant::now();
-        self.outbox.flush();
+        self.event_queue.flush();
         self.apply_deferred();
         self.expire_pending(now);
         self.expire_inbound(now);
-        self.expire_answers(now);
+        self.expire_responses(now);
         self.expire_uploads(now);
         self.expire_outcomes(now);
-        self.end_forgotten(now);
+        self.fail_lost_requests(now);
         self.publish_unsent();
         self.discover(now);
         self.dial_partners(now);
         self.announce_connectivity();
-        if due.tidy {
-            self.tidy(now);
+        if due.maintenance {
+            self.run_maintenance(now);
             self.stale = true;
         }
         if self.stale {
-            self.renew_snapshot();
+            self.update_snapshot();
         }
         if due.sweep {
             self.peers.sweep(now, unix_seconds());
@@ -396,9 +397,9 @@ impl Service {
 
     /// Runs once per second: expires bans, updates scores and circuits, and disconnects
     /// unidentified and surplus peers.
-    fn tidy(&mut self, now: Instant) {
-        self.swarm.behaviour_mut().gate.forget_old(now);
-        let mut silent = Vec::new();
+    fn run_maintenance(&mut self, now: Instant) {
+        self.swarm.behaviour_mut().gate.expire_bans(now);
+        let mut unidentified = Vec::new();
         let mut scores = Vec::new();
         let ids: Vec<PeerId> = self.peers.connected().map(|(id, _, _)| *id).collect();
         for id in &ids {
@@ -407,21 +408,21 @@ impl Service {
             let Some(connected) = peer.connected.as_mut() else { continue };
             connected.slow = connected.slow.saturating_sub(1);
             scores.push((*id, -points));
-            if !connected.identified && now.duration_since(connected.since) > IDENTIFY {
-                silent.push(*id);
+            if !connected.identified && now.duration_since(connected.since) > IDENTIFY_TIMEOUT {
+                unidentified.push(*id);
             }
         }
-        self.tend_circuits(now);
+        self.maintain_circuits(now);
         for (id, score) in scores {
             self.swarm.behaviour_mut().gossip.set_application_score(&id, score);
         }
-        for id in silent {
+        for id in unidentified {
             metrics::connection("silent");
             let _ = self.swarm.disconnect_peer_id(id);
         }
         self.trim_partners(now);
         if self.peers.ordinary().count() > self.max_peers {
-            self.send_one_away(now);
+            self.evict_peer(now);
         }
     }
 
@@ -436,17 +437,17 @@ impl Service {
 
     /// Disconnects the peer with the lowest score, or the newest among equals. Peers with open
     /// calls, and then preferred peers, are chosen last.
-    fn send_one_away(&mut self, now: Instant) {
+    fn evict_peer(&mut self, now: Instant) {
         let gossip = &self.swarm.behaviour().gossip;
         let victim = self
             .peers
             .ordinary()
-            .filter(|(_, _, connected)| now.duration_since(connected.since) > NEWCOMER)
-            .min_by(|(a, _, one), (b, _, other)| {
+            .filter(|(_, _, connected)| now.duration_since(connected.since) > GRACE_PERIOD)
+            .min_by(|(a, _, first), (b, _, second)| {
                 let preferred = |id| (self.preferred.contains(id), self.has_calls(id));
                 let score = |id| gossip.peer_score(id).unwrap_or(0.0);
                 let by_score = score(a).total_cmp(&score(b));
-                preferred(a).cmp(&preferred(b)).then(by_score).then(other.since.cmp(&one.since))
+                preferred(a).cmp(&preferred(b)).then(by_score).then(second.since.cmp(&first.since))
             })
             .map(|(id, _, _)| *id);
         if let Some(id) = victim {
@@ -456,11 +457,11 @@ impl Service {
     }
 
     /// Adds fault points to a peer, and bans it if they reach the limit.
-    pub(crate) fn charge(&mut self, id: PeerId, fault: Fault) {
+    pub(crate) fn penalize(&mut self, id: PeerId, fault: Fault) {
         let now = Instant::now();
         let Some(peer) = self.peers.get_mut(&id) else { return };
         metrics::fault(fault.name());
-        let banned = peer.charge(fault, now);
+        let banned = peer.penalize(fault, now);
         let points = peer.points(now);
         tracing::debug!(peer = %id, ?fault, points, banned, "fault");
         let behaviour = self.swarm.behaviour_mut();
@@ -475,9 +476,9 @@ impl Service {
     /// Handles a swarm event. Returns true if the last listener has closed.
     fn on_swarm(&mut self, event: SwarmEvent<BehaviourEvent>) -> bool {
         let now = Instant::now();
-        self.counting.record(&event);
+        self.recorder.record(&event);
         if !matches!(event, SwarmEvent::Behaviour(_)) {
-            self.ticks.hurry(now);
+            self.ticks.speed_up(now);
         }
         match event {
             SwarmEvent::Behaviour(event) => self.on_behaviour(event, now),
@@ -522,25 +523,27 @@ impl Service {
     fn on_listener(&mut self, event: SwarmEvent<BehaviourEvent>) -> bool {
         match event {
             SwarmEvent::NewListenAddr { listener_id, address }
-                if !self.nat.is_slot(listener_id) =>
+                if !self.nat.is_reservation(listener_id) =>
             {
-                self.outbox.deliver(Event::Listening { address: address.to_string() });
+                self.event_queue.deliver(Event::Listening { address: address.to_string() });
                 self.listening.push(address);
-                self.renew_snapshot();
+                self.update_snapshot();
             }
             SwarmEvent::ExpiredListenAddr { listener_id, address }
-                if !self.nat.is_slot(listener_id) =>
+                if !self.nat.is_reservation(listener_id) =>
             {
-                self.listening.retain(|held| *held != address);
-                self.renew_snapshot();
+                self.listening.retain(|known| *known != address);
+                self.update_snapshot();
             }
-            SwarmEvent::ListenerClosed { listener_id, .. } if self.nat.is_slot(listener_id) => {
-                self.on_slot_closed(listener_id);
+            SwarmEvent::ListenerClosed { listener_id, .. }
+                if self.nat.is_reservation(listener_id) =>
+            {
+                self.on_reservation_closed(listener_id);
             }
             SwarmEvent::ListenerClosed { addresses, reason, .. } => {
                 tracing::error!(?addresses, ?reason, "a listener closed");
-                self.listening.retain(|held| !addresses.contains(held));
-                self.renew_snapshot();
+                self.listening.retain(|known| !addresses.contains(known));
+                self.update_snapshot();
                 return self.listening.is_empty();
             }
             _ => {}
@@ -560,8 +563,8 @@ impl Service {
             BehaviourEvent::Ping(event) => self.on_ping(&event),
             BehaviourEvent::Autonat(event) => self.on_autonat(event, now),
             BehaviourEvent::Relay(event) => self.on_relay(&event),
-            BehaviourEvent::Circuits(event) => self.on_circuits(&event),
-            BehaviourEvent::Dcutr(event) => self.on_punched(&event),
+            BehaviourEvent::Circuits(event) => self.on_relay_client(&event),
+            BehaviourEvent::Dcutr(event) => self.on_hole_punch(&event),
             BehaviourEvent::Limits(never)
             | BehaviourEvent::Gate(never)
             | BehaviourEvent::Calls(never) => match never {},
@@ -569,29 +572,31 @@ impl Service {
     }
 
     /// Updates the gauges for connected peers, mesh sizes and scores.
-    fn show_connections(&self) {
+    fn update_gauges(&self) {
         let gossip = &self.swarm.behaviour().gossip;
-        let mut ways = [[0; Way::ALL.len()]; 2];
+        let mut by_transport = [[0; TransportKind::ALL.len()]; 2];
         let mut scores = Vec::new();
         for (id, _, connected) in self.peers.connected() {
             let inbound = connected.direction == Direction::Inbound;
-            let way = connected.way();
-            for (at, _) in Way::ALL.iter().enumerate().filter(|(_, other)| **other == way) {
-                ways[usize::from(inbound)][at] += 1;
+            let transport = connected.transport();
+            for (at, _) in
+                TransportKind::ALL.iter().enumerate().filter(|(_, other)| **other == transport)
+            {
+                by_transport[usize::from(inbound)][at] += 1;
             }
             scores.push(gossip.peer_score(id).unwrap_or(0.0));
         }
-        metrics::peers_by_way(ways);
+        metrics::peers_by_transport(by_transport);
         metrics::scores(&scores);
         for topic in Topic::ALL {
             metrics::mesh(topic, gossip.mesh_peers(&self.topics.hash(topic)).count());
         }
     }
 
-    pub(crate) fn renew_snapshot(&mut self) {
+    pub(crate) fn update_snapshot(&mut self) {
         self.stale = false;
         metrics::records(self.peers.records_count());
-        self.show_connections();
+        self.update_gauges();
         let gossip = &self.swarm.behaviour().gossip;
         let mut peers: Vec<PeerInfo> = self
             .peers
@@ -604,12 +609,13 @@ impl Service {
                     addresses: peer.addresses(true).iter().map(ToString::to_string).collect(),
                     connected: connected.is_some(),
                     direction: connected.map(|connected| connected.direction),
-                    relayed: connected.is_some_and(|connected| connected.way() == Way::Relay),
+                    relayed: connected
+                        .is_some_and(|connected| connected.transport() == TransportKind::Relay),
                     subscribed: connected.is_some_and(Connected::is_subscribed),
                     score: gossip.peer_score(id).unwrap_or(0.0),
                     rtt: connected.and_then(|connected| connected.rtt),
                     agent: connected.and_then(|connected| connected.agent.clone()),
-                    archive: peer.record.as_ref().is_some_and(|held| held.record.archive),
+                    archive: peer.record.as_ref().is_some_and(|known| known.record.archive),
                 }
             })
             .collect();
@@ -634,9 +640,9 @@ impl Service {
 mod tests {
     use super::*;
     use crate::frame::Frame;
-    use crate::gossip::Waiting;
+    use crate::gossip::PendingMessage;
     use crate::handle::{RequestError, RequestId, Verdict};
-    use crate::request::{Asked, FORGOTTEN, OUTBOUND_PEER_MAX, Reply};
+    use crate::request::{LOST_AFTER, OUTBOUND_PEER_MAX, OutboundRequest, Reply};
     use ganglion_types::proto;
     use libp2p::gossipsub;
 
@@ -647,35 +653,35 @@ mod tests {
     #[tokio::test]
     async fn a_peer_that_toggles_its_subscriptions_renews_the_snapshot_once_a_tick() {
         let (now, key) = (Instant::now(), SigningKey::from_bytes(&[3; 32]));
-        let checked = Checked::new(Config::new(key, SubnetId::new([1; 32]))).unwrap();
+        let validated = ValidatedConfig::new(Config::new(key, SubnetId::new([1; 32]))).unwrap();
         let (sender, _events) = mpsc::channel(EVENTS_MAX);
-        let (snapshot, mut shown) = watch::channel(Snapshot::default());
-        let mut service = Service::new(&checked, sender, snapshot, now).unwrap();
+        let (snapshot, mut snapshots) = watch::channel(Snapshot::default());
+        let mut service = Service::new(&validated, sender, snapshot, now).unwrap();
         let peer = identity::peer_of(&sign::hotkey_of(&SigningKey::from_bytes(&[4; 32]))).unwrap();
         service.peers.on_connected(peer, Direction::Inbound, now);
         for _ in 0..100 {
             for topic in Topic::ALL.map(|topic| service.topics.hash(topic)) {
                 let event = gossipsub::Event::Subscribed { peer_id: peer, topic: topic.clone() };
                 service.on_gossip(event, now);
-                assert!(!shown.has_changed().unwrap());
+                assert!(!snapshots.has_changed().unwrap());
             }
             let topic = service.topics.hash(Topic::Tasks);
             service.on_gossip(gossipsub::Event::Unsubscribed { peer_id: peer, topic }, now);
         }
         service.on_tick(Due::default());
-        assert!(shown.has_changed().unwrap(), "the last word is shown all the same");
-        assert_eq!(shown.borrow_and_update().peers.len(), 1);
+        assert!(snapshots.has_changed().unwrap(), "the last word is shown all the same");
+        assert_eq!(snapshots.borrow_and_update().peers.len(), 1);
         service.on_tick(Due::default());
-        assert!(!shown.has_changed().unwrap());
+        assert!(!snapshots.has_changed().unwrap());
     }
 
     #[tokio::test]
     async fn only_verdicts_that_forward_or_charge_wake_the_service() {
         let (now, key) = (Instant::now(), SigningKey::from_bytes(&[3; 32]));
-        let checked = Checked::new(Config::new(key, SubnetId::new([1; 32]))).unwrap();
+        let validated = ValidatedConfig::new(Config::new(key, SubnetId::new([1; 32]))).unwrap();
         let (sender, _events) = mpsc::channel(EVENTS_MAX);
-        let (snapshot, _shown) = watch::channel(Snapshot::default());
-        let mut service = Service::new(&checked, sender, snapshot, now).unwrap();
+        let (snapshot, _snapshots) = watch::channel(Snapshot::default());
+        let mut service = Service::new(&validated, sender, snapshot, now).unwrap();
         for (forward, verdict, is_urgent) in [
             (true, Verdict::Accept, true),
             (false, Verdict::Reject, true),
@@ -683,10 +689,10 @@ mod tests {
             (true, Verdict::Ignore, false),
         ] {
             let (id, from) = (gossipsub::MessageId::new(&[1]), PeerId::random());
-            let waiting = Waiting { id, from, topic: Topic::Tasks, forward };
+            let waiting = PendingMessage { id, from, topic: Topic::Tasks, forward };
             let token = service.pending.insert(waiting, 1, now).unwrap();
             assert_eq!(token.is_urgent(verdict), is_urgent, "{forward} {verdict:?}");
-            service.defer.try_send(Answer::Verdict { token, verdict }).unwrap();
+            service.defer.try_send(Completion::Verdict { token, verdict }).unwrap();
             service.on_tick(Due::default());
             assert!(service.pending.take(token).is_none(), "a tick applies a deferred verdict");
         }
@@ -696,10 +702,10 @@ mod tests {
     #[tokio::test]
     async fn a_request_that_libp2p_forgets_ends_and_its_peer_with_it() {
         let (now, key) = (Instant::now(), SigningKey::from_bytes(&[3; 32]));
-        let checked = Checked::new(Config::new(key, SubnetId::new([1; 32]))).unwrap();
+        let validated = ValidatedConfig::new(Config::new(key, SubnetId::new([1; 32]))).unwrap();
         let (sender, mut events) = mpsc::channel(EVENTS_MAX);
-        let (snapshot, _shown) = watch::channel(Snapshot::default());
-        let mut service = Service::new(&checked, sender, snapshot, now).unwrap();
+        let (snapshot, _snapshots) = watch::channel(Snapshot::default());
+        let mut service = Service::new(&validated, sender, snapshot, now).unwrap();
         let hotkey = sign::hotkey_of(&SigningKey::from_bytes(&[4; 32]));
         let peer = identity::peer_of(&hotkey).unwrap();
         service.peers.on_connected(peer, Direction::Inbound, now);
@@ -707,72 +713,74 @@ mod tests {
             let rpc = &mut service.swarm.behaviour_mut().rpc;
             let id = rpc.send_request(&peer, Frame::new(proto::Request::default()));
             let reply = Reply::Event(RequestId(1));
-            service.outbound.insert(id, Asked { peer, kind: "status", reply, since: now });
+            service
+                .outbound
+                .insert(id, OutboundRequest { peer, kind: "status", reply, since: now });
         }
-        service.end_forgotten(now + FORGOTTEN / 2);
+        service.fail_lost_requests(now + LOST_AFTER / 2);
         assert!(!service.outbound.has_capacity(&peer, "status") && events.try_recv().is_err());
-        service.end_forgotten(now + FORGOTTEN);
+        service.fail_lost_requests(now + LOST_AFTER);
         assert!(service.outbound.has_capacity(&peer, "status"));
         assert_eq!(service.peers.connected_count(), 0);
-        service.on_disconnected(peer, now + FORGOTTEN);
-        let (mut ended, mut gone) = (0, 0);
+        service.on_disconnected(peer, now + LOST_AFTER);
+        let (mut failures, mut disconnects) = (0, 0);
         while let Ok(event) = events.try_recv() {
             match event {
-                Event::Response { result: Err(RequestError::ConnectionLost), .. } => ended += 1,
-                Event::Disconnected { peer } if peer == hotkey => gone += 1,
+                Event::Response { result: Err(RequestError::ConnectionLost), .. } => failures += 1,
+                Event::Disconnected { peer } if peer == hotkey => disconnects += 1,
                 other => panic!("{other:?}"),
             }
         }
-        assert_eq!((ended, gone), (OUTBOUND_PEER_MAX, 1));
+        assert_eq!((failures, disconnects), (OUTBOUND_PEER_MAX, 1));
     }
 
     #[tokio::test]
     async fn a_peer_that_came_back_outlives_what_was_asked_before() {
         let (now, key) = (Instant::now(), SigningKey::from_bytes(&[3; 32]));
-        let checked = Checked::new(Config::new(key, SubnetId::new([1; 32]))).unwrap();
+        let validated = ValidatedConfig::new(Config::new(key, SubnetId::new([1; 32]))).unwrap();
         let (sender, _events) = mpsc::channel(EVENTS_MAX);
-        let (snapshot, _shown) = watch::channel(Snapshot::default());
-        let mut service = Service::new(&checked, sender, snapshot, now).unwrap();
+        let (snapshot, _snapshots) = watch::channel(Snapshot::default());
+        let mut service = Service::new(&validated, sender, snapshot, now).unwrap();
         let peer = identity::peer_of(&sign::hotkey_of(&SigningKey::from_bytes(&[4; 32]))).unwrap();
         service.peers.on_connected(peer, Direction::Inbound, now);
         for after in [0, 1, 3] {
             let rpc = &mut service.swarm.behaviour_mut().rpc;
             let id = rpc.send_request(&peer, Frame::new(proto::Request::default()));
             let (reply, since) = (Reply::Records, now + Duration::from_secs(after));
-            service.outbound.insert(id, Asked { peer, kind: "status", reply, since });
+            service.outbound.insert(id, OutboundRequest { peer, kind: "status", reply, since });
         }
-        let back = now + Duration::from_secs(2);
-        service.on_disconnected(peer, back);
-        service.peers.on_connected(peer, Direction::Inbound, back);
-        service.end_forgotten(back + FORGOTTEN);
+        let reconnected = now + Duration::from_secs(2);
+        service.on_disconnected(peer, reconnected);
+        service.peers.on_connected(peer, Direction::Inbound, reconnected);
+        service.fail_lost_requests(reconnected + LOST_AFTER);
         assert_eq!(service.peers.connected_count(), 1);
-        service.end_forgotten(back + FORGOTTEN + Duration::from_secs(1));
+        service.fail_lost_requests(reconnected + LOST_AFTER + Duration::from_secs(1));
         assert_eq!(service.peers.connected_count(), 0, "that was asked of the new connection");
     }
 
     #[test]
     fn events_wait_in_order_and_gossip_leaves_room_for_them() {
         let (sender, mut receiver) = mpsc::channel(EVENTS_MAX);
-        let mut outbox = Outbox { sender, backlog: VecDeque::new() };
+        let mut event_queue = EventQueue { sender, backlog: VecDeque::new() };
         let mut passed = 0;
-        while outbox.has_capacity() {
-            outbox.deliver(event(1));
+        while event_queue.has_capacity() {
+            event_queue.deliver(event(1));
             passed += 1;
         }
         assert_eq!(passed, EVENTS_MAX - EVENTS_RESERVED);
         for _ in 0..EVENTS_RESERVED {
-            outbox.deliver(event(2));
+            event_queue.deliver(event(2));
         }
         for _ in 0..BACKLOG_MAX {
-            outbox.deliver(event(3));
+            event_queue.deliver(event(3));
         }
-        assert_eq!(outbox.backlog.len(), BACKLOG_MAX);
-        outbox.deliver(event(4));
-        assert_eq!(outbox.backlog.len(), BACKLOG_MAX);
+        assert_eq!(event_queue.backlog.len(), BACKLOG_MAX);
+        event_queue.deliver(event(4));
+        assert_eq!(event_queue.backlog.len(), BACKLOG_MAX);
         let mut seen = Vec::new();
         while let Ok(Event::Connected { peer }) = receiver.try_recv() {
             seen.push(peer.as_bytes()[0]);
-            outbox.flush();
+            event_queue.flush();
         }
         assert_eq!(seen.len(), EVENTS_MAX + BACKLOG_MAX);
         assert!(seen.is_sorted());

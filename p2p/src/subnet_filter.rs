@@ -27,15 +27,15 @@ pub(crate) struct SubnetFilter<B: NetworkBehaviour> {
     inner: B,
     /// Whether addresses that peers control pass the filter: observed addresses, circuit addresses
     /// and confirmations of external addresses.
-    candidates: bool,
+    pass_candidates: bool,
     members: HashSet<PeerId>,
     /// Buffered events of unidentified peers, bounded by the connection limit.
-    held: HashMap<ConnectionId, (PeerId, Vec<THandlerOutEvent<B>>)>,
+    buffered: HashMap<ConnectionId, (PeerId, Vec<THandlerOutEvent<B>>)>,
 }
 
 impl<B: NetworkBehaviour> SubnetFilter<B> {
-    pub(crate) fn new(inner: B, candidates: bool) -> Self {
-        Self { inner, candidates, members: HashSet::new(), held: HashMap::new() }
+    pub(crate) fn new(inner: B, pass_candidates: bool) -> Self {
+        Self { inner, pass_candidates, members: HashSet::new(), buffered: HashMap::new() }
     }
 
     pub(crate) fn inner_mut(&mut self) -> &mut B {
@@ -47,7 +47,7 @@ impl<B: NetworkBehaviour> SubnetFilter<B> {
         if !self.members.insert(peer) {
             return;
         }
-        for (connection, (_, events)) in self.held.extract_if(|_, (of, _)| *of == peer) {
+        for (connection, (_, events)) in self.buffered.extract_if(|_, (owner, _)| *owner == peer) {
             for event in events {
                 self.inner.on_connection_handler_event(peer, connection, event);
             }
@@ -101,10 +101,12 @@ impl<B: NetworkBehaviour> NetworkBehaviour for SubnetFilter<B> {
 
     fn on_swarm_event(&mut self, event: FromSwarm<'_>) {
         match &event {
-            FromSwarm::NewExternalAddrCandidate(_) if !self.candidates => return,
-            FromSwarm::NewListenAddr(new) if !self.candidates && is_circuit(new.addr) => return,
+            FromSwarm::NewExternalAddrCandidate(_) if !self.pass_candidates => return,
+            FromSwarm::NewListenAddr(new) if !self.pass_candidates && is_circuit(new.addr) => {
+                return;
+            }
             FromSwarm::ConnectionClosed(closed) => {
-                self.held.remove(&closed.connection_id);
+                self.buffered.remove(&closed.connection_id);
                 if closed.remaining_established == 0 {
                     self.members.remove(&closed.peer_id);
                 }
@@ -123,9 +125,9 @@ impl<B: NetworkBehaviour> NetworkBehaviour for SubnetFilter<B> {
         if self.members.contains(&peer) {
             return self.inner.on_connection_handler_event(peer, connection, event);
         }
-        let (_, held) = self.held.entry(connection).or_insert_with(|| (peer, Vec::new()));
-        if held.len() < HELD_MAX {
-            held.push(event);
+        let (_, buffered) = self.buffered.entry(connection).or_insert_with(|| (peer, Vec::new()));
+        if buffered.len() < HELD_MAX {
+            buffered.push(event);
         }
     }
 
@@ -133,7 +135,7 @@ impl<B: NetworkBehaviour> NetworkBehaviour for SubnetFilter<B> {
         loop {
             match ready!(self.inner.poll(cx)) {
                 // The address of a successful dial-back is only the peer's claim.
-                ToSwarm::ExternalAddrConfirmed(_) if !self.candidates => {}
+                ToSwarm::ExternalAddrConfirmed(_) if !self.pass_candidates => {}
                 other => return Poll::Ready(other),
             }
         }
@@ -151,21 +153,22 @@ mod tests {
 
     use super::*;
 
-    fn events(shield: &mut SubnetFilter<ping::Behaviour>) -> usize {
+    fn events(filter: &mut SubnetFilter<ping::Behaviour>) -> usize {
         let waker = noop_waker();
         let mut cx = Context::from_waker(&waker);
-        std::iter::from_fn(|| shield.poll(&mut cx).is_ready().then_some(())).count()
+        std::iter::from_fn(|| filter.poll(&mut cx).is_ready().then_some(())).count()
     }
 
-    fn ask(shield: &mut SubnetFilter<ping::Behaviour>, peer: PeerId, connection: usize) {
+    fn send_event(filter: &mut SubnetFilter<ping::Behaviour>, peer: PeerId, connection: usize) {
         let connection = ConnectionId::new_unchecked(connection);
-        shield.on_connection_handler_event(peer, connection, Ok(Duration::ZERO));
+        filter.on_connection_handler_event(peer, connection, Ok(Duration::ZERO));
     }
 
-    fn close(shield: &mut SubnetFilter<ping::Behaviour>, peer_id: PeerId, connection: usize) {
-        let here: Multiaddr = "/ip4/127.0.0.1/tcp/1".parse().unwrap();
-        let endpoint = ConnectedPoint::Listener { local_addr: here.clone(), send_back_addr: here };
-        shield.on_swarm_event(FromSwarm::ConnectionClosed(ConnectionClosed {
+    fn close(filter: &mut SubnetFilter<ping::Behaviour>, peer_id: PeerId, connection: usize) {
+        let address: Multiaddr = "/ip4/127.0.0.1/tcp/1".parse().unwrap();
+        let endpoint =
+            ConnectedPoint::Listener { local_addr: address.clone(), send_back_addr: address };
+        filter.on_swarm_event(FromSwarm::ConnectionClosed(ConnectionClosed {
             peer_id,
             connection_id: ConnectionId::new_unchecked(connection),
             endpoint: &endpoint,
@@ -176,22 +179,22 @@ mod tests {
 
     #[test]
     fn what_a_stranger_asks_waits_until_it_is_a_member_and_no_longer_than_its_connection() {
-        let mut shield = SubnetFilter::new(ping::Behaviour::default(), false);
-        let (member, stranger) = (PeerId::random(), PeerId::random());
+        let mut filter = SubnetFilter::new(ping::Behaviour::default(), false);
+        let (member, outsider) = (PeerId::random(), PeerId::random());
         for _ in 0..HELD_MAX + 3 {
-            ask(&mut shield, member, 1);
-            ask(&mut shield, stranger, 2);
+            send_event(&mut filter, member, 1);
+            send_event(&mut filter, outsider, 2);
         }
-        assert_eq!(events(&mut shield), 0);
-        shield.admit(member);
-        assert_eq!(events(&mut shield), HELD_MAX);
-        ask(&mut shield, member, 1);
-        assert_eq!(events(&mut shield), 1);
-        close(&mut shield, stranger, 2);
-        shield.admit(stranger);
-        assert_eq!(events(&mut shield), 0);
-        close(&mut shield, member, 1);
-        ask(&mut shield, member, 3);
-        assert_eq!(events(&mut shield), 0);
+        assert_eq!(events(&mut filter), 0);
+        filter.admit(member);
+        assert_eq!(events(&mut filter), HELD_MAX);
+        send_event(&mut filter, member, 1);
+        assert_eq!(events(&mut filter), 1);
+        close(&mut filter, outsider, 2);
+        filter.admit(outsider);
+        assert_eq!(events(&mut filter), 0);
+        close(&mut filter, member, 1);
+        send_event(&mut filter, member, 3);
+        assert_eq!(events(&mut filter), 0);
     }
 }

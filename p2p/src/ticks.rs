@@ -4,18 +4,18 @@
 use std::time::{Duration, Instant};
 
 /// Time between ticks after a change.
-const FAST: Duration = Duration::from_millis(200);
+const FAST_INTERVAL: Duration = Duration::from_millis(200);
 /// How long ticks stay fast after a change. This covers all short dial backoffs.
-const FAST_FOR: Duration = Duration::from_secs(5);
+const FAST_PERIOD: Duration = Duration::from_secs(5);
 /// Time between maintenance ticks, which are the only ticks of an idle node.
-const TIDY: Duration = Duration::from_secs(1);
+const MAINTENANCE_INTERVAL: Duration = Duration::from_secs(1);
 /// Time between sweeps of the peer table.
-const SWEEP: Duration = Duration::from_secs(60);
+const SWEEP_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The infrequent jobs that are due at a tick.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Due {
-    pub(crate) tidy: bool,
+    pub(crate) maintenance: bool,
     pub(crate) sweep: bool,
 }
 
@@ -23,13 +23,18 @@ pub(crate) struct Due {
 pub(crate) struct Ticks {
     next: Instant,
     fast_until: Instant,
-    tidy: Instant,
+    maintenance: Instant,
     sweep: Instant,
 }
 
 impl Ticks {
     pub(crate) fn new(now: Instant) -> Self {
-        Self { next: now, fast_until: now + FAST_FOR, tidy: now + TIDY, sweep: now + SWEEP }
+        Self {
+            next: now,
+            fast_until: now + FAST_PERIOD,
+            maintenance: now + MAINTENANCE_INTERVAL,
+            sweep: now + SWEEP_INTERVAL,
+        }
     }
 
     /// Returns when the next tick is due.
@@ -38,9 +43,9 @@ impl Ticks {
     }
 
     /// Switches to fast ticks, after a change that needs follow-up work.
-    pub(crate) fn hurry(&mut self, now: Instant) {
-        self.fast_until = now + FAST_FOR;
-        self.next = self.next.min(now + FAST);
+    pub(crate) fn speed_up(&mut self, now: Instant) {
+        self.fast_until = now + FAST_PERIOD;
+        self.next = self.next.min(now + FAST_INTERVAL);
     }
 
     /// Records a tick, and schedules the next.
@@ -52,8 +57,15 @@ impl Ticks {
             }
             is_due
         };
-        let due = Due { tidy: is_due(&mut self.tidy, TIDY), sweep: is_due(&mut self.sweep, SWEEP) };
-        self.next = if now < self.fast_until { self.tidy.min(now + FAST) } else { self.tidy };
+        let due = Due {
+            maintenance: is_due(&mut self.maintenance, MAINTENANCE_INTERVAL),
+            sweep: is_due(&mut self.sweep, SWEEP_INTERVAL),
+        };
+        self.next = if now < self.fast_until {
+            self.maintenance.min(now + FAST_INTERVAL)
+        } else {
+            self.maintenance
+        };
         due
     }
 }
@@ -68,7 +80,7 @@ mod tests {
         while ticks.next() < end {
             let due = ticks.tick(ticks.next());
             counts[0] += 1;
-            counts[1] += u32::from(due.tidy);
+            counts[1] += u32::from(due.maintenance);
             counts[2] += u32::from(due.sweep);
         }
         counts
@@ -80,10 +92,10 @@ mod tests {
         let mut ticks = Ticks::new(start);
         assert_eq!(run(&mut ticks, start + 5 * second), [25, 4, 0]);
         assert_eq!(run(&mut ticks, start + 65 * second), [60, 60, 1]);
-        let change = start + 64 * second + FAST;
-        ticks.hurry(change);
-        ticks.hurry(change + FAST / 2);
-        assert_eq!(ticks.next(), change + FAST, "further changes postpone nothing");
+        let change = start + 64 * second + FAST_INTERVAL;
+        ticks.speed_up(change);
+        ticks.speed_up(change + FAST_INTERVAL / 2);
+        assert_eq!(ticks.next(), change + FAST_INTERVAL, "further changes postpone nothing");
         assert_eq!(run(&mut ticks, start + 69 * second), [23, 4, 0]);
         run(&mut ticks, start + 70 * second);
         assert_eq!(run(&mut ticks, start + 80 * second), [10, 10, 0]);

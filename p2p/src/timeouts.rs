@@ -19,21 +19,21 @@ pub const WRITE_TIME: Duration = Duration::from_secs(30);
 
 /// A timer that runs while an operation is pending.
 #[derive(Debug, Default)]
-struct Wait(Option<Pin<Box<Sleep>>>);
+struct StallTimer(Option<Pin<Box<Sleep>>>);
 
-impl Wait {
-    /// Returns `polled`, or a timeout error once the operation has been pending for `most`.
+impl StallTimer {
+    /// Returns `polled`, or a timeout error once the operation has been pending for `timeout`.
     fn limit<T>(
         &mut self,
         polled: Poll<io::Result<T>>,
-        most: Duration,
+        timeout: Duration,
         cx: &mut Context<'_>,
     ) -> Poll<io::Result<T>> {
         if polled.is_ready() {
             self.0 = None;
             return polled;
         }
-        ready!(self.0.get_or_insert_with(|| Box::pin(sleep(most))).as_mut().poll(cx));
+        ready!(self.0.get_or_insert_with(|| Box::pin(sleep(timeout))).as_mut().poll(cx));
         Poll::Ready(Err(io::ErrorKind::TimedOut.into()))
     }
 }
@@ -41,12 +41,12 @@ impl Wait {
 /// A connection with a timeout on closing.
 pub(crate) struct Connection {
     muxer: StreamMuxerBox,
-    closing: Wait,
+    closing: StallTimer,
 }
 
 impl Connection {
     pub(crate) fn new(muxer: StreamMuxerBox) -> Self {
-        Self { muxer, closing: Wait::default() }
+        Self { muxer, closing: StallTimer::default() }
     }
 }
 
@@ -75,12 +75,12 @@ impl StreamMuxer for Connection {
 /// A stream with a timeout on writes.
 pub(crate) struct Stream {
     stream: SubstreamBox,
-    writing: Wait,
+    writing: StallTimer,
 }
 
 impl Stream {
     fn new(stream: SubstreamBox) -> Self {
-        Self { stream, writing: Wait::default() }
+        Self { stream, writing: StallTimer::default() }
     }
 }
 
@@ -123,13 +123,13 @@ mod tests {
 
     #[tokio::test]
     async fn what_stands_still_ends_and_each_step_begins_anew() {
-        const MOST: Duration = Duration::from_millis(40);
-        let (mut wait, began) = (Wait::default(), Instant::now());
-        let ended = poll_fn(|cx| wait.limit::<()>(Poll::Pending, MOST, cx)).await;
+        const TIMEOUT: Duration = Duration::from_millis(40);
+        let (mut wait, began) = (StallTimer::default(), Instant::now());
+        let ended = poll_fn(|cx| wait.limit::<()>(Poll::Pending, TIMEOUT, cx)).await;
         assert_eq!(ended.unwrap_err().kind(), io::ErrorKind::TimedOut);
-        assert!(began.elapsed() >= MOST);
-        poll_fn(|cx| wait.limit(Poll::Ready(Ok(())), MOST, cx)).await.unwrap();
-        let next = poll_fn(|cx| Poll::Ready(wait.limit::<()>(Poll::Pending, MOST, cx))).await;
+        assert!(began.elapsed() >= TIMEOUT);
+        poll_fn(|cx| wait.limit(Poll::Ready(Ok(())), TIMEOUT, cx)).await.unwrap();
+        let next = poll_fn(|cx| Poll::Ready(wait.limit::<()>(Poll::Pending, TIMEOUT, cx))).await;
         assert!(next.is_pending());
     }
 }

@@ -11,25 +11,25 @@ use ganglion_types::Hotkey;
 use ganglion_types::proto;
 use ganglion_types::proto::request::Request;
 
-use crate::answers::Source;
 use crate::frame::{BadFrame, Frame, Permits};
-use crate::gossip::{UNSENT_TIME, Waiting};
+use crate::gossip::{PendingMessage, UNSENT_TIME};
 use crate::handle::{
-    Answer, Command, Event, Fault, MessageToken, RequestError, ResponseToken, Verdict,
+    Command, Completion, Event, Fault, MessageToken, RequestError, ResponseToken, Verdict,
 };
-use crate::request::{self, Asked, Asker, BUNDLE, Channel, Reply, refused};
+use crate::request::{self, BUNDLE, Channel, OutboundRequest, Reply, Requester, refused};
+use crate::response_budget::Source;
 use crate::service::Service;
 use crate::topics::Topic;
 use crate::uploads::{Queued, Upload};
 use crate::{identity, metrics};
 
 /// Refusal reason when the budget for unread responses is exhausted.
-const UNREAD: &str = "too many answers are not read yet";
+const UNREAD_BUSY: &str = "too many answers are not read yet";
 /// Refusal reason when no upload slot is available.
 const UPLOADS_BUSY: &str = "too many bundle parts are being sent";
 /// A peer is disconnected when its slowness count reaches this value. The count rises with each
 /// heartbeat in which the peer is slow, and falls by one per second.
-const SLOW_MOST: u8 = 10;
+const SLOW_COUNT_MAX: u8 = 10;
 
 impl Service {
     pub(crate) fn on_command(&mut self, command: Command, now: Instant) {
@@ -40,15 +40,15 @@ impl Service {
             }
             Command::OpenChannel { peer, reply } => {
                 if let Some(id) = identity::peer_of(&peer) {
-                    let held = self.peers.get(&id);
+                    let entry = self.peers.get(&id);
                     let addresses =
-                        held.map(|held| held.addresses(self.loopback)).unwrap_or_default();
+                        entry.map(|entry| entry.addresses(self.loopback)).unwrap_or_default();
                     self.swarm.behaviour_mut().calls.open(id, addresses, reply);
                 }
             }
             Command::Penalize { peer, fault } => {
                 if let Some(peer) = identity::peer_of(&peer) {
-                    self.charge(peer, fault);
+                    self.penalize(peer, fault);
                 }
             }
         }
@@ -59,17 +59,17 @@ impl Service {
         identity::hotkey_of(id).is_some_and(|peer| channels.has_calls(&peer))
     }
 
-    pub(crate) fn on_answer(&mut self, answer: Answer) {
-        match answer {
-            Answer::Verdict { token, verdict } => self.on_verdict(token, verdict),
-            Answer::Response { token, response } => self.on_answered(token, response),
+    pub(crate) fn on_completion(&mut self, completion: Completion) {
+        match completion {
+            Completion::Verdict { token, verdict } => self.on_verdict(token, verdict),
+            Completion::Response { token, response } => self.on_node_response(token, response),
         }
     }
 
     /// Applies the verdicts that did not wake the service.
     pub(crate) fn apply_deferred(&mut self) {
-        while let Ok(answer) = self.deferred.try_recv() {
-            self.on_answer(answer);
+        while let Ok(completion) = self.deferred.try_recv() {
+            self.on_completion(completion);
         }
     }
 
@@ -127,23 +127,23 @@ impl Service {
         }
     }
 
-    fn on_subscription(&mut self, peer: PeerId, topic: &TopicHash, listens: bool) {
-        let held = self.peers.get_mut(&peer).and_then(|peer| peer.connected.as_mut());
-        let Some(connected) = held else { return };
+    fn on_subscription(&mut self, peer: PeerId, topic: &TopicHash, subscribed: bool) {
+        let entry = self.peers.get_mut(&peer).and_then(|peer| peer.connected.as_mut());
+        let Some(connected) = entry else { return };
         match self.topics.of(topic) {
-            Some(topic) => self.stale |= connected.subscribe(topic, listens),
+            Some(topic) => self.stale |= connected.subscribe(topic, subscribed),
             // The only other topic that the subscription filter allows is `direct`.
-            None => connected.is_direct = listens,
+            None => connected.is_direct = subscribed,
         }
     }
 
     fn on_slow(&mut self, peer: PeerId) {
         metrics::slow_peer();
-        let Some(held) = self.peers.get_mut(&peer).and_then(|p| p.connected.as_mut()) else {
+        let Some(entry) = self.peers.get_mut(&peer).and_then(|p| p.connected.as_mut()) else {
             return;
         };
-        held.slow = held.slow.saturating_add(1);
-        if held.slow >= SLOW_MOST {
+        entry.slow = entry.slow.saturating_add(1);
+        if entry.slow >= SLOW_COUNT_MAX {
             metrics::connection("slow");
             let _ = self.swarm.disconnect_peer_id(peer);
         }
@@ -161,53 +161,53 @@ impl Service {
             // This must be the `direct` topic, on which no message is valid.
             let gossip = &mut self.swarm.behaviour_mut().gossip;
             gossip.report_message_validation_result(&id, &from, MessageAcceptance::Reject);
-            return self.charge(from, Fault::Invalid);
+            return self.penalize(from, Fault::Invalid);
         };
         let size = message.data.len();
-        let mut waiting = Waiting { id, from, topic, forward: true };
+        let mut waiting = PendingMessage { id, from, topic, forward: true };
         let Some(peer) = self.peers.get_mut(&from) else {
-            return self.judge(&waiting, Verdict::Ignore, "unknown_peer");
+            return self.apply_verdict(&waiting, Verdict::Ignore, "unknown_peer");
         };
         let hotkey = peer.hotkey;
-        if !peer.rates.gossip(size, now) {
-            let charged = peer.rates.flooded(now);
-            self.judge(&waiting, Verdict::Ignore, "flood");
-            if charged {
-                self.charge(from, Fault::Flood);
+        if !peer.rates.allow_gossip(size, now) {
+            let penalty_due = peer.rates.record_flood(now);
+            self.apply_verdict(&waiting, Verdict::Ignore, "flood");
+            if penalty_due {
+                self.penalize(from, Fault::Flood);
             }
             return;
         }
         if size == 0 {
-            return self.judge(&waiting, Verdict::Reject, "reject");
+            return self.apply_verdict(&waiting, Verdict::Reject, "reject");
         }
         if topic == Topic::Peers {
-            let verdict = self.judge_record(from, &message.data);
-            return self.judge(&waiting, verdict, name(verdict));
+            let verdict = self.validate_record(from, &message.data);
+            return self.apply_verdict(&waiting, verdict, name(verdict));
         }
         waiting.forward = self.should_forward((&from, &hotkey), topic, &message.data);
         self.apply_deferred();
-        let room = self.outbox.has_capacity();
-        let token = room.then(|| self.pending.insert(waiting.clone(), size, now)).flatten();
+        let has_capacity = self.event_queue.has_capacity();
+        let token = has_capacity.then(|| self.pending.insert(waiting.clone(), size, now)).flatten();
         let Some(token) = token else {
-            return self.judge(&waiting, Verdict::Ignore, "overload");
+            return self.apply_verdict(&waiting, Verdict::Ignore, "overload");
         };
-        self.outbox.deliver(Event::Gossip { topic, from: hotkey, token, bytes: message.data });
+        self.event_queue.deliver(Event::Gossip { topic, from: hotkey, token, bytes: message.data });
     }
 
     fn on_verdict(&mut self, token: MessageToken, verdict: Verdict) {
         if let Some(waiting) = self.pending.take(token) {
-            self.judge(&waiting, verdict, name(verdict));
+            self.apply_verdict(&waiting, verdict, name(verdict));
         }
     }
 
     /// Ignores the messages whose verdict has timed out.
     pub(crate) fn expire_pending(&mut self, now: Instant) {
         for waiting in self.pending.expired(now) {
-            self.judge(&waiting, Verdict::Ignore, "expired");
+            self.apply_verdict(&waiting, Verdict::Ignore, "expired");
         }
     }
 
-    fn judge(&mut self, message: &Waiting, verdict: Verdict, label: &'static str) {
+    fn apply_verdict(&mut self, message: &PendingMessage, verdict: Verdict, label: &'static str) {
         let acceptance = match verdict {
             Verdict::Accept if message.forward => MessageAcceptance::Accept,
             Verdict::Accept | Verdict::Ignore => MessageAcceptance::Ignore,
@@ -217,7 +217,7 @@ impl Service {
         let gossip = &mut self.swarm.behaviour_mut().gossip;
         gossip.report_message_validation_result(&message.id, &message.from, acceptance);
         if verdict == Verdict::Reject {
-            self.charge(message.from, Fault::Invalid);
+            self.penalize(message.from, Fault::Invalid);
         }
     }
 
@@ -233,13 +233,13 @@ impl Service {
         let Some(peer) = identity::peer_of(&hotkey).filter(|peer| *peer != self.peer_id) else {
             return self.finish(hotkey, kind, reply, Err(RequestError::Unreachable));
         };
-        let held = self.peers.get_mut(&peer);
-        let within = held.is_none_or(|held| held.rates.ask(kind, now));
-        if !within || !self.outbound.has_capacity(&peer, kind) {
+        let entry = self.peers.get_mut(&peer);
+        let within_rate = entry.is_none_or(|entry| entry.rates.allow_outbound(kind, now));
+        if !within_rate || !self.outbound.has_capacity(&peer, kind) {
             return self.finish(hotkey, kind, reply, Err(RequestError::Busy));
         }
         let addresses =
-            self.peers.get(&peer).map(|held| held.addresses(self.loopback)).unwrap_or_default();
+            self.peers.get(&peer).map(|entry| entry.addresses(self.loopback)).unwrap_or_default();
         let rpc = &mut self.swarm.behaviour_mut().rpc;
         if !rpc.is_connected(&peer) && addresses.is_empty() {
             if self.peers.is_partner(&peer) {
@@ -248,7 +248,7 @@ impl Service {
             return self.finish(hotkey, kind, reply, Err(RequestError::Unreachable));
         }
         let id = rpc.send_request_with_addresses(&peer, Frame::new(request), addresses);
-        self.outbound.insert(id, Asked { peer, kind, reply, since: now });
+        self.outbound.insert(id, OutboundRequest { peer, kind, reply, since: now });
     }
 
     fn finish(
@@ -260,7 +260,7 @@ impl Service {
     ) {
         metrics::request(kind, label(&result));
         match reply {
-            Reply::Event(id) => self.outbox.deliver(Event::Response { id, peer, result }),
+            Reply::Event(id) => self.event_queue.deliver(Event::Response { id, peer, result }),
             // The caller may have dropped the receiver.
             Reply::Once(sender) => drop(sender.send(result)),
             Reply::Records => {
@@ -285,7 +285,7 @@ impl Service {
             } => {
                 let origin = self.swarm.behaviour().gate.origin(connection_id);
                 let source = origin.map_or(Source::Peer(peer), Source::Origin);
-                self.on_request(Asker { peer, source, id: request_id, channel }, request, now);
+                self.on_request(Requester { peer, source, id: request_id, channel }, request, now);
             }
             Rpc::Message { message: Message::Response { request_id, response }, .. } => {
                 self.on_response(request_id, response, now);
@@ -293,69 +293,73 @@ impl Service {
             Rpc::OutboundFailure { request_id, error, .. } => self.on_failed(request_id, &error),
             // The requester disconnected or gave up, which is not a fault.
             Rpc::InboundFailure { peer, request_id, error, .. } => {
-                self.on_answer_ended(request_id, false, now);
+                self.on_response_ended(request_id, false, now);
                 tracing::debug!(%peer, %error, "a request was not answered");
             }
             Rpc::ResponseSent { request_id, .. } => {
-                self.on_answer_ended(request_id, true, now);
+                self.on_response_ended(request_id, true, now);
             }
         }
     }
 
-    fn on_request(&mut self, asker: Asker, frame: Frame<proto::Request>, now: Instant) {
-        let from = asker.peer;
-        tracing::trace!(%from, id = %asker.id, "request");
+    fn on_request(&mut self, requester: Requester, frame: Frame<proto::Request>, now: Instant) {
+        let from = requester.peer;
+        tracing::trace!(%from, id = %requester.id, "request");
         let (request, permits) = match frame {
-            Frame::Whole(request, permits) => (request, permits),
-            Frame::Bad(bad) => return self.on_bad_request(from, bad, asker.channel),
+            Frame::Complete(request, permits) => (request, permits),
+            Frame::Bad(bad) => return self.on_bad_request(from, bad, requester.channel),
         };
         let Some(kind) = request::kind(&request) else {
             // A newer peer may send a request kind that this version does not know.
             let reason = "no request that this version knows";
-            self.refuse(asker.channel, "unknown", refused::UNKNOWN, reason);
-            return self.charge(from, Fault::Unhelpful);
+            self.refuse(requester.channel, "unknown", refused::UNKNOWN, reason);
+            return self.penalize(from, Fault::Unhelpful);
         };
         let rates = self.peers.get_mut(&from).map(|peer| &mut peer.rates);
         if !rates.is_some_and(|rates| rates.requests.take(1, now)) {
             let reason = "more requests than one peer may send";
-            self.refuse(asker.channel, kind, refused::BUSY, reason);
-            if self.peers.get_mut(&from).is_some_and(|peer| peer.rates.flooded(now)) {
-                self.charge(from, Fault::Flood);
+            self.refuse(requester.channel, kind, refused::BUSY, reason);
+            if self.peers.get_mut(&from).is_some_and(|peer| peer.rates.record_flood(now)) {
+                self.penalize(from, Fault::Flood);
             }
             return;
         }
         match request.request {
-            Some(Request::Peers(asked)) => {
-                let response = self.answer_records(from, asked);
-                self.answer(asker, kind, response);
+            Some(Request::Peers(body)) => {
+                let response = self.serve_records(from, body);
+                self.send_within_budget(requester, kind, response);
             }
             inner @ Some(Request::Bundle(_)) if self.peers.is_partner(&from) => {
                 let request = proto::Request { request: inner };
-                self.queue_upload(Upload { asker, request, permits }, now);
+                self.queue_upload(Upload { requester, request, permits }, now);
             }
             // Anyone may fetch the manifest and the package.
-            Some(Request::Extension(asked))
-                if asked.manifest.is_some() || asked.package.is_some() =>
-            {
-                let request = proto::Request { request: Some(Request::Extension(asked)) };
-                self.queue_upload(Upload { asker, request, permits }, now);
+            Some(Request::Extension(body)) if body.manifest.is_some() || body.package.is_some() => {
+                let request = proto::Request { request: Some(Request::Extension(body)) };
+                self.queue_upload(Upload { requester, request, permits }, now);
             }
             // Anyone may fetch a submission. Reports are small, so they bypass the upload queue.
             Some(Request::Extension(proto::ExtensionRequest {
-                submission: Some(asked), ..
-            })) if !matches!(asked.wanted, Some(proto::submission_request::Wanted::Report(_))) => {
-                let request = proto::Request { request: Some(asked.into()) };
-                self.queue_upload(Upload { asker, request, permits }, now);
+                submission: Some(body), ..
+            })) if !matches!(body.wanted, Some(proto::submission_request::Wanted::Report(_))) => {
+                let request = proto::Request { request: Some(body.into()) };
+                self.queue_upload(Upload { requester, request, permits }, now);
             }
-            inner => self.pass_on(asker, kind, proto::Request { request: inner }, permits, now),
+            inner => self.enqueue_request(
+                requester,
+                kind,
+                proto::Request { request: inner },
+                permits,
+                now,
+            ),
         }
     }
 
     fn queue_upload(&mut self, upload: Upload, now: Instant) {
-        let Asker { peer, id, .. } = upload.asker;
+        let Requester { peer, id, .. } = upload.requester;
         self.on_transfer(&peer, now);
         if !self.uploads.has_capacity(&peer) {
-            return self.refuse(upload.asker.channel, BUNDLE, refused::BUSY, UPLOADS_BUSY);
+            return self.refuse(upload.requester.channel, BUNDLE, refused::BUSY, UPLOADS_BUSY);
         }
         self.uploads.push(Queued { id, peer, since: now, upload });
         self.start_uploads(now);
@@ -363,69 +367,71 @@ impl Service {
 
     /// Passes queued bundle requests to the node while there are free slots.
     fn start_uploads(&mut self, now: Instant) {
-        while self.outbox.has_capacity() {
+        while self.event_queue.has_capacity() {
             let is_open = self.uploads.has_public_slot(|peer| self.peers.is_partner(peer));
             let ready = |peer: &PeerId| {
                 self.inbound.has_capacity(peer) && (is_open || self.peers.is_partner(peer))
             };
             let next = self.uploads.start_next(ready, now);
             let Some(Queued { peer, since, upload, .. }) = next else { return };
-            let token = self.inbound.insert(upload.asker, BUNDLE, upload.permits, since);
-            self.ask_node(token, &peer, upload.request);
+            let token = self.inbound.insert(upload.requester, BUNDLE, upload.permits, since);
+            self.deliver_request(token, &peer, upload.request);
         }
     }
 
     /// Refuses the bundle requests that got no slot in time.
     pub(crate) fn expire_uploads(&mut self, now: Instant) {
         for upload in self.uploads.expire(now) {
-            self.refuse(upload.asker.channel, BUNDLE, refused::BUSY, UPLOADS_BUSY);
+            self.refuse(upload.requester.channel, BUNDLE, refused::BUSY, UPLOADS_BUSY);
         }
         self.start_uploads(now);
     }
 
-    fn pass_on(
+    fn enqueue_request(
         &mut self,
-        asker: Asker,
+        requester: Requester,
         kind: &'static str,
         request: proto::Request,
         permits: Permits,
         now: Instant,
     ) {
-        let largest = request::largest_read(kind);
-        let room = self.outbox.has_capacity() && self.inbound.has_capacity(&asker.peer);
-        if !room || (largest > 0 && !self.inbound.has_capacity_to_read(&asker.source)) {
-            return self.refuse(asker.channel, kind, refused::BUSY, "too many requests wait");
+        let max_bytes = request::max_read_bytes(kind);
+        let has_capacity =
+            self.event_queue.has_capacity() && self.inbound.has_capacity(&requester.peer);
+        if !has_capacity || (max_bytes > 0 && !self.inbound.has_capacity_to_read(&requester.source))
+        {
+            return self.refuse(requester.channel, kind, refused::BUSY, "too many requests wait");
         }
-        let source = asker.source;
-        let lazy = largest > 0 && self.answers.is_lazy(&source, now);
-        if lazy && !self.answers.has_shared_capacity(&source, largest, now) {
-            return self.refuse(asker.channel, kind, refused::BUSY, UNREAD);
+        let source = requester.source;
+        let is_slow = max_bytes > 0 && self.responses.is_slow(&source, now);
+        if is_slow && !self.responses.has_shared_capacity(&source, max_bytes, now) {
+            return self.refuse(requester.channel, kind, refused::BUSY, UNREAD_BUSY);
         }
-        let peer = asker.peer;
-        let token = self.inbound.insert(asker, kind, permits, now);
-        if largest > 0 {
-            self.inbound.hold(token, request);
-            self.read_on(&source);
+        let peer = requester.peer;
+        let token = self.inbound.insert(requester, kind, permits, now);
+        if max_bytes > 0 {
+            self.inbound.defer(token, request);
+            self.start_reads(&source);
         } else {
-            self.ask_node(token, &peer, request);
+            self.deliver_request(token, &peer, request);
         }
     }
 
-    fn ask_node(&mut self, token: ResponseToken, peer: &PeerId, request: proto::Request) {
+    fn deliver_request(&mut self, token: ResponseToken, peer: &PeerId, request: proto::Request) {
         // The gate admits only peers whose id is a hotkey.
         if let Some(from) = identity::hotkey_of(peer) {
-            self.outbox.deliver(Event::Request { from, request, token });
+            self.event_queue.deliver(Event::Request { from, request, token });
         }
     }
 
     /// Passes the deferred store reads of `source` to the node while their responses would fit in
     /// its quota. Otherwise cheap requests could make the node build large responses only to
     /// discard them.
-    fn read_on(&mut self, source: &Source) {
-        while self.outbox.has_capacity() {
-            let fits = |bytes| self.answers.has_share(source, bytes);
+    fn start_reads(&mut self, source: &Source) {
+        while self.event_queue.has_capacity() {
+            let fits = |bytes| self.responses.fits_quota(source, bytes);
             let Some((token, peer, request)) = self.inbound.next_read(source, fits) else { return };
-            self.ask_node(token, &peer, request);
+            self.deliver_request(token, &peer, request);
         }
     }
 
@@ -438,7 +444,7 @@ impl Service {
             BadFrame::Malformed => (Fault::Malformed, refused::MALFORMED, "not a request"),
         };
         self.refuse(channel, "unread", code, reason);
-        self.charge(from, fault);
+        self.penalize(from, fault);
     }
 
     fn refuse(&mut self, channel: Channel, kind: &'static str, code: u32, reason: &str) {
@@ -458,33 +464,38 @@ impl Service {
         self.swarm.behaviour_mut().rpc.send_response(channel, frame).is_ok()
     }
 
-    fn on_answered(&mut self, token: ResponseToken, response: proto::Response) {
+    fn on_node_response(&mut self, token: ResponseToken, response: proto::Response) {
         if let Some(waiting) = self.inbound.take(token) {
-            let source = waiting.asker.source;
-            self.answer(waiting.asker, waiting.kind, response);
-            self.read_on(&source);
+            let source = waiting.requester.source;
+            self.send_within_budget(waiting.requester, waiting.kind, response);
+            self.start_reads(&source);
         }
     }
 
-    fn on_answer_ended(&mut self, id: InboundRequestId, read: bool, now: Instant) {
+    fn on_response_ended(&mut self, id: InboundRequestId, read: bool, now: Instant) {
         self.uploads.end(id);
         self.start_uploads(now);
-        if let Some(source) = self.answers.end(id, read, now) {
-            self.read_on(&source);
+        if let Some(source) = self.responses.end(id, read, now) {
+            self.start_reads(&source);
         }
     }
 
     /// Releases the budget of responses whose completion libp2p never reported.
-    pub(crate) fn expire_answers(&mut self, now: Instant) {
-        for source in self.answers.expire(now) {
-            self.read_on(&source);
+    pub(crate) fn expire_responses(&mut self, now: Instant) {
+        for source in self.responses.expire(now) {
+            self.start_reads(&source);
         }
     }
 
     /// Sends a response if it fits in the budget for unread responses. Otherwise sends a refusal,
     /// which needs no budget.
-    fn answer(&mut self, asker: Asker, kind: &'static str, response: proto::Response) {
-        let (Asker { peer, source, id, channel }, now) = (asker, Instant::now());
+    fn send_within_budget(
+        &mut self,
+        requester: Requester,
+        kind: &'static str,
+        response: proto::Response,
+    ) {
+        let (Requester { peer, source, id, channel }, now) = (requester, Instant::now());
         let size = response.encoded_len();
         if size > request::RESPONSE_BYTES {
             tracing::error!(size, kind, "the node's response is over the limit");
@@ -492,10 +503,10 @@ impl Service {
             self.send_response(channel, kind, "oversize", refusal);
         } else if self.uploads.has_slot(id) {
             self.send_response(channel, kind, "answered", response);
-        } else if !self.answers.has_capacity(&peer, &source, size, now) {
-            self.refuse(channel, kind, refused::BUSY, UNREAD);
+        } else if !self.responses.has_capacity(&peer, &source, size, now) {
+            self.refuse(channel, kind, refused::BUSY, UNREAD_BUSY);
         } else if self.send_response(channel, kind, "answered", response) {
-            self.answers.insert(id, peer, source, size, now);
+            self.responses.insert(id, peer, source, size, now);
         }
     }
 
@@ -503,41 +514,41 @@ impl Service {
     pub(crate) fn expire_inbound(&mut self, now: Instant) {
         for waiting in self.inbound.expired(now) {
             let refusal = request::refusal(refused::UNANSWERED, "not answered in time");
-            self.send_response(waiting.asker.channel, waiting.kind, "expired", refusal);
-            self.read_on(&waiting.asker.source);
+            self.send_response(waiting.requester.channel, waiting.kind, "expired", refusal);
+            self.start_reads(&waiting.requester.source);
         }
     }
 
     fn on_response(&mut self, id: OutboundRequestId, frame: Frame<proto::Response>, now: Instant) {
-        let Some(asked) = self.outbound.take(id) else { return };
-        if asked.kind == BUNDLE {
-            self.on_transfer(&asked.peer, now);
+        let Some(outbound) = self.outbound.take(id) else { return };
+        if outbound.kind == BUNDLE {
+            self.on_transfer(&outbound.peer, now);
         }
-        let result = request::outcome(frame, asked.kind);
+        let result = request::outcome(frame, outbound.kind);
         match &result {
-            Err(RequestError::Malformed) => self.charge(asked.peer, Fault::Invalid),
-            Err(RequestError::Unsupported) => self.charge(asked.peer, Fault::Unhelpful),
-            Err(RequestError::TimedOut) => self.charge_timeout(&asked),
-            Err(RequestError::Oversize) => self.charge(asked.peer, Fault::Oversize),
+            Err(RequestError::Malformed) => self.penalize(outbound.peer, Fault::Invalid),
+            Err(RequestError::Unsupported) => self.penalize(outbound.peer, Fault::Unhelpful),
+            Err(RequestError::TimedOut) => self.penalize_timeout(&outbound),
+            Err(RequestError::Oversize) => self.penalize(outbound.peer, Fault::Oversize),
             _ => {}
         }
-        self.finish_asked(asked, result);
+        self.finish_outbound(outbound, result);
     }
 
     /// Penalizes a timeout, except for bundle requests. Those time out whenever either peer's link
     /// is saturated, so a penalty would hit honest peers.
-    fn charge_timeout(&mut self, asked: &Asked) {
-        if asked.kind != BUNDLE {
-            self.charge(asked.peer, Fault::Unhelpful);
+    fn penalize_timeout(&mut self, outbound: &OutboundRequest) {
+        if outbound.kind != BUNDLE {
+            self.penalize(outbound.peer, Fault::Unhelpful);
         }
     }
 
     fn on_failed(&mut self, id: OutboundRequestId, error: &OutboundFailure) {
-        let Some(asked) = self.outbound.take(id) else { return };
+        let Some(outbound) = self.outbound.take(id) else { return };
         let error = match error {
             OutboundFailure::DialFailure => RequestError::Unreachable,
             OutboundFailure::Timeout => {
-                self.charge_timeout(&asked);
+                self.penalize_timeout(&outbound);
                 RequestError::TimedOut
             }
             OutboundFailure::ConnectionClosed | OutboundFailure::Io(_) => {
@@ -545,16 +556,16 @@ impl Service {
             }
             OutboundFailure::UnsupportedProtocols => RequestError::Unsupported,
         };
-        self.finish_asked(asked, Err(error));
+        self.finish_outbound(outbound, Err(error));
     }
 
     /// Fails the requests that libp2p has lost. The swarm never reports their dead connection as
     /// closed, so the peer is marked as disconnected here, unless it has reconnected since.
-    pub(crate) fn end_forgotten(&mut self, now: Instant) {
-        for asked in self.outbound.forgotten(now) {
-            let (peer, since) = (asked.peer, asked.since);
-            self.finish_asked(asked, Err(RequestError::ConnectionLost));
-            let connected = self.peers.get(&peer).and_then(|held| held.connected.as_ref());
+    pub(crate) fn fail_lost_requests(&mut self, now: Instant) {
+        for outbound in self.outbound.take_lost(now) {
+            let (peer, since) = (outbound.peer, outbound.since);
+            self.finish_outbound(outbound, Err(RequestError::ConnectionLost));
+            let connected = self.peers.get(&peer).and_then(|entry| entry.connected.as_ref());
             if connected.is_some_and(|connected| connected.since <= since) {
                 metrics::connection("request_lost");
                 let _ = self.swarm.disconnect_peer_id(peer);
@@ -563,10 +574,14 @@ impl Service {
         }
     }
 
-    fn finish_asked(&mut self, asked: Asked, result: Result<proto::Response, RequestError>) {
+    fn finish_outbound(
+        &mut self,
+        outbound: OutboundRequest,
+        result: Result<proto::Response, RequestError>,
+    ) {
         // Requests are addressed by hotkey, so the conversion always succeeds.
-        if let Some(hotkey) = identity::hotkey_of(&asked.peer) {
-            self.finish(hotkey, asked.kind, asked.reply, result);
+        if let Some(hotkey) = identity::hotkey_of(&outbound.peer) {
+            self.finish(hotkey, outbound.kind, outbound.reply, result);
         }
     }
 }

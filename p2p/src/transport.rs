@@ -17,17 +17,17 @@ use libp2p::{Multiaddr, PeerId, Transport, TransportError, noise, relay, tcp};
 use metrics::{Counter, counter};
 
 use crate::config::ip_of;
-use crate::counts::Counts;
+use crate::libp2p_metrics::MetricsBuilder;
 use crate::metrics::BYTES;
 use crate::muxer::Upgrade;
-use crate::resolver::Resolving;
+use crate::resolver::ResolvingTransport;
 use crate::timeouts::Connection;
 
 /// Timeout for an outbound connection, including its handshake. It allows for three lost SYNs.
-const CONNECT: Duration = Duration::from_secs(10);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Timeout for an inbound handshake. It is short because a silent peer occupies a handshake slot
 /// until then.
-const ACCEPT: Duration = Duration::from_secs(5);
+const ACCEPT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Maximum number of characters kept of a dial error.
 const CAUSE_CHARS: usize = 200;
 
@@ -41,11 +41,13 @@ const QUIC_STREAM_BYTES: u32 = 4 << 20;
 pub(crate) fn build(
     keypair: &Keypair,
     circuits: relay::client::Transport,
-    counts: &mut Counts,
+    metrics_builder: &mut MetricsBuilder,
 ) -> Result<Boxed<(PeerId, StreamMuxerBox)>, io::Error> {
-    let named = Resolving::new(numeric(keypair)?);
+    let resolving = ResolvingTransport::new(ip_transport(keypair)?);
     // Count only direct connections: a circuit's bytes are part of the connection to its relay.
-    let direct = counts.bandwidth(named).map(|(peer, muxer), _| (peer, StreamMuxerBox::new(muxer)));
+    let direct = metrics_builder
+        .bandwidth(resolving)
+        .map(|(peer, muxer), _| (peer, StreamMuxerBox::new(muxer)));
     let circuits = circuits
         .upgrade(Version::V1Lazy)
         .authenticate(noise::Config::new(keypair).map_err(io::Error::other)?)
@@ -55,11 +57,14 @@ pub(crate) fn build(
         let (Either::Left((peer, muxer)) | Either::Right((peer, muxer))) = either;
         (peer, StreamMuxerBox::new(Connection::new(muxer)))
     });
-    let all = TransportTimeout::with_ingoing_timeout(all, ACCEPT);
-    let all = TransportTimeout::with_outgoing_timeout(all, CONNECT).map_err(|error| match error {
-        TransportTimeoutError::Timeout => io::ErrorKind::TimedOut.into(),
-        other => io::Error::other(other),
-    });
+    let all = TransportTimeout::with_ingoing_timeout(all, ACCEPT_TIMEOUT);
+    let all =
+        TransportTimeout::with_outgoing_timeout(all, CONNECT_TIMEOUT).map_err(
+            |error| match error {
+                TransportTimeoutError::Timeout => io::ErrorKind::TimedOut.into(),
+                other => io::Error::other(other),
+            },
+        );
     Ok(all.boxed())
 }
 
@@ -73,15 +78,19 @@ pub(crate) fn dial_cause(address: &Multiaddr, error: &TransportError<io::Error>)
         return error.to_string().chars().take(CAUSE_CHARS).collect();
     }
     let silent = if ip_of(address).is_some() { "the host" } else { "the name server or the host" };
-    format!("timed out, {silent} did not answer within {} s", CONNECT.as_secs())
+    format!("timed out, {silent} did not answer within {} s", CONNECT_TIMEOUT.as_secs())
 }
 
 /// Builds the TCP and QUIC transports, which dial only IP addresses.
-fn numeric(keypair: &Keypair) -> Result<Boxed<(PeerId, StreamMuxerBox)>, io::Error> {
+fn ip_transport(keypair: &Keypair) -> Result<Boxed<(PeerId, StreamMuxerBox)>, io::Error> {
     let read = counter!(BYTES, "direction" => "in");
     let written = counter!(BYTES, "direction" => "out");
     let tcp = tcp::tokio::Transport::new(tcp::Config::default().nodelay(true))
-        .map(move |stream, _| Counted { stream, read: read.clone(), written: written.clone() })
+        .map(move |stream, _| CountingStream {
+            stream,
+            read: read.clone(),
+            written: written.clone(),
+        })
         .upgrade(Version::V1Lazy)
         .authenticate(noise::Config::new(keypair).map_err(io::Error::other)?)
         .multiplex(Upgrade)
@@ -102,7 +111,7 @@ fn numeric(keypair: &Keypair) -> Result<Boxed<(PeerId, StreamMuxerBox)>, io::Err
 }
 
 /// A stream that counts its bytes, encryption and framing included.
-struct Counted<S> {
+struct CountingStream<S> {
     stream: S,
     read: Counter,
     written: Counter,
@@ -112,7 +121,7 @@ fn count(counter: &Counter, bytes: usize) {
     counter.increment(u64::try_from(bytes).unwrap_or(u64::MAX));
 }
 
-impl<S: AsyncRead + Unpin> AsyncRead for Counted<S> {
+impl<S: AsyncRead + Unpin> AsyncRead for CountingStream<S> {
     fn poll_read(
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
@@ -124,7 +133,7 @@ impl<S: AsyncRead + Unpin> AsyncRead for Counted<S> {
     }
 }
 
-impl<S: AsyncWrite + Unpin> AsyncWrite for Counted<S> {
+impl<S: AsyncWrite + Unpin> AsyncWrite for CountingStream<S> {
     fn poll_write(
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,

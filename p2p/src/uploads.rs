@@ -12,7 +12,7 @@ use libp2p::request_response::InboundRequestId;
 use ganglion_types::proto;
 
 use crate::frame::Permits;
-use crate::request::{Asker, TIMEOUT};
+use crate::request::{Requester, TIMEOUT};
 
 /// Number of upload slots. Each is for one part that is being read or sent, 16 MiB in total.
 pub const UPLOADS_MAX: usize = 32;
@@ -30,14 +30,14 @@ pub const UPLOAD_QUEUE_MAX: usize = 1024;
 /// timeout is left for sending.
 pub const UPLOAD_QUEUE_TIME: Duration = Duration::from_secs(2);
 /// A partner counts as slow once it has used a slot for this long.
-const SLOW: Duration = Duration::from_secs(2);
+const SLOW_AFTER: Duration = Duration::from_secs(2);
 /// How long a partner stays marked as slow.
 const SLOW_FOR: Duration = Duration::from_secs(30);
 
 /// A bundle request that the node has not seen yet.
 #[derive(Debug)]
 pub(crate) struct Upload {
-    pub(crate) asker: Asker,
+    pub(crate) requester: Requester,
     pub(crate) request: proto::Request,
     pub(crate) permits: Permits,
 }
@@ -56,7 +56,7 @@ pub(crate) struct Queued<Id, T> {
 pub(crate) struct Uploads<Id = InboundRequestId, T = Upload> {
     queue: VecDeque<Queued<Id, T>>,
     slots: HashMap<Id, (PeerId, Instant)>,
-    /// When each slow partner was last slow. Bounded by the slots: each adds one entry per `SLOW` at most.
+    /// When each slow partner was last slow. Bounded by the slots: each adds one entry per `SLOW_AFTER` at most.
     slow: HashMap<PeerId, Instant>,
 }
 
@@ -130,7 +130,7 @@ impl<Id: Copy + Eq + Hash, T> Uploads<Id, T> {
     pub(crate) fn expire(&mut self, now: Instant) -> Vec<T> {
         let age = |since: Instant| now.saturating_duration_since(since);
         self.slow.retain(|_, at| age(*at) < SLOW_FOR);
-        let slow = self.slots.values().filter(|(_, since)| age(*since) >= SLOW);
+        let slow = self.slots.values().filter(|(_, since)| age(*since) >= SLOW_AFTER);
         self.slow.extend(slow.map(|(peer, _)| (*peer, now)));
         self.slots.retain(|_, (_, since)| age(*since) < TIMEOUT);
         let late = self.queue.partition_point(|queued| age(queued.since) >= UPLOAD_QUEUE_TIME);
@@ -186,19 +186,19 @@ mod tests {
     fn slow_partners_share_a_quarter_of_the_slots_for_a_while() {
         let (now, mut uploads) = (Instant::now(), Numbered::new());
         let slow: Vec<PeerId> = (0..UPLOADS_MAX).map(|_| PeerId::random()).collect();
-        let all_ask = |uploads: &mut Numbered, now| {
+        let request_all = |uploads: &mut Numbered, now| {
             slow.iter().enumerate().for_each(|(id, peer)| push(uploads, id, *peer, now));
             start_all(uploads, now).len()
         };
-        assert_eq!(all_ask(&mut uploads, now), UPLOADS_MAX);
+        assert_eq!(request_all(&mut uploads, now), UPLOADS_MAX);
         let later = now + TIMEOUT;
         uploads.expire(later);
-        assert_eq!(all_ask(&mut uploads, later), UPLOADS_SLOW_MAX);
+        assert_eq!(request_all(&mut uploads, later), UPLOADS_SLOW_MAX);
         push(&mut uploads, 99, PeerId::random(), later);
         assert_eq!(start_all(&mut uploads, later), [99]);
         (0..100).for_each(|id| uploads.end(id));
         uploads.expire(later + SLOW_FOR);
-        assert_eq!(all_ask(&mut uploads, later + SLOW_FOR), UPLOADS_MAX);
+        assert_eq!(request_all(&mut uploads, later + SLOW_FOR), UPLOADS_MAX);
     }
 
     #[test]

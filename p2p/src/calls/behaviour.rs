@@ -23,7 +23,7 @@ use crate::identity;
 
 /// Reply channel for a newly opened stream and whether it is relayed. It is dropped if the peer is
 /// unreachable.
-pub(crate) type Opened = oneshot::Sender<Result<(Stream, bool), CallError>>;
+pub(crate) type StreamReply = oneshot::Sender<Result<(Stream, bool), CallError>>;
 
 pub(crate) struct Behaviour {
     protocol: StreamProtocol,
@@ -31,8 +31,8 @@ pub(crate) struct Behaviour {
     /// Each connection, and whether it is relayed.
     connections: HashMap<PeerId, Vec<(ConnectionId, bool)>>,
     /// Requests that wait for a dial; one per peer.
-    dialing: HashMap<PeerId, Opened>,
-    actions: VecDeque<ToSwarm<Infallible, (Opened, bool)>>,
+    dialing: HashMap<PeerId, StreamReply>,
+    actions: VecDeque<ToSwarm<Infallible, (StreamReply, bool)>>,
     waker: Option<Waker>,
 }
 
@@ -49,7 +49,7 @@ impl Behaviour {
     }
 
     /// Opens a stream, on a direct connection if there is one. Dials `addresses` if there is none.
-    pub(crate) fn open(&mut self, peer_id: PeerId, addresses: Vec<Multiaddr>, reply: Opened) {
+    pub(crate) fn open(&mut self, peer_id: PeerId, addresses: Vec<Multiaddr>, reply: StreamReply) {
         let connections = self.connections.get(&peer_id).into_iter().flatten();
         if let Some((connection, relayed)) = connections.min_by_key(|(_, relayed)| *relayed) {
             let (handler, event) = (NotifyHandler::One(*connection), (reply, *relayed));
@@ -127,7 +127,10 @@ impl NetworkBehaviour for Behaviour {
         }
     }
 
-    fn poll(&mut self, context: &mut Context<'_>) -> Poll<ToSwarm<Infallible, (Opened, bool)>> {
+    fn poll(
+        &mut self,
+        context: &mut Context<'_>,
+    ) -> Poll<ToSwarm<Infallible, (StreamReply, bool)>> {
         self.waker = Some(context.waker().clone());
         self.actions.pop_front().map_or(Poll::Pending, Poll::Ready)
     }
@@ -157,7 +160,7 @@ impl InboundUpgrade<Stream> for Offer {
 }
 
 type Outbound = ReadyUpgrade<StreamProtocol>;
-type HandlerEvent = ConnectionHandlerEvent<Outbound, (Opened, bool), Stream>;
+type HandlerEvent = ConnectionHandlerEvent<Outbound, (StreamReply, bool), Stream>;
 
 pub(crate) struct Handler {
     protocol: StreamProtocol,
@@ -167,12 +170,12 @@ pub(crate) struct Handler {
 }
 
 impl ConnectionHandler for Handler {
-    type FromBehaviour = (Opened, bool);
+    type FromBehaviour = (StreamReply, bool);
     type ToBehaviour = Stream;
     type InboundProtocol = Offer;
     type OutboundProtocol = Outbound;
     type InboundOpenInfo = ();
-    type OutboundOpenInfo = (Opened, bool);
+    type OutboundOpenInfo = (StreamReply, bool);
 
     fn listen_protocol(&self) -> SubstreamProtocol<Offer> {
         SubstreamProtocol::new(Offer(self.channels.is_serving().then(|| self.protocol.clone())), ())
@@ -182,14 +185,14 @@ impl ConnectionHandler for Handler {
         self.events.pop_front().map_or(Poll::Pending, Poll::Ready)
     }
 
-    fn on_behaviour_event(&mut self, request: (Opened, bool)) {
+    fn on_behaviour_event(&mut self, request: (StreamReply, bool)) {
         let protocol = SubstreamProtocol::new(ReadyUpgrade::new(self.protocol.clone()), request);
         self.events.push_back(ConnectionHandlerEvent::OutboundSubstreamRequest { protocol });
     }
 
     fn on_connection_event(
         &mut self,
-        event: ConnectionEvent<'_, Offer, Outbound, (), (Opened, bool)>,
+        event: ConnectionEvent<'_, Offer, Outbound, (), (StreamReply, bool)>,
     ) {
         // A reply that cannot be sent means that the caller has given up.
         match event {

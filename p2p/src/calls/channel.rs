@@ -21,14 +21,14 @@ const BACKLOG_BYTES: usize = 256 << 10;
 /// Control frames bypass `BACKLOG_BYTES`, so they need this limit.
 const BACKLOG_BYTES_MAX: usize = 2 << 20;
 /// Size of the length prefix of each message.
-const PREFIX: usize = 4;
+const PREFIX_BYTES: usize = 4;
 
 #[derive(Debug, Default)]
 pub(super) struct Channel(Mutex<State>);
 
 #[derive(Debug, Default)]
 struct State {
-    calls: HashMap<u32, Slot>,
+    calls: HashMap<u32, CallState>,
     last_id: u32,
     /// Frames that wait for the writer.
     out: Vec<u8>,
@@ -41,33 +41,33 @@ struct State {
 }
 
 #[derive(Debug)]
-struct Slot {
+struct CallState {
     inbox: BytesMut,
     /// Bytes that the peer may still send.
     window: usize,
     /// Bytes that this end may still send.
     credit: usize,
     /// Whether a message has been sent in part.
-    is_torn: bool,
+    is_mid_message: bool,
     closed_by_peer: bool,
     waker: Option<Waker>,
 }
 
-impl Slot {
+impl CallState {
     fn new() -> Self {
         let (window, credit) = (CALL_WINDOW, CALL_WINDOW);
         Self {
             inbox: BytesMut::new(),
             window,
             credit,
-            is_torn: false,
+            is_mid_message: false,
             closed_by_peer: false,
             waker: None,
         }
     }
 
     fn next_length(&self) -> usize {
-        self.inbox.get(..PREFIX).map_or(0, |mut prefix| prefix.get_u32() as usize)
+        self.inbox.get(..PREFIX_BYTES).map_or(0, |mut prefix| prefix.get_u32() as usize)
     }
 
     fn wake(&mut self) {
@@ -85,7 +85,7 @@ impl State {
 
     fn close(&mut self) {
         self.closed = true;
-        self.calls.values_mut().for_each(Slot::wake);
+        self.calls.values_mut().for_each(CallState::wake);
         self.writer.take().into_iter().for_each(Waker::wake);
     }
 
@@ -124,7 +124,7 @@ impl Channel {
             id = id.wrapping_add(1);
         }
         state.last_id = id;
-        state.calls.insert(id, Slot::new());
+        state.calls.insert(id, CallState::new());
         state.push(Kind::Open, id, head);
         Ok(Call { channel: Arc::clone(self), id })
     }
@@ -148,7 +148,7 @@ impl Channel {
                     state.push(Kind::Close, id, &[]);
                 }
                 Kind::Open => {
-                    state.calls.insert(id, Slot::new());
+                    state.calls.insert(id, CallState::new());
                     let call = Call { channel: Arc::clone(self), id };
                     return Ok(Some((frame.payload.to_vec(), call)));
                 }
@@ -173,7 +173,7 @@ impl Channel {
                 return Poll::Pending;
             }
             if std::mem::take(&mut state.congested) {
-                state.calls.values_mut().for_each(Slot::wake);
+                state.calls.values_mut().for_each(CallState::wake);
             }
             frame::pad(&mut state.out);
             Poll::Ready(Some(std::mem::take(&mut state.out)))
@@ -217,23 +217,23 @@ impl Call {
     /// received.
     pub async fn send(&self, message: &[u8]) -> Result<(), CallError> {
         let length = u32::try_from(message.len()).map_err(|_| CallError::TooLarge)?;
-        let (first, rest) = message.split_at(message.len().min(PAYLOAD_BYTES - PREFIX));
-        if self.set_torn(true) {
+        let (first, rest) = message.split_at(message.len().min(PAYLOAD_BYTES - PREFIX_BYTES));
+        if self.set_mid_message(true) {
             return Err(CallError::Closed);
         }
         self.write(&[&length.to_be_bytes(), first].concat()).await?;
         self.write(rest).await?;
-        self.set_torn(false);
+        self.set_mid_message(false);
         Ok(())
     }
 
     /// Sets whether a message is partly sent, and returns the previous value.
-    fn set_torn(&self, is_torn: bool) -> bool {
+    fn set_mid_message(&self, is_mid_message: bool) -> bool {
         let mut state = self.channel.state();
         state
             .calls
             .get_mut(&self.id)
-            .is_none_or(|slot| std::mem::replace(&mut slot.is_torn, is_torn))
+            .is_none_or(|slot| std::mem::replace(&mut slot.is_mid_message, is_mid_message))
     }
 
     /// Sends a short first message, such as a refusal, and ends the call. Never waits.
@@ -253,7 +253,7 @@ impl Call {
         poll_fn(|context| {
             while !bytes.is_empty() {
                 let state = &mut *self.channel.state();
-                let open = |slot: &&mut Slot| !slot.closed_by_peer && !state.closed;
+                let open = |slot: &&mut CallState| !slot.closed_by_peer && !state.closed;
                 let slot = state.calls.get_mut(&self.id).filter(open).ok_or(CallError::Closed)?;
                 let congested = state.out.len() >= BACKLOG_BYTES;
                 if congested || slot.credit == 0 {
@@ -283,8 +283,8 @@ impl Call {
             if length > limit {
                 return Poll::Ready(Err(CallError::TooLarge));
             }
-            let Some(missing @ 1..) = (PREFIX + length).checked_sub(slot.inbox.len()) else {
-                slot.inbox.advance(PREFIX);
+            let Some(missing @ 1..) = (PREFIX_BYTES + length).checked_sub(slot.inbox.len()) else {
+                slot.inbox.advance(PREFIX_BYTES);
                 return Poll::Ready(Ok(slot.inbox.split_to(length).freeze()));
             };
             if slot.closed_by_peer || state.closed {

@@ -18,7 +18,7 @@ use ganglion_types::Hotkey;
 use libp2p::Stream;
 use tokio::sync::{mpsc, oneshot};
 
-pub(crate) use self::behaviour::{Behaviour, Opened};
+pub(crate) use self::behaviour::{Behaviour, StreamReply};
 use self::channel::Channel;
 pub use self::channel::{CALL_WINDOW, CHANNEL_CALLS_MAX, Call};
 pub use self::frame::CALL_HEAD_BYTES;
@@ -30,7 +30,7 @@ pub const CHANNELS_PEER_MAX: usize = 8;
 /// read.
 pub const INCOMING_CALLS_MAX: usize = 256;
 /// Timeout for connecting and opening a channel.
-const OPEN_TIME: Duration = Duration::from_secs(5);
+const OPEN_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a relayed channel is used for new calls. It is then replaced, since a direct connection
 /// may exist by then.
 const RELAYED_TIME: Duration = Duration::from_secs(60);
@@ -71,26 +71,26 @@ pub struct IncomingCall {
 }
 
 /// The cached result of opening a channel, and its expiry time if it has one.
-type Link = (Result<Arc<Channel>, CallError>, Option<Instant>);
+type CachedChannel = (Result<Arc<Channel>, CallError>, Option<Instant>);
 
 /// A channel with an open stream, and whether this node accepts calls on it.
-type Live = (Arc<Channel>, bool);
+type OpenChannel = (Arc<Channel>, bool);
 
 /// The channels of a node.
 #[derive(Debug, Default)]
 pub(crate) struct Channels {
     incoming: OnceLock<mpsc::Sender<IncomingCall>>,
-    live: Mutex<HashMap<Hotkey, Vec<Live>>>,
+    live: Mutex<HashMap<Hotkey, Vec<OpenChannel>>>,
     /// The channel for new calls to each peer. The inner lock is held while a channel opens, so
     /// that concurrent callers share it.
-    links: Mutex<HashMap<Hotkey, Arc<tokio::sync::Mutex<Option<Link>>>>>,
+    cache: Mutex<HashMap<Hotkey, Arc<tokio::sync::Mutex<Option<CachedChannel>>>>>,
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-fn is_usable((channel, until): &Link) -> bool {
+fn is_usable((channel, until): &CachedChannel) -> bool {
     until.is_none_or(|until| Instant::now() < until)
         && !channel.as_ref().is_ok_and(|channel| channel.is_closed())
 }
@@ -102,11 +102,14 @@ impl Channels {
 
     /// Returns whether a call to or from `peer` is open.
     pub(crate) fn has_calls(&self, peer: &Hotkey) -> bool {
-        lock(&self.live).get(peer).is_some_and(|all| all.iter().any(|(one, _)| one.has_calls()))
+        lock(&self.live)
+            .get(peer)
+            .is_some_and(|channels| channels.iter().any(|(channel, _)| channel.has_calls()))
     }
 
     fn serve(self: &Arc<Self>, from: Hotkey, stream: Stream) {
-        let served = |all: &Vec<(_, bool)>| all.iter().filter(|(_, serves)| *serves).count();
+        let served =
+            |channels: &Vec<(_, bool)>| channels.iter().filter(|(_, serves)| *serves).count();
         if lock(&self.live).get(&from).map_or(0, served) < CHANNELS_PEER_MAX {
             self.attach(from, stream, true);
         }
@@ -116,12 +119,12 @@ impl Channels {
     fn attach(self: &Arc<Self>, peer: Hotkey, stream: Stream, serves: bool) -> Arc<Channel> {
         let channel = Arc::new(Channel::default());
         lock(&self.live).entry(peer).or_default().push((Arc::clone(&channel), serves));
-        let (channels, own) = (Arc::clone(self), Arc::clone(&channel));
+        let (channels, task_channel) = (Arc::clone(self), Arc::clone(&channel));
         tokio::spawn(async move {
             let (mut reader, mut writer) = stream.split();
             let writing = async {
                 loop {
-                    writer.write_all(&own.output().await?).await.ok()?;
+                    writer.write_all(&task_channel.output().await?).await.ok()?;
                     writer.flush().await.ok()?;
                 }
             };
@@ -130,14 +133,14 @@ impl Channels {
                 loop {
                     let read = reader.read(&mut buffer).await.ok().filter(|read| *read > 0)?;
                     input.extend_from_slice(&buffer[..read]);
-                    channels.deliver(peer, &own, &mut input, serves).await?;
+                    channels.deliver(peer, &task_channel, &mut input, serves).await?;
                 }
             };
             let _: Option<()> = tokio::select! { end = writing => end, end = reading => end };
-            own.close();
+            task_channel.close();
             let mut live = lock(&channels.live);
-            live.entry(peer).or_default().retain(|(other, _)| !Arc::ptr_eq(other, &own));
-            live.retain(|_, all| !all.is_empty());
+            live.entry(peer).or_default().retain(|(other, _)| !Arc::ptr_eq(other, &task_channel));
+            live.retain(|_, open| !open.is_empty());
         });
         channel
     }
@@ -161,33 +164,34 @@ impl Channels {
     fn loopback(self: &Arc<Self>, me: Hotkey) -> Result<Arc<Channel>, CallError> {
         let incoming = self.incoming.get().ok_or(CallError::Unsupported)?.clone();
         let (caller, server) = (Arc::new(Channel::default()), Arc::new(Channel::default()));
-        let (channels, own) = (Arc::clone(self), Arc::clone(&caller));
+        let (channels, task_channel) = (Arc::clone(self), Arc::clone(&caller));
         tokio::spawn(async move {
-            let carry = async |from: &Arc<Channel>, to: &Arc<Channel>, serves| loop {
+            let forward = async |from: &Arc<Channel>, to: &Arc<Channel>, serves| loop {
                 let mut input = BytesMut::from(&from.output().await?[..]);
                 channels.deliver(me, to, &mut input, serves).await?;
             };
             let _: Option<()> = tokio::select! {
-                end = carry(&own, &server, true) => end,
-                end = carry(&server, &own, false) => end,
+                end = forward(&task_channel, &server, true) => end,
+                end = forward(&server, &task_channel, false) => end,
                 () = incoming.closed() => None,
             };
-            own.close();
+            task_channel.close();
             server.close();
         });
         Ok(caller)
     }
 
-    fn link(&self, peer: Hotkey) -> Arc<tokio::sync::Mutex<Option<Link>>> {
-        let mut links = lock(&self.links);
-        if !links.contains_key(&peer) {
-            let is_open = |link: &Link| link.0.as_ref().is_ok_and(|channel| !channel.is_closed());
-            links.retain(|_, link| {
-                Arc::strong_count(link) > 1
-                    || link.try_lock().is_ok_and(|link| link.as_ref().is_some_and(is_open))
+    fn cache_entry(&self, peer: Hotkey) -> Arc<tokio::sync::Mutex<Option<CachedChannel>>> {
+        let mut cache = lock(&self.cache);
+        if !cache.contains_key(&peer) {
+            let is_open =
+                |entry: &CachedChannel| entry.0.as_ref().is_ok_and(|channel| !channel.is_closed());
+            cache.retain(|_, entry| {
+                Arc::strong_count(entry) > 1
+                    || entry.try_lock().is_ok_and(|entry| entry.as_ref().is_some_and(is_open))
             });
         }
-        Arc::clone(links.entry(peer).or_default())
+        Arc::clone(cache.entry(peer).or_default())
     }
 }
 
@@ -207,19 +211,19 @@ impl Handle {
         if head.len() > CALL_HEAD_BYTES {
             return Err(CallError::TooLarge);
         }
-        let link = self.shared.channels.link(peer);
-        let mut link = link.lock().await;
-        let (channel, _) = match link.take() {
-            Some(held) if is_usable(&held) => link.insert(held),
+        let entry = self.shared.channels.cache_entry(peer);
+        let mut entry = entry.lock().await;
+        let (channel, _) = match entry.take() {
+            Some(cached) if is_usable(&cached) => entry.insert(cached),
             stale => {
                 stale.and_then(|(channel, _)| channel.ok()).inspect(|channel| channel.retire());
-                link.insert(self.connect(peer).await)
+                entry.insert(self.connect(peer).await)
             }
         };
         channel.as_ref().map_err(|error| *error)?.open(head)
     }
 
-    async fn connect(&self, peer: Hotkey) -> Link {
+    async fn connect(&self, peer: Hotkey) -> CachedChannel {
         let (channels, after) = (&self.shared.channels, |time| Some(Instant::now() + time));
         if peer == self.shared.hotkey {
             let channel = channels.loopback(peer);
@@ -231,7 +235,7 @@ impl Handle {
             self.shared.commands.send(Command::OpenChannel { peer, reply }).await.ok()?;
             opened.await.ok()
         };
-        match tokio::time::timeout(OPEN_TIME, opening).await.ok().flatten() {
+        match tokio::time::timeout(OPEN_TIMEOUT, opening).await.ok().flatten() {
             Some(Ok((stream, relayed))) => {
                 (Ok(channels.attach(peer, stream, false)), after(RELAYED_TIME).filter(|_| relayed))
             }

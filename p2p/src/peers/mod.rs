@@ -14,12 +14,12 @@ use libp2p::{Multiaddr, PeerId};
 use ganglion_types::Item;
 
 pub use self::peer::{BAN_POINTS, BAN_TIME, POINTS_HALF_LIFE};
-pub(crate) use self::peer::{Connected, Link, Peer, Way};
+pub(crate) use self::peer::{Connected, Link, Peer, TransportKind};
 use crate::config::ip_of;
 use crate::handle::Direction;
 use crate::identity;
 use crate::partners::Partners;
-use crate::record::{RecordFault, Verified};
+use crate::record::{RecordError, VerifiedRecord};
 
 /// Capacity of the peer table. A record takes at most 2.2 KiB and its entry about 1 KiB more, so
 /// the table stays under 4 MiB.
@@ -36,14 +36,14 @@ pub const DIAL_WAIT_GONE: Duration = Duration::from_secs(300);
 /// Maximum dial backoff while this node has no connections.
 pub const DIAL_WAIT_ALONE: Duration = Duration::from_secs(4);
 /// Age at which a connection counts as stable. A peer that closes it earlier is assumed to be full.
-pub(crate) const SETTLED: Duration = Duration::from_secs(30);
+pub(crate) const STABLE_AFTER: Duration = Duration::from_secs(30);
 /// Initial backoff after a short-lived connection. It doubles each time.
-const AWAY_WAIT: Duration = Duration::from_secs(10);
+const EVICTED_WAIT: Duration = Duration::from_secs(10);
 /// Maximum backoff after a short-lived connection.
-const AWAY_WAIT_MOST: Duration = Duration::from_secs(300);
+const EVICTED_WAIT_MAX: Duration = Duration::from_secs(300);
 /// Consecutive failures after which a peer counts as offline and is rarely dialed. It is then
 /// removed if it has no valid record and has never connected.
-const FAILURES_GONE: u32 = 10;
+const OFFLINE_FAILURES: u32 = 10;
 
 /// The effect of inserting a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -56,7 +56,7 @@ pub(crate) enum Inserted {
 
 /// All known peers.
 #[derive(Debug)]
-pub(crate) struct Table {
+pub(crate) struct PeerTable {
     peers: HashMap<PeerId, Peer>,
     partners: Partners,
     /// Longest back-off for partners, if it is shorter than for others.
@@ -64,7 +64,7 @@ pub(crate) struct Table {
     random: fastrand::Rng,
 }
 
-impl Table {
+impl PeerTable {
     pub(crate) fn new() -> Self {
         // Not cryptographic: used only for dial jitter and for sampling peers.
         let random = fastrand::Rng::with_seed(RandomState::new().build_hasher().finish());
@@ -127,7 +127,7 @@ impl Table {
     pub(crate) fn entry(&mut self, id: PeerId, now: Instant) -> Option<&mut Peer> {
         if !self.peers.contains_key(&id) {
             let hotkey = identity::hotkey_of(&id)?;
-            if !self.free_capacity() {
+            if !self.evict_if_full() {
                 return None;
             }
             self.peers.insert(id, Peer::new(hotkey, now));
@@ -153,15 +153,15 @@ impl Table {
     /// Stores a verified record, and resets the peer's backoff if its addresses changed.
     pub(crate) fn insert(
         &mut self,
-        record: Verified,
+        record: VerifiedRecord,
         now: Instant,
-    ) -> Result<Inserted, RecordFault> {
+    ) -> Result<Inserted, RecordError> {
         let id = record.peer;
-        let stranger = !self.peers.contains_key(&id) && !self.is_partner(&id);
-        if stranger && self.prefix_full(&record.addresses) {
-            return Err(RecordFault::Full);
+        let is_new = !self.peers.contains_key(&id) && !self.is_partner(&id);
+        if is_new && self.prefix_full(&record.addresses) {
+            return Err(RecordError::Full);
         }
-        let peer = self.entry(id, now).ok_or(RecordFault::Full)?;
+        let peer = self.entry(id, now).ok_or(RecordError::Full)?;
         let moved = peer.record.as_ref().is_some_and(|old| old.addresses != record.addresses);
         let inserted = if peer.record.is_some() { Inserted::Renewed } else { Inserted::New };
         if moved {
@@ -197,7 +197,7 @@ impl Table {
 
     /// Evicts an idle peer if the table is full, and returns whether an entry is now free. Eviction
     /// prefers non-partners, then peers that never connected, then those with the most failures.
-    fn free_capacity(&mut self) -> bool {
+    fn evict_if_full(&mut self) -> bool {
         if self.peers.len() < PEERS_MAX {
             return true;
         }
@@ -211,18 +211,18 @@ impl Table {
     /// Drops expired records, and idle peers without an address worth dialing.
     pub(crate) fn sweep(&mut self, now: Instant, unix: u64) {
         self.peers.retain(|_, peer| {
-            if let Some(old) = peer.record.take_if(|held| held.record.expires <= unix) {
+            if let Some(old) = peer.record.take_if(|stored| stored.record.expires <= unix) {
                 // Keep the addresses: the record may have expired through clock skew or a late
                 // renewal.
                 if peer.hints.is_empty() {
                     peer.hints = old.addresses;
                 }
             }
-            let gone = peer.failures >= FAILURES_GONE && !peer.proven;
-            let hopeless = gone || peer.hints.is_empty();
+            let offline = peer.failures >= OFFLINE_FAILURES && !peer.proven;
+            let undialable = offline || peer.hints.is_empty();
             // Keep the entry until its fault points have decayed.
-            let clean = peer.points(now) < 1.0;
-            !(peer.is_idle() && peer.record.is_none() && hopeless && clean)
+            let no_penalty = peer.points(now) < 1.0;
+            !(peer.is_idle() && peer.record.is_none() && undialable && no_penalty)
         });
     }
 
@@ -244,12 +244,13 @@ impl Table {
         let jitter = self.jitter(DIAL_WAIT);
         let Some(peer) = self.peers.get_mut(id) else { return };
         let Some(connected) = peer.connected.take() else { return };
-        let settled = now.saturating_duration_since(connected.since) >= SETTLED;
-        peer.failures = if settled { 0 } else { peer.failures.saturating_add(1) };
-        let wait = doubled(AWAY_WAIT, peer.failures).min(AWAY_WAIT_MOST).min(self.longest_wait(id));
-        let alone = self.connected().next().is_none();
+        let stable = now.saturating_duration_since(connected.since) >= STABLE_AFTER;
+        peer.failures = if stable { 0 } else { peer.failures.saturating_add(1) };
+        let wait =
+            backoff(EVICTED_WAIT, peer.failures).min(EVICTED_WAIT_MAX).min(self.longest_wait(id));
+        let isolated = self.connected().next().is_none();
         if let Some(peer) = self.peers.get_mut(id) {
-            let wait = match (settled, alone) {
+            let wait = match (stable, isolated) {
                 (true, _) => Duration::ZERO,
                 (false, true) => wait.min(DIAL_WAIT_ALONE),
                 (false, false) => wait,
@@ -266,7 +267,7 @@ impl Table {
 
     /// Records a failed dial, and schedules the next.
     pub(crate) fn on_dial_failed(&mut self, id: &PeerId, connection: ConnectionId, now: Instant) {
-        let alone = self.connected().next().is_none();
+        let isolated = self.connected().next().is_none();
         let jitter = self.jitter(DIAL_WAIT);
         let longest = self.longest_wait(id);
         let Some(peer) = self.peers.get_mut(id) else { return };
@@ -275,13 +276,13 @@ impl Table {
         }
         peer.dialing = None;
         peer.failures = peer.failures.saturating_add(1);
-        let gone = peer.failures >= FAILURES_GONE;
-        let most = match (alone, gone) {
+        let offline = peer.failures >= OFFLINE_FAILURES;
+        let limit = match (isolated, offline) {
             (true, _) => DIAL_WAIT_ALONE,
             (false, false) => DIAL_WAIT_MOST,
             (false, true) => DIAL_WAIT_GONE,
         };
-        let wait = doubled(DIAL_WAIT, peer.failures).min(most).min(longest);
+        let wait = backoff(DIAL_WAIT, peer.failures).min(limit).min(longest);
         peer.next_dial = peer.next_dial.max(now + wait + jitter);
     }
 
@@ -290,16 +291,16 @@ impl Table {
         self.peers.iter().filter(|(id, peer)| peer.is_dialing() && !self.is_partner(id)).count()
     }
 
-    /// Picks up to `most` peers to dial, fewest failures first, with ties broken at random. With
-    /// `given`, only configured peers qualify.
+    /// Picks up to `limit` peers to dial, fewest failures first, with ties broken at random. With
+    /// `configured_only`, only configured peers qualify.
     ///
     /// Three of four picks go to previously connected peers while there are any, because fabricated
     /// records could otherwise occupy all dials for an hour.
     pub(crate) fn pick_dials(
         &mut self,
-        most: usize,
+        limit: usize,
         loopback: bool,
-        given: bool,
+        configured_only: bool,
         now: Instant,
     ) -> Vec<PeerId> {
         let mut random = self.random.fork();
@@ -308,12 +309,13 @@ impl Table {
             .iter()
             .filter(|(_, peer)| peer.connected.is_none() && peer.dialing.is_none())
             .filter(|(id, _)| !self.is_partner(id))
-            .filter(|(_, peer)| !given || !peer.hints.is_empty())
+            .filter(|(_, peer)| !configured_only || !peer.hints.is_empty())
             .filter(|(_, peer)| peer.next_dial <= now && !peer.addresses(loopback).is_empty())
             .map(|(id, peer)| (peer.failures, random.u64(..), *id, peer.proven))
             .collect();
         candidates.sort_unstable_by_key(|(failures, order, ..)| (*failures, *order));
-        let (proven, others): (Vec<_>, Vec<_>) = candidates.into_iter().partition(|held| held.3);
+        let (proven, others): (Vec<_>, Vec<_>) =
+            candidates.into_iter().partition(|(.., proven)| *proven);
         let (mut proven, mut others) = (proven.into_iter(), others.into_iter());
         let picked = std::iter::from_fn(|| {
             if random.u64(..).is_multiple_of(4) {
@@ -322,14 +324,14 @@ impl Table {
                 proven.next().or_else(|| others.next())
             }
         });
-        picked.take(most).map(|(_, _, id, _)| id).collect()
+        picked.take(limit).map(|(_, _, id, _)| id).collect()
     }
 
-    /// Returns up to `most` unexpired records to share: those of connected peers, then of
+    /// Returns up to `limit` unexpired records to share: those of connected peers, then of
     /// previously connected peers, then the rest. Each group is in random order.
-    pub(crate) fn sample(&mut self, most: usize, unix: u64) -> Vec<Item> {
+    pub(crate) fn sample(&mut self, limit: usize, unix: u64) -> Vec<Item> {
         let mut random = self.random.fork();
-        let mut held: Vec<(u8, u64, &Item)> = self
+        let mut records: Vec<(u8, u64, &Item)> = self
             .peers
             .values()
             .filter_map(|peer| {
@@ -338,26 +340,26 @@ impl Table {
                 Some((class, random.u64(..), &record.item))
             })
             .collect();
-        held.sort_unstable_by_key(|(class, order, _)| (*class, *order));
-        held.into_iter().take(most).map(|(_, _, item)| item.clone()).collect()
+        records.sort_unstable_by_key(|(class, order, _)| (*class, *order));
+        records.into_iter().take(limit).map(|(_, _, item)| item.clone()).collect()
     }
 
     /// Returns a random connected peer.
-    pub(crate) fn any_connected(&mut self) -> Option<PeerId> {
+    pub(crate) fn random_connected(&mut self) -> Option<PeerId> {
         let count = u64::try_from(self.connected_count()).ok().filter(|count| *count > 0)?;
         let at = usize::try_from(self.random.u64(..) % count).ok()?;
         self.connected().nth(at).map(|(id, _, _)| *id)
     }
 
-    /// Returns a random duration below `most`.
-    pub(crate) fn jitter(&mut self, most: Duration) -> Duration {
+    /// Returns a random duration below `limit`.
+    pub(crate) fn jitter(&mut self, limit: Duration) -> Duration {
         let share = u32::try_from(self.random.u64(..) >> 40).unwrap_or(0);
-        most.mul_f64(f64::from(share) / f64::from(1u32 << 24))
+        limit.mul_f64(f64::from(share) / f64::from(1u32 << 24))
     }
 }
 
 /// Returns the exponential backoff: `first`, doubled for each failure after the first.
-fn doubled(first: Duration, failures: u32) -> Duration {
+fn backoff(first: Duration, failures: u32) -> Duration {
     first.saturating_mul(1 << failures.saturating_sub(1).min(10))
 }
 
@@ -376,16 +378,20 @@ fn prefix(address: &Multiaddr) -> Option<[u8; 6]> {
 mod tests {
     use super::*;
     use crate::record::tests::{NOW, SUBNET, key, record, signed};
-    use crate::record::{Terms, verify};
+    use crate::record::{RecordContext, verify};
     use ed25519_dalek::SigningKey;
     use ganglion_types::{Body, PeerRecord, sign};
 
-    fn verified(record: PeerRecord, key: &SigningKey) -> Verified {
+    fn verified(record: PeerRecord, key: &SigningKey) -> VerifiedRecord {
         let item = Item::sign(SUBNET, Body::PeerRecord(record), key);
-        verify(item, &Terms { subnet: &SUBNET, now: NOW, held: None, expired_too: false }).unwrap()
+        verify(
+            item,
+            &RecordContext { subnet: &SUBNET, now: NOW, stored_seq: None, allow_expired: false },
+        )
+        .unwrap()
     }
 
-    fn numbered(number: u32, address: &str) -> Verified {
+    fn numbered(number: u32, address: &str) -> VerifiedRecord {
         let mut seed = [9; 32];
         seed[..4].copy_from_slice(&number.to_be_bytes());
         let key = SigningKey::from_bytes(&seed);
@@ -396,7 +402,7 @@ mod tests {
     #[test]
     fn the_table_keeps_its_bound_and_its_connected_peers() {
         let now = Instant::now();
-        let mut table = Table::new();
+        let mut table = PeerTable::new();
         let first = numbered(0, "/ip4/127.0.0.1/tcp/1");
         let kept = first.peer;
         table.insert(first, now).unwrap();
@@ -411,15 +417,15 @@ mod tests {
     #[test]
     fn one_prefix_cannot_fill_the_table() {
         let now = Instant::now();
-        let mut table = Table::new();
+        let mut table = PeerTable::new();
         let address = |host: u32| format!("/ip4/198.51.100.{}/tcp/1", host % 250);
-        let most = u32::try_from(UNPROVEN_PER_PREFIX).unwrap();
-        for number in 0..most {
+        let limit = u32::try_from(UNPROVEN_PER_PREFIX).unwrap();
+        for number in 0..limit {
             table.insert(numbered(number, &address(number)), now).unwrap();
         }
-        let one_more = table.insert(numbered(most, &address(most)), now);
-        assert_eq!(one_more, Err(RecordFault::Full));
-        assert!(table.insert(numbered(most, "/ip4/203.0.113.1/tcp/1"), now).is_ok());
+        let one_more = table.insert(numbered(limit, &address(limit)), now);
+        assert_eq!(one_more, Err(RecordError::Full));
+        assert!(table.insert(numbered(limit, "/ip4/203.0.113.1/tcp/1"), now).is_ok());
         // A known peer can still renew its record.
         assert_eq!(table.insert(numbered(0, &address(0)), now), Ok(Inserted::Renewed));
     }
@@ -427,7 +433,7 @@ mod tests {
     #[test]
     fn dials_back_off_and_begin_anew_when_the_address_moves() {
         let start = Instant::now();
-        let mut table = Table::new();
+        let mut table = PeerTable::new();
         let peer = numbered(0, "/ip4/127.0.0.1/tcp/1");
         let id = peer.peer;
         table.insert(peer, start).unwrap();
@@ -462,17 +468,17 @@ mod tests {
     #[test]
     fn made_up_peers_do_not_use_up_the_dials_to_proven_ones() {
         let now = Instant::now();
-        let mut table = Table::new();
+        let mut table = PeerTable::new();
         for number in 0..1_000 {
             table.insert(numbered(number, "/ip4/127.0.0.1/tcp/1"), now).unwrap();
         }
-        let met = numbered(1_000, "/ip4/127.0.0.1/tcp/2");
-        let id = met.peer;
-        table.insert(met, now).unwrap();
+        let proven = numbered(1_000, "/ip4/127.0.0.1/tcp/2");
+        let id = proven.peer;
+        table.insert(proven, now).unwrap();
         table.on_connected(id, Direction::Inbound, now);
         table.on_disconnected(&id, now);
         assert!(table.get(&id).unwrap().failures > 0, "it comes after the others by failures");
-        let later = now + AWAY_WAIT_MOST;
+        let later = now + EVICTED_WAIT_MAX;
         let picks = (0..100).filter(|_| table.pick_dials(1, true, false, later) == [id]).count();
         assert!((50..100).contains(&picks), "{picks}: and others get their turn");
     }
@@ -480,40 +486,40 @@ mod tests {
     #[test]
     fn whoever_is_sent_away_stays_away_for_a_while() {
         let now = Instant::now();
-        let mut table = Table::new();
-        let (away, other) =
+        let mut table = PeerTable::new();
+        let (evicted, other) =
             (numbered(0, "/ip4/127.0.0.1/tcp/1"), numbered(1, "/ip4/127.0.0.1/tcp/2"));
-        let (id, other_id) = (away.peer, other.peer);
-        table.insert(away, now).unwrap();
+        let (id, other_id) = (evicted.peer, other.peer);
+        table.insert(evicted, now).unwrap();
         table.insert(other, now).unwrap();
         table.on_connected(other_id, Direction::Inbound, now);
         table.on_connected(id, Direction::Outbound, now);
         table.on_disconnected(&id, now + Duration::from_secs(3));
         assert!(table.pick_dials(8, true, false, now + Duration::from_secs(12)).is_empty());
-        let back = now + Duration::from_secs(14);
-        assert_eq!(table.pick_dials(8, true, false, back), [id]);
+        let retry_at = now + Duration::from_secs(14);
+        assert_eq!(table.pick_dials(8, true, false, retry_at), [id]);
         // A peer is redialed at once after a long-lived connection.
-        table.on_connected(id, Direction::Outbound, back);
-        let gone = back + SETTLED;
-        table.on_disconnected(&id, gone);
-        assert_eq!(table.pick_dials(8, true, false, gone + DIAL_WAIT), [id]);
+        table.on_connected(id, Direction::Outbound, retry_at);
+        let offline = retry_at + STABLE_AFTER;
+        table.on_disconnected(&id, offline);
+        assert_eq!(table.pick_dials(8, true, false, offline + DIAL_WAIT), [id]);
     }
 
     #[test]
     fn a_partner_passes_a_full_prefix_and_has_a_short_back_off() {
         let now = Instant::now();
-        let mut table = Table::new();
-        let most = u32::try_from(UNPROVEN_PER_PREFIX).unwrap();
-        for number in 0..most {
+        let mut table = PeerTable::new();
+        let limit = u32::try_from(UNPROVEN_PER_PREFIX).unwrap();
+        for number in 0..limit {
             table.insert(numbered(number, "/ip4/198.51.100.1/tcp/1"), now).unwrap();
         }
-        let partner = numbered(most, "/ip4/198.51.100.1/tcp/1");
+        let partner = numbered(limit, "/ip4/198.51.100.1/tcp/1");
         let (id, wait) = (partner.peer, Duration::from_secs(5));
         table.set_partners(Partners::new([id].into()));
         table.set_partner_wait(Some(wait));
         table.insert(partner, now).unwrap();
         table.on_connected(numbered(0, "/ip4/127.0.0.1/tcp/1").peer, Direction::Inbound, now);
-        for _ in 0..FAILURES_GONE {
+        for _ in 0..OFFLINE_FAILURES {
             table.on_dialing(&id, ConnectionId::new_unchecked(1));
             table.on_dial_failed(&id, ConnectionId::new_unchecked(1), now);
             table.on_connected(id, Direction::Outbound, now);
@@ -525,7 +531,7 @@ mod tests {
     #[test]
     fn loopback_is_dialed_only_where_it_means_something() {
         let now = Instant::now();
-        let mut table = Table::new();
+        let mut table = PeerTable::new();
         table.insert(numbered(0, "/ip4/127.0.0.1/tcp/1"), now).unwrap();
         assert!(table.pick_dials(8, false, false, now).is_empty());
         assert_eq!(table.pick_dials(8, true, false, now).len(), 1);
@@ -534,7 +540,7 @@ mod tests {
     #[test]
     fn an_expired_record_is_not_told_but_its_address_is_kept() {
         let now = Instant::now();
-        let mut table = Table::new();
+        let mut table = PeerTable::new();
         table.insert(numbered(0, "/ip4/127.0.0.1/tcp/1"), now).unwrap();
         assert_eq!(table.sample(64, NOW).len(), 1);
         assert!(table.sample(64, NOW + 100).is_empty());
@@ -546,7 +552,7 @@ mod tests {
     #[test]
     fn a_sample_prefers_connected_peers() {
         let now = Instant::now();
-        let mut table = Table::new();
+        let mut table = PeerTable::new();
         for number in 0..100 {
             table.insert(numbered(number, "/ip4/127.0.0.1/tcp/1"), now).unwrap();
         }
@@ -561,8 +567,8 @@ mod tests {
 
     #[test]
     fn jitter_stays_below_its_bound() {
-        let mut table = Table::new();
-        let most = Duration::from_millis(100);
-        assert!((0..1000).all(|_| table.jitter(most) < most));
+        let mut table = PeerTable::new();
+        let limit = Duration::from_millis(100);
+        assert!((0..1000).all(|_| table.jitter(limit) < limit));
     }
 }

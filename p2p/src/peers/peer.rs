@@ -12,13 +12,13 @@ use super::rates::Rates;
 use crate::circuit::is_circuit;
 use crate::config::is_loopback;
 use crate::handle::{Direction, Fault};
-use crate::record::Verified;
+use crate::record::VerifiedRecord;
 use crate::topics::Topic;
 
 /// Fault points at which a peer is banned.
 pub const BAN_POINTS: f64 = 100.0;
 /// Cap on the fault points from missing responses, so that they alone never cause a ban.
-const UNHELPFUL_MOST: f64 = 50.0;
+const UNHELPFUL_POINTS_MAX: f64 = 50.0;
 /// How long a ban lasts.
 pub const BAN_TIME: Duration = Duration::from_secs(600);
 /// Time in which fault points halve.
@@ -26,13 +26,13 @@ pub const POINTS_HALF_LIFE: Duration = Duration::from_secs(300);
 
 /// The transport of a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Way {
+pub(crate) enum TransportKind {
     Tcp,
     Quic,
     Relay,
 }
 
-impl Way {
+impl TransportKind {
     pub(crate) const ALL: [Self; 3] = [Self::Tcp, Self::Quic, Self::Relay];
 
     pub(crate) fn of(endpoint: &ConnectedPoint) -> Self {
@@ -60,7 +60,7 @@ impl Way {
 #[derive(Clone, Debug)]
 pub(crate) struct Link {
     pub(crate) id: ConnectionId,
-    pub(crate) way: Way,
+    pub(crate) transport: TransportKind,
     pub(crate) since: Instant,
     /// The dialed address, for an outbound connection.
     pub(crate) dialed: Option<Multiaddr>,
@@ -119,26 +119,26 @@ impl Connected {
 
     /// Returns the oldest direct connection.
     pub(crate) fn direct(&self) -> Option<&Link> {
-        self.links.iter().find(|link| link.way != Way::Relay)
+        self.links.iter().find(|link| link.transport != TransportKind::Relay)
     }
 
     /// Returns the address at which this node dialed the peer directly.
     pub(crate) fn dialed(&self) -> Option<&Multiaddr> {
-        let direct = self.links.iter().filter(|link| link.way != Way::Relay);
+        let direct = self.links.iter().filter(|link| link.transport != TransportKind::Relay);
         direct.filter_map(|link| link.dialed.as_ref()).next()
     }
 
-    pub(crate) fn way(&self) -> Way {
-        self.direct().or(self.links.first()).map_or(Way::Tcp, |link| link.way)
+    pub(crate) fn transport(&self) -> TransportKind {
+        self.direct().or(self.links.first()).map_or(TransportKind::Tcp, |link| link.transport)
     }
 
     /// Records a subscription change. Returns true if it completes the peer's subscription to all
     /// topics.
-    pub(crate) fn subscribe(&mut self, topic: Topic, listens: bool) -> bool {
+    pub(crate) fn subscribe(&mut self, topic: Topic, subscribed: bool) -> bool {
         let before = self.is_subscribed();
         let at = Topic::ALL.iter().position(|other| *other == topic).unwrap_or(0);
         let bit = 1 << at;
-        self.topics = if listens { self.topics | bit } else { self.topics & !bit };
+        self.topics = if subscribed { self.topics | bit } else { self.topics & !bit };
         !before && self.is_subscribed()
     }
 
@@ -151,7 +151,7 @@ impl Connected {
 #[derive(Debug)]
 pub(crate) struct Peer {
     pub(crate) hotkey: Hotkey,
-    pub(crate) record: Option<Verified>,
+    pub(crate) record: Option<VerifiedRecord>,
     /// Addresses from the configuration or an expired record.
     pub(crate) hints: Vec<Multiaddr>,
     pub(crate) bootnode: bool,
@@ -224,11 +224,11 @@ impl Peer {
     }
 
     /// Adds the points for `fault`, and returns whether the peer must be banned.
-    pub(crate) fn charge(&mut self, fault: Fault, now: Instant) -> bool {
+    pub(crate) fn penalize(&mut self, fault: Fault, now: Instant) -> bool {
         let points = self.points(now);
         self.points = match fault {
             // Capped, because repeated partitions leave many requests to honest peers unanswered.
-            Fault::Unhelpful => points.max((points + fault.points()).min(UNHELPFUL_MOST)),
+            Fault::Unhelpful => points.max((points + fault.points()).min(UNHELPFUL_POINTS_MAX)),
             _ => points + fault.points(),
         };
         self.points_at = now;
@@ -261,31 +261,34 @@ mod tests {
         let now = Instant::now();
         let mut peer = Peer::new(record(7).signer, now);
         for _ in 0..4 {
-            assert!(!peer.charge(Fault::Malformed, now));
+            assert!(!peer.penalize(Fault::Malformed, now));
         }
         let later = now + POINTS_HALF_LIFE;
         assert!((peer.points(later) - 40.0).abs() < 0.01);
-        assert!(peer.charge(Fault::Malformed, now));
+        assert!(peer.penalize(Fault::Malformed, now));
         assert!(peer.next_dial >= now + BAN_TIME);
     }
 
     #[test]
     fn a_direct_connection_counts_before_a_relayed_one() {
         let now = Instant::now();
-        let link = |number, way, dialed| Link {
+        let link = |number, transport, dialed| Link {
             id: ConnectionId::new_unchecked(number),
-            way,
+            transport,
             since: now,
             dialed,
         };
         let address: Multiaddr = "/ip4/192.0.2.1/tcp/1".parse().unwrap();
         let mut connected = Connected::new(Direction::Outbound, now);
-        connected.add(link(1, Way::Relay, Some(address.clone())));
-        assert_eq!((connected.way(), connected.dialed()), (Way::Relay, None));
-        connected.add(link(2, Way::Tcp, Some(address.clone())));
-        assert_eq!((connected.way(), connected.dialed()), (Way::Tcp, Some(&address)));
+        connected.add(link(1, TransportKind::Relay, Some(address.clone())));
+        assert_eq!((connected.transport(), connected.dialed()), (TransportKind::Relay, None));
+        connected.add(link(2, TransportKind::Tcp, Some(address.clone())));
+        assert_eq!(
+            (connected.transport(), connected.dialed()),
+            (TransportKind::Tcp, Some(&address))
+        );
         connected.remove(ConnectionId::new_unchecked(2));
-        assert_eq!(connected.way(), Way::Relay);
+        assert_eq!(connected.transport(), TransportKind::Relay);
         assert!(connected.direct().is_none());
     }
 
@@ -293,12 +296,12 @@ mod tests {
     fn answers_that_never_come_ban_nobody_alone() {
         let now = Instant::now();
         let mut peer = Peer::new(record(7).signer, now);
-        assert!((0..10_000).all(|_| !peer.charge(Fault::Unhelpful, now)));
-        assert!((peer.points(now) - UNHELPFUL_MOST).abs() < 0.01);
-        assert!(!peer.charge(Fault::Malformed, now));
-        assert!(!peer.charge(Fault::Malformed, now));
-        assert!(!peer.charge(Fault::Unhelpful, now));
+        assert!((0..10_000).all(|_| !peer.penalize(Fault::Unhelpful, now)));
+        assert!((peer.points(now) - UNHELPFUL_POINTS_MAX).abs() < 0.01);
+        assert!(!peer.penalize(Fault::Malformed, now));
+        assert!(!peer.penalize(Fault::Malformed, now));
+        assert!(!peer.penalize(Fault::Unhelpful, now));
         assert!((peer.points(now) - 90.0).abs() < 0.01, "what others cost stays");
-        assert!(peer.charge(Fault::Invalid, now));
+        assert!(peer.penalize(Fault::Invalid, now));
     }
 }

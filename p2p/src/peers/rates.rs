@@ -11,7 +11,7 @@ const REQUEST_BURST: f64 = 256.0;
 /// Sustained limit for one peer's requests, which allows fetching blobs at 16 MiB/s.
 const REQUESTS_PER_SECOND: f64 = 64.0;
 /// Fraction of a peer's request limits that this node uses, so that honest nodes never exceed them.
-const OWN_SHARE: f64 = 0.875;
+const OUTBOUND_SHARE: f64 = 0.875;
 /// Outbound request tokens that bundle requests may not use, since a fast transfer would otherwise
 /// starve other requests.
 const BUNDLE_RESERVE: u64 = 64;
@@ -31,7 +31,7 @@ const RECORD_BURST: f64 = 256.0;
 const RECORDS_PER_SECOND: f64 = 4.0;
 /// Minimum interval between flood penalties for a peer, which may merely be forwarding others'
 /// traffic.
-const FLOOD_CHARGE: Duration = Duration::from_secs(1);
+const FLOOD_PENALTY_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The rate limiters of one peer. They outlive its connections, so that reconnecting does not reset
 /// them.
@@ -39,8 +39,8 @@ const FLOOD_CHARGE: Duration = Duration::from_secs(1);
 pub(crate) struct Rates {
     pub(crate) requests: Bucket,
     /// Limits this node's requests to the peer.
-    pub(crate) asked: Bucket,
-    flood_charged: Option<Instant>,
+    pub(crate) outbound: Bucket,
+    last_flood_penalty: Option<Instant>,
     messages: Bucket,
     bytes: Bucket,
     pub(crate) records: Bucket,
@@ -50,8 +50,12 @@ impl Rates {
     pub(super) fn new(now: Instant) -> Self {
         Self {
             requests: Bucket::new(REQUEST_BURST, REQUESTS_PER_SECOND, now),
-            asked: Bucket::new(REQUEST_BURST * OWN_SHARE, REQUESTS_PER_SECOND * OWN_SHARE, now),
-            flood_charged: None,
+            outbound: Bucket::new(
+                REQUEST_BURST * OUTBOUND_SHARE,
+                REQUESTS_PER_SECOND * OUTBOUND_SHARE,
+                now,
+            ),
+            last_flood_penalty: None,
             messages: Bucket::new(GOSSIP_BURST, GOSSIP_PER_SECOND, now),
             bytes: Bucket::new(GOSSIP_BURST_BYTES, GOSSIP_BYTES_PER_SECOND, now),
             records: Bucket::new(RECORD_BURST, RECORDS_PER_SECOND, now),
@@ -59,20 +63,22 @@ impl Rates {
     }
 
     /// Takes a token for an outbound request of `kind`. Returns false if none is available.
-    pub(crate) fn ask(&mut self, kind: &str, now: Instant) -> bool {
+    pub(crate) fn allow_outbound(&mut self, kind: &str, now: Instant) -> bool {
         let reserve = if kind == BUNDLE { BUNDLE_RESERVE } else { 0 };
-        self.asked.take_leaving(1, reserve, now)
+        self.outbound.take_leaving(1, reserve, now)
     }
 
-    pub(crate) fn gossip(&mut self, size: usize, now: Instant) -> bool {
+    pub(crate) fn allow_gossip(&mut self, size: usize, now: Instant) -> bool {
         self.messages.take(1, now) && self.bytes.take(size, now)
     }
 
     /// Records an exceeded rate limit, and returns whether a penalty is due.
-    pub(crate) fn flooded(&mut self, now: Instant) -> bool {
-        let due = self.flood_charged.is_none_or(|last| now.duration_since(last) >= FLOOD_CHARGE);
+    pub(crate) fn record_flood(&mut self, now: Instant) -> bool {
+        let due = self
+            .last_flood_penalty
+            .is_none_or(|last| now.duration_since(last) >= FLOOD_PENALTY_INTERVAL);
         if due {
-            self.flood_charged = Some(now);
+            self.last_flood_penalty = Some(now);
         }
         due
     }
@@ -86,7 +92,7 @@ mod tests {
     fn bundle_requests_leave_part_of_the_rate_to_agreement() {
         let now = Instant::now();
         let mut rates = Rates::new(now);
-        let mut passed = |kind| (0..10_000).take_while(|_| rates.ask(kind, now)).count();
+        let mut passed = |kind| (0..10_000).take_while(|_| rates.allow_outbound(kind, now)).count();
         assert_eq!((passed(BUNDLE), passed("push")), (160, 64));
     }
 
@@ -94,16 +100,16 @@ mod tests {
     fn rates_have_bounds_and_a_flood_is_charged_once_a_second() {
         let now = Instant::now();
         let mut rates = Rates::new(now);
-        let passed = (0..10_000).take_while(|_| rates.gossip(1, now)).count();
+        let passed = (0..10_000).take_while(|_| rates.allow_gossip(1, now)).count();
         assert_eq!(passed, 4096);
         let passed = (0..10_000).take_while(|_| rates.requests.take(1, now)).count();
-        let asked = (0..10_000).take_while(|_| rates.asked.take(1, now)).count();
-        assert_eq!((passed, asked), (256, 224));
-        assert!(rates.flooded(now));
-        assert!(!rates.flooded(now + FLOOD_CHARGE / 2));
-        assert!(rates.flooded(now + FLOOD_CHARGE));
+        let outbound = (0..10_000).take_while(|_| rates.outbound.take(1, now)).count();
+        assert_eq!((passed, outbound), (256, 224));
+        assert!(rates.record_flood(now));
+        assert!(!rates.record_flood(now + FLOOD_PENALTY_INTERVAL / 2));
+        assert!(rates.record_flood(now + FLOOD_PENALTY_INTERVAL));
         let mut rates = Rates::new(now);
-        let passed = (0..10_000).take_while(|_| rates.gossip(128 * 1024, now)).count();
+        let passed = (0..10_000).take_while(|_| rates.allow_gossip(128 * 1024, now)).count();
         assert_eq!(passed, 128);
     }
 }

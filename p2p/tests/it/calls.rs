@@ -4,7 +4,7 @@ use ganglion_p2p::{CallError, IncomingCall};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use crate::support::{LIMIT, Node, config, hotkey};
+use crate::support::{Node, WAIT_TIMEOUT, config, hotkey};
 
 /// Starts a caller and a server that echoes every message.
 async fn pair() -> (Node, Node) {
@@ -21,7 +21,7 @@ async fn pair() -> (Node, Node) {
         }
     });
     let caller = Node::start(config(1, &[server.address()])).await;
-    caller.connected_until(1).await;
+    caller.wait_connected(1).await;
     (caller, server)
 }
 
@@ -39,21 +39,22 @@ async fn a_thousand_calls_are_open_at_once_and_end_with_the_connection() {
             call
         }
     };
-    let calls =
-        timeout(LIMIT, (0..1_000).map(call).collect::<JoinSet<_>>().join_all()).await.unwrap();
+    let calls = timeout(WAIT_TIMEOUT, (0..1_000).map(call).collect::<JoinSet<_>>().join_all())
+        .await
+        .unwrap();
     server.stop().await;
     for call in calls {
-        assert_eq!(timeout(LIMIT, call.receive(1)).await, Ok(Err(CallError::Closed)));
+        assert_eq!(timeout(WAIT_TIMEOUT, call.receive(1)).await, Ok(Err(CallError::Closed)));
     }
 }
 
 #[tokio::test]
 async fn a_node_can_call_itself_but_not_one_that_is_unknown_or_takes_no_calls() {
     let (_caller, server) = pair().await;
-    server.connected_until(1).await;
+    server.wait_connected(1).await;
     let own = server.handle.call(hotkey(2), hotkey(2).as_bytes()).await.unwrap();
     own.send(b"x").await.unwrap();
-    assert_eq!(timeout(LIMIT, own.receive(1)).await, Ok(Ok("x".into())));
+    assert_eq!(timeout(WAIT_TIMEOUT, own.receive(1)).await, Ok(Ok("x".into())));
     assert_eq!(server.handle.call(hotkey(1), b"").await.err(), Some(CallError::Unsupported));
     assert_eq!(server.handle.call(hotkey(3), b"").await.err(), Some(CallError::Unreachable));
 }

@@ -14,7 +14,7 @@ async fn line() -> (Node, Node, Node) {
     let a = Node::start(fixed(1, &[b.address()])).await;
     let c = Node::start(fixed(3, &[b.address()])).await;
     for (node, count) in [(&a, 1), (&b, 2), (&c, 1)] {
-        node.subscribed_until(count).await;
+        node.wait_subscribed(count).await;
     }
     (a, b, c)
 }
@@ -27,7 +27,7 @@ fn score(peers: &[PeerInfo], seed: u8) -> f64 {
 async fn an_accepted_message_goes_on_and_tells_who_passed_it() {
     let (a, mut b, mut c) = line().await;
     a.handle.publish(Topic::Tasks, b"task".to_vec()).unwrap();
-    assert_eq!(b.judge(Verdict::Accept).await, (Topic::Tasks, b"task".to_vec()));
+    assert_eq!(b.validate_next(Verdict::Accept).await, (Topic::Tasks, b"task".to_vec()));
     let from = c
         .event("the message", |event| match event {
             Event::Gossip { from, bytes, .. } if bytes == b"task" => Some(from),
@@ -41,12 +41,12 @@ async fn an_accepted_message_goes_on_and_tells_who_passed_it() {
 async fn a_rejected_message_stops_and_costs_its_sender() {
     let (a, mut b, mut c) = line().await;
     a.handle.publish(Topic::Tasks, b"bad".to_vec()).unwrap();
-    assert_eq!(b.judge(Verdict::Reject).await.1, b"bad");
+    assert_eq!(b.validate_next(Verdict::Reject).await.1, b"bad");
     a.handle.publish(Topic::Tasks, b"good".to_vec()).unwrap();
-    assert_eq!(b.judge(Verdict::Accept).await.1, b"good");
+    assert_eq!(b.validate_next(Verdict::Accept).await.1, b"good");
     // If the rejected message had been forwarded, it would have arrived first.
-    assert_eq!(c.judge(Verdict::Accept).await.1, b"good");
-    b.peers_until("a lower score", |peers| score(peers, 1) < -5.0).await;
+    assert_eq!(c.validate_next(Verdict::Accept).await.1, b"good");
+    b.wait_for_peers("a lower score", |peers| score(peers, 1) < -5.0).await;
     assert!(score(&b.handle.peers(), 3) >= 0.0);
 }
 
@@ -54,10 +54,10 @@ async fn a_rejected_message_stops_and_costs_its_sender() {
 async fn an_ignored_message_stops_and_costs_nothing() {
     let (a, mut b, mut c) = line().await;
     a.handle.publish(Topic::Tasks, b"late".to_vec()).unwrap();
-    assert_eq!(b.judge(Verdict::Ignore).await.1, b"late");
+    assert_eq!(b.validate_next(Verdict::Ignore).await.1, b"late");
     a.handle.publish(Topic::Tasks, b"good".to_vec()).unwrap();
-    assert_eq!(b.judge(Verdict::Accept).await.1, b"good");
-    assert_eq!(c.judge(Verdict::Accept).await.1, b"good");
+    assert_eq!(b.validate_next(Verdict::Accept).await.1, b"good");
+    assert_eq!(c.validate_next(Verdict::Accept).await.1, b"good");
     assert!(b.handle.peers_changed().await);
     assert!(score(&b.handle.peers(), 1) >= 0.0, "{:?}", b.handle.peers());
 }
@@ -67,12 +67,12 @@ async fn whoever_sends_four_rejected_messages_is_no_longer_heard() {
     let (a, mut b, c) = line().await;
     for number in 0..4u8 {
         a.handle.publish(Topic::Tasks, vec![number; 9]).unwrap();
-        b.judge(Verdict::Reject).await;
+        b.validate_next(Verdict::Reject).await;
     }
-    b.peers_until("the graylist", |peers| score(peers, 1) < -80.0).await;
+    b.wait_for_peers("the graylist", |peers| score(peers, 1) < -80.0).await;
     a.handle.publish(Topic::Tasks, b"unheard".to_vec()).unwrap();
     c.handle.publish(Topic::Tasks, b"heard".to_vec()).unwrap();
-    assert_eq!(b.judge(Verdict::Accept).await.1, b"heard");
+    assert_eq!(b.validate_next(Verdict::Accept).await.1, b"heard");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -81,8 +81,8 @@ async fn a_message_of_the_largest_size_arrives_and_one_more_byte_is_refused() {
     for topic in [Topic::Outputs, Topic::Ops, Topic::Agreement] {
         let largest = vec![7; topic.limit()];
         a.handle.publish(topic, largest.clone()).unwrap();
-        assert!(b.judge(Verdict::Accept).await == (topic, largest.clone()));
-        assert!(c.judge(Verdict::Accept).await == (topic, largest));
+        assert!(b.validate_next(Verdict::Accept).await == (topic, largest.clone()));
+        assert!(c.validate_next(Verdict::Accept).await == (topic, largest));
         let limit = topic.limit();
         let over = a.handle.publish(topic, vec![7; limit + 1]);
         assert_eq!(over, Err(PublishError::TooLarge { size: limit + 1, limit }));
@@ -114,7 +114,7 @@ async fn what_is_said_before_a_peer_is_there_still_arrives() {
     let first = Node::start(config(1, &[])).await;
     first.handle.publish(Topic::Agreement, b"early".to_vec()).unwrap();
     let mut second = Node::start(config(2, &[first.address()])).await;
-    assert_eq!(second.judge(Verdict::Accept).await.1, b"early");
+    assert_eq!(second.validate_next(Verdict::Accept).await.1, b"early");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -129,16 +129,16 @@ async fn a_node_that_cannot_reach_the_committee_gets_every_message() {
     for node in leaves.iter().chain([&hub, &member]) {
         node.handle.prefer(vec![member.hotkey()]);
     }
-    hub.subscribed_until(4).await;
-    member.subscribed_until(1).await;
+    hub.wait_subscribed(4).await;
+    member.wait_subscribed(1).await;
     for epoch in 1..=40 {
         let (epoch, round) = (Epoch::new(epoch), Round::new(0));
         let vote = Vote::sign(&SUBNET, VoteType::Prevote, epoch, round, None, &key(2));
         let bytes = AgreementMessage::Vote(vote).to_bytes();
         member.handle.publish(Topic::Agreement, bytes.clone()).unwrap();
-        assert_eq!(hub.judge(Verdict::Accept).await.1, bytes);
+        assert_eq!(hub.validate_next(Verdict::Accept).await.1, bytes);
         for leaf in &mut leaves {
-            assert_eq!(leaf.judge(Verdict::Accept).await.1, bytes);
+            assert_eq!(leaf.validate_next(Verdict::Accept).await.1, bytes);
         }
         // Spreads the messages over the ticks at which nodes announce their connectivity.
         tokio::time::sleep(Duration::from_millis(20)).await;

@@ -10,8 +10,8 @@ use libp2p::gossipsub::IdentTopic;
 use libp2p::swarm::SwarmEvent;
 use prost::Message as _;
 
-use crate::raw::{Client, Manners, ProtocolsEvent, decode, frame};
-use crate::support::{LIMIT, Node, SUBNET, config, hotkey};
+use crate::raw_client::{Client, ClientOptions, ProtocolsEvent, decode, frame};
+use crate::support::{Node, SUBNET, WAIT_TIMEOUT, config, hotkey};
 
 const HOSTILE: u8 = 66;
 
@@ -23,36 +23,36 @@ fn code(response: &proto::Response) -> Option<u32> {
 }
 
 /// Asserts that a new, well-behaved peer gets a response from `node`.
-async fn serves(node: &Node) {
+async fn assert_serves(node: &Node) {
     let honest = Node::start(config(50, &[node.address()])).await;
-    honest.connected_until(1).await;
+    honest.wait_connected(1).await;
     let request = Request::Peers(proto::PeersRequest { mine: Vec::new() });
     let request = proto::Request { request: Some(request) };
-    assert!(honest.handle.ask(node.hotkey(), request, LIMIT).await.is_ok());
+    assert!(honest.handle.ask(node.hotkey(), request, WAIT_TIMEOUT).await.is_ok());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn broken_requests_are_refused_with_a_code_and_end_in_a_ban() {
     let node = Node::start(config(1, &[])).await;
     let mut client =
-        Client::connect(&SUBNET, Manners::good(HOSTILE, &SUBNET), &node.address()).await;
+        Client::connect(&SUBNET, ClientOptions::good(HOSTILE, &SUBNET), &node.address()).await;
 
     let oversize = u32::try_from(limits::REQUEST_BYTES + 1).unwrap().to_be_bytes().to_vec();
-    let answer = decode(&client.exchange(oversize).await.unwrap());
-    assert_eq!(code(&answer), Some(refused::OVERSIZE));
+    let response = decode(&client.exchange(oversize).await.unwrap());
+    assert_eq!(code(&response), Some(refused::OVERSIZE));
 
-    let answer = decode(&client.exchange(frame(&[0xff; 40])).await.unwrap());
-    assert_eq!(code(&answer), Some(refused::MALFORMED));
+    let response = decode(&client.exchange(frame(&[0xff; 40])).await.unwrap());
+    assert_eq!(code(&response), Some(refused::MALFORMED));
 
     let many = Request::Items(proto::ItemsRequest { ids: vec![Vec::new(); 500_000] });
-    let answer = client.ask(proto::Request { request: Some(many) }).await;
-    assert_eq!(code(&answer), Some(refused::MALFORMED));
+    let response = client.ask(proto::Request { request: Some(many) }).await;
+    assert_eq!(code(&response), Some(refused::MALFORMED));
 
     // An unknown request kind may come from a newer version, so its penalty is tiny.
-    let answer = client.ask(proto::Request::default()).await;
-    assert_eq!(code(&answer), Some(refused::UNKNOWN));
+    let response = client.ask(proto::Request::default()).await;
+    assert_eq!(code(&response), Some(refused::UNKNOWN));
 
-    node.peers_until("the blame", |peers| {
+    node.wait_for_peers("the blame", |peers| {
         peers
             .iter()
             .any(|peer| peer.hotkey == hotkey(HOSTILE) && peer.score <= -55.0 && peer.score > -65.0)
@@ -63,7 +63,7 @@ async fn broken_requests_are_refused_with_a_code_and_end_in_a_ban() {
     for _ in 0..3 {
         let _ = client.exchange(frame(&[0xff; 40])).await;
     }
-    node.connected_until(0).await;
+    node.wait_connected(0).await;
     let address: libp2p::Multiaddr = node.address().parse().unwrap();
     client.swarm.dial(address).unwrap();
     client
@@ -75,14 +75,14 @@ async fn broken_requests_are_refused_with_a_code_and_end_in_a_ban() {
             closed.then_some(())
         })
         .await;
-    serves(&node).await;
+    assert_serves(&node).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn more_requests_than_may_wait_are_refused_as_busy() {
     let mut node = Node::start(config(1, &[])).await;
     let mut client =
-        Client::connect(&SUBNET, Manners::good(HOSTILE, &SUBNET), &node.address()).await;
+        Client::connect(&SUBNET, ClientOptions::good(HOSTILE, &SUBNET), &node.address()).await;
     let request = Request::Blob(proto::BlobRequest { digest: vec![1; 32], offset: 0 });
     let bytes = frame(&proto::Request { request: Some(request) }.encode_to_vec());
     let peer = client.node;
@@ -90,8 +90,8 @@ async fn more_requests_than_may_wait_are_refused_as_busy() {
         client.swarm.behaviour_mut().rpc.send_request(&peer, bytes.clone());
     }
     for _ in 0..4 {
-        let answer = client.until("an answer", answered).await;
-        assert_eq!(code(&decode(&answer)), Some(refused::BUSY));
+        let response = client.until("an answer", response_bytes).await;
+        assert_eq!(code(&decode(&response)), Some(refused::BUSY));
     }
     for _ in 0..limits::INBOUND_PEER_MAX {
         node.event("a request", |event| matches!(event, Event::Request { .. }).then_some(())).await;
@@ -101,24 +101,24 @@ async fn more_requests_than_may_wait_are_refused_as_busy() {
 /// Store reads are expensive, so the node receives only as many as fit in the requester's quota.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_is_read_from_the_store_is_read_in_turn() {
-    const ASKED: usize = 8;
+    const REQUESTS: usize = 8;
     let mut node = Node::start(config(1, &[])).await;
     let mut client =
-        Client::connect(&SUBNET, Manners::good(HOSTILE, &SUBNET), &node.address()).await;
+        Client::connect(&SUBNET, ClientOptions::good(HOSTILE, &SUBNET), &node.address()).await;
     let peer = client.node;
     let epochs = Request::Epochs(proto::EpochsRequest { from: 1, max: 64 });
     let epochs = proto::Request { request: Some(epochs) };
-    for request in std::iter::repeat_n(epochs, ASKED).chain([blob()]) {
+    for request in std::iter::repeat_n(epochs, REQUESTS).chain([blob()]) {
         client.swarm.behaviour_mut().rpc.send_request(&peer, frame(&request.encode_to_vec()));
     }
-    let asked = |event| match event {
+    let next_request = |event| match event {
         Event::Request { request, token, .. } => Some((request, token)),
         _ => None,
     };
     let (mut reads, mut others) = (Vec::new(), 0);
-    for _ in 0..=ASKED {
+    for _ in 0..=REQUESTS {
         let (request, token) = tokio::select! {
-            asked = node.event("a request", asked) => asked,
+            next_request = node.event("a request", next_request) => next_request,
             () = drive(&mut client) => unreachable!(),
         };
         if request == blob() {
@@ -147,16 +147,16 @@ async fn large_requests_of_one_peer_leave_room_for_those_of_others() {
     };
     let large = frame(&task(limits::REQUEST_BYTES - 1024).encode_to_vec());
     for seed in [67, 68] {
-        let manners = Manners::good(seed, &SUBNET);
-        let mut client = Client::connect(&SUBNET, manners, &node.address()).await;
+        let options = ClientOptions::good(seed, &SUBNET);
+        let mut client = Client::connect(&SUBNET, options, &node.address()).await;
         let peer = client.node;
         for _ in 0..2 {
             client.swarm.behaviour_mut().rpc.send_request(&peer, large.clone());
         }
         for _ in 0..2 {
-            let asked = |event| matches!(event, Event::Request { .. }).then_some(());
+            let next_request = |event| matches!(event, Event::Request { .. }).then_some(());
             tokio::select! {
-                () = node.event("a request", asked) => {}
+                () = node.event("a request", next_request) => {}
                 () = drive(&mut client) => {}
             }
         }
@@ -180,17 +180,17 @@ async fn serve_blobs(node: &mut Node, size: usize) {
 
 /// Connects a peer that sends several requests and reads no large response. Waits until all but
 /// `granted` are refused.
-async fn lazy(address: &str, seed: u8, granted: usize) -> Client {
-    const ASKED: usize = 8;
-    let manners = Manners { lazy: true, ..Manners::good(seed, &SUBNET) };
-    let mut client = Client::connect(&SUBNET, manners, address).await;
+async fn connect_slow_reader(address: &str, seed: u8, granted: usize) -> Client {
+    const REQUESTS: usize = 8;
+    let options = ClientOptions { ignores_responses: true, ..ClientOptions::good(seed, &SUBNET) };
+    let mut client = Client::connect(&SUBNET, options, address).await;
     let peer = client.node;
-    for _ in 0..ASKED {
+    for _ in 0..REQUESTS {
         let bytes = frame(&blob().encode_to_vec());
         client.swarm.behaviour_mut().rpc.send_request(&peer, bytes);
     }
-    for _ in granted..ASKED {
-        let refused = client.until("a refusal", answered).await;
+    for _ in granted..REQUESTS {
+        let refused = client.until("a refusal", response_bytes).await;
         assert_eq!(code(&decode(&refused)), Some(refused::BUSY));
     }
     client
@@ -208,31 +208,31 @@ async fn peers_that_read_no_answers_get_few_and_leave_room_for_others() {
     let mut node = Node::start(config(1, &[])).await;
     let address = node.address();
     let honest = Node::start(config(50, std::slice::from_ref(&address))).await;
-    honest.connected_until(1).await;
+    honest.wait_connected(1).await;
     let hotkey = node.hotkey();
-    let ask = || honest.handle.ask(hotkey, blob(), LIMIT);
+    let ask = || honest.handle.ask(hotkey, blob(), WAIT_TIMEOUT);
     // At first, each peer gets one large response until the budget is full. Once marked as slow,
     // they get half of the budget together.
     for all in [[1, 1, 1, 1], [1, 1, 0, 0]] {
         let attack = async {
-            let mut held = Vec::new();
+            let mut clients = Vec::new();
             for (seed, granted) in (66..).zip(all) {
-                held.push(Box::pin(lazy(&address, seed, granted)).await);
+                clients.push(Box::pin(connect_slow_reader(&address, seed, granted)).await);
             }
-            held
+            clients
         };
-        let held = tokio::select! {
-            held = attack => held,
+        let clients = tokio::select! {
+            clients = attack => clients,
             () = serve_blobs(&mut node, SIZE) => unreachable!(),
         };
-        let answer = tokio::select! {
-            answer = ask() => answer,
+        let response = tokio::select! {
+            response = ask() => response,
             () = serve_blobs(&mut node, SIZE) => unreachable!(),
         };
-        assert_eq!(answer.is_ok(), all.contains(&0), "{answer:?}");
+        assert_eq!(response.is_ok(), all.contains(&0), "{response:?}");
         // Disconnecting the peers releases their responses.
-        drop(held);
-        node.connected_until(1).await;
+        drop(clients);
+        node.wait_connected(1).await;
     }
 }
 
@@ -241,8 +241,8 @@ async fn peers_that_read_no_answers_get_few_and_leave_room_for_others() {
 async fn a_banned_peer_that_reads_nothing_more_loses_its_connection() {
     const SIZE: usize = 270 * 1024;
     let mut node = Node::start(config(1, &[])).await;
-    let manners = Manners { still: true, ..Manners::good(HOSTILE, &SUBNET) };
-    let mut client = Client::connect(&SUBNET, manners, &node.address()).await;
+    let options = ClientOptions { manual_io: true, ..ClientOptions::good(HOSTILE, &SUBNET) };
+    let mut client = Client::connect(&SUBNET, options, &node.address()).await;
     let peer = client.node;
     for _ in 0..limits::INBOUND_PEER_MAX {
         let bytes = frame(&blob().encode_to_vec());
@@ -250,12 +250,12 @@ async fn a_banned_peer_that_reads_nothing_more_loses_its_connection() {
     }
     let mut tokens = Vec::new();
     while tokens.len() < limits::INBOUND_PEER_MAX {
-        let asked = |event| match event {
+        let next_request = |event| match event {
             Event::Request { token, .. } => Some(token),
             _ => None,
         };
         tokio::select! {
-            token = node.event("a request", asked) => tokens.push(token),
+            token = node.event("a request", next_request) => tokens.push(token),
             () = drive(&mut client) => {}
         }
     }
@@ -264,16 +264,16 @@ async fn a_banned_peer_that_reads_nothing_more_loses_its_connection() {
         let part = proto::BlobPart { bytes: vec![7; SIZE], size: 0 };
         node.handle.respond(token, proto::Response { response: Some(Response::Blob(part)) });
     }
-    let mut look = tokio::time::interval(Duration::from_millis(20));
+    let mut interval = tokio::time::interval(Duration::from_millis(20));
     while sent(&node) < 1 << 20 {
-        look.tick().await;
+        interval.tick().await;
     }
     // Points decay, so five faults fall just short of a ban.
     for _ in 0..6 {
         node.handle.penalize(hotkey(HOSTILE), Fault::Malformed);
     }
-    let gone = |event| matches!(event, Event::Disconnected { .. }).then_some(());
-    node.event("the end of the connection", gone).await;
+    let disconnected = |event| matches!(event, Event::Disconnected { .. }).then_some(());
+    node.event("the end of the connection", disconnected).await;
     drop(client);
 }
 
@@ -281,10 +281,10 @@ async fn a_banned_peer_that_reads_nothing_more_loses_its_connection() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_peer_without_pings_is_sent_away() {
     let mut node = Node::start(config(1, &[])).await;
-    let manners = Manners { pings: false, ..Manners::good(HOSTILE, &SUBNET) };
-    let client = Client::connect(&SUBNET, manners, &node.address()).await;
-    let gone = |event| matches!(event, Event::Disconnected { .. }).then_some(());
-    node.event("the end of the connection", gone).await;
+    let options = ClientOptions { pings: false, ..ClientOptions::good(HOSTILE, &SUBNET) };
+    let client = Client::connect(&SUBNET, options, &node.address()).await;
+    let disconnected = |event| matches!(event, Event::Disconnected { .. }).then_some(());
+    node.event("the end of the connection", disconnected).await;
     drop(client);
 }
 
@@ -296,7 +296,7 @@ fn sent(node: &Node) -> u64 {
     bytes.fold(0, u64::saturating_add)
 }
 
-fn answered(event: SwarmEvent<ProtocolsEvent>) -> Option<Vec<u8>> {
+fn response_bytes(event: SwarmEvent<ProtocolsEvent>) -> Option<Vec<u8>> {
     use libp2p::request_response::{Event, Message};
     match event {
         SwarmEvent::Behaviour(ProtocolsEvent::Rpc(Event::Message {
@@ -320,8 +320,9 @@ async fn garbage_on_any_protocol_leaves_the_node_up() {
         "/ipfs/ping/1.0.0".into(),
     ];
     for (at, protocol) in (100u8..).zip(protocols) {
-        let manners = Manners { protocol: protocol.clone(), ..Manners::good(at, &SUBNET) };
-        let mut client = Client::connect(&SUBNET, manners, &node.address()).await;
+        let options =
+            ClientOptions { protocol: protocol.clone(), ..ClientOptions::good(at, &SUBNET) };
+        let mut client = Client::connect(&SUBNET, options, &node.address()).await;
         // A huge length, a length without data, invalid protobuf and an unterminated varint.
         let frames: [&[u8]; 4] =
             [&[0xff, 0xff, 0xff, 0xff, 0x0f, 1, 2, 3], &[40], &[3, 0xff, 0xff, 0xff], &[0xff; 64]];
@@ -330,39 +331,39 @@ async fn garbage_on_any_protocol_leaves_the_node_up() {
             let _ = client.exchange(frame.to_vec()).await;
         }
     }
-    serves(&node).await;
+    assert_serves(&node).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn gossip_that_breaks_the_form_is_dropped_and_blamed() {
     let mut node = Node::start(config(1, &[])).await;
     let topic = IdentTopic::new(Topic::Tasks.path(&SUBNET));
-    for (seed, signed, size) in [(70, false, limits_over()), (71, true, 10)] {
-        let manners = Manners { signed_gossip: signed, ..Manners::good(seed, &SUBNET) };
-        let mut client = Client::connect(&SUBNET, manners, &node.address()).await;
+    for (seed, signed, size) in [(70, false, oversize_length()), (71, true, 10)] {
+        let options = ClientOptions { signed_gossip: signed, ..ClientOptions::good(seed, &SUBNET) };
+        let mut client = Client::connect(&SUBNET, options, &node.address()).await;
         subscribed(&mut client, &topic).await;
         for number in 0..2u8 {
             let gossip = &mut client.swarm.behaviour_mut().gossip;
             gossip.publish(topic.clone(), vec![number; size]).unwrap();
         }
-        let blamed = async {
-            node.peers_until("the blame", |peers| {
+        let penalized = async {
+            node.wait_for_peers("the blame", |peers| {
                 peers.iter().any(|peer| peer.hotkey == hotkey(seed) && peer.score < -5.0)
             })
             .await;
         };
         tokio::select! {
-            () = blamed => {}
+            () = penalized => {}
             () = drive(&mut client) => {}
         }
     }
     // The invalid messages were not delivered, so the valid one arrives first.
     let honest = Node::start(config(50, &[node.address()])).await;
     honest.handle.publish(Topic::Tasks, b"good".to_vec()).unwrap();
-    assert_eq!(node.judge(Verdict::Accept).await.1, b"good");
+    assert_eq!(node.validate_next(Verdict::Accept).await.1, b"good");
 }
 
-fn limits_over() -> usize {
+fn oversize_length() -> usize {
     Topic::Tasks.limit() + 2048
 }
 

@@ -8,7 +8,7 @@ mod metrics;
 mod nat;
 #[cfg(feature = "quic")]
 mod quic;
-mod raw;
+mod raw_client;
 mod records;
 mod requests;
 mod start;

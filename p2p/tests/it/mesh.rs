@@ -7,8 +7,8 @@ use ganglion_types::Item;
 use libp2p::kad::{self, GetProvidersOk, QueryResult};
 use libp2p::swarm::SwarmEvent;
 
-use crate::raw::{Client, Manners, ProtocolsEvent};
-use crate::support::{LIMIT, Node, SUBNET, config, full_mesh, hotkey};
+use crate::raw_client::{Client, ClientOptions, ProtocolsEvent};
+use crate::support::{Node, SUBNET, WAIT_TIMEOUT, config, full_mesh, hotkey};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn twelve_nodes_meet_through_one_bootnode() {
@@ -26,7 +26,7 @@ async fn twelve_nodes_meet_through_one_bootnode() {
     let message = b"to everybody".to_vec();
     nodes[5].handle.publish(Topic::Weights, message.clone()).unwrap();
     for (at, node) in nodes.iter_mut().enumerate().filter(|(at, _)| *at != 5) {
-        let got = node.judge(Verdict::Accept).await;
+        let got = node.validate_next(Verdict::Accept).await;
         assert_eq!(got, (Topic::Weights, message.clone()), "node {at}");
     }
 }
@@ -37,21 +37,21 @@ async fn without_its_bootnode_a_net_goes_on_and_takes_a_restarted_node_back() {
     let known = nodes[3].records(5).await;
     nodes.remove(0).stop().await;
     for node in &nodes {
-        node.connected_until(4).await;
+        node.wait_connected(4).await;
     }
     nodes[0].handle.publish(Topic::Ops, b"still here".to_vec()).unwrap();
     for node in nodes.iter_mut().skip(1) {
-        assert_eq!(node.judge(Verdict::Accept).await, (Topic::Ops, b"still here".to_vec()));
+        assert_eq!(node.validate_next(Verdict::Accept).await, (Topic::Ops, b"still here".to_vec()));
     }
 
     nodes.remove(2).stop().await;
     for node in &nodes {
-        node.connected_until(3).await;
+        node.wait_connected(3).await;
     }
-    let back = Node::start(Config { known, ..config(4, &[]) }).await;
-    back.connected_until(4).await;
+    let restarted = Node::start(Config { known, ..config(4, &[]) }).await;
+    restarted.wait_connected(4).await;
     for node in &nodes {
-        node.connected_until(4).await;
+        node.wait_connected(4).await;
     }
 }
 
@@ -59,10 +59,10 @@ async fn without_its_bootnode_a_net_goes_on_and_takes_a_restarted_node_back() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn without_discovery_nobody_but_the_bootnodes_is_dialed() {
     let boot = Node::start(config(1, &[])).await;
-    let alone = |seed| Config { discover: false, ..config(seed, &[boot.address()]) };
-    let nodes = [Node::start(alone(2)).await, Node::start(alone(3)).await];
-    boot.connected_until(2).await;
-    let meet = tokio::time::timeout(Duration::from_secs(3), nodes[0].connected_until(2)).await;
+    let without_discovery = |seed| Config { discover: false, ..config(seed, &[boot.address()]) };
+    let nodes = [Node::start(without_discovery(2)).await, Node::start(without_discovery(3)).await];
+    boot.wait_connected(2).await;
+    let meet = tokio::time::timeout(Duration::from_secs(3), nodes[0].wait_connected(2)).await;
     assert!(meet.is_err(), "{:?}", nodes[0].handle.peers());
 }
 
@@ -77,11 +77,11 @@ async fn a_full_node_lets_newcomers_learn_and_sends_them_on() {
         let others = |peers: &[ganglion_p2p::PeerInfo]| {
             peers.iter().filter(|peer| peer.connected && peer.hotkey != hotkey(1)).count() == 4
         };
-        node.peers_until("the four others", others).await;
+        node.wait_for_peers("the four others", others).await;
     }
     let within =
         |peers: &[ganglion_p2p::PeerInfo]| peers.iter().filter(|p| p.connected).count() <= 2;
-    hub.peers_until("two peers at most", within).await;
+    hub.wait_for_peers("two peers at most", within).await;
 }
 
 /// Idle connections are cheap for an attacker, and can fill every slot including the spare ones.
@@ -91,22 +91,24 @@ async fn a_full_node_lets_a_preferred_peer_in_and_sends_others_away() {
     hub.handle.prefer(vec![hotkey(2)]);
     let mut idle = Vec::new();
     for seed in (100..).take(1 + limits::SPARE_CONNECTIONS) {
-        idle.push(Client::connect(&SUBNET, Manners::good(seed, &SUBNET), &hub.address()).await);
+        idle.push(
+            Client::connect(&SUBNET, ClientOptions::good(seed, &SUBNET), &hub.address()).await,
+        );
     }
     let _returned = Node::start(config(2, &[hub.address()])).await;
-    let mut came = false;
+    let mut admitted = false;
     // By the fourth eviction, the preferred peer's grace period has ended.
     for _ in 0..4 {
-        let gone = hub.event("an end", |event| match event {
+        let evicted = hub.event("an end", |event| match event {
             Event::Disconnected { peer } => Some(peer),
             Event::Connected { peer } => {
-                came |= peer == hotkey(2);
+                admitted |= peer == hotkey(2);
                 None
             }
             _ => None,
         });
-        assert_ne!(gone.await, hotkey(2));
-        assert!(came, "it waits for nobody's place");
+        assert_ne!(evicted.await, hotkey(2));
+        assert!(admitted, "it waits for nobody's place");
     }
 }
 
@@ -121,7 +123,7 @@ async fn a_node_of_another_subnet_is_sent_away() {
         _ => None,
     })
     .await;
-    foreign.connected_until(0).await;
+    foreign.wait_connected(0).await;
     let [mismatch] = &foreign.handle.mismatches()[..] else { panic!("one mismatch") };
     assert_eq!(mismatch.kind, ganglion_p2p::MismatchKind::Subnet(SUBNET));
     assert!(node.address().starts_with(mismatch.bootnode.as_ref().unwrap()));
@@ -134,7 +136,7 @@ async fn a_bootnode_address_with_a_wrong_peer_id_reports_the_right_one() {
     let address = boot.address().replace(&right, &ganglion_p2p::peer_id(&expected).unwrap());
     let node = Node::start(config(2, &[address])).await;
     node.handle.prefer(vec![expected]);
-    node.peers_until("a failed dial", |_| node.handle.unreachable() == [expected]).await;
+    node.wait_for_peers("a failed dial", |_| node.handle.unreachable() == [expected]).await;
     assert_eq!(node.handle.mismatches()[0].kind, ganglion_p2p::MismatchKind::PeerId(right));
 }
 
@@ -142,13 +144,13 @@ async fn a_bootnode_address_with_a_wrong_peer_id_reports_the_right_one() {
 async fn the_rendezvous_tells_who_provides_the_subnet() {
     let nodes = full_mesh(3).await;
     let boot = nodes[0].address();
-    let mut client = Client::connect(&SUBNET, Manners::good(77, &SUBNET), &boot).await;
+    let mut client = Client::connect(&SUBNET, ClientOptions::good(77, &SUBNET), &boot).await;
     let address = boot.parse().unwrap();
     let peer = client.node;
     client.swarm.behaviour_mut().kad.add_address(&peer, address);
     let expected: Vec<String> =
         nodes.iter().skip(1).map(|node| node.handle.local_peer_id()).collect();
-    let deadline = Instant::now() + LIMIT;
+    let deadline = Instant::now() + WAIT_TIMEOUT;
     let mut found = Vec::new();
     while !expected.iter().all(|peer| found.contains(peer)) {
         assert!(Instant::now() < deadline, "{expected:?} in {found:?}");
@@ -180,8 +182,8 @@ async fn an_unreachable_bootnode_is_reported_with_the_cause_until_it_answers() {
     let node =
         Node::start(config(2, &[address.replace("/ip4/127.0.0.1", "/dns4/localhost")])).await;
     let failures = || ganglion_p2p::internal::bootnode_failures(&node.handle);
-    node.peers_until("a failed dial", |_| !failures().is_empty()).await;
+    node.wait_for_peers("a failed dial", |_| !failures().is_empty()).await;
     assert!(failures()[0].cause.starts_with("Connection refused"), "{:?}", failures());
     let _boot = Node::start(Config { listen, ..config(1, &[]) }).await;
-    node.peers_until("no failure", |_| failures().is_empty()).await;
+    node.wait_for_peers("no failure", |_| failures().is_empty()).await;
 }

@@ -6,7 +6,7 @@ use ganglion_p2p::{Topic, Verdict, begin};
 use metrics_exporter_prometheus::PrometheusBuilder;
 use tokio::time::timeout;
 
-use crate::support::{LIMIT, full_mesh};
+use crate::support::{WAIT_TIMEOUT, full_mesh};
 
 /// Returns the sum of all series that begin with `prefix`.
 fn sum(text: &str, prefix: &str) -> f64 {
@@ -15,18 +15,18 @@ fn sum(text: &str, prefix: &str) -> f64 {
 }
 
 /// Waits until every series in `expected` is above zero, since metrics lag behind their events.
-async fn all_count(expected: &[&str], render: impl Fn() -> String) {
+async fn wait_until_positive(expected: &[&str], render: impl Fn() -> String) {
     let counted = async {
-        let mut look = tokio::time::interval(Duration::from_millis(20));
+        let mut interval = tokio::time::interval(Duration::from_millis(20));
         loop {
-            look.tick().await;
+            interval.tick().await;
             let text = render();
             if expected.iter().all(|series| sum(&text, series) > 0.0) {
                 return;
             }
         }
     };
-    let done = timeout(LIMIT, counted).await;
+    let done = timeout(WAIT_TIMEOUT, counted).await;
     let text = render();
     let missing: Vec<_> = expected.iter().filter(|series| sum(&text, series) <= 0.0).collect();
     assert!(done.is_ok(), "{missing:?} in {text}");
@@ -38,7 +38,7 @@ async fn traffic_shows_in_the_metrics() {
     begin();
     let mut nodes = full_mesh(2).await;
     nodes[0].handle.publish(Topic::Ops, b"counted".to_vec()).unwrap();
-    assert_eq!(nodes[1].judge(Verdict::Accept).await.1, b"counted");
+    assert_eq!(nodes[1].validate_next(Verdict::Accept).await.1, b"counted");
     let expected = [
         "ganglion_p2p_peers_connected",
         "ganglion_p2p_records",
@@ -52,14 +52,14 @@ async fn traffic_shows_in_the_metrics() {
         "ganglion_p2p_served_total{kind=\"peers\",result=\"answered\"}",
         "ganglion_p2p_connections_total{result=\"established\"}",
     ];
-    all_count(&expected, || recorder.render()).await;
+    wait_until_positive(&expected, || recorder.render()).await;
     let expected = [
         "ganglion_libp2p_gossipsub_mesh_peer_counts",
         "ganglion_libp2p_swarm_connections_established_total",
         "ganglion_libp2p_identify_received_total",
         "ganglion_libp2p_bandwidth_bytes_total",
     ];
-    all_count(&expected, || nodes[0].handle.libp2p_metrics()).await;
+    wait_until_positive(&expected, || nodes[0].handle.libp2p_metrics()).await;
     let text = nodes[0].handle.libp2p_metrics();
     for topic in Topic::ALL {
         let series = format!("/{}\"}}", topic.name());

@@ -13,16 +13,16 @@ use libp2p::{
 };
 use tokio::time::{Instant, timeout_at};
 
-use crate::raw::{self, Manners};
-use crate::support::{LIMIT, Node, SUBNET, config, hotkey};
+use crate::raw_client::{self, ClientOptions};
+use crate::support::{Node, SUBNET, WAIT_TIMEOUT, config, hotkey};
 
 async fn relay_node(seed: u8) -> Node {
     Node::start(Config { relay: Relay::On, ..config(seed, &[]) }).await
 }
 
-async fn behind(seed: u8, relay: &Node) -> Node {
+async fn node_behind_nat(seed: u8, relay: &Node) -> Node {
     let node = Node::start(Config { nat: Nat::Behind, ..config(seed, &[relay.address()]) }).await;
-    let deadline = Instant::now() + LIMIT;
+    let deadline = Instant::now() + WAIT_TIMEOUT;
     while !node.handle.listen_addresses().iter().any(|address| is_circuit(address)) {
         let changed = timeout_at(deadline, node.handle.peers_changed()).await;
         assert!(changed.is_ok(), "no slot: {:?}", node.handle.listen_addresses());
@@ -34,7 +34,7 @@ fn is_circuit(address: &str) -> bool {
     address.ends_with("/p2p-circuit")
 }
 
-fn is_hidden(peer: &PeerInfo) -> bool {
+fn has_only_relay_addresses(peer: &PeerInfo) -> bool {
     !peer.addresses.is_empty() && peer.addresses.iter().all(|address| is_circuit(address))
 }
 
@@ -42,13 +42,15 @@ fn is_hidden(peer: &PeerInfo) -> bool {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn two_nodes_behind_nat_meet_through_a_relay_and_then_directly() {
     let relay = relay_node(1).await;
-    let mut miner = behind(2, &relay).await;
-    let asker = behind(3, &relay).await;
+    let mut miner = node_behind_nat(2, &relay).await;
+    let requester = node_behind_nat(3, &relay).await;
     assert_eq!(miner.handle.reach(), Reach::Behind);
-    let met = |peers: &[PeerInfo]| {
-        peers.iter().any(|peer| peer.hotkey == hotkey(2) && peer.connected && is_hidden(peer))
+    let is_connected = |peers: &[PeerInfo]| {
+        peers.iter().any(|peer| {
+            peer.hotkey == hotkey(2) && peer.connected && has_only_relay_addresses(peer)
+        })
     };
-    asker.peers_until("the miner", met).await;
+    requester.wait_for_peers("the miner", is_connected).await;
 
     let answering = tokio::spawn(async move {
         let token = miner
@@ -63,38 +65,40 @@ async fn two_nodes_behind_nat_meet_through_a_relay_and_then_directly() {
     });
     let blob = Request::Blob(proto::BlobRequest { digest: vec![1; 32], offset: 0 });
     let request = proto::Request { request: Some(blob) };
-    let answer = asker.handle.ask(hotkey(2), request, LIMIT).await.expect("the miner answers");
+    let answer =
+        requester.handle.ask(hotkey(2), request, WAIT_TIMEOUT).await.expect("the miner answers");
     assert!(matches!(answer.response, Some(Response::Blob(blob)) if blob.bytes == [1, 2, 3]));
     let miner = answering.await.expect("it answered");
 
-    for (node, other) in [(&asker, 2), (&miner, 3)] {
+    for (node, other) in [(&requester, 2), (&miner, 3)] {
         let direct = |peers: &[PeerInfo]| {
             peers.iter().any(|p| p.hotkey == hotkey(other) && p.connected && !p.relayed)
         };
-        node.peers_until("a direct connection", direct).await;
+        node.wait_for_peers("a direct connection", direct).await;
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_that_others_connect_to_finds_that_out_and_serves() {
-    let asker = Node::start(config(1, &[])).await;
-    let node = Node::start(config(2, &[asker.address()])).await;
-    let deadline = Instant::now() + LIMIT;
+    let requester = Node::start(config(1, &[])).await;
+    let node = Node::start(config(2, &[requester.address()])).await;
+    let deadline = Instant::now() + WAIT_TIMEOUT;
     while node.handle.reach() != Reach::Public {
         let changed = timeout_at(deadline, node.handle.peers_changed()).await;
         assert!(changed.is_ok(), "{:?}", node.handle.reach());
     }
     // The dial-back was not mistaken for a restart, so the first connection is still open.
-    node.connected_until(1).await;
-    let mut member = Member::connect(7, &SUBNET, &node).await;
-    assert!(member.ask_for_slot().await);
+    node.wait_connected(1).await;
+    let mut client = RelayClient::connect(7, &SUBNET, &node).await;
+    assert!(client.request_reservation().await);
 }
 
 /// A reservation whose expiry overflows the clock makes libp2p panic.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_relay_that_promises_an_absurd_slot_ends_nothing_but_that() {
     let protocol = relay::HOP_PROTOCOL_NAME.to_string();
-    let mut relay = raw::swarm(&SUBNET, &Manners { protocol, ..Manners::good(9, &SUBNET) });
+    let mut relay =
+        raw_client::swarm(&SUBNET, &ClientOptions { protocol, ..ClientOptions::good(9, &SUBNET) });
     relay.listen_on("/ip4/127.0.0.1/tcp/0".parse().unwrap()).unwrap();
     let address = loop {
         if let SwarmEvent::NewListenAddr { address, .. } = relay.select_next_some().await {
@@ -107,36 +111,36 @@ async fn a_relay_that_promises_an_absurd_slot_ends_nothing_but_that() {
     let mut node = Node::start(config).await;
 
     // Encode a STATUS message with OK and a reservation that has expiry 2^64 - 1 and one address.
-    let there = address.to_vec();
+    let address_bytes = address.to_vec();
     let length = |bytes: &[u8]| u8::try_from(bytes.len()).unwrap();
     let expire = [&[0x08][..], &[0xff; 9], &[0x01]].concat();
-    let reservation = [&expire, &[0x12, length(&there)][..], &there].concat();
+    let reservation = [&expire, &[0x12, length(&address_bytes)][..], &address_bytes].concat();
     let answer =
         [&[0x08, 2][..], &[0x1a, length(&reservation)], &reservation, &[0x28, 100]].concat();
     let answer = [&[length(&answer)], &answer[..]].concat();
     let mut answered = false;
-    let mut heard = 0u8;
-    while heard < 10 {
+    let mut received = 0u8;
+    while received < 10 {
         tokio::select! {
             event = relay.select_next_some() => match event {
-                SwarmEvent::Behaviour(raw::ProtocolsEvent::Rpc(request_response::Event::Message {
+                SwarmEvent::Behaviour(raw_client::ProtocolsEvent::Rpc(request_response::Event::Message {
                     message: request_response::Message::Request { channel, .. }, ..
                 })) => {
                     relay.behaviour_mut().rpc.send_response(channel, answer.clone()).unwrap();
                 }
-                SwarmEvent::Behaviour(raw::ProtocolsEvent::Rpc(
+                SwarmEvent::Behaviour(raw_client::ProtocolsEvent::Rpc(
                     request_response::Event::ResponseSent { .. },
                 )) => {
                     answered = true;
-                    relay.behaviour_mut().gossip.publish(topic.clone(), vec![heard]).unwrap();
+                    relay.behaviour_mut().gossip.publish(topic.clone(), vec![received]).unwrap();
                 }
                 SwarmEvent::ConnectionClosed { cause, .. } => panic!("{cause:?}"),
                 _ => {}
             },
-            (_, bytes) = node.judge(Verdict::Accept) => {
-                assert!(answered && bytes == [heard]);
-                heard += 1;
-                relay.behaviour_mut().gossip.publish(topic.clone(), vec![heard]).unwrap();
+            (_, bytes) = node.validate_next(Verdict::Accept) => {
+                assert!(answered && bytes == [received]);
+                received += 1;
+                relay.behaviour_mut().gossip.publish(topic.clone(), vec![received]).unwrap();
             }
         }
     }
@@ -150,12 +154,12 @@ struct Protocols {
 }
 
 /// A plain libp2p relay client with an unregistered key.
-struct Member {
+struct RelayClient {
     swarm: Swarm<Protocols>,
     relay: Multiaddr,
 }
 
-impl Member {
+impl RelayClient {
     /// Dials `node` and waits for the connection.
     async fn connect(seed: u8, subnet: &SubnetId, node: &Node) -> Self {
         let keypair = Keypair::ed25519_from_bytes([seed; 32]).unwrap();
@@ -175,21 +179,23 @@ impl Member {
                 relay,
             })
             .unwrap()
-            .with_swarm_config(|config| config.with_idle_connection_timeout(LIMIT))
+            .with_swarm_config(|config| config.with_idle_connection_timeout(WAIT_TIMEOUT))
             .build();
         let relay: Multiaddr = node.address().parse().unwrap();
         swarm.dial(relay.clone()).unwrap();
-        let mut member = Self { swarm, relay };
-        while !matches!(member.next().await, SwarmEvent::ConnectionEstablished { .. }) {}
-        member
+        let mut client = Self { swarm, relay };
+        while !matches!(client.next().await, SwarmEvent::ConnectionEstablished { .. }) {}
+        client
     }
 
     async fn next(&mut self) -> SwarmEvent<ProtocolsEvent> {
-        timeout_at(Instant::now() + LIMIT, self.swarm.select_next_some()).await.expect("an event")
+        timeout_at(Instant::now() + WAIT_TIMEOUT, self.swarm.select_next_some())
+            .await
+            .expect("an event")
     }
 
     /// Requests a reservation, and returns whether it was accepted.
-    async fn ask_for_slot(&mut self) -> bool {
+    async fn request_reservation(&mut self) -> bool {
         let slot = self.relay.clone().with(libp2p::multiaddr::Protocol::P2pCircuit);
         let listener = self.swarm.listen_on(slot).unwrap();
         loop {
@@ -210,23 +216,23 @@ impl Member {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_peer_gets_only_so_many_slots() {
     let node = relay_node(1).await;
-    let mut member = Member::connect(7, &SUBNET, &node).await;
+    let mut client = RelayClient::connect(7, &SUBNET, &node).await;
     for number in 0..limits::RESERVATIONS_BURST {
-        assert!(member.ask_for_slot().await, "slot {number}");
+        assert!(client.request_reservation().await, "slot {number}");
     }
-    assert!(!member.ask_for_slot().await);
+    assert!(!client.request_reservation().await);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_of_another_subnet_gets_no_slot() {
     let node = relay_node(1).await;
-    let mut stranger = Member::connect(7, &SubnetId::new([9; 32]), &node).await;
-    assert!(!stranger.ask_for_slot().await);
+    let mut outsider = RelayClient::connect(7, &SubnetId::new([9; 32]), &node).await;
+    assert!(!outsider.request_reservation().await);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn whoever_does_not_relay_gives_no_slot() {
     let node = Node::start(Config { relay: Relay::Off, ..config(1, &[]) }).await;
-    let mut member = Member::connect(7, &SUBNET, &node).await;
-    assert!(!member.ask_for_slot().await);
+    let mut client = RelayClient::connect(7, &SUBNET, &node).await;
+    assert!(!client.request_reservation().await);
 }

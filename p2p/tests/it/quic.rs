@@ -14,9 +14,9 @@ async fn two_nodes_gossip_over_quic() {
     let first = Node::start(listening(1, &[])).await;
     assert!(first.address().contains("/quic-v1/p2p/"), "{}", first.address());
     let mut second = Node::start(listening(2, &[first.address()])).await;
-    first.subscribed_until(1).await;
-    second.subscribed_until(1).await;
+    first.wait_subscribed(1).await;
+    second.wait_subscribed(1).await;
     first.handle.publish(Topic::Weights, b"by datagrams".to_vec()).unwrap();
-    let got = second.judge(Verdict::Accept).await;
+    let got = second.validate_next(Verdict::Accept).await;
     assert_eq!(got, (Topic::Weights, b"by datagrams".to_vec()));
 }

@@ -9,7 +9,7 @@ use ganglion_types::{Body, Canonical as _, Item, PeerRecord, SubnetId, limits, p
 use libp2p::gossipsub::IdentTopic;
 use libp2p::swarm::SwarmEvent;
 
-use crate::raw::{Client, Manners, ProtocolsEvent};
+use crate::raw_client::{Client, ClientOptions, ProtocolsEvent};
 use crate::support::{Node, SUBNET, config, hotkey, key};
 
 fn now() -> u64 {
@@ -32,7 +32,7 @@ fn sign(record: PeerRecord, subnet: SubnetId, seed: u8) -> Item {
 }
 
 /// Returns invalid records with distinct signers, whose seeds start at 100.
-fn bad() -> Vec<Item> {
+fn invalid_records() -> Vec<Item> {
     let far = now() + limits::PEER_TTL_SECONDS + 600;
     vec![
         sign(PeerRecord { expires: now() - 1, ..record(100) }, SUBNET, 100),
@@ -48,7 +48,7 @@ fn peers(mine: Vec<Item>) -> proto::Request {
     proto::Request { request: Some(Request::Peers(proto::PeersRequest { mine })) }
 }
 
-fn told(response: proto::Response) -> Vec<Item> {
+fn records_in(response: proto::Response) -> Vec<Item> {
     let Some(Response::Peers(peers)) = response.response else { panic!("{response:?}") };
     peers.records.into_iter().map(|item| Item::from_proto(item).unwrap()).collect()
 }
@@ -56,22 +56,23 @@ fn told(response: proto::Response) -> Vec<Item> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn only_a_record_that_holds_is_kept_and_told() {
     let node = Node::start(config(1, &[])).await;
-    for (seed, item) in (80u8..).zip(bad()) {
+    for (seed, item) in (80u8..).zip(invalid_records()) {
         let mut client =
-            Client::connect(&SUBNET, Manners::good(seed, &SUBNET), &node.address()).await;
+            Client::connect(&SUBNET, ClientOptions::good(seed, &SUBNET), &node.address()).await;
         client.ask(peers(vec![item])).await;
     }
-    let mut client = Client::connect(&SUBNET, Manners::good(79, &SUBNET), &node.address()).await;
+    let mut client =
+        Client::connect(&SUBNET, ClientOptions::good(79, &SUBNET), &node.address()).await;
     let good = sign(record(110), SUBNET, 110);
-    let records = told(client.ask(peers(vec![good.clone()])).await);
+    let records = records_in(client.ask(peers(vec![good.clone()])).await);
     assert_eq!(records.len(), 2, "its own and the good one: {records:?}");
     assert!(records.contains(&good));
 
     // Only a newer record replaces the stored one.
     let older = sign(PeerRecord { seq: 0, ..record(110) }, SUBNET, 110);
-    assert!(!told(client.ask(peers(vec![older.clone()])).await).contains(&older));
+    assert!(!records_in(client.ask(peers(vec![older.clone()])).await).contains(&older));
     let newer = sign(PeerRecord { seq: 2, ..record(110) }, SUBNET, 110);
-    let records = told(client.ask(peers(vec![newer.clone()])).await);
+    let records = records_in(client.ask(peers(vec![newer.clone()])).await);
     assert!(records.contains(&newer) && !records.contains(&good));
 }
 
@@ -79,15 +80,16 @@ async fn only_a_record_that_holds_is_kept_and_told() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn only_records_of_peers_that_were_connected_are_given_to_keep() {
     let mut node = Node::start(config(1, &[])).await;
-    let mut client = Client::connect(&SUBNET, Manners::good(79, &SUBNET), &node.address()).await;
+    let mut client =
+        Client::connect(&SUBNET, ClientOptions::good(79, &SUBNET), &node.address()).await;
     let (own, later) = (sign(record(79), SUBNET, 79), sign(record(80), SUBNET, 80));
-    let made_up = (110..120).map(|seed| sign(record(seed), SUBNET, seed));
-    for item in made_up.chain([later.clone(), own.clone()]) {
+    let fabricated = (110..120).map(|seed| sign(record(seed), SUBNET, seed));
+    for item in fabricated.chain([later.clone(), own.clone()]) {
         client.ask(peers(vec![item])).await;
     }
     let mut kept = node.records(1).await;
     // This peer's record arrived earlier, and is reported once the peer connects.
-    let _held = Client::connect(&SUBNET, Manners::good(80, &SUBNET), &node.address()).await;
+    let _client = Client::connect(&SUBNET, ClientOptions::good(80, &SUBNET), &node.address()).await;
     kept.extend(node.records(1).await);
     assert_eq!(kept, [own, later]);
 }
@@ -96,9 +98,10 @@ async fn only_records_of_peers_that_were_connected_are_given_to_keep() {
 async fn a_gossiped_record_is_checked_before_it_goes_on() {
     let node = Node::start(config(1, &[])).await;
     let watcher = Node::start(config(2, &[node.address()])).await;
-    watcher.connected_until(1).await;
+    watcher.wait_connected(1).await;
     let topic = IdentTopic::new(Topic::Peers.path(&SUBNET));
-    let mut client = Client::connect(&SUBNET, Manners::good(79, &SUBNET), &node.address()).await;
+    let mut client =
+        Client::connect(&SUBNET, ClientOptions::good(79, &SUBNET), &node.address()).await;
     client.swarm.behaviour_mut().gossip.subscribe(&topic).unwrap();
     let hash = topic.hash();
     client
@@ -112,11 +115,11 @@ async fn a_gossiped_record_is_checked_before_it_goes_on() {
     let good = sign(record(110), SUBNET, 110);
     let gossip = &mut client.swarm.behaviour_mut().gossip;
     // Send one expired and one forged record. More rejections would graylist the client.
-    let bad = bad();
-    for item in [&bad[0], &bad[2], &good] {
+    let invalid_records = invalid_records();
+    for item in [&invalid_records[0], &invalid_records[2], &good] {
         gossip.publish(topic.clone(), item.to_bytes()).unwrap();
     }
-    let arrived = watcher.peers_until("the good record", |peers| {
+    let arrived = watcher.wait_for_peers("the good record", |peers| {
         let knows = |seed| peers.iter().any(|peer| peer.hotkey == hotkey(seed));
         assert!(!knows(100) && !knows(102), "{peers:?}");
         knows(110)
@@ -131,7 +134,7 @@ async fn a_gossiped_record_is_checked_before_it_goes_on() {
         () = arrived => {}
         () = drive => {}
     }
-    node.peers_until("the blame", |peers| {
+    node.wait_for_peers("the blame", |peers| {
         peers.iter().any(|peer| peer.hotkey == hotkey(79) && peer.score < -5.0)
     })
     .await;

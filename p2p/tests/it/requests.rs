@@ -7,13 +7,13 @@ use ganglion_types::proto::request::Request;
 use ganglion_types::proto::response::Response;
 use ganglion_types::{Hotkey, proto};
 
-use crate::support::{LIMIT, Node, config, hotkey};
+use crate::support::{Node, WAIT_TIMEOUT, config, hotkey};
 
 async fn pair() -> (Node, Node) {
     let b = Node::start(config(2, &[])).await;
     let a = Node::start(config(1, &[b.address()])).await;
-    a.connected_until(1).await;
-    b.connected_until(1).await;
+    a.wait_connected(1).await;
+    b.wait_connected(1).await;
     (a, b)
 }
 
@@ -41,24 +41,27 @@ async fn answer(node: &mut Node, with: proto::Response) -> (Hotkey, proto::Reque
 }
 
 /// Returns anti-entropy requests and responses with the maximum element counts.
-fn compared(item: &proto::Item, message: &proto::AgreementMessage) -> [(Request, Response); 2] {
+fn anti_entropy_cases(
+    item: &proto::Item,
+    message: &proto::AgreementMessage,
+) -> [(Request, Response); 2] {
     let id = || vec![7; 32];
     let (items, messages) = (vec![item.clone(); 256], vec![message.clone(); 64]);
     let status = Some(proto::Status::default());
     let differences =
         proto::DifferencesRequest { mine: status.clone(), sums: vec![id(); 3], after: id() };
     let held = proto::Held { section: 3, ids: vec![id(); 1_024] };
-    let told = proto::Differences { status, sections: vec![held; 3] };
+    let listed = proto::Differences { status, sections: vec![held; 3] };
     let trade = proto::TradeRequest {
         epoch: 1,
         items: items.clone(),
         messages: messages.clone(),
         wanted: vec![id(); 256],
     };
-    let given = proto::Trade { status: None, items, messages };
+    let traded = proto::Trade { status: None, items, messages };
     [
-        (Request::Differences(differences), Response::Differences(told)),
-        (Request::Trade(trade), Response::Trade(given)),
+        (Request::Differences(differences), Response::Differences(listed)),
+        (Request::Trade(trade), Response::Trade(traded)),
     ]
 }
 
@@ -74,7 +77,7 @@ async fn every_kind_goes_there_and_back() {
     let message = proto::AgreementMessage {
         message: Some(proto::agreement_message::Message::List(item.clone())),
     };
-    let compared = compared(&item, &message);
+    let anti_entropy_cases = anti_entropy_cases(&item, &message);
     let task =
         proto::TaskRequest { task: "digits".into(), input: vec![1], deadline_ms: 5, nonce: 6 };
     let kinds = [
@@ -106,17 +109,17 @@ async fn every_kind_goes_there_and_back() {
         ),
         (Request::Task(task), Response::Task(proto::TaskAnswer { output: vec![3], receipt })),
     ];
-    for (ask, tell) in kinds.into_iter().chain(compared) {
-        let (ask, tell) = (request(ask), response(tell));
-        let asked = a.handle.ask(b.hotkey(), ask.clone(), LIMIT);
-        let (got, (from, heard)) = tokio::join!(asked, answer(&mut b, tell.clone()));
-        assert_eq!((from, heard), (a.hotkey(), ask));
-        assert_eq!(got, Ok(tell));
+    for (sent, expected) in kinds.into_iter().chain(anti_entropy_cases) {
+        let (sent, expected) = (request(sent), response(expected));
+        let pending = a.handle.ask(b.hotkey(), sent.clone(), WAIT_TIMEOUT);
+        let (got, (from, received)) = tokio::join!(pending, answer(&mut b, expected.clone()));
+        assert_eq!((from, received), (a.hotkey(), sent));
+        assert_eq!(got, Ok(expected));
     }
     // The network layer answers requests for peer records itself.
     let peers = request(Request::Peers(proto::PeersRequest { mine: Vec::new() }));
     let Some(Response::Peers(peers)) =
-        a.handle.ask(b.hotkey(), peers, LIMIT).await.unwrap().response
+        a.handle.ask(b.hotkey(), peers, WAIT_TIMEOUT).await.unwrap().response
     else {
         panic!("not an answer to the question")
     };
@@ -151,24 +154,25 @@ async fn an_answer_comes_as_an_event_with_its_id() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_nodes_own_refusal_and_a_wrong_kind_are_errors() {
     let (a, mut b) = pair().await;
-    let no = response(Response::Refused(proto::Refused { code: 16, reason: "not held".into() }));
-    let asked = a.handle.ask(b.hotkey(), blob(0), LIMIT);
-    let (got, _) = tokio::join!(asked, answer(&mut b, no));
+    let refusal =
+        response(Response::Refused(proto::Refused { code: 16, reason: "not held".into() }));
+    let pending = a.handle.ask(b.hotkey(), blob(0), WAIT_TIMEOUT);
+    let (got, _) = tokio::join!(pending, answer(&mut b, refusal));
     assert_eq!(got, Err(RequestError::Refused { code: 16, reason: "not held".into() }));
 
     let other = response(Response::Pushed(proto::Pushed::default()));
-    let asked = a.handle.ask(b.hotkey(), blob(0), LIMIT);
-    let (got, _) = tokio::join!(asked, answer(&mut b, other));
+    let pending = a.handle.ask(b.hotkey(), blob(0), WAIT_TIMEOUT);
+    let (got, _) = tokio::join!(pending, answer(&mut b, other));
     assert_eq!(got, Err(RequestError::Malformed));
-    a.peers_until("a lower score", |peers| peers.iter().any(|p| p.score < -5.0)).await;
+    a.wait_for_peers("a lower score", |peers| peers.iter().any(|p| p.score < -5.0)).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_cannot_be_asked_fails_at_once() {
     let (a, b) = pair().await;
-    let unknown = a.handle.ask(hotkey(99), blob(0), LIMIT).await;
+    let unknown = a.handle.ask(hotkey(99), blob(0), WAIT_TIMEOUT).await;
     assert_eq!(unknown, Err(RequestError::Unreachable));
-    let own = a.handle.ask(a.hotkey(), blob(0), LIMIT).await;
+    let own = a.handle.ask(a.hotkey(), blob(0), WAIT_TIMEOUT).await;
     assert_eq!(own, Err(RequestError::Unreachable));
     let empty = a.handle.request(b.hotkey(), proto::Request::default());
     assert_eq!(empty, Err(RequestError::Empty));
@@ -204,7 +208,7 @@ async fn requests_under_way_are_bounded_and_late_ones_refused() {
     assert!([8, 9].contains(&busy) && late == count - busy, "{busy} busy, {late} late");
     // The expired requests still reached the node, but responding now has no effect.
     answer(&mut b, response(Response::Blob(proto::BlobPart::default()))).await;
-    let asked = a.handle.ask(b.hotkey(), blob(1000), LIMIT);
+    let pending = a.handle.ask(b.hotkey(), blob(1000), WAIT_TIMEOUT);
     let serve = async {
         loop {
             let part = response(Response::Blob(proto::BlobPart::default()));
@@ -214,7 +218,7 @@ async fn requests_under_way_are_bounded_and_late_ones_refused() {
             }
         }
     };
-    let (got, ()) = tokio::join!(asked, serve);
+    let (got, ()) = tokio::join!(pending, serve);
     assert!(got.is_ok(), "{got:?}");
 }
 
@@ -223,12 +227,12 @@ async fn a_peer_not_connected_is_dialed_for_a_request() {
     let b = Node::start(config(2, &[])).await;
     let fixed = ganglion_p2p::Config { discover: false, ..config(1, &[b.address()]) };
     let a = Node::start(fixed).await;
-    a.connected_until(1).await;
+    a.wait_connected(1).await;
     let mut c = Node::start(config(3, &[b.address()])).await;
-    a.peers_until("a record of the third", |peers| peers.iter().any(|p| p.hotkey == hotkey(3)))
+    a.wait_for_peers("a record of the third", |peers| peers.iter().any(|p| p.hotkey == hotkey(3)))
         .await;
-    let asked = a.handle.ask(c.hotkey(), blob(0), LIMIT);
+    let pending = a.handle.ask(c.hotkey(), blob(0), WAIT_TIMEOUT);
     let part = response(Response::Blob(proto::BlobPart::default()));
-    let (got, _) = tokio::join!(asked, answer(&mut c, part));
+    let (got, _) = tokio::join!(pending, answer(&mut c, part));
     assert!(got.is_ok(), "{got:?}");
 }

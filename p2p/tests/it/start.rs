@@ -43,8 +43,8 @@ async fn the_network_ends_with_its_last_handle() {
     drop(second);
     let mut reason = None;
     while let Some(event) = events.recv().await {
-        if let Event::Stopped { reason: said } = event {
-            reason = Some(said);
+        if let Event::Stopped { reason: reported } = event {
+            reason = Some(reported);
         }
     }
     assert_eq!(reason, Some(StopReason::NoHandle));

@@ -11,7 +11,7 @@ use tokio::time::{Instant, timeout_at};
 
 pub(crate) const SUBNET: SubnetId = SubnetId::new([0x5a; 32]);
 /// Timeout for every wait, over ten times the longest on an idle machine.
-pub(crate) const LIMIT: Duration = Duration::from_secs(30);
+pub(crate) const WAIT_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub(crate) struct Node {
     pub(crate) handle: Handle,
@@ -47,33 +47,37 @@ impl Node {
     }
 
     /// Waits until the peer table satisfies a condition.
-    pub(crate) async fn peers_until(&self, what: &str, holds: impl Fn(&[PeerInfo]) -> bool) {
-        let deadline = Instant::now() + LIMIT;
-        while !holds(&self.handle.peers()) {
+    pub(crate) async fn wait_for_peers(
+        &self,
+        description: &str,
+        condition: impl Fn(&[PeerInfo]) -> bool,
+    ) {
+        let deadline = Instant::now() + WAIT_TIMEOUT;
+        while !condition(&self.handle.peers()) {
             if timeout_at(deadline, self.handle.peers_changed()).await.is_err() {
-                panic!("{what}: not within {LIMIT:?}: {:#?}", self.handle.peers());
+                panic!("{description}: not within {WAIT_TIMEOUT:?}: {:#?}", self.handle.peers());
             }
         }
     }
 
-    pub(crate) async fn connected_until(&self, count: usize) {
+    pub(crate) async fn wait_connected(&self, count: usize) {
         let connected = |peers: &[PeerInfo]| peers.iter().filter(|p| p.connected).count() == count;
-        self.peers_until(&format!("{count} peers"), connected).await;
+        self.wait_for_peers(&format!("{count} peers"), connected).await;
     }
 
     /// Waits until `count` peers have subscribed. A connected peer receives no gossip before that.
-    pub(crate) async fn subscribed_until(&self, count: usize) {
+    pub(crate) async fn wait_subscribed(&self, count: usize) {
         let listens = |peers: &[PeerInfo]| peers.iter().filter(|p| p.subscribed).count() == count;
-        self.peers_until(&format!("{count} peers that listen"), listens).await;
+        self.wait_for_peers(&format!("{count} peers that listen"), listens).await;
     }
 
     /// Discards events until `pick` returns a value for one.
     pub(crate) async fn event<T>(
         &mut self,
-        what: &str,
+        description: &str,
         mut pick: impl FnMut(Event) -> Option<T>,
     ) -> T {
-        let deadline = Instant::now() + LIMIT;
+        let deadline = Instant::now() + WAIT_TIMEOUT;
         loop {
             match timeout_at(deadline, self.events.recv()).await {
                 Ok(Some(event)) => {
@@ -81,14 +85,14 @@ impl Node {
                         return picked;
                     }
                 }
-                Ok(None) => panic!("{what}: the node stopped"),
-                Err(_) => panic!("{what}: not within {LIMIT:?}"),
+                Ok(None) => panic!("{description}: the node stopped"),
+                Err(_) => panic!("{description}: not within {WAIT_TIMEOUT:?}"),
             }
         }
     }
 
     /// Gives `verdict` on the next message and returns topic and payload.
-    pub(crate) async fn judge(&mut self, verdict: Verdict) -> (Topic, Vec<u8>) {
+    pub(crate) async fn validate_next(&mut self, verdict: Verdict) -> (Topic, Vec<u8>) {
         let (topic, token, bytes) = self
             .event("a gossiped message", |event| match event {
                 Event::Gossip { topic, token, bytes, .. } => Some((topic, token, bytes)),
@@ -118,7 +122,7 @@ impl Node {
 
     pub(crate) async fn stop(self) {
         self.handle.shutdown();
-        tokio::time::timeout(LIMIT, self.handle.stopped()).await.expect("the node stops");
+        tokio::time::timeout(WAIT_TIMEOUT, self.handle.stopped()).await.expect("the node stops");
     }
 }
 
@@ -132,7 +136,7 @@ pub(crate) async fn full_mesh(count: u8) -> Vec<Node> {
         nodes.push(Node::start(config(seed, &bootnodes)).await);
     }
     for node in &nodes {
-        node.subscribed_until(usize::from(count) - 1).await;
+        node.wait_subscribed(usize::from(count) - 1).await;
     }
     nodes
 }

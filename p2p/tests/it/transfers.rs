@@ -16,8 +16,8 @@ use libp2p::{Multiaddr, StreamProtocol, SwarmBuilder, identify, noise, ping, rel
 use prost::Message as _;
 use tokio::time::{sleep, timeout};
 
-use crate::raw::{self, Client, Manners};
-use crate::support::{LIMIT, Node, SUBNET, config, hotkey, key};
+use crate::raw_client::{self, Client, ClientOptions};
+use crate::support::{Node, SUBNET, WAIT_TIMEOUT, config, hotkey, key};
 
 fn part_request() -> proto::Request {
     let part = proto::BundleRequest { digest: vec![1; 32], offset: 0 };
@@ -38,7 +38,7 @@ fn record(seed: u8, address: String) -> Item {
 }
 
 /// Returns the configuration of a node that dials only its bootnodes and partners.
-fn quiet(seed: u8, bootnodes: &[String]) -> Config {
+fn static_config(seed: u8, bootnodes: &[String]) -> Config {
     Config { discover: false, nat: Nat::None, relay: Relay::Off, ..config(seed, bootnodes) }
 }
 
@@ -47,7 +47,7 @@ async fn fetch(handle: &Handle, from: Hotkey) -> usize {
     let attempts = async {
         let mut retries = 0;
         loop {
-            match handle.ask(from, part_request(), LIMIT).await {
+            match handle.ask(from, part_request(), WAIT_TIMEOUT).await {
                 Ok(response) => break (response, retries),
                 Err(error) => assert!(error.is_transient(), "{error}"),
             }
@@ -55,7 +55,7 @@ async fn fetch(handle: &Handle, from: Hotkey) -> usize {
             sleep(Duration::from_millis(50)).await;
         }
     };
-    let (response, retries) = timeout(LIMIT, attempts).await.expect("the part arrives");
+    let (response, retries) = timeout(WAIT_TIMEOUT, attempts).await.expect("the part arrives");
     assert!(response == part(), "the part is intact");
     retries
 }
@@ -79,17 +79,18 @@ fn connected(peers: &[PeerInfo], seeds: impl IntoIterator<Item = u8>) -> usize {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_full_node_exchanges_bundles_with_more_partners_than_max_peers() {
-    let mut hub = Node::start(Config { max_peers: 2, ..quiet(1, &[]) }).await;
+    let mut hub = Node::start(Config { max_peers: 2, ..static_config(1, &[]) }).await;
     hub.handle.set_partners((10..16).map(hotkey).collect());
     // If partners counted toward `max_peers`, they would be evicted before these.
     hub.handle.prefer((2..5).map(hotkey).collect());
     let mut partners = Vec::new();
     for seed in 10..16 {
-        partners.push(Node::start(quiet(seed, &[hub.address()])).await);
+        partners.push(Node::start(static_config(seed, &[hub.address()])).await);
     }
-    hub.connected_until(6).await;
+    hub.wait_connected(6).await;
     // Three ordinary peers are one too many.
-    let _ordinary = join_all((2..5).map(|seed| Node::start(quiet(seed, &[hub.address()])))).await;
+    let _ordinary =
+        join_all((2..5).map(|seed| Node::start(static_config(seed, &[hub.address()])))).await;
     let evicted = hub.event("an eviction", |event| match event {
         Event::Disconnected { peer } => Some(peer),
         _ => None,
@@ -105,17 +106,19 @@ async fn a_full_node_exchanges_bundles_with_more_partners_than_max_peers() {
 
     hub.handle.set_partners((11..16).map(hotkey).collect());
     let trimmed = |peers: &[PeerInfo]| connected(peers, [2, 3, 4, 10]) == 2;
-    hub.peers_until("a former partner counts toward max_peers", trimmed).await;
+    hub.wait_for_peers("a former partner counts toward max_peers", trimmed).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn partners_leave_the_spare_connections_to_newcomers() {
-    let mut hub = Node::start(Config { max_peers: 1, ..quiet(1, &[]) }).await;
+    let mut hub = Node::start(Config { max_peers: 1, ..static_config(1, &[]) }).await;
     let seeds = (100..).take(2 + limits::SPARE_CONNECTIONS);
     hub.handle.set_partners(seeds.clone().map(hotkey).collect());
     let mut clients = Vec::new();
     for seed in seeds.chain([2]) {
-        clients.push(Client::connect(&SUBNET, Manners::good(seed, &SUBNET), &hub.address()).await);
+        clients.push(
+            Client::connect(&SUBNET, ClientOptions::good(seed, &SUBNET), &hub.address()).await,
+        );
         let admitted = hub.event("a connection", |event| match event {
             Event::Connected { peer } => Some(peer),
             Event::Disconnected { .. } => panic!("a peer was evicted to make room"),
@@ -129,20 +132,20 @@ async fn partners_leave_the_spare_connections_to_newcomers() {
 /// bootnode.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_miner_behind_nat_dials_the_validators_and_returns_after_their_restart() {
-    let boot = Node::start(quiet(1, &[])).await;
+    let boot = Node::start(static_config(1, &[])).await;
     let start_validator = async |seed| {
         let validator =
-            Node::start(Config { max_peers: 1, ..quiet(seed, &[boot.address()]) }).await;
+            Node::start(Config { max_peers: 1, ..static_config(seed, &[boot.address()]) }).await;
         validator.handle.set_partners(vec![hotkey(2)]);
         validator
     };
     let mut validators = join_all((10..13).map(&start_validator)).await;
-    let hidden = Config { nat: Nat::Behind, max_peers: 1, ..quiet(2, &[boot.address()]) };
+    let hidden = Config { nat: Nat::Behind, max_peers: 1, ..static_config(2, &[boot.address()]) };
     let mut miner = Node::start(hidden).await;
     miner.handle.set_partners((10..13).map(hotkey).collect());
     for validator in &validators {
         tokio::join!(fetch(&validator.handle, hotkey(2)), serve(&mut miner, 1));
-        validator.peers_until("the miner", |peers| connected(peers, [2]) == 1).await;
+        validator.wait_for_peers("the miner", |peers| connected(peers, [2]) == 1).await;
         let peers = validator.handle.peers();
         let seen = peers.iter().find(|peer| peer.hotkey == hotkey(2)).unwrap();
         assert!(seen.addresses.is_empty() && !seen.relayed, "{seen:?}");
@@ -155,10 +158,10 @@ async fn a_miner_behind_nat_dials_the_validators_and_returns_after_their_restart
 /// However many parts a partner asks for, the node sees two at a time, and its other requests do not wait behind them.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn bundle_requests_leave_room_for_agreement() {
-    let mut hub = Node::start(quiet(1, &[])).await;
+    let mut hub = Node::start(static_config(1, &[])).await;
     hub.handle.set_partners(vec![hotkey(2)]);
-    let miner = Node::start(quiet(2, &[hub.address()])).await;
-    miner.connected_until(1).await;
+    let miner = Node::start(static_config(2, &[hub.address()])).await;
+    miner.wait_connected(1).await;
     for _ in 0..limits::OUTBOUND_PEER_MAX / 2 {
         miner.handle.request(hotkey(1), part_request()).unwrap();
     }
@@ -192,7 +195,7 @@ struct Relayed {
     identify: identify::Behaviour,
     ping: ping::Behaviour,
     relay: relay::client::Behaviour,
-    rpc: request_response::Behaviour<raw::Bytes>,
+    rpc: request_response::Behaviour<raw_client::RawCodec>,
 }
 
 /// Makes a reservation at `circuit` and answers every request with a part.
@@ -216,7 +219,7 @@ async fn serve_through(seed: u8, circuit: Multiaddr) {
             ),
         })
         .unwrap()
-        .with_swarm_config(|config| config.with_idle_connection_timeout(LIMIT))
+        .with_swarm_config(|config| config.with_idle_connection_timeout(WAIT_TIMEOUT))
         .build();
     swarm.listen_on(circuit).unwrap();
     loop {
@@ -224,9 +227,9 @@ async fn serve_through(seed: u8, circuit: Multiaddr) {
             message: Message::Request { request, channel, .. },
             ..
         })) = swarm.select_next_some().await
-            && request == raw::frame(&part_request().encode_to_vec())
+            && request == raw_client::frame(&part_request().encode_to_vec())
         {
-            let answer = raw::frame(&part().encode_to_vec());
+            let answer = raw_client::frame(&part().encode_to_vec());
             // Fails when the circuit has ended.
             let _ = swarm.behaviour_mut().rpc.send_response(channel, answer);
         }
@@ -235,11 +238,11 @@ async fn serve_through(seed: u8, circuit: Multiaddr) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_transfer_resumes_after_its_circuit_ends() {
-    let relay = Node::start(Config { relay: Relay::On, ..quiet(1, &[]) }).await;
+    let relay = Node::start(Config { relay: Relay::On, ..static_config(1, &[]) }).await;
     let circuit = format!("{}/p2p-circuit", relay.address());
     let miner = tokio::spawn(serve_through(2, circuit.parse().unwrap()));
     let mut validator =
-        Node::start(Config { known: vec![record(2, circuit)], ..quiet(3, &[]) }).await;
+        Node::start(Config { known: vec![record(2, circuit)], ..static_config(3, &[]) }).await;
     validator.handle.set_partners(vec![hotkey(2)]);
     let parts = usize::try_from(limits::CIRCUIT_BYTES).unwrap() / BUNDLE_PART_BYTES + 2;
     for _ in 0..parts {

@@ -18,12 +18,12 @@ use crate::topics::Topic;
 const PREFIX: &str = "ganglion";
 
 /// Registers libp2p's metrics while the swarm is being built.
-pub(crate) struct Counts {
+pub(crate) struct MetricsBuilder {
     registry: Registry,
     metrics: Metrics,
 }
 
-impl Counts {
+impl MetricsBuilder {
     pub(crate) fn new() -> Self {
         let mut registry = Registry::with_prefix(PREFIX);
         let metrics = Metrics::new(&mut registry);
@@ -33,7 +33,7 @@ impl Counts {
     /// Enables gossipsub's metrics. Only this subnet's topics are accepted, which bounds the
     /// labels. They were subscribed to before this call, so gossipsub counts them as never
     /// subscribed.
-    pub(crate) fn gossip(&mut self, behaviour: gossip::Behaviour) -> gossip::Behaviour {
+    pub(crate) fn instrument_gossip(&mut self, behaviour: gossip::Behaviour) -> gossip::Behaviour {
         let registry = self.registry.sub_registry_with_prefix("libp2p");
         let mut config = gossipsub::MetricsConfig {
             max_topics: Topic::ALL.len(),
@@ -50,15 +50,15 @@ impl Counts {
     }
 
     /// Ends registration, and returns the handles for recording and for rendering.
-    pub(crate) fn finish(self) -> (Counting, Counted) {
-        (Counting(self.metrics), Counted(Arc::new(self.registry)))
+    pub(crate) fn finish(self) -> (MetricsRecorder, MetricsReader) {
+        (MetricsRecorder(self.metrics), MetricsReader(Arc::new(self.registry)))
     }
 }
 
 /// Records swarm events in the metrics.
-pub(crate) struct Counting(Metrics);
+pub(crate) struct MetricsRecorder(Metrics);
 
-impl Counting {
+impl MetricsRecorder {
     pub(crate) fn record(&self, event: &SwarmEvent<BehaviourEvent>) {
         match event {
             SwarmEvent::Behaviour(BehaviourEvent::Gossip(event)) => self.0.record(event),
@@ -77,9 +77,9 @@ impl Counting {
 
 /// A shared read handle on the metrics registry.
 #[derive(Clone, Debug)]
-pub(crate) struct Counted(Arc<Registry>);
+pub(crate) struct MetricsReader(Arc<Registry>);
 
-impl Counted {
+impl MetricsReader {
     /// Renders the metrics in the `OpenMetrics` text format, without the `# EOF` line.
     pub(crate) fn text(&self) -> String {
         let mut text = String::new();

@@ -15,21 +15,21 @@ struct Shape {
 /// A repeated or nested field.
 struct Field {
     number: u64,
-    most: usize,
+    max_count: usize,
     inner: Option<&'static Shape>,
 }
 
-const fn message(number: u64, most: usize, inner: &'static Shape) -> Field {
-    Field { number, most, inner: Some(inner) }
+const fn message(number: u64, max_count: usize, inner: &'static Shape) -> Field {
+    Field { number, max_count, inner: Some(inner) }
 }
 
-const fn repeated(number: u64, most: usize) -> Field {
-    Field { number, most, inner: None }
+const fn repeated(number: u64, max_count: usize) -> Field {
+    Field { number, max_count, inner: None }
 }
 
 /// Maximum number of scalar fields in one message, including duplicates. The largest message has
 /// 10, and canonical encodings have no duplicates.
-const PLAIN: usize = 16;
+const SCALAR_FIELDS_MAX: usize = 16;
 
 const LEAF: Shape = Shape { fields: &[] };
 const CUT: Shape =
@@ -63,12 +63,12 @@ pub(crate) struct RequestShape;
 pub(crate) struct ResponseShape;
 
 /// Checks a message's element counts without decoding it.
-pub(crate) trait Counts {
+pub(crate) trait ElementLimits {
     /// Returns whether `bytes` are well-formed protobuf fields within the limits.
     fn within(bytes: &[u8]) -> bool;
 }
 
-impl Counts for RequestShape {
+impl ElementLimits for RequestShape {
     fn within(bytes: &[u8]) -> bool {
         const IDS: Shape = Shape { fields: &[repeated(1, limits::REQUEST_IDS)] };
         const BODIES: Shape = Shape { fields: &[repeated(1, limits::REQUEST_BODIES)] };
@@ -112,7 +112,7 @@ impl Counts for RequestShape {
     }
 }
 
-impl Counts for ResponseShape {
+impl ElementLimits for ResponseShape {
     fn within(bytes: &[u8]) -> bool {
         const ITEMS: Shape = Shape { fields: &[message(1, limits::REQUEST_IDS, &LEAF)] };
         const BODIES: Shape = Shape { fields: &[message(1, limits::REQUEST_BODIES, &LIST_BODY)] };
@@ -188,17 +188,17 @@ const SHAPE_FIELDS: usize = 32;
 /// static shapes, not by the input.
 fn fits(mut bytes: &[u8], shape: &Shape) -> bool {
     let mut seen = [0usize; SHAPE_FIELDS];
-    let mut plain = 0;
+    let mut scalars = 0;
     while !bytes.is_empty() {
         let Some((number, content)) = next_field(&mut bytes) else { return false };
         let known = shape.fields.iter().position(|field| field.number == number);
         let Some(field) = known.and_then(|at| {
             let count = seen.get_mut(at)?;
             *count += 1;
-            shape.fields.get(at).filter(|field| *count <= field.most)
+            shape.fields.get(at).filter(|field| *count <= field.max_count)
         }) else {
-            plain += 1;
-            if known.is_some() || plain > PLAIN {
+            scalars += 1;
+            if known.is_some() || scalars > SCALAR_FIELDS_MAX {
                 return false;
             }
             continue;
@@ -376,15 +376,15 @@ mod tests {
         assert!(trade(limits::REQUEST_IDS, limits::REQUEST_IDS));
         assert!(!trade(limits::REQUEST_IDS + 1, 0));
         assert!(!trade(0, limits::REQUEST_IDS + 1));
-        let told = |sections, ids| {
+        let differences = |sections, ids| {
             let held = proto::Held { section: 1, ids: vec![vec![7; 32]; ids] };
-            let told = proto::Differences { status: None, sections: vec![held; sections] };
-            let response = response::Response::Differences(told);
+            let differences = proto::Differences { status: None, sections: vec![held; sections] };
+            let response = response::Response::Differences(differences);
             ResponseShape::within(&proto::Response { response: Some(response) }.encode_to_vec())
         };
-        assert!(told(limits::SECTIONS, limits::SECTION_IDS));
-        assert!(!told(limits::SECTIONS + 1, 0));
-        assert!(!told(1, limits::SECTION_IDS + 1));
+        assert!(differences(limits::SECTIONS, limits::SECTION_IDS));
+        assert!(!differences(limits::SECTIONS + 1, 0));
+        assert!(!differences(1, limits::SECTION_IDS + 1));
     }
 
     #[test]
@@ -400,9 +400,9 @@ mod tests {
 
     #[test]
     fn a_plain_field_does_not_repeat_for_ever() {
-        let bytes: Vec<u8> = [0x78u8, 1].repeat(PLAIN);
+        let bytes: Vec<u8> = [0x78u8, 1].repeat(SCALAR_FIELDS_MAX);
         assert!(ResponseShape::within(&bytes));
-        let bytes: Vec<u8> = [0x78u8, 1].repeat(PLAIN + 1);
+        let bytes: Vec<u8> = [0x78u8, 1].repeat(SCALAR_FIELDS_MAX + 1);
         assert!(!ResponseShape::within(&bytes));
     }
 }

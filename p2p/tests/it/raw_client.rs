@@ -17,16 +17,16 @@ use libp2p::{
 use prost::Message as _;
 use tokio::time::{Instant, timeout_at};
 
-use crate::support::LIMIT;
+use crate::support::WAIT_TIMEOUT;
 
 /// A codec that reads and writes raw bytes.
 #[derive(Clone, Default)]
-pub(crate) struct Bytes {
+pub(crate) struct RawCodec {
     /// Whether to leave responses over 1 KiB unread.
-    lazy: bool,
+    ignores_responses: bool,
 }
 
-impl request_response::Codec for Bytes {
+impl request_response::Codec for RawCodec {
     type Protocol = StreamProtocol;
     type Request = Vec<u8>;
     type Response = Vec<u8>;
@@ -47,7 +47,7 @@ impl request_response::Codec for Bytes {
     where
         T: AsyncRead + Unpin + Send,
     {
-        if self.lazy {
+        if self.ignores_responses {
             let mut head = [0; 4];
             io.read_exact(&mut head).await?;
             if u32::from_be_bytes(head) > 1024 {
@@ -86,7 +86,7 @@ impl request_response::Codec for Bytes {
 
 #[derive(NetworkBehaviour)]
 pub(crate) struct Protocols {
-    pub(crate) rpc: request_response::Behaviour<Bytes>,
+    pub(crate) rpc: request_response::Behaviour<RawCodec>,
     pub(crate) gossip: gossipsub::Behaviour,
     pub(crate) kad: kad::Behaviour<kad::store::MemoryStore>,
     identify: identify::Behaviour,
@@ -99,33 +99,40 @@ pub(crate) struct Client {
 }
 
 /// The ways in which a client deviates from a well-behaved one.
-pub(crate) struct Manners {
+pub(crate) struct ClientOptions {
     pub(crate) seed: u8,
     pub(crate) protocol: String,
     pub(crate) signed_gossip: bool,
-    pub(crate) lazy: bool,
+    pub(crate) ignores_responses: bool,
     /// Whether connections do IO only while the test polls the swarm.
-    pub(crate) still: bool,
+    pub(crate) manual_io: bool,
     /// Whether the client supports ping.
     pub(crate) pings: bool,
 }
 
-impl Manners {
+impl ClientOptions {
     pub(crate) fn good(seed: u8, subnet: &SubnetId) -> Self {
         let protocol = topics::rpc_protocol(subnet);
-        Self { seed, protocol, signed_gossip: false, lazy: false, still: false, pings: true }
+        Self {
+            seed,
+            protocol,
+            signed_gossip: false,
+            ignores_responses: false,
+            manual_io: false,
+            pings: true,
+        }
     }
 }
 
 impl Client {
     /// Connects to the node at `address`, which ends in its peer id.
-    pub(crate) async fn connect(subnet: &SubnetId, manners: Manners, address: &str) -> Self {
+    pub(crate) async fn connect(subnet: &SubnetId, options: ClientOptions, address: &str) -> Self {
         let address: Multiaddr = address.parse().unwrap();
         let node = address.iter().find_map(|part| match part {
             libp2p::multiaddr::Protocol::P2p(peer) => Some(peer),
             _ => None,
         });
-        let mut swarm = swarm(subnet, &manners);
+        let mut swarm = swarm(subnet, &options);
         swarm.dial(address).unwrap();
         let mut client = Self { swarm, node: node.unwrap() };
         client
@@ -139,10 +146,10 @@ impl Client {
     /// Polls the swarm until `pick` returns a value for an event.
     pub(crate) async fn until<T>(
         &mut self,
-        what: &str,
+        description: &str,
         mut pick: impl FnMut(SwarmEvent<ProtocolsEvent>) -> Option<T>,
     ) -> T {
-        let deadline = Instant::now() + LIMIT;
+        let deadline = Instant::now() + WAIT_TIMEOUT;
         loop {
             let event = timeout_at(deadline, self.swarm.select_next_some()).await;
             match event {
@@ -151,7 +158,7 @@ impl Client {
                         return picked;
                     }
                 }
-                Err(_) => panic!("{what}: not within {LIMIT:?}"),
+                Err(_) => panic!("{description}: not within {WAIT_TIMEOUT:?}"),
             }
         }
     }
@@ -180,30 +187,30 @@ impl Client {
 
     /// Sends a correctly framed request, and decodes the response.
     pub(crate) async fn ask(&mut self, request: proto::Request) -> proto::Response {
-        let answer = self.exchange(frame(&request.encode_to_vec())).await.unwrap();
-        decode(&answer)
+        let response = self.exchange(frame(&request.encode_to_vec())).await.unwrap();
+        decode(&response)
     }
 }
 
 /// Builds a swarm without connections or listeners.
-pub(crate) fn swarm(subnet: &SubnetId, manners: &Manners) -> Swarm<Protocols> {
-    let keypair = Keypair::ed25519_from_bytes([manners.seed; 32]).unwrap();
+pub(crate) fn swarm(subnet: &SubnetId, options: &ClientOptions) -> Swarm<Protocols> {
+    let keypair = Keypair::ed25519_from_bytes([options.seed; 32]).unwrap();
     SwarmBuilder::with_existing_identity(keypair)
         .with_tokio()
         .with_tcp(tcp::Config::default(), noise::Config::new, yamux::Config::default)
         .unwrap()
-        .with_behaviour(|keypair| protocols(keypair, subnet, manners))
+        .with_behaviour(|keypair| protocols(keypair, subnet, options))
         .unwrap()
         .with_swarm_config(|config| {
-            let config = if manners.still { swarm::Config::without_executor() } else { config };
-            config.with_idle_connection_timeout(LIMIT)
+            let config = if options.manual_io { swarm::Config::without_executor() } else { config };
+            config.with_idle_connection_timeout(WAIT_TIMEOUT)
         })
         .build()
 }
 
-fn protocols(keypair: &Keypair, subnet: &SubnetId, manners: &Manners) -> Protocols {
+fn protocols(keypair: &Keypair, subnet: &SubnetId, options: &ClientOptions) -> Protocols {
     let stream = |name| StreamProtocol::try_from_owned(name).unwrap();
-    let authenticity = if manners.signed_gossip {
+    let authenticity = if options.signed_gossip {
         gossipsub::MessageAuthenticity::Signed(keypair.clone())
     } else {
         gossipsub::MessageAuthenticity::Anonymous
@@ -227,8 +234,8 @@ fn protocols(keypair: &Keypair, subnet: &SubnetId, manners: &Manners) -> Protoco
     kad.set_mode(Some(kad::Mode::Server));
     Protocols {
         rpc: request_response::Behaviour::with_codec(
-            Bytes { lazy: manners.lazy },
-            [(stream(manners.protocol.clone()), ProtocolSupport::Full)],
+            RawCodec { ignores_responses: options.ignores_responses },
+            [(stream(options.protocol.clone()), ProtocolSupport::Full)],
             request_response::Config::default(),
         ),
         gossip: gossipsub::Behaviour::new(authenticity, gossip).unwrap(),
@@ -237,7 +244,7 @@ fn protocols(keypair: &Keypair, subnet: &SubnetId, manners: &Manners) -> Protoco
             topics::identity_protocol(subnet),
             keypair.public(),
         )),
-        ping: manners.pings.then(ping::Behaviour::default).into(),
+        ping: options.pings.then(ping::Behaviour::default).into(),
     }
 }
 
@@ -247,8 +254,8 @@ pub(crate) fn frame(bytes: &[u8]) -> Vec<u8> {
     [length.to_be_bytes().as_slice(), bytes].concat()
 }
 
-pub(crate) fn decode(answer: &[u8]) -> proto::Response {
-    let (length, body) = answer.split_at_checked(4).expect("an answer has a length");
+pub(crate) fn decode(response: &[u8]) -> proto::Response {
+    let (length, body) = response.split_at_checked(4).expect("an answer has a length");
     assert_eq!(length, u32::try_from(body.len()).unwrap().to_be_bytes());
     proto::Response::decode(body).expect("an answer is a response")
 }
