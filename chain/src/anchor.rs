@@ -157,10 +157,10 @@ impl ChainName {
     /// Validates a name: 1 to [`limits::REASON_BYTES`] bytes of printable ASCII without spaces.
     #[must_use]
     pub fn new(name: &str) -> Option<Self> {
-        let plain = !name.is_empty()
+        let is_valid = !name.is_empty()
             && name.len() <= limits::REASON_BYTES
             && name.bytes().all(|byte| byte.is_ascii_graphic());
-        plain.then(|| Self(name.to_owned()))
+        is_valid.then(|| Self(name.to_owned()))
     }
 
     /// Returns the name as a string.
@@ -337,8 +337,8 @@ mod tests {
     /// The backend is chosen at run time, so the node uses it as a trait object.
     #[test]
     fn the_trait_serves_as_an_object() {
-        fn held(_: Option<Box<dyn Anchor>>) {}
-        held(None);
+        fn accepts(_: Option<Box<dyn Anchor>>) {}
+        accepts(None);
     }
 
     #[test]

@@ -54,25 +54,25 @@ impl<M: Medium> Copy<M> {
     /// An IO error from the medium.
     pub fn open(mut medium: M, witness: Hotkey, subnet: SubnetId) -> io::Result<Self> {
         let size = medium.size()?;
-        let most = limits::COPY_ENTRIES.saturating_mul(2).saturating_mul(ENTRY_BYTES);
-        let length = usize::try_from(size).unwrap_or(usize::MAX).min(most);
+        let max_bytes = limits::COPY_ENTRIES.saturating_mul(2).saturating_mul(ENTRY_BYTES);
+        let length = usize::try_from(size).unwrap_or(usize::MAX).min(max_bytes);
         let bytes = medium.read(0, length)?;
         // The hash chain and the last signature cover all entries. Every signature was checked before
         // it was stored, and is checked again when it is read.
-        let mut sound: Vec<Entry> = Vec::new();
+        let mut valid: Vec<Entry> = Vec::new();
         for entry in bytes.chunks_exact(ENTRY_BYTES).map_while(Entry::unverified) {
             let fits = entry.hotkey == witness && entry.payload.subnet() == subnet;
-            if !fits || sound.last().is_some_and(|last| !entry.follows(last)) {
+            if !fits || valid.last().is_some_and(|last| !entry.follows(last)) {
                 break;
             }
-            sound.push(entry);
+            valid.push(entry);
         }
-        while sound.pop_if(|last| !last.is_signed()).is_some() {}
-        let whole = bytes_of(sound.len());
-        if whole < size {
-            medium.truncate(whole)?;
+        while valid.pop_if(|last| !last.is_signed()).is_some() {}
+        let valid_bytes = bytes_of(valid.len());
+        if valid_bytes < size {
+            medium.truncate(valid_bytes)?;
         }
-        let ends = sound.first().cloned().zip(sound.last().cloned());
+        let ends = valid.first().cloned().zip(valid.last().cloned());
         Ok(Self { witness, subnet, medium, ends })
     }
 
@@ -124,7 +124,7 @@ impl<M: Medium> Copy<M> {
         self.medium.append(&bytes)?;
         let first = self.ends.take().map_or_else(|| first.clone(), |(first, _)| first);
         self.ends = Some((first, last.clone()));
-        self.shorten()?;
+        self.prune()?;
         Ok(Taken::Added(new.len()))
     }
 
@@ -135,12 +135,12 @@ impl<M: Medium> Copy<M> {
     /// An IO error from the medium.
     pub fn compare(&self, entries: &[Entry]) -> io::Result<Compared> {
         let mut compared = Compared::Strange;
-        for theirs in entries {
-            let Some(ours) = self.entry(theirs.number)? else { continue };
-            if let Some(rewrite) = Rewrite::of(&ours, theirs) {
+        for remote in entries {
+            let Some(local) = self.entry(remote.number)? else { continue };
+            if let Some(rewrite) = Rewrite::of(&local, remote) {
                 return Ok(Compared::Rewritten(Box::new(rewrite)));
             }
-            if ours == *theirs {
+            if local == *remote {
                 compared = Compared::Shared;
             }
         }
@@ -200,16 +200,16 @@ impl<M: Medium> Copy<M> {
     }
 
     fn is_chain(&self, entries: &[Entry]) -> bool {
-        let ours =
+        let belongs =
             |entry: &Entry| entry.hotkey == self.witness && entry.payload.subnet() == self.subnet;
-        let follows = |pair: &[Entry]| matches!(pair, [one, next] if next.follows(one));
+        let follows = |pair: &[Entry]| matches!(pair, [previous, next] if next.follows(previous));
         entries.len() <= limits::ENTRIES
-            && entries.iter().all(ours)
+            && entries.iter().all(belongs)
             && entries.windows(2).all(follows)
     }
 
     /// Drops the older half once the copy exceeds twice [`limits::COPY_ENTRIES`].
-    fn shorten(&mut self) -> io::Result<()> {
+    fn prune(&mut self) -> io::Result<()> {
         let Some((first, last)) = &self.ends else { return Ok(()) };
         let kept = u64::try_from(limits::COPY_ENTRIES).unwrap_or(u64::MAX);
         if last.number.saturating_sub(first.number) < kept.saturating_mul(2) {

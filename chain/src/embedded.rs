@@ -239,13 +239,13 @@ impl<M: Medium> Embedded<M> {
         clock: impl Fn() -> u64 + Send + Sync + 'static,
     ) -> io::Result<Self> {
         let hotkey = sign::hotkey_of(&key);
-        let damaged = |what: &'static str| io::Error::new(io::ErrorKind::InvalidData, what);
+        let damaged = |text: &'static str| io::Error::new(io::ErrorKind::InvalidData, text);
         let length = u64::try_from(ENTRY_BYTES).unwrap_or(u64::MAX);
         let size = medium.size()?;
         let entries = size / length;
-        let whole = entries.saturating_mul(length);
-        if whole < size {
-            medium.truncate(whole)?;
+        let complete_bytes = entries.saturating_mul(length);
+        if complete_bytes < size {
+            medium.truncate(complete_bytes)?;
         }
         let mut log = Log { medium, first: 0, entries, last: None, kept: None };
         // A pruned log starts at a number above 0. If the first entry is damaged, assume 0; the
@@ -280,7 +280,7 @@ impl<M: Medium> Embedded<M> {
         self.log.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
     }
 
-    fn make(&self, payload: &AnchorPayload) -> Result<Prepared, AnchorError> {
+    fn sign_entry(&self, payload: &AnchorPayload) -> Result<Prepared, AnchorError> {
         let log = self.log();
         let (number, prev) = match &log.last {
             Some(last) => (last.number.saturating_add(1), last.id()),
@@ -313,24 +313,28 @@ impl<M: Medium> Embedded<M> {
         if !fits || entry.hotkey != self.hotkey || entry.payload.subnet() != self.subnet {
             return Err(AnchorError::Stale(Reason::new("the log has advanced without this entry")));
         }
-        log.prune().map_err(lost)?;
-        let end = log.medium.size().map_err(lost)?;
+        log.prune().map_err(io_error)?;
+        let end = log.medium.size().map_err(io_error)?;
         if let Err(error) = log.medium.append(&prepared.bytes) {
             // Remove the partial write, so that the next entry is aligned.
-            log.medium.truncate(end).map_err(lost)?;
-            return Err(lost(error));
+            log.medium.truncate(end).map_err(io_error)?;
+            return Err(io_error(error));
         }
         log.entries = entry.number.saturating_add(1);
         log.last = Some(entry);
         Ok(())
     }
 
-    fn state(&self, payload: &AnchorPayload, attempts: &[Prepared]) -> Result<Status, AnchorError> {
+    fn status_of(
+        &self,
+        payload: &AnchorPayload,
+        attempts: &[Prepared],
+    ) -> Result<Status, AnchorError> {
         let log = self.log();
-        let number = log.lower_bound(payload.last()).map_err(lost)?;
+        let number = log.lower_bound(payload.last()).map_err(io_error)?;
         if number < log.entries {
             let damaged = || AnchorError::Mismatch(Reason::new("the log is damaged"));
-            let entry = log.read(number).map_err(lost)?.ok_or_else(damaged)?;
+            let entry = log.read(number).map_err(io_error)?.ok_or_else(damaged)?;
             if entry.payload == *payload {
                 return Ok(Status::Final(point(&entry)));
             }
@@ -384,7 +388,7 @@ impl<M: Medium> Reader<M> {
     }
 }
 
-fn lost(error: io::Error) -> AnchorError {
+fn io_error(error: io::Error) -> AnchorError {
     AnchorError::Unreachable(Reason::new(format!("cannot access the anchor log: {error}")))
 }
 
@@ -409,7 +413,7 @@ impl<M: Medium> Anchor for Embedded<M> {
         _: Option<u64>,
     ) -> Answer<'a, Prepared> {
         // `submit` appends at once, so no other entry is ever in flight.
-        Box::pin(std::future::ready(self.make(payload)))
+        Box::pin(std::future::ready(self.sign_entry(payload)))
     }
 
     fn submit<'a>(&'a self, prepared: &'a Prepared) -> Answer<'a, ()> {
@@ -421,7 +425,7 @@ impl<M: Medium> Anchor for Embedded<M> {
         payload: &'a AnchorPayload,
         attempts: &'a [Prepared],
     ) -> Answer<'a, Status> {
-        Box::pin(std::future::ready(self.state(payload, attempts)))
+        Box::pin(std::future::ready(self.status_of(payload, attempts)))
     }
 
     fn find(&self, subnet: SubnetId, epochs: RangeInclusive<Epoch>) -> Answer<'_, Vec<Found>> {
@@ -444,7 +448,7 @@ impl<M: Medium> Anchor for Embedded<M> {
             found.reverse();
             Ok(found)
         };
-        let found = found().map_err(lost);
+        let found = found().map_err(io_error);
         Box::pin(std::future::ready(found))
     }
 
@@ -453,16 +457,16 @@ impl<M: Medium> Anchor for Embedded<M> {
         payload: &'a AnchorPayload,
         at: &'a ChainPoint,
     ) -> Answer<'a, Verified> {
-        let wrong = |text: &str| AnchorError::Mismatch(Reason::new(text));
+        let mismatch = |text: &str| AnchorError::Mismatch(Reason::new(text));
         let verify = || {
             let log = self.log();
-            let entry = log.read(at.height).map_err(lost)?;
-            let entry = entry.ok_or_else(|| wrong("there is no such entry"))?;
+            let entry = log.read(at.height).map_err(io_error)?;
+            let entry = entry.ok_or_else(|| mismatch("there is no such entry"))?;
             if point(&entry) != *at {
-                return Err(wrong("the log has a different entry at this position"));
+                return Err(mismatch("the log has a different entry at this position"));
             }
             if entry.payload != *payload {
-                return Err(wrong("the entry contains a different anchor"));
+                return Err(mismatch("the entry contains a different anchor"));
             }
             Ok(Verified {
                 publisher: self.publisher.clone(),

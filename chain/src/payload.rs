@@ -186,8 +186,8 @@ impl AnchorPayload {
             self.next_committee_root.as_bytes(),
             self.range_root.as_bytes(),
         ];
-        for (place, byte) in bytes.iter_mut().zip(parts.into_iter().flatten()) {
-            *place = *byte;
+        for (target, byte) in bytes.iter_mut().zip(parts.into_iter().flatten()) {
+            *target = *byte;
         }
         bytes
     }
@@ -304,8 +304,8 @@ impl AnchorPayload {
             return *cut == self.last_cut;
         }
         let (Some(path), true) = (path, self.covers(epoch)) else { return false };
-        let place = epoch.get().saturating_sub(self.first.get());
-        path.index == place
+        let index = epoch.get().saturating_sub(self.first.get());
+        path.index == index
             && path.count == self.span()
             && merkle::verify_proof(&self.range_root, cut.as_bytes(), path)
     }
@@ -430,15 +430,15 @@ mod tests {
         let of = |cuts: &[CutId], last: u64| {
             AnchorPayload::new(cuts, &head(last, *cuts.last().unwrap())).unwrap()
         };
-        let whole = of(&a, 10);
-        assert!(!whole.contradicts(&whole));
-        assert!(!whole.contradicts(&of(&a[1..], 10)), "a part of it");
-        assert!(!whole.contradicts(&of(&b, 9)), "another end");
-        assert!(whole.contradicts(&of(&b, 10)), "another last cut");
+        let full = of(&a, 10);
+        assert!(!full.contradicts(&full));
+        assert!(!full.contradicts(&of(&a[1..], 10)), "a part of it");
+        assert!(!full.contradicts(&of(&b, 9)), "another end");
+        assert!(full.contradicts(&of(&b, 10)), "another last cut");
         let mut inner = a.clone();
         inner[0] = CutId::new([77; 32]);
-        assert!(whole.contradicts(&of(&inner, 10)), "another cut within");
+        assert!(full.contradicts(&of(&inner, 10)), "another cut within");
         let elsewhere = AnchorPayload { subnet: SubnetId::new([1; 32]), ..of(&b, 10) };
-        assert!(!whole.contradicts(&elsewhere), "another subnet");
+        assert!(!full.contradicts(&elsewhere), "another subnet");
     }
 }

@@ -28,7 +28,7 @@ pub(super) fn code(name: &str) -> Option<Bytes> {
 }
 
 /// Encodes a call to the contract's `anchor` function.
-pub(super) fn anchor(payload: &AnchorPayload) -> Vec<u8> {
+pub(super) fn encode_anchor(payload: &AnchorPayload) -> Vec<u8> {
     let call = anchorCall {
         subnet: payload.subnet().as_bytes().into(),
         first: payload.first().get(),
@@ -42,7 +42,7 @@ pub(super) fn anchor(payload: &AnchorPayload) -> Vec<u8> {
 }
 
 /// Encodes a call to `stated`, which reads what `publisher` has anchored for the payload's epochs.
-pub(super) fn stated(payload: &AnchorPayload, publisher: Address) -> Vec<u8> {
+pub(super) fn encode_stated(payload: &AnchorPayload, publisher: Address) -> Vec<u8> {
     let call = statedCall {
         subnet: payload.subnet().as_bytes().into(),
         publisher,
@@ -53,30 +53,30 @@ pub(super) fn stated(payload: &AnchorPayload, publisher: Address) -> Vec<u8> {
 }
 
 /// Decodes the result of `stated`: the last cut and the range root, each zero if not stored.
-pub(super) fn stated_answer(answer: &[u8]) -> Option<([u8; 32], [u8; 32])> {
-    let statedReturn { lastCut, rangeRoot } = statedCall::abi_decode_returns(answer).ok()?;
+pub(super) fn decode_stated(output: &[u8]) -> Option<([u8; 32], [u8; 32])> {
+    let statedReturn { lastCut, rangeRoot } = statedCall::abi_decode_returns(output).ok()?;
     // Reject trailing bytes.
-    (answer.len() == 64).then_some((lastCut.0, rangeRoot.0))
+    (output.len() == 64).then_some((lastCut.0, rangeRoot.0))
 }
 
 /// Decodes an `Anchored` log. Returns `None` for another event or an invalid payload.
-pub(super) fn log(log: &LogData) -> Option<(AnchorPayload, Address)> {
-    let said = Anchored::decode_log_data_validate(log).ok()?;
+pub(super) fn decode_log(log: &LogData) -> Option<(AnchorPayload, Address)> {
+    let event = Anchored::decode_log_data_validate(log).ok()?;
     // Accept only the canonical encoding. The contract never emits out-of-range numbers or trailing
     // bytes.
-    if said.encode_log_data() != *log {
+    if event.encode_log_data() != *log {
         return None;
     }
     let head = CutHead {
-        subnet: SubnetId::new(said.subnet.0),
-        epoch: Epoch::new(said.last),
-        cut: CutId::new(said.lastCut.0),
-        result_root: Digest::new(said.resultRoot.0),
-        next_committee_root: Digest::new(said.nextCommitteeRoot.0),
+        subnet: SubnetId::new(event.subnet.0),
+        epoch: Epoch::new(event.last),
+        cut: CutId::new(event.lastCut.0),
+        result_root: Digest::new(event.resultRoot.0),
+        next_committee_root: Digest::new(event.nextCommitteeRoot.0),
     };
-    let range = (Epoch::new(said.first), head.epoch);
-    let root = Digest::new(said.rangeRoot.0);
-    Some((AnchorPayload::from_fields(range, &head, root).ok()?, said.publisher))
+    let range = (Epoch::new(event.first), head.epoch);
+    let root = Digest::new(event.rangeRoot.0);
+    Some((AnchorPayload::from_fields(range, &head, root).ok()?, event.publisher))
 }
 
 #[cfg(test)]
@@ -85,7 +85,7 @@ mod tests {
     use alloy::sol_types::SolError as _;
 
     use super::*;
-    use crate::outbox::tests_payload as payload;
+    use crate::outbox::test_payload as payload;
 
     #[test]
     fn bindings_and_artifact_are_of_one_contract() {
@@ -99,29 +99,29 @@ mod tests {
         }
         // The compiler writes the topic of the event and the selector of the error into the code.
         let runtime = code("runtime").unwrap();
-        let holds = |word: &[u8]| runtime.windows(word.len()).any(|part| part == word);
-        assert!(holds(Anchored::SIGNATURE_HASH.as_slice()));
+        let contains = |word: &[u8]| runtime.windows(word.len()).any(|part| part == word);
+        assert!(contains(Anchored::SIGNATURE_HASH.as_slice()));
         // The selector is stored without its trailing zero bits, which a left shift restores.
         let conflict = keccak256(Conflict::SIGNATURE);
         let shifted = u32::from_be_bytes(conflict[..4].try_into().unwrap());
         let shifted = shifted >> shifted.trailing_zeros();
         let bytes = shifted.to_be_bytes();
         let short = &bytes[usize::try_from(shifted.leading_zeros()).unwrap() / 8..];
-        assert!(holds(short), "{}", hex::encode(short));
+        assert!(contains(short), "{}", hex::encode(short));
         assert!(code("bytecode").unwrap().ends_with(&runtime), "made by what makes it");
     }
 
     #[test]
     fn a_log_gives_the_payload_that_was_called_with() {
         let (payload, publisher) = (payload(3, 9), Address::repeat_byte(0x42));
-        let sent = anchor(&payload);
+        let sent = encode_anchor(&payload);
         let words: Vec<[u8; 32]> =
             sent[4..].chunks(32).map(|word| word.try_into().unwrap()).collect();
         let topics =
             [Anchored::SIGNATURE_HASH, words[0].into(), publisher.into_word(), words[2].into()];
         let data = [words[1], words[3], words[4], words[5], words[6]].concat();
         let read = |topics: &[B256], data: &[u8]| {
-            log(&LogData::new_unchecked(topics.to_vec(), data.to_vec().into()))
+            decode_log(&LogData::new_unchecked(topics.to_vec(), data.to_vec().into()))
         };
         assert_eq!(read(&topics, &data), Some((payload, publisher)));
         assert_eq!(read(&topics[..3], &data), None);
@@ -160,10 +160,10 @@ mod tests {
     #[test]
     fn an_answer_of_two_words_is_read_and_no_other() {
         let (cut, root) = ([3; 32], [4; 32]);
-        let answer = [cut, root].concat();
-        assert_eq!(stated_answer(&answer), Some((cut, root)));
-        assert_eq!(stated_answer(&answer[..63]), None);
-        assert_eq!(stated_answer(&[answer, vec![0; 32]].concat()), None);
-        assert_eq!(stated_answer(&[]), None);
+        let output = [cut, root].concat();
+        assert_eq!(decode_stated(&output), Some((cut, root)));
+        assert_eq!(decode_stated(&output[..63]), None);
+        assert_eq!(decode_stated(&[output, vec![0; 32]].concat()), None);
+        assert_eq!(decode_stated(&[]), None);
     }
 }

@@ -34,9 +34,9 @@ impl EvmKey {
 
     /// Signs a transaction deterministically, and returns its encoding and hash. Returns `None` if
     /// signing fails, which cannot happen with a valid key.
-    pub(super) fn sign(&self, made: TxEip1559) -> Option<(Vec<u8>, [u8; 32])> {
-        let signature = self.0.sign_hash_sync(&made.signature_hash()).ok()?;
-        let signed = made.into_signed(signature);
+    pub(super) fn sign(&self, transaction: TxEip1559) -> Option<(Vec<u8>, [u8; 32])> {
+        let signature = self.0.sign_hash_sync(&transaction.signature_hash()).ok()?;
+        let signed = transaction.into_signed(signature);
         Some((signed.encoded_2718(), signed.hash().0))
     }
 }
@@ -48,7 +48,7 @@ impl std::fmt::Debug for EvmKey {
 }
 
 /// Returns the priority fee and the maximum fee per gas of a signed transaction.
-pub(super) fn bids(signed: &[u8]) -> Option<(u128, u128)> {
+pub(super) fn fees(signed: &[u8]) -> Option<(u128, u128)> {
     let signed = Signed::<TxEip1559>::decode_2718_exact(signed).ok()?;
     Some((signed.tx().max_priority_fee_per_gas, signed.tx().max_fee_per_gas))
 }
@@ -89,10 +89,10 @@ mod tests {
         let key = EvmKey::from_hex(KEY).unwrap();
         for (tip, fee) in [(0, 1), (127, 128), (1_000_000_000, 30_000_000_000), (1, 1 << 100)] {
             let (signed, hash) = key.sign(example(tip, fee)).unwrap();
-            assert_eq!(bids(&signed), Some((tip, fee)));
+            assert_eq!(fees(&signed), Some((tip, fee)));
             assert_eq!(hash, keccak256(&signed).0);
             for cut in 0..signed.len() {
-                assert_eq!(bids(&signed[..cut]), None, "cut at {cut}");
+                assert_eq!(fees(&signed[..cut]), None, "cut at {cut}");
             }
         }
     }
@@ -102,16 +102,19 @@ mod tests {
     #[test]
     fn the_same_transaction_has_the_same_bytes_in_every_version() {
         let key = EvmKey::from_hex(KEY).unwrap();
-        let makes = TxEip1559 { to: TxKind::Create, ..example(0, 1 << 100) };
-        for (made, wanted) in [
+        let deployment = TxEip1559 { to: TxKind::Create, ..example(0, 1 << 100) };
+        for (transaction, wanted) in [
             (
                 example(1_000_000_000, 30_000_000_000),
                 "32e48fbaced9bf95504d1150eda3afb22d4219ba5a394b06bb968382fa6f1c5d",
             ),
-            (makes, "b1993a7fba2f33a4e092c42fc7d0b86716ee7592a71987834ce6f8cd4875c11e"),
+            (deployment, "b1993a7fba2f33a4e092c42fc7d0b86716ee7592a71987834ce6f8cd4875c11e"),
         ] {
-            let (signed, hash) = key.sign(made.clone()).unwrap();
-            assert_eq!((hex::encode(hash), key.sign(made)), (wanted.into(), Some((signed, hash))));
+            let (signed, hash) = key.sign(transaction.clone()).unwrap();
+            assert_eq!(
+                (hex::encode(hash), key.sign(transaction)),
+                (wanted.into(), Some((signed, hash)))
+            );
         }
     }
 }

@@ -10,9 +10,9 @@ use alloy::transports::TransportError;
 use ganglion_types::{Epoch, SubnetId};
 
 use super::range::{self, LogRange};
-use super::reads::{odd, point};
+use super::reads::{bad_response, point};
 use super::{Evm, contract};
-use crate::search::{self, Blocks, Ended, Entry, Index, Source};
+use crate::search::{self, Blocks, Entry, Index, SearchOutcome, Source};
 use crate::{
     AnchorError, AnchorPayload, ChainPoint, Effort, Found, Publisher, Reason, Searched, limits,
 };
@@ -45,7 +45,7 @@ impl Source for Logs<'_> {
         gap: RangeInclusive<u64>,
     ) -> Result<Option<Blocks>, AnchorError> {
         let old = *gap.end() < self.best;
-        match self.evm.window(self.subnet, gap, End::Newest).await {
+        match self.evm.fetch_logs(self.subnet, gap, End::Newest).await {
             Ok((blocks, logs)) => Ok(Some(self.evm.entries(self.subnet, blocks, logs)?)),
             // An endpoint that refuses even one older block has pruned its logs.
             Err(error) if old && range::refusal(&error).is_some() => Ok(None),
@@ -54,7 +54,7 @@ impl Source for Logs<'_> {
     }
 
     fn is_rate_limited(&self) -> bool {
-        self.evm.wire.throttle().is_limited()
+        self.evm.transport.throttle().is_limited()
     }
 }
 
@@ -70,7 +70,7 @@ fn retryable(error: TransportError) -> AnchorError {
 
 impl Evm {
     /// Requests the logs of as many blocks at one end of `gap` as the endpoint serves at once.
-    async fn window(
+    async fn fetch_logs(
         &self,
         subnet: SubnetId,
         gap: RangeInclusive<u64>,
@@ -78,7 +78,7 @@ impl Evm {
     ) -> Result<(RangeInclusive<u64>, Vec<Log>), TransportError> {
         let (first, last) = gap.into_inner();
         let all = last.saturating_sub(first).saturating_add(1);
-        let (mut span, mut reduced) = (self.memo().range.blocks.min(all), false);
+        let (mut span, mut reduced) = (self.cache().range.blocks.min(all), false);
         loop {
             let more = span.saturating_sub(1);
             let blocks = match end {
@@ -93,14 +93,14 @@ impl Evm {
                 .to_block(*blocks.end());
             match self.node.get_logs(&filter).await {
                 Ok(logs) => {
-                    self.memo().range.accept(span, reduced);
+                    self.cache().range.accept(span, reduced);
                     return Ok((blocks, logs));
                 }
                 // Save the smaller range now, since the caller may cancel before a request
                 // succeeds.
-                Err(error) if span > 1 && range::is_too_much(&error) => {
+                Err(error) if span > 1 && range::is_timeout_or_oversize(&error) => {
                     span /= 2;
-                    self.memo().range = LogRange::new(span);
+                    self.cache().range = LogRange::new(span);
                 }
                 Err(error) => {
                     let next = range::refusal(&error).and_then(|text| range::smaller(span, &text));
@@ -126,12 +126,12 @@ impl Evm {
             }
             let Some(publisher) = Publisher::new(publisher.as_slice()) else { continue };
             let transaction =
-                log.transaction_hash.ok_or_else(|| odd("a log without a transaction"))?;
-            let place = (log.block_number, log.block_hash, log.transaction_index);
-            let point =
-                point(place, transaction.0).ok_or_else(|| odd("a log without a block position"))?;
+                log.transaction_hash.ok_or_else(|| bad_response("a log without a transaction"))?;
+            let location = (log.block_number, log.block_hash, log.transaction_index);
+            let point = point(location, transaction.0)
+                .ok_or_else(|| bad_response("a log without a block position"))?;
             if !blocks.contains(&point.height) {
-                return Err(odd("a log from a block that was not requested"));
+                return Err(bad_response("a log from a block that was not requested"));
             }
             found.push(Entry { payload, publisher, point, succeeded: true, fee: 0 });
         }
@@ -144,13 +144,13 @@ impl Evm {
         subnet: SubnetId,
         gap: RangeInclusive<u64>,
     ) -> Result<Blocks, AnchorError> {
-        let (blocks, logs) = self.window(subnet, gap, End::Oldest).await.map_err(retryable)?;
+        let (blocks, logs) = self.fetch_logs(subnet, gap, End::Oldest).await.map_err(retryable)?;
         self.entries(subnet, blocks, logs)
     }
 
     pub(super) fn open_index(&mut self, mut index: Index) {
-        self.memo().range = LogRange::new(*index.log_blocks());
-        self.recent = index.into();
+        self.cache().range = LogRange::new(*index.log_blocks());
+        self.search_index = index.into();
     }
 
     pub(super) async fn search_logs(
@@ -159,7 +159,7 @@ impl Evm {
         epochs: RangeInclusive<Epoch>,
         effort: Effort,
     ) -> Result<Searched, AnchorError> {
-        let mut index = self.recent.lock().await;
+        let mut index = self.search_index.lock().await;
         let heads = self.heads().await?;
         let mut logs = Logs { evm: self, subnet, best: heads.best.height };
         index.select(subnet);
@@ -167,10 +167,10 @@ impl Evm {
         let blocks = self.settings.from_block..=heads.best.height;
         let wanted = (subnet, *epochs.start());
         let ended = search::extend(&mut index, &mut logs, blocks, wanted, effort.into()).await?;
-        *index.log_blocks() = self.memo().range.blocks;
+        *index.log_blocks() = self.cache().range.blocks;
         index.save();
         let found = index.found(subnet, &epochs, heads.heights());
-        Ok(Searched { found, complete: ended == Ended::Complete })
+        Ok(Searched { found, complete: ended == SearchOutcome::Complete })
     }
 
     /// Locates an anchor of this account without a receipt. It was published right after a search,
@@ -180,12 +180,12 @@ impl Evm {
         payload: &AnchorPayload,
     ) -> Result<Option<ChainPoint>, AnchorError> {
         let subnet = payload.subnet();
-        let ours = self.account.as_ref().map(|(_, publisher)| publisher);
-        let place = |index: &Index| {
-            let same = |entry: &&Entry| entry.payload == *payload && Some(&entry.publisher) == ours;
+        let own = self.account.as_ref().map(|(_, publisher)| publisher);
+        let location = |index: &Index| {
+            let same = |entry: &&Entry| entry.payload == *payload && Some(&entry.publisher) == own;
             index.anchors(subnet).find(same).map(|entry| entry.point)
         };
-        let mut index = self.recent.lock().await;
+        let mut index = self.search_index.lock().await;
         let heads = self.heads().await?;
         let mut logs = Logs { evm: self, subnet, best: heads.best.height };
         index.select(subnet);
@@ -194,8 +194,8 @@ impl Evm {
         for _ in 0..LOCATE_READS {
             let after_search = |gap: &RangeInclusive<u64>| gap.start() > blocks.start();
             let gap = index.gaps(&blocks).pop().filter(after_search);
-            let (None, Some(gap)) = (place(&index), gap) else { break };
-            match self.window(subnet, gap, End::Oldest).await {
+            let (None, Some(gap)) = (location(&index), gap) else { break };
+            match self.fetch_logs(subnet, gap, End::Oldest).await {
                 Ok((read, found)) => {
                     let (read, found) = self.entries(subnet, read, found)?;
                     index.insert(read, found);
@@ -204,12 +204,12 @@ impl Evm {
                 Err(error) => return Err(error.into()),
             }
         }
-        if place(&index).is_none() {
+        if location(&index).is_none() {
             let wanted = (subnet, payload.first());
             search::extend(&mut index, &mut logs, blocks, wanted, Effort::Lookup.into()).await?;
         }
         index.save();
-        Ok(place(&index))
+        Ok(location(&index))
     }
 
     /// Reads all logs since the contract's deployment. Only final blocks are cached.
@@ -219,12 +219,14 @@ impl Evm {
         epochs: RangeInclusive<Epoch>,
     ) -> Result<Vec<Found>, AnchorError> {
         let (height, finalized) = self.heights().await?;
-        let (mut settled, mut young) = (self.settled.lock().await, Index::default());
-        settled.select(subnet);
+        let (mut final_index, mut unfinalized) = (self.final_index.lock().await, Index::default());
+        final_index.select(subnet);
         let from = self.settings.from_block;
         let above = finalized.saturating_add(1).max(from);
         let mut windows = 0_u32;
-        for (index, blocks) in [(&mut *settled, from..=finalized), (&mut young, above..=height)] {
+        for (index, blocks) in
+            [(&mut *final_index, from..=finalized), (&mut unfinalized, above..=height)]
+        {
             while let Some(gap) = index.gaps(&blocks).into_iter().next() {
                 // Bound the work even if the endpoint reports an absurd height.
                 if windows >= limits::LOG_WINDOWS {
@@ -239,8 +241,8 @@ impl Evm {
                 index.insert(read, found);
             }
         }
-        let mut found = young.found(subnet, &epochs, (finalized, height));
-        found.extend(settled.found(subnet, &epochs, (finalized, height)));
+        let mut found = unfinalized.found(subnet, &epochs, (finalized, height));
+        found.extend(final_index.found(subnet, &epochs, (finalized, height)));
         found.truncate(limits::FOUND);
         Ok(found)
     }

@@ -15,8 +15,8 @@ mod logs;
 mod range;
 mod reads;
 mod status;
+mod transport;
 mod unit;
-mod wire;
 
 use std::fmt;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -34,22 +34,22 @@ use alloy::transports::TransportError;
 use ganglion_types::Epoch;
 
 pub use key::{Address, EvmKey};
-pub use wire::is_open;
+pub use transport::is_open;
 
 use crate::rpc::Endpoint;
-use crate::search::{Index, Mark};
+use crate::search::{BlockRef, Index};
 use crate::{
     AnchorError, AnchorPayload, Answer, ChainName, ChainPoint, Effort, Found, Medium, Prepared,
     Publisher, Reason, Searched, Status, Survey, Verified,
 };
 use range::LogRange;
-use wire::Wire;
+use transport::Transport;
 
 /// How long the chain id and contract code checks are cached while the endpoint is rate-limited.
-const CHECK_REUSE: Duration = Duration::from_secs(600);
+const CHECK_CACHE_TIME: Duration = Duration::from_secs(600);
 
 /// Minimum gas limit for an anchor. One epoch uses about 51,000 gas and a range about 73,000.
-const GAS: u64 = 90_000;
+const GAS_MIN: u64 = 90_000;
 
 /// When a block counts as final.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -101,23 +101,23 @@ pub struct Evm {
     node: RootProvider<AnyNetwork>,
     name: ChainName,
     account: Option<(EvmKey, Publisher)>,
-    wire: Wire,
+    transport: Transport,
     /// Lowest tip per unit of gas, wei.
     tip_floor: u128,
     /// The index of `search`.
-    recent: tokio::sync::Mutex<Index>,
+    search_index: tokio::sync::Mutex<Index>,
     /// The index of `find`, which has final blocks only.
-    settled: tokio::sync::Mutex<Index>,
-    memo: Mutex<Memo>,
+    final_index: tokio::sync::Mutex<Index>,
+    cache: Mutex<EndpointCache>,
 }
 
 /// Cached facts about the endpoint, which save requests.
 #[derive(Debug)]
-struct Memo {
+struct EndpointCache {
     range: LogRange,
     chain_checked: Option<Instant>,
     code_checked: Option<Instant>,
-    finalized: Option<(Instant, Mark)>,
+    finalized: Option<(Instant, BlockRef)>,
     /// A nonce of the account, and a height at which it had been used.
     nonce_used: Option<(u64, u64)>,
 }
@@ -133,8 +133,8 @@ impl Evm {
             let reason = "the address of the chain's node must be like https://host or http://host";
             return Err(AnchorError::Refused(Reason::new(reason)));
         }
-        let wire = Wire::new(&settings.rpc);
-        Self::over(wire, settings, key)
+        let transport = Transport::new(&settings.rpc);
+        Self::with_transport(transport, settings, key)
     }
 
     /// Creates a backend for tests that replays `answers`, one response body per request, and then
@@ -147,10 +147,14 @@ impl Evm {
         key: Option<EvmKey>,
         answers: Vec<Vec<u8>>,
     ) -> Result<Self, AnchorError> {
-        Self::over(Wire::recorded(answers), settings, key)
+        Self::with_transport(Transport::recorded(answers), settings, key)
     }
 
-    fn over(wire: Wire, settings: EvmSettings, key: Option<EvmKey>) -> Result<Self, AnchorError> {
+    fn with_transport(
+        transport: Transport,
+        settings: EvmSettings,
+        key: Option<EvmKey>,
+    ) -> Result<Self, AnchorError> {
         let contract = Account::from(settings.contract);
         // Outbox files store this name, so its lowercase format must never change.
         let name = format!("evm:{}:{contract:#x}", settings.chain_id);
@@ -161,7 +165,7 @@ impl Evm {
             let publisher = Publisher::new(&key.address())?;
             Some((key, publisher))
         });
-        let memo = Memo {
+        let cache = EndpointCache {
             range: LogRange::new(0),
             chain_checked: None,
             code_checked: None,
@@ -171,14 +175,14 @@ impl Evm {
         Ok(Self {
             settings,
             contract,
-            node: RootProvider::new(RpcClient::new(wire.clone(), false)),
+            node: RootProvider::new(RpcClient::new(transport.clone(), false)),
             name,
             account,
-            wire,
+            transport,
             tip_floor: 0,
-            recent: Index::default().into(),
-            settled: Index::default().into(),
-            memo: memo.into(),
+            search_index: Index::default().into(),
+            final_index: Index::default().into(),
+            cache: cache.into(),
         })
     }
 
@@ -192,7 +196,7 @@ impl Evm {
     /// Sets how long a rate-limited request is retried before the error is returned. Default: 5 s.
     #[must_use]
     pub fn with_patience(self, patience: Duration) -> Self {
-        self.wire.throttle().set_patience(patience);
+        self.transport.throttle().set_retry_timeout(patience);
         self
     }
 
@@ -203,13 +207,14 @@ impl Evm {
         self
     }
 
-    fn memo(&self) -> MutexGuard<'_, Memo> {
-        self.memo.lock().unwrap_or_else(PoisonError::into_inner)
+    fn cache(&self) -> MutexGuard<'_, EndpointCache> {
+        self.cache.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Returns whether a check that passed at `checked` may be skipped now.
     fn is_current(&self, checked: Option<Instant>) -> bool {
-        self.wire.throttle().is_limited() && checked.is_some_and(|at| at.elapsed() < CHECK_REUSE)
+        self.transport.throttle().is_limited()
+            && checked.is_some_and(|at| at.elapsed() < CHECK_CACHE_TIME)
     }
 
     fn key(&self) -> Result<&EvmKey, AnchorError> {
@@ -224,11 +229,11 @@ impl Evm {
     }
 
     async fn check_code(&self) -> Result<(), AnchorError> {
-        if self.is_current(self.memo().code_checked) {
+        if self.is_current(self.cache().code_checked) {
             return Ok(());
         }
         let code = self.node.get_code_at(self.contract).latest().await?;
-        if contract::code("runtime").is_none_or(|ours| ours != code) {
+        if contract::code("runtime").is_none_or(|own| own != code) {
             let text = format!(
                 "the address {:#x} has {}, not the contract of this version",
                 self.contract,
@@ -236,17 +241,17 @@ impl Evm {
             );
             return Err(AnchorError::Refused(Reason::new(text)));
         }
-        self.memo().code_checked = Some(Instant::now());
+        self.cache().code_checked = Some(Instant::now());
         Ok(())
     }
 
     async fn check_chain(&self) -> Result<(), AnchorError> {
-        if self.is_current(self.memo().chain_checked) {
+        if self.is_current(self.cache().chain_checked) {
             return Ok(());
         }
         let found = self.node.get_chain_id().await?;
         if found == self.settings.chain_id {
-            self.memo().chain_checked = Some(Instant::now());
+            self.cache().chain_checked = Some(Instant::now());
             return Ok(());
         }
         let (expected, found) = (self.settings.chain_id.to_string(), found.to_string());
@@ -267,16 +272,16 @@ impl Evm {
 
     /// Returns the tip and the maximum fee per gas for prompt inclusion. For a replacement, both
     /// exceed `before` by an eighth.
-    async fn bid(&self, before: Option<(u128, u128)>) -> Result<(u128, u128), AnchorError> {
+    async fn choose_fees(&self, before: Option<(u128, u128)>) -> Result<(u128, u128), AnchorError> {
         let base = self.base_fee().await?;
         let tip = self.tip(base).await?;
-        let more = |bid: u128| bid.saturating_add(bid / 8).saturating_add(1);
-        let (old_tip, old_fee) = before.map_or((0, 0), |(tip, fee)| (more(tip), more(fee)));
+        let bump = |bid: u128| bid.saturating_add(bid / 8).saturating_add(1);
+        let (old_tip, old_fee) = before.map_or((0, 0), |(tip, fee)| (bump(tip), bump(fee)));
         let tip = tip.max(old_tip);
-        let least = base.saturating_add(tip).max(old_fee);
+        let minimum = base.saturating_add(tip).max(old_fee);
         let cap = self.settings.fee_cap;
-        if least > cap {
-            return Err(AnchorError::FeeCap { need: least, cap });
+        if minimum > cap {
+            return Err(AnchorError::FeeCap { need: minimum, cap });
         }
         // Twice the base fee covers its growth over six full blocks.
         let fee = base.saturating_mul(2).saturating_add(tip).max(old_fee).min(cap);
@@ -291,10 +296,10 @@ impl Evm {
     ) -> Result<Prepared, AnchorError> {
         let key = self.key()?;
         self.check().await?;
-        let call = contract::anchor(payload);
-        let before = replaces.iter().filter_map(|old| key::bids(&old.bytes)).max();
-        let gas = self.gas(key, payload, &call).await?;
-        let (tip, fee) = self.bid(before).await?;
+        let call = contract::encode_anchor(payload);
+        let before = replaces.iter().filter_map(|old| key::fees(&old.bytes)).max();
+        let gas = self.gas_limit(key, payload, &call).await?;
+        let (tip, fee) = self.choose_fees(before).await?;
         let nonce = match replaces.last() {
             Some(old) => old.nonce,
             None => {
@@ -302,7 +307,7 @@ impl Evm {
                 next.max(used.map_or(0, |used| used.saturating_add(1)))
             }
         };
-        let made = TxEip1559 {
+        let transaction = TxEip1559 {
             chain_id: self.settings.chain_id,
             nonce,
             max_priority_fee_per_gas: tip,
@@ -312,19 +317,19 @@ impl Evm {
             input: call.into(),
             ..TxEip1559::default()
         };
-        self.sign(key, made).await
+        self.sign(key, transaction).await
     }
 
     /// Signs a transaction after checking that the account can pay its maximum fee.
-    async fn sign(&self, key: &EvmKey, made: TxEip1559) -> Result<Prepared, AnchorError> {
-        let need = made.max_fee_per_gas.saturating_mul(u128::from(made.gas_limit));
+    async fn sign(&self, key: &EvmKey, transaction: TxEip1559) -> Result<Prepared, AnchorError> {
+        let need = transaction.max_fee_per_gas.saturating_mul(u128::from(transaction.gas_limit));
         let have = self.balance(&key.address()).await?;
         if have < need {
             return Err(AnchorError::Funds { have, need });
         }
-        let nonce = made.nonce;
+        let nonce = transaction.nonce;
         let unsigned = || AnchorError::Refused(Reason::new("signing with the key failed"));
-        let (bytes, id) = key.sign(made).ok_or_else(unsigned)?;
+        let (bytes, id) = key.sign(transaction).ok_or_else(unsigned)?;
         Ok(Prepared { id, nonce, expires: None, fee_max: need, bytes })
     }
 
@@ -332,22 +337,23 @@ impl Evm {
     ///
     /// The estimate must use the latest block. In the pending block, this account's earlier
     /// transaction would make the call a cheap duplicate, and the limit too low.
-    async fn gas(
+    async fn gas_limit(
         &self,
         key: &EvmKey,
         payload: &AnchorPayload,
         call: &[u8],
     ) -> Result<u64, AnchorError> {
-        let trial = TransactionRequest { from: Some(key.address().into()), ..self.request(call) };
-        match self.node.estimate_gas(trial.into()).block(BlockId::latest()).await {
-            Ok(gas) => Ok(gas.saturating_add(gas / 4).max(GAS)),
-            Err(TransportError::ErrorResp(said))
-                if said.as_decoded_error::<contract::Conflict>().is_some() =>
+        let estimate =
+            TransactionRequest { from: Some(key.address().into()), ..self.request(call) };
+        match self.node.estimate_gas(estimate.into()).block(BlockId::latest()).await {
+            Ok(gas) => Ok(gas.saturating_add(gas / 4).max(GAS_MIN)),
+            Err(TransportError::ErrorResp(rpc_error))
+                if rpc_error.as_decoded_error::<contract::Conflict>().is_some() =>
             {
                 Err(self.conflict(payload).await)
             }
-            Err(TransportError::ErrorResp(said)) if said.code == 3 => {
-                Err(AnchorError::Refused(Reason::new(said.message)))
+            Err(TransportError::ErrorResp(rpc_error)) if rpc_error.code == 3 => {
+                Err(AnchorError::Refused(Reason::new(rpc_error.message)))
             }
             Err(error) => Err(error.into()),
         }
@@ -366,23 +372,29 @@ impl Evm {
             Err(TransportError::ErrorResp(refused)) => refused,
             Err(error) => return Err(error.into()),
         };
-        let said = refused.message.to_lowercase();
-        let says = |any: &[&str]| any.iter().any(|words| said.contains(words));
+        let message = refused.message.to_lowercase();
+        let mentions = |any: &[&str]| any.iter().any(|words| message.contains(words));
         let reason = Reason::new(format!("{} ({})", refused.message, refused.code));
-        if says(&["already known", "already imported", "known transaction", "already exists"]) {
+        if mentions(&["already known", "already imported", "known transaction", "already exists"]) {
             return Ok(());
         }
-        Err(if says(&["nonce too low", "nonce is too low", "invalid nonce"]) {
+        Err(if mentions(&["nonce too low", "nonce is too low", "invalid nonce"]) {
             AnchorError::Stale(reason)
-        } else if says(&["underpriced", "less than block base fee", "fee too low", "replacement"]) {
+        } else if mentions(&[
+            "underpriced",
+            "less than block base fee",
+            "fee too low",
+            "replacement",
+        ]) {
             AnchorError::Underpriced(reason)
-        } else if says(&["insufficient funds"]) {
+        } else if mentions(&["insufficient funds"]) {
             let have = self.balance(&self.key()?.address()).await?;
             AnchorError::Funds { have, need: prepared.fee_max }
-        } else if refused.code == -32005 || says(&["pool is full", "txpool is full", "rate limit"])
+        } else if refused.code == -32005
+            || mentions(&["pool is full", "txpool is full", "rate limit"])
         {
             AnchorError::RateLimited { wait: None, reason }
-        } else if says(&["gas limit", "intrinsic gas", "chain id", "not supported"]) {
+        } else if mentions(&["gas limit", "intrinsic gas", "chain id", "not supported"]) {
             AnchorError::Refused(reason)
         } else {
             // For an unknown error, `Stale` makes the outbox query the chain's state.
@@ -400,11 +412,11 @@ impl Evm {
             None => None,
         };
         let warning = match self.check_code().await {
-            Ok(()) => self.recent.try_lock().ok().and_then(|index| index.failure()),
+            Ok(()) => self.search_index.try_lock().ok().and_then(|index| index.failure()),
             Err(error) => Some(Reason::new(error.to_string())),
         };
         let unit = unit::of(self.settings.chain_id);
-        let price = fee.saturating_mul(u128::from(GAS));
+        let price = fee.saturating_mul(u128::from(GAS_MIN));
         Ok(Survey { height, finalized, balance, price, unit, warning })
     }
 
@@ -413,22 +425,22 @@ impl Evm {
     ///
     /// # Errors
     /// Fails if an RPC request fails, and with [`AnchorError::Unreachable`] if there is no receipt
-    /// after `looks` polls at intervals of `pause`.
-    pub async fn deploy(&self, looks: u32, pause: Duration) -> Result<(Address, u64), AnchorError> {
+    /// after `polls` polls at intervals of `pause`.
+    pub async fn deploy(&self, polls: u32, pause: Duration) -> Result<(Address, u64), AnchorError> {
         let key = self.key()?;
         self.check_chain().await?;
         let code = contract::code("bytecode")
             .ok_or_else(|| AnchorError::Refused(Reason::new("the contract artifact is invalid")))?;
-        let trial = TransactionRequest {
+        let estimate = TransactionRequest {
             from: Some(key.address().into()),
             input: TransactionInput::both(code.clone()),
             ..Default::default()
         };
-        let gas = self.node.estimate_gas(trial.into()).block(BlockId::latest()).await;
+        let gas = self.node.estimate_gas(estimate.into()).block(BlockId::latest()).await;
         let gas = gas.map_err(AnchorError::from)?;
-        let (tip, fee) = self.bid(None).await?;
+        let (tip, fee) = self.choose_fees(None).await?;
         let nonce = self.nonce(&key.address(), BlockId::latest()).await?;
-        let made = TxEip1559 {
+        let transaction = TxEip1559 {
             chain_id: self.settings.chain_id,
             nonce,
             max_priority_fee_per_gas: tip,
@@ -438,7 +450,7 @@ impl Evm {
             input: code,
             ..TxEip1559::default()
         };
-        let prepared = self.sign(key, made).await?;
+        let prepared = self.sign(key, transaction).await?;
         let address = Account::from(key.address()).create(nonce).into_array();
         let uncertain = |cause: &str| {
             let (id, address) = (ganglion_types::hex(&prepared.id), ganglion_types::hex(&address));
@@ -452,7 +464,7 @@ impl Evm {
             Err(AnchorError::Unreachable(cause)) => cause,
             Err(refused) => return Err(refused),
         };
-        for _ in 0..looks {
+        for _ in 0..polls {
             match self.receipt(&prepared.id).await {
                 Ok(Some(receipt)) if receipt.succeeded => {
                     return Ok((address, receipt.point.height));
@@ -520,7 +532,7 @@ impl crate::Anchor for Evm {
     }
 
     fn is_rate_limited(&self) -> bool {
-        self.wire.throttle().is_limited()
+        self.transport.throttle().is_limited()
     }
 
     fn verify<'a>(

@@ -6,7 +6,7 @@
 
 use alloy::transports::{TransportError, TransportErrorKind};
 
-use super::wire::TooMuch;
+use super::transport::TimeoutOrOversize;
 use crate::limits::LOG_BLOCKS;
 
 /// Ranges that are tried if a refusal names no limit.
@@ -47,15 +47,17 @@ impl LogRange {
 
 /// Returns whether the response was too large, or the request timed out locally, at the endpoint or
 /// at its proxy.
-pub(super) fn is_too_much(error: &TransportError) -> bool {
+pub(super) fn is_timeout_or_oversize(error: &TransportError) -> bool {
     match error {
-        TransportError::Transport(TransportErrorKind::Custom(cause)) => cause.is::<TooMuch>(),
+        TransportError::Transport(TransportErrorKind::Custom(cause)) => {
+            cause.is::<TimeoutOrOversize>()
+        }
         // 524 is Cloudflare's status for a slow origin.
         TransportError::Transport(kind) => {
             kind.as_http_error().is_some_and(|error| matches!(error.status, 408 | 504 | 524))
         }
-        TransportError::ErrorResp(said) => {
-            let text = said.message.to_lowercase();
+        TransportError::ErrorResp(rpc_error) => {
+            let text = rpc_error.message.to_lowercase();
             ["timeout", "timed out", "deadline exceeded"].iter().any(|words| text.contains(words))
         }
         _ => false,
@@ -65,10 +67,12 @@ pub(super) fn is_too_much(error: &TransportError) -> bool {
 /// Returns the error's text if it may mean that the block range was refused.
 pub(super) fn refusal(error: &TransportError) -> Option<String> {
     match error {
-        _ if is_too_much(error) => None,
-        TransportError::ErrorResp(said) if said.code != -32_601 => {
-            Some(format!("{} {}", said.message, said.data.as_ref().map_or("", |data| data.get())))
-        }
+        _ if is_timeout_or_oversize(error) => None,
+        TransportError::ErrorResp(rpc_error) if rpc_error.code != -32_601 => Some(format!(
+            "{} {}",
+            rpc_error.message,
+            rpc_error.data.as_ref().map_or("", |data| data.get())
+        )),
         TransportError::Transport(kind) => {
             let error = kind.as_http_error()?;
             matches!(error.status, 400 | 403 | 413 | 416 | 422).then(|| error.body.clone())
@@ -119,10 +123,10 @@ mod tests {
 
     #[test]
     fn an_endpoints_timeout_is_not_taken_for_pruned_logs() {
-        let said = r#"{"code":-32603,"message":"query timeout of 10 seconds exceeded"}"#;
-        let said = TransportError::ErrorResp(serde_json::from_str(said).unwrap());
-        for error in [said, TransportErrorKind::http_error(504, String::new())] {
-            assert!(is_too_much(&error) && refusal(&error).is_none(), "{error}");
+        let rpc_error = r#"{"code":-32603,"message":"query timeout of 10 seconds exceeded"}"#;
+        let rpc_error = TransportError::ErrorResp(serde_json::from_str(rpc_error).unwrap());
+        for error in [rpc_error, TransportErrorKind::http_error(504, String::new())] {
+            assert!(is_timeout_or_oversize(&error) && refusal(&error).is_none(), "{error}");
         }
     }
 

@@ -11,12 +11,12 @@ use alloy::rpc::types::Log;
 use alloy::transports::TransportError;
 
 use super::{Account, Address, Evm, EvmFinality, contract};
-use crate::search::{self, Heads, Mark};
+use crate::search::{self, BlockRef, Heads};
 use crate::{AnchorError, AnchorPayload, ChainPoint, Publisher, Reason, Verified};
 
 /// How long the final block is cached while the endpoint is rate-limited, for callers that tolerate
 /// an older one.
-const FINAL_BLOCK_REUSE: Duration = Duration::from_secs(10);
+const FINAL_BLOCK_CACHE_TIME: Duration = Duration::from_secs(10);
 
 /// The outcome of an included transaction.
 #[derive(Debug)]
@@ -47,13 +47,14 @@ impl Evm {
     }
 
     /// Returns the cached final block if it is recent and the endpoint is rate-limited.
-    fn recent_final(&self) -> Option<Mark> {
-        let (at, mark) = self.memo().finalized?;
-        (self.wire.throttle().is_limited() && at.elapsed() < FINAL_BLOCK_REUSE).then_some(mark)
+    fn recent_final(&self) -> Option<BlockRef> {
+        let (at, block_ref) = self.cache().finalized?;
+        (self.transport.throttle().is_limited() && at.elapsed() < FINAL_BLOCK_CACHE_TIME)
+            .then_some(block_ref)
     }
 
     /// Fetches the newest final block. `height` is the latest height, if the caller knows it.
-    async fn final_block(&self, height: Option<u64>) -> Result<Mark, AnchorError> {
+    async fn final_block(&self, height: Option<u64>) -> Result<BlockRef, AnchorError> {
         let which = match (self.settings.finality, height) {
             (EvmFinality::Finalized, _) => BlockNumberOrTag::Finalized,
             (EvmFinality::Blocks(depth), Some(height)) => height.saturating_sub(depth).into(),
@@ -62,9 +63,9 @@ impl Evm {
             }
         };
         // Without a final block, this placeholder makes a reorganisation clear the whole index.
-        let none = Mark { height: 0, hash: [0; 32] };
-        let finalized = self.block(which).await?.map_or(none, |block| mark(&block));
-        self.memo().finalized = Some((Instant::now(), finalized));
+        let none = BlockRef { height: 0, hash: [0; 32] };
+        let finalized = self.block(which).await?.map_or(none, |block| block_ref(&block));
+        self.cache().finalized = Some((Instant::now(), finalized));
         Ok(finalized)
     }
 
@@ -81,8 +82,8 @@ impl Evm {
 
     pub(super) async fn heads(&self) -> Result<Heads, AnchorError> {
         let newest = self.block(BlockNumberOrTag::Latest).await?;
-        let newest = newest.ok_or_else(|| odd("no latest block"))?;
-        let (best, parent) = (mark(&newest), newest.header.inner.parent_hash.0);
+        let newest = newest.ok_or_else(|| bad_response("no latest block"))?;
+        let (best, parent) = (block_ref(&newest), newest.header.inner.parent_hash.0);
         let finalized = match self.recent_final() {
             Some(finalized) => finalized,
             None => self.final_block(Some(best.height)).await?,
@@ -93,7 +94,7 @@ impl Evm {
 
     pub(super) async fn base_fee(&self) -> Result<u128, AnchorError> {
         let newest = self.block(BlockNumberOrTag::Latest).await?;
-        let newest = newest.ok_or_else(|| odd("no latest block"))?;
+        let newest = newest.ok_or_else(|| bad_response("no latest block"))?;
         let none = || AnchorError::Refused(Reason::new("the chain does not support EIP-1559 fees"));
         newest.header.inner.base_fee_per_gas.map(u128::from).ok_or_else(none)
     }
@@ -119,12 +120,13 @@ impl Evm {
         };
         let receipt = receipt.0.inner;
         if receipt.transaction_hash != B256::from(*id) {
-            return Err(odd("a receipt of another transaction"));
+            return Err(bad_response("a receipt of another transaction"));
         }
-        let place = (receipt.block_number, receipt.block_hash, receipt.transaction_index);
-        let point = point(place, *id).ok_or_else(|| odd("a receipt without a block position"))?;
+        let location = (receipt.block_number, receipt.block_hash, receipt.transaction_index);
+        let point = point(location, *id)
+            .ok_or_else(|| bad_response("a receipt without a block position"))?;
         let Eip658Value::Eip658(succeeded) = receipt.inner.inner.status_or_post_state() else {
-            return Err(odd("a receipt without a status"));
+            return Err(bad_response("a receipt without a status"));
         };
         let cost = u128::from(receipt.gas_used).saturating_mul(receipt.effective_gas_price);
         let logs = receipt.inner.inner.receipt.logs;
@@ -151,7 +153,7 @@ impl Evm {
 
     pub(super) fn read_log(&self, log: &Log) -> Option<(AnchorPayload, Account)> {
         let counts = log.inner.address == self.contract && !log.removed;
-        counts.then(|| contract::log(&log.inner.data))?
+        counts.then(|| contract::decode_log(&log.inner.data))?
     }
 
     /// Returns the account whose transaction at `point` logged `payload`.
@@ -217,8 +219,8 @@ impl Evm {
     }
 }
 
-fn mark(block: &AnyRpcBlock) -> Mark {
-    Mark { height: block.header.inner.number, hash: block.header.hash.0 }
+fn block_ref(block: &AnyRpcBlock) -> BlockRef {
+    BlockRef { height: block.header.inner.number, hash: block.header.hash.0 }
 }
 
 fn mismatch(text: impl AsRef<str>) -> AnchorError {
@@ -235,7 +237,7 @@ pub(super) fn indexed<T>(
         ["index", "pruned", "transaction not found"].iter().any(|word| message.contains(word))
     };
     match answer {
-        Err(TransportError::ErrorResp(said)) if unindexed(&said.message) => Ok(None),
+        Err(TransportError::ErrorResp(rpc_error)) if unindexed(&rpc_error.message) => Ok(None),
         answer => Ok(answer?),
     }
 }
@@ -255,6 +257,6 @@ pub(super) fn point(
 
 /// Builds the error for an invalid response. It is transient, because a retry may reach another
 /// server.
-pub(super) fn odd(what: &str) -> AnchorError {
+pub(super) fn bad_response(what: &str) -> AnchorError {
     AnchorError::Unreachable(Reason::new(format!("unexpected response: {what}")))
 }

@@ -21,16 +21,16 @@ impl Evm {
         // Check the newest transaction's receipt first, which settles the usual case in the fewest
         // requests.
         let (older, newest) = attempts.split_at(attempts.len().saturating_sub(1));
-        let mut point = self.included(payload, newest).await?;
-        let stated = point.is_some() || self.states(payload, &account).await?;
+        let mut point = self.find_inclusion(payload, newest).await?;
+        let stated = point.is_some() || self.is_stored(payload, &account).await?;
         if stated && point.is_none() {
-            point = match self.included(payload, older).await? {
+            point = match self.find_inclusion(payload, older).await? {
                 None => self.locate(payload).await?,
                 point => point,
             };
         }
         if let Some(point) = point {
-            return self.depth(point).await;
+            return self.status_at(point).await;
         }
         let Some(highest) = attempts.iter().map(|attempt| attempt.nonce).max() else {
             return Ok(if stated { Status::Pending } else { Status::Absent });
@@ -39,8 +39,8 @@ impl Evm {
             // Query the contract again, since a transaction may have been included meanwhile. An
             // anchor that is stored but cannot be located counts as dead, so its epochs are
             // anchored again.
-            let dead = self.is_used_for_good(&account, highest).await?
-                && (stated || !self.states(payload, &account).await?);
+            let dead = self.is_nonce_final(&account, highest).await?
+                && (stated || !self.is_stored(payload, &account).await?);
             return Ok(if dead { Status::Dead } else { Status::Pending });
         }
         for attempt in attempts.iter().rev() {
@@ -53,7 +53,7 @@ impl Evm {
     }
 
     /// Returns the location of the attempt whose receipt logged `payload`.
-    async fn included(
+    async fn find_inclusion(
         &self,
         payload: &AnchorPayload,
         attempts: &[Prepared],
@@ -68,7 +68,7 @@ impl Evm {
     }
 
     /// Returns the status of an anchor that was just seen at `point`.
-    async fn depth(&self, point: ChainPoint) -> Result<Status, AnchorError> {
+    async fn status_at(&self, point: ChainPoint) -> Result<Status, AnchorError> {
         if !self.is_final(point.height).await? {
             return Ok(Status::Included(point));
         }
@@ -78,16 +78,16 @@ impl Evm {
     }
 
     /// Returns whether `nonce`, which is used in the newest state, is used in a final block.
-    async fn is_used_for_good(&self, account: &Address, nonce: u64) -> Result<bool, AnchorError> {
+    async fn is_nonce_final(&self, account: &Address, nonce: u64) -> Result<bool, AnchorError> {
         let (height, finalized) = self.heights().await?;
         let count = self.node.get_transaction_count(account.into());
         match count.block_id(BlockId::number(finalized)).await {
             Ok(used) => Ok(used > nonce),
             // That state is pruned: wait until a block at which the nonce was used is final.
             Err(TransportError::ErrorResp(_)) => {
-                let mut memo = self.memo();
-                let seen = memo.nonce_used.filter(|(used, _)| *used >= nonce);
-                let (_, since) = *memo.nonce_used.insert(seen.unwrap_or((nonce, height)));
+                let mut cache = self.cache();
+                let seen = cache.nonce_used.filter(|(used, _)| *used >= nonce);
+                let (_, since) = *cache.nonce_used.insert(seen.unwrap_or((nonce, height)));
                 Ok(since <= finalized)
             }
             Err(error) => Err(error.into()),
@@ -95,18 +95,18 @@ impl Evm {
     }
 
     /// Returns whether the contract stores `payload` for the account `by` at the latest block.
-    async fn states(&self, payload: &AnchorPayload, by: &Address) -> Result<bool, AnchorError> {
-        let call = self.request(&contract::stated(payload, by.into()));
+    async fn is_stored(&self, payload: &AnchorPayload, by: &Address) -> Result<bool, AnchorError> {
+        let call = self.request(&contract::encode_stated(payload, by.into()));
         let answer = self.node.call(call.into()).block(BlockId::latest()).await;
         let answer = answer.map_err(AnchorError::from)?;
         if answer.is_empty() {
             // There is no contract; `prepare` reports that.
             return Ok(false);
         }
-        let odd = || {
+        let bad_response = || {
             AnchorError::Refused(Reason::new("the contract's response has an unexpected format"))
         };
-        let (cut, root) = contract::stated_answer(&answer).ok_or_else(odd)?;
+        let (cut, root) = contract::decode_stated(&answer).ok_or_else(bad_response)?;
         let none = [0; 32];
         let other_root =
             payload.span() > 1 && root != none && root != *payload.range_root().as_bytes();
@@ -118,13 +118,13 @@ impl Evm {
 
     /// Builds the error for a payload that contradicts an earlier anchor of this publisher.
     pub(super) async fn conflict(&self, payload: &AnchorPayload) -> AnchorError {
-        let ours = self.account.as_ref().map(|(_, publisher)| publisher);
+        let own = self.account.as_ref().map(|(_, publisher)| publisher);
         let last = payload.last()..=payload.last();
         let searched = self.search_logs(payload.subnet(), last, Effort::Lookup).await;
         let other = searched
             .into_iter()
             .flat_map(|searched| searched.found)
-            .find(|found| Some(&found.publisher) == ours && found.payload.contradicts(payload));
+            .find(|found| Some(&found.publisher) == own && found.payload.contradicts(payload));
         match other {
             Some(found) => AnchorError::Conflict(Box::new(found.payload)),
             None => AnchorError::Refused(Reason::new(format!(

@@ -7,10 +7,10 @@ use crate::{AnchorError, AnchorPayload, Medium, Prepared, Reason, Status, limits
 
 /// Number of pending cost queries at which they get priority instead of waiting until the outbox is
 /// idle.
-const COSTS_BEHIND: usize = 2;
+const COST_BACKLOG: usize = 2;
 
 impl<M: Medium> Outbox<M> {
-    pub(super) fn answered(
+    pub(super) fn on_reply(
         &mut self,
         now: u64,
         request: Request,
@@ -19,44 +19,44 @@ impl<M: Medium> Outbox<M> {
     ) -> Result<(), OutboxError> {
         match (request, reply) {
             (Request::Find { first, last }, Reply::Found(result)) => match result {
-                Ok(found) => self.found(now, (first, last), &found, notices),
-                Err(error) => self.failed(now, None, error, notices),
+                Ok(found) => self.on_found(now, (first, last), &found, notices),
+                Err(error) => self.on_error(now, None, error, notices),
             },
             (Request::Prepare { replaces, .. }, Reply::Prepared(result)) => match result {
                 Ok((payload, prepared)) => {
-                    self.prepared(now, &payload, prepared, !replaces.is_empty(), notices)
+                    self.on_prepared(now, &payload, prepared, !replaces.is_empty(), notices)
                 }
-                Err(error) => self.failed(now, None, error, notices),
+                Err(error) => self.on_error(now, None, error, notices),
             },
             (Request::Submit(prepared), Reply::Submitted(result)) => {
-                self.submitted(now, &prepared, result, notices)
+                self.on_submitted(now, &prepared, result, notices)
             }
             (Request::Status { payload, .. }, Reply::Status(result)) => match result {
-                Ok(status) => self.stands_as(now, payload.last(), status, notices),
-                Err(error) => self.failed(now, Some(payload.last()), error, notices),
+                Ok(status) => self.on_status(now, payload.last(), status, notices),
+                Err(error) => self.on_error(now, Some(payload.last()), error, notices),
             },
             (Request::Cost { transactions }, Reply::Cost(result)) => {
-                self.counted(now, &transactions, result)
+                self.on_cost(now, &transactions, result)
             }
             // Ignore a reply that does not match the request.
             _ => Ok(()),
         }
     }
 
-    fn found(
+    fn on_found(
         &mut self,
         now: u64,
         (first, last): (Epoch, Epoch),
         all: &[Judged],
         notices: &mut Vec<Notice>,
     ) -> Result<(), OutboxError> {
-        self.succeeded();
+        self.reset_backoff();
         for judged in all.iter().filter(|judged| judged.truth == Truth::Other) {
             let payload = judged.found.payload;
-            if !self.strangers.contains(&payload) {
-                self.strangers.push_back(payload);
-                if self.strangers.len() > limits::OTHER_CUTS {
-                    self.strangers.pop_front();
+            if !self.reported_conflicts.contains(&payload) {
+                self.reported_conflicts.push_back(payload);
+                if self.reported_conflicts.len() > limits::OTHER_CUTS {
+                    self.reported_conflicts.pop_front();
                 }
                 notices.push(Notice::Stranger(Box::new(judged.found.clone())));
             }
@@ -64,24 +64,24 @@ impl<M: Medium> Outbox<M> {
         let same = |judged: &&Judged| judged.truth == Truth::Same;
         // A reorganisation may have moved or removed another publisher's anchor that this node
         // relies on.
-        let (poll, mut gone) = (self.pace.poll, Vec::new());
+        let (poll, mut removed) = (self.pace.poll, Vec::new());
         for flight in self.flights.iter_mut().filter(|flight| {
             flight.by.is_some() && flight.payload.first() == first && flight.last() == last
         }) {
             flight.check_at = now.saturating_add(poll);
-            flight.suspect = false;
-            let there =
+            flight.needs_recheck = false;
+            let on_chain =
                 all.iter().filter(same).find(|judged| judged.found.payload == flight.payload);
-            match there {
+            match on_chain {
                 Some(judged) => flight.standing = Flight::foreign(&judged.found, now).standing,
-                None => gone.push(flight.payload),
+                None => removed.push(flight.payload),
             }
         }
-        for payload in gone {
+        for payload in removed {
             self.write(&Record::Undone { last: payload.last(), dropped: true })?;
             self.flights.retain(|flight| flight.payload != payload);
-            self.looked = None;
-            self.suspect_all(now);
+            self.last_search = None;
+            self.recheck_all(now);
             notices.push(Notice::Undone(payload));
         }
         while let Some((queued, _)) = self.queued() {
@@ -101,11 +101,11 @@ impl<M: Medium> Outbox<M> {
             notices.push(Notice::Included(flight.clone()));
             self.flights.push(flight);
         }
-        self.looked = Some((first, last));
+        self.last_search = Some((first, last));
         Ok(())
     }
 
-    fn prepared(
+    fn on_prepared(
         &mut self,
         now: u64,
         payload: &AnchorPayload,
@@ -115,11 +115,11 @@ impl<M: Medium> Outbox<M> {
     ) -> Result<(), OutboxError> {
         if prepared.bytes.len() > limits::TRANSACTION_BYTES {
             let error = AnchorError::Refused(Reason::new("the transaction is too large to store"));
-            return self.failed(now, None, error, notices);
+            return self.on_error(now, None, error, notices);
         }
-        self.succeeded();
-        self.released(notices);
-        self.looked = None;
+        self.reset_backoff();
+        self.clear_needs_funds(notices);
+        self.last_search = None;
         // Persist the transaction before it can be submitted or reported.
         self.write(&Record::Prepared { payload: *payload, prepared: prepared.clone() })?;
         notices.push(Notice::Prepared(*payload, prepared.clone()));
@@ -135,7 +135,7 @@ impl<M: Medium> Outbox<M> {
         Ok(())
     }
 
-    fn submitted(
+    fn on_submitted(
         &mut self,
         now: u64,
         prepared: &Prepared,
@@ -147,10 +147,10 @@ impl<M: Medium> Outbox<M> {
         let last = self.flights.get(at).map(Flight::last);
         match result {
             Ok(()) => {
-                self.succeeded();
-                self.released(notices);
+                self.reset_backoff();
+                self.clear_needs_funds(notices);
                 self.write(&Record::Submitted { transaction: prepared.id })?;
-                self.costs_first = self.owed.len() >= COSTS_BEHIND;
+                self.costs_first = self.pending_costs.len() >= COST_BACKLOG;
                 if let Some(flight) = self.flights.get_mut(at) {
                     flight.standing = TxStatus::Pending;
                     flight.pending_since.get_or_insert(now);
@@ -167,25 +167,25 @@ impl<M: Medium> Outbox<M> {
                         (flight.refused_at, flight.pending_since) = (Some(now), Some(now));
                     }
                 }
-                self.failed(now, last, error, notices)
+                self.on_error(now, last, error, notices)
             }
-            Err(error) => self.failed(now, last, error, notices),
+            Err(error) => self.on_error(now, last, error, notices),
         }
     }
 
-    fn stands_as(
+    fn on_status(
         &mut self,
         now: u64,
         last: Epoch,
         status: Status,
         notices: &mut Vec<Notice>,
     ) -> Result<(), OutboxError> {
-        self.succeeded();
+        self.reset_backoff();
         let pace = self.pace;
         let Some(flight) = self.flight_mut(last) else { return Ok(()) };
         let (before, payload) = (flight.standing, flight.payload);
         flight.check_at = now.saturating_add(pace.poll);
-        flight.suspect = false;
+        flight.needs_recheck = false;
         let mut records = Vec::new();
         let undone =
             flight.is_included() && !matches!(status, Status::Included(_) | Status::Final(_));
@@ -226,42 +226,43 @@ impl<M: Medium> Outbox<M> {
                     records.push(Record::Undone { last, dropped: true });
                 }
                 self.drop_flight(last);
-                self.looked = None;
-                self.deaths = self.deaths.saturating_add(1);
+                self.last_search = None;
+                self.dead_in_a_row = self.dead_in_a_row.saturating_add(1);
             }
         }
         if undone {
-            self.suspect_all(now);
+            self.recheck_all(now);
         }
         for record in records {
             self.write(&record)?;
         }
-        if self.deaths >= limits::DEATHS {
+        if self.dead_in_a_row >= limits::DEATHS {
             let reason =
                 "transactions are included without effect, or dropped, one after the other";
-            return self.failed(now, None, AnchorError::Refused(Reason::new(reason)), notices);
+            return self.on_error(now, None, AnchorError::Refused(Reason::new(reason)), notices);
         }
         Ok(())
     }
 
     /// Schedules a recheck of all included anchors, since a reorganisation may have removed more
     /// than one.
-    fn suspect_all(&mut self, now: u64) {
+    fn recheck_all(&mut self, now: u64) {
         for flight in self.flights.iter_mut().filter(|flight| flight.is_included()) {
-            (flight.suspect, flight.check_at) = (true, now);
+            (flight.needs_recheck, flight.check_at) = (true, now);
         }
     }
 
     /// Records and reports the anchors that have become final, in epoch order.
     pub(super) fn settle(&mut self, notices: &mut Vec<Notice>) -> Result<(), OutboxError> {
-        let told = self.history.back().map(Flight::last);
-        self.pass();
-        let fresh = self.history.iter().rev().take_while(|flight| Some(flight.last()) != told);
+        let last_reported = self.history.back().map(Flight::last);
+        self.advance_done();
+        let fresh =
+            self.history.iter().rev().take_while(|flight| Some(flight.last()) != last_reported);
         let mut fresh: Vec<Flight> = fresh.cloned().collect();
         fresh.reverse();
         for flight in fresh {
             let TxStatus::Final(point) = flight.standing else { continue };
-            self.deaths = 0;
+            self.dead_in_a_row = 0;
             self.write(&Record::Settled { payload: flight.payload, point, by: flight.by.clone() })?;
             notices.push(Notice::Settled(flight));
         }
@@ -270,7 +271,7 @@ impl<M: Medium> Outbox<M> {
 
     /// Handles an error by its class: backs off, waits for funds, or parks. `last` is the last
     /// epoch of the affected anchor, if any.
-    fn failed(
+    fn on_error(
         &mut self,
         now: u64,
         last: Option<Epoch>,
@@ -278,7 +279,7 @@ impl<M: Medium> Outbox<M> {
         notices: &mut Vec<Notice>,
     ) -> Result<(), OutboxError> {
         let transient = error.is_transient();
-        self.looked = None;
+        self.last_search = None;
         let wait = if transient {
             self.failures = self.failures.saturating_add(1);
             notices.push(Notice::Failed(error.clone()));
@@ -298,8 +299,8 @@ impl<M: Medium> Outbox<M> {
             }
             self.pace.held
         } else {
-            if !self.held {
-                self.held = true;
+            if !self.needs_funds {
+                self.needs_funds = true;
                 notices.push(Notice::Held(error));
             }
             self.pace.held
@@ -321,13 +322,13 @@ impl<M: Medium> Outbox<M> {
         Ok(())
     }
 
-    fn succeeded(&mut self) {
+    fn reset_backoff(&mut self) {
         self.failures = 0;
     }
 
     /// Ends the wait for funds after a transaction was prepared or submitted.
-    fn released(&mut self, notices: &mut Vec<Notice>) {
-        if std::mem::take(&mut self.held) {
+    fn clear_needs_funds(&mut self, notices: &mut Vec<Notice>) {
+        if std::mem::take(&mut self.needs_funds) {
             notices.push(Notice::Released);
         }
     }
@@ -336,7 +337,7 @@ impl<M: Medium> Outbox<M> {
         if self.parked.take().is_some() {
             self.write(&Record::Resumed)?;
         }
-        (self.failures, self.deaths, self.not_before) = (0, 0, now);
+        (self.failures, self.dead_in_a_row, self.not_before) = (0, 0, now);
         for flight in &mut self.flights {
             flight.check_at = now;
         }
@@ -346,11 +347,11 @@ impl<M: Medium> Outbox<M> {
     /// Returns the exponential backoff in milliseconds. Half of it is random, so that nodes do not
     /// retry in step.
     fn back_off(&mut self) -> u64 {
-        let (first, most) = self.pace.back_off;
+        let (first, max_wait) = self.pace.back_off;
         let doubled = first.saturating_mul(1_u64 << self.failures.saturating_sub(1).min(30));
-        let wait = doubled.min(most).max(1);
-        let mixed = self.jitter.u64(..);
+        let wait = doubled.min(max_wait).max(1);
+        let random = self.jitter.u64(..);
         let half = wait / 2;
-        half.saturating_add(mixed.checked_rem(wait.saturating_sub(half).max(1)).unwrap_or(0))
+        half.saturating_add(random.checked_rem(wait.saturating_sub(half).max(1)).unwrap_or(0))
     }
 }

@@ -42,7 +42,7 @@ pub struct Flight {
     /// When the chain's node last refused a replacement.
     pub(super) refused_at: Option<u64>,
     /// Whether the anchor needs a recheck because a reorganisation removed another one.
-    pub(super) suspect: bool,
+    pub(super) needs_recheck: bool,
 }
 
 impl Flight {
@@ -56,7 +56,7 @@ impl Flight {
             pending_since: None,
             replace: false,
             refused_at: None,
-            suspect: false,
+            needs_recheck: false,
         }
     }
 
@@ -74,7 +74,7 @@ impl Flight {
             pending_since: None,
             replace: false,
             refused_at: None,
-            suspect: false,
+            needs_recheck: false,
         }
     }
 

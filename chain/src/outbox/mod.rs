@@ -30,7 +30,7 @@ use ganglion_types::Epoch;
 use crate::{AnchorError, AnchorPayload, ChainName, Found, Medium, Prepared, Status, limits};
 
 mod apply;
-mod carry;
+mod execute;
 mod flight;
 mod open;
 mod pending_costs;
@@ -38,7 +38,7 @@ pub(crate) mod record;
 
 #[allow(deprecated, reason = "released name")]
 pub use crate::compat::{Standing, carry_out};
-pub use carry::{Cuts, carry_out_with, judge, payload};
+pub use execute::{Cuts, carry_out_with, judge, payload};
 pub use flight::{Flight, TxStatus};
 pub use open::OutboxError;
 use pending_costs::PendingCosts;
@@ -216,28 +216,28 @@ pub struct Outbox<M> {
     /// The anchors in flight, in epoch order. This node's own never overlap.
     flights: Vec<Flight>,
     /// The request that awaits its reply.
-    asked: Option<Request>,
+    pending_request: Option<Request>,
     /// The epoch range of the last search, until a transaction is prepared or the result becomes
     /// stale.
-    looked: Option<(Epoch, Epoch)>,
+    last_search: Option<(Epoch, Epoch)>,
     /// Whether the last request polled an anchor in flight.
-    looked_after: bool,
+    polled_last: bool,
     parked: Option<(String, crate::Reason)>,
-    held: bool,
+    needs_funds: bool,
     /// The earliest time at which a transaction may be prepared or submitted.
     not_before: u64,
     failures: u32,
-    deaths: u32,
+    dead_in_a_row: u32,
     history: VecDeque<Flight>,
     /// Finished anchors whose fees are not accounted yet, oldest first.
-    owed: VecDeque<PendingCosts>,
+    pending_costs: VecDeque<PendingCosts>,
     /// Total accounted fees, in the chain's smallest unit.
     spent: u128,
     /// The earliest time for the next cost query.
     cost_at: u64,
     /// Whether a cost query has priority for the next request. Set only while a cost is pending.
     costs_first: bool,
-    strangers: VecDeque<AnchorPayload>,
+    reported_conflicts: VecDeque<AnchorPayload>,
     /// The file size that triggers the next compaction.
     compact_at: u64,
 }
@@ -259,16 +259,17 @@ impl<M: Medium> Outbox<M> {
             Input::Wake => {}
             Input::Retry => self.retry(now)?,
             Input::Answer(reply) => {
-                if let Some(request) = self.asked.take() {
-                    self.answered(now, request, reply, &mut notices)?;
+                if let Some(request) = self.pending_request.take() {
+                    self.on_reply(now, request, reply, &mut notices)?;
                 }
             }
         }
         self.settle(&mut notices)?;
         self.compact_if_large()?;
-        let next = if self.asked.is_some() { Next::Sleep(None) } else { self.decide(now) };
+        let next =
+            if self.pending_request.is_some() { Next::Sleep(None) } else { self.decide(now) };
         if let Next::Ask(request) = &next {
-            self.asked = Some(request.clone());
+            self.pending_request = Some(request.clone());
         }
         Ok((notices, next))
     }
@@ -276,60 +277,64 @@ impl<M: Medium> Outbox<M> {
     /// Chooses the next action. Anchors in flight and queued epochs take turns, so that a slow
     /// chain starves neither.
     fn decide(&mut self, now: u64) -> Next {
-        let (tended, then) = self.tend(now);
-        let (begun, later) = self.begin(now);
+        let (for_flights, flights_due) = self.next_for_flights(now);
+        let (for_queue, queue_due) = self.next_for_queue(now);
         // Prepare right after a search, while its result is fresh.
-        let searched = matches!(begun, Some(Request::Prepare { .. }));
-        let first = if self.looked_after || searched { begun.or(tended) } else { tended.or(begun) };
+        let searched = matches!(for_queue, Some(Request::Prepare { .. }));
+        let first = if self.polled_last || searched {
+            for_queue.or(for_flights)
+        } else {
+            for_flights.or(for_queue)
+        };
         // With a slow endpoint the outbox is never idle, so a backlog of cost queries gets one turn
         // after each submission.
         let first = first.filter(|_| !(self.costs_first && now >= self.cost_at));
         self.costs_first = false;
         let Some(request) = first else {
             // Cost queries come last, because no other work depends on them.
-            let owed = self.owed.front().filter(|_| now >= self.cost_at);
-            if let Some(PendingCosts { transactions, .. }) = owed {
+            let pending_costs = self.pending_costs.front().filter(|_| now >= self.cost_at);
+            if let Some(PendingCosts { transactions, .. }) = pending_costs {
                 return Next::Ask(Request::Cost { transactions: transactions.clone() });
             }
-            let counted = self.owed.front().map(|_| self.cost_at);
-            return Next::Sleep([then, later, counted].into_iter().flatten().min());
+            let cost_due = self.pending_costs.front().map(|_| self.cost_at);
+            return Next::Sleep([flights_due, queue_due, cost_due].into_iter().flatten().min());
         };
-        let begins = matches!(&request, Request::Find { first, last } if self.queued() == Some((*first, *last)));
-        self.looked_after =
-            matches!(request, Request::Status { .. } | Request::Find { .. }) && !begins;
+        let is_for_queue = matches!(&request, Request::Find { first, last } if self.queued() == Some((*first, *last)));
+        self.polled_last =
+            matches!(request, Request::Status { .. } | Request::Find { .. }) && !is_for_queue;
         Next::Ask(request)
     }
 
     /// Returns the most overdue request for the anchors in flight, or else the time when one is
     /// due.
-    fn tend(&self, now: u64) -> (Option<Request>, Option<u64>) {
-        let (oldest, newest) = self.ends();
-        let looked_at = |flight: &&Flight| {
+    fn next_for_flights(&self, now: u64) -> (Option<Request>, Option<u64>) {
+        let (oldest, newest) = self.polled_ends();
+        let is_polled = |flight: &&Flight| {
             let end = [oldest, newest].contains(&Some(flight.last()));
-            !flight.is_final() && (!flight.is_included() || flight.suspect || end)
+            !flight.is_final() && (!flight.is_included() || flight.needs_recheck || end)
         };
-        let wants_hand = |flight: &&Flight| {
+        let needs_sending = |flight: &&Flight| {
             flight.by.is_none() && (flight.replace || flight.standing == TxStatus::Absent)
         };
-        let hand = self.flights.iter().find(wants_hand).filter(|_| self.parked.is_none());
-        if let Some(flight) = hand.filter(|_| now >= self.not_before) {
-            return (Some(self.hand_on(flight)), None);
+        let unsent = self.flights.iter().find(needs_sending).filter(|_| self.parked.is_none());
+        if let Some(flight) = unsent.filter(|_| now >= self.not_before) {
+            return (Some(self.send_request(flight)), None);
         }
         // After a restart all are due. Check the anchor that is not included first, because it
         // blocks the next one.
         let urgency = |flight: &&Flight| (flight.check_at, flight.is_included());
-        let due = self.flights.iter().filter(looked_at).min_by_key(urgency);
+        let due = self.flights.iter().filter(is_polled).min_by_key(urgency);
         match due {
-            Some(flight) if flight.check_at <= now => (Some(look_at(flight)), None),
+            Some(flight) if flight.check_at <= now => (Some(poll_request(flight)), None),
             due => {
                 let checks = due.map(|flight| flight.check_at);
-                (None, checks.into_iter().chain(hand.map(|_| self.not_before)).min())
+                (None, checks.into_iter().chain(unsent.map(|_| self.not_before)).min())
             }
         }
     }
 
     /// Returns the next request for the queued epochs, or else the time when one is due.
-    fn begin(&mut self, now: u64) -> (Option<Request>, Option<u64>) {
+    fn next_for_queue(&mut self, now: u64) -> (Option<Request>, Option<u64>) {
         let Some((first, last)) = self.queued() else {
             self.queued_since = None;
             return (None, None);
@@ -341,38 +346,40 @@ impl<M: Medium> Outbox<M> {
                 now
             }
         };
-        let room = self.flights.len() < limits::FLIGHTS;
+        let has_capacity = self.flights.len() < limits::FLIGHTS;
         let idle = self.flights.iter().all(Flight::is_included);
         let enough = last.get().saturating_sub(first.get()).saturating_add(1) >= self.pace.every;
-        if self.parked.is_some() || !room || !idle || !enough {
+        if self.parked.is_some() || !has_capacity || !idle || !enough {
             return (None, None);
         }
         let turn = since.saturating_add(self.pace.takeover.saturating_mul(u64::from(self.rank)));
-        let begin = turn.max(self.not_before);
-        if now < begin {
-            return (None, Some(begin));
+        let start_at = turn.max(self.not_before);
+        if now < start_at {
+            return (None, Some(start_at));
         }
         // Before paying, search for another publisher's anchor of these epochs.
-        let Some(last) = self.looked.filter(|looked| looked.0 == first && looked.1 <= last) else {
+        let Some(last) =
+            self.last_search.filter(|last_search| last_search.0 == first && last_search.1 <= last)
+        else {
             return (Some(Request::Find { first, last }), None);
         };
         // Leave epochs certified since the search for the next anchor. Otherwise a slow chain would
         // be searched forever.
         let last = last.1;
-        let used = self.used(None);
+        let used = self.highest_nonce(None);
         (Some(Request::Prepare { first, last, replaces: Vec::new(), used }), None)
     }
 
     /// Returns the oldest and the newest anchor awaiting finality. Polling these suffices: the
     /// oldest becomes final first, and a reorganisation removes the newest first.
-    fn ends(&self) -> (Option<Epoch>, Option<Epoch>) {
+    fn polled_ends(&self) -> (Option<Epoch>, Option<Epoch>) {
         let mut open =
             self.flights.iter().filter(|flight| !flight.is_final() && flight.is_included());
         let oldest = open.next().map(Flight::last);
         (oldest, open.next_back().map(Flight::last).or(oldest))
     }
 
-    fn hand_on(&self, flight: &Flight) -> Request {
+    fn send_request(&self, flight: &Flight) -> Request {
         let full = flight.attempts.len() >= limits::ATTEMPTS;
         match flight.attempts.last() {
             Some(newest) if !flight.replace || full => Request::Submit(newest.clone()),
@@ -380,14 +387,14 @@ impl<M: Medium> Outbox<M> {
                 first: flight.payload.first(),
                 last: flight.payload.last(),
                 replaces: flight.attempts.clone(),
-                used: self.used(Some(flight.last())),
+                used: self.highest_nonce(Some(flight.last())),
             },
         }
     }
 
-    /// Returns the highest nonce in flight, excluding the anchor whose last epoch is `but`.
-    fn used(&self, but: Option<Epoch>) -> Option<u64> {
-        let others = self.flights.iter().filter(|flight| Some(flight.last()) != but);
+    /// Returns the highest nonce in flight, excluding the anchor whose last epoch is `except`.
+    fn highest_nonce(&self, except: Option<Epoch>) -> Option<u64> {
+        let others = self.flights.iter().filter(|flight| Some(flight.last()) != except);
         others.flat_map(|flight| &flight.attempts).map(|attempt| attempt.nonce).max()
     }
 
@@ -399,8 +406,8 @@ impl<M: Medium> Outbox<M> {
         while let Some(flight) = self.flights.iter().find(|flight| flight.payload.covers(first)) {
             first = flight.last().next();
         }
-        let behind = self.flights.iter().map(|flight| flight.payload.first());
-        let next = behind.filter(|next| *next > first).min();
+        let starts = self.flights.iter().map(|flight| flight.payload.first());
+        let next = starts.filter(|next| *next > first).min();
         let limit = first.get().saturating_add(limits::RANGE_EPOCHS.saturating_sub(1));
         let end = next.map_or(self.tip.get(), |next| next.get().saturating_sub(1));
         let last = Epoch::new(end.min(limit).min(self.tip.get()));
@@ -452,12 +459,12 @@ impl<M: Medium> Outbox<M> {
     /// Returns whether anchoring is paused because the fee cannot be paid.
     #[must_use]
     pub const fn needs_funds(&self) -> bool {
-        self.held
+        self.needs_funds
     }
 }
 
 /// Returns the request that polls an anchor in flight.
-fn look_at(flight: &Flight) -> Request {
+fn poll_request(flight: &Flight) -> Request {
     if flight.by.is_some() {
         let (first, last) = (flight.payload.first(), flight.payload.last());
         return Request::Find { first, last };
@@ -466,8 +473,8 @@ fn look_at(flight: &Flight) -> Request {
 }
 
 #[cfg(test)]
-pub(crate) use record::tests::payload as tests_payload;
+pub(crate) use record::tests::payload as test_payload;
 #[cfg(test)]
-pub(crate) use tests::world as tests_paper;
+pub(crate) use tests::simulation as test_support;
 #[cfg(test)]
 mod tests;

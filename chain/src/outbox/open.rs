@@ -54,20 +54,20 @@ impl<M: Medium> Outbox<M> {
             rank: 0,
             queued_since: None,
             flights: Vec::new(),
-            asked: None,
-            looked: None,
-            looked_after: false,
+            pending_request: None,
+            last_search: None,
+            polled_last: false,
             parked: None,
-            held: false,
+            needs_funds: false,
             not_before: 0,
             failures: 0,
-            deaths: 0,
+            dead_in_a_row: 0,
             history: VecDeque::new(),
-            owed: VecDeque::new(),
+            pending_costs: VecDeque::new(),
             spent: 0,
             cost_at: 0,
             costs_first: false,
-            strangers: VecDeque::new(),
+            reported_conflicts: VecDeque::new(),
             compact_at: limits::OUTBOX_BYTES,
         };
         let size = outbox.medium.size()?;
@@ -75,16 +75,16 @@ impl<M: Medium> Outbox<M> {
             return Err(OutboxError::TooLarge(size));
         }
         let length = usize::try_from(size).unwrap_or(usize::MAX);
-        let (records, whole) = read_all(&outbox.medium.read(0, length)?);
-        let whole = u64::try_from(whole).unwrap_or(u64::MAX);
+        let (records, intact) = read_all(&outbox.medium.read(0, length)?);
+        let intact = u64::try_from(intact).unwrap_or(u64::MAX);
         if records.is_empty() {
             // A torn first record, or no file yet.
             let opened = Record::Opened { chain: outbox.chain.clone(), done };
             outbox.medium.replace(&opened.to_frame())?;
             return Ok(outbox);
         }
-        if whole < size {
-            outbox.medium.truncate(whole)?;
+        if intact < size {
+            outbox.medium.truncate(intact)?;
         }
         for record in records {
             outbox.replay(record)?;
@@ -115,7 +115,7 @@ impl<M: Medium> Outbox<M> {
                 }
                 self.done = done;
                 // Final anchors that follow skipped epochs can now move to the history.
-                self.pass();
+                self.advance_done();
             }
             Record::Prepared { payload, prepared } => match self.flight_mut(payload.last()) {
                 Some(flight) => flight.attempts.push(prepared),
@@ -127,7 +127,7 @@ impl<M: Medium> Outbox<M> {
             // The chain is queried for the current status, so there is nothing to restore.
             Record::Submitted { .. } => {}
             Record::Included { payload, point, by } => {
-                self.stands(payload, by, TxStatus::Included(point));
+                self.restore_status(payload, by, TxStatus::Included(point));
             }
             Record::Undone { last, dropped } => match self.flight_mut(last) {
                 Some(flight) if !dropped && flight.by.is_none() => {
@@ -136,20 +136,20 @@ impl<M: Medium> Outbox<M> {
                 _ => self.drop_flight(last),
             },
             Record::Settled { payload, point, by } => {
-                self.stands(payload, by, TxStatus::Final(point));
-                self.pass();
+                self.restore_status(payload, by, TxStatus::Final(point));
+                self.advance_done();
             }
             Record::Parked { kind, reason } => self.parked = Some((kind, reason)),
             Record::Resumed => self.parked = None,
-            Record::Paid { spent } => self.paid(spent),
+            Record::Paid { spent } => self.record_cost(spent),
             Record::Owed { transactions, most } => {
-                self.owed.push_back(PendingCosts { transactions, most })
+                self.pending_costs.push_back(PendingCosts { transactions, most })
             }
         }
         Ok(())
     }
 
-    fn stands(
+    fn restore_status(
         &mut self,
         payload: crate::AnchorPayload,
         by: Option<crate::Publisher>,
@@ -168,7 +168,7 @@ impl<M: Medium> Outbox<M> {
             pending_since: None,
             replace: false,
             refused_at: None,
-            suspect: false,
+            needs_recheck: false,
         });
     }
 
@@ -180,19 +180,19 @@ impl<M: Medium> Outbox<M> {
     pub(super) fn drop_flight(&mut self, last: Epoch) {
         while let Some(at) = self.flights.iter().position(|flight| flight.last() == last) {
             let flight = self.flights.remove(at);
-            self.owe(&flight);
+            self.queue_cost(&flight);
         }
     }
 
     /// Moves final anchors to the history and advances `done`, up to the first gap in the epochs.
-    pub(super) fn pass(&mut self) {
+    pub(super) fn advance_done(&mut self) {
         self.flights.sort_by_key(|flight| flight.payload.first());
         while let Some(at) = self.flights.iter().position(|flight| {
             flight.is_final()
                 && (flight.payload.covers(self.done.next()) || flight.last() <= self.done)
         }) {
             let mut flight = self.flights.remove(at);
-            self.owe(&flight);
+            self.queue_cost(&flight);
             flight.attempts.clear();
             self.done = self.done.max(flight.last());
             self.history.push_back(flight);
@@ -223,12 +223,10 @@ impl<M: Medium> Outbox<M> {
         records.extend(self.history.iter().flat_map(Flight::records));
         records.push(Record::Opened { chain: self.chain.clone(), done: self.done });
         records.push(Record::Paid { spent: self.spent });
-        records.extend(
-            self.owed.iter().map(|owed| Record::Owed {
-                transactions: owed.transactions.clone(),
-                most: owed.most,
-            }),
-        );
+        records.extend(self.pending_costs.iter().map(|pending_costs| Record::Owed {
+            transactions: pending_costs.transactions.clone(),
+            most: pending_costs.most,
+        }));
         records.extend(self.flights.iter().flat_map(Flight::records));
         if let Some((kind, reason)) = &self.parked {
             records.push(Record::Parked { kind: kind.clone(), reason: reason.clone() });

@@ -28,33 +28,36 @@ impl PendingCosts {
 }
 
 impl<M: Medium> Outbox<M> {
-    pub(super) fn owe(&mut self, flight: &Flight) {
-        self.owed.extend(PendingCosts::of(flight));
-        while self.owed.len() > limits::COSTS_PENDING {
-            self.owed.pop_front();
+    pub(super) fn queue_cost(&mut self, flight: &Flight) {
+        self.pending_costs.extend(PendingCosts::of(flight));
+        while self.pending_costs.len() > limits::COSTS_PENDING {
+            self.pending_costs.pop_front();
         }
     }
 
     /// Removes the oldest pending cost, and sets the total to `spent`.
-    pub(super) fn paid(&mut self, spent: u128) {
-        self.owed.pop_front();
+    pub(super) fn record_cost(&mut self, spent: u128) {
+        self.pending_costs.pop_front();
         self.spent = spent;
     }
 
-    pub(super) fn counted(
+    pub(super) fn on_cost(
         &mut self,
         now: u64,
         transactions: &[[u8; 32]],
         cost: Result<u128, AnchorError>,
     ) -> Result<(), OutboxError> {
-        let most = self.owed.front().filter(|owed| owed.transactions == transactions);
-        let Some(most) = most.map(|owed| owed.most) else { return Ok(()) };
+        let most = self
+            .pending_costs
+            .front()
+            .filter(|pending_costs| pending_costs.transactions == transactions);
+        let Some(most) = most.map(|pending_costs| pending_costs.most) else { return Ok(()) };
         match cost {
             Ok(cost) => {
                 // The endpoint is untrusted, so cap its figure at the signed maximum.
                 let spent = self.spent.saturating_add(cost.min(most));
                 self.write(&Record::Paid { spent })?;
-                self.paid(spent);
+                self.record_cost(spent);
             }
             // Retry later without a notice, since anchoring does not depend on costs.
             Err(_) => self.cost_at = now.saturating_add(self.pace.held),

@@ -12,7 +12,7 @@ use crate::{
 };
 
 /// Size of a frame's length and checksum.
-const HEAD: usize = 12;
+const HEADER_BYTES: usize = 12;
 
 /// A record in the outbox's file.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -112,13 +112,13 @@ impl Record {
                 out.byte(3).fixed(transaction);
             }
             Self::Included { payload, point, by } => {
-                out.byte(4).stands(payload, point, by.as_ref());
+                out.byte(4).anchor(payload, point, by.as_ref());
             }
             Self::Undone { last, dropped } => {
                 out.byte(5).fixed(&last.get().to_be_bytes()).byte(u8::from(*dropped));
             }
             Self::Settled { payload, point, by } => {
-                out.byte(6).stands(payload, point, by.as_ref());
+                out.byte(6).anchor(payload, point, by.as_ref());
             }
             Self::Parked { kind, reason } => {
                 out.byte(7).bytes(kind.as_bytes()).bytes(reason.as_str().as_bytes());
@@ -156,12 +156,12 @@ impl Record {
             },
             3 => Self::Submitted { transaction: from.fixed()? },
             4 => {
-                let (payload, point, by) = from.stands()?;
+                let (payload, point, by) = from.anchor()?;
                 Self::Included { payload, point, by }
             }
             5 => Self::Undone { last: from.epoch()?, dropped: from.flag()? },
             6 => {
-                let (payload, point, by) = from.stands()?;
+                let (payload, point, by) = from.anchor()?;
                 Self::Settled { payload, point, by }
             }
             7 => Self::Parked { kind: from.text()?, reason: Reason::new(from.text()?) },
@@ -192,11 +192,11 @@ pub(crate) fn read_all(file: &[u8]) -> (Vec<Record>, usize) {
 }
 
 fn read_one(file: &[u8]) -> Option<(Record, &[u8])> {
-    let (head, rest) = file.split_at_checked(HEAD)?;
+    let (head, rest) = file.split_at_checked(HEADER_BYTES)?;
     let (length, check) = head.split_first_chunk::<4>()?;
     let (body, rest) = rest.split_at_checked(usize::try_from(u32::from_be_bytes(*length)).ok()?)?;
-    let sound = merkle::leaf(body).as_bytes().starts_with(check);
-    Some((sound.then(|| Record::from_body(body))??, rest))
+    let is_intact = merkle::leaf(body).as_bytes().starts_with(check);
+    Some((is_intact.then(|| Record::from_body(body))??, rest))
 }
 
 pub(crate) struct Writer(pub(crate) Vec<u8>);
@@ -218,7 +218,7 @@ impl Writer {
         self
     }
 
-    pub(crate) fn stands(
+    pub(crate) fn anchor(
         &mut self,
         payload: &AnchorPayload,
         point: &ChainPoint,
@@ -270,7 +270,7 @@ impl<'a> Reader<'a> {
         AnchorPayload::from_bytes(&self.fixed::<PAYLOAD_BYTES>()?).ok()
     }
 
-    pub(crate) fn stands(&mut self) -> Option<(AnchorPayload, ChainPoint, Option<Publisher>)> {
+    pub(crate) fn anchor(&mut self) -> Option<(AnchorPayload, ChainPoint, Option<Publisher>)> {
         let payload = self.payload()?;
         let point = ChainPoint {
             height: u64::from_be_bytes(self.fixed()?),
@@ -345,9 +345,9 @@ pub(crate) mod tests {
             ends.push(ends.last().copied().unwrap_or(0) + frame.len());
         }
         for at in 0..file.len() {
-            let whole = ends.iter().filter(|end| **end <= at).count();
-            let before = whole.checked_sub(1).map_or(0, |last| ends[last]);
-            let wanted = (records[..whole].to_vec(), before);
+            let intact = ends.iter().filter(|end| **end <= at).count();
+            let before = intact.checked_sub(1).map_or(0, |last| ends[last]);
+            let wanted = (records[..intact].to_vec(), before);
             assert_eq!(read_all(&file[..at]), wanted, "cut at {at}");
             let mut damaged = file.clone();
             damaged[at] ^= 0x10;

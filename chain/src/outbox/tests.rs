@@ -1,15 +1,15 @@
 //! Simulates the outbox against an in-memory chain with dropped transactions, reorganisations and
 //! failures, and a file that can lose power at any operation.
 
-mod claims;
-mod limited;
-pub(crate) mod world;
+mod limited_endpoints;
+mod rules;
+pub(crate) mod simulation;
 
-use world::{Faults, World};
+use simulation::{Faults, Simulation};
 
 /// Returns the number of simulation seeds, which `.ci/run slow` raises.
 fn seeds() -> u64 {
-    std::env::var("GANGLION_TEST_SEEDS").map_or(96, |many| many.parse().expect("a number"))
+    std::env::var("GANGLION_TEST_SEEDS").map_or(96, |count| count.parse().expect("a number"))
 }
 
 /// With every combination of faults, each epoch must be anchored once and in order.
@@ -24,11 +24,11 @@ fn every_epoch_is_anchored_exactly_once_through_crashes_reorgs_and_failures() {
             failures: seed / 4 % 2 == 1,
             fees: seed / 8 % 2 == 1,
         };
-        let mut world = World::new(seed, faults);
-        world.run(400);
-        world.heal();
-        world.check();
-        crashes += world.crashes;
+        let mut simulation = Simulation::new(seed, faults);
+        simulation.run(400);
+        simulation.heal();
+        simulation.check();
+        crashes += simulation.crashes;
     }
     assert!(crashes > seeds, "only {crashes} crashes: is the power still cut?");
 }
@@ -36,17 +36,17 @@ fn every_epoch_is_anchored_exactly_once_through_crashes_reorgs_and_failures() {
 /// Crashes once at each possible point of a run without other faults.
 #[test]
 fn a_crash_between_any_two_steps_loses_and_doubles_nothing() {
-    let mut places = 0;
-    for place in 0.. {
-        let mut world = World::new(7, Faults::default());
-        world.crash_once_at(place);
-        world.run(120);
-        world.heal();
-        world.check();
-        if world.crashes == 0 && place % 4 == 0 {
+    let mut crash_points = 0;
+    for crash_point in 0.. {
+        let mut simulation = Simulation::new(7, Faults::default());
+        simulation.crash_once_at(crash_point);
+        simulation.run(120);
+        simulation.heal();
+        simulation.check();
+        if simulation.crashes == 0 && crash_point % 4 == 0 {
             break;
         }
-        places = place;
+        crash_points = crash_point;
     }
-    assert!(places > 100, "only {places} places");
+    assert!(crash_points > 100, "only {crash_points} places");
 }

@@ -5,5 +5,5 @@ mod throttle;
 
 pub(crate) use endpoint::Endpoint;
 #[cfg(feature = "substrate")]
-pub(crate) use throttle::Paced;
+pub(crate) use throttle::ThrottledRequest;
 pub(crate) use throttle::{Throttle, is_rate_limit};

@@ -57,7 +57,7 @@ pub(crate) struct Throttle {
 #[derive(Debug)]
 struct State {
     /// How long one request may spend on retries.
-    patience: Duration,
+    retry_timeout: Duration,
     spacing: Duration,
     accepted: u32,
     /// The earliest time for the next request.
@@ -78,7 +78,7 @@ impl State {
 
     /// Records a refusal and returns the delay before the retry. `before` counts the request's
     /// earlier refusals.
-    fn refuse(&mut self, before: u32, asked: Option<Duration>) -> Duration {
+    fn refuse(&mut self, before: u32, retry_after: Option<Duration>) -> Duration {
         let widen = |time: Duration| time.saturating_add(time / 4).clamp(SPACING, SPACING_MAX);
         self.accepted = 0;
         if before == 0 {
@@ -87,13 +87,14 @@ impl State {
         let pause = (0..before.min(8)).fold(self.spacing, |pause, _| widen(pause));
         // Clients that share a limit must not retry in step.
         let jitter = Duration::from_millis(if before == 0 { 0 } else { fastrand::u64(..500) });
-        pause.max(asked.unwrap_or_default().min(PAUSE_MAX)).saturating_add(jitter)
+        pause.max(retry_after.unwrap_or_default().min(PAUSE_MAX)).saturating_add(jitter)
     }
 }
 
 impl Throttle {
-    pub(crate) fn new(patience: Duration) -> Self {
-        let state = State { patience, spacing: Duration::ZERO, accepted: 0, next: Instant::now() };
+    pub(crate) fn new(retry_timeout: Duration) -> Self {
+        let state =
+            State { retry_timeout, spacing: Duration::ZERO, accepted: 0, next: Instant::now() };
         Self { state: Mutex::new(state), queue: tokio::sync::Mutex::default() }
     }
 
@@ -101,8 +102,8 @@ impl Throttle {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(crate) fn set_patience(&self, patience: Duration) {
-        self.state().patience = patience;
+    pub(crate) fn set_retry_timeout(&self, retry_timeout: Duration) {
+        self.state().retry_timeout = retry_timeout;
     }
 
     /// Returns whether requests are being throttled.
@@ -111,26 +112,26 @@ impl Throttle {
     }
 
     /// Starts tracking a request and its retries.
-    pub(crate) const fn request(&self) -> Paced<'_> {
-        Paced { throttle: self, refusals: 0, waited: Duration::ZERO }
+    pub(crate) const fn request(&self) -> ThrottledRequest<'_> {
+        ThrottledRequest { throttle: self, refusals: 0, waited: Duration::ZERO }
     }
 }
 
 /// One request and its retries.
 #[derive(Debug)]
-pub(crate) struct Paced<'a> {
+pub(crate) struct ThrottledRequest<'a> {
     throttle: &'a Throttle,
     refusals: u32,
     waited: Duration,
 }
 
-impl Paced<'_> {
+impl ThrottledRequest<'_> {
     /// Waits until the request may be sent.
     ///
     /// # Errors
     /// Returns the remaining delay if the endpoint asked for a pause that exceeds the retry
     /// timeout.
-    pub(crate) async fn turn(&self) -> Result<(), Duration> {
+    pub(crate) async fn wait_turn(&self) -> Result<(), Duration> {
         let _first = self.throttle.queue.lock().await;
         loop {
             let now = Instant::now();
@@ -141,7 +142,7 @@ impl Paced<'_> {
                     state.next = now + state.spacing;
                     return Ok(());
                 }
-                if wait > state.patience.max(SPACING_MAX) {
+                if wait > state.retry_timeout.max(SPACING_MAX) {
                     return Err(wait);
                 }
                 wait
@@ -156,13 +157,13 @@ impl Paced<'_> {
     }
 
     /// Records a rate-limited response and its `Retry-After` delay. Returns whether to retry.
-    pub(crate) fn refused(&mut self, asked: Option<Duration>) -> bool {
+    pub(crate) fn refused(&mut self, retry_after: Option<Duration>) -> bool {
         let mut state = self.throttle.state();
-        let pause = state.refuse(self.refusals, asked);
+        let pause = state.refuse(self.refusals, retry_after);
         state.next = state.next.max(Instant::now() + pause);
         self.refusals = self.refusals.saturating_add(1);
         self.waited = self.waited.saturating_add(pause);
-        self.waited <= state.patience
+        self.waited <= state.retry_timeout
     }
 
     pub(crate) const fn refusals(&self) -> u32 {
@@ -202,7 +203,7 @@ mod tests {
     async fn a_long_pause_is_reported_to_every_caller_instead_of_being_waited_for() {
         let throttle = Throttle::new(Duration::from_secs(5));
         assert!(!throttle.request().refused(Some(Duration::MAX)));
-        assert!(throttle.request().turn().await.is_err_and(|wait| wait <= PAUSE_MAX));
+        assert!(throttle.request().wait_turn().await.is_err_and(|wait| wait <= PAUSE_MAX));
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use ganglion_types::{SubnetId, merkle};
 
-use super::Mark;
+use super::BlockRef;
 use super::index::{Contents, Entry};
 use crate::limits;
 use crate::outbox::record::{Reader, Writer};
@@ -13,9 +13,9 @@ pub(super) fn to_bytes(contents: &Contents) -> Vec<u8> {
     let count = |items: usize| u16::try_from(items).unwrap_or(u16::MAX).to_be_bytes();
     let mut out = Writer(Vec::new());
     out.byte(VERSION).fixed(contents.subnet.as_bytes()).fixed(&contents.log_blocks.to_be_bytes());
-    out.byte(u8::from(contents.marks.is_some()));
-    for mark in contents.marks.into_iter().flat_map(<[Mark; 2]>::from) {
-        out.fixed(&mark.height.to_be_bytes()).fixed(&mark.hash);
+    out.byte(u8::from(contents.heads_seen.is_some()));
+    for block_ref in contents.heads_seen.into_iter().flat_map(<[BlockRef; 2]>::from) {
+        out.fixed(&block_ref.height.to_be_bytes()).fixed(&block_ref.hash);
     }
     out.fixed(&count(contents.searched.len()));
     for (first, last) in &contents.searched {
@@ -23,7 +23,7 @@ pub(super) fn to_bytes(contents: &Contents) -> Vec<u8> {
     }
     out.fixed(&count(contents.entries.len()));
     for entry in &contents.entries {
-        out.stands(&entry.payload, &entry.point, Some(&entry.publisher));
+        out.anchor(&entry.payload, &entry.point, Some(&entry.publisher));
         out.byte(u8::from(entry.succeeded)).fixed(&entry.fee.to_be_bytes());
     }
     [merkle::leaf(&out.0).as_bytes().as_slice(), &out.0].concat()
@@ -37,18 +37,20 @@ pub(super) fn from_bytes(file: &[u8]) -> Option<Contents> {
         return None;
     }
     let number = |from: &mut Reader<'_>| from.fixed().map(u64::from_be_bytes);
-    let mark = |from: &mut Reader<'_>| Some(Mark { height: number(from)?, hash: from.fixed()? });
+    let block_ref =
+        |from: &mut Reader<'_>| Some(BlockRef { height: number(from)?, hash: from.fixed()? });
     let count = |from: &mut Reader<'_>, max: usize| {
         Some(usize::from(u16::from_be_bytes(from.fixed()?))).filter(|count| *count <= max)
     };
     let (subnet, log_blocks) = (SubnetId::new(from.fixed()?), number(&mut from)?);
-    let marks = if from.flag()? { Some((mark(&mut from)?, mark(&mut from)?)) } else { None };
-    let mut contents = Contents { subnet, marks, log_blocks, ..Contents::default() };
+    let heads_seen =
+        if from.flag()? { Some((block_ref(&mut from)?, block_ref(&mut from)?)) } else { None };
+    let mut contents = Contents { subnet, heads_seen, log_blocks, ..Contents::default() };
     for _ in 0..count(&mut from, limits::INDEX_RANGES)? {
         contents.searched.push((number(&mut from)?, number(&mut from)?));
     }
     for _ in 0..count(&mut from, limits::INDEX_ENTRIES)? {
-        let (payload, point, publisher) = from.stands()?;
+        let (payload, point, publisher) = from.anchor()?;
         let (succeeded, fee) = (from.flag()?, u128::from_be_bytes(from.fixed()?));
         contents.entries.push(Entry { payload, publisher: publisher?, point, succeeded, fee });
     }

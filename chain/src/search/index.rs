@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use ganglion_types::{Epoch, SubnetId};
 
-use super::{Heads, Mark, Source, file};
+use super::{BlockRef, Heads, Source, file};
 use crate::{AnchorError, AnchorPayload, ChainPoint, Found, Medium, Publisher, Reason, limits};
 
 /// Minimum interval between saves, multiplied by the number of stored anchors. A small index is
@@ -33,7 +33,7 @@ pub(super) struct Contents {
     /// The subnet that was searched for, on chains that filter by it.
     pub(super) subnet: SubnetId,
     /// The final and the newest block at the last use.
-    pub(super) marks: Option<(Mark, Mark)>,
+    pub(super) heads_seen: Option<(BlockRef, BlockRef)>,
     /// The number of blocks per log request that the endpoint accepts, or 0 if unknown.
     pub(super) log_blocks: u64,
     /// First and last heights of the searched ranges: ascending, and not adjacent.
@@ -105,7 +105,7 @@ impl Index {
         source: &mut impl Source,
         heads: &Heads,
     ) -> Result<(), AnchorError> {
-        if let Some((finalized, best)) = self.contents.marks
+        if let Some((finalized, best)) = self.contents.heads_seen
             && !is_canonical(source, heads, best).await?
         {
             // Even final blocks can be replaced on a development chain, or if finality is a
@@ -113,7 +113,7 @@ impl Index {
             let kept = is_canonical(source, heads, finalized).await?;
             self.forget_from(if kept { finalized.height.saturating_add(1) } else { 0 });
         }
-        self.contents.marks = Some((heads.finalized, heads.best));
+        self.contents.heads_seen = Some((heads.finalized, heads.best));
         Ok(())
     }
 
@@ -197,11 +197,11 @@ impl Entry {
 async fn is_canonical(
     source: &mut impl Source,
     heads: &Heads,
-    mark: Mark,
+    block_ref: BlockRef,
 ) -> Result<bool, AnchorError> {
-    let hash = match heads.hash_at(mark.height) {
-        None if mark.height < heads.best.height => source.hash_at(mark.height).await?,
+    let hash = match heads.hash_at(block_ref.height) {
+        None if block_ref.height < heads.best.height => source.hash_at(block_ref.height).await?,
         known => known,
     };
-    Ok(hash == Some(mark.hash))
+    Ok(hash == Some(block_ref.hash))
 }

@@ -22,7 +22,7 @@ use crate::{AnchorError, Effort, Finality};
 
 /// A block's height and hash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Mark {
+pub(crate) struct BlockRef {
     pub(crate) height: u64,
     pub(crate) hash: [u8; 32],
 }
@@ -30,8 +30,8 @@ pub(crate) struct Mark {
 /// A snapshot of the chain's finalized and best blocks.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Heads {
-    pub(crate) finalized: Mark,
-    pub(crate) best: Mark,
+    pub(crate) finalized: BlockRef,
+    pub(crate) best: BlockRef,
     /// Hash of the block before `best`.
     pub(crate) parent: [u8; 32],
 }
@@ -39,9 +39,10 @@ pub(crate) struct Heads {
 impl Heads {
     /// Returns the block hash at `height`, if it is known without a request.
     pub(crate) fn hash_at(&self, height: u64) -> Option<[u8; 32]> {
-        let known = [self.best, self.finalized].into_iter().find(|mark| mark.height == height);
+        let known =
+            [self.best, self.finalized].into_iter().find(|block_ref| block_ref.height == height);
         let is_parent = height.checked_add(1) == Some(self.best.height);
-        known.map(|mark| mark.hash).or(is_parent.then_some(self.parent))
+        known.map(|block_ref| block_ref.hash).or(is_parent.then_some(self.parent))
     }
 
     /// Returns the finalized and the best height.
@@ -96,7 +97,7 @@ impl From<Effort> for Bounds {
 
 /// How a search ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Ended {
+pub(crate) enum SearchOutcome {
     /// All blocks that may contain the epochs have been read.
     Complete,
     /// The time or read limit was reached. The next search continues from there.
@@ -113,7 +114,7 @@ pub(crate) async fn extend(
     blocks: RangeInclusive<u64>,
     (subnet, epoch): (SubnetId, Epoch),
     bounds: Bounds,
-) -> Result<Ended, AnchorError> {
+) -> Result<SearchOutcome, AnchorError> {
     let (began, mut reads) = (Instant::now(), 0_u32);
     // Always read all blocks since the last search, so that a bogus anchor cannot end the search
     // early and hide real ones.
@@ -123,24 +124,24 @@ pub(crate) async fn extend(
         let from = earlier.map_or(0, |entry| entry.point.height.min(cursor));
         from.max(*blocks.start())..=*blocks.end()
     };
-    let ended = loop {
+    let outcome = loop {
         let limited = source.is_rate_limited();
         let wanted = if bounds.exhaustive && !limited { blocks.clone() } else { needed(index) };
-        let Some(gap) = index.gaps(&wanted).pop() else { break Ok(Ended::Complete) };
-        let most = if limited { bounds.limited_reads } else { bounds.reads };
-        if reads >= most || began.elapsed() >= bounds.time {
-            break Ok(Ended::Bounded);
+        let Some(gap) = index.gaps(&wanted).pop() else { break Ok(SearchOutcome::Complete) };
+        let max_reads = if limited { bounds.limited_reads } else { bounds.reads };
+        if reads >= max_reads || began.elapsed() >= bounds.time {
+            break Ok(SearchOutcome::Bounded);
         }
         reads = reads.saturating_add(1);
         match source.read_newest(gap).await {
             Ok(Some((blocks, found))) => index.insert(blocks, found),
-            Ok(None) => break Ok(Ended::Unavailable),
+            Ok(None) => break Ok(SearchOutcome::Unavailable),
             Err(error) => break Err(error),
         }
     };
     index.save();
     let complete = index.gaps(&needed(index)).is_empty();
-    ended.map(|ended| if complete { Ended::Complete } else { ended })
+    outcome.map(|outcome| if complete { SearchOutcome::Complete } else { outcome })
 }
 
 /// Returns the finality of the block at `height`, given the finalized and the best height.

@@ -1,7 +1,7 @@
 use super::index::Contents;
 use super::*;
-use crate::outbox::tests_paper::Paper;
-use crate::outbox::tests_payload as payload;
+use crate::outbox::test_payload as payload;
+use crate::outbox::test_support::MemoryFile;
 use crate::{ChainPoint, Medium as _, Publisher, limits};
 
 /// A rate-limited endpoint that serves ten blocks at a time.
@@ -17,22 +17,27 @@ struct Chain {
 }
 
 impl Chain {
-    fn mark(&self, height: u64) -> Mark {
+    fn block_ref(&self, height: u64) -> BlockRef {
         let mut hash = [u8::from(self.fork.is_some_and(|fork| height >= fork)); 32];
         hash[..8].copy_from_slice(&height.to_be_bytes());
-        Mark { height, hash }
+        BlockRef { height, hash }
     }
 
     /// Returns how the search ended and the heights of the epoch's anchors.
-    async fn search(&mut self, index: &mut Index, epoch: u64, effort: Effort) -> (Ended, Vec<u64>) {
-        let [finalized, parent, best] = [30, 1, 0].map(|depth| self.mark(self.best - depth));
+    async fn search(
+        &mut self,
+        index: &mut Index,
+        epoch: u64,
+        effort: Effort,
+    ) -> (SearchOutcome, Vec<u64>) {
+        let [finalized, parent, best] = [30, 1, 0].map(|depth| self.block_ref(self.best - depth));
         let heads = Heads { finalized, best, parent: parent.hash };
         let (subnet, epoch) = (payload(1, 1).subnet(), Epoch::new(epoch));
         self.reads.clear();
         index.follow(self, &heads).await.unwrap();
-        let ended = extend(index, self, 0..=best.height, (subnet, epoch), effort.into()).await;
+        let outcome = extend(index, self, 0..=best.height, (subnet, epoch), effort.into()).await;
         let found = index.found(subnet, &(epoch..=epoch), heads.heights());
-        (ended.unwrap(), found.iter().map(|found| found.point.height).collect())
+        (outcome.unwrap(), found.iter().map(|found| found.point.height).collect())
     }
 }
 
@@ -48,7 +53,7 @@ fn entry(height: u64, epoch: u64) -> Entry {
 
 impl Source for Chain {
     async fn hash_at(&mut self, height: u64) -> Result<Option<[u8; 32]>, AnchorError> {
-        Ok(Some(self.mark(height).hash))
+        Ok(Some(self.block_ref(height).hash))
     }
 
     async fn read_newest(
@@ -69,19 +74,22 @@ impl Source for Chain {
 
 #[tokio::test]
 async fn a_search_reads_the_newest_blocks_and_continues_after_a_restart() {
-    let paper = Paper::default();
+    let file = MemoryFile::default();
     let mut chain = Chain { best: 9_000_000, anchors: vec![(8_999_955, 1)], ..Chain::default() };
-    let mut index = Index::open(Box::new(paper.clone()));
-    assert_eq!(chain.search(&mut index, 1, Effort::Quick).await, (Ended::Bounded, vec![]));
+    let mut index = Index::open(Box::new(file.clone()));
+    assert_eq!(chain.search(&mut index, 1, Effort::Quick).await, (SearchOutcome::Bounded, vec![]));
     assert_eq!(chain.reads, [8_999_991..=9_000_000, 8_999_981..=8_999_990]);
 
     chain.best += 3;
-    let mut index = Index::open(Box::new(paper));
+    let mut index = Index::open(Box::new(file));
     let found = chain.search(&mut index, 1, Effort::Thorough).await;
-    assert_eq!(found, (Ended::Complete, vec![8_999_955]));
+    assert_eq!(found, (SearchOutcome::Complete, vec![8_999_955]));
     assert_eq!(chain.reads[..2], [9_000_001..=9_000_003, 8_999_971..=8_999_980]);
     assert_eq!(chain.reads.len(), 4, "it ends at the anchor");
-    assert_eq!(chain.search(&mut index, 2, Effort::Lookup).await, (Ended::Complete, vec![]));
+    assert_eq!(
+        chain.search(&mut index, 2, Effort::Lookup).await,
+        (SearchOutcome::Complete, vec![])
+    );
     assert_eq!(chain.reads, []);
 }
 
@@ -92,7 +100,10 @@ async fn a_newer_anchor_of_old_epochs_hides_nothing_that_is_new() {
     chain.search(&mut index, 1, Effort::Quick).await;
     chain.anchors.extend([(105, 2), (150, 1)]);
     chain.best = 150;
-    assert_eq!(chain.search(&mut index, 2, Effort::Thorough).await, (Ended::Complete, vec![105]));
+    assert_eq!(
+        chain.search(&mut index, 2, Effort::Thorough).await,
+        (SearchOutcome::Complete, vec![105])
+    );
 }
 
 #[tokio::test]
@@ -105,7 +116,10 @@ async fn replaced_blocks_are_read_again_and_final_ones_are_kept() {
     assert_eq!(chain.reads.last().unwrap().start(), &71);
     (chain.fork, chain.anchors) = (None, Vec::new());
     chain.best = 40;
-    assert_eq!(chain.search(&mut index, 1, Effort::Thorough).await, (Ended::Complete, vec![]));
+    assert_eq!(
+        chain.search(&mut index, 1, Effort::Thorough).await,
+        (SearchOutcome::Complete, vec![])
+    );
 }
 
 #[tokio::test]
@@ -113,19 +127,19 @@ async fn missing_blocks_end_a_search_without_an_error() {
     let anchors = vec![(95, 5)];
     let mut chain = Chain { best: 100, kept_from: 91, anchors, ..Chain::default() };
     let found = chain.search(&mut Index::default(), 4, Effort::Thorough).await;
-    assert_eq!((found.0, chain.reads.len()), (Ended::Unavailable, 2));
+    assert_eq!((found.0, chain.reads.len()), (SearchOutcome::Unavailable, 2));
 }
 
 #[test]
 fn the_index_and_its_file_are_bounded() {
-    let paper = Paper::default();
-    let mut index = Index::open(Box::new(paper.clone()));
+    let file = MemoryFile::default();
+    let mut index = Index::open(Box::new(file.clone()));
     index.insert(0..=9_999, (0..5_000).map(|height| entry(height, 1)).collect());
     for height in (10_001..10_400).step_by(2) {
         index.insert(height..=height, Vec::new());
     }
     index.save();
-    let saved = file::from_bytes(&paper.read(0, limits::INDEX_BYTES).unwrap()).unwrap();
+    let saved = file::from_bytes(&file.read(0, limits::INDEX_BYTES).unwrap()).unwrap();
     assert_eq!(saved.entries.len(), limits::INDEX_ENTRIES);
     assert_eq!(saved.searched.len(), limits::INDEX_RANGES);
     index.insert(u64::MAX..=u64::MAX, Vec::new());
@@ -134,10 +148,10 @@ fn the_index_and_its_file_are_bounded() {
 
 #[test]
 fn a_cut_or_damaged_file_is_not_used() {
-    let mark = |height| Mark { height, hash: [3; 32] };
+    let block_ref = |height| BlockRef { height, hash: [3; 32] };
     let contents = Contents {
         subnet: SubnetId::new([1; 32]),
-        marks: Some((mark(5), mark(9))),
+        heads_seen: Some((block_ref(5), block_ref(9))),
         log_blocks: 10,
         searched: vec![(1, 3), (7, 9)],
         entries: vec![entry(8, 1)],

@@ -12,7 +12,7 @@ use subxt::tx::{DynamicPayload, SignableTransaction, Signer};
 
 use ganglion_types::Hotkey;
 
-use super::link::Head;
+use super::client::Head;
 
 /// A runtime call with named arguments.
 pub(super) type Call = DynamicPayload<Composite<()>>;
@@ -53,7 +53,7 @@ impl fmt::Debug for Account {
 
 /// A transaction's parameters other than its call.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Terms {
+pub(super) struct TxParams {
     pub(super) nonce: u64,
     /// The tip, in the chain's smallest unit.
     pub(super) tip: u128,
@@ -66,11 +66,11 @@ pub(super) struct Terms {
 pub(super) fn signable<'call, C: OfflineClientAtBlockT<SubstrateConfig>>(
     at: &ClientAtBlock<SubstrateConfig, C>,
     call: &'call Call,
-    terms: Terms,
+    params: TxParams,
 ) -> Result<SignableTransaction<'call, SubstrateConfig, C, Call>, ExtrinsicError> {
     let parameters =
-        DefaultExtrinsicParamsBuilder::<SubstrateConfig>::new().nonce(terms.nonce).tip(terms.tip);
-    let parameters = match terms.mortal {
+        DefaultExtrinsicParamsBuilder::<SubstrateConfig>::new().nonce(params.nonce).tip(params.tip);
+    let parameters = match params.mortal {
         Some((era, birth)) => parameters.mortal_from_unchecked(era, birth.height, birth.hash),
         None => parameters.immortal(),
     };

@@ -51,7 +51,7 @@ impl Place {
     }
 
     /// Returns the pallet and name of each runtime call that this mode needs.
-    pub(super) const fn needs(self) -> &'static [(&'static str, &'static str)] {
+    pub(super) const fn required_calls(self) -> &'static [(&'static str, &'static str)] {
         const REMARK: (&str, &str) = ("System", "remark_with_event");
         const COMMIT: (&str, &str) = ("Commitments", "set_commitment");
         match self {
@@ -63,11 +63,11 @@ impl Place {
 
     /// Returns the first required call that `metadata` lacks.
     pub(super) fn missing(self, metadata: &Metadata) -> Option<(&'static str, &'static str)> {
-        let knows = |&&(pallet, call): &&(&str, &str)| {
+        let has_call = |&&(pallet, call): &&(&str, &str)| {
             let found = metadata.pallet_by_name(pallet);
             found.is_some_and(|pallet| pallet.call_variant_by_name(call).is_some())
         };
-        self.needs().iter().find(|call| !knows(call)).copied()
+        self.required_calls().iter().find(|call| !has_call(call)).copied()
     }
 }
 
@@ -107,7 +107,7 @@ fn commitment(netuid: u16, bytes: &[u8]) -> Call {
 /// A call that can carry an anchor. Other calls fail to decode as this type.
 #[derive(DecodeAsType)]
 #[decode_as_type(crate_path = "subxt::ext::scale_decode")]
-enum Carrier {
+enum AnchorCall {
     System(SystemCall),
     Commitments(CommitmentsCall),
     Utility(UtilityCall),
@@ -117,7 +117,7 @@ enum Carrier {
 /// recurse.
 #[derive(DecodeAsType)]
 #[decode_as_type(crate_path = "subxt::ext::scale_decode")]
-enum Inner {
+enum BatchedCall {
     System(SystemCall),
     Commitments(CommitmentsCall),
 }
@@ -140,7 +140,7 @@ enum CommitmentsCall {
 #[decode_as_type(crate_path = "subxt::ext::scale_decode")]
 #[allow(non_camel_case_types, reason = "the runtime's own name of the call")]
 enum UtilityCall {
-    batch_all { calls: Vec<Inner> },
+    batch_all { calls: Vec<BatchedCall> },
 }
 
 /// The data of a commitment, as encoded in calls and in state.
@@ -160,7 +160,7 @@ impl Commitment {
             if !field.name.starts_with("Raw") && field.name != "BigRaw" {
                 return None;
             }
-            octets(field.values.values(), &mut bytes)?;
+            flatten_bytes(field.values.values(), &mut bytes)?;
         }
         Some(bytes)
     }
@@ -173,14 +173,14 @@ impl Commitment {
 
 /// Appends the bytes in `values` to `to`, unwrapping nested runtime types such as arrays and
 /// bounded vectors.
-fn octets<'a>(values: impl Iterator<Item = &'a Value>, to: &mut Vec<u8>) -> Option<()> {
+fn flatten_bytes<'a>(values: impl Iterator<Item = &'a Value>, to: &mut Vec<u8>) -> Option<()> {
     for value in values {
         match &value.value {
             ValueDef::Primitive(Primitive::U128(byte)) => to.push(u8::try_from(*byte).ok()?),
             // Stop once the data is too long for an anchor. Real types nest two or three levels
             // deep.
             ValueDef::Composite(inner) if to.len() <= PAYLOAD_BYTES => {
-                octets(inner.values(), to)?;
+                flatten_bytes(inner.values(), to)?;
             }
             _ => return None,
         }
@@ -194,22 +194,22 @@ fn octets<'a>(values: impl Iterator<Item = &'a Value>, to: &mut Vec<u8>) -> Opti
 /// Extracts the anchors from an encoded call, at most one per call in a batch.
 pub(super) fn payloads(call: &[u8], metadata: &Metadata) -> Vec<AnchorPayload> {
     let call_type = metadata.outer_enums().call_enum_ty();
-    let Ok(call) = Carrier::decode_as_type(&mut &*call, call_type, metadata.types()) else {
+    let Ok(call) = AnchorCall::decode_as_type(&mut &*call, call_type, metadata.types()) else {
         return Vec::new();
     };
     let inner = match call {
-        Carrier::System(call) => vec![Inner::System(call)],
-        Carrier::Commitments(call) => vec![Inner::Commitments(call)],
-        Carrier::Utility(UtilityCall::batch_all { calls }) => calls,
+        AnchorCall::System(call) => vec![BatchedCall::System(call)],
+        AnchorCall::Commitments(call) => vec![BatchedCall::Commitments(call)],
+        AnchorCall::Utility(UtilityCall::batch_all { calls }) => calls,
     };
     inner.iter().filter_map(payload).collect()
 }
 
-fn payload(call: &Inner) -> Option<AnchorPayload> {
+fn payload(call: &BatchedCall) -> Option<AnchorPayload> {
     match call {
-        Inner::System(SystemCall::remark_with_event { remark }) => {
+        BatchedCall::System(SystemCall::remark_with_event { remark }) => {
             AnchorPayload::from_bytes(remark).ok()
         }
-        Inner::Commitments(CommitmentsCall::set_commitment { info }) => info.payload(),
+        BatchedCall::Commitments(CommitmentsCall::set_commitment { info }) => info.payload(),
     }
 }

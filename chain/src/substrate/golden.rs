@@ -18,12 +18,12 @@ use subxt::{OfflineClient, error::DispatchError};
 
 use ganglion_types::{CutId, Digest, Epoch, SubnetId};
 
-use super::account::{self, Account, Terms};
+use super::account::{self, Account, TxParams};
+use super::blocks::{self, Outcome};
 use super::call::{self, Place};
-use super::history::{self, Outcome};
-use super::link::Head;
+use super::client::Head;
 use super::refusal;
-use super::signature::{self, Signed};
+use super::signature::{self, SignatureCheck};
 use super::state::AccountInfo;
 use crate::{AnchorPayload, CutHead};
 
@@ -93,8 +93,9 @@ pub(super) fn payload() -> AnchorPayload {
 /// Returns a signed, non-expiring extrinsic that anchors `payload()`.
 pub(super) fn anchored(place: Place) -> Vec<u8> {
     let account = Account::new(SigningKey::from_bytes(&[7; 32]));
-    let (call, terms) = (call::anchor(place, &payload()), Terms { nonce: 0, tip: 0, mortal: None });
-    account::signable(&offline(), &call, terms).unwrap().sign(&account).unwrap().into_encoded()
+    let (call, params) =
+        (call::anchor(place, &payload()), TxParams { nonce: 0, tip: 0, mortal: None });
+    account::signable(&offline(), &call, params).unwrap().sign(&account).unwrap().into_encoded()
 }
 
 /// Rebuilds the recorded transfer of 12345 rao, taking the recipient from `call`.
@@ -104,14 +105,14 @@ fn transfer(call: &[u8]) -> account::Call {
     dynamic::tx("Balances", "transfer_keep_alive", Composite::named(fields))
 }
 
-fn terms(golden: &Json, birth: Option<H256>) -> Terms {
+fn params(golden: &Json, birth: Option<H256>) -> TxParams {
     let mortal = golden["era"].as_object().map(|era| {
         let height = era["current"].as_u64().unwrap();
         let hash = birth.unwrap_or_default();
         (era["period"].as_u64().unwrap(), Head { height, hash })
     });
     let (nonce, tip) = (golden["nonce"].as_u64().unwrap(), golden["tip"].as_u64().unwrap());
-    Terms { nonce, tip: u128::from(tip), mortal }
+    TxParams { nonce, tip: u128::from(tip), mortal }
 }
 
 #[test]
@@ -126,10 +127,10 @@ fn our_calls_are_those_of_another_encoder() {
     ] {
         assert_eq!(place.missing(at.metadata_ref()), None);
         let call = call::anchor(place, &payload());
-        let ours = at.tx().call_data(&call).unwrap();
-        assert_eq!(ours, bytes(&golden["calls"][name]), "{name}");
+        let encoded = at.tx().call_data(&call).unwrap();
+        assert_eq!(encoded, bytes(&golden["calls"][name]), "{name}");
         // The call decodes to the same payload, which a batch contains twice.
-        let found = call::payloads(&ours, at.metadata_ref());
+        let found = call::payloads(&encoded, at.metadata_ref());
         assert!(!found.is_empty() && found.iter().all(|found| *found == payload()), "{name}");
     }
 }
@@ -140,12 +141,12 @@ fn calls_that_are_not_anchors_say_nothing() {
     for call in golden["calls"].as_array().unwrap() {
         assert!(call::payloads(&bytes(&call["data_hex"]), at.metadata_ref()).is_empty());
     }
-    let ours = at.tx().call_data(&call::anchor(Place::Both { netuid: 1 }, &payload())).unwrap();
-    for end in 0..ours.len() {
-        assert!(call::payloads(&ours[..end], at.metadata_ref()).is_empty(), "cut to {end}");
+    let encoded = at.tx().call_data(&call::anchor(Place::Both { netuid: 1 }, &payload())).unwrap();
+    for end in 0..encoded.len() {
+        assert!(call::payloads(&encoded[..end], at.metadata_ref()).is_empty(), "cut to {end}");
     }
     // `batch` continues after a failed call, so its success does not prove an anchor.
-    let mut batch = ours;
+    let mut batch = encoded;
     assert_eq!(batch[1], 2, "Utility.batch_all");
     batch[1] = 0;
     assert!(call::payloads(&batch, at.metadata_ref()).is_empty());
@@ -160,7 +161,7 @@ fn signer_payloads_are_the_recorded_ones() {
         let birth = case.get("era_birth_block_hash").map(hash);
         let call = transfer(&bytes(&case["call_data_hex"]));
         assert_eq!(at.tx().call_data(&call).unwrap(), bytes(&case["call_data_hex"]));
-        let signable = account::signable(&at, &call, terms(case, birth)).unwrap();
+        let signable = account::signable(&at, &call, params(case, birth)).unwrap();
         assert_eq!(signable.signer_payload().unwrap(), bytes(&case["payload_hex"]));
     }
 }
@@ -172,7 +173,7 @@ fn extrinsics_are_the_recorded_ones() {
     assert_eq!(cases.len(), 2);
     for case in cases {
         let call = transfer(&bytes(&case["call_data_hex"]));
-        let mut signable = account::signable(&at, &call, terms(case, None)).unwrap();
+        let mut signable = account::signable(&at, &call, params(case, None)).unwrap();
         // The recording uses sr25519. An extrinsic encodes a signature as a scheme tag and 64
         // bytes.
         let signature = MultiSignature::Sr25519(bytes(&case["signature_hex"]).try_into().unwrap());
@@ -188,8 +189,8 @@ fn an_anchor_is_signed_by_the_hotkey_itself() {
     let (at, key) = (offline(), SigningKey::from_bytes(&[7; 32]));
     let call = call::anchor(Place::Both { netuid: 11 }, &payload());
     let birth = Head { height: 66, hash: H256([9; 32]) };
-    let terms = Terms { nonce: 3, tip: 0, mortal: Some((64, birth)) };
-    let mut signable = account::signable(&at, &call, terms).unwrap();
+    let params = TxParams { nonce: 3, tip: 0, mortal: Some((64, birth)) };
+    let mut signable = account::signable(&at, &call, params).unwrap();
     let message = signable.signer_payload().unwrap();
     let account = Account::new(key.clone());
     let signed = signable.sign(&account).unwrap().into_encoded();
@@ -216,8 +217,8 @@ async fn a_signature_holds_for_its_call_chain_and_block_only() {
     let call = call::anchor(Place::Remark, &payload());
     let birth = Head { height: 66, hash: H256([9; 32]) };
     for mortal in [Some((64, birth)), None] {
-        let terms = Terms { nonce: 3, tip: 5, mortal };
-        let mut signable = account::signable(&at, &call, terms).unwrap();
+        let params = TxParams { nonce: 3, tip: 5, mortal };
+        let mut signable = account::signable(&at, &call, params).unwrap();
         let bytes = signable.sign(&account).unwrap().into_encoded();
         let begins = mortal.map_or(at.genesis_hash().unwrap(), |_| birth.hash);
         let hotkey = account.hotkey();
@@ -229,19 +230,26 @@ async fn a_signature_holds_for_its_call_chain_and_block_only() {
                 Some(signature::check(at, &extrinsic, &hotkey, begins))
             }
         };
-        assert_eq!(checked(bytes.clone(), hotkey, begins).await, Some(Signed::Holds));
-        assert_eq!(checked(bytes.clone(), hotkey, H256([8; 32])).await, Some(Signed::Fails));
+        assert_eq!(checked(bytes.clone(), hotkey, begins).await, Some(SignatureCheck::Valid));
+        assert_eq!(
+            checked(bytes.clone(), hotkey, H256([8; 32])).await,
+            Some(SignatureCheck::Invalid)
+        );
         let other = ganglion_types::Hotkey::new([1; 32]);
-        assert_eq!(checked(bytes.clone(), other, begins).await, Some(Signed::Fails));
+        assert_eq!(checked(bytes.clone(), other, begins).await, Some(SignatureCheck::Invalid));
         for place in [40, 103, bytes.len() - 1] {
             let mut forged = bytes.clone();
             forged[place] ^= 1;
             // A tampered extrinsic must fail to decode or to verify.
-            assert_ne!(checked(forged, hotkey, begins).await, Some(Signed::Holds), "byte {place}");
+            assert_ne!(
+                checked(forged, hotkey, begins).await,
+                Some(SignatureCheck::Valid),
+                "byte {place}"
+            );
         }
         let mut sr25519 = bytes;
         sr25519[36] = 1;
-        assert_eq!(checked(sr25519, hotkey, begins).await, Some(Signed::Unknown));
+        assert_eq!(checked(sr25519, hotkey, begins).await, Some(SignatureCheck::Unknown));
     }
 }
 
@@ -251,9 +259,9 @@ async fn an_era_names_the_block_it_begins_with() {
     let call = call::anchor(Place::Remark, &payload());
     for (birth, included) in [(66, 67), (66, 129), (130, 131), (4_200, 4_263)] {
         let head = Head { height: birth, hash: H256([9; 32]) };
-        let terms = Terms { nonce: 0, tip: 0, mortal: Some((64, head)) };
+        let params = TxParams { nonce: 0, tip: 0, mortal: Some((64, head)) };
         let bytes =
-            account::signable(&at, &call, terms).unwrap().sign(&account).unwrap().into_encoded();
+            account::signable(&at, &call, params).unwrap().sign(&account).unwrap().into_encoded();
         let body = at.extrinsics().from_bytes(vec![bytes]).await;
         let extrinsic = body.iter().next().unwrap().unwrap();
         assert_eq!(signature::birth(&extrinsic, included), Some(birth));
@@ -268,9 +276,9 @@ async fn the_recorded_block_tells_which_of_its_calls_succeeded() {
     let events = at.events().from_bytes(bytes(&golden["events"]["raw_hex"]));
     assert_eq!(golden["receipt"]["is_success"], true);
     for index in 0..3 {
-        assert_eq!(history::outcome(&at.metadata(), &events, index), Outcome::Done);
+        assert_eq!(blocks::outcome(&at.metadata(), &events, index), Outcome::Succeeded);
     }
-    assert_eq!(history::outcome(&at.metadata(), &events, 3), Outcome::Unknown);
+    assert_eq!(blocks::outcome(&at.metadata(), &events, 3), Outcome::Unknown);
     // Only the signed extrinsic has a fee.
     let place = golden["receipt"]["extrinsic_idx"].as_u64().unwrap();
     for index in 0..4 {
@@ -279,7 +287,7 @@ async fn the_recorded_block_tells_which_of_its_calls_succeeded() {
         } else {
             &Json::from(0)
         };
-        assert_eq!(history::fee(&events, index), u128::from(paid.as_u64().unwrap()));
+        assert_eq!(blocks::fee(&events, index), u128::from(paid.as_u64().unwrap()));
     }
 }
 
@@ -321,7 +329,7 @@ fn state_is_looked_up_and_read_as_recorded() {
     let recorded = |pallet: &str, entry: &str| {
         values
             .iter()
-            .find(|one| one["pallet"] == pallet && one["storage_function"] == entry)
+            .find(|value| value["pallet"] == pallet && value["storage_function"] == entry)
             .unwrap()
     };
     let account = recorded("System", "Account");

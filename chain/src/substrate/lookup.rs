@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use ganglion_types::{Epoch, Hotkey, SubnetId};
 
-use super::history::Reader;
-use super::link::{At, Chain};
+use super::blocks::Reader;
+use super::client::{BlockClient, Chain};
 use super::{Substrate, era, is_alive, signature, state};
-use crate::search::{self, Bounds, Ended, Entry, Heads, Index};
+use crate::search::{self, Bounds, Entry, Heads, Index, SearchOutcome};
 use crate::{
     AnchorError, AnchorPayload, ChainPoint, Effort, Prepared, Reason, Searched, Status, limits,
 };
@@ -22,7 +22,7 @@ const FEW_BLOCKS: u64 = 2;
 const RECENT_BLOCKS: u64 = 24;
 
 /// The bounds of `find`, which reads the whole lookback window.
-pub(super) const EVERYTHING: Bounds = Bounds {
+pub(super) const FULL_SEARCH: Bounds = Bounds {
     time: Duration::MAX,
     reads: limits::SEARCH_READS,
     limited_reads: limits::SEARCH_READS,
@@ -36,7 +36,7 @@ impl Substrate {
         heads.finalized.height.saturating_sub(self.lookback).max(1)..=heads.best.height
     }
 
-    pub(super) async fn searched(
+    pub(super) async fn search_blocks(
         &self,
         subnet: SubnetId,
         epochs: RangeInclusive<Epoch>,
@@ -54,7 +54,7 @@ impl Substrate {
         let affordable = !chain.is_rate_limited() || (bounds.exhaustive && found.is_empty());
         if let Some(netuid) = self.place.netuid().filter(|_| affordable) {
             let indexed = |payload: &AnchorPayload, height| {
-                found.iter().any(|one| one.payload == *payload && one.point.height == height)
+                found.iter().any(|known| known.payload == *payload && known.point.height == height)
             };
             let wanted = |payload: &AnchorPayload, height| {
                 let overlaps =
@@ -68,10 +68,10 @@ impl Substrate {
             found.dedup();
             found.truncate(limits::FOUND);
         }
-        Ok(Searched { found, complete: ended == Ended::Complete })
+        Ok(Searched { found, complete: ended == SearchOutcome::Complete })
     }
 
-    pub(super) async fn standing(
+    pub(super) async fn read_status(
         &self,
         payload: &AnchorPayload,
         attempts: &[Prepared],
@@ -84,8 +84,9 @@ impl Substrate {
         let heads = chain.heads().await?;
         let mut reader = Reader::new(&chain, heads);
         index.follow(&mut reader, &heads).await?;
-        let placed = |entries: &[Entry]| place_of(payload, hotkey, entries, heads.finalized.height);
-        if let Some(status) = placed(index.entries())? {
+        let status_from =
+            |entries: &[Entry]| status_in(payload, hotkey, entries, heads.finalized.height);
+        if let Some(status) = status_from(index.entries())? {
             return Ok(status);
         }
         let mut unused = None;
@@ -98,7 +99,7 @@ impl Substrate {
             index.save();
             unused = read?;
         }
-        if let Some(status) = placed(index.entries())? {
+        if let Some(status) = status_from(index.entries())? {
             return Ok(status);
         }
         let finalized = heads.finalized.into();
@@ -106,7 +107,7 @@ impl Substrate {
             let wanted = |other: &AnchorPayload, _| other == payload || other.contradicts(payload);
             let committed =
                 state::committed(&chain, finalized, netuid, Some(hotkey), wanted).await?;
-            if let Some(status) = placed(&committed)? {
+            if let Some(status) = status_from(&committed)? {
                 return Ok(status);
             }
         }
@@ -121,7 +122,7 @@ impl Substrate {
         let alive: Vec<&Prepared> = attempts.iter().filter(alive).collect();
         Ok(match alive.is_empty() {
             true => Status::Dead,
-            false if chain.holds_any(&alive).await => Status::Pending,
+            false if chain.pool_contains(&alive).await => Status::Pending,
             false => Status::Absent,
         })
     }
@@ -175,7 +176,7 @@ impl Substrate {
     }
 
     /// Returns the height at which a transaction's era begins.
-    async fn birth(&self, at: &At, attempt: &Prepared, expires: u64) -> u64 {
+    async fn birth(&self, at: &BlockClient, attempt: &Prepared, expires: u64) -> u64 {
         let body = at.extrinsics().from_bytes(vec![attempt.bytes.clone()]).await;
         let extrinsic = body.iter().next().and_then(Result::ok);
         let birth = extrinsic.and_then(|extrinsic| signature::birth(&extrinsic, expires));
@@ -184,13 +185,13 @@ impl Substrate {
 
     /// Returns the total fees of this account's `transactions`. A fee counts as 0 if its block's
     /// state was pruned before the block was indexed.
-    pub(super) async fn spent(&self, transactions: &[[u8; 32]]) -> Result<u128, AnchorError> {
+    pub(super) async fn total_fees(&self, transactions: &[[u8; 32]]) -> Result<u128, AnchorError> {
         let paid = |index: &Index| {
-            let ours = index.entries().iter().filter(|entry| {
+            let own = index.entries().iter().filter(|entry| {
                 Some(&entry.publisher) == self.publisher.as_ref()
                     && transactions.contains(&entry.point.transaction)
             });
-            let mut paid: Vec<_> = ours.map(|entry| (entry.point, entry.fee)).collect();
+            let mut paid: Vec<_> = own.map(|entry| (entry.point, entry.fee)).collect();
             // An extrinsic with several payloads was paid for once.
             paid.dedup();
             paid.into_iter().map(|(_, fee)| fee).reduce(u128::saturating_add)
@@ -199,7 +200,7 @@ impl Substrate {
             return Ok(paid);
         }
         let none = Epoch::GENESIS..=Epoch::GENESIS;
-        self.searched(SubnetId::default(), none, Effort::Quick.into()).await?;
+        self.search_blocks(SubnetId::default(), none, Effort::Quick.into()).await?;
         Ok(paid(&*self.index.lock().await).unwrap_or(0))
     }
 }
@@ -208,25 +209,25 @@ impl Substrate {
 ///
 /// # Errors
 /// [`AnchorError::Conflict`] if one of those anchors contradicts it.
-fn place_of(
+fn status_in(
     payload: &AnchorPayload,
     publisher: Hotkey,
     entries: &[Entry],
     finalized: u64,
 ) -> Result<Option<Status>, AnchorError> {
-    let mut here: Option<ChainPoint> = None;
-    let ours =
+    let mut earliest: Option<ChainPoint> = None;
+    let own =
         |entry: &&Entry| entry.succeeded && entry.publisher.as_bytes() == publisher.as_bytes();
-    for entry in entries.iter().filter(ours) {
+    for entry in entries.iter().filter(own) {
         if entry.payload.contradicts(payload) {
             return Err(AnchorError::Conflict(Box::new(entry.payload)));
         }
         // Among duplicates, use the earliest, which is the oldest proof.
-        if entry.payload == *payload && here.is_none_or(|here| entry.point < here) {
-            here = Some(entry.point);
+        if entry.payload == *payload && earliest.is_none_or(|earliest| entry.point < earliest) {
+            earliest = Some(entry.point);
         }
     }
-    Ok(here.map(|point| {
+    Ok(earliest.map(|point| {
         if point.height <= finalized { Status::Final(point) } else { Status::Included(point) }
     }))
 }

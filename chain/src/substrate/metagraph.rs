@@ -16,7 +16,7 @@ use subxt::utils::AccountId32;
 
 use ganglion_types::{Coldkey, Digest, ExternalMember, ExternalRegistry, Hotkey, Rao, Uid};
 
-use super::link::{Head, Link};
+use super::client::{Head, Link};
 use super::policy;
 use super::refusal::unreachable;
 use crate::{AnchorError, Reason};
@@ -93,7 +93,7 @@ impl RegistryReader {
     }
 
     #[cfg(test)]
-    pub(super) const fn over(
+    pub(super) const fn with_client(
         link: Link,
         genesis: [u8; 32],
         netuid: u16,
@@ -183,7 +183,7 @@ impl RegistryReader {
             AnchorError::Unreachable(Reason::new(format!("the node has no block {height}")))
         })?;
         let at = chain.at(Head { height, hash }).await?;
-        typed(at.metadata_ref(), at.spec_version())?;
+        metagraph_type(at.metadata_ref(), at.spec_version())?;
         policy::require_yuma(&at, self.netuid).await?;
         let argument = self.netuid.to_le_bytes();
         let bytes = at
@@ -212,19 +212,21 @@ struct Metagraph {
 ///
 /// # Errors
 /// [`AnchorError::Refused`], naming the spec version, if the metadata does not describe that type.
-pub(super) fn typed(metadata: &Metadata, spec: u32) -> Result<u32, AnchorError> {
-    let refused = |what: &str| {
+pub(super) fn metagraph_type(metadata: &Metadata, spec: u32) -> Result<u32, AnchorError> {
+    let refused = |problem: &str| {
         let text = format!(
-            "the runtime of spec version {spec} {what}: it is too old to read the registry from"
+            "the runtime of spec version {spec} {problem}: it is too old to read the registry from"
         );
         AnchorError::Refused(Reason::new(text))
     };
     let api = metadata.runtime_api_trait_by_name(API);
     let api = api.ok_or_else(|| refused("does not describe SubnetInfoRuntimeApi"))?;
     let method = api.method_by_name(METHOD).ok_or_else(|| refused("has no get_metagraph"))?;
-    let answer = metadata.types().resolve(method.output_ty());
+    let output_type = metadata.types().resolve(method.output_ty());
     // Older runtimes return an opaque byte vector instead of an `Option`.
-    if answer.is_none_or(|answer| answer.path.segments.last().is_none_or(|name| name != "Option")) {
+    if output_type.is_none_or(|output_type| {
+        output_type.path.segments.last().is_none_or(|name| name != "Option")
+    }) {
         return Err(refused("returns opaque bytes from get_metagraph"));
     }
     Ok(method.output_ty())
@@ -238,9 +240,9 @@ pub(super) fn registry(
     netuid: u16,
 ) -> Result<ExternalRegistry, AnchorError> {
     let mismatch = |text: String| AnchorError::Mismatch(Reason::new(text));
-    let answer = typed(metadata, 0)?;
+    let output_type = metagraph_type(metadata, 0)?;
     let cursor = &mut &*bytes;
-    let metagraph = Option::<Metagraph>::decode_as_type(cursor, answer, metadata.types())
+    let metagraph = Option::<Metagraph>::decode_as_type(cursor, output_type, metadata.types())
         .map_err(|error| mismatch(format!("the metagraph does not decode: {error}")))?;
     if !cursor.is_empty() {
         return Err(mismatch(format!("{} bytes follow the metagraph", cursor.len())));
@@ -252,8 +254,8 @@ pub(super) fn registry(
         return Err(mismatch(format!("the metagraph is for netuid {}", metagraph.netuid)));
     }
     let members = members(&metagraph).map_err(mismatch)?;
-    let place = (height, Digest::new(block));
-    ExternalRegistry::new(Digest::new(genesis), place, netuid, members)
+    let position = (height, Digest::new(block));
+    ExternalRegistry::new(Digest::new(genesis), position, netuid, members)
         .map_err(|error| mismatch(error.to_string()))
 }
 

@@ -20,19 +20,19 @@
 //!   by querying the chain for the possible causes (paid commitments, registration, commitment space, balance).
 
 mod account;
+mod blocks;
 mod call;
+mod client;
 #[cfg(test)]
 mod golden;
-mod history;
-mod link;
 mod lookup;
 pub(crate) mod metagraph;
+#[cfg(test)]
+mod mock_node;
 mod policy;
 #[cfg(test)]
 mod policy_tests;
 mod rate_limit;
-#[cfg(test)]
-mod recorded;
 mod refusal;
 #[cfg(test)]
 mod registry_tests;
@@ -54,8 +54,8 @@ use ganglion_types::{CutId, Digest, Epoch, Hotkey, SubnetId, hex};
 pub use call::Place;
 pub use metagraph::RegistryReader;
 
-use account::{Account, Terms};
-use link::{At, Chain, Head, Link};
+use account::{Account, TxParams};
+use client::{BlockClient, Chain, Head, Link};
 use refusal::unreachable;
 
 use crate::rpc::Endpoint;
@@ -152,7 +152,7 @@ impl Substrate {
     /// Sets how long a rate-limited request is retried before the error is returned. Default: 20 s.
     #[must_use]
     pub fn with_patience(self, patience: Duration) -> Self {
-        self.link.set_patience(patience);
+        self.link.set_retry_timeout(patience);
         self
     }
 
@@ -166,7 +166,7 @@ impl Substrate {
         self.account.as_ref().map(Account::hotkey)
     }
 
-    async fn prepared(
+    async fn prepare_transaction(
         &self,
         payload: &AnchorPayload,
         replaces: &[Prepared],
@@ -185,21 +185,21 @@ impl Substrate {
             return Err(refused(&format!("the chain's runtime has no call {pallet}.{call}")));
         }
         let hotkey = account.hotkey();
-        state::room(&at, self.place, hotkey).await?;
-        let seat = self.seat(&chain, (finalized, &at), hotkey, (replaces, used)).await?;
+        state::check_rate_limit(&at, self.place, hotkey).await?;
+        let slot = self.choose_nonce(&chain, (finalized, &at), hotkey, (replaces, used)).await?;
 
         let call = call::anchor(self.place, payload);
         let era = era(self.era, best.height.saturating_sub(finalized.height));
         let sign = |tip: u128| {
-            let terms = Terms { nonce: seat.nonce, tip, mortal: Some((era, finalized)) };
-            account::signable(&at, &call, terms)
+            let params = TxParams { nonce: slot.nonce, tip, mortal: Some((era, finalized)) };
+            account::signable(&at, &call, params)
                 .and_then(|mut signable| signable.sign(account))
                 .map_err(|error| unreachable(&error))
         };
         let mut signed = sign(0)?;
         let fee = signed.partial_fee_estimate().await.map_err(|error| unreachable(&error))?;
         // On chains that prioritize by tip, any higher tip replaces the pooled transaction.
-        let tip = (fee.max(8) / 8).saturating_mul(seat.displaces);
+        let tip = (fee.max(8) / 8).saturating_mul(slot.displaces);
         if tip > 0 {
             signed = sign(tip)?;
         }
@@ -210,7 +210,7 @@ impl Substrate {
         }
         Ok(Prepared {
             id: signed.hash().0,
-            nonce: seat.nonce,
+            nonce: slot.nonce,
             expires: Some(finalized.height.saturating_add(era).saturating_sub(1)),
             fee_max: need,
             bytes: signed.into_encoded(),
@@ -218,10 +218,10 @@ impl Substrate {
     }
 
     /// Fetches the account's nonces, and chooses one for a new transaction.
-    async fn seat(
+    async fn choose_nonce(
         &self,
         chain: &Chain,
-        (finalized, best): (Head, &At),
+        (finalized, best): (Head, &BlockClient),
         hotkey: Hotkey,
         (replaces, used): (&[Prepared], Option<u64>),
     ) -> Result<NonceSlot, AnchorError> {
@@ -234,10 +234,10 @@ impl Substrate {
         let account = AccountId32(*hotkey.as_bytes());
         let next = chain.rpc.system_account_next_index(&account);
         let next = next.await.map_err(|error| unreachable(&error))?;
-        seat((replaces, used), (finalized.height, settled), newest, next)
+        choose_nonce((replaces, used), (finalized.height, settled), newest, next)
     }
 
-    async fn submitted(&self, prepared: &Prepared) -> Result<(), AnchorError> {
+    async fn submit_transaction(&self, prepared: &Prepared) -> Result<(), AnchorError> {
         let chain = self.link.chain().await?;
         let Err(error) = chain.rpc.author_submit_extrinsic(&prepared.bytes).await else {
             self.has_submitted.store(true, Ordering::Relaxed);
@@ -252,11 +252,11 @@ impl Substrate {
                 };
                 Err(AnchorError::Funds { have, need })
             }
-            answer => answer,
+            result => result,
         }
     }
 
-    async fn surveyed(&self) -> Result<Survey, AnchorError> {
+    async fn read_survey(&self) -> Result<Survey, AnchorError> {
         let chain = self.link.chain().await?;
         let heads = chain.recent_heads().await?;
         let (finalized, best) = (heads.finalized, heads.best);
@@ -269,7 +269,7 @@ impl Substrate {
         if let (Some(account), None) = (&self.account, missing) {
             balance = Some(state::balance(&at, account.hotkey()).await?);
             price = self.price(&at, account).await?;
-            if let Err(error) = state::permission(&at, self.place, account.hotkey()).await {
+            if let Err(error) = state::check_permission(&at, self.place, account.hotkey()).await {
                 warning = Some(Reason::new(error.to_string()));
             }
         }
@@ -284,7 +284,7 @@ impl Substrate {
     }
 
     /// Estimates the current fee for an anchor, using a dummy transaction that is never submitted.
-    async fn price(&self, at: &At, account: &Account) -> Result<u128, AnchorError> {
+    async fn price(&self, at: &BlockClient, account: &Account) -> Result<u128, AnchorError> {
         let cut = CutId::default();
         let head = CutHead {
             subnet: SubnetId::default(),
@@ -296,8 +296,8 @@ impl Substrate {
         let payload = AnchorPayload::new(&[cut], &head)
             .map_err(|error| AnchorError::Refused(Reason::new(error.to_string())))?;
         let call = call::anchor(self.place, &payload);
-        let terms = Terms { nonce: 0, tip: 0, mortal: None };
-        let signed = account::signable(at, &call, terms)
+        let params = TxParams { nonce: 0, tip: 0, mortal: None };
+        let signed = account::signable(at, &call, params)
             .and_then(|mut signable| signable.sign(account))
             .map_err(|error| unreachable(&error))?;
         signed.partial_fee_estimate().await.map_err(|error| unreachable(&error))
@@ -322,15 +322,15 @@ struct NonceSlot {
 /// [`AnchorError::Stale`] if one of `replaces` may just have been included, since a new transaction
 /// could duplicate it. The same error is returned if they wait for an unused lower nonce: they must
 /// expire, and a replacement would only prolong the wait.
-fn seat(
+fn choose_nonce(
     (replaces, used): (&[Prepared], Option<u64>),
     (finalized, settled): (u64, u64),
     newest: u64,
     next: u64,
 ) -> Result<NonceSlot, AnchorError> {
     let alive: Vec<&Prepared> =
-        replaces.iter().filter(|one| is_alive(one, finalized, settled)).collect();
-    let Some(lowest) = alive.iter().map(|one| one.nonce).min() else {
+        replaces.iter().filter(|attempt| is_alive(attempt, finalized, settled)).collect();
+    let Some(lowest) = alive.iter().map(|attempt| attempt.nonce).min() else {
         let above = used.map_or(0, |used| used.saturating_add(1));
         return Ok(NonceSlot { nonce: next.max(newest).max(above), displaces: 0 });
     };
@@ -343,7 +343,7 @@ fn seat(
         return Err(AnchorError::Stale(Reason::new(text)));
     }
     // All live attempts must share one nonce, so that the runtime includes only one.
-    let displaces = alive.iter().filter(|one| one.nonce == lowest).count();
+    let displaces = alive.iter().filter(|attempt| attempt.nonce == lowest).count();
     if displaces != alive.len() {
         let text = "transactions with several nonces are pending for one anchor";
         return Err(AnchorError::Stale(Reason::new(text)));
@@ -358,9 +358,9 @@ fn is_alive(prepared: &Prepared, finalized: u64, settled: u64) -> bool {
 }
 
 /// Returns the era length for a transaction whose era starts at the finalized block, `lag` blocks
-/// behind the best. It covers both `asked` and twice the lag, up to `ERA_MAX`.
-fn era(asked: u64, lag: u64) -> u64 {
-    let blocks = lag.saturating_mul(2).max(asked);
+/// behind the best. It covers both `requested` and twice the lag, up to `ERA_MAX`.
+fn era(requested: u64, lag: u64) -> u64 {
+    let blocks = lag.saturating_mul(2).max(requested);
     blocks.checked_next_power_of_two().unwrap_or(ERA_MAX).clamp(ERA_MIN, ERA_MAX)
 }
 
@@ -379,11 +379,11 @@ impl Anchor for Substrate {
         replaces: &'a [Prepared],
         used: Option<u64>,
     ) -> Answer<'a, Prepared> {
-        Box::pin(self.prepared(payload, replaces, used))
+        Box::pin(self.prepare_transaction(payload, replaces, used))
     }
 
     fn submit<'a>(&'a self, prepared: &'a Prepared) -> Answer<'a, ()> {
-        Box::pin(self.submitted(prepared))
+        Box::pin(self.submit_transaction(prepared))
     }
 
     fn status<'a>(
@@ -391,11 +391,11 @@ impl Anchor for Substrate {
         payload: &'a AnchorPayload,
         attempts: &'a [Prepared],
     ) -> Answer<'a, Status> {
-        Box::pin(self.standing(payload, attempts))
+        Box::pin(self.read_status(payload, attempts))
     }
 
     fn find(&self, subnet: SubnetId, epochs: RangeInclusive<Epoch>) -> Answer<'_, Vec<Found>> {
-        let searched = self.searched(subnet, epochs, lookup::EVERYTHING);
+        let searched = self.search_blocks(subnet, epochs, lookup::FULL_SEARCH);
         Box::pin(async { Ok(searched.await?.found) })
     }
 
@@ -405,7 +405,7 @@ impl Anchor for Substrate {
         epochs: RangeInclusive<Epoch>,
         effort: Effort,
     ) -> Answer<'_, Searched> {
-        Box::pin(self.searched(subnet, epochs, effort.into()))
+        Box::pin(self.search_blocks(subnet, epochs, effort.into()))
     }
 
     fn is_rate_limited(&self) -> bool {
@@ -421,11 +421,11 @@ impl Anchor for Substrate {
     }
 
     fn cost<'a>(&'a self, transactions: &'a [[u8; 32]]) -> Answer<'a, u128> {
-        Box::pin(self.spent(transactions))
+        Box::pin(self.total_fees(transactions))
     }
 
     fn survey(&self) -> Answer<'_, Survey> {
-        Box::pin(self.surveyed())
+        Box::pin(self.read_survey())
     }
 }
 
@@ -433,47 +433,47 @@ impl Anchor for Substrate {
 mod tests {
     use super::*;
 
-    fn made(nonce: u64, expires: u64) -> Prepared {
+    fn transaction(nonce: u64, expires: u64) -> Prepared {
         Prepared { id: [0; 32], nonce, expires: Some(expires), fee_max: 1, bytes: vec![1] }
     }
 
     #[test]
     fn a_transaction_lives_until_its_nonce_is_used_or_its_era_is_over_in_a_final_block() {
-        let one = made(5, 163);
+        let attempt = transaction(5, 163);
         for (finalized, settled, alive) in
             [(100, 5, true), (162, 5, true), (163, 5, false), (100, 6, false), (100, 4, true)]
         {
-            assert_eq!(is_alive(&one, finalized, settled), alive, "{finalized} {settled}");
+            assert_eq!(is_alive(&attempt, finalized, settled), alive, "{finalized} {settled}");
         }
-        assert!(is_alive(&Prepared { expires: None, ..one }, u64::MAX, 5));
+        assert!(is_alive(&Prepared { expires: None, ..attempt }, u64::MAX, 5));
     }
 
     #[test]
     fn what_replaces_the_living_takes_their_nonce_and_what_replaces_the_dead_the_next() {
-        let (low, high) = (made(5, 163), made(6, 163));
-        let seated = |replaces: &[Prepared], finalized, newest, next| {
-            seat((replaces, None), finalized, newest, next).map_err(|error| error.kind())
+        let (low, high) = (transaction(5, 163), transaction(6, 163));
+        let choose = |replaces: &[Prepared], finalized, newest, next| {
+            choose_nonce((replaces, None), finalized, newest, next).map_err(|error| error.kind())
         };
-        let one = std::slice::from_ref(&low);
+        let attempt = std::slice::from_ref(&low);
         let free = |nonce| Ok(NonceSlot { nonce, displaces: 0 });
-        assert_eq!(seated(&[], (100, 5), 5, 5), free(5));
+        assert_eq!(choose(&[], (100, 5), 5, 5), free(5));
         // Two transactions of this account are already in the pool.
-        assert_eq!(seated(&[], (100, 5), 5, 7), free(7));
-        assert_eq!(seated(one, (163, 5), 5, 5), free(5));
-        assert_eq!(seated(one, (100, 6), 6, 6), free(6));
+        assert_eq!(choose(&[], (100, 5), 5, 7), free(7));
+        assert_eq!(choose(attempt, (163, 5), 5, 5), free(5));
+        assert_eq!(choose(attempt, (100, 6), 6, 6), free(6));
         let both = [low.clone(), low.clone()];
-        assert_eq!(seated(&both, (100, 5), 5, 6), Ok(NonceSlot { nonce: 5, displaces: 2 }));
+        assert_eq!(choose(&both, (100, 5), 5, 6), Ok(NonceSlot { nonce: 5, displaces: 2 }));
         // The nonce was used in a non-final block, possibly by this anchor.
-        assert_eq!(seated(one, (100, 5), 6, 6), Err("stale"));
-        assert_eq!(seated(&[low.clone(), high.clone()], (100, 5), 5, 7), Err("stale"));
+        assert_eq!(choose(attempt, (100, 5), 6, 6), Err("stale"));
+        assert_eq!(choose(&[low.clone(), high.clone()], (100, 5), 5, 7), Err("stale"));
         // No transaction uses the preceding nonce.
         let alone = std::slice::from_ref(&high);
-        assert_eq!(seated(alone, (100, 5), 5, 5), Err("stale"));
-        let seated = |replaces, used| seat((replaces, Some(used)), (100, 5), 5, 5);
-        assert_eq!(seated(alone, 5), Ok(NonceSlot { nonce: 6, displaces: 1 }));
+        assert_eq!(choose(alone, (100, 5), 5, 5), Err("stale"));
+        let choose = |replaces, used| choose_nonce((replaces, Some(used)), (100, 5), 5, 5);
+        assert_eq!(choose(alone, 5), Ok(NonceSlot { nonce: 6, displaces: 1 }));
         // A nonce that a reorganisation freed stays reserved for its payload.
-        assert_eq!(seated(&[], 7), Ok(NonceSlot { nonce: 8, displaces: 0 }));
-        assert_eq!(seated(&[], 4), Ok(NonceSlot { nonce: 5, displaces: 0 }));
+        assert_eq!(choose(&[], 7), Ok(NonceSlot { nonce: 8, displaces: 0 }));
+        assert_eq!(choose(&[], 4), Ok(NonceSlot { nonce: 5, displaces: 0 }));
     }
 
     #[test]

@@ -7,7 +7,7 @@ use subxt::error::StorageError;
 use subxt::ext::scale_decode::DecodeAsType;
 use subxt::ext::scale_value::ValueDef;
 
-use super::link::At;
+use super::client::BlockClient;
 use super::metagraph::RegistryError;
 use super::refusal::{FREE_COMMITMENT_DISABLED, unreachable};
 use crate::{AnchorError, Reason};
@@ -23,7 +23,7 @@ struct CommitBurn {
     enabled: bool,
 }
 
-fn has(at: &At, (pallet, item): (&str, &str)) -> bool {
+fn has(at: &BlockClient, (pallet, item): (&str, &str)) -> bool {
     let storage = at.metadata_ref().pallet_by_name(pallet).and_then(|pallet| pallet.storage());
     storage.is_some_and(|storage| storage.entry_by_name(item).is_some())
 }
@@ -32,7 +32,7 @@ fn has(at: &At, (pallet, item): (&str, &str)) -> bool {
 ///
 /// # Errors
 /// Fails for every other mode. The text does not depend on the block, so a node logs it once.
-pub(super) async fn require_yuma(at: &At, netuid: u16) -> Result<(), RegistryError> {
+pub(super) async fn require_yuma(at: &BlockClient, netuid: u16) -> Result<(), RegistryError> {
     if !has(at, CONSENSUS) {
         return Ok(());
     }
@@ -58,7 +58,10 @@ pub(super) async fn require_yuma(at: &At, netuid: u16) -> Result<(), RegistryErr
 ///
 /// # Errors
 /// [`AnchorError::Refused`] if commitments must be paid for.
-pub(super) async fn require_free_commitments(at: &At, netuid: u16) -> Result<(), AnchorError> {
+pub(super) async fn require_free_commitments(
+    at: &BlockClient,
+    netuid: u16,
+) -> Result<(), AnchorError> {
     if !has(at, COMMIT_BURN) {
         return Ok(());
     }

@@ -20,10 +20,10 @@ use subxt::rpcs::client::RpcClient;
 use ganglion_types::{ExternalRegistry, Hotkey};
 
 use super::call::Place;
-use super::link::{Head, Link};
+use super::client::{Head, Link};
 use super::metagraph::RegistryReader;
+use super::mock_node::{Node, block};
 use super::policy::{COMMIT_BURN, CONSENSUS};
-use super::recorded::{Node, block};
 use super::registry_tests::metagraph;
 use super::{golden, state};
 use crate::AnchorError;
@@ -66,7 +66,8 @@ fn newer_metadata() -> Vec<u8> {
         (CONSENSUS, StorageEntryModifier::Default, netuid, mode),
         (COMMIT_BURN, StorageEntryModifier::Optional, channel, burn),
     ] {
-        let pallet = metadata.pallets.iter_mut().find(|one| one.name == pallet).unwrap();
+        let pallet =
+            metadata.pallets.iter_mut().find(|candidate| candidate.name == pallet).unwrap();
         let hashers = vec![StorageHasher::Identity];
         pallet.storage.as_mut().unwrap().entries.push(StorageEntryMetadata {
             name: name.into(),
@@ -92,12 +93,12 @@ async fn newer_chain(storage: impl IntoIterator<Item = (Vec<u8>, Vec<u8>)>) -> L
         storage: Some(storage.into_iter().collect()),
         ..Node::default()
     };
-    Link::over(RpcClient::new(node), block(0)).await.unwrap()
+    Link::with_client(RpcClient::new(node), block(0)).await.unwrap()
 }
 
 async fn read_with_mode(netuid: u16, mode: u8) -> Result<ExternalRegistry, RegistryError> {
     let link = newer_chain([stored(CONSENSUS, &netuid.to_le_bytes(), &[mode])]).await;
-    let reader = RegistryReader::over(link, block(0), 11, NonZeroU64::new(100).unwrap());
+    let reader = RegistryReader::with_client(link, block(0), 11, NonZeroU64::new(100).unwrap());
     read_registry(&reader, None).await
 }
 
@@ -122,11 +123,11 @@ async fn a_registry_is_read_only_in_yuma_mode() {
 
 /// Returns the error, if any, for an unregistered hotkey that anchors in `place` while `channel` of
 /// netuid 11 has a commitment price.
-async fn obstacle(place: Place, channel: u8, enabled: bool) -> Option<String> {
+async fn anchoring_error(place: Place, channel: u8, enabled: bool) -> Option<String> {
     let burn = stored(COMMIT_BURN, &[11, 0, channel], &(enabled, 5_u64).encode());
     let chain = newer_chain([burn]).await.chain().await.unwrap();
     let at = chain.at(Head { height: 4_200, hash: H256(block(4_200)) }).await.unwrap();
-    let error = state::room(&at, place, Hotkey::new([7; 32])).await.err()?;
+    let error = state::check_rate_limit(&at, place, Hotkey::new([7; 32])).await.err()?;
     assert!(error.is_permanent(), "{error}");
     Some(error.to_string())
 }
@@ -135,15 +136,15 @@ async fn obstacle(place: Place, channel: u8, enabled: bool) -> Option<String> {
 async fn disabled_free_commitments_are_explained_before_anything_is_sent() {
     let commitment = Place::Commitment { netuid: 11 };
     for place in [commitment, Place::Both { netuid: 11 }] {
-        let text = obstacle(place, 0, true).await.unwrap();
+        let text = anchoring_error(place, 0, true).await.unwrap();
         assert!(text.contains("FreeCommitmentDisabled") && text.contains("\"remark\""), "{text}");
     }
-    assert_eq!(obstacle(Place::Remark, 0, true).await, None);
+    assert_eq!(anchoring_error(Place::Remark, 0, true).await, None);
     let elsewhere = Place::Commitment { netuid: 12 };
     for (place, channel, enabled) in
         [(commitment, 0, false), (commitment, 1, true), (elsewhere, 0, true)]
     {
-        let text = obstacle(place, channel, enabled).await.unwrap();
+        let text = anchoring_error(place, channel, enabled).await.unwrap();
         assert!(text.contains("is not registered"), "{text}");
     }
 }

@@ -15,7 +15,7 @@
 //! with the reason as a sentence in `data`, while chopsticks puts the runtime's result in the
 //! message as JSON. Both forms are parsed.
 
-use subxt::error::{BackendError, DispatchError, RpcError as QuestionError, TokenError};
+use subxt::error::{BackendError, DispatchError, RpcError as SubxtRpcError, TokenError};
 use subxt::rpcs::{Error as RpcError, UserError};
 
 use crate::rpc::is_rate_limit;
@@ -41,9 +41,9 @@ pub(super) enum Refusal {
     /// A pooled transaction with this nonce has at least the same priority.
     Underpriced,
     /// The rejection is temporary.
-    Later,
+    Temporary,
     /// The transaction is permanently invalid.
-    Never,
+    Permanent,
     /// The reason is not recognized.
     Unknown,
 }
@@ -55,19 +55,19 @@ impl Refusal {
         match error.code {
             1013 => Self::Known,
             1014 => Self::Underpriced,
-            1012 | 1016 => Self::Later,
+            1012 | 1016 => Self::Temporary,
             // "Invalid Transaction": the reason is only in the text.
-            1010 => Self::of_words(&error.message, data),
+            1010 => Self::from_reason(&error.message, data),
             // An undecodable extrinsic, a dependency cycle, or a transaction that may not be
             // propagated.
-            1002 | 1015 | 1018 => Self::Never,
+            1002 | 1015 | 1018 => Self::Permanent,
             _ => Self::Unknown,
         }
     }
 
     /// Classifies an invalid transaction by its reason, given as a JSON variant name or as a
     /// sentence.
-    fn of_words(message: &str, data: &str) -> Self {
+    fn from_reason(message: &str, data: &str) -> Self {
         const STALE: [&str; 7] = [
             "stale",
             "outdated",
@@ -78,25 +78,25 @@ impl Refusal {
             "future",
         ];
         const PAYMENT: [&str; 2] = ["payment", "pay some fees"];
-        const LATER: [&str; 2] = ["exhaustsresources", "exhaust the block limits"];
-        const NEVER: [&str; 6] =
+        const TEMPORARY: [&str; 2] = ["exhaustsresources", "exhaust the block limits"];
+        const PERMANENT: [&str; 6] =
             ["\"call\"", "call is not expected", "custom", "mandatory", "badsigner", "bad signer"];
         let text = format!("{message} {data}").to_ascii_lowercase();
-        let says = |words: &[&str]| words.iter().any(|word| text.contains(word));
-        match custom(&text) {
-            Some(CUSTOM_RATE_LIMIT) => Self::Later,
-            Some(_) => Self::Never,
-            None if says(&PAYMENT) => Self::Payment,
-            None if says(&STALE) => Self::Stale,
-            None if says(&LATER) => Self::Later,
-            None if says(&NEVER) => Self::Never,
+        let has_any = |words: &[&str]| words.iter().any(|word| text.contains(word));
+        match custom_code(&text) {
+            Some(CUSTOM_RATE_LIMIT) => Self::Temporary,
+            Some(_) => Self::Permanent,
+            None if has_any(&PAYMENT) => Self::Payment,
+            None if has_any(&STALE) => Self::Stale,
+            None if has_any(&TEMPORARY) => Self::Temporary,
+            None if has_any(&PERMANENT) => Self::Permanent,
             None => Self::Unknown,
         }
     }
 }
 
 /// Parses the code of a custom error from `{"invalid":{"custom":6}}` or `Custom error: 6`.
-fn custom(text: &str) -> Option<u8> {
+fn custom_code(text: &str) -> Option<u8> {
     let (_, after) = text.split_once("custom")?;
     let digits = after.trim_start_matches(|c: char| !c.is_ascii_digit());
     let end = digits.find(|c: char| !c.is_ascii_digit()).unwrap_or(digits.len());
@@ -108,25 +108,25 @@ fn custom(text: &str) -> Option<u8> {
 /// # Errors
 /// The classified error. In `Funds`, `have` is 0, and the caller must fetch the balance.
 pub(super) fn submission(error: RpcError, fee: u128) -> Result<(), AnchorError> {
-    if is_too_frequent(&error) {
+    if is_rate_limit_error(&error) {
         let reason = Reason::new(error.to_string());
         return Err(AnchorError::RateLimited { wait: None, reason });
     }
     let RpcError::User(error) = error else { return Err(unreachable(&error)) };
-    let reason = said(&error);
+    let reason = describe(&error);
     Err(match Refusal::of(&error) {
         Refusal::Known => return Ok(()),
         Refusal::Stale => AnchorError::Stale(reason),
         Refusal::Payment => AnchorError::Funds { have: 0, need: fee },
         Refusal::Underpriced => AnchorError::Underpriced(reason),
-        Refusal::Later => AnchorError::RateLimited { wait: None, reason },
-        Refusal::Never => AnchorError::Refused(reason),
+        Refusal::Temporary => AnchorError::RateLimited { wait: None, reason },
+        Refusal::Permanent => AnchorError::Refused(reason),
         Refusal::Unknown => AnchorError::Unreachable(reason),
     })
 }
 
 /// Formats a node's error with its code and data.
-fn said(error: &UserError) -> Reason {
+fn describe(error: &UserError) -> Reason {
     match &error.data {
         Some(data) => Reason::new(format!("{} ({}): {}", error.message, error.code, data.get())),
         None => Reason::new(format!("{} ({})", error.message, error.code)),
@@ -159,11 +159,11 @@ fn names_rate_limit(text: &str) -> bool {
 
 /// Returns whether the endpoint rate-limited a request. Codes 1000 to 1999 are transaction pool
 /// errors and never count.
-pub(super) fn is_too_frequent(error: &RpcError) -> bool {
+pub(super) fn is_rate_limit_error(error: &RpcError) -> bool {
     match error {
         RpcError::User(error) if (1_000..2_000).contains(&error.code) => false,
         RpcError::User(error) => {
-            error.code == -32_005 || is_rate_limit(error.code.into(), said(error).as_str())
+            error.code == -32_005 || is_rate_limit(error.code.into(), describe(error).as_str())
         }
         other => names_rate_limit(&other.to_string()),
     }
@@ -172,7 +172,7 @@ pub(super) fn is_too_frequent(error: &RpcError) -> bool {
 /// Returns whether the node reports a block's state as pruned. All its database errors share one
 /// code, so the message decides. Any other error is transient.
 pub(super) fn is_pruned(error: &BackendError) -> bool {
-    let BackendError::Rpc(QuestionError::ClientError(error)) = error else { return false };
+    let BackendError::Rpc(SubxtRpcError::ClientError(error)) = error else { return false };
     mentions(error, &["discarded", "pruned", "state not available", "state is not available"])
 }
 
@@ -183,7 +183,7 @@ pub(super) fn lacks_block(error: &RpcError) -> bool {
 
 fn mentions(error: &RpcError, phrases: &[&str]) -> bool {
     let RpcError::User(error) = error else { return false };
-    let text = said(error).as_str().to_lowercase();
+    let text = describe(error).as_str().to_lowercase();
     phrases.iter().any(|phrase| text.contains(phrase))
 }
 
@@ -191,7 +191,7 @@ fn mentions(error: &RpcError, phrases: &[&str]) -> bool {
 pub(super) fn dispatch(error: &DispatchError, fee: u128) -> AnchorError {
     let reason = Reason::new(error.to_string());
     match error {
-        DispatchError::Module(module) => named(&module.details_string(), reason),
+        DispatchError::Module(module) => pallet_error(&module.details_string(), reason),
         DispatchError::Token(TokenError::FundsUnavailable | TokenError::Frozen) => {
             AnchorError::Funds { have: 0, need: fee }
         }
@@ -203,7 +203,7 @@ pub(super) fn dispatch(error: &DispatchError, fee: u128) -> AnchorError {
 }
 
 /// Classifies a pallet error by name, because indices change between runtime versions.
-fn named(name: &str, reason: Reason) -> AnchorError {
+fn pallet_error(name: &str, reason: Reason) -> AnchorError {
     match name {
         "Commitments::SpaceLimitExceeded" | "Commitments::CommitmentSetRateLimitExceeded" => {
             AnchorError::RateLimited { wait: None, reason }
@@ -221,7 +221,7 @@ mod tests {
     use super::*;
 
     /// Parses a JSON-RPC error object.
-    fn answer(json: &str) -> UserError {
+    fn parse_error(json: &str) -> UserError {
         serde_json::from_str(json).unwrap()
     }
 
@@ -232,16 +232,16 @@ mod tests {
             (r#"{"code":1010,"message":"{\"invalid\":{\"stale\":null}}"}"#, Refusal::Stale),
             (r#"{"code":1010,"message":"{\"invalid\":{\"payment\":null}}"}"#, Refusal::Payment),
             (r#"{"code":1010,"message":"{\"invalid\":{\"badProof\":null}}"}"#, Refusal::Stale),
-            (r#"{"code":1010,"message":"{\"invalid\":{\"custom\":6}}"}"#, Refusal::Later),
-            (r#"{"code":1010,"message":"{\"invalid\":{\"custom\":10}}"}"#, Refusal::Never),
-            (r#"{"code":1010,"message":"{\"invalid\":{\"call\":null}}"}"#, Refusal::Never),
+            (r#"{"code":1010,"message":"{\"invalid\":{\"custom\":6}}"}"#, Refusal::Temporary),
+            (r#"{"code":1010,"message":"{\"invalid\":{\"custom\":10}}"}"#, Refusal::Permanent),
+            (r#"{"code":1010,"message":"{\"invalid\":{\"call\":null}}"}"#, Refusal::Permanent),
             (
                 r#"{"code":1010,"message":"{\"invalid\":{\"ancientBirthBlock\":null}}"}"#,
                 Refusal::Stale,
             ),
             (
                 r#"{"code":1010,"message":"{\"invalid\":{\"exhaustsResources\":null}}"}"#,
-                Refusal::Later,
+                Refusal::Temporary,
             ),
             (r#"{"code":1010,"message":"{\"invalid\":{\"future\":null}}"}"#, Refusal::Stale),
             // Errors from polkadot-sdk.
@@ -263,27 +263,27 @@ mod tests {
             ),
             (
                 r#"{"code":1010,"message":"Invalid Transaction","data":"Custom error: 6"}"#,
-                Refusal::Later,
+                Refusal::Temporary,
             ),
             (
                 r#"{"code":1010,"message":"Invalid Transaction","data":"Custom error: 1"}"#,
-                Refusal::Never,
+                Refusal::Permanent,
             ),
             (
                 r#"{"code":1010,"message":"Invalid Transaction","data":"Transaction call is not expected"}"#,
-                Refusal::Never,
+                Refusal::Permanent,
             ),
             (r#"{"code":1010,"message":"Invalid Transaction"}"#, Refusal::Unknown),
             (r#"{"code":1011,"message":"Unknown Transaction Validity"}"#, Refusal::Unknown),
-            (r#"{"code":1012,"message":"Transaction is temporarily banned"}"#, Refusal::Later),
+            (r#"{"code":1012,"message":"Transaction is temporarily banned"}"#, Refusal::Temporary),
             (r#"{"code":1013,"message":"Transaction Already Imported"}"#, Refusal::Known),
             (r#"{"code":1014,"message":"Priority is too low: (1 vs 1)"}"#, Refusal::Underpriced),
-            (r#"{"code":1016,"message":"Immediately Dropped"}"#, Refusal::Later),
-            (r#"{"code":1002,"message":"Verification Error"}"#, Refusal::Never),
+            (r#"{"code":1016,"message":"Immediately Dropped"}"#, Refusal::Temporary),
+            (r#"{"code":1002,"message":"Verification Error"}"#, Refusal::Permanent),
             (r#"{"code":-32601,"message":"Method not found"}"#, Refusal::Unknown),
         ];
         for (json, meaning) in cases {
-            assert_eq!(Refusal::of(&answer(json)), meaning, "{json}");
+            assert_eq!(Refusal::of(&parse_error(json)), meaning, "{json}");
         }
     }
 
@@ -296,29 +296,29 @@ mod tests {
             (-32_603, "Internal error", false),
         ] {
             let error = RpcError::User(UserError { code, message: message.into(), data: None });
-            let error = BackendError::Rpc(QuestionError::ClientError(error));
+            let error = BackendError::Rpc(SubxtRpcError::ClientError(error));
             assert_eq!(is_pruned(&error), pruned, "{message}");
         }
     }
 
     #[test]
     fn what_the_node_holds_already_is_no_error() {
-        let known = answer(r#"{"code":1013,"message":"Transaction Already Imported"}"#);
+        let known = parse_error(r#"{"code":1013,"message":"Transaction Already Imported"}"#);
         assert_eq!(submission(RpcError::User(known), 7), Ok(()));
-        let poor = answer(r#"{"code":1010,"message":"{\"invalid\":{\"payment\":null}}"}"#);
-        let poor = submission(RpcError::User(poor), 7).unwrap_err();
-        assert_eq!(poor, AnchorError::Funds { have: 0, need: 7 });
-        assert!(!poor.is_transient() && !poor.is_permanent());
+        let unfunded = parse_error(r#"{"code":1010,"message":"{\"invalid\":{\"payment\":null}}"}"#);
+        let unfunded = submission(RpcError::User(unfunded), 7).unwrap_err();
+        assert_eq!(unfunded, AnchorError::Funds { have: 0, need: 7 });
+        assert!(!unfunded.is_transient() && !unfunded.is_permanent());
     }
 
     #[test]
     fn errors_of_pallets_are_told_by_name() {
-        let kind = |name| named(name, Reason::new(name)).kind();
+        let kind = |name| pallet_error(name, Reason::new(name)).kind();
         assert_eq!(kind("Commitments::SpaceLimitExceeded"), "rate_limited");
         assert_eq!(kind("Commitments::CommitmentSetRateLimitExceeded"), "rate_limited");
         assert_eq!(kind("Commitments::AccountNotAllowedCommit"), "refused");
         assert_eq!(kind("Balances::InsufficientBalance"), "funds");
-        let disabled = named("Commitments::FreeCommitmentDisabled", Reason::new("raw"));
+        let disabled = pallet_error("Commitments::FreeCommitmentDisabled", Reason::new("raw"));
         assert!(disabled.is_permanent());
         assert!(disabled.to_string().ends_with(FREE_COMMITMENT_DISABLED), "{disabled}");
         let exhausted = dispatch(&DispatchError::Exhausted, 1);

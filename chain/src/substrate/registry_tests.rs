@@ -14,20 +14,20 @@ use subxt::rpcs::client::RpcClient;
 
 use ganglion_types::{Canonical as _, Hotkey, PermitStatus};
 
+use super::client::Link;
 use super::golden;
-use super::link::Link;
-use super::metagraph::{RegistryReader, registry, typed};
-use super::recorded::{Node, block};
+use super::metagraph::{RegistryReader, metagraph_type, registry};
+use super::mock_node::{Node, block};
 use crate::AnchorError;
 use crate::internal::{RegistryError, read_registry};
 
-const PLACE: ([u8; 32], u64, H256) = ([1; 32], 4_200, H256([2; 32]));
+const BLOCK: ([u8; 32], u64, H256) = ([1; 32], 4_200, H256([2; 32]));
 
 /// Returns the minimal value of a type: zero, an empty list or `None`.
-fn least(types: &PortableRegistry, id: u32) -> Value {
+fn minimal(types: &PortableRegistry, id: u32) -> Value {
     let fields = |fields: &[scale_info::Field<scale_info::form::PortableForm>]| {
         let named = fields.iter().all(|field| field.name.is_some());
-        let values = fields.iter().map(|field| least(types, field.ty.id));
+        let values = fields.iter().map(|field| minimal(types, field.ty.id));
         if named && !fields.is_empty() {
             let names = fields.iter().map(|field| field.name.clone().unwrap());
             Composite::named(names.zip(values))
@@ -41,17 +41,18 @@ fn least(types: &PortableRegistry, id: u32) -> Value {
             Composite::Unnamed(fields) => Value::unnamed_composite(fields),
         },
         TypeDef::Variant(variants) => {
-            let least = variants.variants.iter().min_by_key(|one| one.fields.len()).unwrap();
-            Value::variant(least.name.clone(), fields(&least.fields))
+            let minimal =
+                variants.variants.iter().min_by_key(|variant| variant.fields.len()).unwrap();
+            Value::variant(minimal.name.clone(), fields(&minimal.fields))
         }
         TypeDef::Sequence(_) => Value::unnamed_composite([]),
         TypeDef::Array(array) => {
-            Value::unnamed_composite((0..array.len).map(|_| least(types, array.type_param.id)))
+            Value::unnamed_composite((0..array.len).map(|_| minimal(types, array.type_param.id)))
         }
         TypeDef::Tuple(tuple) => {
-            Value::unnamed_composite(tuple.fields.iter().map(|field| least(types, field.id)))
+            Value::unnamed_composite(tuple.fields.iter().map(|field| minimal(types, field.id)))
         }
-        TypeDef::Compact(compact) => least(types, compact.type_param.id),
+        TypeDef::Compact(compact) => minimal(types, compact.type_param.id),
         TypeDef::Primitive(TypeDefPrimitive::Bool) => Value::bool(false),
         TypeDef::Primitive(TypeDefPrimitive::Str) => Value::string(""),
         TypeDef::Primitive(_) => Value::u128(0),
@@ -81,9 +82,9 @@ fn lists(rows: &[Row]) -> Vec<(&'static str, Value)> {
 }
 
 /// Encodes a metagraph with the given fields, and minimal values for all others.
-fn answer(metadata: &Metadata, given: Vec<(&'static str, Value)>) -> Vec<u8> {
+fn encode_metagraph(metadata: &Metadata, given: Vec<(&'static str, Value)>) -> Vec<u8> {
     let types = metadata.types();
-    let optional = typed(metadata, 461).unwrap();
+    let optional = metagraph_type(metadata, 461).unwrap();
     let TypeDef::Variant(option) = &types.resolve(optional).unwrap().type_def else { panic!() };
     let some = option.variants.iter().find(|variant| variant.name == "Some").unwrap();
     let TypeDef::Composite(metagraph) = &types.resolve(some.fields[0].ty.id).unwrap().type_def
@@ -96,7 +97,7 @@ fn answer(metadata: &Metadata, given: Vec<(&'static str, Value)>) -> Vec<u8> {
         let name = field.name.clone().unwrap();
         let value = given.iter().find(|(given, _)| *given == name);
         left.remove(name.as_str());
-        (name, value.map_or_else(|| least(types, field.ty.id), |(_, value)| value.clone()))
+        (name, value.map_or_else(|| minimal(types, field.ty.id), |(_, value)| value.clone()))
     });
     let value = Value::unnamed_variant("Some", [Value::named_composite(fields)]);
     assert!(left.is_empty(), "{left:?} are no fields of it");
@@ -110,14 +111,14 @@ const ROWS: [Row; 3] =
 
 /// Encodes a metagraph for netuid 11 with three members.
 pub(super) fn metagraph() -> Vec<u8> {
-    answer(&golden::metadata(), lists(&ROWS))
+    encode_metagraph(&golden::metadata(), lists(&ROWS))
 }
 
 #[test]
 fn what_the_runtime_encodes_is_what_we_decode() {
     let metadata = golden::metadata();
-    let bytes = answer(&metadata, lists(&ROWS));
-    let registry = registry(&bytes, &metadata, PLACE, 11).unwrap();
+    let bytes = encode_metagraph(&metadata, lists(&ROWS));
+    let registry = registry(&bytes, &metadata, BLOCK, 11).unwrap();
     assert_eq!((registry.height(), registry.netuid()), (4_200, 11));
     assert_eq!(registry.block().as_bytes(), &[2; 32]);
     assert_eq!(registry.genesis().as_bytes(), &[1; 32]);
@@ -151,7 +152,7 @@ fn a_registry_of_2500_uids_is_read_and_a_larger_one_is_refused() {
         let mut given = lists(&vec![ROWS[0]; uids.into()]);
         given.retain(|(name, _)| *name != "hotkeys");
         given.push(("hotkeys", Value::unnamed_composite((0..uids).map(hotkey))));
-        registry(&answer(&metadata, given), &metadata, PLACE, 11)
+        registry(&encode_metagraph(&metadata, given), &metadata, BLOCK, 11)
     };
     assert_eq!(read(2_500).unwrap().members().len(), 2_500);
     let error = read(2_501).unwrap_err().to_string();
@@ -161,41 +162,49 @@ fn a_registry_of_2500_uids_is_read_and_a_larger_one_is_refused() {
 #[test]
 fn what_is_no_registry_is_refused_by_name() {
     let metadata = golden::metadata();
-    let refused = |bytes: &[u8], netuid| registry(bytes, &metadata, PLACE, netuid).unwrap_err();
-    let whole = answer(&metadata, lists(&ROWS));
-    let says = |error: AnchorError, kind: &str, text: &str| {
+    let refused = |bytes: &[u8], netuid| registry(bytes, &metadata, BLOCK, netuid).unwrap_err();
+    let encoded = encode_metagraph(&metadata, lists(&ROWS));
+    let assert_error = |error: AnchorError, kind: &str, text: &str| {
         assert_eq!(error.kind(), kind, "{error}");
         assert!(error.to_string().contains(text), "{error} does not say {text}");
     };
-    says(refused(&whole, 12), "mismatch", "is for netuid 11");
-    says(refused(&[0], 11), "refused", "no subnet 11");
-    let mut longer = whole.clone();
+    assert_error(refused(&encoded, 12), "mismatch", "is for netuid 11");
+    assert_error(refused(&[0], 11), "refused", "no subnet 11");
+    let mut longer = encoded.clone();
     longer.push(0);
-    says(refused(&longer, 11), "mismatch", "1 bytes follow");
-    for end in (0..whole.len()).step_by(7) {
-        says(refused(&whole[..end], 11), "mismatch", "");
+    assert_error(refused(&longer, 11), "mismatch", "1 bytes follow");
+    for end in (0..encoded.len()).step_by(7) {
+        assert_error(refused(&encoded[..end], 11), "mismatch", "");
     }
     for short in ["coldkeys", "validator_permit", "total_stake", "block_at_registration"] {
         let mut lists = lists(&ROWS);
         let list = lists.iter_mut().find(|(name, _)| *name == short).unwrap();
         list.1 = Value::unnamed_composite([]);
-        says(refused(&answer(&metadata, lists), 11), "mismatch", &format!("0 entries in {short}"));
+        assert_error(
+            refused(&encode_metagraph(&metadata, lists), 11),
+            "mismatch",
+            &format!("0 entries in {short}"),
+        );
     }
     let twice = [(10, 1, true, 1), (10, 1, true, 1)];
-    says(refused(&answer(&metadata, lists(&twice)), 11), "mismatch", "hotkey must be unique");
+    assert_error(
+        refused(&encode_metagraph(&metadata, lists(&twice)), 11),
+        "mismatch",
+        "hotkey must be unique",
+    );
     let rich = [(10, u64::MAX / 2, true, 1), (11, u64::MAX / 2, true, 1)];
-    says(refused(&answer(&metadata, lists(&rich)), 11), "mismatch", "2^62");
+    assert_error(refused(&encode_metagraph(&metadata, lists(&rich)), 11), "mismatch", "2^62");
 }
 
 #[test]
 fn a_runtime_that_does_not_tell_its_types_is_refused_with_its_version() {
     let mut metadata = golden::metadata();
-    let answer = typed(&metadata, 461).unwrap();
-    let place = usize::try_from(answer).unwrap();
-    let typed_answer = &mut metadata.types_mut().types[place];
+    let answer = metagraph_type(&metadata, 461).unwrap();
+    let index = usize::try_from(answer).unwrap();
+    let typed_answer = &mut metadata.types_mut().types[index];
     assert_eq!(typed_answer.id, answer);
     typed_answer.ty.path.segments.clear();
-    let error = typed(&metadata, 143).unwrap_err();
+    let error = metagraph_type(&metadata, 143).unwrap_err();
     assert!(error.is_permanent());
     assert!(error.to_string().contains("spec version 143"), "{error}");
 }
@@ -204,12 +213,12 @@ fn a_runtime_that_does_not_tell_its_types_is_refused_with_its_version() {
 async fn nodes_that_share_a_number_read_the_same_final_block_and_have_one_digest() {
     let metagraph = metagraph();
     let every = NonZeroU64::new(100).unwrap();
-    let (mut digests, mut asked) = (BTreeSet::new(), Vec::new());
+    let (mut digests, mut requests) = (BTreeSet::new(), Vec::new());
     for finalized in [4_200, 4_201, 4_299] {
         let node = Node { finalized, metagraph: metagraph.clone(), ..Node::default() };
-        let questions = Arc::clone(&node.asked);
-        let link = Link::over(RpcClient::new(node), block(0)).await.unwrap();
-        let reader = RegistryReader::over(link, block(0), 11, every);
+        let log = Arc::clone(&node.requests);
+        let link = Link::with_client(RpcClient::new(node), block(0)).await.unwrap();
+        let reader = RegistryReader::with_client(link, block(0), 11, every);
         let read = reader.newest().await.unwrap();
         assert_eq!((read.height(), read.block().as_bytes()), (4_200, &block(4_200)));
         assert_eq!((read.genesis().as_bytes(), read.members().len()), (&block(0), 3));
@@ -217,13 +226,13 @@ async fn nodes_that_share_a_number_read_the_same_final_block_and_have_one_digest
         // Blocks above the finalized one are refused.
         let error = reader.at(finalized + 1).await.unwrap_err();
         assert!(error.is_permanent() && error.to_string().contains("above the final"), "{error}");
-        asked.extend(questions.lock().unwrap().clone());
+        requests.extend(log.lock().unwrap().clone());
     }
     assert_eq!(digests.len(), 1);
     let at = format!("0x{}", ganglion_types::hex(&block(4_200)));
-    assert_eq!(asked, vec![("0x0b00".to_owned(), at); 3]);
+    assert_eq!(requests, vec![("0x0b00".to_owned(), at); 3]);
 
-    let error = Link::over(RpcClient::new(Node::default()), block(1)).await.unwrap_err();
+    let error = Link::with_client(RpcClient::new(Node::default()), block(1)).await.unwrap_err();
     assert_eq!(error.kind(), "wrong_chain");
 }
 
@@ -238,8 +247,8 @@ async fn a_subnet_that_an_old_block_lacks_is_not_called_missing() {
     ] {
         let metagraph = metagraph();
         let node = Node { finalized, is_syncing, metagraph, subnet_from: 50, ..Node::default() };
-        let link = Link::over(RpcClient::new(node), block(0)).await.unwrap();
-        let reader = RegistryReader::over(link, block(0), 11, every);
+        let link = Link::with_client(RpcClient::new(node), block(0)).await.unwrap();
+        let reader = RegistryReader::with_client(link, block(0), 11, every);
         let error = read_registry(&reader, None).await.unwrap_err();
         let is_behind = finalized == 0 || is_syncing;
         assert_eq!(matches!(error, RegistryError::NodeBehind(_)), is_behind, "{error:?}");

@@ -17,18 +17,18 @@ use subxt::utils::Era;
 use ganglion_types::Hotkey;
 
 /// A signing payload longer than this is hashed before it is signed.
-const PLAIN_BYTES: usize = 256;
+const UNHASHED_BYTES_MAX: usize = 256;
 
 /// The transaction extension version of extrinsics that do not specify one.
-const EXTENSIONS: u8 = 0;
+const EXTENSION_VERSION: u8 = 0;
 
 /// The result of checking an extrinsic's signature.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Signed {
+pub(super) enum SignatureCheck {
     /// The account signed this call for this chain.
-    Holds,
+    Valid,
     /// The signature does not verify.
-    Fails,
+    Invalid,
     /// The signature is not ed25519, or covers implicit data that cannot be reconstructed.
     Unknown,
 }
@@ -40,7 +40,7 @@ pub(super) fn birth<C: OfflineClientAtBlockT<SubstrateConfig>>(
     height: u64,
 ) -> Option<u64> {
     let extensions = extrinsic.transaction_extensions()?;
-    let era = extensions.iter().find(|one| is_mortality(one.name()))?;
+    let era = extensions.iter().find(|extension| is_mortality(extension.name()))?;
     match Era::decode(&mut era.bytes()).ok()? {
         Era::Immortal => None,
         Era::Mortal { period, phase } => {
@@ -61,22 +61,22 @@ pub(super) fn check<C: OfflineClientAtBlockT<SubstrateConfig>>(
     extrinsic: &Extrinsic<'_, SubstrateConfig, C>,
     signer: &Hotkey,
     birth: H256,
-) -> Signed {
+) -> SignatureCheck {
     let Some((0, signature)) = extrinsic
         .signature_bytes()
         .and_then(<[u8]>::split_first)
         .map(|(scheme, rest)| (*scheme, rest))
     else {
-        return Signed::Unknown;
+        return SignatureCheck::Unknown;
     };
     let Ok(signature) = ed25519_dalek::Signature::from_slice(signature) else {
-        return Signed::Unknown;
+        return SignatureCheck::Unknown;
     };
-    let Some(message) = message(at, extrinsic, birth) else { return Signed::Unknown };
+    let Some(message) = message(at, extrinsic, birth) else { return SignatureCheck::Unknown };
     let key = VerifyingKey::from_bytes(signer.as_bytes());
     match key.map(|key| key.verify_strict(&message, &signature)) {
-        Ok(Ok(())) => Signed::Holds,
-        _ => Signed::Fails,
+        Ok(Ok(())) => SignatureCheck::Valid,
+        _ => SignatureCheck::Invalid,
     }
 }
 
@@ -89,7 +89,7 @@ fn message<C: OfflineClientAtBlockT<SubstrateConfig>>(
     let metadata = at.metadata_ref();
     let mut message = extrinsic.call_data_bytes().to_vec();
     message.extend_from_slice(extrinsic.transaction_extensions_bytes()?);
-    for extension in metadata.extrinsic().transaction_extensions_by_version(EXTENSIONS)? {
+    for extension in metadata.extrinsic().transaction_extensions_by_version(EXTENSION_VERSION)? {
         match extension.identifier() {
             "CheckSpecVersion" => message.extend(at.spec_version().encode()),
             "CheckTxVersion" => message.extend(at.transaction_version().encode()),
@@ -101,7 +101,7 @@ fn message<C: OfflineClientAtBlockT<SubstrateConfig>>(
             _ => return None,
         }
     }
-    if message.len() > PLAIN_BYTES {
+    if message.len() > UNHASHED_BYTES_MAX {
         message = BlakeTwo256::new(metadata).hash(&message).0.to_vec();
     }
     Some(message)

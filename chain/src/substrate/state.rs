@@ -9,9 +9,9 @@ use subxt::utils::AccountId32;
 
 use ganglion_types::Hotkey;
 
+use super::blocks::{self, BlockAnchor, Outcome};
 use super::call::{Commitment, Place};
-use super::history::{self, Outcome, Sighting};
-use super::link::{At, Chain, Head};
+use super::client::{BlockClient, Chain, Head};
 use super::policy;
 use super::rate_limit::RateLimit;
 use super::refusal::unreachable;
@@ -42,13 +42,13 @@ struct Registration {
 }
 
 /// Fetches an account's nonce.
-pub(super) async fn nonce(at: &At, hotkey: Hotkey) -> Result<u64, AnchorError> {
+pub(super) async fn nonce(at: &BlockClient, hotkey: Hotkey) -> Result<u64, AnchorError> {
     let account = AccountId32(*hotkey.as_bytes());
     at.tx().account_nonce(&account).await.map_err(|error| unreachable(&error))
 }
 
 /// Fetches an account's free balance, in the chain's smallest unit.
-pub(super) async fn balance(at: &At, hotkey: Hotkey) -> Result<u128, AnchorError> {
+pub(super) async fn balance(at: &BlockClient, hotkey: Hotkey) -> Result<u128, AnchorError> {
     let entry = dynamic::storage::<([u8; 32],), AccountInfo>("System", "Account");
     let value = at.storage().try_fetch(entry, (*hotkey.as_bytes(),)).await;
     let Some(value) = value.map_err(|error| unreachable(&error))? else { return Ok(0) };
@@ -59,7 +59,11 @@ pub(super) async fn balance(at: &At, hotkey: Hotkey) -> Result<u128, AnchorError
 ///
 /// # Errors
 /// [`AnchorError::Refused`] if the subnet has no free commitments or the hotkey is not registered.
-pub(super) async fn permission(at: &At, place: Place, hotkey: Hotkey) -> Result<(), AnchorError> {
+pub(super) async fn check_permission(
+    at: &BlockClient,
+    place: Place,
+    hotkey: Hotkey,
+) -> Result<(), AnchorError> {
     let Some(netuid) = place.netuid() else { return Ok(()) };
     policy::require_free_commitments(at, netuid).await?;
     let entry = dynamic::storage::<(u16, [u8; 32]), u16>("SubtensorModule", "Uids");
@@ -76,9 +80,13 @@ pub(super) async fn permission(at: &At, place: Place, hotkey: Hotkey) -> Result<
 /// # Errors
 /// [`AnchorError::RateLimited`] with the remaining wait, or [`AnchorError::Refused`] if waiting
 /// will not help.
-pub(super) async fn room(at: &At, place: Place, hotkey: Hotkey) -> Result<(), AnchorError> {
+pub(super) async fn check_rate_limit(
+    at: &BlockClient,
+    place: Place,
+    hotkey: Hotkey,
+) -> Result<(), AnchorError> {
     let Some(netuid) = place.netuid() else { return Ok(()) };
-    permission(at, place, hotkey).await?;
+    check_permission(at, place, hotkey).await?;
     let metadata = at.metadata_ref();
     let commitments = metadata.pallet_by_name("Commitments");
     let has = |entry: &str| {
@@ -106,8 +114,8 @@ pub(super) async fn room(at: &At, place: Place, hotkey: Hotkey) -> Result<(), An
         Some(last) => Some(last.decode().map_err(|error| unreachable(&error))?),
         None => None,
     };
-    let room = RateLimit { space, tempo, pause };
-    match room.wait(last, at.block_number()) {
+    let limit = RateLimit { space, tempo, pause };
+    match limit.wait(last, at.block_number()) {
         Some(0) => Ok(()),
         Some(blocks) => {
             let wait = block_time(at).saturating_mul(u32::try_from(blocks).unwrap_or(u32::MAX));
@@ -133,7 +141,7 @@ fn number(bytes: &[u8]) -> Option<u64> {
     }
 }
 
-fn block_time(at: &At) -> Duration {
+fn block_time(at: &BlockClient) -> Duration {
     let metadata = at.metadata_ref();
     let slot = metadata
         .pallet_by_name("Aura")
@@ -150,7 +158,7 @@ pub(super) async fn committed(
     chain: &Chain,
     finalized: Head,
     netuid: u16,
-    of: Option<Hotkey>,
+    only: Option<Hotkey>,
     wanted: impl Fn(&AnchorPayload, u64) -> bool,
 ) -> Result<Vec<Entry>, AnchorError> {
     let at = chain.at(finalized).await?;
@@ -159,7 +167,7 @@ pub(super) async fn committed(
     };
     let mut blocks = Vec::new();
     let entry = dynamic::storage::<(u16, [u8; 32]), Registration>("Commitments", "CommitmentOf");
-    if let Some(hotkey) = of {
+    if let Some(hotkey) = only {
         let value = at.storage().try_fetch(entry, (netuid, *hotkey.as_bytes())).await;
         if let Some(value) = value.map_err(|error| unreachable(&error))? {
             blocks.extend(value.decode().ok().and_then(anchored));
@@ -181,12 +189,12 @@ pub(super) async fn committed(
     for height in blocks {
         let Some(hash) = chain.hash_at(height).await? else { continue };
         let Some(body) = chain.body(hash).await? else { continue };
-        let mut sightings = history::block(chain, Head { height, hash }, body.extrinsics).await?;
-        sightings.retain(|one| wanted(&one.payload, height));
+        let mut anchors = blocks::anchors_in(chain, Head { height, hash }, body.extrinsics).await?;
+        anchors.retain(|anchor| wanted(&anchor.payload, height));
         // A commitment that is in the state has succeeded, even if its block's events are pruned.
-        found.extend(sightings.into_iter().filter_map(|sighting| match sighting.outcome {
+        found.extend(anchors.into_iter().filter_map(|anchor| match anchor.outcome {
             Outcome::Failed(_) => None,
-            _ => Sighting { outcome: Outcome::Done, ..sighting }.into_entry(),
+            _ => BlockAnchor { outcome: Outcome::Succeeded, ..anchor }.into_entry(),
         }));
     }
     Ok(found)

@@ -12,27 +12,27 @@ use subxt::rpcs::client::{
 };
 use subxt::rpcs::{Error, UserError};
 
-use super::refusal::{is_too_frequent, unreachable};
-use crate::rpc::{Endpoint, Paced, Throttle};
+use super::refusal::{is_rate_limit_error, unreachable};
+use crate::rpc::{Endpoint, Throttle, ThrottledRequest};
 use crate::{AnchorError, Reason};
 
 /// Timeout for one request or connection attempt.
-const ANSWER_WITHIN: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Maximum size of a response. Subtensor's metadata takes 0.4 MB, and a full block 5 MB in
 /// hexadecimal.
-const ANSWER_BYTES: u32 = 16 * 1024 * 1024;
+const RESPONSE_BYTES_MAX: u32 = 16 * 1024 * 1024;
 
 /// Maximum number of requests in flight.
-const REQUESTS: usize = 64;
+const REQUESTS_MAX: usize = 64;
 
 /// How long a rate-limited request is retried by default.
-const PATIENCE: Duration = Duration::from_secs(20);
+const RETRY_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Maximum number of cached responses. Each is a header or a runtime version of about 1 KiB.
-const CACHED: usize = 32;
+const CACHE_ENTRIES: usize = 32;
 /// Maximum size of a cached response.
-const CACHED_BYTES: usize = 16 * 1024;
+const CACHE_ENTRY_BYTES: usize = 16 * 1024;
 
 /// Maximum number of retries of a request whose connection was closed.
 const RECONNECTS: u32 = 2;
@@ -57,7 +57,7 @@ impl Transport {
         Self {
             url,
             genesis,
-            throttle: Throttle::new(PATIENCE),
+            throttle: Throttle::new(RETRY_TIMEOUT),
             socket: tokio::sync::Mutex::default(),
             cache: Mutex::default(),
             versions_failed: AtomicBool::new(false),
@@ -75,38 +75,38 @@ impl Transport {
         }
         let (mut paced, mut socket) = (self.throttle.request(), None);
         let found = loop {
-            let answer = self.greet(&paced, &mut socket).await;
+            let response = self.fetch_genesis(&paced, &mut socket).await;
             let lost = socket.as_ref().is_some_and(|socket| !socket.is_connected());
-            if !retries(&mut paced, &answer, lost) {
-                break answer.map_err(|error| unreachable(&self.redact(error)))?;
+            if !should_retry(&mut paced, &response, lost) {
+                break response.map_err(|error| unreachable(&self.redact(error)))?;
             }
         };
-        same_chain(self.genesis, found)?;
+        check_genesis(self.genesis, found)?;
         open.clone_from(&socket);
         socket.ok_or_else(|| AnchorError::Unreachable(Reason::new("the connection was closed")))
     }
 
     /// Opens `socket` if necessary and asks for the genesis hash.
-    async fn greet(
+    async fn fetch_genesis(
         &self,
-        paced: &Paced<'_>,
+        paced: &ThrottledRequest<'_>,
         socket: &mut Option<Arc<WsClient>>,
     ) -> Result<H256, Error> {
         let open = match socket.take().filter(|socket| socket.is_connected()) {
             Some(open) => open,
             None => {
                 // Endpoints count the handshake as a request.
-                paced.turn().await.map_err(|_| paused())?;
+                paced.wait_turn().await.map_err(|_| paused())?;
                 let builder = WsClientBuilder::default()
-                    .connection_timeout(ANSWER_WITHIN)
-                    .request_timeout(ANSWER_WITHIN)
-                    .max_response_size(ANSWER_BYTES)
-                    .max_concurrent_requests(REQUESTS);
+                    .connection_timeout(TIMEOUT)
+                    .request_timeout(TIMEOUT)
+                    .max_response_size(RESPONSE_BYTES_MAX)
+                    .max_concurrent_requests(REQUESTS_MAX);
                 Arc::new(Box::pin(builder.build(self.url.expose())).await?)
             }
         };
         *socket = Some(Arc::clone(&open));
-        paced.turn().await.map_err(|_| paused())?;
+        paced.wait_turn().await.map_err(|_| paused())?;
         RpcClient::new(open).request("chain_getBlockHash", rpc_params![0]).await
     }
 
@@ -118,10 +118,10 @@ impl Transport {
         let mut paced = self.throttle.request();
         loop {
             let socket = self.socket().await.map_err(|error| Error::Client(error.into()))?;
-            paced.turn().await.map_err(|_| paused())?;
-            let answer = socket.request_raw(method, params.clone()).await;
-            if !retries(&mut paced, &answer, !socket.is_connected()) {
-                return answer.map_err(|error| self.redact(error));
+            paced.wait_turn().await.map_err(|_| paused())?;
+            let response = socket.request_raw(method, params.clone()).await;
+            if !should_retry(&mut paced, &response, !socket.is_connected()) {
+                return response.map_err(|error| self.redact(error));
             }
         }
     }
@@ -136,26 +136,26 @@ impl Transport {
         let immutable =
             calls("Core_version") || (method == "chain_getHeader" && key.contains("0x"));
         let cached = self.cache().iter().find(|(params, _)| immutable && *params == key).cloned();
-        if let Some((_, answer)) = cached {
-            return Ok(answer);
+        if let Some((_, response)) = cached {
+            return Ok(response);
         }
         // After any error, subxt would fall back to the legacy metadata, which describes no runtime
         // APIs, and cache it. Make that fallback fail.
         if calls("Metadata_metadata") && self.versions_failed.load(Ordering::Relaxed) {
             return Err(Error::Client("the request for the metadata versions failed".into()));
         }
-        let answer = self.send(method, params).await;
+        let response = self.send(method, params).await;
         if calls("Metadata_metadata_versions") {
-            let failed = answer.as_ref().is_err_and(|error| !lacks_function(error));
+            let failed = response.as_ref().is_err_and(|error| !lacks_function(error));
             self.versions_failed.store(failed, Ordering::Relaxed);
         }
-        let answer = answer?;
-        if immutable && answer.get() != "null" && answer.get().len() <= CACHED_BYTES {
+        let response = response?;
+        if immutable && response.get() != "null" && response.get().len() <= CACHE_ENTRY_BYTES {
             let mut cache = self.cache();
-            cache.truncate(CACHED - 1);
-            cache.push_front((key, answer.clone()));
+            cache.truncate(CACHE_ENTRIES - 1);
+            cache.push_front((key, response.clone()));
         }
-        Ok(answer)
+        Ok(response)
     }
 
     fn cache(&self) -> MutexGuard<'_, VecDeque<(String, Box<RawValue>)>> {
@@ -176,7 +176,7 @@ impl Transport {
 }
 
 /// Compares two genesis hashes.
-pub(super) fn same_chain(expected: H256, found: H256) -> Result<(), AnchorError> {
+pub(super) fn check_genesis(expected: H256, found: H256) -> Result<(), AnchorError> {
     if found == expected {
         return Ok(());
     }
@@ -185,9 +185,13 @@ pub(super) fn same_chain(expected: H256, found: H256) -> Result<(), AnchorError>
 
 /// Reports a request's result to the throttle, and returns whether to retry. Some endpoints enforce
 /// their rate limit by closing the connection.
-fn retries<T>(paced: &mut Paced<'_>, answer: &Result<T, Error>, lost: bool) -> bool {
-    match answer {
-        Err(error) if is_too_frequent(error) => paced.refused(None),
+fn should_retry<T>(
+    paced: &mut ThrottledRequest<'_>,
+    response: &Result<T, Error>,
+    lost: bool,
+) -> bool {
+    match response {
+        Err(error) if is_rate_limit_error(error) => paced.refused(None),
         Err(Error::Client(_)) => lost && paced.refusals() < RECONNECTS && paced.refused(None),
         _ => {
             paced.accepted();

@@ -4,9 +4,9 @@ use subxt::config::substrate::H256;
 
 use ganglion_types::Hotkey;
 
-use super::history::{self, Carried, Outcome};
-use super::link::{At, Chain, Head, Link};
-use super::signature::{self, Signed};
+use super::blocks::{self, Outcome, SignedExtrinsic};
+use super::client::{BlockClient, Chain, Head, Link};
+use super::signature::{self, SignatureCheck};
 use crate::{
     AnchorError, AnchorPayload, ChainPoint, Finality, Publisher, Reason, Verified, search,
 };
@@ -16,7 +16,7 @@ fn mismatch(text: impl AsRef<str>) -> AnchorError {
 }
 
 /// Builds the error for a pruned block. It is not a mismatch, because the anchor may exist.
-fn not_kept(height: u64) -> AnchorError {
+fn pruned_block(height: u64) -> AnchorError {
     let text = format!("it does not keep block {height}; use an archive node");
     AnchorError::Unreachable(Reason::new(text))
 }
@@ -40,19 +40,19 @@ pub(super) async fn verify(
         checked.push("the block is at or below the finalized one");
     }
 
-    let body = chain.body(head.hash).await?.ok_or_else(|| not_kept(head.height))?.extrinsics;
-    let (at, is_its_own) = chain.reading(head).await?;
+    let body = chain.body(head.hash).await?.ok_or_else(|| pruned_block(head.height))?.extrinsics;
+    let (at, is_own_runtime) = chain.decoder_at(head).await?;
     let time = time(&at, &body).await;
-    let place = usize::try_from(point.index).unwrap_or(usize::MAX);
-    let bytes = body.into_iter().nth(place).ok_or_else(|| {
+    let index = usize::try_from(point.index).unwrap_or(usize::MAX);
+    let bytes = body.into_iter().nth(index).ok_or_else(|| {
         mismatch(format!("block {} has no extrinsic {}", point.height, point.index))
     })?;
     let mut not_checked = vec![
         "that the block's header commits to its body and state: no proofs are requested",
         "the finality votes for the block",
     ];
-    let Carried { publisher: signer, transaction: hash, payloads, .. } =
-        history::extrinsic(&at, bytes.clone()).await.ok_or_else(|| {
+    let SignedExtrinsic { publisher: signer, transaction: hash, payloads, .. } =
+        blocks::decode_extrinsic(&at, bytes.clone()).await.ok_or_else(|| {
             mismatch("the extrinsic is unsigned or does not decode with this runtime")
         })?;
     if hash != point.transaction {
@@ -64,23 +64,27 @@ pub(super) async fn verify(
     }
     checked.push("its call carries this anchor, byte for byte");
 
-    match signed(&chain, (&at, head.height), bytes, &signer).await? {
-        Signed::Holds => {
+    match check_signature(&chain, (&at, head.height), bytes, &signer).await? {
+        SignatureCheck::Valid => {
             checked.push("its account signed it, for this chain and with this content")
         }
-        Signed::Fails if is_its_own => return Err(mismatch("its account did not sign it")),
-        Signed::Fails => {
+        SignatureCheck::Invalid if is_own_runtime => {
+            return Err(mismatch("its account did not sign it"));
+        }
+        SignatureCheck::Invalid => {
             not_checked.push("the account's signature: the node no longer has that block's runtime")
         }
-        Signed::Unknown => not_checked.push("the account's signature: its scheme is not ed25519"),
+        SignatureCheck::Unknown => {
+            not_checked.push("the account's signature: its scheme is not ed25519")
+        }
     }
-    let events = if is_its_own { history::events(&at).await? } else { None };
+    let events = if is_own_runtime { blocks::events(&at).await? } else { None };
     match events {
         None => {
             not_checked.push("that the call succeeded: the node has dropped that block's state")
         }
-        Some(events) => match history::outcome(&at.metadata(), &events, point.index) {
-            Outcome::Done => checked.push("the runtime reports that the call succeeded"),
+        Some(events) => match blocks::outcome(&at.metadata(), &events, point.index) {
+            Outcome::Succeeded => checked.push("the runtime reports that the call succeeded"),
             Outcome::Failed(error) => {
                 return Err(mismatch(format!("the call failed: {error}")));
             }
@@ -92,25 +96,26 @@ pub(super) async fn verify(
 }
 
 /// Checks the signature of an extrinsic included at `height`, decoding it with `at`.
-async fn signed(
+async fn check_signature(
     chain: &Chain,
-    (at, height): (&At, u64),
+    (at, height): (&BlockClient, u64),
     bytes: Vec<u8>,
     signer: &Hotkey,
-) -> Result<Signed, AnchorError> {
+) -> Result<SignatureCheck, AnchorError> {
     let body = at.extrinsics().from_bytes(vec![bytes]).await;
-    let Some(Ok(extrinsic)) = body.iter().next() else { return Ok(Signed::Unknown) };
+    let Some(Ok(extrinsic)) = body.iter().next() else { return Ok(SignatureCheck::Unknown) };
     let birth = match signature::birth(&extrinsic, height) {
         Some(height) => chain.hash_at(height).await?,
         None => at.genesis_hash(),
     };
-    Ok(birth.map_or(Signed::Unknown, |birth| signature::check(at, &extrinsic, signer, birth)))
+    Ok(birth
+        .map_or(SignatureCheck::Unknown, |birth| signature::check(at, &extrinsic, signer, birth)))
 }
 
 async fn canonical(chain: &Chain, point: &ChainPoint, best: u64) -> Result<Head, AnchorError> {
     let hash = H256(point.block);
     match chain.hash_at(point.height).await? {
-        None if point.height <= best => Err(not_kept(point.height)),
+        None if point.height <= best => Err(pruned_block(point.height)),
         None => Err(mismatch(format!("the chain has no block {} yet", point.height))),
         Some(found) if found != hash => {
             Err(mismatch(format!("block {} is {found:?}, and not {hash:?}", point.height)))
@@ -120,7 +125,7 @@ async fn canonical(chain: &Chain, point: &ChainPoint, best: u64) -> Result<Head,
 }
 
 /// Returns the timestamp that the block's author set, in Unix seconds.
-async fn time(at: &At, body: &[Vec<u8>]) -> Option<u64> {
+async fn time(at: &BlockClient, body: &[Vec<u8>]) -> Option<u64> {
     let body = at.extrinsics().from_bytes(body.to_vec()).await;
     let set = body
         .iter()

@@ -1,7 +1,7 @@
 //! Integration tests that need no chain.
 
 #[cfg(feature = "evm")]
-mod answers;
+mod evm_responses;
 mod frozen;
 #[path = "../../../types/tests/vectors/mod.rs"]
 mod vectors;

@@ -54,27 +54,27 @@ impl Node {
             .spawn()
             .expect("node starts");
         let output = BufReader::new(child.stdout.take().unwrap());
-        let (tell, told) = tokio::sync::oneshot::channel();
+        let (sender, receiver) = tokio::sync::oneshot::channel();
         // Keep draining stdout, or the process blocks once the pipe is full.
         std::thread::spawn(move || {
-            let mut tell = Some(tell);
+            let mut sender = Some(sender);
             for line in output.lines().map_while(Result::ok) {
                 if let Some((_, url)) = line.split_once("ws://")
-                    && let Some(tell) = tell.take()
+                    && let Some(sender) = sender.take()
                 {
-                    let _ = tell.send(format!("ws://{}", url.trim()));
+                    let _ = sender.send(format!("ws://{}", url.trim()));
                 }
             }
         });
-        let url = told.await.expect("the node says where it listens");
+        let url = receiver.await.expect("the node says where it listens");
         let rpc = RpcClient::from_url(&url).await.unwrap();
         let mut node = Self { child, url, genesis: [0; 32], rpc, _directory: directory };
-        let first = node.ask("chain_getBlockHash", &[json!(0)]).await;
+        let first = node.request("chain_getBlockHash", &[json!(0)]).await;
         node.genesis = *Digest::from_hex(first.as_str().unwrap()).unwrap().as_bytes();
         node
     }
 
-    pub(crate) async fn ask(&self, method: &str, arguments: &[Value]) -> Value {
+    pub(crate) async fn request(&self, method: &str, arguments: &[Value]) -> Value {
         let mut parameters = RpcParams::new();
         for argument in arguments {
             parameters.push(argument).unwrap();
@@ -88,28 +88,28 @@ impl Node {
     pub(crate) async fn fund(&self, hotkey: &Hotkey, amount: u128) {
         let account = json!({"providers": 1, "data": {"free": amount.to_string()}});
         let change = json!({"System": {"Account": [[[hotkey.to_string()], account]]}});
-        self.ask("dev_setStorage", &[change]).await;
+        self.request("dev_setStorage", &[change]).await;
     }
 
     /// Builds `count` blocks. The first includes the pooled transactions.
     pub(crate) async fn blocks(&self, count: u64) {
-        self.ask("dev_newBlock", &[json!({ "count": count })]).await;
+        self.request("dev_newBlock", &[json!({ "count": count })]).await;
     }
 
     /// Builds a block if the pool is not empty.
-    pub(crate) async fn block_if_wanted(&self) {
-        if self.ask("author_pendingExtrinsics", &[]).await != json!([]) {
+    pub(crate) async fn block_if_pending(&self) {
+        if self.request("author_pendingExtrinsics", &[]).await != json!([]) {
             self.blocks(1).await;
         }
     }
 
     /// Resets the chain's head to `height`, discarding later blocks.
     pub(crate) async fn rewind(&self, height: u64) {
-        self.ask("dev_setHead", &[json!(height)]).await;
+        self.request("dev_setHead", &[json!(height)]).await;
     }
 
     pub(crate) async fn height(&self) -> u64 {
-        let header = self.ask("chain_getHeader", &[]).await;
+        let header = self.request("chain_getHeader", &[]).await;
         let number = header["number"].as_str().unwrap().trim_start_matches("0x");
         u64::from_str_radix(number, 16).unwrap()
     }

@@ -91,7 +91,7 @@ impl Provider {
     }
 }
 
-fn judge(state: &Mutex<State>, request: &Value) -> Option<Reply> {
+fn intercept(state: &Mutex<State>, request: &Value) -> Option<Reply> {
     let method = request["method"].as_str().unwrap_or(HANDSHAKE).to_owned();
     let call = Call { method, params: request["params"].clone(), passed: false };
     let mut state = state.lock().unwrap();
@@ -119,7 +119,7 @@ fn serve(mut client: TcpStream, node: &str, state: &Mutex<State>) -> Option<()> 
     loop {
         let (head, body) = message(&mut client)?;
         let request: Value = serde_json::from_slice(&body).unwrap_or_default();
-        if let Some(reply) = judge(state, &request) {
+        if let Some(reply) = intercept(state, &request) {
             let (status, headers, body) = render(reply, &request["id"])?;
             let length = body.len();
             let answer =
@@ -127,24 +127,24 @@ fn serve(mut client: TcpStream, node: &str, state: &Mutex<State>) -> Option<()> 
             client.write_all(answer.as_bytes()).ok()?;
             continue;
         }
-        let mut far = TcpStream::connect(node).ok()?;
+        let mut upstream = TcpStream::connect(node).ok()?;
         let head = head.replacen(&format!("/v2/{API_KEY}"), "/", 1);
-        far.write_all(&[head.as_bytes(), &body].concat()).ok()?;
-        let (head, body) = message(&mut far)?;
+        upstream.write_all(&[head.as_bytes(), &body].concat()).ok()?;
+        let (head, body) = message(&mut upstream)?;
         client.write_all(&[head.as_bytes(), &body].concat()).ok()?;
         if request.is_null() {
-            relay(&mut client, &mut far, state);
+            relay(&mut client, &mut upstream, state);
             // Either side may be closed already.
-            let _ = (client.shutdown(Shutdown::Both), far.shutdown(Shutdown::Both));
+            let _ = (client.shutdown(Shutdown::Both), upstream.shutdown(Shutdown::Both));
             return None;
         }
     }
 }
 
 /// Forwards `WebSocket` frames until the client disconnects.
-fn relay(client: &mut TcpStream, far: &mut TcpStream, state: &Mutex<State>) -> Option<()> {
+fn relay(client: &mut TcpStream, upstream: &mut TcpStream, state: &Mutex<State>) -> Option<()> {
     let writer = Arc::new(Mutex::new(client.try_clone().ok()?));
-    let (mut answers, shared) = (far.try_clone().ok()?, writer.clone());
+    let (mut answers, shared) = (upstream.try_clone().ok()?, writer.clone());
     std::thread::spawn(move || -> Option<()> {
         loop {
             let (raw, _) = frame(&mut answers)?;
@@ -154,8 +154,8 @@ fn relay(client: &mut TcpStream, far: &mut TcpStream, state: &Mutex<State>) -> O
     loop {
         let (raw, payload) = frame(client)?;
         let request: Value = serde_json::from_slice(&payload).unwrap_or_default();
-        let Some(reply) = request.get("method").and_then(|_| judge(state, &request)) else {
-            far.write_all(&raw).ok()?;
+        let Some(reply) = request.get("method").and_then(|_| intercept(state, &request)) else {
+            upstream.write_all(&raw).ok()?;
             continue;
         };
         let (_, _, text) = render(reply, &request["id"])?;

@@ -5,7 +5,7 @@ use ganglion_chain::{Anchor as _, ChainPoint, Effort, Status};
 use ganglion_types::Epoch;
 use serde_json::{Value, json};
 
-use crate::anvil::node::Node as Outboxed;
+use crate::anvil::node::Node as AnchorNode;
 use crate::chopsticks::{ERA, FUNDS, Node, SUBNET, hotkey, payload};
 use crate::provider::{API_KEY, HANDSHAKE, Provider, Reply};
 
@@ -32,7 +32,7 @@ async fn a_node_without_old_bodies_serves_for_anchoring() {
     node.blocks(2).await;
     let mut old = Vec::new();
     for height in 0..=point.height {
-        old.push(node.ask("chain_getBlockHash", &[json!(height)]).await);
+        old.push(node.request("chain_getBlockHash", &[json!(height)]).await);
     }
     for missing in
         [Reply::Result(Value::Null), Reply::Error(200, 4_003, "Client error: UnknownBlock")]
@@ -50,10 +50,11 @@ async fn a_node_without_old_bodies_serves_for_anchoring() {
         assert!(error.is_transient() && error.to_string().contains("archive node"), "{error}");
     }
     let dir = tempfile::tempdir().unwrap();
-    let mut outbox = Outboxed::new(node.chain_at(&provider.url, Some(1)), dir.path().join("o"), 0);
+    let mut outbox =
+        AnchorNode::new(node.chain_at(&provider.url, Some(1)), dir.path().join("o"), 0);
     outbox.certify(1).await;
-    outbox.settle_while(async || node.block_if_wanted().await).await;
-    assert_eq!(outbox.told(|notice| matches!(notice, Notice::Failed(_))), 0);
+    outbox.settle_while(async || node.block_if_pending().await).await;
+    assert_eq!(outbox.count_notices(|notice| matches!(notice, Notice::Failed(_))), 0);
     assert!(outbox.spent() > 0);
 }
 
@@ -124,17 +125,18 @@ async fn after_a_refused_replacement_the_outbox_waits_for_the_expiry() {
         "author_submitExtrinsic" => Some(Reply::Error(200, 1_014, "Priority is too low: (1 vs 1)")),
         _ => None,
     });
-    let mut outbox = Outboxed::new(node.chain_at(&provider.url, Some(2)), dir.path().join("o"), 0);
+    let mut outbox =
+        AnchorNode::new(node.chain_at(&provider.url, Some(2)), dir.path().join("o"), 0);
     outbox.certify(1).await;
     for _ in 0..30 {
-        outbox.pass(5_000).await;
+        outbox.advance(5_000).await;
     }
-    assert_eq!(outbox.told(|notice| matches!(notice, Notice::Prepared(..))), 2);
+    assert_eq!(outbox.count_notices(|notice| matches!(notice, Notice::Prepared(..))), 2);
     assert_eq!(provider.count("author_submitExtrinsic"), 2);
 
     provider.set(|_| None);
     node.blocks(ERA).await;
-    outbox.settle_while(async || node.block_if_wanted().await).await;
+    outbox.settle_while(async || node.block_if_pending().await).await;
     assert_eq!((outbox.done(), outbox.parked()), (1, None));
 }
 

@@ -49,10 +49,10 @@ impl Anvil {
 
     pub(crate) fn rpc(&self, method: &str, params: Value) -> Value {
         let body = json!({ "jsonrpc": "2.0", "id": 1, "method": method, "params": params });
-        let mut answer = self.agent.post(&self.url).send_json(&body).expect("anvil answers");
-        let answer: Value = answer.body_mut().read_json().expect("JSON");
-        assert!(answer["error"].is_null(), "{method}: {answer}");
-        answer["result"].clone()
+        let mut response = self.agent.post(&self.url).send_json(&body).expect("anvil answers");
+        let response: Value = response.body_mut().read_json().expect("JSON");
+        assert!(response["error"].is_null(), "{method}: {response}");
+        response["result"].clone()
     }
 
     pub(crate) fn mine(&self, blocks: u64) {
@@ -66,7 +66,7 @@ impl Anvil {
 
     /// Deploys the contract from the first account, and mines until it is final.
     pub(crate) async fn deploy(&self) -> Address {
-        let maker = self.backend([0; 20], KEY, 100);
+        let deployer = self.backend([0; 20], KEY, 100);
         let mined = async {
             while self.rpc("txpool_status", json!([]))["pending"] == "0x0" {
                 tokio::task::yield_now().await;
@@ -74,9 +74,9 @@ impl Anvil {
             self.mine(1);
         };
         let pause = std::time::Duration::from_millis(20);
-        let (made, ()) = tokio::join!(maker.deploy(500, pause), mined);
+        let (deployed, ()) = tokio::join!(deployer.deploy(500, pause), mined);
         self.mine(8);
-        made.expect("the contract is made").0
+        deployed.expect("the contract is made").0
     }
 
     /// Creates a backend for this chain with a fee cap of `cap_gwei` per gas.

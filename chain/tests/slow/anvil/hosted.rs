@@ -9,14 +9,14 @@ use serde_json::{Value, json};
 
 use super::chain::{GWEI, KEY};
 use super::node::{Node, SUBNET};
-use super::{Place, range};
+use super::{Fixture, range};
 use crate::provider::{API_KEY, Call, Provider, Reply};
 
-fn behind(provider: &Provider, place: &Place) -> Evm {
+fn backend_via(provider: &Provider, fixture: &Fixture) -> Evm {
     let settings = EvmSettings {
         rpc: provider.url.clone(),
         chain_id: 31_337,
-        contract: place.contract,
+        contract: fixture.contract,
         from_block: 0,
         fee_cap: 100 * GWEI,
         finality: EvmFinality::Finalized,
@@ -38,12 +38,13 @@ fn pruned(unindexed: Reply) -> impl FnMut(&Call) -> Option<Reply> + Send {
 
 #[tokio::test]
 async fn every_way_of_refusing_a_log_range_leads_to_a_smaller_one() {
-    let place = Place::new().await;
-    let mut node = place.node("outbox", KEY, 0);
+    let fixture = Fixture::new().await;
+    let mut node = fixture.node("outbox", KEY, 0);
     node.certify(1).await;
-    node.settle(&place.chain).await;
-    place.chain.mine(12);
-    let (anchors, provider) = (place.each_once(1).await, Provider::start(&place.chain.url));
+    node.settle(&fixture.chain).await;
+    fixture.chain.mine(12);
+    let (anchors, provider) =
+        (fixture.assert_anchored_once(1).await, Provider::start(&fixture.chain.url));
     for (limit, refusal) in [
         (10, Reply::Error(400, -32_600, "You can make requests with up to a 10 block range")),
         (5, Reply::Error(413, -32_614, "eth_getLogs is limited to a 5 range")),
@@ -58,7 +59,7 @@ async fn every_way_of_refusing_a_log_range_leads_to_a_smaller_one() {
     ] {
         let shown = format!("{refusal:?}");
         provider.set(move |call| (call.log_blocks() > limit).then(|| refusal.clone()));
-        let (evm, first) = (behind(&provider, &place), Epoch::new(1)..=Epoch::new(1));
+        let (evm, first) = (backend_via(&provider, &fixture), Epoch::new(1)..=Epoch::new(1));
         // On a loaded machine, the first search may reach its time limit.
         let mut searched = evm.search(SUBNET, first.clone(), Effort::Thorough).await.unwrap();
         if !searched.complete {
@@ -73,8 +74,8 @@ async fn every_way_of_refusing_a_log_range_leads_to_a_smaller_one() {
 
 #[tokio::test]
 async fn every_way_of_refusing_a_rate_leads_to_a_retry() {
-    let place = Place::new().await;
-    let provider = Provider::start(&place.chain.url);
+    let fixture = Fixture::new().await;
+    let provider = Provider::start(&fixture.chain.url);
     for refusal in [
         Reply::Plain(429, "", ""),
         Reply::Plain(429, "retry-after: 1\r\n", "wait"),
@@ -88,12 +89,12 @@ async fn every_way_of_refusing_a_rate_leads_to_a_retry() {
     ] {
         let (shown, mut once) = (format!("{refusal:?}"), Some(refusal));
         provider.set(move |_| once.take());
-        let evm = behind(&provider, &place);
+        let evm = backend_via(&provider, &fixture);
         assert_eq!(evm.cost(&[[1; 32]]).await, Ok(0), "{shown}");
         assert_eq!((provider.calls().len(), evm.is_rate_limited()), (2, true), "{shown}");
     }
     provider.set(|_| Some(Reply::Plain(429, "", "")));
-    let error = behind(&provider, &place).survey().await.unwrap_err();
+    let error = backend_via(&provider, &fixture).survey().await.unwrap_err();
     assert_eq!(error.kind(), "rate_limited");
     assert!(provider.calls().len() <= 5, "it backs off: {:?}", provider.calls());
 }
@@ -104,30 +105,31 @@ async fn anchors_become_final_and_are_verified_without_old_states_and_receipts()
         Reply::Result(Value::Null),
         Reply::Error(200, -32_000, "transaction indexing is in progress"),
     ] {
-        let place = Place::new().await;
-        let provider = Provider::start(&place.chain.url);
+        let fixture = Fixture::new().await;
+        let provider = Provider::start(&fixture.chain.url);
         provider.set(pruned(unindexed));
-        let mut node = Node::new(behind(&provider, &place), place.dir.path().join("outbox"), 0);
+        let mut node =
+            Node::new(backend_via(&provider, &fixture), fixture.dir.path().join("outbox"), 0);
         node.certify(1).await;
-        node.settle(&place.chain).await;
+        node.settle(&fixture.chain).await;
         // The second anchor is 200 blocks deep by the next status query.
         node.certify(2).await;
-        place.chain.mine(200);
+        fixture.chain.mine(200);
         provider.set(pruned(Reply::Result(Value::Null)));
-        node.pass(2_000).await;
+        node.advance(2_000).await;
         assert_eq!(node.done(), 2);
         assert_eq!(provider.count("eth_getLogs"), 1);
 
-        let anchors = place.each_once(2).await;
-        let (one, reader) = (&anchors[0], behind(&provider, &place));
-        let verified = reader.verify(&one.payload, &one.point).await.unwrap();
-        assert_eq!((verified.finality, &verified.publisher), (Finality::Final, &one.publisher));
+        let anchors = fixture.assert_anchored_once(2).await;
+        let (first, reader) = (&anchors[0], backend_via(&provider, &fixture));
+        let verified = reader.verify(&first.payload, &first.point).await.unwrap();
+        assert_eq!((verified.finality, &verified.publisher), (Finality::Final, &first.publisher));
         for (payload, point) in [
-            (anchors[1].payload, one.point),
-            (one.payload, ChainPoint { height: 1, ..one.point }),
-            (one.payload, ChainPoint { block: [7; 32], ..one.point }),
-            (one.payload, ChainPoint { index: 1, ..one.point }),
-            (one.payload, ChainPoint { transaction: [7; 32], ..one.point }),
+            (anchors[1].payload, first.point),
+            (first.payload, ChainPoint { height: 1, ..first.point }),
+            (first.payload, ChainPoint { block: [7; 32], ..first.point }),
+            (first.payload, ChainPoint { index: 1, ..first.point }),
+            (first.payload, ChainPoint { transaction: [7; 32], ..first.point }),
         ] {
             let refused = reader.verify(&payload, &point).await;
             assert!(matches!(refused, Err(AnchorError::Mismatch(_))), "{point:?}: {refused:?}");
@@ -137,34 +139,34 @@ async fn anchors_become_final_and_are_verified_without_old_states_and_receipts()
 
 #[tokio::test]
 async fn a_displaced_transaction_is_dead_after_finality_without_the_final_state() {
-    let place = Place::new().await;
-    let provider = Provider::start(&place.chain.url);
+    let fixture = Fixture::new().await;
+    let provider = Provider::start(&fixture.chain.url);
     provider.set(pruned(Reply::Result(Value::Null)));
-    let evm = behind(&provider, &place);
+    let evm = backend_via(&provider, &fixture);
     let displaced = [evm.prepare(&range(1, 1), &[], None).await.unwrap()];
     evm.submit(&evm.prepare(&range(5, 5), &[], None).await.unwrap()).await.unwrap();
-    place.chain.mine(1);
+    fixture.chain.mine(1);
     assert_eq!(evm.status(&range(1, 1), &displaced).await, Ok(Status::Pending));
-    place.chain.mine(8);
+    fixture.chain.mine(8);
     assert_eq!(evm.status(&range(1, 1), &displaced).await, Ok(Status::Dead));
 }
 
 #[tokio::test]
 async fn the_tip_follows_the_suggestion_down_to_the_floor() {
-    let place = Place::new().await;
-    let provider = Provider::start(&place.chain.url);
+    let fixture = Fixture::new().await;
+    let provider = Provider::start(&fixture.chain.url);
     let tip = async |floor| {
-        let evm = behind(&provider, &place).with_tip_floor(floor);
+        let evm = backend_via(&provider, &fixture).with_tip_floor(floor);
         let prepared = evm.prepare(&range(1, 1), &[], None).await.unwrap();
         TxEnvelope::decode_2718_exact(&prepared.bytes).unwrap().max_priority_fee_per_gas().unwrap()
     };
     provider.set(|call| call.method.contains("Priority").then(|| Reply::Result(json!("0x3e8"))));
     assert_eq!((tip(0).await, tip(999).await, tip(5_000).await), (1_000, 1_000, 5_000));
-    let survey = behind(&provider, &place).survey().await.unwrap();
+    let survey = backend_via(&provider, &fixture).survey().await.unwrap();
     assert_eq!(survey.unit, ("units", 18));
 
     // Without `eth_maxPriorityFeePerGas`, the tip is the gas price minus the base fee.
-    let block = place.chain.rpc("eth_getBlockByNumber", json!(["latest", false]));
+    let block = fixture.chain.rpc("eth_getBlockByNumber", json!(["latest", false]));
     let base = u128::from_str_radix(&block["baseFeePerGas"].as_str().unwrap()[2..], 16).unwrap();
     assert_eq!(survey.price, (2 * base + 1_000) * 90_000);
     provider.set(move |call| match call.method.as_str() {
@@ -177,15 +179,15 @@ async fn the_tip_follows_the_suggestion_down_to_the_floor() {
 
 #[tokio::test]
 async fn an_api_key_that_the_provider_repeats_is_not_shown() {
-    let place = Place::new().await;
-    let provider = Provider::start(&place.chain.url);
+    let fixture = Fixture::new().await;
+    let provider = Provider::start(&fixture.chain.url);
     for refusal in [
         Reply::Error(401, -32_000, "invalid key k3y-0f-th3-pr0v1d3r"),
         Reply::Plain(404, "", "Cannot POST /v2/k3y-0f-th3-pr0v1d3r"),
         Reply::Plain(429, "retry-after: 60\r\n", "k3y-0f-th3-pr0v1d3r is over its limit"),
     ] {
         provider.set(move |_| Some(refusal.clone()));
-        let evm = behind(&provider, &place);
+        let evm = backend_via(&provider, &fixture);
         let shown = format!("{} {evm:?}", evm.survey().await.unwrap_err());
         assert!(shown.contains("***") && !shown.contains(API_KEY), "{shown}");
     }

@@ -11,15 +11,15 @@ use ganglion_types::{CutId, Epoch};
 use serde_json::json;
 
 use chain::{Anvil, KEY, OTHER};
-use node::{Decided, Kill, Node, SUBNET};
+use node::{Kill, Node, SUBNET, SyntheticCuts};
 
-struct Place {
+struct Fixture {
     chain: Anvil,
     contract: [u8; 20],
     dir: tempfile::TempDir,
 }
 
-impl Place {
+impl Fixture {
     async fn new() -> Self {
         let chain = Anvil::start();
         let contract = chain.deploy().await;
@@ -41,15 +41,15 @@ impl Place {
     }
 
     /// Returns the first account's balance in wei.
-    fn held(&self) -> u128 {
+    fn balance(&self) -> u128 {
         let account = EvmKey::from_hex(KEY).unwrap().address();
         let account = format!("0x{}", ganglion_types::hex(&account));
-        let held = self.chain.rpc("eth_getBalance", json!([account, "latest"]));
-        u128::from_str_radix(held.as_str().unwrap().trim_start_matches("0x"), 16).unwrap()
+        let balance = self.chain.rpc("eth_getBalance", json!([account, "latest"]));
+        u128::from_str_radix(balance.as_str().unwrap().trim_start_matches("0x"), 16).unwrap()
     }
 
     /// Asserts that the epochs 1 to `last` are anchored once, in order and in final blocks.
-    async fn each_once(&self, last: u64) -> Vec<Found> {
+    async fn assert_anchored_once(&self, last: u64) -> Vec<Found> {
         let anchors = self.anchors().await;
         let mut next = 1;
         for found in &anchors {
@@ -63,38 +63,38 @@ impl Place {
 }
 
 fn range(first: u64, last: u64) -> AnchorPayload {
-    payload(&Decided::default(), Epoch::new(first), Epoch::new(last)).unwrap()
+    payload(&SyntheticCuts::default(), Epoch::new(first), Epoch::new(last)).unwrap()
 }
 
 #[tokio::test]
 async fn every_epoch_is_anchored_and_final_and_can_be_verified() {
-    let place = Place::new().await;
-    let (mut node, held) = (place.node("outbox", KEY, 0), place.held());
+    let fixture = Fixture::new().await;
+    let (mut node, balance) = (fixture.node("outbox", KEY, 0), fixture.balance());
     for epoch in 1..=8 {
         node.certify(epoch).await;
-        place.chain.mine(1);
-        node.pass(2_000).await;
+        fixture.chain.mine(1);
+        node.advance(2_000).await;
     }
-    node.settle(&place.chain).await;
-    let anchors = place.each_once(8).await;
+    node.settle(&fixture.chain).await;
+    let anchors = fixture.assert_anchored_once(8).await;
     assert_eq!(anchors.len(), 8, "one each, as each was certified");
-    assert_eq!(node.spent(), held - place.held(), "every fee is counted");
-    assert_eq!(place.node("outbox", KEY, 0).spent(), node.spent(), "through a restart");
-    let reader = place.chain.backend(place.contract, OTHER, 100);
+    assert_eq!(node.spent(), balance - fixture.balance(), "every fee is counted");
+    assert_eq!(fixture.node("outbox", KEY, 0).spent(), node.spent(), "through a restart");
+    let reader = fixture.chain.backend(fixture.contract, OTHER, 100);
     for found in &anchors {
         let verified = reader.verify(&found.payload, &found.point).await.unwrap();
         assert_eq!((verified.finality, &verified.publisher), (Finality::Final, &found.publisher));
         assert!(verified.time.is_some_and(|time| time > 1_600_000_000));
     }
     // Verification fails for a wrong payload, block, index or transaction.
-    let (one, two) = (&anchors[0], &anchors[1]);
+    let (first, second) = (&anchors[0], &anchors[1]);
     for (payload, point) in [
-        (two.payload, one.point),
-        (one.payload, two.point),
-        (one.payload, ganglion_chain::ChainPoint { height: 1, ..one.point }),
-        (one.payload, ganglion_chain::ChainPoint { block: [7; 32], ..one.point }),
-        (one.payload, ganglion_chain::ChainPoint { index: 1, ..one.point }),
-        (one.payload, ganglion_chain::ChainPoint { transaction: [7; 32], ..one.point }),
+        (second.payload, first.point),
+        (first.payload, second.point),
+        (first.payload, ganglion_chain::ChainPoint { height: 1, ..first.point }),
+        (first.payload, ganglion_chain::ChainPoint { block: [7; 32], ..first.point }),
+        (first.payload, ganglion_chain::ChainPoint { index: 1, ..first.point }),
+        (first.payload, ganglion_chain::ChainPoint { transaction: [7; 32], ..first.point }),
     ] {
         let refused = reader.verify(&payload, &point).await;
         assert!(matches!(refused, Err(AnchorError::Mismatch(_))), "{point:?}: {refused:?}");
@@ -103,143 +103,143 @@ async fn every_epoch_is_anchored_and_final_and_can_be_verified() {
 
 #[tokio::test]
 async fn what_a_reorganisation_of_depth_three_undoes_comes_back() {
-    let place = Place::new().await;
-    let mut node = place.node("outbox", KEY, 0);
+    let fixture = Fixture::new().await;
+    let mut node = fixture.node("outbox", KEY, 0);
     for epoch in 1..=3 {
         node.certify(epoch).await;
-        place.chain.mine(1);
-        node.pass(1_500).await;
+        fixture.chain.mine(1);
+        node.advance(1_500).await;
     }
-    assert_eq!(place.anchors().await.len(), 3);
-    place.chain.rpc("anvil_reorg", json!([3, []]));
-    assert_eq!(place.anchors().await.len(), 0, "all three are undone");
+    assert_eq!(fixture.anchors().await.len(), 3);
+    fixture.chain.rpc("anvil_reorg", json!([3, []]));
+    assert_eq!(fixture.anchors().await.len(), 0, "all three are undone");
     node.certify(4).await;
-    node.settle(&place.chain).await;
-    place.each_once(4).await;
-    assert_eq!(node.told(|notice| matches!(notice, Notice::Undone(_))), 3);
+    node.settle(&fixture.chain).await;
+    fixture.assert_anchored_once(4).await;
+    assert_eq!(node.count_notices(|notice| matches!(notice, Notice::Undone(_))), 3);
 }
 
 #[tokio::test]
 async fn a_stuck_transaction_is_replaced_by_one_that_bids_more() {
-    let place = Place::new().await;
-    let (mut node, held) = (place.node("outbox", KEY, 0), place.held());
+    let fixture = Fixture::new().await;
+    let (mut node, balance) = (fixture.node("outbox", KEY, 0), fixture.balance());
     node.certify(1).await;
     // Raise the base fee above the first transaction's maximum, so that it is not mined.
-    place
+    fixture
         .chain
         .rpc("anvil_setNextBlockBaseFeePerGas", json!([format!("0x{:x}", 20 * chain::GWEI)]));
-    place.chain.mine(1);
-    assert_eq!(place.anchors().await.len(), 0);
+    fixture.chain.mine(1);
+    assert_eq!(fixture.anchors().await.len(), 0);
     for _ in 0..8 {
-        node.pass(2_000).await;
+        node.advance(2_000).await;
     }
-    let bids = node.told(|notice| matches!(notice, Notice::Prepared(..)));
+    let bids = node.count_notices(|notice| matches!(notice, Notice::Prepared(..)));
     assert!(bids > 1, "it waited for 16 s and 10 are allowed");
-    node.settle(&place.chain).await;
-    let anchors = place.each_once(1).await;
+    node.settle(&fixture.chain).await;
+    let anchors = fixture.assert_anchored_once(1).await;
     assert_eq!(anchors.len(), 1);
     let key = EvmKey::from_hex(KEY).unwrap();
     let account = format!("0x{}", ganglion_types::hex(&key.address()));
-    let used = place.chain.rpc("eth_getTransactionCount", json!([account, "latest"]));
+    let used = fixture.chain.rpc("eth_getTransactionCount", json!([account, "latest"]));
     assert_eq!(used, "0x2", "the contract and one anchor: the first bid was never paid");
-    assert_eq!(node.spent(), held - place.held(), "and never counted");
+    assert_eq!(node.spent(), balance - fixture.balance(), "and never counted");
 }
 
 #[tokio::test]
 async fn above_the_limit_nothing_is_paid_until_the_price_falls() {
-    let place = Place::new().await;
-    let evm = place.chain.backend(place.contract, KEY, 3);
-    let mut node = Node::new(evm, place.dir.path().join("outbox"), 0);
-    place
+    let fixture = Fixture::new().await;
+    let evm = fixture.chain.backend(fixture.contract, KEY, 3);
+    let mut node = Node::new(evm, fixture.dir.path().join("outbox"), 0);
+    fixture
         .chain
         .rpc("anvil_setNextBlockBaseFeePerGas", json!([format!("0x{:x}", 50 * chain::GWEI)]));
-    place.chain.mine(1);
+    fixture.chain.mine(1);
     node.certify(1).await;
-    let held = |notice: &Notice| matches!(notice, Notice::Held(AnchorError::FeeCap { .. }));
-    assert_eq!((node.told(held), place.anchors().await.len()), (1, 0));
+    let is_held = |notice: &Notice| matches!(notice, Notice::Held(AnchorError::FeeCap { .. }));
+    assert_eq!((node.count_notices(is_held), fixture.anchors().await.len()), (1, 0));
     // Each empty block lowers the base fee by an eighth.
-    place.chain.mine(40);
-    node.pass(61_000).await;
-    node.settle(&place.chain).await;
-    place.each_once(1).await;
+    fixture.chain.mine(40);
+    node.advance(61_000).await;
+    node.settle(&fixture.chain).await;
+    fixture.assert_anchored_once(1).await;
 }
 
 #[tokio::test]
 async fn an_empty_account_waits_is_told_once_and_goes_on_when_it_is_funded() {
-    let place = Place::new().await;
+    let fixture = Fixture::new().await;
     let account = EvmKey::from_hex(KEY).unwrap().address();
-    place.chain.balance(&account, 1_000);
-    let mut node = place.node("outbox", KEY, 0);
+    fixture.chain.balance(&account, 1_000);
+    let mut node = fixture.node("outbox", KEY, 0);
     for epoch in 1..=5 {
         node.certify(epoch).await;
-        node.pass(61_000).await;
+        node.advance(61_000).await;
     }
-    let held = |notice: &Notice| matches!(notice, Notice::Held(AnchorError::Funds { have: 1_000, need }) if *need > 1_000);
-    assert_eq!((node.told(held), node.parked(), node.done()), (1, None, 0));
-    place.chain.balance(&account, 10_u128.pow(18));
-    node.pass(61_000).await;
-    node.settle(&place.chain).await;
-    assert_eq!(place.each_once(5).await.len(), 1, "one range for all that waited");
-    assert_eq!(node.told(|notice| matches!(notice, Notice::Released)), 1);
+    let is_held = |notice: &Notice| matches!(notice, Notice::Held(AnchorError::Funds { have: 1_000, need }) if *need > 1_000);
+    assert_eq!((node.count_notices(is_held), node.parked(), node.done()), (1, None, 0));
+    fixture.chain.balance(&account, 10_u128.pow(18));
+    node.advance(61_000).await;
+    node.settle(&fixture.chain).await;
+    assert_eq!(fixture.assert_anchored_once(5).await.len(), 1, "one range for all that waited");
+    assert_eq!(node.count_notices(|notice| matches!(notice, Notice::Released)), 1);
 }
 
 #[tokio::test]
 async fn a_kill_at_any_request_loses_and_doubles_nothing() {
-    let place = Place::new().await;
+    let fixture = Fixture::new().await;
     let (mut tip, mut kills) = (0, 0);
     // Each round reuses the chain and the file, and crashes one request later. An anchor is final
     // within nine requests.
     for step in (1..=9).cycle() {
         for kill in [Kill::Before(step), Kill::After(step)] {
-            let mut node = place.node("outbox", KEY, 0);
+            let mut node = fixture.node("outbox", KEY, 0);
             node.kill = Some(kill);
             tip += 1;
             node.certify(tip).await;
-            node.settle(&place.chain).await;
+            node.settle(&fixture.chain).await;
             kills += node.kills;
         }
         if kills >= 100 {
             break;
         }
     }
-    place.each_once(tip).await;
+    fixture.assert_anchored_once(tip).await;
     assert!(tip < 150, "{kills} kills took {tip} rounds");
 }
 
 #[tokio::test]
 async fn a_refusal_parks_through_a_restart_until_an_operator_says_retry() {
-    let place = Place::new().await;
-    let contract = format!("0x{}", ganglion_types::hex(&place.contract));
-    let code = place.chain.rpc("eth_getCode", json!([contract, "latest"]));
-    place.chain.rpc("anvil_setCode", json!([contract, "0x6001"]));
-    let mut node = place.node("outbox", KEY, 0);
+    let fixture = Fixture::new().await;
+    let contract = format!("0x{}", ganglion_types::hex(&fixture.contract));
+    let code = fixture.chain.rpc("eth_getCode", json!([contract, "latest"]));
+    fixture.chain.rpc("anvil_setCode", json!([contract, "0x6001"]));
+    let mut node = fixture.node("outbox", KEY, 0);
     node.certify(1).await;
     assert_eq!(node.parked().as_deref(), Some("refused"));
-    place.chain.rpc("anvil_setCode", json!([contract, code]));
-    let mut node = place.node("outbox", KEY, 0);
+    fixture.chain.rpc("anvil_setCode", json!([contract, code]));
+    let mut node = fixture.node("outbox", KEY, 0);
     node.certify(3).await;
-    node.pass(3_600_000).await;
+    node.advance(3_600_000).await;
     assert_eq!((node.parked().as_deref(), node.done()), (Some("refused"), 0));
     node.retry().await;
-    node.settle(&place.chain).await;
-    place.each_once(3).await;
+    node.settle(&fixture.chain).await;
+    fixture.assert_anchored_once(3).await;
 }
 
 #[tokio::test]
 async fn a_chain_that_was_away_gets_its_backlog_as_one_range() {
-    let place = Place::new().await;
-    let mut node = place.node("outbox", KEY, 0);
+    let fixture = Fixture::new().await;
+    let mut node = fixture.node("outbox", KEY, 0);
     node.certify(2).await;
-    node.settle(&place.chain).await;
-    let url = place.chain.url.clone();
+    node.settle(&fixture.chain).await;
+    let url = fixture.chain.url.clone();
     // Simulate an outage by pointing the backend at a closed port.
-    let gone = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-    let nobody = format!("http://{}", gone.local_addr().unwrap());
-    drop(gone);
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let closed_url = format!("http://{}", listener.local_addr().unwrap());
+    drop(listener);
     let mut settings = ganglion_chain::evm::EvmSettings {
-        rpc: nobody,
+        rpc: closed_url,
         chain_id: 31_337,
-        contract: place.contract,
+        contract: fixture.contract,
         from_block: 0,
         fee_cap: 100 * chain::GWEI,
         finality: ganglion_chain::evm::EvmFinality::Finalized,
@@ -248,61 +248,64 @@ async fn a_chain_that_was_away_gets_its_backlog_as_one_range() {
     node.evm = ganglion_chain::evm::Evm::new(settings.clone(), key()).unwrap();
     for epoch in 3..=202 {
         node.certify(epoch).await;
-        node.pass(10_000).await;
+        node.advance(10_000).await;
     }
-    assert!(node.told(|notice| matches!(notice, Notice::Failed(AnchorError::Unreachable(_)))) > 5);
+    assert!(
+        node.count_notices(|notice| matches!(notice, Notice::Failed(AnchorError::Unreachable(_))))
+            > 5
+    );
     assert_eq!((node.done(), node.parked()), (2, None));
     settings.rpc = url;
     node.evm = ganglion_chain::evm::Evm::new(settings, key()).unwrap();
-    node.pass(300_000).await;
-    node.settle(&place.chain).await;
-    let anchors = place.each_once(202).await;
+    node.advance(300_000).await;
+    node.settle(&fixture.chain).await;
+    let anchors = fixture.assert_anchored_once(202).await;
     assert_eq!(anchors.last().unwrap().payload, range(3, 202));
 }
 
 #[tokio::test]
 async fn the_second_in_rank_pays_nothing_while_the_first_is_there_and_takes_over_when_not() {
-    let place = Place::new().await;
-    let (mut first, mut second) = (place.node("a", KEY, 0), place.node("b", OTHER, 1));
+    let fixture = Fixture::new().await;
+    let (mut first, mut second) = (fixture.node("a", KEY, 0), fixture.node("b", OTHER, 1));
     for epoch in 1..=4 {
         for node in [&mut first, &mut second] {
             node.certify(epoch).await;
-            node.pass(1_000).await;
+            node.advance(1_000).await;
         }
-        place.chain.mine(1);
+        fixture.chain.mine(1);
     }
-    first.settle(&place.chain).await;
+    first.settle(&fixture.chain).await;
     for _ in 0..40 {
-        second.pass(5_000).await;
-        place.chain.mine(1);
+        second.advance(5_000).await;
+        fixture.chain.mine(1);
     }
     assert_eq!(second.done(), 4);
     let by = |found: &Found| found.publisher.clone();
-    let paid: Vec<_> = place.each_once(4).await.iter().map(by).collect();
+    let paid: Vec<_> = fixture.assert_anchored_once(4).await.iter().map(by).collect();
     assert!(paid.iter().all(|by| Some(by) == first.evm.publisher()));
     // The first node is offline from here on.
     second.certify(6).await;
-    second.pass(59_000).await;
-    assert_eq!(place.anchors().await.len(), paid.len());
-    second.pass(1_000).await;
-    second.settle(&place.chain).await;
-    let anchors = place.each_once(6).await;
+    second.advance(59_000).await;
+    assert_eq!(fixture.anchors().await.len(), paid.len());
+    second.advance(1_000).await;
+    second.settle(&fixture.chain).await;
+    let anchors = fixture.assert_anchored_once(6).await;
     assert_eq!(Some(&anchors.last().unwrap().publisher), second.evm.publisher());
 }
 
 #[tokio::test]
 async fn the_contract_takes_a_repeat_and_refuses_other_cuts_of_one_publisher_only() {
-    let place = Place::new().await;
-    let evm = place.chain.backend(place.contract, KEY, 100);
+    let fixture = Fixture::new().await;
+    let evm = fixture.chain.backend(fixture.contract, KEY, 100);
     let gas = std::cell::RefCell::new(Vec::new());
     let put = async |evm: &ganglion_chain::evm::Evm, payload: &AnchorPayload| {
         let prepared = Anchor::prepare(evm, payload, &[], None).await?;
         Anchor::submit(evm, &prepared).await?;
         // Resubmitting the same bytes succeeds.
         Anchor::submit(evm, &prepared).await?;
-        place.chain.mine(1);
+        fixture.chain.mine(1);
         let id = format!("0x{}", ganglion_types::hex(&prepared.id));
-        let receipt = place.chain.rpc("eth_getTransactionReceipt", json!([id]));
+        let receipt = fixture.chain.rpc("eth_getTransactionReceipt", json!([id]));
         let used = receipt["gasUsed"].as_str().unwrap().trim_start_matches("0x");
         gas.borrow_mut().push(u64::from_str_radix(used, 16).unwrap());
         Anchor::status(evm, payload, &[prepared]).await
@@ -310,41 +313,41 @@ async fn the_contract_takes_a_repeat_and_refuses_other_cuts_of_one_publisher_onl
     let included = |status| matches!(status, Ok(Status::Included(_) | Status::Final(_)));
     assert!(included(put(&evm, &range(1, 3)).await));
     assert!(included(put(&evm, &range(1, 3)).await), "a repeat");
-    assert_eq!(place.anchors().await.len(), 1, "and it says nothing new");
+    assert_eq!(fixture.anchors().await.len(), 1, "and it says nothing new");
     assert!(included(put(&evm, &range(2, 3)).await), "another range with the same end");
     assert!(included(put(&evm, &range(4, 4)).await));
     // Gas used by a range, a duplicate, another range with the same end, and a single epoch.
     assert!(gas.borrow().iter().all(|gas| *gas < 80_000), "{gas:?}");
     // A different last cut conflicts, and so do different inner cuts.
-    let lie = payload(&Decided { branch: 9 }, Epoch::new(1), Epoch::new(3)).unwrap();
-    let refused = Anchor::prepare(&evm, &lie, &[], None).await;
+    let conflicting = payload(&SyntheticCuts { branch: 9 }, Epoch::new(1), Epoch::new(3)).unwrap();
+    let refused = Anchor::prepare(&evm, &conflicting, &[], None).await;
     assert!(
         matches!(&refused, Err(AnchorError::Conflict(have)) if have.last().get() == 3),
         "{refused:?}"
     );
-    let refused = Anchor::status(&evm, &lie, &[]).await;
+    let refused = Anchor::status(&evm, &conflicting, &[]).await;
     assert!(matches!(refused, Err(AnchorError::Conflict(_))), "{refused:?}");
-    let head = Decided::default().head(Epoch::new(3)).unwrap();
+    let head = SyntheticCuts::default().head(Epoch::new(3)).unwrap();
     let within = [CutId::new([1; 32]), CutId::new([2; 32]), head.cut];
     let within = AnchorPayload::new(&within, &head).unwrap();
     let refused = Anchor::prepare(&evm, &within, &[], None).await;
     assert!(matches!(refused, Err(AnchorError::Conflict(_))), "{refused:?}");
     // Another publisher can anchor conflicting cuts under its own address.
-    let stranger = place.chain.backend(place.contract, OTHER, 100);
-    assert!(included(put(&stranger, &lie).await));
+    let other_publisher = fixture.chain.backend(fixture.contract, OTHER, 100);
+    assert!(included(put(&other_publisher, &conflicting).await));
     let found = Anchor::find(&evm, SUBNET, Epoch::new(2)..=Epoch::new(2)).await.unwrap();
-    let mut said: Vec<_> = found.iter().map(|found| found.payload).collect();
-    said.sort_unstable();
-    let mut wanted = vec![range(1, 3), range(2, 3), lie];
+    let mut payloads: Vec<_> = found.iter().map(|found| found.payload).collect();
+    payloads.sort_unstable();
+    let mut wanted = vec![range(1, 3), range(2, 3), conflicting];
     wanted.sort_unstable();
-    assert_eq!(said, wanted);
+    assert_eq!(payloads, wanted);
 }
 
 #[tokio::test]
 async fn another_chain_no_contract_and_another_contract_are_refused_before_anything_is_paid() {
-    let place = Place::new().await;
+    let fixture = Fixture::new().await;
     let settings = |chain_id, contract| ganglion_chain::evm::EvmSettings {
-        rpc: place.chain.url.clone(),
+        rpc: fixture.chain.url.clone(),
         chain_id,
         contract,
         from_block: 0,
@@ -355,11 +358,11 @@ async fn another_chain_no_contract_and_another_contract_are_refused_before_anyth
         let evm = ganglion_chain::evm::Evm::new(settings, EvmKey::from_hex(KEY)).unwrap();
         Anchor::prepare(&evm, &range(1, 1), &[], None).await.unwrap_err()
     };
-    let error = refused(settings(1, place.contract)).await;
+    let error = refused(settings(1, fixture.contract)).await;
     assert!(matches!(error, AnchorError::WrongChain { .. }) && error.is_permanent(), "{error}");
     let error = refused(settings(31_337, [9; 20])).await;
     assert!(matches!(error, AnchorError::Refused(_)) && error.to_string().contains("nothing"));
-    place.chain.rpc("anvil_setCode", json!([format!("0x{}", "09".repeat(20)), "0x6001"]));
+    fixture.chain.rpc("anvil_setCode", json!([format!("0x{}", "09".repeat(20)), "0x6001"]));
     let error = refused(settings(31_337, [9; 20])).await;
     assert!(error.to_string().contains("another contract"), "{error}");
     for rpc in ["ws://127.0.0.1:1", "http://", "127.0.0.1:8545", "https:///v1", ""] {
@@ -372,8 +375,8 @@ async fn another_chain_no_contract_and_another_contract_are_refused_before_anyth
 #[tokio::test]
 async fn a_deployment_without_a_known_outcome_names_its_transaction_and_contract() {
     let chain = Anvil::start();
-    let maker = chain.backend([0; 20], KEY, 100);
-    let error = maker.deploy(1, std::time::Duration::ZERO).await.unwrap_err().to_string();
+    let deployer = chain.backend([0; 20], KEY, 100);
+    let error = deployer.deploy(1, std::time::Duration::ZERO).await.unwrap_err().to_string();
     chain.mine(1);
     let block = chain.rpc("eth_getBlockByNumber", json!(["latest", false]));
     let receipt = chain.rpc("eth_getTransactionReceipt", json!([block["transactions"][0]]));

@@ -17,11 +17,11 @@ pub(crate) const SUBNET: SubnetId = SubnetId::new([0x5b; 32]);
 
 /// A cut store in which every epoch is certified. Cut ids derive from the epoch and `branch`.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Decided {
+pub(crate) struct SyntheticCuts {
     pub(crate) branch: u8,
 }
 
-impl Cuts for Decided {
+impl Cuts for SyntheticCuts {
     fn head(&self, epoch: Epoch) -> Option<CutHead> {
         let of = |tag: u8| {
             *merkle::leaf(&[&[tag], epoch.get().to_be_bytes().as_slice()].concat()).as_bytes()
@@ -37,19 +37,19 @@ impl Cuts for Decided {
 }
 
 #[derive(Debug)]
-struct Paper {
+struct DiskFile {
     file: File,
     path: PathBuf,
 }
 
-impl Paper {
+impl DiskFile {
     fn open(path: &Path) -> io::Result<Self> {
         let file = OpenOptions::new().read(true).append(true).create(true).open(path)?;
         Ok(Self { file, path: path.to_owned() })
     }
 }
 
-impl Medium for Paper {
+impl Medium for DiskFile {
     fn size(&self) -> io::Result<u64> {
         Ok(self.file.metadata()?.len())
     }
@@ -88,7 +88,7 @@ pub(crate) enum Kill {
 
 pub(crate) struct Node<A = Evm> {
     pub(crate) evm: A,
-    outbox: Option<Outbox<Paper>>,
+    outbox: Option<Outbox<DiskFile>>,
     file: PathBuf,
     tip: u64,
     now: u64,
@@ -115,12 +115,12 @@ impl<A: Anchor> Node<A> {
         }
     }
 
-    fn outbox(&mut self) -> &mut Outbox<Paper> {
+    fn outbox(&mut self) -> &mut Outbox<DiskFile> {
         let pace = Pace { takeover: 60_000, poll: 1_000, replace: 10_000, ..Pace::default() };
         let (file, name) = (&self.file, self.evm.chain().clone());
         self.outbox.get_or_insert_with(|| {
-            let paper = Paper::open(file).expect("a file");
-            Outbox::open(paper, name, Epoch::GENESIS, pace, 1).expect("an outbox")
+            let medium = DiskFile::open(file).expect("a file");
+            Outbox::open(medium, name, Epoch::GENESIS, pace, 1).expect("an outbox")
         })
     }
 
@@ -136,8 +136,8 @@ impl<A: Anchor> Node<A> {
         self.outbox().parked().map(|(kind, _)| kind.clone())
     }
 
-    pub(crate) fn told(&self, what: impl Fn(&Notice) -> bool) -> usize {
-        self.notices.iter().filter(|notice| what(notice)).count()
+    pub(crate) fn count_notices(&self, predicate: impl Fn(&Notice) -> bool) -> usize {
+        self.notices.iter().filter(|notice| predicate(notice)).count()
     }
 
     pub(crate) async fn certify(&mut self, upto: u64) {
@@ -150,7 +150,7 @@ impl<A: Anchor> Node<A> {
     }
 
     /// Advances the clock and performs all due work.
-    pub(crate) async fn pass(&mut self, ms: u64) {
+    pub(crate) async fn advance(&mut self, ms: u64) {
         self.now += ms;
         let (epoch, rank) = (Epoch::new(self.tip), self.rank);
         // A restarted outbox needs the certified tip. Repeating it is harmless.
@@ -167,24 +167,24 @@ impl<A: Anchor> Node<A> {
             let Next::Ask(request) = next else { return };
             self.requests += 1;
             if self.kill == Some(Kill::Before(self.requests)) {
-                return self.die();
+                return self.crash();
             }
-            let reply = self.ask(request).await;
+            let reply = self.perform(request).await;
             if self.kill == Some(Kill::After(self.requests)) {
-                return self.die();
+                return self.crash();
             }
             input = Some(Input::Answer(reply));
         }
     }
 
     /// Simulates a crash by dropping the in-memory outbox.
-    fn die(&mut self) {
+    fn crash(&mut self) {
         self.kills += 1;
         self.outbox = None;
     }
 
-    async fn ask(&self, request: Request) -> Reply {
-        carry_out_with(&self.evm, &Decided::default(), SUBNET, request, Effort::Quick).await
+    async fn perform(&self, request: Request) -> Reply {
+        carry_out_with(&self.evm, &SyntheticCuts::default(), SUBNET, request, Effort::Quick).await
     }
 
     /// Alternately advances the clock and runs `meanwhile`, until all epochs are final.
@@ -193,11 +193,11 @@ impl<A: Anchor> Node<A> {
             if self.done() == self.tip {
                 return;
             }
-            self.pass(2_000).await;
+            self.advance(2_000).await;
             meanwhile().await;
         }
-        let (done, tip, told) = (self.done(), self.tip, std::mem::take(&mut self.notices));
-        panic!("done {done} of {tip}: {:?}, told {told:?}", self.outbox().flights());
+        let (done, tip, notices) = (self.done(), self.tip, std::mem::take(&mut self.notices));
+        panic!("done {done} of {tip}: {:?}, told {notices:?}", self.outbox().flights());
     }
 }
 

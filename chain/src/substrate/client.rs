@@ -18,12 +18,12 @@ use tokio::sync::OnceCell;
 use super::refusal::{self, unreachable};
 use super::transport::Transport;
 use crate::rpc::Endpoint;
-use crate::search::{Heads, Mark};
+use crate::search::{BlockRef, Heads};
 use crate::{AnchorError, Prepared, Reason};
 
 /// How long the chain's heads are cached while the endpoint is rate-limited, for callers that
 /// tolerate older ones.
-const HEADS_REUSE: Duration = Duration::from_secs(15);
+const HEADS_CACHE_TIME: Duration = Duration::from_secs(15);
 
 /// A lazily connected client for one chain.
 pub(super) struct Link {
@@ -56,14 +56,14 @@ pub(super) struct Head {
     pub(super) hash: H256,
 }
 
-impl From<Mark> for Head {
-    fn from(mark: Mark) -> Self {
+impl From<BlockRef> for Head {
+    fn from(mark: BlockRef) -> Self {
         Self { height: mark.height, hash: H256(mark.hash) }
     }
 }
 
 /// A client bound to one block's metadata and state.
-pub(super) type At = OnlineClientAtBlock<SubstrateConfig>;
+pub(super) type BlockClient = OnlineClientAtBlock<SubstrateConfig>;
 
 impl Link {
     /// Validates the URL without connecting.
@@ -92,16 +92,16 @@ impl Link {
         if let Some(transport) = &self.transport {
             transport.socket().await?;
             let raw = RpcClient::new(Arc::clone(transport));
-            let chain = || Chain::over(raw, self.transport.clone(), self.genesis);
+            let chain = || Chain::with_client(raw, self.transport.clone(), self.genesis);
             self.chain.get_or_try_init(chain).await?;
         }
         let chain = self.chain.get().cloned();
         chain.ok_or_else(|| AnchorError::Unreachable(Reason::new("no connection")))
     }
 
-    pub(super) fn set_patience(&self, patience: Duration) {
+    pub(super) fn set_retry_timeout(&self, retry_timeout: Duration) {
         if let Some(transport) = &self.transport {
-            transport.throttle.set_patience(patience);
+            transport.throttle.set_retry_timeout(retry_timeout);
         }
     }
 
@@ -111,9 +111,12 @@ impl Link {
 
     /// Wraps an existing RPC client.
     #[cfg(test)]
-    pub(super) async fn over(raw: RpcClient, genesis: [u8; 32]) -> Result<Self, AnchorError> {
-        let (chain, genesis) = (Chain::over(raw, None, H256(genesis)).await?, H256(genesis));
-        super::transport::same_chain(genesis, chain.hash_at(0).await?.unwrap_or_default())?;
+    pub(super) async fn with_client(
+        raw: RpcClient,
+        genesis: [u8; 32],
+    ) -> Result<Self, AnchorError> {
+        let (chain, genesis) = (Chain::with_client(raw, None, H256(genesis)).await?, H256(genesis));
+        super::transport::check_genesis(genesis, chain.hash_at(0).await?.unwrap_or_default())?;
         Ok(Self { genesis, transport: None, chain: chain.into() })
     }
 }
@@ -125,7 +128,7 @@ impl fmt::Debug for Link {
 }
 
 impl Chain {
-    async fn over(
+    async fn with_client(
         raw: RpcClient,
         transport: Option<Arc<Transport>>,
         genesis: H256,
@@ -155,13 +158,13 @@ impl Chain {
     /// Fetches the finalized and the best head.
     pub(super) async fn heads(&self) -> Result<Heads, AnchorError> {
         let Head { height, hash } = self.finalized().await?;
-        let finalized = Mark { height, hash: hash.0 };
+        let finalized = BlockRef { height, hash: hash.0 };
         let hash =
             self.rpc.chain_get_block_hash(None).await.map_err(|error| unreachable(&error))?;
         let none = || AnchorError::Unreachable(Reason::new("the node has no newest block"));
         let hash = hash.ok_or_else(none)?;
         let (height, parent) = self.header(hash).await?;
-        let heads = Heads { finalized, best: Mark { height, hash: hash.0 }, parent: parent.0 };
+        let heads = Heads { finalized, best: BlockRef { height, hash: hash.0 }, parent: parent.0 };
         *self.heads.lock().unwrap_or_else(PoisonError::into_inner) = Some((Instant::now(), heads));
         Ok(heads)
     }
@@ -169,7 +172,7 @@ impl Chain {
     /// Like [`Self::heads`], but may return a cached result while the endpoint is rate-limited.
     pub(super) async fn recent_heads(&self) -> Result<Heads, AnchorError> {
         let known = *self.heads.lock().unwrap_or_else(PoisonError::into_inner);
-        match known.filter(|(at, _)| self.is_rate_limited() && at.elapsed() < HEADS_REUSE) {
+        match known.filter(|(at, _)| self.is_rate_limited() && at.elapsed() < HEADS_CACHE_TIME) {
             Some((_, heads)) => Ok(heads),
             None => self.heads().await,
         }
@@ -203,14 +206,14 @@ impl Chain {
     }
 
     /// Returns a client for the runtime and state at `head`.
-    pub(super) async fn at(&self, head: Head) -> Result<At, AnchorError> {
+    pub(super) async fn at(&self, head: Head) -> Result<BlockClient, AnchorError> {
         let at = self.api.at_block_hash_and_number(head.hash, head.height).await;
         at.map_err(|error| unreachable(&error))
     }
 
     /// Returns a client for decoding a block, and whether it uses that block's own runtime. If the
     /// block's state is pruned, its runtime is unknown and the finalized block's is used instead.
-    pub(super) async fn reading(&self, head: Head) -> Result<(At, bool), AnchorError> {
+    pub(super) async fn decoder_at(&self, head: Head) -> Result<(BlockClient, bool), AnchorError> {
         match self.api.at_block_hash_and_number(head.hash, head.height).await {
             Ok(at) => Ok((at, true)),
             Err(OnlineClientAtBlockError::CannotGetSpecVersion { reason, .. })
@@ -225,7 +228,7 @@ impl Chain {
 
     /// Returns whether the transaction pool contains one of `attempts`, or false if the node hides
     /// its pool.
-    pub(super) async fn holds_any(&self, attempts: &[&Prepared]) -> bool {
+    pub(super) async fn pool_contains(&self, attempts: &[&Prepared]) -> bool {
         let wanted = |attempt: &Prepared| format!("0x{}", ganglion_types::hex(&attempt.bytes));
         let pool: Result<Vec<String>, _> =
             self.raw.request("author_pendingExtrinsics", rpc_params![]).await;

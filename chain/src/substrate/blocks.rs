@@ -13,14 +13,14 @@ use subxt::metadata::ArcMetadata;
 use ganglion_types::Hotkey;
 
 use super::call;
-use super::link::{At, Chain, Head};
+use super::client::{BlockClient, Chain, Head};
 use super::refusal::{self, unreachable};
-use crate::search::{Blocks, Entry, Heads, Index, Mark, Source};
+use crate::search::{BlockRef, Blocks, Entry, Heads, Index, Source};
 use crate::{AnchorError, AnchorPayload, ChainPoint, MAGIC, Publisher, Reason};
 
 /// An anchor in an extrinsic of a block.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Sighting {
+pub(super) struct BlockAnchor {
     pub(super) payload: AnchorPayload,
     pub(super) publisher: Hotkey,
     pub(super) point: ChainPoint,
@@ -33,18 +33,18 @@ pub(super) struct Sighting {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Outcome {
     /// The call succeeded.
-    Done,
+    Succeeded,
     /// The call failed and was reverted.
     Failed(AnchorError),
     /// The block's events are pruned or do not report a result.
     Unknown,
 }
 
-impl Sighting {
+impl BlockAnchor {
     pub(super) fn into_entry(self) -> Option<Entry> {
         let Self { payload, publisher, point, outcome, fee } = self;
         let publisher = Publisher::new(publisher.as_bytes())?;
-        Some(Entry { payload, publisher, point, succeeded: outcome == Outcome::Done, fee })
+        Some(Entry { payload, publisher, point, succeeded: outcome == Outcome::Succeeded, fee })
     }
 }
 
@@ -54,7 +54,7 @@ pub(super) struct Reader<'a> {
     pub(super) chain: &'a Chain,
     pub(super) heads: Heads,
     /// The parent of the block that was read last.
-    parent: Option<Mark>,
+    parent: Option<BlockRef>,
 }
 
 impl<'a> Reader<'a> {
@@ -81,9 +81,10 @@ impl<'a> Reader<'a> {
             let text = format!("the node does not have block {height} yet");
             return Err(AnchorError::Unreachable(Reason::new(text)));
         };
-        self.parent = Some(Mark { height: height.saturating_sub(1), hash: body.parent.0 });
-        let found = block(self.chain, Head { height, hash: H256(hash) }, body.extrinsics).await?;
-        Ok(Some(found.into_iter().filter_map(Sighting::into_entry).collect()))
+        self.parent = Some(BlockRef { height: height.saturating_sub(1), hash: body.parent.0 });
+        let found =
+            anchors_in(self.chain, Head { height, hash: H256(hash) }, body.extrinsics).await?;
+        Ok(Some(found.into_iter().filter_map(BlockAnchor::into_entry).collect()))
     }
 
     /// Indexes the unread part of `blocks` until `done` returns true. Returns `false` if it reaches
@@ -130,11 +131,11 @@ impl Source for Reader<'_> {
 }
 
 /// Extracts the anchors from the `body` of a block.
-pub(super) async fn block(
+pub(super) async fn anchors_in(
     chain: &Chain,
     head: Head,
     body: Vec<Vec<u8>>,
-) -> Result<Vec<Sighting>, AnchorError> {
+) -> Result<Vec<BlockAnchor>, AnchorError> {
     let marked: Vec<(u32, Vec<u8>)> = (0..)
         .zip(body)
         .filter(|(_, bytes)| bytes.windows(MAGIC.len()).any(|window| window == MAGIC))
@@ -142,23 +143,23 @@ pub(super) async fn block(
     if marked.is_empty() {
         return Ok(Vec::new());
     }
-    let (at, is_its_own) = chain.reading(head).await?;
-    let events = if is_its_own { events(&at).await? } else { None };
+    let (at, is_own_runtime) = chain.decoder_at(head).await?;
+    let events = if is_own_runtime { events(&at).await? } else { None };
     let mut found = Vec::new();
     for (index, bytes) in marked {
-        let Some(Carried { publisher, transaction, payloads, never_fails }) =
-            extrinsic(&at, bytes).await
+        let Some(SignedExtrinsic { publisher, transaction, payloads, never_fails }) =
+            decode_extrinsic(&at, bytes).await
         else {
             continue;
         };
         let point = ChainPoint { height: head.height, block: head.hash.0, index, transaction };
         let outcome = match &events {
             Some(events) => outcome(&at.metadata(), events, index),
-            None if never_fails => Outcome::Done,
+            None if never_fails => Outcome::Succeeded,
             None => Outcome::Unknown,
         };
         let fee = events.as_ref().map_or(0, |events| fee(events, index));
-        found.extend(payloads.into_iter().map(|payload| Sighting {
+        found.extend(payloads.into_iter().map(|payload| BlockAnchor {
             payload,
             publisher,
             point,
@@ -173,7 +174,9 @@ pub(super) async fn block(
 ///
 /// # Errors
 /// A transient error for any other failure.
-pub(super) async fn events(at: &At) -> Result<Option<Events<SubstrateConfig>>, AnchorError> {
+pub(super) async fn events(
+    at: &BlockClient,
+) -> Result<Option<Events<SubstrateConfig>>, AnchorError> {
     match at.events().fetch().await {
         // Every block has at least one extrinsic and so an event. An empty list means pruned state.
         Ok(events) => Ok(Some(events).filter(|events| !events.is_empty())),
@@ -184,7 +187,7 @@ pub(super) async fn events(at: &At) -> Result<Option<Events<SubstrateConfig>>, A
 
 /// The signer, hash and anchors of a signed extrinsic.
 #[derive(Debug)]
-pub(super) struct Carried {
+pub(super) struct SignedExtrinsic {
     pub(super) publisher: Hotkey,
     pub(super) transaction: [u8; 32],
     pub(super) payloads: Vec<AnchorPayload>,
@@ -194,7 +197,7 @@ pub(super) struct Carried {
 }
 
 /// Decodes an extrinsic. Returns `None` if it is unsigned or invalid.
-pub(super) async fn extrinsic(at: &At, bytes: Vec<u8>) -> Option<Carried> {
+pub(super) async fn decode_extrinsic(at: &BlockClient, bytes: Vec<u8>) -> Option<SignedExtrinsic> {
     let body = at.extrinsics().from_bytes(vec![bytes]).await;
     let extrinsic = body.iter().next()?.ok()?;
     let publisher = account(extrinsic.address_bytes()?)?;
@@ -204,7 +207,7 @@ pub(super) async fn extrinsic(at: &At, bytes: Vec<u8>) -> Option<Carried> {
     let H256(transaction) = extrinsic.hash();
     let never_fails =
         (extrinsic.pallet_name(), extrinsic.call_name()) == ("System", "remark_with_event");
-    Some(Carried { publisher, transaction, payloads, never_fails })
+    Some(SignedExtrinsic { publisher, transaction, payloads, never_fails })
 }
 
 /// Extracts the account from a `MultiAddress::Id`, or from a bare id on chains without
@@ -229,7 +232,7 @@ pub(super) fn outcome(
             continue;
         }
         match event.event_name() {
-            "ExtrinsicSuccess" => return Outcome::Done,
+            "ExtrinsicSuccess" => return Outcome::Succeeded,
             "ExtrinsicFailed" => {
                 let error = DispatchError::decode_from(event.field_bytes(), metadata.clone());
                 return Outcome::Failed(match error {

@@ -2,8 +2,8 @@
 
 use super::super::record::tests::payload;
 use super::super::{Input, Reply, Request};
-use super::claims::{asks, certified, open, signed, under_way};
-use super::world::Paper;
+use super::rules::{certified, open, signed, step_outbox, submit_anchor};
+use super::simulation::MemoryFile;
 use crate::{AnchorError, ChainPoint, Prepared, Reason, Status};
 
 const POINT: ChainPoint = ChainPoint { height: 1, block: [1; 32], index: 0, transaction: [2; 32] };
@@ -11,11 +11,11 @@ const POINT: ChainPoint = ChainPoint { height: 1, block: [1; 32], index: 0, tran
 /// Refuses every submission for a minute, and returns the times of all preparations and
 /// submissions.
 fn refused_for_a_minute(expires: Option<u64>, shows_pool: bool) -> (Vec<u64>, Vec<u64>) {
-    let mut outbox = open(&Paper::default(), "c").unwrap();
-    under_way(&mut outbox, 1);
+    let mut outbox = open(&MemoryFile::default(), "c").unwrap();
+    submit_anchor(&mut outbox, 1);
     let (mut made, mut submitted) = (Vec::new(), Vec::new());
     for now in (0..60_000).step_by(500) {
-        let mut next = asks(&mut outbox, now, Input::Wake).1;
+        let mut next = step_outbox(&mut outbox, now, Input::Wake).1;
         while let Some(request) = next {
             let reply = match request {
                 Request::Status { .. } if shows_pool || made.is_empty() => {
@@ -33,7 +33,7 @@ fn refused_for_a_minute(expires: Option<u64>, shows_pool: bool) -> (Vec<u64>, Ve
                 }
                 other => panic!("{other:?}"),
             };
-            next = asks(&mut outbox, now, Input::Answer(reply)).1;
+            next = step_outbox(&mut outbox, now, Input::Answer(reply)).1;
         }
     }
     (made, submitted)
@@ -54,12 +54,12 @@ fn a_refused_replacement_is_followed_by_a_wait() {
 /// outbox is never idle. An anchor is final 30 s after it was made.
 #[test]
 fn a_slow_chain_starves_neither_anchors_nor_costs_and_a_restart_looks_at_the_newest_first() {
-    let paper = Paper::default();
-    let mut outbox = open(&paper, "c").unwrap();
-    let (mut next, mut made) = (asks(&mut outbox, 0, certified(1, 0)).1, 0);
+    let file = MemoryFile::default();
+    let mut outbox = open(&file, "c").unwrap();
+    let (mut next, mut made) = (step_outbox(&mut outbox, 0, certified(1, 0)).1, 0);
     for step in 1.. {
         let now = step * 2_000;
-        let request = next.unwrap_or_else(|| asks(&mut outbox, now, Input::Wake).1.unwrap());
+        let request = next.unwrap_or_else(|| step_outbox(&mut outbox, now, Input::Wake).1.unwrap());
         if step > 200 && matches!(request, Request::Submit(_)) {
             break;
         }
@@ -76,15 +76,15 @@ fn a_slow_chain_starves_neither_anchors_nor_costs_and_a_restart_looks_at_the_new
             Request::Status { .. } => Reply::Status(Ok(Status::Included(POINT))),
             Request::Cost { .. } => Reply::Cost(Ok(1)),
         };
-        asks(&mut outbox, now, certified(step + 1, 0));
-        next = asks(&mut outbox, now, Input::Answer(reply)).1;
+        step_outbox(&mut outbox, now, certified(step + 1, 0));
+        next = step_outbox(&mut outbox, now, Input::Answer(reply)).1;
     }
     assert!(made >= 20 && outbox.spent() + 6 >= made, "{} of {made}", outbox.spent());
 
-    let mut outbox = open(&paper, "c").unwrap();
+    let mut outbox = open(&file, "c").unwrap();
     let newest = outbox.flights().last().unwrap().payload;
     assert!(outbox.flights().len() > 1);
-    let first = asks(&mut outbox, 0, Input::Wake).1;
+    let first = step_outbox(&mut outbox, 0, Input::Wake).1;
     assert!(
         matches!(first, Some(Request::Status { payload, .. }) if payload == newest),
         "{first:?}"

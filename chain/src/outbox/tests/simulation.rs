@@ -26,11 +26,11 @@ pub(super) struct Faults {
 
 /// A seeded random number generator.
 #[derive(Clone, Debug)]
-struct Dice(u64);
+struct Rng(u64);
 
-impl Dice {
-    fn roll(&mut self, sides: u64) -> u64 {
-        ganglion_types::splitmix::next(&mut self.0) % sides
+impl Rng {
+    fn below(&mut self, bound: u64) -> u64 {
+        ganglion_types::splitmix::next(&mut self.0) % bound
     }
 }
 
@@ -49,7 +49,7 @@ pub(super) struct Chain {
     /// Minimum fee for inclusion.
     floor: u128,
     pub(super) balance: u128,
-    made: u64,
+    prepared_count: u64,
 }
 
 impl Chain {
@@ -77,13 +77,13 @@ impl Chain {
     }
 
     /// Removes up to `depth` non-final blocks. Their transactions return to the pool unless
-    /// `forgets` is set.
-    fn reorganise(&mut self, depth: usize, forgets: bool) {
+    /// `drops` is set.
+    fn reorganise(&mut self, depth: usize, drops: bool) {
         let depth = depth.min(self.blocks.len() - self.final_blocks());
         for _ in 0..depth {
             for tx in self.blocks.pop().unwrap_or_default() {
                 let taken = self.pool.iter().any(|other| other.prepared.nonce == tx.prepared.nonce);
-                if !forgets && !taken {
+                if !drops && !taken {
                     self.pool.push(tx);
                 }
             }
@@ -102,9 +102,9 @@ impl Chain {
         }
         let next = self.nonce(self.blocks.len()).max(used.map_or(0, |used| used + 1));
         let nonce = replaces.last().map_or(next, |last| last.nonce);
-        self.made += 1;
+        self.prepared_count += 1;
         let mut id = [0; 32];
-        id[..8].copy_from_slice(&self.made.to_be_bytes());
+        id[..8].copy_from_slice(&self.prepared_count.to_be_bytes());
         let bytes = payload.to_bytes().to_vec();
         Ok((payload, Prepared { id, nonce, expires: None, fee_max: bid, bytes }))
     }
@@ -129,7 +129,7 @@ impl Chain {
         Ok(())
     }
 
-    fn places(&self) -> impl Iterator<Item = (usize, &Transaction, ChainPoint)> {
+    fn inclusions(&self) -> impl Iterator<Item = (usize, &Transaction, ChainPoint)> {
         self.blocks.iter().enumerate().flat_map(|(height, block)| {
             block.iter().enumerate().map(move |(index, tx)| {
                 let mut hash = [0; 32];
@@ -147,7 +147,7 @@ impl Chain {
     }
 
     fn status(&self, payload: &AnchorPayload, attempts: &[Prepared]) -> Status {
-        for (height, tx, point) in self.places() {
+        for (height, tx, point) in self.inclusions() {
             if tx.payload == *payload {
                 let is_final = height < self.final_blocks();
                 return if is_final { Status::Final(point) } else { Status::Included(point) };
@@ -163,14 +163,14 @@ impl Chain {
 
     fn cost(&self, transactions: &[[u8; 32]]) -> u128 {
         let included = self.blocks.iter().flatten();
-        let asked = included.filter(|tx| transactions.contains(&tx.prepared.id));
-        asked.map(|tx| tx.prepared.fee_max).sum()
+        let matching = included.filter(|tx| transactions.contains(&tx.prepared.id));
+        matching.map(|tx| tx.prepared.fee_max).sum()
     }
 
     fn find(&self, first: Epoch, last: Epoch) -> Vec<Judged> {
         let overlaps = |payload: &AnchorPayload| payload.first() <= last && payload.last() >= first;
-        let places = self.places().filter(|(_, tx, _)| overlaps(&tx.payload));
-        let judged = places.map(|(height, tx, point)| Judged {
+        let inclusions = self.inclusions().filter(|(_, tx, _)| overlaps(&tx.payload));
+        let judged = inclusions.map(|(height, tx, point)| Judged {
             found: Found {
                 payload: tx.payload,
                 publisher: Publisher::new(&[1; 20]).unwrap(),
@@ -193,41 +193,41 @@ impl Chain {
 
 /// An in-memory file that simulates power loss, including torn appends.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Paper(Arc<Mutex<Sheet>>);
+pub(crate) struct MemoryFile(Arc<Mutex<FileState>>);
 
 #[derive(Debug, Default)]
-struct Sheet {
+struct FileState {
     content: Vec<u8>,
     /// The number of operations before the power loss, and how many bytes of the interrupted write
     /// survive.
-    fuse: Option<(u64, usize)>,
+    power_loss: Option<(u64, usize)>,
     dead: bool,
 }
 
-impl Paper {
+impl MemoryFile {
     fn change(&self, act: impl FnOnce(&mut Vec<u8>, usize)) -> io::Result<()> {
-        let mut sheet = self.0.lock().unwrap();
-        let gone = || io::Error::other("the power is gone");
-        if sheet.dead {
-            return Err(gone());
+        let mut state = self.0.lock().unwrap();
+        let power_lost = || io::Error::other("the power is gone");
+        if state.dead {
+            return Err(power_lost());
         }
-        let mut stays = usize::MAX;
-        match sheet.fuse {
-            Some((0, torn)) => (stays, sheet.dead, sheet.fuse) = (torn, true, None),
-            Some((left, torn)) => sheet.fuse = Some((left - 1, torn)),
+        let mut written = usize::MAX;
+        match state.power_loss {
+            Some((0, torn)) => (written, state.dead, state.power_loss) = (torn, true, None),
+            Some((left, torn)) => state.power_loss = Some((left - 1, torn)),
             None => {}
         }
-        act(&mut sheet.content, stays);
-        if sheet.dead { Err(gone()) } else { Ok(()) }
+        act(&mut state.content, written);
+        if state.dead { Err(power_lost()) } else { Ok(()) }
     }
 
-    pub(crate) fn cut_power_after(&self, operations: u64, stays: usize) {
-        self.0.lock().unwrap().fuse = Some((operations, stays));
+    pub(crate) fn cut_power_after(&self, operations: u64, written: usize) {
+        self.0.lock().unwrap().power_loss = Some((operations, written));
     }
 
-    pub(crate) fn power_back(&self) {
-        let mut sheet = self.0.lock().unwrap();
-        (sheet.fuse, sheet.dead) = (None, false);
+    pub(crate) fn restore_power(&self) {
+        let mut state = self.0.lock().unwrap();
+        (state.power_loss, state.dead) = (None, false);
     }
 
     pub(super) fn fill(&self, size: usize) {
@@ -239,31 +239,31 @@ impl Paper {
     }
 }
 
-impl Medium for Paper {
+impl Medium for MemoryFile {
     fn size(&self) -> io::Result<u64> {
         Ok(self.length() as u64)
     }
 
     fn read(&self, offset: u64, length: usize) -> io::Result<Vec<u8>> {
-        let sheet = self.0.lock().unwrap();
-        Ok(sheet.content.iter().skip(offset as usize).take(length).copied().collect())
+        let state = self.0.lock().unwrap();
+        Ok(state.content.iter().skip(offset as usize).take(length).copied().collect())
     }
 
     fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
-        self.change(|content, stays| content.extend(&bytes[..stays.min(bytes.len())]))
+        self.change(|content, written| content.extend(&bytes[..written.min(bytes.len())]))
     }
 
     fn truncate(&mut self, size: u64) -> io::Result<()> {
-        self.change(|content, stays| {
-            if stays > 0 {
+        self.change(|content, written| {
+            if written > 0 {
                 content.truncate(size as usize);
             }
         })
     }
 
     fn replace(&mut self, new: &[u8]) -> io::Result<()> {
-        self.change(|content, stays| {
-            if stays > 0 {
+        self.change(|content, written| {
+            if written > 0 {
                 *content = new.to_vec();
             }
         })
@@ -272,59 +272,59 @@ impl Medium for Paper {
 
 /// The point of a single crash: before or after a request, or during a file operation.
 #[derive(Clone, Copy, Debug)]
-enum Place {
+enum CrashPoint {
     Before(u64),
     After(u64),
     File(u64, usize),
 }
 
 #[derive(Debug)]
-pub(super) struct World {
+pub(super) struct Simulation {
     pub(super) chain: Chain,
-    pub(super) paper: Paper,
-    outbox: Option<Outbox<Paper>>,
-    dice: Dice,
+    pub(super) file: MemoryFile,
+    outbox: Option<Outbox<MemoryFile>>,
+    rng: Rng,
     faults: Faults,
-    place: Option<Place>,
+    crash_point: Option<CrashPoint>,
     requests: u64,
     pub(super) now: u64,
     tip: u64,
     seed: u64,
     pub(super) crashes: u64,
     /// Whether every cost query fails.
-    pub(super) costs_nothing_known: bool,
+    pub(super) cost_queries_fail: bool,
     notices: Vec<Notice>,
 }
 
-impl World {
+impl Simulation {
     pub(super) fn new(seed: u64, faults: Faults) -> Self {
         Self {
             chain: Chain { balance: 1 << 40, ..Chain::default() },
-            paper: Paper::default(),
+            file: MemoryFile::default(),
             outbox: None,
-            dice: Dice(seed),
+            rng: Rng(seed),
             faults,
-            place: None,
+            crash_point: None,
             requests: 0,
             now: 0,
             tip: 0,
             seed,
             crashes: 0,
-            costs_nothing_known: false,
+            cost_queries_fail: false,
             notices: Vec::new(),
         }
     }
 
-    pub(super) fn crash_once_at(&mut self, place: u64) {
-        let count = place / 4;
-        self.place = Some(match place % 4 {
-            0 => Place::Before(count),
-            1 => Place::After(count),
-            2 => Place::File(count, 0),
-            _ => Place::File(count, usize::MAX),
+    pub(super) fn crash_once_at(&mut self, crash_point: u64) {
+        let count = crash_point / 4;
+        self.crash_point = Some(match crash_point % 4 {
+            0 => CrashPoint::Before(count),
+            1 => CrashPoint::After(count),
+            2 => CrashPoint::File(count, 0),
+            _ => CrashPoint::File(count, usize::MAX),
         });
-        if let Some(Place::File(count, stays)) = self.place {
-            self.paper.cut_power_after(count, stays);
+        if let Some(CrashPoint::File(count, written)) = self.crash_point {
+            self.file.cut_power_after(count, written);
         }
     }
 
@@ -339,11 +339,11 @@ impl World {
         }
     }
 
-    pub(super) fn outbox(&mut self) -> &mut Outbox<Paper> {
+    pub(super) fn outbox(&mut self) -> &mut Outbox<MemoryFile> {
         while self.outbox.is_none() {
             let name = ChainName::new("memory:1").unwrap();
             let opened =
-                Outbox::open(self.paper.clone(), name, Epoch::GENESIS, Self::pace(), self.seed);
+                Outbox::open(self.file.clone(), name, Epoch::GENESIS, Self::pace(), self.seed);
             match opened {
                 Ok(outbox) => self.outbox = Some(outbox),
                 Err(_) => self.crash(),
@@ -354,7 +354,7 @@ impl World {
 
     fn crash(&mut self) {
         self.crashes += 1;
-        self.paper.power_back();
+        self.file.restore_power();
         self.outbox = None;
     }
 
@@ -372,19 +372,19 @@ impl World {
             let Next::Ask(request) = next else { return };
             let number = self.requests;
             self.requests += 1;
-            let by_chance = self.faults.crashes && self.dice.roll(12) == 0;
-            let before = by_chance && self.dice.roll(2) == 0;
-            let at = |place: Option<Place>, before: bool| match place {
-                Some(Place::Before(count)) => before && count == number,
-                Some(Place::After(count)) => !before && count == number,
+            let by_chance = self.faults.crashes && self.rng.below(12) == 0;
+            let before = by_chance && self.rng.below(2) == 0;
+            let at = |crash_point: Option<CrashPoint>, before: bool| match crash_point {
+                Some(CrashPoint::Before(count)) => before && count == number,
+                Some(CrashPoint::After(count)) => !before && count == number,
                 _ => false,
             };
-            if before || at(self.place, true) {
+            if before || at(self.crash_point, true) {
                 self.crash();
                 return;
             }
-            let reply = self.ask(request);
-            if by_chance || at(self.place, false) {
+            let reply = self.perform(request);
+            if by_chance || at(self.crash_point, false) {
                 self.crash();
                 return;
             }
@@ -392,11 +392,11 @@ impl World {
         }
     }
 
-    fn ask(&mut self, request: Request) -> Reply {
-        let fails = self.faults.failures && self.dice.roll(5) == 0;
+    fn perform(&mut self, request: Request) -> Reply {
+        let fails = self.faults.failures && self.rng.below(5) == 0;
         let lost = || AnchorError::Unreachable(Reason::new("connection reset"));
         match request {
-            Request::Cost { .. } if fails || self.costs_nothing_known => Reply::Cost(Err(lost())),
+            Request::Cost { .. } if fails || self.cost_queries_fail => Reply::Cost(Err(lost())),
             Request::Cost { transactions } => Reply::Cost(Ok(self.chain.cost(&transactions))),
             Request::Find { .. } if fails => Reply::Found(Err(lost())),
             Request::Prepare { .. } if fails => Reply::Prepared(Err(lost())),
@@ -406,7 +406,7 @@ impl World {
             })),
             // The transaction may arrive even though the connection breaks.
             Request::Submit(prepared) if fails => {
-                if self.dice.roll(2) == 0 {
+                if self.rng.below(2) == 0 {
                     let _ = self.chain.submit(&prepared);
                 }
                 Reply::Submitted(Err(lost()))
@@ -425,7 +425,7 @@ impl World {
 
     pub(super) fn certify(&mut self) {
         self.tip += 1;
-        self.tell_tip();
+        self.report_tip();
     }
 
     /// Certifies an epoch without notifying the outbox yet.
@@ -434,45 +434,45 @@ impl World {
     }
 
     /// Counts the notices that match a predicate.
-    pub(super) fn told(&self, what: impl Fn(&Notice) -> bool) -> usize {
-        self.notices.iter().filter(|notice| what(notice)).count()
+    pub(super) fn count_notices(&self, predicate: impl Fn(&Notice) -> bool) -> usize {
+        self.notices.iter().filter(|notice| predicate(notice)).count()
     }
 
-    pub(super) fn reopened(&mut self) -> &Outbox<Paper> {
+    pub(super) fn reopened(&mut self) -> &Outbox<MemoryFile> {
         self.outbox = None;
         self.outbox()
     }
 
-    fn tell_tip(&mut self) {
+    fn report_tip(&mut self) {
         self.feed(Input::Certified { epoch: Epoch::new(self.tip), rank: 0 });
     }
 
     /// Advances by half a second, randomly mining a block and injecting the enabled faults.
     pub(super) fn tick(&mut self) {
         self.now += 500;
-        if self.faults.crashes && self.dice.roll(30) == 0 {
-            let (after, stays) = (self.dice.roll(4), self.dice.roll(700) as usize);
-            self.paper.cut_power_after(after, stays);
+        if self.faults.crashes && self.rng.below(30) == 0 {
+            let (after, written) = (self.rng.below(4), self.rng.below(700) as usize);
+            self.file.cut_power_after(after, written);
         }
-        if self.faults.fees && self.dice.roll(20) == 0 {
-            self.chain.floor = u128::from(self.dice.roll(400));
-            self.chain.balance = if self.dice.roll(3) == 0 { 0 } else { 1 << 40 };
+        if self.faults.fees && self.rng.below(20) == 0 {
+            self.chain.floor = u128::from(self.rng.below(400));
+            self.chain.balance = if self.rng.below(3) == 0 { 0 } else { 1 << 40 };
         }
-        if self.faults.reorgs && self.dice.roll(12) == 0 {
-            let (depth, forgets) = (self.dice.roll(4) as usize + 1, self.dice.roll(2) == 0);
-            self.chain.reorganise(depth, forgets);
+        if self.faults.reorgs && self.rng.below(12) == 0 {
+            let (depth, drops) = (self.rng.below(4) as usize + 1, self.rng.below(2) == 0);
+            self.chain.reorganise(depth, drops);
         }
-        if self.dice.roll(2) == 0 {
+        if self.rng.below(2) == 0 {
             self.chain.mine();
         }
         // A restarted outbox needs the certified tip. Repeating it is harmless.
-        self.tell_tip();
+        self.report_tip();
         self.feed(Input::Wake);
     }
 
     pub(super) fn run(&mut self, ticks: u64) {
         for _ in 0..ticks {
-            if self.dice.roll(4) == 0 {
+            if self.rng.below(4) == 0 {
                 self.certify();
             }
             self.tick();
@@ -482,11 +482,11 @@ impl World {
     /// Disables all faults and runs until every epoch is final.
     pub(super) fn heal(&mut self) {
         (self.faults, self.chain.floor, self.chain.balance) = (Faults::default(), 0, 1 << 40);
-        self.paper.power_back();
+        self.file.restore_power();
         for _ in 0..20_000 {
             let tip = Epoch::new(self.tip);
             let outbox = self.outbox();
-            if outbox.done() == tip && outbox.tip() == tip && outbox.owed.is_empty() {
+            if outbox.done() == tip && outbox.tip() == tip && outbox.pending_costs.is_empty() {
                 return;
             }
             self.tick();

@@ -28,14 +28,14 @@ fn settings(rpc: &str) -> EvmSettings {
 }
 
 /// Creates a backend whose endpoint returns these results in order.
-fn answered(results: &[Value]) -> Evm {
-    let answer =
+fn with_results(results: &[Value]) -> Evm {
+    let response =
         |result: &Value| json!({ "jsonrpc": "2.0", "id": 0, "result": result }).to_string();
-    raw(results.iter().map(|result| answer(result).into_bytes()).collect())
+    with_bodies(results.iter().map(|result| response(result).into_bytes()).collect())
 }
 
-fn raw(answers: Vec<Vec<u8>>) -> Evm {
-    Evm::recorded(settings(""), EvmKey::from_hex(KEY), answers).unwrap()
+fn with_bodies(responses: Vec<Vec<u8>>) -> Evm {
+    Evm::recorded(settings(""), EvmKey::from_hex(KEY), responses).unwrap()
 }
 
 fn refusal(code: i64, message: &str) -> Vec<u8> {
@@ -59,7 +59,7 @@ fn payload(first: u64, last: u64) -> AnchorPayload {
 async fn errors_and_nonsense_are_sorted_by_who_can_mend_them() {
     let text = |text: &str| text.as_bytes().to_vec();
     let deep = format!("{{\"id\":0,\"result\":{}", "[".repeat(100_000));
-    for (answer, kind) in [
+    for (response, kind) in [
         (refusal(-32_005, "limit exceeded"), "rate_limited"),
         (refusal(-32_601, "no such method"), "refused"),
         (refusal(-32_602, "no such argument"), "refused"),
@@ -77,8 +77,8 @@ async fn errors_and_nonsense_are_sorted_by_who_can_mend_them() {
         (text("\u{0}\u{1}"), "unreachable"),
         (Vec::new(), "unreachable"),
     ] {
-        let shown = String::from_utf8_lossy(&answer[..answer.len().min(80)]).into_owned();
-        let error = raw(vec![answer]).survey().await.unwrap_err();
+        let shown = String::from_utf8_lossy(&response[..response.len().min(80)]).into_owned();
+        let error = with_bodies(vec![response]).survey().await.unwrap_err();
         assert_eq!(error.kind(), kind, "{shown}: {error}");
         assert!(error.to_string().len() < 2 * limits::REASON_BYTES, "{error}");
     }
@@ -86,10 +86,11 @@ async fn errors_and_nonsense_are_sorted_by_who_can_mend_them() {
 
 #[tokio::test]
 async fn what_a_node_says_to_a_transaction_is_sorted_by_what_is_to_be_done() {
-    let given = Prepared { id: [1; 32], nonce: 3, expires: None, fee_max: 5, bytes: vec![2, 0xc0] };
-    let said = |code, message: &str| {
+    let prepared =
+        Prepared { id: [1; 32], nonce: 3, expires: None, fee_max: 5, bytes: vec![2, 0xc0] };
+    let refusing = |code, message: &str| {
         let then = json!({ "jsonrpc": "2.0", "id": 1, "result": "0x3e8" }).to_string();
-        raw(vec![refusal(code, message), then.into_bytes()])
+        with_bodies(vec![refusal(code, message), then.into_bytes()])
     };
     for (code, message, kind) in [
         (-32_000, "nonce too low: next nonce 5, tx nonce 3", "stale"),
@@ -102,18 +103,18 @@ async fn what_a_node_says_to_a_transaction_is_sorted_by_what_is_to_be_done() {
         (-32_000, "invalid chain id for signer", "refused"),
         (-32_000, "what nobody has ever said", "stale"),
     ] {
-        let error = said(code, message).submit(&given).await.unwrap_err();
+        let error = refusing(code, message).submit(&prepared).await.unwrap_err();
         assert_eq!(error.kind(), kind, "{message}: {error}");
         if let AnchorError::Funds { have, need } = error {
             assert_eq!((have, need), (1_000, 5));
         }
     }
     for message in ["already known", "Known transaction: 0x1", "transaction already imported"] {
-        said(-32_000, message).submit(&given).await.unwrap();
+        refusing(-32_000, message).submit(&prepared).await.unwrap();
     }
     // A wrong hash in the response is ignored, because status queries use the locally computed one.
-    answered(&[json!(format!("0x{}", "77".repeat(32)))]).submit(&given).await.unwrap();
-    let lost = answered(&[json!("0x12")]).submit(&given).await.unwrap_err();
+    with_results(&[json!(format!("0x{}", "77".repeat(32)))]).submit(&prepared).await.unwrap();
+    let lost = with_results(&[json!("0x12")]).submit(&prepared).await.unwrap_err();
     assert_eq!(lost.kind(), "unreachable");
 }
 
@@ -149,7 +150,7 @@ fn log(payload: &AnchorPayload, height: u64) -> Value {
 fn found(logs: &Value) -> impl Future<Output = Result<Vec<Found>, AnchorError>> {
     // At height 100, one log request covers the final blocks up to 98, and a second covers the
     // rest.
-    let evm = answered(&[json!("0x64"), logs.clone(), json!([])]);
+    let evm = with_results(&[json!("0x64"), logs.clone(), json!([])]);
     async move { evm.find(SUBNET, Epoch::new(1)..=Epoch::new(9)).await }
 }
 
@@ -158,8 +159,8 @@ async fn logs_that_were_not_asked_for_are_not_believed() {
     let good = log(&payload(3, 5), 50);
     let anchors = found(&json!([good])).await.unwrap();
     assert_eq!(anchors.len(), 1);
-    let Found { payload: said, point, .. } = &anchors[0];
-    assert_eq!((*said, point.height, point.index), (payload(3, 5), 50, 2));
+    let Found { payload: decoded, point, .. } = &anchors[0];
+    assert_eq!((*decoded, point.height, point.index), (payload(3, 5), 50, 2));
     let with = |field: &str, value: Value| {
         let mut log = good.clone();
         log[field] = value;
@@ -167,7 +168,7 @@ async fn logs_that_were_not_asked_for_are_not_believed() {
     };
     let mut topics = good["topics"].clone();
     topics[1] = json!(format!("0x{}", "5c".repeat(32)));
-    for (what, ignored) in [
+    for (case, ignored) in [
         ("another contract", with("address", json!(format!("0x{}", "c1".repeat(20))))),
         ("another subnet", with("topics", topics)),
         ("a log that was undone", with("removed", json!(true))),
@@ -175,9 +176,9 @@ async fn logs_that_were_not_asked_for_are_not_believed() {
         ("no topics", with("topics", json!([]))),
         ("epochs that were not asked for", json!([log(&payload(10, 12), 50)])),
     ] {
-        assert_eq!(found(&ignored).await.unwrap(), [], "{what}");
+        assert_eq!(found(&ignored).await.unwrap(), [], "{case}");
     }
-    for (what, nonsense) in [
+    for (case, invalid) in [
         ("a block that was not asked for", with("blockNumber", json!("0x63"))),
         ("no block", with("blockNumber", Value::Null)),
         ("no hash", with("blockHash", Value::Null)),
@@ -187,8 +188,8 @@ async fn logs_that_were_not_asked_for_are_not_believed() {
         ("no list", json!({})),
         ("no logs", Value::Null),
     ] {
-        let error = found(&nonsense).await.unwrap_err();
-        assert_eq!(error.kind(), "unreachable", "{what}: {error}");
+        let error = found(&invalid).await.unwrap_err();
+        assert_eq!(error.kind(), "unreachable", "{case}: {error}");
     }
 }
 
@@ -197,7 +198,7 @@ async fn logs_that_were_not_asked_for_are_not_believed() {
 async fn a_height_without_end_makes_no_search_without_end() {
     let windows = usize::try_from(limits::LOG_WINDOWS).unwrap();
     let search = [vec![json!("0xffffffffffffffff")], vec![json!([]); windows]].concat();
-    let evm = answered(&[search.clone(), search].concat());
+    let evm = with_results(&[search.clone(), search].concat());
     for (times, from) in [(1, 10_000_000), (2, 20_000_000)] {
         let error = evm.find(SUBNET, Epoch::new(1)..=Epoch::new(9)).await.unwrap_err();
         let text = format!("read up to block {from} of {}", u64::MAX);
@@ -206,15 +207,15 @@ async fn a_height_without_end_makes_no_search_without_end() {
 }
 
 /// Starts a server that sends one canned response per connection.
-fn serve(answers: Vec<Vec<u8>>) -> (SocketAddr, JoinHandle<()>) {
+fn serve(responses: Vec<Vec<u8>>) -> (SocketAddr, JoinHandle<()>) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
     let server = std::thread::spawn(move || {
-        for answer in answers {
+        for response in responses {
             let (mut stream, _) = listener.accept().unwrap();
             read_request(&mut stream);
             // The client may already have closed the connection.
-            let _ = stream.write_all(&answer);
+            let _ = stream.write_all(&response);
         }
     });
     (address, server)
@@ -238,8 +239,8 @@ fn http(status: &str, headers: &str, body: &[u8]) -> Vec<u8> {
     [head.as_bytes(), body].concat()
 }
 
-async fn over_http(answers: Vec<Vec<u8>>) -> AnchorError {
-    let (address, server) = serve(answers);
+async fn over_http(responses: Vec<Vec<u8>>) -> AnchorError {
+    let (address, server) = serve(responses);
     let evm = Evm::new(settings(&format!("http://{address}")), None).unwrap();
     let error = evm.survey().await.unwrap_err();
     server.join().unwrap();
@@ -261,8 +262,8 @@ async fn states_of_http_are_sorted_as_well() {
     // Redirects are not followed.
     let elsewhere = TcpListener::bind("127.0.0.1:0").unwrap();
     elsewhere.set_nonblocking(true).unwrap();
-    let there = format!("location: http://{}/\r\n", elsewhere.local_addr().unwrap());
-    let error = over_http(vec![http("307 Temporary Redirect", &there, b"")]).await;
+    let location = format!("location: http://{}/\r\n", elsewhere.local_addr().unwrap());
+    let error = over_http(vec![http("307 Temporary Redirect", &location, b"")]).await;
     assert!(error.kind() == "unreachable" && error.to_string().contains("307"), "{error}");
     assert!(elsewhere.accept().is_err(), "it was asked");
 }
@@ -271,15 +272,15 @@ async fn states_of_http_are_sorted_as_well() {
 /// `content-length`.
 #[tokio::test]
 async fn answers_beyond_the_bound_are_given_up() {
-    let room = usize::try_from(limits::RPC_BYTES).unwrap();
+    let limit = usize::try_from(limits::RPC_BYTES).unwrap();
     let padded = |length: usize| {
         let mut body = br#"{"jsonrpc":"2.0","id":0,"result":"0x2"}"#.to_vec();
         body.resize(length, b' ');
         body
     };
-    let error = over_http(vec![http("200 OK", "", &padded(room))]).await;
+    let error = over_http(vec![http("200 OK", "", &padded(limit))]).await;
     assert_eq!(error.kind(), "wrong_chain", "{error}");
-    let error = over_http(vec![http("200 OK", "", &padded(room + 1))]).await;
+    let error = over_http(vec![http("200 OK", "", &padded(limit + 1))]).await;
     assert_eq!(error.kind(), "unreachable", "{error}");
     let endless = [
         b"HTTP/1.1 200 OK\r\nconnection: close\r\ntransfer-encoding: chunked\r\n\r\n".to_vec(),
@@ -297,14 +298,14 @@ async fn logs_have_a_larger_bound_of_their_own() {
         body.resize(usize::try_from(length).unwrap(), b' ');
         http("200 OK", "", &body)
     };
-    for (length, taken) in [(limits::RPC_LOG_BYTES, true), (limits::RPC_LOG_BYTES + 1, false)] {
+    for (length, accepted) in [(limits::RPC_LOG_BYTES, true), (limits::RPC_LOG_BYTES + 1, false)] {
         let (address, server) = serve(vec![height.clone(), logs(length)]);
         let mut settings = settings(&format!("http://{address}"));
         settings.finality = EvmFinality::Blocks(0);
         let evm = Evm::new(settings, None).unwrap();
         let found = evm.find(SUBNET, Epoch::new(1)..=Epoch::new(9)).await;
         server.join().unwrap();
-        assert_eq!(found.is_ok(), taken, "{found:?}");
+        assert_eq!(found.is_ok(), accepted, "{found:?}");
     }
 }
 

@@ -18,7 +18,7 @@ pub(super) struct Node {
     /// The first block that has the subnet.
     pub(super) subnet_from: u64,
     /// The argument and block hash of each metagraph request received.
-    pub(super) asked: Arc<Mutex<Vec<(String, String)>>>,
+    pub(super) requests: Arc<Mutex<Vec<(String, String)>>>,
     /// Extrinsics by block height. All other blocks are empty.
     pub(super) bodies: BTreeMap<u64, Vec<Vec<u8>>>,
     /// The first block whose state is not pruned.
@@ -58,12 +58,12 @@ fn header(height: u64) -> String {
 }
 
 impl Node {
-    fn answer(&self, method: &str, params: &serde_json::Value) -> Result<String, UserError> {
-        let text = |place: usize| params[place].as_str().unwrap_or_default();
+    fn respond(&self, method: &str, params: &serde_json::Value) -> Result<String, UserError> {
+        let text = |index: usize| params[index].as_str().unwrap_or_default();
         if method == "state_call" && height(text(2)) < self.states_from {
-            let said =
+            let error =
                 r#"{"code":4003,"message":"Client error: UnknownBlock: State already discarded"}"#;
-            return Err(serde_json::from_str(said).unwrap());
+            return Err(serde_json::from_str(error).unwrap());
         }
         Ok(match (method, text(0)) {
             ("chain_getBlockHash", _) => {
@@ -92,7 +92,7 @@ impl Node {
                 quoted(&[&[1], length.as_slice(), &metadata].concat())
             }
             ("state_call", "SubnetInfoRuntimeApi_get_metagraph") => {
-                self.asked.lock().unwrap().push((text(1).to_owned(), text(2).to_owned()));
+                self.requests.lock().unwrap().push((text(1).to_owned(), text(2).to_owned()));
                 quoted(if height(text(2)) < self.subnet_from { &[0] } else { &self.metagraph })
             }
             ("system_health", _) => {
@@ -100,7 +100,8 @@ impl Node {
             }
             ("state_getStorage", key) if self.storage.is_some() => {
                 let mut stored = self.storage.iter().flatten();
-                let found = stored.find(|(one, _)| quoted(one).trim_matches('"') == key);
+                let found =
+                    stored.find(|(stored_key, _)| quoted(stored_key).trim_matches('"') == key);
                 found.map_or_else(|| "null".into(), |(_, value)| quoted(value))
             }
             other => panic!("{other:?} was not to be asked"),
@@ -115,9 +116,9 @@ impl RpcClientT for Node {
         params: Option<Box<RawValue>>,
     ) -> RawRpcFuture<'a, Box<RawValue>> {
         let params = params.map(|params| serde_json::from_str(params.get()).unwrap());
-        let answer = self.answer(method, &params.unwrap_or_default());
-        let answer = answer.map(|answer| RawValue::from_string(answer).unwrap());
-        Box::pin(async move { answer.map_err(Error::User) })
+        let response = self.respond(method, &params.unwrap_or_default());
+        let response = response.map(|response| RawValue::from_string(response).unwrap());
+        Box::pin(async move { response.map_err(Error::User) })
     }
 
     fn subscribe_raw<'a>(
@@ -136,9 +137,9 @@ mod tests {
 
     use super::*;
     use crate::ChainPoint;
+    use crate::substrate::blocks::{self, Outcome};
     use crate::substrate::call::Place;
-    use crate::substrate::history::{self, Outcome};
-    use crate::substrate::link::{Head, Link};
+    use crate::substrate::client::{Head, Link};
     use crate::substrate::verify;
 
     /// Nodes keep all blocks but only the last 256 states. An older anchor is still found and
@@ -149,25 +150,28 @@ mod tests {
             .map(|(height, place)| (height, vec![golden::anchored(place)]))
             .into();
         let node = Node { finalized: 4_200, states_from: 4_000, bodies, ..Node::default() };
-        let link = Link::over(RpcClient::new(node), block(0)).await.unwrap();
+        let link = Link::with_client(RpcClient::new(node), block(0)).await.unwrap();
         let chain = link.chain().await.unwrap();
         let mut outcomes = Vec::new();
         for height in [100, 101] {
             let head = Head { height, hash: H256(block(height)) };
             let body = chain.body(head.hash).await.unwrap().unwrap().extrinsics;
-            let found = history::block(&chain, head, body).await.unwrap();
+            let found = blocks::anchors_in(&chain, head, body).await.unwrap();
             assert_eq!((found.len(), found[0].payload), (1, golden::payload()));
             outcomes.push(found[0].outcome.clone());
             let ChainPoint { height: at, index, .. } = found[0].point;
             assert_eq!((at, index), (height, 0));
             let verified =
                 verify::verify(&link, &golden::payload(), &found[0].point).await.unwrap();
-            assert!(verified.checked.iter().any(|held| held.contains("its account signed it")));
+            assert!(verified.checked.iter().any(|check| check.contains("its account signed it")));
             assert!(
-                verified.not_checked.iter().any(|one| one.contains("dropped that block's state"))
+                verified
+                    .not_checked
+                    .iter()
+                    .any(|check| check.contains("dropped that block's state"))
             );
         }
         // An included remark always succeeds, but a batch's result is known only from its events.
-        assert_eq!(outcomes, [Outcome::Done, Outcome::Unknown]);
+        assert_eq!(outcomes, [Outcome::Succeeded, Outcome::Unknown]);
     }
 }

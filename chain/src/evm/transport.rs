@@ -24,23 +24,23 @@ use crate::{AnchorError, Reason, limits};
 /// Timeout for one request, from connecting to the last byte of the response.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
-const BUSY: u16 = 429;
+const TOO_MANY_REQUESTS: u16 = 429;
 
 /// "Limit exceeded" of EIP-1474, which providers use for rates and for log ranges.
 const LIMIT_EXCEEDED: i64 = -32_005;
 
 /// How long a rate-limited request is retried by default.
-const PATIENCE: Duration = Duration::from_secs(5);
+const RETRY_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Returns whether traffic to the RPC URL crosses a network unencrypted, or `None` if it is not a
 /// valid HTTP or HTTPS URL.
 #[must_use]
 pub fn is_open(rpc: &str) -> Option<bool> {
     let uri: Uri = rpc.parse().ok()?;
-    let here = is_loopback(uri.host().filter(|host| !host.is_empty())?);
+    let is_local = is_loopback(uri.host().filter(|host| !host.is_empty())?);
     match uri.scheme_str()? {
         "https" => Some(false),
-        "http" => Some(!here),
+        "http" => Some(!is_local),
         _ => None,
     }
 }
@@ -62,11 +62,11 @@ fn proxy_for(url: &str, of_environment: Option<Proxy>) -> Option<Proxy> {
 /// succeed.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
-pub(super) struct TooMuch(String);
+pub(super) struct TimeoutOrOversize(String);
 
 /// The JSON-RPC transport to one endpoint.
 #[derive(Clone, Debug)]
-pub(super) struct Wire {
+pub(super) struct Transport {
     node: Arc<Node>,
     throttle: Arc<Throttle>,
 }
@@ -81,14 +81,14 @@ enum Node {
     Recorded(Mutex<VecDeque<Vec<u8>>>),
 }
 
-struct Answer {
+struct HttpResponse {
     status: u16,
     /// The delay from the `Retry-After` header.
     wait: Option<Duration>,
     body: Vec<u8>,
 }
 
-impl Wire {
+impl Transport {
     /// Creates a transport without connecting.
     pub(super) fn new(url: &str) -> Self {
         Self::with_timeout(url, TIMEOUT)
@@ -104,16 +104,16 @@ impl Wire {
             .max_redirects(0)
             .tls_config(tls)
             .build();
-        Self::of(Node::Http { agent: config.into(), url: Endpoint::new(url) })
+        Self::from_node(Node::Http { agent: config.into(), url: Endpoint::new(url) })
     }
 
     /// Creates a transport that replays one response per request, and then fails.
-    pub(super) fn recorded(answers: Vec<Vec<u8>>) -> Self {
-        Self::of(Node::Recorded(Mutex::new(answers.into())))
+    pub(super) fn recorded(responses: Vec<Vec<u8>>) -> Self {
+        Self::from_node(Node::Recorded(Mutex::new(responses.into())))
     }
 
-    fn of(node: Node) -> Self {
-        Self { node: Arc::new(node), throttle: Arc::new(Throttle::new(PATIENCE)) }
+    fn from_node(node: Node) -> Self {
+        Self { node: Arc::new(node), throttle: Arc::new(Throttle::new(RETRY_TIMEOUT)) }
     }
 
     pub(super) fn throttle(&self) -> &Throttle {
@@ -123,10 +123,10 @@ impl Wire {
     async fn send(self, request: RequestPacket) -> TransportResult<ResponsePacket> {
         let (agent, url) = match &*self.node {
             Node::Http { agent, url } => (agent, url),
-            Node::Recorded(answers) => {
-                let next = answers.lock().unwrap_or_else(PoisonError::into_inner).pop_front();
-                let body = next.ok_or_else(|| lost("no more answers were recorded"))?;
-                return read(&Answer { status: 200, wait: None, body });
+            Node::Recorded(responses) => {
+                let next = responses.lock().unwrap_or_else(PoisonError::into_inner).pop_front();
+                let body = next.ok_or_else(|| transport_error("no more answers were recorded"))?;
+                return parse_response(&HttpResponse { status: 200, wait: None, body });
             }
         };
         let logs = request.method_names().all(|method| method == "eth_getLogs");
@@ -134,28 +134,31 @@ impl Wire {
         let body = request.serialize().map_err(TransportError::ser_err)?;
         let mut paced = self.throttle.request();
         loop {
-            paced.turn().await.map_err(|wait| busy("it asked for a pause", Some(wait)))?;
+            paced
+                .wait_turn()
+                .await
+                .map_err(|wait| rate_limited("it asked for a pause", Some(wait)))?;
             let (agent, url, body) = (agent.clone(), url.clone(), body.clone());
-            let asked = tokio::task::spawn_blocking(move || ask(&agent, &url, body.get(), limit));
-            let mut answer =
-                asked.await.unwrap_or_else(|_| Err(lost("the request was cancelled")))?;
+            let task = tokio::task::spawn_blocking(move || post(&agent, &url, body.get(), limit));
+            let mut response =
+                task.await.unwrap_or_else(|_| Err(transport_error("the request was cancelled")))?;
             // For `eth_getLogs`, an ambiguous "limit exceeded" is treated as a rate limit the first
             // time, and then as a range limit.
-            let Some(text) = rate_limit(&answer, logs, paced.refusals() == 0) else {
+            let Some(text) = rate_limit(&response, logs, paced.refusals() == 0) else {
                 paced.accepted();
-                if answer.status == BUSY {
-                    answer.status = 400;
+                if response.status == TOO_MANY_REQUESTS {
+                    response.status = 400;
                 }
-                return read(&answer);
+                return parse_response(&response);
             };
-            if !paced.refused(answer.wait) {
-                return Err(busy(&text, answer.wait));
+            if !paced.refused(response.wait) {
+                return Err(rate_limited(&text, response.wait));
             }
         }
     }
 }
 
-impl Service<RequestPacket> for Wire {
+impl Service<RequestPacket> for Transport {
     type Response = ResponsePacket;
     type Error = TransportError;
     type Future = TransportFut<'static>;
@@ -169,45 +172,51 @@ impl Service<RequestPacket> for Wire {
     }
 }
 
-fn ask(agent: &ureq::Agent, url: &Endpoint, body: &str, limit: u64) -> TransportResult<Answer> {
-    let lost = |error: ureq::Error| {
+fn post(
+    agent: &ureq::Agent,
+    url: &Endpoint,
+    body: &str,
+    limit: u64,
+) -> TransportResult<HttpResponse> {
+    let transport_error = |error: ureq::Error| {
         let reason = url.redact(&error.to_string());
         match error {
             ureq::Error::Timeout(_) | ureq::Error::BodyExceedsLimit(_) => {
-                TransportErrorKind::custom(TooMuch(reason))
+                TransportErrorKind::custom(TimeoutOrOversize(reason))
             }
-            _ => lost(&reason),
+            _ => transport_error(&reason),
         }
     };
     let request = agent.post(url.expose()).header("content-type", "application/json");
-    let mut answer = request.send(body).map_err(lost)?;
-    let wait = answer.headers().get("retry-after").and_then(|value| value.to_str().ok());
+    let mut response = request.send(body).map_err(transport_error)?;
+    let wait = response.headers().get("retry-after").and_then(|value| value.to_str().ok());
     let wait = wait.and_then(|text| text.trim().parse().ok()).map(Duration::from_secs);
-    let status = answer.status().as_u16();
-    let mut body = answer.body_mut().with_config().limit(limit).read_to_vec().map_err(lost)?;
-    if !matches!(serde_json::from_slice::<ResponsePacket>(&body), Ok(ResponsePacket::Single(one)) if one.is_success())
+    let status = response.status().as_u16();
+    let mut body =
+        response.body_mut().with_config().limit(limit).read_to_vec().map_err(transport_error)?;
+    if !matches!(serde_json::from_slice::<ResponsePacket>(&body), Ok(ResponsePacket::Single(single)) if single.is_success())
     {
         body = url.redact(&String::from_utf8_lossy(&body)).into_bytes();
     }
-    Ok(Answer { status, wait, body })
+    Ok(HttpResponse { status, wait, body })
 }
 
 /// Returns the endpoint's message if the response reports a rate limit. `logs` is true for
 /// `eth_getLogs`.
-fn rate_limit(answer: &Answer, logs: bool, first: bool) -> Option<String> {
-    let (code, text) = match read(answer) {
+fn rate_limit(response: &HttpResponse, logs: bool, first: bool) -> Option<String> {
+    let (code, text) = match parse_response(response) {
         Ok(packet) => match packet.as_error() {
             Some(error) => (error.code, error.message.to_string()),
-            None if answer.status == BUSY => (0, String::new()),
+            None if response.status == TOO_MANY_REQUESTS => (0, String::new()),
             None => return None,
         },
-        Err(_) => (0, excerpt(&answer.body)),
+        Err(_) => (0, excerpt(&response.body)),
     };
     let lower = text.to_lowercase();
     let named = is_rate_limit(0, &text);
     let of_range = ["range", "results", "blocks", "size"].iter().any(|word| lower.contains(word));
-    let limited = answer.status == BUSY
-        || answer.wait.is_some()
+    let limited = response.status == TOO_MANY_REQUESTS
+        || response.wait.is_some()
         || is_rate_limit(code, "")
         || (code == LIMIT_EXCEEDED && (first || !logs));
     (named || (limited && !(logs && of_range))).then_some(text)
@@ -215,11 +224,11 @@ fn rate_limit(answer: &Answer, logs: bool, first: bool) -> Option<String> {
 
 /// Parses a response. A JSON-RPC error takes precedence over an HTTP error status, because it is
 /// more specific.
-fn read(answer: &Answer) -> TransportResult<ResponsePacket> {
-    let status = answer.status;
-    serde_json::from_slice(&answer.body).map_err(|error| match status {
-        400.. => TransportErrorKind::http_error(status, excerpt(&answer.body)),
-        _ => lost(&format!("invalid JSON-RPC response (HTTP status {status}): {error}")),
+fn parse_response(response: &HttpResponse) -> TransportResult<ResponsePacket> {
+    let status = response.status;
+    serde_json::from_slice(&response.body).map_err(|error| match status {
+        400.. => TransportErrorKind::http_error(status, excerpt(&response.body)),
+        _ => transport_error(&format!("invalid JSON-RPC response (HTTP status {status}): {error}")),
     })
 }
 
@@ -227,11 +236,11 @@ fn excerpt(body: &[u8]) -> String {
     Reason::new(String::from_utf8_lossy(body)).to_string()
 }
 
-fn busy(text: &str, wait: Option<Duration>) -> TransportError {
-    TransportErrorKind::http_error_with_retry_after(BUSY, text.to_owned(), wait)
+fn rate_limited(text: &str, wait: Option<Duration>) -> TransportError {
+    TransportErrorKind::http_error_with_retry_after(TOO_MANY_REQUESTS, text.to_owned(), wait)
 }
 
-fn lost(reason: &str) -> TransportError {
+fn transport_error(reason: &str) -> TransportError {
     TransportErrorKind::custom_str(reason)
 }
 
@@ -239,9 +248,9 @@ impl From<TransportError> for AnchorError {
     /// Classifies the error of a read-only request.
     fn from(error: TransportError) -> Self {
         match error {
-            TransportError::ErrorResp(said) => {
-                let reason = Reason::new(format!("{} ({})", said.message, said.code));
-                match said.code {
+            TransportError::ErrorResp(rpc_error) => {
+                let reason = Reason::new(format!("{} ({})", rpc_error.message, rpc_error.code));
+                match rpc_error.code {
                     LIMIT_EXCEEDED => Self::RateLimited { wait: None, reason },
                     -32601 | -32602 => Self::Refused(reason),
                     _ => Self::Unreachable(reason),
@@ -250,7 +259,7 @@ impl From<TransportError> for AnchorError {
             TransportError::Transport(kind) => {
                 let reason = Reason::new(kind.to_string());
                 match kind.as_http_error() {
-                    Some(error) if error.status == BUSY => {
+                    Some(error) if error.status == TOO_MANY_REQUESTS => {
                         let reason = Reason::new(format!("too many requests: {}", error.body));
                         Self::RateLimited { wait: kind.retry_after(), reason }
                     }
@@ -290,9 +299,9 @@ mod tests {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let error = |timeout| {
-            let wire = Wire::with_timeout(&url, timeout);
-            let Node::Http { agent, url } = &*wire.node else { unreachable!() };
-            ask(agent, url, "{}", 4).err().unwrap()
+            let transport = Transport::with_timeout(&url, timeout);
+            let Node::Http { agent, url } = &*transport.node else { unreachable!() };
+            post(agent, url, "{}", 4).err().unwrap()
         };
         std::thread::scope(|scope| {
             let server = scope.spawn(|| {
@@ -301,11 +310,11 @@ mod tests {
                 stream.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\n123456789").unwrap();
                 stream
             });
-            assert!(range::is_too_much(&error(TIMEOUT)));
+            assert!(range::is_timeout_or_oversize(&error(TIMEOUT)));
             drop(server.join());
         });
         // The second connection is never accepted, so the request times out.
-        assert!(range::is_too_much(&error(Duration::from_millis(50))));
-        assert!(!range::is_too_much(&lost("connection refused")));
+        assert!(range::is_timeout_or_oversize(&error(Duration::from_millis(50))));
+        assert!(!range::is_timeout_or_oversize(&transport_error("connection refused")));
     }
 }

@@ -37,8 +37,8 @@ pub fn judge(cuts: &dyn Cuts, found: &AnchorPayload) -> Truth {
         return Truth::Other;
     }
     match payload(cuts, found.first(), found.last()) {
-        Ok(ours) if ours == *found => Truth::Same,
-        Ok(ours) if ours.contradicts(found) => Truth::Other,
+        Ok(expected) if expected == *found => Truth::Same,
+        Ok(expected) if expected.contradicts(found) => Truth::Other,
         _ => Truth::Unknown,
     }
 }
@@ -86,9 +86,9 @@ mod tests {
     use super::*;
 
     /// A store with the cuts of epochs 3 to 9.
-    struct Held;
+    struct StoredCuts;
 
-    impl Cuts for Held {
+    impl Cuts for StoredCuts {
         fn head(&self, epoch: Epoch) -> Option<CutHead> {
             (3..=9).contains(&epoch.get()).then(|| CutHead {
                 subnet: SubnetId::new([1; 32]),
@@ -106,28 +106,32 @@ mod tests {
             cut: *ids.last().unwrap(),
             epoch: Epoch::new(last),
             result_root: Digest::new([result; 32]),
-            ..Held.head(Epoch::new(3)).unwrap()
+            ..StoredCuts.head(Epoch::new(3)).unwrap()
         };
         AnchorPayload::new(&ids, &head).unwrap()
     }
 
     #[test]
     fn only_other_cut_ids_make_another_anchor() {
-        assert_eq!(judge(&Held, &claim(&[4, 5, 6], 6, 2)), Truth::Same);
-        assert_eq!(judge(&Held, &claim(&[6], 6, 2)), Truth::Same);
-        assert_eq!(judge(&Held, &claim(&[4, 5, 77], 6, 2)), Truth::Other);
-        assert_eq!(judge(&Held, &claim(&[77, 5, 6], 6, 2)), Truth::Other);
-        assert_eq!(judge(&Held, &claim(&[2, 3], 3, 2)), Truth::Unknown, "2 is not held");
-        assert_eq!(judge(&Held, &claim(&[2, 77], 3, 2)), Truth::Other, "3 is");
-        assert_eq!(judge(&Held, &claim(&[10], 10, 2)), Truth::Unknown);
-        assert_eq!(judge(&Held, &claim(&[6], 6, 9)), Truth::Unknown, "wrong roots, no other cuts");
+        assert_eq!(judge(&StoredCuts, &claim(&[4, 5, 6], 6, 2)), Truth::Same);
+        assert_eq!(judge(&StoredCuts, &claim(&[6], 6, 2)), Truth::Same);
+        assert_eq!(judge(&StoredCuts, &claim(&[4, 5, 77], 6, 2)), Truth::Other);
+        assert_eq!(judge(&StoredCuts, &claim(&[77, 5, 6], 6, 2)), Truth::Other);
+        assert_eq!(judge(&StoredCuts, &claim(&[2, 3], 3, 2)), Truth::Unknown, "2 is not held");
+        assert_eq!(judge(&StoredCuts, &claim(&[2, 77], 3, 2)), Truth::Other, "3 is");
+        assert_eq!(judge(&StoredCuts, &claim(&[10], 10, 2)), Truth::Unknown);
+        assert_eq!(
+            judge(&StoredCuts, &claim(&[6], 6, 9)),
+            Truth::Unknown,
+            "wrong roots, no other cuts"
+        );
     }
 
     #[test]
     fn what_is_not_held_is_not_anchored() {
-        assert_eq!(payload(&Held, Epoch::new(3), Epoch::new(9)).unwrap().span(), 7);
+        assert_eq!(payload(&StoredCuts, Epoch::new(3), Epoch::new(9)).unwrap().span(), 7);
         for (first, last) in [(2, 4), (8, 10), (5, 4)] {
-            let refused = payload(&Held, Epoch::new(first), Epoch::new(last));
+            let refused = payload(&StoredCuts, Epoch::new(first), Epoch::new(last));
             assert!(matches!(refused, Err(AnchorError::Missing(_))), "{first} to {last}");
         }
     }
