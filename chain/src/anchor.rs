@@ -336,7 +336,7 @@ mod tests {
 
     /// The backend is chosen at run time, so the node uses it as a trait object.
     #[test]
-    fn the_trait_serves_as_an_object() {
+    fn anchor_trait_is_dyn_compatible() {
         fn accepts(_: Option<Box<dyn Anchor>>) {}
         accepts(None);
     }

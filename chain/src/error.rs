@@ -152,7 +152,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_error_is_both_transient_and_permanent_and_money_is_neither() {
+    fn error_classes_are_disjoint_and_fee_errors_are_held() {
         let reason = || Reason::new("x");
         let all = [
             AnchorError::Unreachable(reason()),

@@ -357,7 +357,7 @@ mod tests {
     }
 
     #[test]
-    fn every_epoch_of_a_range_is_named_by_its_path_and_no_other() {
+    fn merkle_path_proves_only_its_own_epoch_and_cut() {
         for count in 1..20_u8 {
             let (cuts, payload) = (cuts(count), payload(count, 100));
             assert_eq!(payload.span(), u64::from(count));
@@ -366,14 +366,14 @@ mod tests {
                 let path = range_path(&cuts, index).unwrap();
                 assert!(payload.names(epoch, cut, Some(&path)));
                 assert!(!payload.names(epoch, &CutId::new([99; 32]), Some(&path)));
-                assert!(!payload.names(epoch.next(), cut, Some(&path)), "another place");
+                assert!(!payload.names(epoch.next(), cut, Some(&path)), "another epoch");
                 assert_eq!(payload.names(epoch, cut, None), epoch == payload.last());
             }
         }
     }
 
     #[test]
-    fn a_shorter_tree_does_not_pass_for_a_range() {
+    fn rejects_a_path_with_another_leaf_count() {
         let all = cuts(4);
         let payload = payload(4, 100);
         // The root commits to the leaf count, and a path with another count is rejected before
@@ -383,9 +383,9 @@ mod tests {
     }
 
     #[test]
-    fn bytes_that_differ_in_any_place_are_another_payload_or_none() {
-        let (one, many) = (payload(1, 7), payload(9, 70));
-        for payload in [one, many] {
+    fn encoding_is_canonical() {
+        let (single, many) = (payload(1, 7), payload(9, 70));
+        for payload in [single, many] {
             let bytes = payload.to_bytes();
             assert_eq!(AnchorPayload::from_bytes(&bytes), Ok(payload));
             for at in 0..PAYLOAD_BYTES {
@@ -410,15 +410,15 @@ mod tests {
         range(AnchorPayload::new(&[], &head(3, cut)));
         range(AnchorPayload::new(&[cut], &head(0, cut)));
         range(AnchorPayload::new(&[cut; 4], &head(3, cut)));
-        let most = usize::try_from(limits::RANGE_EPOCHS).unwrap();
-        assert!(AnchorPayload::new(&vec![cut; most], &head(1 << 40, cut)).is_ok());
-        range(AnchorPayload::new(&vec![cut; most + 1], &head(1 << 40, cut)));
+        let limit = usize::try_from(limits::RANGE_EPOCHS).unwrap();
+        assert!(AnchorPayload::new(&vec![cut; limit], &head(1 << 40, cut)).is_ok());
+        range(AnchorPayload::new(&vec![cut; limit + 1], &head(1 << 40, cut)));
         let other = AnchorPayload::new(&[CutId::new([2; 32])], &head(3, cut));
         assert_eq!(other, Err(PayloadError::Chain(Epoch::new(3))));
     }
 
     #[test]
-    fn a_single_epoch_has_only_the_root_of_its_cut() {
+    fn single_epoch_range_root_must_match_its_cut() {
         let mut bytes = payload(1, 7).to_bytes();
         bytes[183] ^= 1;
         assert_eq!(AnchorPayload::from_bytes(&bytes), Err(PayloadError::RangeRoot));
@@ -432,7 +432,7 @@ mod tests {
         };
         let full = of(&a, 10);
         assert!(!full.contradicts(&full));
-        assert!(!full.contradicts(&of(&a[1..], 10)), "a part of it");
+        assert!(!full.contradicts(&of(&a[1..], 10)), "a subrange");
         assert!(!full.contradicts(&of(&b, 9)), "another end");
         assert!(full.contradicts(&of(&b, 10)), "another last cut");
         let mut inner = a.clone();

@@ -113,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn the_frames_of_a_request_leave_in_one_packet_as_soon_as_the_socket_takes_it() {
+    fn batches_ready_frames_into_one_packet() {
         let wire = Arc::new(Mutex::new(Wire { is_full: true, ..Wire::default() }));
         let socket = Batched::new(Socket(Arc::clone(&wire)));
         let mut connection = Connection::new(socket, Config::default(), Mode::Client);

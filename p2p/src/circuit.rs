@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn circuits_are_read_with_and_without_their_peer() {
+    fn parses_circuits_with_and_without_a_destination() {
         let relay = peer(1);
         for host in ["ip4/192.0.2.1", "ip6/2001:db8::1", "dns/relay.example", "dns4/a.example"] {
             let text = format!("/{host}/tcp/4001/p2p/{relay}/p2p-circuit");
@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn a_relay_over_a_transport_that_is_missing_is_no_fault() {
+    fn unknown_relay_transport_is_not_invalid() {
         let relay = peer(1);
         for text in [
             format!("/ip4/192.0.2.1/udp/1/webrtc-direct/p2p/{relay}/p2p-circuit"),

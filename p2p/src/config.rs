@@ -396,14 +396,14 @@ mod tests {
     }
 
     #[test]
-    fn the_defaults_hold_and_listen_on_loopback() {
+    fn defaults_are_valid_and_listen_on_loopback() {
         let validated = ValidatedConfig::new(config()).unwrap();
         assert!(validated.loopback);
         assert!(validated.bootnodes.is_empty());
     }
 
     #[test]
-    fn a_bad_address_names_its_role_and_shows_a_good_one() {
+    fn address_error_states_the_rule_and_an_example() {
         type Change = dyn Fn(&mut Config);
         let cases: [(&str, &Change); 6] = [
             ("not a multiaddr", &|c| c.listen = vec!["127.0.0.1:4001".into()]),

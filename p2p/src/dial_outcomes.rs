@@ -258,7 +258,7 @@ mod tests {
     use crate::topics::identity_protocol;
 
     #[test]
-    fn only_parsed_values_are_kept_of_what_a_peer_reports() {
+    fn mismatch_contains_no_raw_peer_text() {
         let subnet = SubnetId::new([9; 32]);
         let protocol = identity_protocol(&subnet);
         assert_eq!(MismatchKind::of(&protocol), MismatchKind::Subnet(subnet));

@@ -531,7 +531,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_corrected_clock_renews_the_own_record() {
+    fn clock_jump_renews_the_local_record() {
         let (signed, unix) = (Instant::now(), 1_000_000);
         let discovery = Discovery { own_signed_unix: unix, ..Discovery::new(signed) };
         let is_due = |unix| discovery.is_renewal_due(signed + Duration::from_secs(100), unix);

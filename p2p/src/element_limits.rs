@@ -272,7 +272,7 @@ mod tests {
     }
 
     #[test]
-    fn counts_at_the_bound_pass_and_one_more_does_not() {
+    fn accepts_counts_up_to_the_limit() {
         assert!(ResponseShape::within(&items(limits::REQUEST_IDS)));
         assert!(!ResponseShape::within(&items(limits::REQUEST_IDS + 1)));
         let ids = |count| {
@@ -399,7 +399,7 @@ mod tests {
     }
 
     #[test]
-    fn a_plain_field_does_not_repeat_for_ever() {
+    fn duplicate_scalar_fields_are_bounded() {
         let bytes: Vec<u8> = [0x78u8, 1].repeat(SCALAR_FIELDS_MAX);
         assert!(ResponseShape::within(&bytes));
         let bytes: Vec<u8> = [0x78u8, 1].repeat(SCALAR_FIELDS_MAX + 1);

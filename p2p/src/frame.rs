@@ -386,7 +386,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_frame_round_trips_and_gives_its_room_back() {
+    async fn frame_round_trips_and_releases_its_budget() {
         let budget = new_budget();
         for size in [
             0,
@@ -408,7 +408,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_promised_length_costs_no_memory_and_oversize_is_not_read() {
+    async fn length_prefix_alone_retains_no_budget_and_oversize_is_rejected() {
         let budget = new_budget();
         let over = u32::try_from(REQUEST_BYTES + 1).unwrap().to_be_bytes().to_vec();
         assert!(matches!(decode(over, &budget).await, Frame::Bad(BadFrame::Oversize)));
@@ -418,7 +418,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn foreign_bytes_are_malformed_and_a_frame_cut_short_is_nobodys_fault() {
+    async fn garbage_is_malformed_and_truncation_is_an_io_error() {
         let budget = new_budget();
         let encoded = encode(task(50)).await;
         for end in 0..encoded.len() {
@@ -464,7 +464,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn streams_on_which_nothing_comes_take_nothing_from_others() {
+    async fn idle_streams_do_not_block_other_connections() {
         let (codec, large) = (Codec::new(), encode(task(REQUEST_BYTES - 64)).await);
         let mut idle = Vec::new();
         for _ in 0..100 {
@@ -477,7 +477,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn one_connection_takes_little_of_the_room_and_all_together_leave_each_its_own() {
+    async fn each_connection_has_a_quota_and_a_reserve() {
         let (codec, large) = (Codec::new(), encode(task(REQUEST_BYTES - 64)).await);
         let mut acquired = Vec::new();
         for _ in 0..SHARED_BYTES / (2 * REQUEST_BYTES) {
@@ -500,7 +500,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn whoever_promises_much_and_stalls_gives_way_to_whoever_sends() {
+    async fn evicts_a_stalled_frame_for_an_active_one() {
         let (codec, large) = (Codec::new(), encode(task(REQUEST_BYTES - 64)).await);
         let mut stalled: Vec<Reading> = Vec::new();
         for _ in 0..SHARED_BYTES / (2 * REQUEST_BYTES) {
@@ -519,7 +519,7 @@ mod tests {
                 true
             }
         });
-        assert_eq!(evicted, 1, "no more than needed");
+        assert_eq!(evicted, 1, "evicts only as many frames as needed");
         assert!(matches!((&mut honest).now_or_never(), Some(Ok(Frame::Complete(..)))));
     }
 }

@@ -387,7 +387,7 @@ mod tests {
     }
 
     #[test]
-    fn one_address_gets_so_many_connections_and_loopback_any() {
+    fn limits_connections_per_address_except_on_loopback() {
         let now = Instant::now();
         let mut gate = Gate::default();
         let origin = |text: &str| Origin::of(None, &text.parse().unwrap());
@@ -402,7 +402,7 @@ mod tests {
     }
 
     #[test]
-    fn partners_neither_use_nor_need_the_connections_of_their_address() {
+    fn partners_are_exempt_from_the_address_limit() {
         let mut gate = Gate::default();
         gate.set_partners(Partners::new([peer(1)].into()));
         let host_prefix = Origin::of(None, &"/ip4/198.51.100.1/tcp/1".parse().unwrap());
@@ -415,7 +415,7 @@ mod tests {
     }
 
     #[test]
-    fn the_budget_of_partners_is_bounded_and_keeps_room_for_own_dials_and_the_committee() {
+    fn partner_budget_reserves_slots_for_dials_and_the_committee() {
         let mut gate = Gate::default();
         let ids: Vec<PeerId> = (0..2 * PARTNER_PEERS_MAX).map(|_| PeerId::random()).collect();
         gate.set_partners(Partners::new(ids.iter().copied().collect()));
@@ -434,7 +434,7 @@ mod tests {
     }
 
     #[test]
-    fn silent_connections_of_one_source_take_only_so_many_places_until_they_end() {
+    fn limits_pending_handshakes_per_source() {
         let mut gate = Gate::default();
         let mut next = 0;
         let mut begin = |gate: &mut Gate, remote: &str| {
@@ -474,7 +474,7 @@ mod tests {
     }
 
     #[test]
-    fn all_addresses_of_a_host_with_ipv6_count_as_one() {
+    fn an_ipv6_prefix_counts_as_one_address() {
         let mut gate = Gate::default();
         let origin = |host: usize| {
             Origin::of(None, &format!("/ip6/2001:db8::{host:x}/tcp/1").parse().unwrap())
@@ -487,7 +487,7 @@ mod tests {
     }
 
     #[test]
-    fn a_circuit_counts_to_its_relay_and_to_no_address() {
+    fn circuit_counts_against_its_relay_only() {
         let now = Instant::now();
         let mut gate = Gate::default();
         let slot: Multiaddr =
@@ -505,7 +505,7 @@ mod tests {
     }
 
     #[test]
-    fn a_connected_peer_has_itself_dialed_again_only_so_often_and_never_here() {
+    fn redials_are_rate_limited_and_never_go_to_loopback() {
         let now = Instant::now();
         let mut gate = Gate::new(false);
         let public: Vec<Multiaddr> = vec!["/ip4/198.51.100.1/tcp/1".parse().unwrap()];
@@ -535,7 +535,7 @@ mod tests {
     }
 
     #[test]
-    fn other_keys_are_refused() {
+    fn rejects_keys_other_than_ed25519() {
         let mut bytes = vec![0x12, 0x20];
         bytes.extend([5; 32]);
         let hashed = PeerId::from_bytes(&bytes).unwrap();

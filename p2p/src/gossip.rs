@@ -319,7 +319,7 @@ mod tests {
     }
 
     #[test]
-    fn unsent_messages_are_bounded_and_the_oldest_goes() {
+    fn full_unsent_buffer_drops_the_oldest_message() {
         let now = Instant::now();
         let mut unsent = Unsent::default();
         for number in 0..UNSENT_MAX {

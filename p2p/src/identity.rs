@@ -40,7 +40,7 @@ mod tests {
     use ganglion_types::sign;
 
     #[test]
-    fn hotkey_and_peer_id_are_one_key() {
+    fn hotkey_and_peer_id_round_trip() {
         let key = SigningKey::from_bytes(&[7; 32]);
         let hotkey = sign::hotkey_of(&key);
         let peer = keypair(&key).public().to_peer_id();

@@ -268,7 +268,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_window_grows_on_a_long_way_but_only_so_far() {
+    async fn window_growth_is_bounded_on_a_high_latency_link() {
         const READ: usize = 24 << 20;
         let (mut sending, mut receiving) = connected().await;
         let send = async {
@@ -307,7 +307,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn small_frames_of_one_connection_are_taken_only_so_fast() {
+    async fn small_frames_are_rate_limited() {
         assert_eq!(frames_before_pause(SMALL_FRAME_BYTES), 100_000);
         assert!((16_384..50_000).contains(&frames_before_pause(1)));
     }

@@ -398,7 +398,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_relay_is_who_is_reachable_unless_told_otherwise() {
+    fn relays_when_reachable_unless_configured_otherwise() {
         let should_relay = |nat, relay, external| State::new(nat, relay).should_relay(external);
         assert!(!should_relay(Nat::Auto, Relay::Auto, false));
         assert!(should_relay(Nat::Auto, Relay::Auto, true));
@@ -409,7 +409,7 @@ mod tests {
     }
 
     #[test]
-    fn a_probe_is_expected_of_the_peer_asked_and_for_a_while() {
+    fn expects_a_dial_back_from_the_probed_peer_until_the_timeout() {
         let now = Instant::now();
         let (probed_peer, other) = (PeerId::random(), PeerId::random());
         let mut state = State::new(Nat::Auto, Relay::Auto);
@@ -420,7 +420,7 @@ mod tests {
     }
 
     #[test]
-    fn only_held_slots_are_told() {
+    fn advertises_only_accepted_reservations() {
         let mut state = State::new(Nat::Behind, Relay::Auto);
         let relay = PeerId::random();
         let address = circuit_address("/ip4/192.0.2.1/tcp/1".parse().unwrap(), relay);
@@ -433,7 +433,7 @@ mod tests {
     }
 
     #[test]
-    fn the_limits_are_those_of_the_documentation() {
+    fn relay_config_matches_the_documented_limits() {
         let config = relay_config();
         assert_eq!(config.max_reservations, RESERVATIONS_MAX);
         assert_eq!(config.max_circuits_per_peer + 1, CIRCUITS_PEER_MAX);

@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn the_end_behind_nat_dials_and_replaces_a_circuit() {
+    fn partner_behind_nat_dials_and_replaces_its_circuit() {
         let now = Instant::now();
         let relay = identity::peer_of(&record(9).signer).unwrap();
         let direct = "/ip4/127.0.0.1/tcp/1".to_owned();

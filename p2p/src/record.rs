@@ -200,7 +200,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_good_record_passes_by_both_ways() {
+    fn accepts_a_valid_record_from_gossip_and_from_requests() {
         let item = signed(record(7), 7);
         let read = from_bytes(&item.to_bytes()).unwrap();
         assert_eq!(from_proto(item.to_proto()).unwrap(), read);
@@ -210,7 +210,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn each_broken_rule_is_named_and_blames_only_the_guilty() {
+    fn reports_the_specific_validation_error() {
         let named = |peer: &str| vec![format!("/ip4/127.0.0.1/tcp/1/p2p/{peer}")];
         let other = identity::peer_id(&record(8).signer).unwrap();
         let good = record(7);
@@ -253,7 +253,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn an_unknown_transport_is_no_fault_but_is_not_dialed() {
+    fn skips_an_unknown_transport_without_an_error() {
         let addresses =
             vec!["/ip4/127.0.0.1/udp/1/webrtc-direct".into(), "/ip4/127.0.0.1/tcp/1".into()];
         let item = signed(PeerRecord { addresses, ..record(7) }, 7);
@@ -262,7 +262,7 @@ pub(crate) mod tests {
 
     /// If builds disagreed, a node could be penalized for forwarding a record that it found valid.
     #[test]
-    fn a_made_up_quic_address_is_a_fault_whether_or_not_this_build_has_quic() {
+    fn rejects_an_invalid_quic_address_in_every_build() {
         let id = |seed| identity::peer_of(&record(seed).signer).unwrap();
         let base = "/ip4/192.0.2.1/udp/1/quic-v1";
         let dialable_count = |address: String| {
@@ -282,7 +282,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_circuit_is_dialed_once_per_relay_and_blames_whoever_makes_one_up() {
+    fn keeps_one_circuit_per_relay_and_rejects_invalid_circuits() {
         let id = |seed| identity::peer_of(&record(seed).signer).unwrap();
         let circuit =
             |port, relay: PeerId| format!("/ip4/192.0.2.1/tcp/{port}/p2p/{relay}/p2p-circuit");
@@ -308,14 +308,14 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn an_expired_record_of_the_own_store_still_gives_addresses() {
+    fn accepts_an_expired_record_from_the_local_store() {
         let own = RecordContext { now: NOW + 9_999, allow_expired: true, ..context() };
         assert!(verify(signed(record(7), 7), &own).is_ok());
         assert_eq!(verify(signed(record(7), 8), &own).unwrap_err(), RecordError::Signature);
     }
 
     #[test]
-    fn oversize_and_foreign_bytes_are_malformed() {
+    fn oversized_or_undecodable_records_are_malformed() {
         assert_eq!(from_bytes(&[0; RECORD_BYTES + 1]), Err(RecordError::Malformed));
         assert_eq!(from_bytes(b"nothing"), Err(RecordError::Malformed));
         let mut item = signed(record(7), 7).to_proto();

@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn a_future_that_wakes_itself_continues_at_once_but_not_for_ever() {
+    fn repolls_a_self_waking_future_a_bounded_number_of_times() {
         assert_eq!(poll_once(POLLS_MAX - 1), (true, 0));
         assert_eq!(poll_once(POLLS_MAX), (false, 1));
     }

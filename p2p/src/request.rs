@@ -367,7 +367,7 @@ mod tests {
     }
 
     #[test]
-    fn tasks_and_blobs_leave_half_of_the_places_to_what_closes_an_epoch() {
+    fn work_requests_leave_half_of_the_slots_for_consensus() {
         let mut rpc = behaviour(&SubnetId::new([1; 32]));
         let mut outbound = Outbound::default();
         let mut peers = Vec::new();
@@ -391,7 +391,7 @@ mod tests {
     }
 
     #[test]
-    fn few_peers_do_not_take_all_places_for_requests() {
+    fn a_few_peers_cannot_fill_all_inbound_slots() {
         let mut taken = Vec::new();
         while taken.iter().sum::<usize>() < INBOUND_MAX {
             let total: usize = taken.iter().sum();

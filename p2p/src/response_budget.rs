@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_whose_end_is_never_told_gives_its_room_back_when_its_time_is_over() {
+    fn timeout_releases_the_budget_of_an_unreported_response() {
         let (now, mut responses) = (Instant::now(), ResponseBudget::new());
         assert!((0..4).all(|id| send(&mut responses, id, peer_at(id as u8), LARGE, now)));
         responses.expire(now + TIMEOUT / 2);
@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn small_answers_go_out_whatever_others_hold() {
+    fn small_responses_use_the_reserve_when_the_budget_is_full() {
         let (now, mut responses) = (Instant::now(), ResponseBudget::new());
         assert!((0..4).all(|id| send(&mut responses, id, peer_at(id as u8), LARGE, now)));
         let honest = peer_at(9);
@@ -199,11 +199,11 @@ mod tests {
         assert!(!send(&mut responses, 14, honest, UNREAD_OWN / 4, now));
         responses.end(10, true, now + TIMEOUT / 2);
         assert!(send(&mut responses, 14, honest, UNREAD_OWN / 4, now));
-        assert!(!responses.is_slow(&honest.1, now), "it kept nothing from others");
+        assert!(!responses.is_slow(&honest.1, now), "the reserve does not mark a source as slow");
     }
 
     #[test]
-    fn keys_of_one_address_share_its_part_and_what_is_known_of_it() {
+    fn peers_at_one_address_share_a_quota_and_slow_mark() {
         let (now, mut responses) = (Instant::now(), ResponseBudget::new());
         assert!(send(&mut responses, 0, peer_at(1), LARGE, now));
         assert!(!send(&mut responses, 1, peer_at(1), LARGE, now));
@@ -217,7 +217,7 @@ mod tests {
     /// Peers that read just before the timeout can fill the budget once, and only half of it
     /// afterwards.
     #[test]
-    fn whoever_reads_slowly_leaves_half_to_others() {
+    fn slow_readers_get_at_most_half_of_the_budget() {
         let (mut now, mut responses) = (Instant::now(), ResponseBudget::new());
         for round in 0..10 {
             let sent: Vec<u32> = (0..4)
@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn the_lazy_that_are_remembered_are_bounded() {
+    fn slow_source_table_is_bounded() {
         let (now, mut responses) = (Instant::now(), ResponseBudget::new());
         for id in 0..SLOW_SOURCES_MAX as u32 + 10 {
             let peer = PeerId::random();

@@ -651,7 +651,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_peer_that_toggles_its_subscriptions_renews_the_snapshot_once_a_tick() {
+    async fn subscription_changes_update_the_snapshot_once_per_tick() {
         let (now, key) = (Instant::now(), SigningKey::from_bytes(&[3; 32]));
         let validated = ValidatedConfig::new(Config::new(key, SubnetId::new([1; 32]))).unwrap();
         let (sender, _events) = mpsc::channel(EVENTS_MAX);
@@ -669,14 +669,14 @@ mod tests {
             service.on_gossip(gossipsub::Event::Unsubscribed { peer_id: peer, topic }, now);
         }
         service.on_tick(Due::default());
-        assert!(snapshots.has_changed().unwrap(), "the last word is shown all the same");
+        assert!(snapshots.has_changed().unwrap(), "the tick publishes the latest state");
         assert_eq!(snapshots.borrow_and_update().peers.len(), 1);
         service.on_tick(Due::default());
         assert!(!snapshots.has_changed().unwrap());
     }
 
     #[tokio::test]
-    async fn only_verdicts_that_forward_or_charge_wake_the_service() {
+    async fn only_verdicts_that_forward_or_penalize_wake_the_service() {
         let (now, key) = (Instant::now(), SigningKey::from_bytes(&[3; 32]));
         let validated = ValidatedConfig::new(Config::new(key, SubnetId::new([1; 32]))).unwrap();
         let (sender, _events) = mpsc::channel(EVENTS_MAX);
@@ -700,7 +700,7 @@ mod tests {
 
     /// Simulates a connection whose task has died, so its requests never complete.
     #[tokio::test]
-    async fn a_request_that_libp2p_forgets_ends_and_its_peer_with_it() {
+    async fn lost_request_fails_and_disconnects_its_peer() {
         let (now, key) = (Instant::now(), SigningKey::from_bytes(&[3; 32]));
         let validated = ValidatedConfig::new(Config::new(key, SubnetId::new([1; 32]))).unwrap();
         let (sender, mut events) = mpsc::channel(EVENTS_MAX);
@@ -735,7 +735,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_peer_that_came_back_outlives_what_was_asked_before() {
+    async fn lost_request_does_not_disconnect_a_reconnected_peer() {
         let (now, key) = (Instant::now(), SigningKey::from_bytes(&[3; 32]));
         let validated = ValidatedConfig::new(Config::new(key, SubnetId::new([1; 32]))).unwrap();
         let (sender, _events) = mpsc::channel(EVENTS_MAX);
@@ -755,11 +755,11 @@ mod tests {
         service.fail_lost_requests(reconnected + LOST_AFTER);
         assert_eq!(service.peers.connected_count(), 1);
         service.fail_lost_requests(reconnected + LOST_AFTER + Duration::from_secs(1));
-        assert_eq!(service.peers.connected_count(), 0, "that was asked of the new connection");
+        assert_eq!(service.peers.connected_count(), 0, "the last request used the new connection");
     }
 
     #[test]
-    fn events_wait_in_order_and_gossip_leaves_room_for_them() {
+    fn events_stay_ordered_and_have_reserved_capacity() {
         let (sender, mut receiver) = mpsc::channel(EVENTS_MAX);
         let mut event_queue = EventQueue { sender, backlog: VecDeque::new() };
         let mut passed = 0;

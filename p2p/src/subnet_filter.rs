@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_stranger_asks_waits_until_it_is_a_member_and_no_longer_than_its_connection() {
+    fn buffers_events_until_the_peer_is_admitted_or_disconnects() {
         let mut filter = SubnetFilter::new(ping::Behaviour::default(), false);
         let (member, outsider) = (PeerId::random(), PeerId::random());
         for _ in 0..HELD_MAX + 3 {

@@ -122,7 +122,7 @@ mod tests {
     use std::time::Instant;
 
     #[tokio::test]
-    async fn what_stands_still_ends_and_each_step_begins_anew() {
+    async fn stall_times_out_and_progress_resets_the_timer() {
         const TIMEOUT: Duration = Duration::from_millis(40);
         let (mut wait, began) = (StallTimer::default(), Instant::now());
         let ended = poll_fn(|cx| wait.limit::<()>(Poll::Pending, TIMEOUT, cx)).await;

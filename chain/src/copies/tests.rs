@@ -36,7 +36,7 @@ fn open_copy(file: &MemoryFile) -> Copy<MemoryFile> {
 }
 
 #[test]
-fn a_copy_grows_with_the_log_and_is_there_after_a_restart() {
+fn copy_follows_the_log_and_survives_a_restart() {
     let (file, all) = (MemoryFile::default(), log(7, 1, 300, 999));
     let mut copy = open_copy(&file);
     assert_eq!(copy.wanted(300), 0);
@@ -55,7 +55,7 @@ fn a_copy_grows_with_the_log_and_is_there_after_a_restart() {
 }
 
 #[test]
-fn what_is_not_a_chain_of_this_witness_and_subnet_is_odd() {
+fn rejects_foreign_or_unchained_entries() {
     let (file, all) = (MemoryFile::default(), log(7, 1, 9, 999));
     let mut copy = open_copy(&file);
     let gap = [all[0].clone(), all[2].clone()];
@@ -70,7 +70,7 @@ fn what_is_not_a_chain_of_this_witness_and_subnet_is_odd() {
 }
 
 #[test]
-fn a_log_that_was_written_anew_is_found_at_the_place_where_it_was() {
+fn detects_a_rewrite_at_the_fork_point() {
     let (file, all) = (MemoryFile::default(), log(7, 1, 40, 999));
     let mut copy = open_copy(&file);
     copy.take(&all).unwrap();

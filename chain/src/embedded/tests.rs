@@ -29,7 +29,7 @@ fn salted(file: &MemoryFile, byte: u8, salt: u8) -> io::Result<Embedded<MemoryFi
 fn ready<T>(future: impl Future<Output = T>) -> T {
     match pin!(future).poll(&mut Context::from_waker(Waker::noop())) {
         Poll::Ready(value) => value,
-        Poll::Pending => panic!("it waits"),
+        Poll::Pending => panic!("the future is not ready"),
     }
 }
 
@@ -65,7 +65,7 @@ fn entries_are_chained_signed_and_found_by_epoch() {
 }
 
 #[test]
-fn an_entry_changed_in_any_bit_is_none() {
+fn rejects_an_entry_with_any_byte_changed() {
     let file = MemoryFile::default();
     put(&open(&file, 1).unwrap(), test_payload(1, 3)).unwrap();
     let bytes = file.read(0, ENTRY_BYTES).unwrap();
@@ -78,7 +78,7 @@ fn an_entry_changed_in_any_bit_is_none() {
 }
 
 #[test]
-fn a_log_written_anew_is_proven_by_one_remembered_entry() {
+fn one_retained_entry_proves_a_rewrite() {
     let (first, second) = (MemoryFile::default(), MemoryFile::default());
     let log = open(&first, 1).unwrap();
     put(&log, test_payload(1, 1)).unwrap();
@@ -101,7 +101,7 @@ fn a_log_written_anew_is_proven_by_one_remembered_entry() {
 
 /// Losing a disk is not misbehaviour. The new log has a different salt.
 #[test]
-fn a_log_begun_again_proves_nothing_against_its_witness() {
+fn a_new_log_is_not_a_rewrite() {
     let (first, second) = (MemoryFile::default(), MemoryFile::default());
     let (old, new) = (salted(&first, 1, 5).unwrap(), salted(&second, 1, 6).unwrap());
     for epoch in 1..=3 {
@@ -115,7 +115,7 @@ fn a_log_begun_again_proves_nothing_against_its_witness() {
 }
 
 #[test]
-fn power_lost_within_an_append_leaves_the_log_before_or_after_it() {
+fn append_is_atomic_under_power_loss() {
     for written in 0..=ENTRY_BYTES {
         let file = MemoryFile::default();
         let log = open(&file, 1).unwrap();
@@ -130,12 +130,12 @@ fn power_lost_within_an_append_leaves_the_log_before_or_after_it() {
         assert_eq!(matches!(status, Status::Final(_)), written == ENTRY_BYTES, "{written}");
         ready(Anchor::submit(&log, &prepared)).unwrap();
         let entries = log.reader().entries(0, 9).unwrap();
-        assert_eq!(entries.len(), 2, "the same bytes again add nothing");
+        assert_eq!(entries.len(), 2, "resubmitting adds no entry");
     }
 }
 
 #[test]
-fn the_log_contradicts_itself_never_and_is_of_one_hotkey_and_subnet() {
+fn rejects_conflicting_entries_and_another_hotkey_or_subnet() {
     let file = MemoryFile::default();
     let log = open(&file, 1).unwrap();
     let stale = ready(Anchor::prepare(&log, &test_payload(1, 1), &[], None)).unwrap();
@@ -159,7 +159,7 @@ fn the_log_contradicts_itself_never_and_is_of_one_hotkey_and_subnet() {
 }
 
 #[test]
-fn no_more_entries_are_told_at_once_than_the_bound() {
+fn entries_per_read_are_bounded() {
     let log = open(&MemoryFile::default(), 1).unwrap();
     for epoch in 1..=limits::ENTRIES as u64 + 5 {
         put(&log, test_payload(epoch, epoch)).unwrap();
@@ -184,7 +184,7 @@ impl Cuts for AllCuts {
 }
 
 #[test]
-fn with_the_outbox_every_epoch_is_in_the_log_once_even_if_the_outbox_is_lost() {
+fn logs_each_epoch_once_even_if_the_outbox_is_lost() {
     let (file, mut outbox_file) = (MemoryFile::default(), MemoryFile::default());
     let log = open(&file, 1).unwrap();
     for round in 1..=6_u64 {
@@ -208,7 +208,7 @@ fn with_the_outbox_every_epoch_is_in_the_log_once_even_if_the_outbox_is_lost() {
                     Input::Answer(reply)
                 }
                 Next::Sleep(until) => {
-                    clock = until.expect("there is something to do");
+                    clock = until.expect("work is pending");
                     Input::Wake
                 }
             });

@@ -9,7 +9,7 @@ use crate::{AnchorPayload, CutHead};
 /// Bindings generated from `chain/contract/GanglionAnchor.sol`.
 #[expect(
     clippy::too_many_arguments,
-    reason = "the event has eight, and so has what alloy makes of it"
+    reason = "alloy generates a function with the event's eight fields"
 )]
 mod source {
     alloy::sol!("contract/GanglionAnchor.sol");
@@ -88,7 +88,7 @@ mod tests {
     use crate::outbox::test_payload as payload;
 
     #[test]
-    fn bindings_and_artifact_are_of_one_contract() {
+    fn bindings_match_the_compiled_artifact() {
         let artifact: serde_json::Value = serde_json::from_str(ARTIFACT).unwrap();
         for (signature, selector) in [
             (anchorCall::SIGNATURE, anchorCall::SELECTOR),
@@ -108,11 +108,14 @@ mod tests {
         let bytes = shifted.to_be_bytes();
         let short = &bytes[usize::try_from(shifted.leading_zeros()).unwrap() / 8..];
         assert!(contains(short), "{}", hex::encode(short));
-        assert!(code("bytecode").unwrap().ends_with(&runtime), "made by what makes it");
+        assert!(
+            code("bytecode").unwrap().ends_with(&runtime),
+            "the creation code contains the runtime code"
+        );
     }
 
     #[test]
-    fn a_log_gives_the_payload_that_was_called_with() {
+    fn decodes_only_canonical_logs() {
         let (payload, publisher) = (payload(3, 9), Address::repeat_byte(0x42));
         let sent = encode_anchor(&payload);
         let words: Vec<[u8; 32]> =
@@ -158,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_of_two_words_is_read_and_no_other() {
+    fn stated_result_must_be_two_words() {
         let (cut, root) = ([3; 32], [4; 32]);
         let output = [cut, root].concat();
         assert_eq!(decode_stated(&output), Some((cut, root)));

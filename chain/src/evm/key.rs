@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_has_the_account_that_everybody_knows_and_does_not_show_itself() {
+    fn key_derives_its_address_and_hides_its_secret() {
         let key = EvmKey::from_hex(KEY).unwrap();
         assert_eq!(hex::encode(key.address()), "f39fd6e51aad88f6f4ce6ab8827279cfffb92266");
         assert!(!format!("{key:?}").contains("ac0974"));
@@ -85,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_signed_transaction_bids_can_be_read_back() {
+    fn reads_fees_from_a_signed_transaction() {
         let key = EvmKey::from_hex(KEY).unwrap();
         for (tip, fee) in [(0, 1), (127, 128), (1_000_000_000, 30_000_000_000), (1, 1 << 100)] {
             let (signed, hash) = key.sign(example(tip, fee)).unwrap();
@@ -100,7 +100,7 @@ mod tests {
     /// Stored transactions are resubmitted after an upgrade, so the encoding must not change. The
     /// expected hashes come from an independent encoder.
     #[test]
-    fn the_same_transaction_has_the_same_bytes_in_every_version() {
+    fn transaction_encoding_is_stable() {
         let key = EvmKey::from_hex(KEY).unwrap();
         let deployment = TxEip1559 { to: TxKind::Create, ..example(0, 1 << 100) };
         for (transaction, wanted) in [

@@ -103,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_named_limit_is_tried_at_once() {
+    fn uses_the_range_limit_named_in_an_error() {
         for (text, next) in [
             ("up to a 10 block range. This should work: [0x1, 0xa]", 10),
             ("eth_getLogs is limited to a 5 range", 5),

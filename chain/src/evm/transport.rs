@@ -284,7 +284,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn loopback_is_never_asked_through_a_proxy() {
+    fn loopback_bypasses_the_proxy() {
         let is_proxied = |url| proxy_for(url, Proxy::new("http://proxy.invalid:1").ok()).is_some();
         for host in ["127.0.0.1", "127.8.0.1", "LocalHost", "[::1]", "[::ffff:127.0.0.1]"] {
             assert!(
@@ -295,7 +295,7 @@ mod tests {
     }
 
     #[test]
-    fn a_late_or_oversized_answer_asks_for_a_smaller_range() {
+    fn recognizes_timeouts_and_oversized_responses() {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let error = |timeout| {

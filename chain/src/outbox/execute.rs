@@ -112,13 +112,17 @@ mod tests {
     }
 
     #[test]
-    fn only_other_cut_ids_make_another_anchor() {
+    fn only_different_cut_ids_conflict() {
         assert_eq!(judge(&StoredCuts, &claim(&[4, 5, 6], 6, 2)), Truth::Same);
         assert_eq!(judge(&StoredCuts, &claim(&[6], 6, 2)), Truth::Same);
         assert_eq!(judge(&StoredCuts, &claim(&[4, 5, 77], 6, 2)), Truth::Other);
         assert_eq!(judge(&StoredCuts, &claim(&[77, 5, 6], 6, 2)), Truth::Other);
-        assert_eq!(judge(&StoredCuts, &claim(&[2, 3], 3, 2)), Truth::Unknown, "2 is not held");
-        assert_eq!(judge(&StoredCuts, &claim(&[2, 77], 3, 2)), Truth::Other, "3 is");
+        assert_eq!(
+            judge(&StoredCuts, &claim(&[2, 3], 3, 2)),
+            Truth::Unknown,
+            "epoch 2 is not stored"
+        );
+        assert_eq!(judge(&StoredCuts, &claim(&[2, 77], 3, 2)), Truth::Other, "epoch 3 is stored");
         assert_eq!(judge(&StoredCuts, &claim(&[10], 10, 2)), Truth::Unknown);
         assert_eq!(
             judge(&StoredCuts, &claim(&[6], 6, 9)),
@@ -128,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_held_is_not_anchored() {
+    fn payload_fails_if_a_cut_is_missing() {
         assert_eq!(payload(&StoredCuts, Epoch::new(3), Epoch::new(9)).unwrap().span(), 7);
         for (first, last) in [(2, 4), (8, 10), (5, 4)] {
             let refused = payload(&StoredCuts, Epoch::new(first), Epoch::new(last));

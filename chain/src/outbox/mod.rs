@@ -76,7 +76,7 @@ impl Default for Pace {
 
 /// An event for [`Outbox::step`].
 #[derive(Clone, Debug)]
-#[expect(clippy::large_enum_variant, reason = "one at a time, and never kept")]
+#[expect(clippy::large_enum_variant, reason = "inputs are passed singly and never stored")]
 pub enum Input {
     /// All epochs up to `epoch` are certified.
     Certified {

@@ -335,7 +335,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_file_cut_or_damaged_anywhere_gives_the_records_before() {
+    fn recovers_the_records_before_any_truncation_or_damage() {
         let records = every_kind();
         let frames: Vec<Vec<u8>> = records.iter().map(Record::to_frame).collect();
         let file = frames.concat();

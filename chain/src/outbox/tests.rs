@@ -30,12 +30,12 @@ fn every_epoch_is_anchored_exactly_once_through_crashes_reorgs_and_failures() {
         simulation.check();
         crashes += simulation.crashes;
     }
-    assert!(crashes > seeds, "only {crashes} crashes: is the power still cut?");
+    assert!(crashes > seeds, "only {crashes} crashes were injected");
 }
 
 /// Crashes once at each possible point of a run without other faults.
 #[test]
-fn a_crash_between_any_two_steps_loses_and_doubles_nothing() {
+fn anchors_exactly_once_after_a_crash_at_any_step() {
     let mut crash_points = 0;
     for crash_point in 0.. {
         let mut simulation = Simulation::new(7, Faults::default());
@@ -48,5 +48,5 @@ fn a_crash_between_any_two_steps_loses_and_doubles_nothing() {
         }
         crash_points = crash_point;
     }
-    assert!(crash_points > 100, "only {crash_points} places");
+    assert!(crash_points > 100, "only {crash_points} crash points");
 }

@@ -176,7 +176,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn spacing_begins_with_a_refusal_and_ends_without_them() {
+    fn throttling_starts_on_refusal_and_ends_after_successes() {
         let throttle = Throttle::new(Duration::from_secs(30));
         assert!(!throttle.is_limited());
         for _ in 0..20 {
@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn rate_limits_are_told_from_other_limits() {
+    fn distinguishes_rate_limits_from_other_limits() {
         for (code, message, limited) in [
             (-32_005, "project ID request rate exceeded", true),
             (-32_007, "15/second request limit reached", true),

@@ -94,7 +94,7 @@ async fn a_search_reads_the_newest_blocks_and_continues_after_a_restart() {
 }
 
 #[tokio::test]
-async fn a_newer_anchor_of_old_epochs_hides_nothing_that_is_new() {
+async fn late_anchor_of_old_epochs_does_not_hide_new_anchors() {
     let mut chain = Chain { best: 100, anchors: vec![(95, 1)], ..Chain::default() };
     let mut index = Index::default();
     chain.search(&mut index, 1, Effort::Quick).await;
@@ -147,7 +147,7 @@ fn the_index_and_its_file_are_bounded() {
 }
 
 #[test]
-fn a_cut_or_damaged_file_is_not_used() {
+fn ignores_a_truncated_or_damaged_file() {
     let block_ref = |height| BlockRef { height, hash: [3; 32] };
     let contents = Contents {
         subnet: SubnetId::new([1; 32]),

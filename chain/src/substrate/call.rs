@@ -124,21 +124,21 @@ enum BatchedCall {
 
 #[derive(DecodeAsType)]
 #[decode_as_type(crate_path = "subxt::ext::scale_decode")]
-#[allow(non_camel_case_types, reason = "the runtime's own name of the call")]
+#[allow(non_camel_case_types, reason = "must match the runtime's call name")]
 enum SystemCall {
     remark_with_event { remark: Vec<u8> },
 }
 
 #[derive(DecodeAsType)]
 #[decode_as_type(crate_path = "subxt::ext::scale_decode")]
-#[allow(non_camel_case_types, reason = "the runtime's own name of the call")]
+#[allow(non_camel_case_types, reason = "must match the runtime's call name")]
 enum CommitmentsCall {
     set_commitment { info: Commitment },
 }
 
 #[derive(DecodeAsType)]
 #[decode_as_type(crate_path = "subxt::ext::scale_decode")]
-#[allow(non_camel_case_types, reason = "the runtime's own name of the call")]
+#[allow(non_camel_case_types, reason = "must match the runtime's call name")]
 enum UtilityCall {
     batch_all { calls: Vec<BatchedCall> },
 }

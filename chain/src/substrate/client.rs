@@ -252,15 +252,15 @@ mod tests {
     }
 
     #[test]
-    fn clear_text_stays_on_this_machine() {
-        let made = |url| Link::new(url, [0; 32]).map(|_| ()).map_err(|error| error.kind());
+    fn allows_unencrypted_urls_only_on_loopback() {
+        let validate = |url| Link::new(url, [0; 32]).map(|_| ()).map_err(|error| error.kind());
         for good in
             ["wss://node.example", "ws://127.0.0.1:9944", "ws://localhost:9944", "ws://[::1]:9944"]
         {
-            assert_eq!(made(good), Ok(()), "{good}");
+            assert_eq!(validate(good), Ok(()), "{good}");
         }
         for bad in ["ws://node.example", "ws://10.0.0.1:9944", "http://127.0.0.1", "", "wss://"] {
-            assert_eq!(made(bad), Err("refused"), "{bad}");
+            assert_eq!(validate(bad), Err("refused"), "{bad}");
         }
     }
 }

@@ -116,7 +116,7 @@ fn params(golden: &Json, birth: Option<H256>) -> TxParams {
 }
 
 #[test]
-fn our_calls_are_those_of_another_encoder() {
+fn calls_match_an_independent_encoder() {
     let (at, golden) = (offline(), json("anchor-calls-461.json"));
     assert_eq!(payload().to_bytes().as_slice(), bytes(&golden["payload_hex"]));
     let netuid = u16::try_from(golden["netuid"].as_u64().unwrap()).unwrap();
@@ -136,7 +136,7 @@ fn our_calls_are_those_of_another_encoder() {
 }
 
 #[test]
-fn calls_that_are_not_anchors_say_nothing() {
+fn other_calls_yield_no_anchors() {
     let (at, golden) = (offline(), json("subtensor-461.json"));
     for call in golden["calls"].as_array().unwrap() {
         assert!(call::payloads(&bytes(&call["data_hex"]), at.metadata_ref()).is_empty());
@@ -153,10 +153,10 @@ fn calls_that_are_not_anchors_say_nothing() {
 }
 
 #[test]
-fn signer_payloads_are_the_recorded_ones() {
+fn signer_payloads_match_the_recording() {
     let (at, golden) = (offline(), json("subtensor-461.json"));
     let cases = golden["signature_payloads"].as_array().unwrap();
-    assert_eq!(cases.len(), 2, "one for ever, one of 64 blocks");
+    assert_eq!(cases.len(), 2, "one immortal, one with a 64-block era");
     for case in cases {
         let birth = case.get("era_birth_block_hash").map(hash);
         let call = transfer(&bytes(&case["call_data_hex"]));
@@ -167,7 +167,7 @@ fn signer_payloads_are_the_recorded_ones() {
 }
 
 #[test]
-fn extrinsics_are_the_recorded_ones() {
+fn extrinsics_match_the_recording() {
     let (at, golden) = (offline(), json("subtensor-461.json"));
     let cases = golden["extrinsics"].as_array().unwrap();
     assert_eq!(cases.len(), 2);
@@ -212,7 +212,7 @@ fn an_anchor_is_signed_by_the_hotkey_itself() {
 
 /// Anyone can check an extrinsic's signature without trusting the node that served it.
 #[tokio::test]
-async fn a_signature_holds_for_its_call_chain_and_block_only() {
+async fn signature_is_valid_only_for_its_call_signer_and_era() {
     let (at, account) = (offline(), Account::new(SigningKey::from_bytes(&[7; 32])));
     let call = call::anchor(Place::Remark, &payload());
     let birth = Head { height: 66, hash: H256([9; 32]) };
@@ -254,7 +254,7 @@ async fn a_signature_holds_for_its_call_chain_and_block_only() {
 }
 
 #[tokio::test]
-async fn an_era_names_the_block_it_begins_with() {
+async fn derives_the_birth_block_from_the_era() {
     let (at, account) = (offline(), Account::new(SigningKey::from_bytes(&[7; 32])));
     let call = call::anchor(Place::Remark, &payload());
     for (birth, included) in [(66, 67), (66, 129), (130, 131), (4_200, 4_263)] {
@@ -271,7 +271,7 @@ async fn an_era_names_the_block_it_begins_with() {
 }
 
 #[tokio::test]
-async fn the_recorded_block_tells_which_of_its_calls_succeeded() {
+async fn reads_outcomes_and_fees_from_recorded_events() {
     let (at, golden) = (offline(), json("subtensor-461.json"));
     let events = at.events().from_bytes(bytes(&golden["events"]["raw_hex"]));
     assert_eq!(golden["receipt"]["is_success"], true);
@@ -293,7 +293,7 @@ async fn the_recorded_block_tells_which_of_its_calls_succeeded() {
 
 /// Pallet errors are matched by name, after their indices are resolved with the block's metadata.
 #[test]
-fn dispatch_errors_of_spec_461_are_told_apart() {
+fn classifies_dispatch_errors_of_spec_461() {
     let metadata = Arc::new(metadata());
     let kind = |pallet: &str, name: &str| {
         let pallet = metadata.pallet_by_name(pallet).unwrap();
@@ -311,7 +311,7 @@ fn dispatch_errors_of_spec_461_are_told_apart() {
 
 /// Every recorded call round-trips through this metadata and encoder.
 #[test]
-fn recorded_calls_are_encoded_as_they_were() {
+fn recorded_calls_round_trip() {
     let (at, golden) = (offline(), json("subtensor-461.json"));
     let calls = golden["calls"].as_array().unwrap();
     assert_eq!(calls.len(), 10);
@@ -323,7 +323,7 @@ fn recorded_calls_are_encoded_as_they_were() {
 }
 
 #[test]
-fn state_is_looked_up_and_read_as_recorded() {
+fn storage_keys_and_values_match_the_recording() {
     let (at, golden) = (offline(), json("subtensor-461.json"));
     let values = golden["storage_values"].as_array().unwrap();
     let recorded = |pallet: &str, entry: &str| {

@@ -104,7 +104,7 @@ impl Node {
                     stored.find(|(stored_key, _)| quoted(stored_key).trim_matches('"') == key);
                 found.map_or_else(|| "null".into(), |(_, value)| quoted(value))
             }
-            other => panic!("{other:?} was not to be asked"),
+            other => panic!("unexpected request {other:?}"),
         })
     }
 }
@@ -127,7 +127,7 @@ impl RpcClientT for Node {
         _: Option<Box<RawValue>>,
         _: &'a str,
     ) -> RawRpcFuture<'a, RawRpcSubscription> {
-        panic!("{sub} was not to be asked")
+        panic!("unexpected subscription {sub}")
     }
 }
 
@@ -145,7 +145,7 @@ mod tests {
     /// Nodes keep all blocks but only the last 256 states. An older anchor is still found and
     /// verified, and the report lists the skipped checks.
     #[tokio::test]
-    async fn an_anchor_in_a_block_whose_state_is_gone_is_found_and_verified() {
+    async fn finds_and_verifies_an_anchor_in_a_pruned_block() {
         let bodies = [(100, Place::Remark), (101, Place::Both { netuid: 11 })]
             .map(|(height, place)| (height, vec![golden::anchored(place)]))
             .into();

@@ -449,7 +449,7 @@ mod tests {
     }
 
     #[test]
-    fn what_replaces_the_living_takes_their_nonce_and_what_replaces_the_dead_the_next() {
+    fn replacement_reuses_the_nonce_only_of_live_transactions() {
         let (low, high) = (transaction(5, 163), transaction(6, 163));
         let choose = |replaces: &[Prepared], finalized, newest, next| {
             choose_nonce((replaces, None), finalized, newest, next).map_err(|error| error.kind())
@@ -477,7 +477,7 @@ mod tests {
     }
 
     #[test]
-    fn an_era_outlasts_twice_the_way_to_finality() {
+    fn era_covers_twice_the_finality_lag() {
         for (lag, blocks) in
             [(0, 64), (3, 64), (32, 64), (33, 128), (500, 1_024), (u64::MAX, 2_048)]
         {

@@ -66,7 +66,7 @@ mod tests {
     }
 
     #[test]
-    fn one_waits_exactly_until_the_next_block_has_room() {
+    fn waits_until_the_next_block_allows_a_commitment() {
         assert_eq!(TODAY.wait(None, 5), Some(0));
         assert_eq!(TODAY.wait(Some(100), 100), Some(22));
         assert_eq!(TODAY.wait(Some(100), 121), Some(1));
@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn the_older_rule_and_no_room_at_all() {
+    fn handles_the_legacy_interval_and_insufficient_space() {
         let older = RateLimit { space: None, tempo: 99, pause: 100 };
         assert_eq!(older.wait(Some(10), 10), Some(99));
         assert_eq!(RateLimit { space: Some(183), ..TODAY }.wait(None, 5), None);

@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn answers_of_nodes_are_known() {
+    fn classifies_submission_errors() {
         let cases = [
             // Errors from chopsticks.
             (r#"{"code":1010,"message":"{\"invalid\":{\"stale\":null}}"}"#, Refusal::Stale),
@@ -288,7 +288,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_dropped_state_is_pruned() {
+    fn only_discarded_state_counts_as_pruned() {
         for (code, message, pruned) in [
             (4_003, "Client error: UnknownBlock: State already discarded for 0x12", true),
             (4_003, "Client error: UnknownBlock: Header was not found in the database", false),
@@ -302,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_node_holds_already_is_no_error() {
+    fn known_transaction_succeeds_and_unpaid_one_is_held() {
         let known = parse_error(r#"{"code":1013,"message":"Transaction Already Imported"}"#);
         assert_eq!(submission(RpcError::User(known), 7), Ok(()));
         let unfunded = parse_error(r#"{"code":1010,"message":"{\"invalid\":{\"payment\":null}}"}"#);
@@ -312,7 +312,7 @@ mod tests {
     }
 
     #[test]
-    fn errors_of_pallets_are_told_by_name() {
+    fn classifies_pallet_errors_by_name() {
         let kind = |name| pallet_error(name, Reason::new(name)).kind();
         assert_eq!(kind("Commitments::SpaceLimitExceeded"), "rate_limited");
         assert_eq!(kind("Commitments::CommitmentSetRateLimitExceeded"), "rate_limited");

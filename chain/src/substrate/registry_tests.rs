@@ -56,7 +56,7 @@ fn minimal(types: &PortableRegistry, id: u32) -> Value {
         TypeDef::Primitive(TypeDefPrimitive::Bool) => Value::bool(false),
         TypeDef::Primitive(TypeDefPrimitive::Str) => Value::string(""),
         TypeDef::Primitive(_) => Value::u128(0),
-        TypeDef::BitSequence(_) => panic!("a metagraph has no bits"),
+        TypeDef::BitSequence(_) => panic!("a metagraph has no bit sequences"),
     }
 }
 
@@ -91,7 +91,7 @@ fn encode_metagraph(metadata: &Metadata, given: Vec<(&'static str, Value)>) -> V
     else {
         panic!("a metagraph is a composite")
     };
-    assert!(metagraph.fields.len() > 70, "the whole one");
+    assert!(metagraph.fields.len() > 70, "expected the complete metagraph type");
     let mut left: BTreeSet<&str> = given.iter().map(|(name, _)| *name).collect();
     let fields = metagraph.fields.iter().map(|field| {
         let name = field.name.clone().unwrap();
@@ -100,7 +100,7 @@ fn encode_metagraph(metadata: &Metadata, given: Vec<(&'static str, Value)>) -> V
         (name, value.map_or_else(|| minimal(types, field.ty.id), |(_, value)| value.clone()))
     });
     let value = Value::unnamed_variant("Some", [Value::named_composite(fields)]);
-    assert!(left.is_empty(), "{left:?} are no fields of it");
+    assert!(left.is_empty(), "unknown metagraph fields {left:?}");
     let mut bytes = Vec::new();
     scale::encode_as_type(&value, optional, types, &mut bytes).unwrap();
     bytes
@@ -115,7 +115,7 @@ pub(super) fn metagraph() -> Vec<u8> {
 }
 
 #[test]
-fn what_the_runtime_encodes_is_what_we_decode() {
+fn decodes_a_complete_metagraph() {
     let metadata = golden::metadata();
     let bytes = encode_metagraph(&metadata, lists(&ROWS));
     let registry = registry(&bytes, &metadata, BLOCK, 11).unwrap();
@@ -160,13 +160,13 @@ fn a_registry_of_2500_uids_is_read_and_a_larger_one_is_refused() {
 }
 
 #[test]
-fn what_is_no_registry_is_refused_by_name() {
+fn rejects_invalid_metagraphs_with_a_reason() {
     let metadata = golden::metadata();
     let refused = |bytes: &[u8], netuid| registry(bytes, &metadata, BLOCK, netuid).unwrap_err();
     let encoded = encode_metagraph(&metadata, lists(&ROWS));
     let assert_error = |error: AnchorError, kind: &str, text: &str| {
         assert_eq!(error.kind(), kind, "{error}");
-        assert!(error.to_string().contains(text), "{error} does not say {text}");
+        assert!(error.to_string().contains(text), "{error} does not contain {text}");
     };
     assert_error(refused(&encoded, 12), "mismatch", "is for netuid 11");
     assert_error(refused(&[0], 11), "refused", "no subnet 11");
@@ -197,7 +197,7 @@ fn what_is_no_registry_is_refused_by_name() {
 }
 
 #[test]
-fn a_runtime_that_does_not_tell_its_types_is_refused_with_its_version() {
+fn rejects_an_untyped_runtime_and_names_its_version() {
     let mut metadata = golden::metadata();
     let answer = metagraph_type(&metadata, 461).unwrap();
     let index = usize::try_from(answer).unwrap();
@@ -210,7 +210,7 @@ fn a_runtime_that_does_not_tell_its_types_is_refused_with_its_version() {
 }
 
 #[tokio::test]
-async fn nodes_that_share_a_number_read_the_same_final_block_and_have_one_digest() {
+async fn readers_with_the_same_interval_agree_on_block_and_digest() {
     let metagraph = metagraph();
     let every = NonZeroU64::new(100).unwrap();
     let (mut digests, mut requests) = (BTreeSet::new(), Vec::new());
@@ -237,7 +237,7 @@ async fn nodes_that_share_a_number_read_the_same_final_block_and_have_one_digest
 }
 
 #[tokio::test]
-async fn a_subnet_that_an_old_block_lacks_is_not_called_missing() {
+async fn explains_why_a_subnet_is_absent_from_an_old_block() {
     let every = NonZeroU64::new(100).unwrap();
     for (finalized, is_syncing, expected) in [
         (0, false, "has finalized no block"),

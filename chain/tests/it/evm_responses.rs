@@ -56,7 +56,7 @@ fn payload(first: u64, last: u64) -> AnchorPayload {
 }
 
 #[tokio::test]
-async fn errors_and_nonsense_are_sorted_by_who_can_mend_them() {
+async fn classifies_rpc_errors_and_invalid_responses() {
     let text = |text: &str| text.as_bytes().to_vec();
     let deep = format!("{{\"id\":0,\"result\":{}", "[".repeat(100_000));
     for (response, kind) in [
@@ -85,7 +85,7 @@ async fn errors_and_nonsense_are_sorted_by_who_can_mend_them() {
 }
 
 #[tokio::test]
-async fn what_a_node_says_to_a_transaction_is_sorted_by_what_is_to_be_done() {
+async fn classifies_submission_errors() {
     let prepared =
         Prepared { id: [1; 32], nonce: 3, expires: None, fee_max: 5, bytes: vec![2, 0xc0] };
     let refusing = |code, message: &str| {
@@ -101,7 +101,7 @@ async fn what_a_node_says_to_a_transaction_is_sorted_by_what_is_to_be_done() {
         (-32_005, "slow down", "rate_limited"),
         (-32_000, "intrinsic gas too low", "refused"),
         (-32_000, "invalid chain id for signer", "refused"),
-        (-32_000, "what nobody has ever said", "stale"),
+        (-32_000, "an unknown error", "stale"),
     ] {
         let error = refusing(code, message).submit(&prepared).await.unwrap_err();
         assert_eq!(error.kind(), kind, "{message}: {error}");
@@ -155,7 +155,7 @@ fn found(logs: &Value) -> impl Future<Output = Result<Vec<Found>, AnchorError>> 
 }
 
 #[tokio::test]
-async fn logs_that_were_not_asked_for_are_not_believed() {
+async fn ignores_or_rejects_unrequested_logs() {
     let good = log(&payload(3, 5), 50);
     let anchors = found(&json!([good])).await.unwrap();
     assert_eq!(anchors.len(), 1);
@@ -184,7 +184,7 @@ async fn logs_that_were_not_asked_for_are_not_believed() {
         ("no hash", with("blockHash", Value::Null)),
         ("half a hash", with("blockHash", json!("0x07"))),
         ("no transaction", with("transactionHash", Value::Null)),
-        ("a place beyond 32 bits", with("transactionIndex", json!("0x100000000"))),
+        ("an index over 32 bits", with("transactionIndex", json!("0x100000000"))),
         ("no list", json!({})),
         ("no logs", Value::Null),
     ] {
@@ -195,7 +195,7 @@ async fn logs_that_were_not_asked_for_are_not_believed() {
 
 /// A search stops even if the endpoint reports an absurd height, and the next one resumes there.
 #[tokio::test]
-async fn a_height_without_end_makes_no_search_without_end() {
+async fn search_is_bounded_despite_an_absurd_height() {
     let windows = usize::try_from(limits::LOG_WINDOWS).unwrap();
     let search = [vec![json!("0xffffffffffffffff")], vec![json!([]); windows]].concat();
     let evm = with_results(&[search.clone(), search].concat());
@@ -226,7 +226,7 @@ fn read_request(stream: &mut TcpStream) {
     // The request body is one JSON object, so it ends with a brace.
     while !text.ends_with(b"}") {
         let read = stream.read(&mut part).unwrap();
-        assert!(read > 0, "a whole request");
+        assert!(read > 0, "the request is incomplete");
         text.extend_from_slice(&part[..read]);
     }
 }
@@ -248,10 +248,10 @@ async fn over_http(responses: Vec<Vec<u8>>) -> AnchorError {
 }
 
 #[tokio::test]
-async fn states_of_http_are_sorted_as_well() {
+async fn classifies_http_statuses() {
     let busy = http("429 Too Many Requests", "retry-after: 7\r\n", b"slow down");
     let AnchorError::RateLimited { wait, .. } = over_http(vec![busy]).await else {
-        panic!("busy is busy")
+        panic!("expected a rate limit")
     };
     assert_eq!(wait, Some(Duration::from_secs(7)));
     // The JSON-RPC error takes precedence over the HTTP status.
@@ -265,13 +265,13 @@ async fn states_of_http_are_sorted_as_well() {
     let location = format!("location: http://{}/\r\n", elsewhere.local_addr().unwrap());
     let error = over_http(vec![http("307 Temporary Redirect", &location, b"")]).await;
     assert!(error.kind() == "unreachable" && error.to_string().contains("307"), "{error}");
-    assert!(elsewhere.accept().is_err(), "it was asked");
+    assert!(elsewhere.accept().is_err(), "the redirect was followed");
 }
 
 /// A response of exactly the maximum size is accepted. A longer one is rejected, with or without a
 /// `content-length`.
 #[tokio::test]
-async fn answers_beyond_the_bound_are_given_up() {
+async fn rejects_oversized_responses() {
     let limit = usize::try_from(limits::RPC_BYTES).unwrap();
     let padded = |length: usize| {
         let mut body = br#"{"jsonrpc":"2.0","id":0,"result":"0x2"}"#.to_vec();
@@ -291,7 +291,7 @@ async fn answers_beyond_the_bound_are_given_up() {
 }
 
 #[tokio::test]
-async fn logs_have_a_larger_bound_of_their_own() {
+async fn log_responses_have_a_larger_size_limit() {
     let height = http("200 OK", "", br#"{"jsonrpc":"2.0","id":0,"result":"0x2"}"#);
     let logs = |length: u64| {
         let mut body = br#"{"jsonrpc":"2.0","id":1,"result":[]}"#.to_vec();
@@ -311,16 +311,16 @@ async fn logs_have_a_larger_bound_of_their_own() {
 
 /// The listener accepts the connection but never responds.
 #[tokio::test]
-async fn a_node_that_says_nothing_is_given_up() {
+async fn silent_endpoint_times_out() {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let rpc = format!("http://{}", listener.local_addr().unwrap());
     let evm = Evm::new(settings(&rpc), None).unwrap();
     let error = tokio::time::timeout(Duration::from_secs(60), evm.survey()).await;
-    assert_eq!(error.expect("an end").unwrap_err().kind(), "unreachable");
+    assert_eq!(error.expect("the request times out").unwrap_err().kind(), "unreachable");
 }
 
 #[test]
-fn only_what_others_can_read_is_open() {
+fn only_remote_http_counts_as_unencrypted() {
     for (rpc, open) in [
         ("https://rpc.example/key", Some(false)),
         ("http://rpc.example", Some(true)),

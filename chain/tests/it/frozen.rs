@@ -33,11 +33,11 @@ fn lines() -> Vec<Line> {
 }
 
 #[test]
-fn bytes_are_those_frozen() {
+fn encodings_match_the_frozen_vectors() {
     vectors::compare(env!("CARGO_MANIFEST_DIR"), &lines());
 }
 
 #[test]
-fn every_change_is_named() {
+fn changed_vectors_are_reported_by_name() {
     vectors::every_change_is_named(&lines());
 }

@@ -66,7 +66,7 @@ impl Node {
                 }
             }
         });
-        let url = receiver.await.expect("the node says where it listens");
+        let url = receiver.await.expect("chopsticks prints its address");
         let rpc = RpcClient::from_url(&url).await.unwrap();
         let mut node = Self { child, url, genesis: [0; 32], rpc, _directory: directory };
         let first = node.request("chain_getBlockHash", &[json!(0)]).await;

@@ -20,12 +20,12 @@ async fn include(node: &Node, chain: &Substrate, prepared: &Prepared) {
 fn point(status: Status) -> ChainPoint {
     match status {
         Status::Final(point) => point,
-        other => panic!("{other:?}, and not final"),
+        other => panic!("expected a final status, got {other:?}"),
     }
 }
 
 #[tokio::test]
-async fn an_anchor_is_made_found_and_verified_and_forgeries_are_not() {
+async fn publishes_finds_and_verifies_an_anchor_and_rejects_forgeries() {
     let node = Node::start().await;
     node.fund(&hotkey(1), FUNDS).await;
     let (chain, anchored) = (node.chain(Some(1)), payload(1, 5, 7));
@@ -72,7 +72,7 @@ async fn an_anchor_is_made_found_and_verified_and_forgeries_are_not() {
     for (payload, location, reason) in forgeries {
         let error = reader.verify(&payload, &location).await.unwrap_err();
         assert_eq!(error.kind(), "mismatch");
-        assert!(error.to_string().contains(reason), "{error} does not say {reason}");
+        assert!(error.to_string().contains(reason), "{error} does not contain {reason}");
     }
 
     // A different cut for the same epoch conflicts with the publisher's anchor.
@@ -93,13 +93,13 @@ async fn an_anchor_is_made_found_and_verified_and_forgeries_are_not() {
 }
 
 #[tokio::test]
-async fn an_empty_account_is_held_and_goes_on_when_it_is_funded() {
+async fn submission_resumes_once_the_account_is_funded() {
     let node = Node::start().await;
     let (chain, anchored) = (node.chain(Some(2)), payload(1, 1, 7));
     let AnchorError::Funds { have: 0, need } =
         chain.prepare(&anchored, &[], None).await.unwrap_err()
     else {
-        panic!("an account that was never funded can pay")
+        panic!("expected insufficient funds")
     };
     assert!(need > 0);
 
@@ -121,7 +121,7 @@ async fn an_empty_account_is_held_and_goes_on_when_it_is_funded() {
 }
 
 #[tokio::test]
-async fn a_transaction_dies_with_its_era_and_another_takes_its_nonce() {
+async fn expired_transaction_is_dead_and_its_nonce_is_reused() {
     let node = Node::start().await;
     node.fund(&hotkey(3), FUNDS).await;
     node.blocks(1).await;
@@ -153,7 +153,7 @@ async fn a_transaction_dies_with_its_era_and_another_takes_its_nonce() {
 }
 
 #[tokio::test]
-async fn of_a_transaction_and_its_replacement_one_is_included() {
+async fn includes_either_a_transaction_or_its_replacement() {
     let node = Node::start().await;
     node.fund(&hotkey(4), FUNDS).await;
     node.blocks(1).await;
@@ -177,7 +177,7 @@ async fn of_a_transaction_and_its_replacement_one_is_included() {
 }
 
 #[tokio::test]
-async fn an_anchor_that_the_chain_took_back_is_submitted_again() {
+async fn resubmits_an_anchor_after_a_reorg() {
     let node = Node::start().await;
     node.fund(&hotkey(5), FUNDS).await;
     node.blocks(2).await;
@@ -244,7 +244,7 @@ impl Proxy {
 }
 
 #[tokio::test]
-async fn a_chain_that_is_away_is_told_from_one_that_refuses_and_comes_back() {
+async fn outage_is_transient_and_the_backend_reconnects() {
     let node = Node::start().await;
     node.fund(&hotkey(6), FUNDS).await;
     let proxy = Proxy::to(&node.url).await;

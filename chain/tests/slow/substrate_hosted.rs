@@ -27,7 +27,7 @@ async fn anchored() -> (Node, Provider, ChainPoint) {
 }
 
 #[tokio::test]
-async fn a_node_without_old_bodies_serves_for_anchoring() {
+async fn anchors_through_a_node_without_old_block_bodies() {
     let (node, provider, point) = anchored().await;
     node.blocks(2).await;
     let mut old = Vec::new();
@@ -89,7 +89,7 @@ async fn only_a_discarded_state_is_taken_for_pruned() {
 }
 
 #[tokio::test]
-async fn every_way_of_refusing_a_rate_leads_to_a_retry() {
+async fn retries_after_every_kind_of_rate_limit() {
     let (node, provider, point) = anchored().await;
     for (method, refusal) in [
         ("state_getStorage", Reply::Error(200, -32_999, "RPC rate limit exceeded")),
@@ -141,7 +141,7 @@ async fn after_a_refused_replacement_the_outbox_waits_for_the_expiry() {
 }
 
 #[tokio::test]
-async fn after_a_restart_a_transaction_is_looked_for_from_the_birth_of_its_era() {
+async fn scans_from_the_start_of_the_era_after_a_restart() {
     let node = Node::start().await;
     node.fund(&hotkey(3), FUNDS).await;
     node.blocks(1).await;

@@ -47,7 +47,7 @@ impl Fixture {
 }
 
 #[tokio::test]
-async fn a_kill_at_any_request_loses_and_doubles_nothing() {
+async fn anchors_exactly_once_after_a_crash_at_any_request() {
     let fixture = Fixture::new(&[21]).await;
     let (mut tip, mut kills) = (0, 0);
     // Each round reuses the chain and the file, and crashes one request later: at the search, the
@@ -67,7 +67,7 @@ async fn a_kill_at_any_request_loses_and_doubles_nothing() {
 }
 
 #[tokio::test]
-async fn a_chain_without_blocks_gets_its_backlog_as_one_range() {
+async fn anchors_the_backlog_as_one_range_after_a_stall() {
     let fixture = Fixture::new(&[22]).await;
     let mut node = fixture.node(22, 0);
     node.certify(1).await;
@@ -87,7 +87,7 @@ async fn a_chain_without_blocks_gets_its_backlog_as_one_range() {
 }
 
 #[tokio::test]
-async fn an_empty_account_waits_is_told_once_and_goes_on_when_it_is_funded() {
+async fn reports_missing_funds_once_and_resumes_when_funded() {
     let fixture = Fixture::new(&[]).await;
     let mut node = fixture.node(23, 0);
     for epoch in 1..=4 {
@@ -101,13 +101,13 @@ async fn an_empty_account_waits_is_told_once_and_goes_on_when_it_is_funded() {
     fixture.chain.blocks(1).await;
     node.advance(61_000).await;
     node.settle_while(async || fixture.chain.block_if_pending().await).await;
-    assert_eq!(fixture.assert_anchored_once(4).await.len(), 1, "one range for all that waited");
+    assert_eq!(fixture.assert_anchored_once(4).await.len(), 1, "one anchor covers the backlog");
     assert_eq!(node.count_notices(|notice| matches!(notice, Notice::Released)), 1);
 }
 
 /// The fork invalidates the pooled transaction. Once its era ends, the outbox prepares a new one.
 #[tokio::test]
-async fn an_anchor_that_a_fork_drops_from_the_pool_comes_back() {
+async fn restores_an_anchor_that_a_fork_dropped_from_the_pool() {
     let fixture = Fixture::new(&[24]).await;
     fixture.chain.blocks(3).await;
     let mut node = fixture.node(24, 0);
@@ -121,7 +121,7 @@ async fn an_anchor_that_a_fork_drops_from_the_pool_comes_back() {
 }
 
 #[tokio::test]
-async fn the_second_in_rank_pays_nothing_while_the_first_is_there() {
+async fn second_rank_pays_only_when_the_first_is_offline() {
     let fixture = Fixture::new(&[25, 26]).await;
     let (mut first, mut second) = (fixture.node(25, 0), fixture.node(26, 1));
     for epoch in 1..=3 {

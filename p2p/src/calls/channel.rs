@@ -382,7 +382,7 @@ mod tests {
     }
 
     #[test]
-    fn messages_of_any_size_arrive_whole_and_before_the_end() {
+    fn messages_of_any_size_arrive_intact_before_the_close() {
         let pair = Pair::new();
         let (caller, server) = pair.call();
         for size in [0, 1, CALL_WINDOW - 4, CALL_WINDOW - 3, 3 << 20, 7] {
@@ -412,7 +412,7 @@ mod tests {
     }
 
     #[test]
-    fn breaking_a_rule_is_a_violation() {
+    fn rejects_protocol_violations() {
         let frames = |frames: &[(Kind, &[u8])]| {
             let mut out = Vec::new();
             frames.iter().for_each(|(kind, payload)| frame::write(&mut out, *kind, 1, payload));

@@ -400,7 +400,7 @@ mod tests {
     }
 
     #[test]
-    fn the_table_keeps_its_bound_and_its_connected_peers() {
+    fn table_is_bounded_and_keeps_connected_peers() {
         let now = Instant::now();
         let mut table = PeerTable::new();
         let first = numbered(0, "/ip4/127.0.0.1/tcp/1");
@@ -431,7 +431,7 @@ mod tests {
     }
 
     #[test]
-    fn dials_back_off_and_begin_anew_when_the_address_moves() {
+    fn dial_backoff_grows_and_resets_on_a_new_address() {
         let start = Instant::now();
         let mut table = PeerTable::new();
         let peer = numbered(0, "/ip4/127.0.0.1/tcp/1");
@@ -466,7 +466,7 @@ mod tests {
     }
 
     #[test]
-    fn made_up_peers_do_not_use_up_the_dials_to_proven_ones() {
+    fn fabricated_peers_do_not_starve_dials_to_proven_peers() {
         let now = Instant::now();
         let mut table = PeerTable::new();
         for number in 0..1_000 {
@@ -477,14 +477,14 @@ mod tests {
         table.insert(proven, now).unwrap();
         table.on_connected(id, Direction::Inbound, now);
         table.on_disconnected(&id, now);
-        assert!(table.get(&id).unwrap().failures > 0, "it comes after the others by failures");
+        assert!(table.get(&id).unwrap().failures > 0, "the proven peer has the most failures");
         let later = now + EVICTED_WAIT_MAX;
         let picks = (0..100).filter(|_| table.pick_dials(1, true, false, later) == [id]).count();
-        assert!((50..100).contains(&picks), "{picks}: and others get their turn");
+        assert!((50..100).contains(&picks), "{picks}: unproven peers must be dialed too");
     }
 
     #[test]
-    fn whoever_is_sent_away_stays_away_for_a_while() {
+    fn backs_off_after_a_short_lived_connection() {
         let now = Instant::now();
         let mut table = PeerTable::new();
         let (evicted, other) =
@@ -506,7 +506,7 @@ mod tests {
     }
 
     #[test]
-    fn a_partner_passes_a_full_prefix_and_has_a_short_back_off() {
+    fn partner_bypasses_the_prefix_limit_and_has_a_short_backoff() {
         let now = Instant::now();
         let mut table = PeerTable::new();
         let limit = u32::try_from(UNPROVEN_PER_PREFIX).unwrap();
@@ -529,7 +529,7 @@ mod tests {
     }
 
     #[test]
-    fn loopback_is_dialed_only_where_it_means_something() {
+    fn dials_loopback_only_when_enabled() {
         let now = Instant::now();
         let mut table = PeerTable::new();
         table.insert(numbered(0, "/ip4/127.0.0.1/tcp/1"), now).unwrap();
@@ -538,7 +538,7 @@ mod tests {
     }
 
     #[test]
-    fn an_expired_record_is_not_told_but_its_address_is_kept() {
+    fn expired_record_is_not_shared_but_its_address_is_kept() {
         let now = Instant::now();
         let mut table = PeerTable::new();
         table.insert(numbered(0, "/ip4/127.0.0.1/tcp/1"), now).unwrap();

@@ -270,7 +270,7 @@ mod tests {
     }
 
     #[test]
-    fn a_direct_connection_counts_before_a_relayed_one() {
+    fn prefers_a_direct_connection_to_a_relayed_one() {
         let now = Instant::now();
         let link = |number, transport, dialed| Link {
             id: ConnectionId::new_unchecked(number),
@@ -293,7 +293,7 @@ mod tests {
     }
 
     #[test]
-    fn answers_that_never_come_ban_nobody_alone() {
+    fn missing_responses_alone_never_cause_a_ban() {
         let now = Instant::now();
         let mut peer = Peer::new(record(7).signer, now);
         assert!((0..10_000).all(|_| !peer.penalize(Fault::Unhelpful, now)));
@@ -301,7 +301,7 @@ mod tests {
         assert!(!peer.penalize(Fault::Malformed, now));
         assert!(!peer.penalize(Fault::Malformed, now));
         assert!(!peer.penalize(Fault::Unhelpful, now));
-        assert!((peer.points(now) - 90.0).abs() < 0.01, "what others cost stays");
+        assert!((peer.points(now) - 90.0).abs() < 0.01, "points from other faults remain");
         assert!(peer.penalize(Fault::Invalid, now));
     }
 }

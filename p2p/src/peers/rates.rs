@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn rates_have_bounds_and_a_flood_is_charged_once_a_second() {
+    fn enforces_rate_limits_and_penalizes_floods_once_per_second() {
         let now = Instant::now();
         let mut rates = Rates::new(now);
         let passed = (0..10_000).take_while(|_| rates.allow_gossip(1, now)).count();

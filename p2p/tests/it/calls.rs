@@ -9,7 +9,7 @@ use crate::support::{Node, WAIT_TIMEOUT, config, hotkey};
 /// Starts a caller and a server that echoes every message.
 async fn pair() -> (Node, Node) {
     let server = Node::start(config(2, &[])).await;
-    let mut calls = server.handle.accept_calls().expect("the first time");
+    let mut calls = server.handle.accept_calls().expect("calls are not accepted yet");
     tokio::spawn(async move {
         while let Some(IncomingCall { from, head, call }) = calls.recv().await {
             assert_eq!(head, from.as_bytes());
@@ -49,7 +49,7 @@ async fn a_thousand_calls_are_open_at_once_and_end_with_the_connection() {
 }
 
 #[tokio::test]
-async fn a_node_can_call_itself_but_not_one_that_is_unknown_or_takes_no_calls() {
+async fn self_call_works_and_unknown_or_non_serving_peers_fail() {
     let (_caller, server) = pair().await;
     server.wait_connected(1).await;
     let own = server.handle.call(hotkey(2), hotkey(2).as_bytes()).await.unwrap();

@@ -24,7 +24,7 @@ fn score(peers: &[PeerInfo], seed: u8) -> f64 {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_accepted_message_goes_on_and_tells_who_passed_it() {
+async fn accepted_message_is_forwarded_and_names_its_forwarder() {
     let (a, mut b, mut c) = line().await;
     a.handle.publish(Topic::Tasks, b"task".to_vec()).unwrap();
     assert_eq!(b.validate_next(Verdict::Accept).await, (Topic::Tasks, b"task".to_vec()));
@@ -38,7 +38,7 @@ async fn an_accepted_message_goes_on_and_tells_who_passed_it() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_rejected_message_stops_and_costs_its_sender() {
+async fn rejected_message_is_dropped_and_penalized() {
     let (a, mut b, mut c) = line().await;
     a.handle.publish(Topic::Tasks, b"bad".to_vec()).unwrap();
     assert_eq!(b.validate_next(Verdict::Reject).await.1, b"bad");
@@ -51,7 +51,7 @@ async fn a_rejected_message_stops_and_costs_its_sender() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_ignored_message_stops_and_costs_nothing() {
+async fn ignored_message_is_dropped_without_a_penalty() {
     let (a, mut b, mut c) = line().await;
     a.handle.publish(Topic::Tasks, b"late".to_vec()).unwrap();
     assert_eq!(b.validate_next(Verdict::Ignore).await.1, b"late");
@@ -63,7 +63,7 @@ async fn an_ignored_message_stops_and_costs_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn whoever_sends_four_rejected_messages_is_no_longer_heard() {
+async fn four_rejected_messages_graylist_the_sender() {
     let (a, mut b, c) = line().await;
     for number in 0..4u8 {
         a.handle.publish(Topic::Tasks, vec![number; 9]).unwrap();
@@ -92,7 +92,7 @@ async fn a_message_of_the_largest_size_arrives_and_one_more_byte_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_own_rate_is_bounded_for_each_topic() {
+async fn publish_rate_is_limited_per_topic() {
     let node = Node::start(config(1, &[])).await;
     let mut sent = 0u16;
     let refused = loop {
@@ -110,7 +110,7 @@ async fn the_own_rate_is_bounded_for_each_topic() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_is_said_before_a_peer_is_there_still_arrives() {
+async fn message_published_before_the_first_peer_is_delivered() {
     let first = Node::start(config(1, &[])).await;
     first.handle.publish(Topic::Agreement, b"early".to_vec()).unwrap();
     let mut second = Node::start(config(2, &[first.address()])).await;

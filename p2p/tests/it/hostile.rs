@@ -52,7 +52,7 @@ async fn broken_requests_are_refused_with_a_code_and_end_in_a_ban() {
     let response = client.ask(proto::Request::default()).await;
     assert_eq!(code(&response), Some(refused::UNKNOWN));
 
-    node.wait_for_peers("the blame", |peers| {
+    node.wait_for_peers("a penalty", |peers| {
         peers
             .iter()
             .any(|peer| peer.hotkey == hotkey(HOSTILE) && peer.score <= -55.0 && peer.score > -65.0)
@@ -79,7 +79,7 @@ async fn broken_requests_are_refused_with_a_code_and_end_in_a_ban() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn more_requests_than_may_wait_are_refused_as_busy() {
+async fn excess_pending_requests_are_refused_as_busy() {
     let mut node = Node::start(config(1, &[])).await;
     let mut client =
         Client::connect(&SUBNET, ClientOptions::good(HOSTILE, &SUBNET), &node.address()).await;
@@ -90,7 +90,7 @@ async fn more_requests_than_may_wait_are_refused_as_busy() {
         client.swarm.behaviour_mut().rpc.send_request(&peer, bytes.clone());
     }
     for _ in 0..4 {
-        let response = client.until("an answer", response_bytes).await;
+        let response = client.until("a response", response_bytes).await;
         assert_eq!(code(&decode(&response)), Some(refused::BUSY));
     }
     for _ in 0..limits::INBOUND_PEER_MAX {
@@ -100,7 +100,7 @@ async fn more_requests_than_may_wait_are_refused_as_busy() {
 
 /// Store reads are expensive, so the node receives only as many as fit in the requester's quota.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_is_read_from_the_store_is_read_in_turn() {
+async fn large_store_reads_are_served_one_at_a_time() {
     const REQUESTS: usize = 8;
     let mut node = Node::start(config(1, &[])).await;
     let mut client =
@@ -139,7 +139,7 @@ async fn what_is_read_from_the_store_is_read_in_turn() {
 
 /// The read budget for pending requests applies to a connection, across all of its streams.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn large_requests_of_one_peer_leave_room_for_those_of_others() {
+async fn large_requests_from_one_peer_do_not_block_others() {
     let mut node = Node::start(config(1, &[])).await;
     let task = |size| {
         let task = proto::TaskRequest { input: vec![7; size], ..Default::default() };
@@ -203,7 +203,7 @@ fn blob() -> proto::Request {
 
 /// An unread response stays in memory until it times out.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn peers_that_read_no_answers_get_few_and_leave_room_for_others() {
+async fn peers_that_read_no_responses_cannot_keep_the_budget_full() {
     const SIZE: usize = limits::RESPONSE_BYTES - 1024;
     let mut node = Node::start(config(1, &[])).await;
     let address = node.address();
@@ -279,7 +279,7 @@ async fn a_banned_peer_that_reads_nothing_more_loses_its_connection() {
 
 /// Without pings, a dead connection would never be detected.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_peer_without_pings_is_sent_away() {
+async fn disconnects_a_peer_without_ping() {
     let mut node = Node::start(config(1, &[])).await;
     let options = ClientOptions { pings: false, ..ClientOptions::good(HOSTILE, &SUBNET) };
     let client = Client::connect(&SUBNET, options, &node.address()).await;
@@ -335,7 +335,7 @@ async fn garbage_on_any_protocol_leaves_the_node_up() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn gossip_that_breaks_the_form_is_dropped_and_blamed() {
+async fn malformed_gossip_is_dropped_and_penalized() {
     let mut node = Node::start(config(1, &[])).await;
     let topic = IdentTopic::new(Topic::Tasks.path(&SUBNET));
     for (seed, signed, size) in [(70, false, oversize_length()), (71, true, 10)] {
@@ -347,7 +347,7 @@ async fn gossip_that_breaks_the_form_is_dropped_and_blamed() {
             gossip.publish(topic.clone(), vec![number; size]).unwrap();
         }
         let penalized = async {
-            node.wait_for_peers("the blame", |peers| {
+            node.wait_for_peers("a penalty", |peers| {
                 peers.iter().any(|peer| peer.hotkey == hotkey(seed) && peer.score < -5.0)
             })
             .await;

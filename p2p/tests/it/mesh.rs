@@ -11,7 +11,7 @@ use crate::raw_client::{Client, ClientOptions, ProtocolsEvent};
 use crate::support::{Node, SUBNET, WAIT_TIMEOUT, config, full_mesh, hotkey};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn twelve_nodes_meet_through_one_bootnode() {
+async fn twelve_nodes_connect_through_one_bootnode() {
     let start = Instant::now();
     let mut nodes = full_mesh(12).await;
     let elapsed = start.elapsed();
@@ -32,7 +32,7 @@ async fn twelve_nodes_meet_through_one_bootnode() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn without_its_bootnode_a_net_goes_on_and_takes_a_restarted_node_back() {
+async fn network_survives_its_bootnode_and_a_restarted_node_rejoins() {
     let mut nodes = full_mesh(6).await;
     let known = nodes[3].records(5).await;
     nodes.remove(0).stop().await;
@@ -57,7 +57,7 @@ async fn without_its_bootnode_a_net_goes_on_and_takes_a_restarted_node_back() {
 
 /// Kademlia looks for neighbours by itself half a second after a peer enters its routing table.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn without_discovery_nobody_but_the_bootnodes_is_dialed() {
+async fn dials_only_bootnodes_without_discovery() {
     let boot = Node::start(config(1, &[])).await;
     let without_discovery = |seed| Config { discover: false, ..config(seed, &[boot.address()]) };
     let nodes = [Node::start(without_discovery(2)).await, Node::start(without_discovery(3)).await];
@@ -67,7 +67,7 @@ async fn without_discovery_nobody_but_the_bootnodes_is_dialed() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_full_node_lets_newcomers_learn_and_sends_them_on() {
+async fn full_node_shares_records_before_evicting_new_peers() {
     let hub = Node::start(Config { max_peers: 2, ..config(1, &[]) }).await;
     let mut nodes = Vec::new();
     for seed in 2..=6 {
@@ -86,7 +86,7 @@ async fn a_full_node_lets_newcomers_learn_and_sends_them_on() {
 
 /// Idle connections are cheap for an attacker, and can fill every slot including the spare ones.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_full_node_lets_a_preferred_peer_in_and_sends_others_away() {
+async fn full_node_admits_a_preferred_peer_and_evicts_others() {
     let mut hub = Node::start(Config { max_peers: 1, ..config(1, &[]) }).await;
     hub.handle.prefer(vec![hotkey(2)]);
     let mut idle = Vec::new();
@@ -99,7 +99,7 @@ async fn a_full_node_lets_a_preferred_peer_in_and_sends_others_away() {
     let mut admitted = false;
     // By the fourth eviction, the preferred peer's grace period has ended.
     for _ in 0..4 {
-        let evicted = hub.event("an end", |event| match event {
+        let evicted = hub.event("a disconnect", |event| match event {
             Event::Disconnected { peer } => Some(peer),
             Event::Connected { peer } => {
                 admitted |= peer == hotkey(2);
@@ -108,17 +108,17 @@ async fn a_full_node_lets_a_preferred_peer_in_and_sends_others_away() {
             _ => None,
         });
         assert_ne!(evicted.await, hotkey(2));
-        assert!(admitted, "it waits for nobody's place");
+        assert!(admitted, "the preferred peer is admitted before any eviction");
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_of_another_subnet_is_sent_away() {
+async fn disconnects_a_node_of_another_subnet() {
     let mut node = Node::start(config(1, &[])).await;
     let foreign =
         Config { subnet: ganglion_types::SubnetId::new([9; 32]), ..config(2, &[node.address()]) };
     let foreign = Node::start(foreign).await;
-    node.event("its end", |event| match event {
+    node.event("its disconnect", |event| match event {
         Event::Disconnected { peer } if peer == foreign.hotkey() => Some(()),
         _ => None,
     })
@@ -141,7 +141,7 @@ async fn a_bootnode_address_with_a_wrong_peer_id_reports_the_right_one() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_rendezvous_tells_who_provides_the_subnet() {
+async fn kademlia_returns_the_providers_of_the_subnet() {
     let nodes = full_mesh(3).await;
     let boot = nodes[0].address();
     let mut client = Client::connect(&SUBNET, ClientOptions::good(77, &SUBNET), &boot).await;

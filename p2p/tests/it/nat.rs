@@ -40,7 +40,7 @@ fn has_only_relay_addresses(peer: &PeerInfo) -> bool {
 
 /// Neither node advertises a direct address, so they must first connect through the relay.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn two_nodes_behind_nat_meet_through_a_relay_and_then_directly() {
+async fn nodes_behind_nat_connect_through_a_relay_and_then_directly() {
     let relay = relay_node(1).await;
     let mut miner = node_behind_nat(2, &relay).await;
     let requester = node_behind_nat(3, &relay).await;
@@ -68,7 +68,7 @@ async fn two_nodes_behind_nat_meet_through_a_relay_and_then_directly() {
     let answer =
         requester.handle.ask(hotkey(2), request, WAIT_TIMEOUT).await.expect("the miner answers");
     assert!(matches!(answer.response, Some(Response::Blob(blob)) if blob.bytes == [1, 2, 3]));
-    let miner = answering.await.expect("it answered");
+    let miner = answering.await.expect("the responder task finishes");
 
     for (node, other) in [(&requester, 2), (&miner, 3)] {
         let direct = |peers: &[PeerInfo]| {
@@ -79,7 +79,7 @@ async fn two_nodes_behind_nat_meet_through_a_relay_and_then_directly() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_that_others_connect_to_finds_that_out_and_serves() {
+async fn public_node_detects_its_reachability_and_relays() {
     let requester = Node::start(config(1, &[])).await;
     let node = Node::start(config(2, &[requester.address()])).await;
     let deadline = Instant::now() + WAIT_TIMEOUT;
@@ -95,7 +95,7 @@ async fn a_node_that_others_connect_to_finds_that_out_and_serves() {
 
 /// A reservation whose expiry overflows the clock makes libp2p panic.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_relay_that_promises_an_absurd_slot_ends_nothing_but_that() {
+async fn connection_survives_an_overflowing_reservation_expiry() {
     let protocol = relay::HOP_PROTOCOL_NAME.to_string();
     let mut relay =
         raw_client::swarm(&SUBNET, &ClientOptions { protocol, ..ClientOptions::good(9, &SUBNET) });
@@ -214,7 +214,7 @@ impl RelayClient {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_peer_gets_only_so_many_slots() {
+async fn reservations_per_peer_are_rate_limited() {
     let node = relay_node(1).await;
     let mut client = RelayClient::connect(7, &SUBNET, &node).await;
     for number in 0..limits::RESERVATIONS_BURST {
@@ -224,14 +224,14 @@ async fn a_peer_gets_only_so_many_slots() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_of_another_subnet_gets_no_slot() {
+async fn refuses_reservations_from_another_subnet() {
     let node = relay_node(1).await;
     let mut outsider = RelayClient::connect(7, &SubnetId::new([9; 32]), &node).await;
     assert!(!outsider.request_reservation().await);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn whoever_does_not_relay_gives_no_slot() {
+async fn refuses_reservations_when_relaying_is_off() {
     let node = Node::start(Config { relay: Relay::Off, ..config(1, &[]) }).await;
     let mut client = RelayClient::connect(7, &SUBNET, &node).await;
     assert!(!client.request_reservation().await);

@@ -167,7 +167,7 @@ impl Client {
     pub(crate) async fn exchange(&mut self, bytes: Vec<u8>) -> Result<Vec<u8>, String> {
         let node = self.node;
         let id = self.swarm.behaviour_mut().rpc.send_request(&node, bytes);
-        self.until("an answer", |event| match event {
+        self.until("a response", |event| match event {
             SwarmEvent::Behaviour(ProtocolsEvent::Rpc(event)) => match event {
                 request_response::Event::Message {
                     message: Message::Response { request_id, response },
@@ -255,7 +255,7 @@ pub(crate) fn frame(bytes: &[u8]) -> Vec<u8> {
 }
 
 pub(crate) fn decode(response: &[u8]) -> proto::Response {
-    let (length, body) = response.split_at_checked(4).expect("an answer has a length");
+    let (length, body) = response.split_at_checked(4).expect("the frame has a length prefix");
     assert_eq!(length, u32::try_from(body.len()).unwrap().to_be_bytes());
-    proto::Response::decode(body).expect("an answer is a response")
+    proto::Response::decode(body).expect("the frame contains a Response")
 }

@@ -54,7 +54,7 @@ fn records_in(response: proto::Response) -> Vec<Item> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn only_a_record_that_holds_is_kept_and_told() {
+async fn stores_and_shares_only_valid_records() {
     let node = Node::start(config(1, &[])).await;
     for (seed, item) in (80u8..).zip(invalid_records()) {
         let mut client =
@@ -65,7 +65,7 @@ async fn only_a_record_that_holds_is_kept_and_told() {
         Client::connect(&SUBNET, ClientOptions::good(79, &SUBNET), &node.address()).await;
     let good = sign(record(110), SUBNET, 110);
     let records = records_in(client.ask(peers(vec![good.clone()])).await);
-    assert_eq!(records.len(), 2, "its own and the good one: {records:?}");
+    assert_eq!(records.len(), 2, "expected the node's record and the valid one: {records:?}");
     assert!(records.contains(&good));
 
     // Only a newer record replaces the stored one.
@@ -78,7 +78,7 @@ async fn only_a_record_that_holds_is_kept_and_told() {
 
 /// Persisting every record would let an attacker fill the store with fabricated keys.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn only_records_of_peers_that_were_connected_are_given_to_keep() {
+async fn persists_only_records_of_peers_that_have_connected() {
     let mut node = Node::start(config(1, &[])).await;
     let mut client =
         Client::connect(&SUBNET, ClientOptions::good(79, &SUBNET), &node.address()).await;
@@ -95,7 +95,7 @@ async fn only_records_of_peers_that_were_connected_are_given_to_keep() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_gossiped_record_is_checked_before_it_goes_on() {
+async fn validates_a_gossiped_record_before_forwarding() {
     let node = Node::start(config(1, &[])).await;
     let watcher = Node::start(config(2, &[node.address()])).await;
     watcher.wait_connected(1).await;
@@ -134,7 +134,7 @@ async fn a_gossiped_record_is_checked_before_it_goes_on() {
         () = arrived => {}
         () = drive => {}
     }
-    node.wait_for_peers("the blame", |peers| {
+    node.wait_for_peers("a penalty", |peers| {
         peers.iter().any(|peer| peer.hotkey == hotkey(79) && peer.score < -5.0)
     })
     .await;

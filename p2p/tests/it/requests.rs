@@ -66,7 +66,7 @@ fn anti_entropy_cases(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_kind_goes_there_and_back() {
+async fn every_request_kind_round_trips() {
     let (a, mut b) = pair().await;
     let id = || vec![7; 32];
     let item =
@@ -121,13 +121,13 @@ async fn every_kind_goes_there_and_back() {
     let Some(Response::Peers(peers)) =
         a.handle.ask(b.hotkey(), peers, WAIT_TIMEOUT).await.unwrap().response
     else {
-        panic!("not an answer to the question")
+        panic!("expected a Peers response")
     };
     assert_eq!(peers.records.len(), 2);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_answer_comes_as_an_event_with_its_id() {
+async fn response_event_carries_the_request_id() {
     let (mut a, mut b) = pair().await;
     let first = a.handle.request(b.hotkey(), blob(1)).unwrap();
     let second = a.handle.request(b.hotkey(), blob(2)).unwrap();
@@ -152,7 +152,7 @@ async fn an_answer_comes_as_an_event_with_its_id() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_nodes_own_refusal_and_a_wrong_kind_are_errors() {
+async fn refusals_and_mismatched_responses_are_errors() {
     let (a, mut b) = pair().await;
     let refusal =
         response(Response::Refused(proto::Refused { code: 16, reason: "not held".into() }));
@@ -168,7 +168,7 @@ async fn the_nodes_own_refusal_and_a_wrong_kind_are_errors() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_cannot_be_asked_fails_at_once() {
+async fn invalid_or_unroutable_requests_fail_at_once() {
     let (a, b) = pair().await;
     let unknown = a.handle.ask(hotkey(99), blob(0), WAIT_TIMEOUT).await;
     assert_eq!(unknown, Err(RequestError::Unreachable));
@@ -184,7 +184,7 @@ async fn what_cannot_be_asked_fails_at_once() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn requests_under_way_are_bounded_and_late_ones_refused() {
+async fn requests_in_flight_are_bounded_and_unanswered_ones_are_refused() {
     let (mut a, mut b) = pair().await;
     let count = limits::OUTBOUND_PEER_MAX + 8;
     for number in 0..count {
@@ -223,7 +223,7 @@ async fn requests_under_way_are_bounded_and_late_ones_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_peer_not_connected_is_dialed_for_a_request() {
+async fn request_dials_a_disconnected_peer() {
     let b = Node::start(config(2, &[])).await;
     let fixed = ganglion_p2p::Config { discover: false, ..config(1, &[b.address()]) };
     let a = Node::start(fixed).await;

@@ -5,7 +5,7 @@ use ganglion_p2p::{Config, Event, StartError, StopReason, start};
 use crate::support::{Node, config};
 
 #[tokio::test]
-async fn a_taken_port_is_named_and_free_again_after_the_end() {
+async fn reports_a_port_in_use_and_frees_it_on_shutdown() {
     let mut first = Node::start(config(1, &[])).await;
     let listen = first.handle.listen_addresses();
     let taken = Config { listen: listen.clone(), ..config(2, &[]) };
@@ -15,7 +15,7 @@ async fn a_taken_port_is_named_and_free_again_after_the_end() {
     }
     first.handle.shutdown();
     let reason = first
-        .event("the end", |event| match event {
+        .event("the stop event", |event| match event {
             Event::Stopped { reason } => Some(reason),
             _ => None,
         })
@@ -27,7 +27,7 @@ async fn a_taken_port_is_named_and_free_again_after_the_end() {
 }
 
 #[tokio::test]
-async fn an_address_of_another_host_is_an_error_with_a_cure() {
+async fn non_local_listen_address_fails_with_a_hint() {
     let foreign = Config { listen: vec!["/ip4/198.51.100.7/tcp/0".into()], ..config(1, &[]) };
     let error = start(foreign).await.unwrap_err();
     assert!(matches!(error, StartError::Listen { .. }), "{error:?}");

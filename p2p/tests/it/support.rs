@@ -39,7 +39,11 @@ impl Node {
     /// Returns the first listen address, with the peer id.
     pub(crate) fn address(&self) -> String {
         let listen = self.handle.listen_addresses();
-        format!("{}/p2p/{}", listen.first().expect("it listens"), self.handle.local_peer_id())
+        format!(
+            "{}/p2p/{}",
+            listen.first().expect("the node has a listen address"),
+            self.handle.local_peer_id()
+        )
     }
 
     pub(crate) fn hotkey(&self) -> Hotkey {
@@ -68,7 +72,7 @@ impl Node {
     /// Waits until `count` peers have subscribed. A connected peer receives no gossip before that.
     pub(crate) async fn wait_subscribed(&self, count: usize) {
         let listens = |peers: &[PeerInfo]| peers.iter().filter(|p| p.subscribed).count() == count;
-        self.wait_for_peers(&format!("{count} peers that listen"), listens).await;
+        self.wait_for_peers(&format!("{count} subscribed peers"), listens).await;
     }
 
     /// Discards events until `pick` returns a value for one.

@@ -157,7 +157,7 @@ async fn a_miner_behind_nat_dials_the_validators_and_returns_after_their_restart
 
 /// However many parts a partner asks for, the node sees two at a time, and its other requests do not wait behind them.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn bundle_requests_leave_room_for_agreement() {
+async fn bundle_requests_do_not_block_agreement() {
     let mut hub = Node::start(static_config(1, &[])).await;
     hub.handle.set_partners(vec![hotkey(2)]);
     let miner = Node::start(static_config(2, &[hub.address()])).await;

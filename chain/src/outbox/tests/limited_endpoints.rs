@@ -13,17 +13,17 @@ const POINT: ChainPoint = ChainPoint { height: 1, block: [1; 32], index: 0, tran
 fn refused_for_a_minute(expires: Option<u64>, shows_pool: bool) -> (Vec<u64>, Vec<u64>) {
     let mut outbox = open(&MemoryFile::default(), "c").unwrap();
     submit_anchor(&mut outbox, 1);
-    let (mut made, mut submitted) = (Vec::new(), Vec::new());
+    let (mut prepared, mut submitted) = (Vec::new(), Vec::new());
     for now in (0..60_000).step_by(500) {
         let mut next = step_outbox(&mut outbox, now, Input::Wake).1;
         while let Some(request) = next {
             let reply = match request {
-                Request::Status { .. } if shows_pool || made.is_empty() => {
+                Request::Status { .. } if shows_pool || prepared.is_empty() => {
                     Reply::Status(Ok(Status::Pending))
                 }
                 Request::Status { .. } => Reply::Status(Ok(Status::Absent)),
                 Request::Prepare { .. } => {
-                    made.push(now);
+                    prepared.push(now);
                     let bid = Prepared { expires, ..signed(0, 100 + u128::from(now)) };
                     Reply::Prepared(Ok((payload(1, 1), bid)))
                 }
@@ -36,15 +36,15 @@ fn refused_for_a_minute(expires: Option<u64>, shows_pool: bool) -> (Vec<u64>, Ve
             next = step_outbox(&mut outbox, now, Input::Answer(reply)).1;
         }
     }
-    (made, submitted)
+    (prepared, submitted)
 }
 
 #[test]
 fn a_refused_replacement_is_followed_by_a_wait() {
     for (expires, shows_pool) in [(Some(9), true), (Some(9), false), (None, true), (None, false)] {
-        let (made, submitted) = refused_for_a_minute(expires, shows_pool);
+        let (prepared, submitted) = refused_for_a_minute(expires, shows_pool);
         assert!(submitted.windows(2).all(|pair| pair[1] - pair[0] >= 5_000), "{submitted:?}");
-        assert_eq!(made.len() == 1, expires.is_some(), "{made:?}");
+        assert_eq!(prepared.len() == 1, expires.is_some(), "{prepared:?}");
         // A transaction that the pool may have dropped is resubmitted.
         assert_eq!(submitted.len() == 1, expires.is_some() && shows_pool, "{submitted:?}");
     }
@@ -53,10 +53,10 @@ fn a_refused_replacement_is_followed_by_a_wait() {
 /// Each answer takes longer than the poll interval, and an epoch is certified meanwhile, so the
 /// outbox is never idle. An anchor is final 30 s after it was made.
 #[test]
-fn a_slow_chain_starves_neither_anchors_nor_costs_and_a_restart_looks_at_the_newest_first() {
+fn slow_chain_starves_no_request_and_restart_polls_the_newest_anchor_first() {
     let file = MemoryFile::default();
     let mut outbox = open(&file, "c").unwrap();
-    let (mut next, mut made) = (step_outbox(&mut outbox, 0, certified(1, 0)).1, 0);
+    let (mut next, mut prepared) = (step_outbox(&mut outbox, 0, certified(1, 0)).1, 0);
     for step in 1.. {
         let now = step * 2_000;
         let request = next.unwrap_or_else(|| step_outbox(&mut outbox, now, Input::Wake).1.unwrap());
@@ -66,7 +66,7 @@ fn a_slow_chain_starves_neither_anchors_nor_costs_and_a_restart_looks_at_the_new
         let reply = match request {
             Request::Find { .. } => Reply::Found(Ok(Vec::new())),
             Request::Prepare { first, last, .. } => {
-                made += 1;
+                prepared += 1;
                 Reply::Prepared(Ok((payload(first.get(), last.get()), signed(step, 100))))
             }
             Request::Submit(_) => Reply::Submitted(Ok(())),
@@ -79,7 +79,7 @@ fn a_slow_chain_starves_neither_anchors_nor_costs_and_a_restart_looks_at_the_new
         step_outbox(&mut outbox, now, certified(step + 1, 0));
         next = step_outbox(&mut outbox, now, Input::Answer(reply)).1;
     }
-    assert!(made >= 20 && outbox.spent() + 6 >= made, "{} of {made}", outbox.spent());
+    assert!(prepared >= 20 && outbox.spent() + 6 >= prepared, "{} of {prepared}", outbox.spent());
 
     let mut outbox = open(&file, "c").unwrap();
     let newest = outbox.flights().last().unwrap().payload;

@@ -49,7 +49,7 @@ fn found(last: u64, truth: Truth, finality: Finality) -> Judged {
 
 /// A reported fee is capped at the signed maximum, and a failed cost query is retried.
 #[test]
-fn costs_are_counted_once_and_up_to_what_was_signed() {
+fn fees_are_counted_once_and_capped_at_the_signed_maximum() {
     let file = MemoryFile::default();
     let mut outbox = open(&file, "memory:1").unwrap();
     submit_anchor(&mut outbox, 1);
@@ -77,7 +77,7 @@ fn costs_are_counted_once_and_up_to_what_was_signed() {
 
 /// The list of pending costs stays bounded even if every cost query fails.
 #[test]
-fn what_is_owed_for_is_bounded() {
+fn pending_costs_are_bounded() {
     let mut simulation = Simulation::new(1, Faults::default());
     let more = u64::try_from(limits::COSTS_PENDING).unwrap() + 5;
     simulation.cost_queries_fail = true;
@@ -108,26 +108,34 @@ pub(super) fn submit_anchor(outbox: &mut Outbox<MemoryFile>, last: u64) {
 }
 
 #[test]
-fn a_later_rank_waits_its_turn_and_pays_only_for_what_nobody_did() {
+fn later_rank_waits_and_anchors_only_missing_epochs() {
     let mut outbox = open(&MemoryFile::default(), "c").unwrap();
     assert_eq!(step_outbox(&mut outbox, 1_000, certified(5, 2)).1, None);
-    assert_eq!(step_outbox(&mut outbox, 120_999, Input::Wake).1, None, "two ranks before");
+    assert_eq!(
+        step_outbox(&mut outbox, 120_999, Input::Wake).1,
+        None,
+        "rank 2 waits two takeover periods"
+    );
     let (_, find) = step_outbox(&mut outbox, 121_000, Input::Wake);
     assert_eq!(find, Some(Request::Find { first: Epoch::new(1), last: Epoch::new(5) }));
     let others = vec![found(3, Truth::Same, Finality::Final)];
     let (notices, next) =
         step_outbox(&mut outbox, 121_000, Input::Answer(Reply::Found(Ok(others))));
     assert!(matches!(notices[..], [Notice::Included(_), Notice::Settled(_)]), "{notices:?}");
-    assert_eq!((outbox.done(), next), (Epoch::new(3), None), "4 and 5 wait their turn anew");
+    assert_eq!(
+        (outbox.done(), next),
+        (Epoch::new(3), None),
+        "the wait restarts for epochs 4 and 5"
+    );
     let (_, find) = step_outbox(&mut outbox, 241_000, Input::Wake);
     assert_eq!(find, Some(Request::Find { first: Epoch::new(4), last: Epoch::new(5) }));
     let (_, prepare) =
         step_outbox(&mut outbox, 241_000, Input::Answer(Reply::Found(Ok(Vec::new()))));
-    assert!(matches!(prepare, Some(Request::Prepare { .. })), "the first is silent: {prepare:?}");
+    assert!(matches!(prepare, Some(Request::Prepare { .. })), "no takeover: {prepare:?}");
 }
 
 #[test]
-fn somebody_elses_anchor_counts_until_its_block_is_gone() {
+fn foreign_anchor_counts_until_a_reorg_removes_it() {
     let mut outbox = open(&MemoryFile::default(), "c").unwrap();
     step_outbox(&mut outbox, 0, certified(3, 0));
     let unfinalized = vec![found(3, Truth::Same, Finality::Confirmations(1))];
@@ -141,7 +149,7 @@ fn somebody_elses_anchor_counts_until_its_block_is_gone() {
 }
 
 #[test]
-fn other_cuts_are_told_once_and_cover_nothing() {
+fn conflicting_anchor_is_reported_once_and_covers_no_epoch() {
     let mut outbox = open(&MemoryFile::default(), "c").unwrap();
     step_outbox(&mut outbox, 0, certified(3, 0));
     let mismatched =
@@ -162,7 +170,7 @@ fn other_cuts_are_told_once_and_cover_nothing() {
 }
 
 #[test]
-fn a_long_backlog_is_a_few_ranges_in_order() {
+fn long_backlog_is_split_into_ordered_ranges() {
     let mut simulation = Simulation::new(3, Faults::default());
     for _ in 0..10_000 {
         simulation.certify_unseen();
@@ -174,7 +182,7 @@ fn a_long_backlog_is_a_few_ranges_in_order() {
 }
 
 #[test]
-fn what_waits_too_long_is_replaced_at_its_place_by_more() {
+fn replaces_a_stuck_transaction() {
     let mut outbox = open(&MemoryFile::default(), "c").unwrap();
     submit_anchor(&mut outbox, 2);
     let pending = || Input::Answer(Reply::Status(Ok(Status::Pending)));
@@ -200,7 +208,7 @@ fn what_waits_too_long_is_replaced_at_its_place_by_more() {
 }
 
 #[test]
-fn no_more_transactions_are_made_for_one_anchor_than_the_bound() {
+fn attempts_per_anchor_are_bounded() {
     let mut outbox = open(&MemoryFile::default(), "c").unwrap();
     submit_anchor(&mut outbox, 1);
     let mut now = 0;
@@ -226,7 +234,7 @@ fn no_more_transactions_are_made_for_one_anchor_than_the_bound() {
 }
 
 #[test]
-fn a_refusal_parks_until_an_operator_says_retry_through_restarts() {
+fn refusal_parks_across_restarts_until_retry() {
     let file = MemoryFile::default();
     let mut outbox = open(&file, "c").unwrap();
     step_outbox(&mut outbox, 0, certified(1, 0));
@@ -244,7 +252,7 @@ fn a_refusal_parks_until_an_operator_says_retry_through_restarts() {
 }
 
 #[test]
-fn an_empty_account_is_told_once_and_anchors_go_on_when_it_is_not() {
+fn reports_missing_funds_once_and_resumes_when_funded() {
     let mut simulation = Simulation::new(5, Faults::default());
     simulation.chain.balance = 0;
     simulation.run(60);
@@ -258,19 +266,19 @@ fn an_empty_account_is_told_once_and_anchors_go_on_when_it_is_not() {
 }
 
 #[test]
-fn transactions_that_die_one_after_the_other_park() {
+fn parks_after_consecutive_dead_transactions() {
     let mut outbox = open(&MemoryFile::default(), "c").unwrap();
     let mut now = 0;
     let (_, mut next) = step_outbox(&mut outbox, now, certified(1, 0));
-    let mut made = 0;
+    let mut prepared = 0;
     while outbox.parked().is_none() {
         now += 1_000;
         let input = match next {
             None => Input::Wake,
             Some(Request::Find { .. }) => Input::Answer(Reply::Found(Ok(Vec::new()))),
             Some(Request::Prepare { .. }) => {
-                made += 1;
-                Input::Answer(Reply::Prepared(Ok((payload(1, 1), signed(made, 100)))))
+                prepared += 1;
+                Input::Answer(Reply::Prepared(Ok((payload(1, 1), signed(prepared, 100)))))
             }
             Some(Request::Submit(_)) => Input::Answer(Reply::Submitted(Ok(()))),
             Some(Request::Status { .. }) => Input::Answer(Reply::Status(Ok(Status::Dead))),
@@ -278,7 +286,7 @@ fn transactions_that_die_one_after_the_other_park() {
         };
         next = step_outbox(&mut outbox, now, input).1;
     }
-    assert_eq!(made, u64::from(limits::DEATHS));
+    assert_eq!(prepared, u64::from(limits::DEATHS));
 }
 
 #[test]
@@ -329,7 +337,7 @@ fn the_file_and_the_history_stay_bounded() {
     }
     simulation.heal();
     simulation.check();
-    assert!(shrank, "never written anew");
+    assert!(shrank, "the file was never compacted");
     assert!(largest < 2 * limits::OUTBOX_BYTES as usize, "{largest}");
     let done = simulation.outbox().done();
     let history = simulation.outbox().history().cloned().collect::<Vec<_>>();
@@ -339,12 +347,12 @@ fn the_file_and_the_history_stay_bounded() {
     let summary = |flight: &Flight| (flight.payload, flight.standing, flight.by.clone());
     assert!(
         again.history().map(summary).eq(history.iter().map(summary)),
-        "a restart tells the same"
+        "the history survives a restart"
     );
 }
 
 #[test]
-fn epochs_whose_cuts_are_gone_are_left_out_for_good() {
+fn skipped_epochs_survive_restart_and_compaction() {
     let file = MemoryFile::default();
     let mut outbox = open(&file, "c").unwrap();
     let anchored = |first, last| {
@@ -375,7 +383,7 @@ fn epochs_whose_cuts_are_gone_are_left_out_for_good() {
 
 /// This happens while the store is reopened after its disk was full.
 #[test]
-fn a_cut_that_is_missing_for_a_moment_parks_nothing() {
+fn temporarily_missing_cut_does_not_park() {
     let mut outbox = open(&MemoryFile::default(), "c").unwrap();
     step_outbox(&mut outbox, 0, certified(1, 0));
     step_outbox(&mut outbox, 0, Input::Answer(Reply::Found(Ok(Vec::new()))));
@@ -389,7 +397,7 @@ fn a_cut_that_is_missing_for_a_moment_parks_nothing() {
 }
 
 #[test]
-fn anchors_under_way_are_bounded() {
+fn anchors_in_flight_are_bounded() {
     let mut outbox = open(&MemoryFile::default(), "c").unwrap();
     let mut chain = Chain::default();
     chain.balance = 1 << 40;

@@ -516,6 +516,6 @@ impl Simulation {
             );
             next = anchor.last().get() + 1;
         }
-        assert_eq!(next, self.tip + 1, "seed {}: not all are there", self.seed);
+        assert_eq!(next, self.tip + 1, "seed {}: epochs are missing", self.seed);
     }
 }

@@ -40,7 +40,7 @@ impl Anvil {
             .by_ref()
             .map_while(Result::ok)
             .find_map(|line| line.strip_prefix("Listening on ").map(str::to_owned))
-            .expect("anvil says where it listens");
+            .expect("anvil prints its address");
         // Keep draining stdout, or anvil blocks once the pipe is full.
         std::thread::spawn(move || lines.map_while(Result::ok).for_each(drop));
         let agent = ureq::Agent::config_builder().build().into();
@@ -76,7 +76,7 @@ impl Anvil {
         let pause = std::time::Duration::from_millis(20);
         let (deployed, ()) = tokio::join!(deployer.deploy(500, pause), mined);
         self.mine(8);
-        deployed.expect("the contract is made").0
+        deployed.expect("the contract is deployed").0
     }
 
     /// Creates a backend for this chain with a fee cap of `cap_gwei` per gas.

@@ -37,7 +37,7 @@ fn pruned(unindexed: Reply) -> impl FnMut(&Call) -> Option<Reply> + Send {
 }
 
 #[tokio::test]
-async fn every_way_of_refusing_a_log_range_leads_to_a_smaller_one() {
+async fn shrinks_the_log_range_after_every_kind_of_refusal() {
     let fixture = Fixture::new().await;
     let mut node = fixture.node("outbox", KEY, 0);
     node.certify(1).await;
@@ -73,7 +73,7 @@ async fn every_way_of_refusing_a_log_range_leads_to_a_smaller_one() {
 }
 
 #[tokio::test]
-async fn every_way_of_refusing_a_rate_leads_to_a_retry() {
+async fn retries_after_every_kind_of_rate_limit() {
     let fixture = Fixture::new().await;
     let provider = Provider::start(&fixture.chain.url);
     for refusal in [

@@ -77,9 +77,13 @@ async fn every_epoch_is_anchored_and_final_and_can_be_verified() {
     }
     node.settle(&fixture.chain).await;
     let anchors = fixture.assert_anchored_once(8).await;
-    assert_eq!(anchors.len(), 8, "one each, as each was certified");
+    assert_eq!(anchors.len(), 8, "one anchor per epoch");
     assert_eq!(node.spent(), balance - fixture.balance(), "every fee is counted");
-    assert_eq!(fixture.node("outbox", KEY, 0).spent(), node.spent(), "through a restart");
+    assert_eq!(
+        fixture.node("outbox", KEY, 0).spent(),
+        node.spent(),
+        "the total survives a restart"
+    );
     let reader = fixture.chain.backend(fixture.contract, OTHER, 100);
     for found in &anchors {
         let verified = reader.verify(&found.payload, &found.point).await.unwrap();
@@ -102,7 +106,7 @@ async fn every_epoch_is_anchored_and_final_and_can_be_verified() {
 }
 
 #[tokio::test]
-async fn what_a_reorganisation_of_depth_three_undoes_comes_back() {
+async fn restores_anchors_after_a_three_block_reorg() {
     let fixture = Fixture::new().await;
     let mut node = fixture.node("outbox", KEY, 0);
     for epoch in 1..=3 {
@@ -134,7 +138,7 @@ async fn a_stuck_transaction_is_replaced_by_one_that_bids_more() {
         node.advance(2_000).await;
     }
     let bids = node.count_notices(|notice| matches!(notice, Notice::Prepared(..)));
-    assert!(bids > 1, "it waited for 16 s and 10 are allowed");
+    assert!(bids > 1, "no replacement after 16 s with a 10 s limit");
     node.settle(&fixture.chain).await;
     let anchors = fixture.assert_anchored_once(1).await;
     assert_eq!(anchors.len(), 1);
@@ -142,11 +146,15 @@ async fn a_stuck_transaction_is_replaced_by_one_that_bids_more() {
     let account = format!("0x{}", ganglion_types::hex(&key.address()));
     let used = fixture.chain.rpc("eth_getTransactionCount", json!([account, "latest"]));
     assert_eq!(used, "0x2", "the contract and one anchor: the first bid was never paid");
-    assert_eq!(node.spent(), balance - fixture.balance(), "and never counted");
+    assert_eq!(
+        node.spent(),
+        balance - fixture.balance(),
+        "the replaced transaction is not counted"
+    );
 }
 
 #[tokio::test]
-async fn above_the_limit_nothing_is_paid_until_the_price_falls() {
+async fn waits_while_the_gas_price_exceeds_the_cap() {
     let fixture = Fixture::new().await;
     let evm = fixture.chain.backend(fixture.contract, KEY, 3);
     let mut node = Node::new(evm, fixture.dir.path().join("outbox"), 0);
@@ -165,7 +173,7 @@ async fn above_the_limit_nothing_is_paid_until_the_price_falls() {
 }
 
 #[tokio::test]
-async fn an_empty_account_waits_is_told_once_and_goes_on_when_it_is_funded() {
+async fn reports_missing_funds_once_and_resumes_when_funded() {
     let fixture = Fixture::new().await;
     let account = EvmKey::from_hex(KEY).unwrap().address();
     fixture.chain.balance(&account, 1_000);
@@ -179,12 +187,12 @@ async fn an_empty_account_waits_is_told_once_and_goes_on_when_it_is_funded() {
     fixture.chain.balance(&account, 10_u128.pow(18));
     node.advance(61_000).await;
     node.settle(&fixture.chain).await;
-    assert_eq!(fixture.assert_anchored_once(5).await.len(), 1, "one range for all that waited");
+    assert_eq!(fixture.assert_anchored_once(5).await.len(), 1, "one anchor covers the backlog");
     assert_eq!(node.count_notices(|notice| matches!(notice, Notice::Released)), 1);
 }
 
 #[tokio::test]
-async fn a_kill_at_any_request_loses_and_doubles_nothing() {
+async fn anchors_exactly_once_after_a_crash_at_any_request() {
     let fixture = Fixture::new().await;
     let (mut tip, mut kills) = (0, 0);
     // Each round reuses the chain and the file, and crashes one request later. An anchor is final
@@ -207,7 +215,7 @@ async fn a_kill_at_any_request_loses_and_doubles_nothing() {
 }
 
 #[tokio::test]
-async fn a_refusal_parks_through_a_restart_until_an_operator_says_retry() {
+async fn refusal_parks_across_restarts_until_retry() {
     let fixture = Fixture::new().await;
     let contract = format!("0x{}", ganglion_types::hex(&fixture.contract));
     let code = fixture.chain.rpc("eth_getCode", json!([contract, "latest"]));
@@ -226,7 +234,7 @@ async fn a_refusal_parks_through_a_restart_until_an_operator_says_retry() {
 }
 
 #[tokio::test]
-async fn a_chain_that_was_away_gets_its_backlog_as_one_range() {
+async fn anchors_the_backlog_as_one_range_after_an_outage() {
     let fixture = Fixture::new().await;
     let mut node = fixture.node("outbox", KEY, 0);
     node.certify(2).await;
@@ -264,7 +272,7 @@ async fn a_chain_that_was_away_gets_its_backlog_as_one_range() {
 }
 
 #[tokio::test]
-async fn the_second_in_rank_pays_nothing_while_the_first_is_there_and_takes_over_when_not() {
+async fn second_rank_pays_only_when_the_first_is_offline() {
     let fixture = Fixture::new().await;
     let (mut first, mut second) = (fixture.node("a", KEY, 0), fixture.node("b", OTHER, 1));
     for epoch in 1..=4 {
@@ -294,7 +302,7 @@ async fn the_second_in_rank_pays_nothing_while_the_first_is_there_and_takes_over
 }
 
 #[tokio::test]
-async fn the_contract_takes_a_repeat_and_refuses_other_cuts_of_one_publisher_only() {
+async fn contract_accepts_duplicates_and_rejects_conflicts_per_publisher() {
     let fixture = Fixture::new().await;
     let evm = fixture.chain.backend(fixture.contract, KEY, 100);
     let gas = std::cell::RefCell::new(Vec::new());
@@ -313,7 +321,7 @@ async fn the_contract_takes_a_repeat_and_refuses_other_cuts_of_one_publisher_onl
     let included = |status| matches!(status, Ok(Status::Included(_) | Status::Final(_)));
     assert!(included(put(&evm, &range(1, 3)).await));
     assert!(included(put(&evm, &range(1, 3)).await), "a repeat");
-    assert_eq!(fixture.anchors().await.len(), 1, "and it says nothing new");
+    assert_eq!(fixture.anchors().await.len(), 1, "a duplicate emits no event");
     assert!(included(put(&evm, &range(2, 3)).await), "another range with the same end");
     assert!(included(put(&evm, &range(4, 4)).await));
     // Gas used by a range, a duplicate, another range with the same end, and a single epoch.
@@ -344,7 +352,7 @@ async fn the_contract_takes_a_repeat_and_refuses_other_cuts_of_one_publisher_onl
 }
 
 #[tokio::test]
-async fn another_chain_no_contract_and_another_contract_are_refused_before_anything_is_paid() {
+async fn rejects_a_wrong_chain_or_contract_before_paying() {
     let fixture = Fixture::new().await;
     let settings = |chain_id, contract| ganglion_chain::evm::EvmSettings {
         rpc: fixture.chain.url.clone(),

@@ -162,7 +162,8 @@ impl<A: Anchor> Node<A> {
         let mut input = Some(input);
         while let Some(next) = input.take() {
             let now = self.now;
-            let (notices, next) = self.outbox().step(now, next).expect("the file takes writes");
+            let (notices, next) =
+                self.outbox().step(now, next).expect("the outbox file is writable");
             self.notices.extend(notices);
             let Next::Ask(request) = next else { return };
             self.requests += 1;
@@ -197,7 +198,7 @@ impl<A: Anchor> Node<A> {
             meanwhile().await;
         }
         let (done, tip, notices) = (self.done(), self.tip, std::mem::take(&mut self.notices));
-        panic!("done {done} of {tip}: {:?}, told {notices:?}", self.outbox().flights());
+        panic!("done {done} of {tip}: {:?}, notices {notices:?}", self.outbox().flights());
     }
 }
 
