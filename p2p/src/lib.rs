@@ -63,6 +63,8 @@ mod connections;
 mod dial_outcomes;
 mod discovery;
 mod element_limits;
+mod error;
+mod event_queue;
 mod forwarding;
 mod frame;
 #[cfg(feature = "fuzzing")]
@@ -97,9 +99,10 @@ mod uploads;
 pub use calls::{Call, CallError, IncomingCall};
 pub use config::{Config, Nat, Relay, StartError};
 pub use dial_outcomes::{Mismatch, MismatchKind};
+pub use error::{PublishError, RequestError};
 pub use handle::{
-    Direction, Event, Fault, Handle, MessageToken, PeerInfo, PublishError, RequestError, RequestId,
-    ResponseToken, StopReason, Verdict,
+    Direction, Event, Fault, Handle, MessageToken, PeerInfo, RequestId, ResponseToken, StopReason,
+    Verdict,
 };
 pub use identity::peer_id;
 pub use metrics::begin;
@@ -117,6 +120,7 @@ pub mod limits {
         CALL_HEAD_BYTES, CALL_WINDOW, CHANNEL_CALLS_MAX, CHANNELS_PEER_MAX, INCOMING_CALLS_MAX,
     };
     pub use crate::config::{BOOTNODES_MAX, MAX_PEERS, MAX_PEERS_MOST};
+    pub use crate::event_queue::{BACKLOG_MAX, EVENTS_MAX};
     pub use crate::gate::{
         BANS_MAX, CONNECTIONS_PER_PEER, PENDING_PER_SOURCE_MAX, PER_ADDRESS_MAX, PER_RELAY_MAX,
         REDIAL_BURST, REDIAL_PER_SECOND,
@@ -141,7 +145,6 @@ pub mod limits {
         OUTBOUND_MAX, OUTBOUND_PEER_MAX, OUTBOUND_WORK_MAX, REQUEST_BYTES, RESPONSE_BYTES, TIMEOUT,
     };
     pub use crate::response_budget::{UNREAD_MAX, UNREAD_OWN, UNREAD_SOURCE_MAX};
-    pub use crate::service::{BACKLOG_MAX, EVENTS_MAX};
     pub use crate::subnet_filter::HELD_MAX;
     pub use crate::timeouts::{CLOSE_TIME, WRITE_TIME};
     pub use crate::topics::RECORD_BYTES;

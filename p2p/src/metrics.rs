@@ -3,7 +3,8 @@
 
 use metrics::{counter, gauge};
 
-use crate::handle::Fault;
+use crate::error::RequestError;
+use crate::handle::{Fault, Verdict};
 use crate::nat::Reach;
 use crate::peers::TransportKind;
 use crate::topics::Topic;
@@ -164,6 +165,27 @@ pub(crate) fn banned() {
 
 pub(crate) fn event_dropped() {
     counter!(EVENTS_DROPPED).increment(1);
+}
+
+pub(crate) fn verdict_label(verdict: Verdict) -> &'static str {
+    match verdict {
+        Verdict::Accept => "accept",
+        Verdict::Ignore => "ignore",
+        Verdict::Reject => "reject",
+    }
+}
+
+pub(crate) fn result_label<T>(result: &Result<T, RequestError>) -> &'static str {
+    match result {
+        Ok(_) => "answered",
+        Err(RequestError::Refused { .. }) => "refused",
+        Err(RequestError::TimedOut) => "timed_out",
+        Err(RequestError::Unreachable) => "unreachable",
+        Err(RequestError::ConnectionLost) => "connection_lost",
+        Err(RequestError::Busy) => "busy",
+        Err(RequestError::Malformed | RequestError::Oversize) => "malformed",
+        Err(_) => "failed",
+    }
 }
 
 fn as_f64(count: usize) -> f64 {

@@ -10,8 +10,9 @@ use tokio::sync::oneshot;
 use ganglion_types::proto::{self, request, response};
 use ganglion_types::{SubnetId, limits};
 
+use crate::error::RequestError;
 use crate::frame::{BadFrame, Codec, Frame, Permits};
-use crate::handle::{RequestError, RequestId, ResponseToken};
+use crate::handle::{RequestId, ResponseToken};
 use crate::response_budget::Source;
 use crate::topics;
 

@@ -1,6 +1,6 @@
 //! The one task that owns the swarm.
 
-use std::collections::{HashSet, VecDeque};
+use std::collections::HashSet;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::time::{Duration, Instant};
@@ -20,6 +20,7 @@ use crate::config::{self, Config, StartError, ValidatedConfig};
 use crate::connections::dial_label;
 use crate::dial_outcomes::DialOutcomes;
 use crate::discovery::{Discovery, unix_seconds};
+use crate::event_queue::{EVENTS_MAX, EventQueue};
 use crate::gossip::{PENDING_MAX, Pending, Unsent};
 use crate::handle::{
     COMMANDS_MAX, Command, Completion, Direction, Event, Fault, Handle, PeerInfo, Shared, Snapshot,
@@ -35,14 +36,6 @@ use crate::topics::{Topic, Topics};
 use crate::uploads::Uploads;
 use crate::{identity, metrics, nat, transport};
 
-/// Capacity of the event channel. The queued payloads are bounded by the rate limit in `gossip` (48
-/// MiB) and the read budget in `frame` (32 MiB, plus 128 KiB per connection).
-pub const EVENTS_MAX: usize = 1024;
-/// Channel capacity reserved for events other than gossip and requests.
-const EVENTS_RESERVED: usize = 256;
-/// Maximum number of events buffered while the channel is full. These exclude gossip and requests,
-/// and at most 256 are responses.
-pub const BACKLOG_MAX: usize = 1024;
 /// Grace period in which a new peer is not evicted, so that it can fetch peer records.
 pub(crate) const GRACE_PERIOD: Duration = Duration::from_secs(3);
 /// A peer that has not completed `identify` within this time is disconnected.
@@ -52,44 +45,6 @@ const IDENTIFY_TIMEOUT: Duration = Duration::from_secs(15);
 const IDLE_TIMEOUT: Duration = Duration::from_secs(24 * 60 * 60);
 /// Timeout for the listeners to report their addresses.
 const LISTEN_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// The event channel to the node, with an overflow buffer.
-#[derive(Debug)]
-pub(crate) struct EventQueue {
-    sender: mpsc::Sender<Event>,
-    backlog: VecDeque<Event>,
-}
-
-impl EventQueue {
-    /// Returns whether another gossip or request event may be delivered.
-    pub(crate) fn has_capacity(&self) -> bool {
-        self.backlog.is_empty() && self.sender.capacity() > EVENTS_RESERVED
-    }
-
-    /// Sends an event, or buffers it if the channel is full. If the buffer is full too, drops its
-    /// oldest event.
-    pub(crate) fn deliver(&mut self, event: Event) {
-        if self.backlog.len() >= BACKLOG_MAX {
-            self.backlog.pop_front();
-            metrics::event_dropped();
-        }
-        self.backlog.push_back(event);
-        self.flush();
-    }
-
-    fn flush(&mut self) {
-        while let Some(event) = self.backlog.pop_front() {
-            match self.sender.try_send(event) {
-                Ok(()) => {}
-                Err(mpsc::error::TrySendError::Full(event)) => {
-                    self.backlog.push_front(event);
-                    return;
-                }
-                Err(mpsc::error::TrySendError::Closed(_)) => return self.backlog.clear(),
-            }
-        }
-    }
-}
 
 /// The state of the task that owns the swarm.
 pub(crate) struct Service {
@@ -258,7 +213,7 @@ impl Service {
             responses: ResponseBudget::new(),
             uploads: Uploads::new(),
             outbound: Outbound::default(),
-            event_queue: EventQueue { sender, backlog: VecDeque::new() },
+            event_queue: EventQueue::new(sender),
             snapshot,
             stale: false,
             ticks: Ticks::new(now),
@@ -348,15 +303,10 @@ impl Service {
             }
         };
         tracing::info!(?reason, "network stopped");
-        let Self { swarm, event_queue, .. } = self;
+        let Self { swarm, mut event_queue, .. } = self;
         // Close the sockets before reporting the stop, so that the caller can reuse the port.
         drop(swarm);
-        for event in event_queue.backlog.into_iter().chain([Event::Stopped { reason }]) {
-            // A node that no longer reads its events sees the channel close.
-            if event_queue.sender.try_send(event).is_err() {
-                break;
-            }
-        }
+        event_queue.finish(reason);
         metrics::peers_connected(0);
         drop(inputs);
     }
@@ -364,7 +314,7 @@ impl Service {
     /// Returns whether there is pending work that needs the fast tick rate.
     fn has_work_for_tick(&self) -> bool {
         self.stale
-            || !self.event_queue.backlog.is_empty()
+            || self.event_queue.has_backlog()
             || !self.unsent.is_empty()
             || self.uploads.has_queued()
     }
@@ -637,153 +587,4 @@ impl Service {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::frame::Frame;
-    use crate::gossip::PendingMessage;
-    use crate::handle::{RequestError, RequestId, Verdict};
-    use crate::request::{LOST_AFTER, OUTBOUND_PEER_MAX, OutboundRequest, Reply};
-    use ganglion_types::proto;
-    use libp2p::gossipsub;
-
-    fn event(number: u8) -> Event {
-        Event::Connected { peer: Hotkey::new([number; 32]) }
-    }
-
-    #[tokio::test]
-    async fn subscription_changes_update_the_snapshot_once_per_tick() {
-        let (now, key) = (Instant::now(), SigningKey::from_bytes(&[3; 32]));
-        let validated = ValidatedConfig::new(Config::new(key, SubnetId::new([1; 32]))).unwrap();
-        let (sender, _events) = mpsc::channel(EVENTS_MAX);
-        let (snapshot, mut snapshots) = watch::channel(Snapshot::default());
-        let mut service = Service::new(&validated, sender, snapshot, now).unwrap();
-        let peer = identity::peer_of(&sign::hotkey_of(&SigningKey::from_bytes(&[4; 32]))).unwrap();
-        service.peers.on_connected(peer, Direction::Inbound, now);
-        for _ in 0..100 {
-            for topic in Topic::ALL.map(|topic| service.topics.hash(topic)) {
-                let event = gossipsub::Event::Subscribed { peer_id: peer, topic: topic.clone() };
-                service.on_gossip(event, now);
-                assert!(!snapshots.has_changed().unwrap());
-            }
-            let topic = service.topics.hash(Topic::Tasks);
-            service.on_gossip(gossipsub::Event::Unsubscribed { peer_id: peer, topic }, now);
-        }
-        service.on_tick(Due::default());
-        assert!(snapshots.has_changed().unwrap(), "the tick publishes the latest state");
-        assert_eq!(snapshots.borrow_and_update().peers.len(), 1);
-        service.on_tick(Due::default());
-        assert!(!snapshots.has_changed().unwrap());
-    }
-
-    #[tokio::test]
-    async fn only_verdicts_that_forward_or_penalize_wake_the_service() {
-        let (now, key) = (Instant::now(), SigningKey::from_bytes(&[3; 32]));
-        let validated = ValidatedConfig::new(Config::new(key, SubnetId::new([1; 32]))).unwrap();
-        let (sender, _events) = mpsc::channel(EVENTS_MAX);
-        let (snapshot, _snapshots) = watch::channel(Snapshot::default());
-        let mut service = Service::new(&validated, sender, snapshot, now).unwrap();
-        for (forward, verdict, is_urgent) in [
-            (true, Verdict::Accept, true),
-            (false, Verdict::Reject, true),
-            (false, Verdict::Accept, false),
-            (true, Verdict::Ignore, false),
-        ] {
-            let (id, from) = (gossipsub::MessageId::new(&[1]), PeerId::random());
-            let waiting = PendingMessage { id, from, topic: Topic::Tasks, forward };
-            let token = service.pending.insert(waiting, 1, now).unwrap();
-            assert_eq!(token.is_urgent(verdict), is_urgent, "{forward} {verdict:?}");
-            service.defer.try_send(Completion::Verdict { token, verdict }).unwrap();
-            service.on_tick(Due::default());
-            assert!(service.pending.take(token).is_none(), "a tick applies a deferred verdict");
-        }
-    }
-
-    /// Simulates a connection whose task has died, so its requests never complete.
-    #[tokio::test]
-    async fn lost_request_fails_and_disconnects_its_peer() {
-        let (now, key) = (Instant::now(), SigningKey::from_bytes(&[3; 32]));
-        let validated = ValidatedConfig::new(Config::new(key, SubnetId::new([1; 32]))).unwrap();
-        let (sender, mut events) = mpsc::channel(EVENTS_MAX);
-        let (snapshot, _snapshots) = watch::channel(Snapshot::default());
-        let mut service = Service::new(&validated, sender, snapshot, now).unwrap();
-        let hotkey = sign::hotkey_of(&SigningKey::from_bytes(&[4; 32]));
-        let peer = identity::peer_of(&hotkey).unwrap();
-        service.peers.on_connected(peer, Direction::Inbound, now);
-        for _ in 0..OUTBOUND_PEER_MAX {
-            let rpc = &mut service.swarm.behaviour_mut().rpc;
-            let id = rpc.send_request(&peer, Frame::new(proto::Request::default()));
-            let reply = Reply::Event(RequestId(1));
-            service
-                .outbound
-                .insert(id, OutboundRequest { peer, kind: "status", reply, since: now });
-        }
-        service.fail_lost_requests(now + LOST_AFTER / 2);
-        assert!(!service.outbound.has_capacity(&peer, "status") && events.try_recv().is_err());
-        service.fail_lost_requests(now + LOST_AFTER);
-        assert!(service.outbound.has_capacity(&peer, "status"));
-        assert_eq!(service.peers.connected_count(), 0);
-        service.on_disconnected(peer, now + LOST_AFTER);
-        let (mut failures, mut disconnects) = (0, 0);
-        while let Ok(event) = events.try_recv() {
-            match event {
-                Event::Response { result: Err(RequestError::ConnectionLost), .. } => failures += 1,
-                Event::Disconnected { peer } if peer == hotkey => disconnects += 1,
-                other => panic!("{other:?}"),
-            }
-        }
-        assert_eq!((failures, disconnects), (OUTBOUND_PEER_MAX, 1));
-    }
-
-    #[tokio::test]
-    async fn lost_request_does_not_disconnect_a_reconnected_peer() {
-        let (now, key) = (Instant::now(), SigningKey::from_bytes(&[3; 32]));
-        let validated = ValidatedConfig::new(Config::new(key, SubnetId::new([1; 32]))).unwrap();
-        let (sender, _events) = mpsc::channel(EVENTS_MAX);
-        let (snapshot, _snapshots) = watch::channel(Snapshot::default());
-        let mut service = Service::new(&validated, sender, snapshot, now).unwrap();
-        let peer = identity::peer_of(&sign::hotkey_of(&SigningKey::from_bytes(&[4; 32]))).unwrap();
-        service.peers.on_connected(peer, Direction::Inbound, now);
-        for after in [0, 1, 3] {
-            let rpc = &mut service.swarm.behaviour_mut().rpc;
-            let id = rpc.send_request(&peer, Frame::new(proto::Request::default()));
-            let (reply, since) = (Reply::Records, now + Duration::from_secs(after));
-            service.outbound.insert(id, OutboundRequest { peer, kind: "status", reply, since });
-        }
-        let reconnected = now + Duration::from_secs(2);
-        service.on_disconnected(peer, reconnected);
-        service.peers.on_connected(peer, Direction::Inbound, reconnected);
-        service.fail_lost_requests(reconnected + LOST_AFTER);
-        assert_eq!(service.peers.connected_count(), 1);
-        service.fail_lost_requests(reconnected + LOST_AFTER + Duration::from_secs(1));
-        assert_eq!(service.peers.connected_count(), 0, "the last request used the new connection");
-    }
-
-    #[test]
-    fn events_stay_ordered_and_have_reserved_capacity() {
-        let (sender, mut receiver) = mpsc::channel(EVENTS_MAX);
-        let mut event_queue = EventQueue { sender, backlog: VecDeque::new() };
-        let mut passed = 0;
-        while event_queue.has_capacity() {
-            event_queue.deliver(event(1));
-            passed += 1;
-        }
-        assert_eq!(passed, EVENTS_MAX - EVENTS_RESERVED);
-        for _ in 0..EVENTS_RESERVED {
-            event_queue.deliver(event(2));
-        }
-        for _ in 0..BACKLOG_MAX {
-            event_queue.deliver(event(3));
-        }
-        assert_eq!(event_queue.backlog.len(), BACKLOG_MAX);
-        event_queue.deliver(event(4));
-        assert_eq!(event_queue.backlog.len(), BACKLOG_MAX);
-        let mut seen = Vec::new();
-        while let Ok(Event::Connected { peer }) = receiver.try_recv() {
-            seen.push(peer.as_bytes()[0]);
-            event_queue.flush();
-        }
-        assert_eq!(seen.len(), EVENTS_MAX + BACKLOG_MAX);
-        assert!(seen.is_sorted());
-        assert_eq!(seen.last(), Some(&4));
-    }
-}
+mod tests;

@@ -11,11 +11,10 @@ use ganglion_types::Hotkey;
 use ganglion_types::proto;
 use ganglion_types::proto::request::Request;
 
+use crate::error::RequestError;
 use crate::frame::{BadFrame, Frame, Permits};
 use crate::gossip::{PendingMessage, UNSENT_TIME};
-use crate::handle::{
-    Command, Completion, Event, Fault, MessageToken, RequestError, ResponseToken, Verdict,
-};
+use crate::handle::{Command, Completion, Event, Fault, MessageToken, ResponseToken, Verdict};
 use crate::request::{self, BUNDLE, Channel, OutboundRequest, Reply, Requester, refused};
 use crate::response_budget::Source;
 use crate::service::Service;
@@ -182,7 +181,7 @@ impl Service {
         }
         if topic == Topic::Peers {
             let verdict = self.validate_record(from, &message.data);
-            return self.apply_verdict(&waiting, verdict, name(verdict));
+            return self.apply_verdict(&waiting, verdict, metrics::verdict_label(verdict));
         }
         waiting.forward = self.should_forward((&from, &hotkey), topic, &message.data);
         self.apply_deferred();
@@ -196,7 +195,7 @@ impl Service {
 
     fn on_verdict(&mut self, token: MessageToken, verdict: Verdict) {
         if let Some(waiting) = self.pending.take(token) {
-            self.apply_verdict(&waiting, verdict, name(verdict));
+            self.apply_verdict(&waiting, verdict, metrics::verdict_label(verdict));
         }
     }
 
@@ -258,7 +257,7 @@ impl Service {
         reply: Reply,
         result: Result<proto::Response, RequestError>,
     ) {
-        metrics::request(kind, label(&result));
+        metrics::request(kind, metrics::result_label(&result));
         match reply {
             Reply::Event(id) => self.event_queue.deliver(Event::Response { id, peer, result }),
             // The caller may have dropped the receiver.
@@ -583,26 +582,5 @@ impl Service {
         if let Some(hotkey) = identity::hotkey_of(&outbound.peer) {
             self.finish(hotkey, outbound.kind, outbound.reply, result);
         }
-    }
-}
-
-fn name(verdict: Verdict) -> &'static str {
-    match verdict {
-        Verdict::Accept => "accept",
-        Verdict::Ignore => "ignore",
-        Verdict::Reject => "reject",
-    }
-}
-
-fn label(result: &Result<proto::Response, RequestError>) -> &'static str {
-    match result {
-        Ok(_) => "answered",
-        Err(RequestError::Refused { .. }) => "refused",
-        Err(RequestError::TimedOut) => "timed_out",
-        Err(RequestError::Unreachable) => "unreachable",
-        Err(RequestError::ConnectionLost) => "connection_lost",
-        Err(RequestError::Busy) => "busy",
-        Err(RequestError::Malformed | RequestError::Oversize) => "malformed",
-        Err(_) => "failed",
     }
 }
