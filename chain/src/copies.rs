@@ -57,8 +57,8 @@ impl<M: Medium> Copy<M> {
         let max_bytes = limits::COPY_ENTRIES.saturating_mul(2).saturating_mul(ENTRY_BYTES);
         let length = usize::try_from(size).unwrap_or(usize::MAX).min(max_bytes);
         let bytes = medium.read(0, length)?;
-        // The hash chain and the last signature cover all entries. Every signature was checked before
-        // it was stored, and is checked again when it is read.
+        // The hash chain and the last signature cover all entries. Every signature was checked
+        // before it was stored, and is checked again when it is read.
         let mut valid: Vec<Entry> = Vec::new();
         for entry in bytes.chunks_exact(ENTRY_BYTES).map_while(Entry::unverified) {
             let fits = entry.hotkey == witness && entry.payload.subnet() == subnet;

@@ -29,7 +29,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncRead for Batched<S> {
         cx: &mut Context<'_>,
         buffer: &mut [u8],
     ) -> Poll<io::Result<usize>> {
-        // Reading continues while the flush is pending, or two full sockets would wait for each other.
+        // Reading continues while the flush is pending, or two full sockets would wait for each
+        // other.
         if !self.is_flushed {
             self.is_flushed = Pin::new(&mut self.stream).poll_flush(cx)?.is_ready();
         }

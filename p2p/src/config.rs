@@ -277,8 +277,8 @@ pub(crate) fn is_supported(address: &Multiaddr) -> bool {
     cfg!(feature = "quic") || !address.iter().any(|part| part == Protocol::QuicV1)
 }
 
-/// Like [`split_supported`], but accepts QUIC in every build. All builds must agree on which addresses are
-/// invalid, because their sender is penalized.
+/// Like [`split_supported`], but accepts QUIC in every build. All builds must agree on which
+/// addresses are invalid, because their sender is penalized.
 pub(crate) fn split_address(address: &Multiaddr) -> Option<(Multiaddr, Option<PeerId>)> {
     let mut base = Multiaddr::empty();
     let mut protocols = address.iter().peekable();

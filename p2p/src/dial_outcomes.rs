@@ -17,8 +17,8 @@ use crate::transport::dial_cause;
 
 /// Maximum number of mismatches kept for peers that are not bootnodes.
 const OTHERS_MAX: usize = 8;
-/// How long outages and the mismatches of ordinary peers are kept. This exceeds `REDIAL_DELAY`, so a peer
-/// that keeps dialing stays listed.
+/// How long outages and the mismatches of ordinary peers are kept. This exceeds `REDIAL_DELAY`, so
+/// a peer that keeps dialing stays listed.
 const RETENTION: Duration = Duration::from_secs(900);
 /// Delay before a peer of another subnet is dialed again.
 const REDIAL_DELAY: Duration = Duration::from_secs(600);

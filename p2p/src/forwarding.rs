@@ -1,9 +1,10 @@
 //! Forwards less gossip where every receiver already has it from its author.
 //!
 //! An author sends to all its peers, so in a well connected subnet each forwarded message is a
-//! duplicate. A node announces that it is connected to the whole committee by subscribing to an empty
-//! topic. If a message comes straight from an author that announces this, and all mesh peers do too,
-//! it is forwarded only now and then. Any poorly connected or older peer gets every message.
+//! duplicate. A node announces that it is connected to the whole committee by subscribing to an
+//! empty topic. If a message comes straight from an author that announces this, and all mesh peers
+//! do too, it is forwarded only now and then. Any poorly connected or older peer gets every
+//! message.
 
 use libp2p::PeerId;
 

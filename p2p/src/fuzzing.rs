@@ -63,7 +63,8 @@ pub fn address(text: &str) -> bool {
     })
 }
 
-/// Feeds a peer's bytes to the serving end of a call channel, and returns the bytes of all the messages that its calls receive.
+/// Feeds a peer's bytes to the serving end of a call channel, and returns the bytes of all the
+/// messages that its calls receive.
 #[must_use]
 pub fn call_channel(bytes: &[u8]) -> usize {
     crate::calls::fuzz(bytes)

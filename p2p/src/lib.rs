@@ -1,8 +1,8 @@
 //! Peer discovery, gossip and request-response transport, built on libp2p.
 //!
-//! The crate understands peer records and no other subnet data: it never inspects an
-//! item, a vote or a blob, never decides what is valid, and keeps nothing on disk. No libp2p type is
-//! in its public interface; peers are hotkeys, addresses are strings.
+//! The crate understands peer records and no other subnet data: it never inspects an item, a vote
+//! or a blob, never decides what is valid, and keeps nothing on disk. No libp2p type is in its
+//! public interface; peers are hotkeys, addresses are strings.
 //!
 //! Read first: [`Config`] and [`start`], then [`Handle`] (commands) and [`Event`] (notifications).
 //! How it works is in `docs/spec/network.md`.

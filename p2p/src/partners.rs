@@ -25,7 +25,8 @@ pub const PARTNER_PEERS_MAX: usize = 384;
 pub const PARTNER_DIAL_WAIT: Duration = Duration::from_secs(5);
 /// Maximum number of concurrent dials to partners, in addition to discovery dials.
 const DIALS_MAX: usize = 8;
-/// A connection counts as in use for this long after a bundle request, which covers the pause before a retry.
+/// A connection counts as in use for this long after a bundle request, which covers the pause
+/// before a retry.
 const IN_USE_TIME: Duration = Duration::from_secs(5);
 /// Time allowed for hole punching before a relayed partner is dialed directly.
 const HOLE_PUNCH_TIME: Duration = Duration::from_secs(2);

@@ -278,8 +278,8 @@ impl Inbound {
         Self::fits(INBOUND_MAX, self.waiting.len(), from_sender)
     }
 
-    /// Returns whether another request fits, given the capacity `capacity`, `total` requests pending in
-    /// total, and `from_sender` from the same sender.
+    /// Returns whether another request fits in `capacity` while `total` are pending, of which
+    /// `from_sender` have the same sender.
     const fn fits(capacity: usize, total: usize, from_sender: usize) -> bool {
         let crowded = total >= capacity / 2;
         total < capacity

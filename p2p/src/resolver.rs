@@ -21,7 +21,8 @@ type FileVersions = [Option<(SystemTime, u64)>; 2];
 /// A transport that replaces its resolver when the system's files change. Listeners stay open.
 pub(crate) struct ResolvingTransport {
     ip_transport: Arc<Mutex<IpTransport>>,
-    /// The cached resolver, which dials resolved addresses through a second handle on `ip_transport`.
+    /// The cached resolver, which dials resolved addresses through a second handle on
+    /// `ip_transport`.
     resolver: Option<(FileVersions, Box<dns::tokio::Transport<Self>>)>,
 }
 

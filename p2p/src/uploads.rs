@@ -56,7 +56,8 @@ pub(crate) struct Queued<Id, T> {
 pub(crate) struct Uploads<Id = InboundRequestId, T = Upload> {
     queue: VecDeque<Queued<Id, T>>,
     slots: HashMap<Id, (PeerId, Instant)>,
-    /// When each slow partner was last slow. Bounded by the slots: each adds one entry per `SLOW_AFTER` at most.
+    /// When each slow partner was last slow. Bounded by the slots: each adds one entry per
+    /// `SLOW_AFTER` at most.
     slow: HashMap<PeerId, Instant>,
 }
 

@@ -200,7 +200,8 @@ impl Evm {
         self
     }
 
-    /// Keeps the progress of [`Anchor::search`](crate::Anchor::search) in `medium`, across restarts.
+    /// Keeps the progress of [`Anchor::search`](crate::Anchor::search) in `medium`, across
+    /// restarts.
     #[must_use]
     pub fn with_index(mut self, medium: Box<dyn Medium>) -> Self {
         self.open_index(Index::open(medium));

@@ -1,9 +1,9 @@
 //! Searches a chain for anchors, newest blocks first and with bounded effort.
 //!
 //! A hosted endpoint may serve ten blocks a second of a chain that has millions, so a search cannot
-//! read them all. It reads the blocks that are new since the last search, and goes further back only
-//! until it meets an anchor that begins no later than the wanted epochs: epochs are anchored in
-//! order, so older blocks hold only older epochs.
+//! read them all. It reads the blocks that are new since the last search, and goes further back
+//! only until it meets an anchor that begins no later than the wanted epochs: epochs are anchored
+//! in order, so older blocks hold only older epochs.
 
 mod file;
 mod index;

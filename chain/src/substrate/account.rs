@@ -17,7 +17,8 @@ use super::client::Head;
 /// A runtime call with named arguments.
 pub(super) type Call = DynamicPayload<Composite<()>>;
 
-/// Signs extrinsics with the hotkey. Its account id is the public key itself, so hotkey and account have one address.
+/// Signs extrinsics with the hotkey. Its account id is the public key itself, so hotkey and account
+/// have one address.
 pub(super) struct Account(SigningKey);
 
 impl Account {

@@ -127,8 +127,8 @@ impl Substrate {
         })
     }
 
-    /// Reads the blocks that can contain one of `attempts` until one is found. Returns the account's
-    /// nonce instead if it shows that none has been included.
+    /// Reads the blocks that can contain one of `attempts` until one is found. Returns the
+    /// account's nonce instead if it shows that none has been included.
     async fn read_era(
         &self,
         index: &mut Index,

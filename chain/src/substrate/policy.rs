@@ -14,7 +14,8 @@ use crate::{AnchorError, Reason};
 
 /// Maps a netuid to `Yuma` or `Null`.
 pub(super) const CONSENSUS: (&str, &str) = ("SubtensorModule", "SubnetEpochConsensus");
-/// Maps a mechanism and a channel to the price of commitments. Mechanism 0 has the netuid as its index.
+/// Maps a mechanism and a channel to the price of commitments. Mechanism 0 has the netuid as its
+/// index.
 pub(super) const COMMIT_BURN: (&str, &str) = ("Commitments", "CommitBurnConfig");
 
 #[derive(DecodeAsType)]

@@ -1,7 +1,8 @@
-//! A node that runs the real runtime of a Substrate chain: chopsticks, with the specification of Polkadot's bridge hub.
+//! A node that runs the real runtime of a Substrate chain: chopsticks, with the specification of
+//! Polkadot's bridge hub.
 //!
-//! `scripts/chopsticks.sh install DIRECTORY` gets both; `GANGLION_CHOPSTICKS` names the directory. Every test has a node of its own,
-//! on a port that the system chooses, and ends it.
+//! `scripts/chopsticks.sh install DIRECTORY` gets both; `GANGLION_CHOPSTICKS` names the directory.
+//! Every test has a node of its own, on a port that the system chooses, and ends it.
 
 use std::io::{BufRead as _, BufReader};
 use std::path::PathBuf;

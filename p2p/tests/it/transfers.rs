@@ -155,7 +155,8 @@ async fn a_miner_behind_nat_dials_the_validators_and_returns_after_their_restart
     tokio::join!(fetch(&restarted.handle, hotkey(2)), serve(&mut miner, 1));
 }
 
-/// However many parts a partner asks for, the node sees two at a time, and its other requests do not wait behind them.
+/// However many parts a partner asks for, the node sees two at a time, and its other requests do
+/// not wait behind them.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn bundle_requests_do_not_block_agreement() {
     let mut hub = Node::start(static_config(1, &[])).await;
