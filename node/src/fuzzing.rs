@@ -15,28 +15,28 @@ pub use crate::worker::fuzzing::{payload, worker_line};
 #[doc(hidden)]
 pub use ganglion_runtime::internal::reported_metrics;
 
-/// A key file's text.
+/// Parses the text of a key file.
 ///
 /// # Errors
-/// As [`KeyFile::read`].
+/// See [`KeyFile::read`].
 pub fn key_file(text: &str) -> Result<KeyFile, KeyError> {
     KeyFile::parse(Path::new("key"), text)
 }
 
-/// The content of a Bittensor key file, without a password.
+/// Decodes a Bittensor key file without a password.
 ///
 /// # Errors
-/// As [`wallet::decode`].
+/// See [`wallet::decode`].
 pub fn wallet_file(content: &[u8]) -> Result<Sr25519Key, WalletError> {
     wallet::decode(Path::new("hotkey"), content, &PasswordSource::None)
 }
 
-/// The routes of the server.
+/// Builds the node's HTTP router.
 pub fn router(context: Context) -> Router {
     http::router(context)
 }
 
-/// Metrics of nothing, for a [`Context`].
+/// Returns an empty metrics handle for a [`Context`].
 #[must_use]
 pub fn no_metrics() -> PrometheusHandle {
     PrometheusBuilder::new().build_recorder().handle()

@@ -20,15 +20,17 @@ use serde::{Deserialize, Serialize};
 use crate::diagnostics::{Code, Diagnose, Fault};
 use crate::keys::KeyPair;
 
-/// What the file says it is.
+/// The value of the file's `schema` field.
 pub const SCHEMA: &str = "ganglion/signing-history/1";
-/// Bytes of the largest file that is read: the rows that a node keeps sealed are eight items at most, and written as text.
+/// Size limit of a history file, enough for a node's unrevealed weights (at most eight items) in
+/// hex.
 pub const FILE_BYTES_MAX: u64 = 4 << 20;
-/// What a node keeps for itself that no certificate brings back: rows of weights that it committed to, and averages of scores.
+/// Names of the node's private values that cannot be recovered from certificates: score averages
+/// and unrevealed weight vectors.
 pub const LOCAL: [&str; 2] = [LOCAL_SCORES, LOCAL_SEALED];
 const TAG: &str = "ganglion signing history";
 
-/// The file.
+/// A hotkey's exported slashing-protection data, signed by that hotkey.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct HistoryFile {
@@ -46,7 +48,7 @@ pub struct HistoryFile {
     signature: String,
 }
 
-/// Values of a node's own, by their names in [`LOCAL`].
+/// A node's private values, keyed by the names in [`LOCAL`].
 pub type Local = BTreeMap<&'static str, Vec<u8>>;
 
 /// A cut, and the round in which it was locked or found valid.
@@ -70,35 +72,35 @@ impl Value {
     }
 }
 
-/// Why a file is not a signing history of this node.
+/// An error in reading or validating a signing history file.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum HistoryError {
-    /// It is no such file.
+    /// The file is malformed.
     #[error("invalid signing history file: {0}")]
     Form(String),
-    /// Written by a newer release.
+    /// The file was written by a newer release.
     #[error("unsupported signing history format {0:?}: this release cannot read it")]
     Newer(String),
-    /// A byte was changed.
+    /// The checksum does not match the contents.
     #[error("the checksum of the signing history does not match its contents")]
     Checksum,
-    /// Somebody else wrote it.
+    /// The signature is not from the file's hotkey.
     #[error("the file is not signed by its hotkey")]
     Signature,
-    /// Another subnet's.
+    /// The file belongs to another subnet.
     #[error("the history is for subnet {found}, but this node is in subnet {expected}")]
     Subnet {
-        /// In the file.
+        /// The subnet in the file.
         found: String,
-        /// Of this node.
+        /// This node's subnet.
         expected: SubnetId,
     },
-    /// Another key's.
+    /// The file belongs to another hotkey.
     #[error("the history is for hotkey {found}, but this node signs with {expected}")]
     Hotkey {
-        /// In the file.
+        /// The hotkey in the file.
         found: String,
-        /// Of this node.
+        /// This node's hotkey.
         expected: Hotkey,
     },
 }
@@ -120,7 +122,7 @@ impl Diagnose for HistoryError {
 }
 
 impl HistoryFile {
-    /// The history up to a watermark, signed.
+    /// Creates a history up to `watermark`, and signs it with `key`.
     #[must_use]
     pub fn new(subnet: SubnetId, key: &KeyPair, watermark: &Watermark, local: &Local) -> Self {
         let mut file = Self {
@@ -144,7 +146,7 @@ impl HistoryFile {
         file
     }
 
-    /// Covers every field but itself and the signature, each with its length.
+    /// Hashes every field except the checksum and the signature, each with a length prefix.
     fn digest(&self) -> Digest {
         let value = |value: &Option<Value>| {
             value.as_ref().map_or_else(String::new, |one| format!("{} {}", one.round, one.cut))
@@ -166,7 +168,7 @@ impl HistoryFile {
         tagged_hash(TAG, &parts)
     }
 
-    /// Reads a file and checks all that can be checked without a node.
+    /// Parses a file, and verifies its schema, checksum and signature.
     ///
     /// # Errors
     /// See [`HistoryError`].
@@ -196,10 +198,11 @@ impl HistoryFile {
         Ok(file)
     }
 
-    /// The watermark, for a node of this subnet with this key.
+    /// Returns the watermark, after checking that the file is for this subnet and hotkey.
     ///
     /// # Errors
-    /// [`HistoryError::Subnet`], [`HistoryError::Hotkey`], and [`HistoryError::Form`] for a cut that is none.
+    /// [`HistoryError::Subnet`] or [`HistoryError::Hotkey`] on a mismatch, and
+    /// [`HistoryError::Form`] for a malformed cut id.
     pub fn watermark(&self, subnet: SubnetId, hotkey: Hotkey) -> Result<Watermark, HistoryError> {
         if self.subnet != subnet.to_hex() {
             return Err(HistoryError::Subnet { found: self.subnet.clone(), expected: subnet });
@@ -224,10 +227,10 @@ impl HistoryFile {
         })
     }
 
-    /// What the node knew beside it.
+    /// Decodes the node's private values.
     ///
     /// # Errors
-    /// [`HistoryError::Form`] for a value that is none.
+    /// [`HistoryError::Form`] if a value is not valid hex.
     pub fn local(&self) -> Result<Local, HistoryError> {
         let known = LOCAL.into_iter().filter_map(|name| Some((name, self.local.get(name)?)));
         known

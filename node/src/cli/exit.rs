@@ -4,7 +4,7 @@ pub use ganglion_base::exit::{Exit, Failure};
 
 use crate::diagnostics::Code;
 
-/// The failure of a command that the system gives no random bytes.
+/// Builds the error for a failure of the OS random number generator.
 pub(super) fn no_randomness(error: getrandom::Error) -> Failure {
     let sentence = format!("cannot get random bytes from the operating system: {error}");
     Failure::environment(Code::NO_RANDOMNESS, sentence)

@@ -70,7 +70,7 @@ pub struct Global {
 }
 
 impl Global {
-    /// The base directory.
+    /// Returns the base directory.
     #[must_use]
     pub fn home(&self) -> Home {
         Home::new(self.home.clone())
@@ -211,11 +211,11 @@ enum Command {
     Completions(help::completions::CompletionsArgs),
 }
 
-/// Runs the command of this process. Prints its failure and gives its exit code.
+/// Runs the command in the process arguments, prints any error, and returns the exit code.
 #[must_use]
 pub fn main() -> Exit {
     if let Err(cause) = ganglion_worker::internal::launch_if_asked() {
-        // One line, since the node quotes only a worker's last.
+        // Print a single line, because the node reports only the last line of a worker's output.
         output::note(&cause);
         return Exit::Environment;
     }
@@ -233,7 +233,7 @@ pub fn main() -> Exit {
     outcome.map_or_else(|failure| ended(&failure, json), |()| Exit::Ok)
 }
 
-/// The command tree, with the top-level help grouped by audience.
+/// Returns the command tree, with the top-level help grouped by audience.
 #[must_use]
 pub fn program() -> clap::Command {
     paths::expand_arguments(help::flags::group(help::groups::apply(Cli::command())))
@@ -249,8 +249,8 @@ fn parse() -> Result<Cli, clap::Error> {
     Cli::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut program))
 }
 
-/// Libraries panic when they cannot get a thread or a file descriptor. That is reported as an error
-/// of the environment, since it is no bug.
+/// Installs a panic hook that reports thread or file descriptor exhaustion as an environment error.
+/// Libraries panic in those cases, although they are not bugs.
 fn explain_exhaustion(json: bool) {
     let (others, main) = (std::panic::take_hook(), std::thread::current().id());
     std::panic::set_hook(Box::new(move |panic| {
@@ -272,11 +272,11 @@ fn ended(failure: &Failure, json: bool) -> Exit {
     failure.exit()
 }
 
-/// What the parser says instead of a command: help that was asked for, or how the command line is wrong.
+/// Handles a clap error: prints help or the version and exits, or reports invalid usage.
 fn misused(usage: &clap::Error) -> Exit {
     let plain = usage.render().to_string();
     let Some(sentence) = plain.strip_prefix("error: ") else { usage.exit() };
-    // Nothing was parsed, so the flag is looked for as it is written.
+    // Parsing failed, so look for `--json` in the raw arguments.
     if std::env::args_os().any(|word| word == "--json") {
         return ended(&Failure::input(Code::USAGE, sentence.trim_end()), true);
     }
@@ -311,7 +311,7 @@ impl Command {
 
 fn run(cli: Cli) -> Result<(), Failure> {
     let Some(command) = cli.command else {
-        // Not clap's own check: a set GANGLION_HOME would count as an argument there.
+        // clap's `arg_required_else_help` would count a set `GANGLION_HOME` as an argument.
         return output::print(&format!("{}\n", program().render_help()));
     };
     if command.reads_settings() {
@@ -388,7 +388,7 @@ mod tests {
         Cli::command().debug_assert();
     }
 
-    /// A longer line would be broken once more, after a word or two.
+    /// clap would wrap a longer line again, leaving a word or two on a line of their own.
     #[test]
     fn every_line_of_every_help_fits_the_width_that_help_is_shown_in() {
         let mut left = vec![Cli::command()];

@@ -15,10 +15,10 @@ use serde_json::Value;
 use super::exit::Failure;
 use crate::diagnostics::Code;
 
-/// Writes text to standard output. A reader that went away is no failure: `ganglion ... | head`.
+/// Writes text to standard output. A broken pipe, as in `ganglion ... | head`, is not an error.
 ///
 /// # Errors
-/// When it cannot be written otherwise, such as to a full disk.
+/// Fails on any other write error, such as a full disk.
 pub fn print(text: &str) -> Result<(), Failure> {
     match io::stdout().is_terminal() {
         true => write(&keeping_styles(text, is_table_style, text::lines)),
@@ -50,7 +50,7 @@ pub(crate) fn print_json_line(value: &Value) -> Result<(), Failure> {
     write(&text::json(&format!("{value}\n")))
 }
 
-/// Writes a line for people to standard error. What cannot be written there is lost.
+/// Writes a line to standard error, ignoring write errors.
 pub fn note(line: &str) {
     let _ = writeln!(io::stderr().lock(), "{}", text::lines(line));
 }
@@ -63,7 +63,7 @@ pub(crate) fn note_usage(message: &str) {
     let _ = writeln!(io::stderr().lock(), "{shown}");
 }
 
-/// The styles that tables use: reset, bold, and the sixteen foreground colours.
+/// Returns whether tables use this ANSI style: reset, bold, or one of the 16 foreground colours.
 fn is_table_style(style: &str) -> bool {
     let colour = style.strip_prefix("38;5;").and_then(|number| number.parse::<u8>().ok());
     matches!(style, "0" | "1" | "39") || colour.is_some_and(|number| number < 16)
@@ -87,7 +87,7 @@ fn keeping_styles(
     shown
 }
 
-/// A node's response with every string and key escaped to one line, for display as text.
+/// Escapes every string and key of a node's response to one line, for display as text.
 pub(crate) fn escaped(value: Value) -> Value {
     // Recursion is bounded by the JSON parser's own limit.
     let field = |(key, value): (String, Value)| (text::line(&key).into_owned(), escaped(value));
@@ -99,7 +99,7 @@ pub(crate) fn escaped(value: Value) -> Value {
     }
 }
 
-/// A table cell that stays on one line. A cell that has to be escaped loses its colour.
+/// Escapes a table cell to one line. A cell that needs escaping loses its colour.
 pub(crate) fn one_line_cell(cell: Cell) -> Cell {
     match text::line(&cell.content()) {
         Cow::Borrowed(_) => cell,
@@ -107,7 +107,8 @@ pub(crate) fn one_line_cell(cell: Cell) -> Cell {
     }
 }
 
-/// An amount for JSON: a number while every reader holds it exactly, text above 2^53.
+/// Encodes an amount as a JSON number up to 2^53, and as a string above that, where some parsers
+/// lose precision.
 #[must_use]
 pub fn rao_json(amount: Rao) -> Value {
     match amount.get() {

@@ -34,7 +34,8 @@ fn expanding(arg: Arg) -> Arg {
     }
 }
 
-/// Earlier releases took `~` literally. Keys and data that they stored there are still found.
+/// Expands `~` in a path. Falls back to a directory literally named `~`, where earlier releases may
+/// have stored keys and data.
 fn expand(path: PathBuf) -> Result<PathBuf, PathError> {
     let expanded = paths::expand_home(&path);
     let is_literal = expanded.as_ref().is_ok_and(|expanded| *expanded == path);
@@ -43,7 +44,7 @@ fn expand(path: PathBuf) -> Result<PathBuf, PathError> {
     }
     let literal = PathBuf::from_iter([Component::CurDir].into_iter().chain(path.components()));
     let used = expanded.ok().filter(|expanded| expanded.exists()).unwrap_or(literal.clone());
-    // The parser reads a global argument's variable once for each level of subcommands.
+    // Warn only once: clap parses a global argument's variable at every subcommand level.
     static WARNED: Once = Once::new();
     WARNED.call_once(|| {
         output::note(&format!(
@@ -54,14 +55,16 @@ fn expand(path: PathBuf) -> Result<PathBuf, PathError> {
     Ok(used)
 }
 
-/// The path in an environment variable that the parser does not read; `None` if it is unset or empty.
+/// Returns the path in an environment variable that the parser does not read; `None` if it is unset
+/// or empty.
 pub(super) fn variable(name: &str) -> Option<PathBuf> {
     let path = PathBuf::from(std::env::var_os(name).filter(|value| !value.is_empty())?);
     // A path that cannot be expanded is reported as a missing file.
     Some(expand(path.clone()).unwrap_or(path))
 }
 
-/// Refuses a setting's variable that is not UTF-8. It would count as unset, and select the default.
+/// Rejects a setting's environment variable that is not UTF-8, which would otherwise be ignored
+/// silently.
 pub(super) fn check_environment() -> Result<(), Failure> {
     let is_invalid = |value: OsString| value.to_str().is_none();
     match SETTINGS.iter().find(|setting| std::env::var_os(setting.env).is_some_and(is_invalid)) {
@@ -74,7 +77,7 @@ pub(super) fn check_environment() -> Result<(), Failure> {
     }
 }
 
-/// Whether `PATH` has a program of this name.
+/// Returns whether `PATH` has a program of this name.
 pub(super) fn has_program(name: &str) -> bool {
     let path = std::env::var_os("PATH").unwrap_or_default();
     std::env::split_paths(&path).any(|dir| dir.join(name).is_file())

@@ -1,14 +1,16 @@
 //! Signal handling for every command.
 //!
-//! By default SIGHUP, SIGINT, SIGQUIT and SIGTERM end the process by that signal, as for any Unix
-//! program. The handler exists to undo a password prompt's terminal mode first, and because a
-//! container's first process gets no default action.
+//! By default SIGHUP, SIGINT, SIGQUIT and SIGTERM terminate the process, as for any Unix program. A
+//! handler is still needed to restore the terminal after a password prompt, and because PID 1 in a
+//! container has no default action.
 //!
-//! A command that has something to finish calls [`intercept`]. The first SIGHUP, SIGINT or SIGTERM is
-//! then a request to stop. SIGQUIT, a second Ctrl-C or the end of the grace period force the exit.
+//! A command that needs a graceful shutdown calls [`intercept`]. The first SIGHUP, SIGINT or
+//! SIGTERM is then a request to stop. SIGQUIT, a second Ctrl-C or the end of the grace period
+//! forces the exit.
 //!
-//! A signal that was ignored at start, as under `nohup`, stays ignored. Shells ignore SIGINT and SIGQUIT
-//! in a script's background jobs only to keep the keyboard away, so those still accept `kill -INT`.
+//! A signal that was ignored at startup, as under `nohup`, stays ignored. The exception is a
+//! script's background job: the shell ignores SIGINT there only to block Ctrl-C, so `kill -INT`
+//! still works.
 
 use std::ffi::c_int;
 use std::fs::File;
@@ -40,12 +42,12 @@ static TERMINAL: OnceLock<(File, Termios)> = OnceLock::new();
 pub(crate) struct Signal(c_int);
 
 impl Signal {
-    /// Its name, such as `SIGTERM`.
+    /// Returns the signal's name, such as `SIGTERM`.
     pub(crate) fn name(self) -> &'static str {
         signal_hook::low_level::signal_name(self.0).unwrap_or("a signal")
     }
 
-    /// What happened, for a message.
+    /// Describes the signal for a user-facing message.
     pub(crate) const fn description(self) -> &'static str {
         match self.0 {
             SIGINT => "interrupted",
@@ -73,7 +75,7 @@ pub(crate) struct Stop {
 }
 
 impl Stop {
-    /// The signal that asked to stop, if one has arrived.
+    /// Returns the signal that asked to stop, if one has arrived.
     pub(crate) fn received(&self) -> Option<Signal> {
         *self.signal.borrow()
     }
@@ -91,14 +93,16 @@ impl Stop {
     }
 }
 
-/// From now on a signal asks the command to stop, and ends the process only after `grace`.
+/// Turns subsequent signals into stop requests. The process is terminated `grace` after the first
+/// one.
 pub(crate) fn intercept(grace: Duration) -> &'static Stop {
     INTERCEPTED.get_or_init(|| Stop { signal: watch::Sender::new(None), grace })
 }
 
 /// Installs the handlers. After an error, signals keep their default actions.
 pub(super) fn install() -> io::Result<()> {
-    // With a handler, a write beyond the limit on file sizes fails with an error that names it.
+    // Handling SIGXFSZ makes a write beyond the file size limit return an error instead of killing
+    // the process.
     signal_hook::flag::register(SIGXFSZ, Arc::default())?;
     let mut signals = SignalsInfo::<WithRawSiginfo>::new([0; 0])?;
     let handle = signals.handle();
@@ -134,7 +138,7 @@ pub(super) fn exit_if_pending() {
     }
 }
 
-/// `first` is when the request to stop arrived.
+/// Requests a stop or exits the process. `first` records when the first stop request arrived.
 fn handle_signal(signal: Signal, first: &mut Option<Instant>) {
     let Some(stop) = INTERCEPTED.get().filter(|_| signal.0 != SIGQUIT) else { signal.exit() };
     match first {
@@ -155,13 +159,13 @@ fn handle_signal(signal: Signal, first: &mut Option<Instant>) {
     }
 }
 
-/// Whether this process ignores `signal`. Safe Rust cannot ask `sigaction`.
+/// Returns whether this process ignores `signal`. Safe Rust cannot ask `sigaction`.
 fn is_ignored(signal: c_int) -> bool {
     let status = ganglion_base::files::read_system("/proc/self/status").unwrap_or_default();
     let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
     match mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok()) {
         Some(mask) => (mask >> (signal - 1)) & 1 == 1,
-        // Without /proc: a child inherits ignored signals, and survives them.
+        // Without /proc, test whether a child survives SIGHUP. Children inherit ignored signals.
         None if signal == SIGHUP => Command::new("/bin/sh")
             .args(["-c", "kill -s HUP $$"])
             .stdin(Stdio::null())
@@ -181,7 +185,8 @@ fn save_terminal() {
     }
 }
 
-/// Undoes the mode of a password prompt, but not that of a pager or of the shell in the foreground.
+/// Restores the terminal mode after an interrupted password prompt. Leaves a mode set by a pager or
+/// a foreground shell unchanged.
 fn restore_terminal() {
     let Some((terminal, mode)) = TERMINAL.get() else { return };
     let off_at_prompt = LocalModes::ECHO | LocalModes::ICANON | LocalModes::ISIG;

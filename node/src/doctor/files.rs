@@ -17,11 +17,11 @@ use crate::manifest::{self, Committee};
 use crate::node::NodeError;
 use crate::units::show_bytes;
 
-/// Free space below which the next epochs may not fit, in bytes.
+/// Free bytes below which disk space is an error, because the next epochs may not fit.
 const LITTLE_SPACE: u64 = 64 << 20;
-/// Free space below which somebody should look soon, in bytes.
+/// Free bytes below which disk space is a warning.
 const LOW_SPACE: u64 = 1 << 30;
-/// File systems over a network: locks and syncs there do not always mean what a node takes them for.
+/// Network file systems, whose locks and fsync may lack the guarantees that a node needs.
 const NETWORK_DISKS: [&str; 8] =
     ["nfs", "nfs4", "cifs", "smb3", "smbfs", "9p", "fuse.sshfs", "fuse.s3fs"];
 
@@ -41,7 +41,8 @@ pub(super) fn manifest(config: &Config, report: &mut Report) -> Option<Manifest>
     }
 }
 
-/// The power at genesis; of a running node its own warnings say it better.
+/// Warns if one validator can halt the subnet at genesis. Skipped for a running node, which reports
+/// on the current stake.
 pub(super) fn stake(manifest: &Manifest, report: &mut Report) {
     let committee = Committee::at_genesis(manifest);
     if let [(uid, most), _, ..] = committee.members[..]
@@ -97,7 +98,7 @@ pub(super) fn key(
     Some(Known { hotkey, pair })
 }
 
-/// All that can be said of the directory without the manifest.
+/// Runs the data directory checks that need no manifest. Returns whether the directory exists.
 pub(super) fn directory(config: &Config, report: &mut Report) -> bool {
     let dir = &config.data_dir;
     if !dir.is_dir() {
@@ -225,7 +226,7 @@ fn space(dir: &Path, report: &mut Report) {
     }
 }
 
-/// What file system the directory is on, by the longest mount point above it.
+/// Reports a read-only, network, in-memory or container file system under `dir`.
 fn medium(dir: &Path, report: &mut Report) {
     let Ok(dir) = dir.canonicalize() else { return };
     let Some(mounts) = ganglion_base::files::read_system("/proc/self/mounts") else { return };
@@ -261,7 +262,8 @@ fn medium(dir: &Path, report: &mut Report) {
     }
 }
 
-/// Type and options of the mount that holds `dir`, of the lines of `/proc/self/mounts`. Of two with one place the later counts.
+/// Finds the type and options of the mount containing `dir` in the text of `/proc/self/mounts`. The
+/// longest mount point wins, and the later entry breaks ties.
 fn mount_of<'a>(dir: &Path, mounts: &'a str) -> Option<(&'a str, &'a str)> {
     let lines = mounts.lines().filter_map(|line| {
         let mut words = line.split(' ');
@@ -273,11 +275,12 @@ fn mount_of<'a>(dir: &Path, mounts: &'a str) -> Option<(&'a str, &'a str)> {
     lines.max_by_key(|(length, ..)| *length).map(|(_, kind, options)| (kind, options))
 }
 
-/// Whether files can be made there: only a try knows all rules of a system.
+/// Checks write access by creating a file, the only test that covers every access control. Also
+/// warns if other users can write.
 fn writable(dir: &Path, report: &mut Report) {
     let probe = dir.join(format!(".doctor-{}.tmp", std::process::id()));
     let tried = fs::write(&probe, b"written and removed by ganglion doctor\n");
-    // Also after a failure: a full disk leaves an empty file.
+    // Remove the file even after a failed write, because a full disk leaves an empty one.
     let removed = fs::remove_file(&probe);
     if let Err(error) = tried.and(removed)
         && error.kind() != io::ErrorKind::ReadOnlyFilesystem

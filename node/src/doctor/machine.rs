@@ -9,18 +9,18 @@ use super::{Patient, Report};
 use crate::diagnostics::Code;
 use crate::units::{show_bytes, show_ms};
 
-/// Below this a node with a built-in worker is likely to be ended by the system, in bytes.
+/// Free bytes below which a node with a built-in worker is likely to be OOM-killed.
 const LITTLE_MEMORY: u64 = 128 << 20;
-/// Below this there is no reserve, in bytes.
+/// Free bytes below which memory is a warning.
 const LOW_MEMORY: u64 = 512 << 20;
-/// Open files beside connections: tables, logs, sockets of the API and the worker.
+/// File descriptors needed besides peer connections: tables, logs, API sockets and the worker.
 const OWN_FILES: u64 = 256;
-/// How far behind its own certified epochs a clock may be, in milliseconds: members' clocks differ.
+/// How far the clock may lag behind the certified epochs, to allow for skew between validators.
 const CLOCK_SLACK_MS: u64 = 5_000;
 /// The shortest epoch that a revision can set.
 const SHORTEST_EPOCH_MS: u64 = 2_000;
 
-/// The least of what the machine and the container leave.
+/// Checks available memory, taking container limits into account.
 pub(super) fn memory(report: &mut Report) {
     let Some(Memory { available: free, .. }) = Memory::read() else { return };
     let sentence = format!("{} of memory free", show_bytes(free));
@@ -61,7 +61,7 @@ fn open_files_most(limits: &str) -> Option<u64> {
     }
 }
 
-/// The clock against what was certified: no epoch is certified before its window ends.
+/// Detects a slow clock, using the fact that no epoch is certified before its window ends.
 pub(super) fn clock(patient: &Patient, report: &mut Report) {
     let (manifest, now) = (&patient.manifest, crate::units::now_ms());
     let epochs = patient.certified.unwrap_or_default();
@@ -94,7 +94,7 @@ fn compare_clock(now: u64, genesis: u64, (epochs, epoch_ms): (u64, u64), report:
     }
 }
 
-/// What systemd says; nothing where it does not run.
+/// Asks systemd whether NTP has synchronised the clock. Returns `None` without systemd.
 fn synchronised() -> Option<bool> {
     let asked = Command::new("timedatectl")
         .args(["show", "--property=NTPSynchronized", "--value"])
@@ -109,7 +109,7 @@ fn synchronised() -> Option<bool> {
     }
 }
 
-/// Longest wait for a single answer of another machine.
+/// Timeout for one response from another machine.
 pub(super) const WAIT_MAX: Duration = Duration::from_secs(5);
 
 #[cfg(test)]

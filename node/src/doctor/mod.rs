@@ -24,37 +24,37 @@ use crate::diagnostics::{Code, Diagnose};
 use crate::home::Home;
 use crate::keys::KeyPair;
 
-/// How much a finding hinders.
+/// The severity of a finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Level {
-    /// Looked at, and well.
+    /// The check passed.
     Good,
-    /// Worth knowing.
+    /// Information that needs no action.
     Note,
-    /// Works now, and may not for long, or not as well as it could.
+    /// The node works, but is degraded or may fail soon.
     Warning,
-    /// The node does not start, does not do its part, or earns nothing.
+    /// The node cannot start, perform its role, or earn.
     Error,
 }
 
-/// One thing that was looked at.
+/// The result of one check.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Finding {
-    /// Stable word for programs: of a warning or an error its code, see `docs/ERRORS.md`.
+    /// A stable identifier. For warnings and errors, it is a code from `docs/ERRORS.md`.
     pub code: &'static str,
-    /// How much it hinders.
+    /// The severity.
     pub level: Level,
-    /// What was seen.
+    /// A description of the result.
     pub sentence: String,
-    /// What to do; always there for warnings and errors.
+    /// The suggested fix; always set for warnings and errors.
     pub cure: Option<String>,
 }
 
-/// All that was seen, in the order in which it was looked at.
+/// The results of all checks.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Report {
-    /// The findings.
+    /// The findings, in the order in which the checks ran.
     pub findings: Vec<Finding>,
 }
 
@@ -93,7 +93,7 @@ impl Report {
         self.add(Level::Error, code.name(), sentence.into(), Some(hint.into()));
     }
 
-    /// Every sentence of an error with its cure.
+    /// Adds an error finding for each diagnostic of `error`.
     fn failed(&mut self, code: Code, error: &impl Diagnose) {
         for told in error.diagnostics() {
             self.error_with_hint(code, told.sentence, told.cure);
@@ -101,7 +101,7 @@ impl Report {
     }
 
     fn add(&mut self, level: Level, code: &'static str, sentence: String, hint: Option<String>) {
-        // Findings quote settings, workers and other machines.
+        // Redact and escape the text, which may quote settings, workers and remote machines.
         let shown = |part: String| text::line(&text::redact_urls(&part)).into_owned();
         self.findings.push(Finding {
             code,
@@ -111,37 +111,38 @@ impl Report {
         });
     }
 
-    /// How many findings of a level there are.
+    /// Counts the findings of one severity.
     #[must_use]
     pub fn count(&self, level: Level) -> usize {
         self.findings.iter().filter(|finding| finding.level == level).count()
     }
 }
 
-/// What a key file told.
+/// The hotkey read from the node's key file.
 struct Known {
     hotkey: Hotkey,
-    /// The secret too, unless a person would have to be asked for the password.
+    /// The decrypted key, unless that would need a password prompt.
     pair: Option<KeyPair>,
 }
 
-/// What is known of the node by the time that it is asked for.
+/// The node being diagnosed, with the facts that earlier checks have collected.
 struct Patient {
     config: Config,
     manifest: Manifest,
-    /// The node's key, if its file told it.
+    /// The node's key, if its file is readable.
     key: Option<Known>,
-    /// Whether a process holds the data directory, and its id if known.
+    /// `Some` if a process has locked the data directory, with its pid if known.
     held: Option<Option<u32>>,
     /// Last epoch in the certificate log.
     certified: Option<u64>,
-    /// Whether other machines may be asked.
+    /// Whether checks may contact other machines.
     online: bool,
 }
 
-/// Looks at a node, with the settings that `ganglion run` would have with the same flags.
+/// Diagnoses a node, using the settings that `ganglion run` would have with the same flags.
 ///
-/// Takes seconds: the worker is started once, and bootnodes and chain are asked, unless `online` is false.
+/// This takes seconds: it starts the worker once and, if `online` is set, contacts the bootnodes
+/// and the anchor chain.
 pub async fn examine(
     args: &ConfigArgs,
     home: &Home,
@@ -151,7 +152,7 @@ pub async fn examine(
     Box::pin(examine_config(config::resolve(args, home, env), online)).await
 }
 
-/// As [`examine`], for settings that were already read.
+/// Diagnoses a node whose settings are already resolved; see [`examine`].
 pub(crate) async fn examine_config(
     config: Result<Config, config::ConfigError>,
     online: bool,
@@ -168,7 +169,8 @@ pub(crate) async fn examine_config(
     let manifest = files::manifest(&config, &mut report);
     let key = files::key(&config, manifest.as_ref(), &mut report);
     machine::memory(&mut report);
-    // In round format 2 a transfer partner has a connection of its own, and may have a spooled bundle.
+    // In round format 2, each transfer peer needs two more descriptors: a connection and a spooled
+    // bundle.
     let partners = manifest.as_ref().filter(|manifest| manifest.task.uses_bundles());
     let partners = partners.map_or(0, |manifest| manifest.hyperparameters.max_allowed_uids);
     machine::open_files(config.max_connections + 2 * u32::from(partners), &mut report);
@@ -200,8 +202,8 @@ pub(crate) async fn examine_config(
     report
 }
 
-/// Whether root works on a directory that another user, and so a worker, can change. Root must not run
-/// the programs that its settings name.
+/// Returns whether this process is root and another user owns the directory. That user or its
+/// worker can edit the settings, so root must not run programs named there.
 pub(crate) fn is_of_another_user(data_dir: &std::path::Path) -> bool {
     use std::os::unix::fs::MetadataExt as _;
     rustix::process::geteuid().is_root() && data_dir.metadata().is_ok_and(|meta| meta.uid() != 0)
@@ -216,7 +218,7 @@ impl Patient {
         self.key.as_ref().map(|key| key.hotkey)
     }
 
-    /// The flag that names this node in a command.
+    /// Returns the flag that names this node in a command.
     fn flag(&self) -> String {
         let dir = self.config.data_dir.display().to_string();
         format!("--data-dir {}", crate::files::shell_word(&dir))

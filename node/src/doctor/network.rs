@@ -54,7 +54,7 @@ fn endpoints(addresses: &[Address]) -> Vec<Endpoint> {
     addresses.iter().filter_map(Endpoint::of).collect()
 }
 
-/// Whether everybody can reach it, as far as its kind says.
+/// Returns whether an address is globally routable, judging by its range.
 fn is_public(ip: IpAddr) -> bool {
     match ip {
         IpAddr::V4(ip) => {
@@ -75,7 +75,7 @@ fn is_public(ip: IpAddr) -> bool {
     }
 }
 
-/// Whether others can find this node at what it says.
+/// Checks that the API is not exposed, and that peers can reach the node's advertised addresses.
 pub(super) fn addresses(patient: &Patient, report: &mut Report) {
     let config = &patient.config;
     if !config.api.ip().is_loopback() {
@@ -124,7 +124,7 @@ pub(super) fn addresses(patient: &Patient, report: &mut Report) {
     }
 }
 
-/// Own address on the way to another one. Nothing is sent: the system only looks for the way.
+/// Returns the local address that routes to `far`. Connecting a UDP socket sends no packets.
 fn toward(far: IpAddr) -> Option<IpAddr> {
     let any: IpAddr = if far.is_ipv4() { [0; 4].into() } else { [0; 16].into() };
     let socket = UdpSocket::bind((any, 0)).ok()?;
@@ -132,7 +132,7 @@ fn toward(far: IpAddr) -> Option<IpAddr> {
     Some(socket.local_addr().ok()?.ip())
 }
 
-/// Whether the node could listen; only for one that does not run.
+/// Checks that the configured ports can be bound. Skipped while the node runs.
 pub(super) fn ports(patient: &Patient, report: &mut Report) {
     if patient.held.is_some() {
         return;
@@ -147,13 +147,14 @@ pub(super) fn ports(patient: &Patient, report: &mut Report) {
     let is_skipped = |at: &SocketAddr| {
         at.is_ipv6() && at.ip().is_unspecified() && listen.len() > 1 && !p2p::internal::has_ipv6()
     };
-    // One family at a time: unlike the node's, these IPv6 sockets take the IPv4 port too.
+    // Test one address family at a time, because these IPv6 sockets, unlike the node's, also claim
+    // the IPv4 port.
     for is_ipv6 in [false, true] {
         let all =
             addresses().filter(|(at, _)| !is_skipped(at)).chain([(patient.config.api, "api")]);
         let metrics = ganglion_config::internal::metrics_address(&patient.config);
         let all = all.chain(metrics.map(|address| (address, "metrics")));
-        // Held until all are tried, so that two settings with one port are seen.
+        // Keep the listeners open, to detect two settings with the same port.
         let mut held = Vec::new();
         for (address, flag) in all.filter(|(at, _)| at.is_ipv6() == is_ipv6) {
             bind(address, flag, &mut held, report);
@@ -164,7 +165,7 @@ pub(super) fn ports(patient: &Patient, report: &mut Report) {
     }
 }
 
-/// A node with a gateway listener or API keys serves others, who should not reach the API's routes.
+/// Warns if `api_hosts` exposes the full API on a node that serves outside users through a gateway.
 fn api_hosts(config: &Config, report: &mut Report) {
     let serving = &config.serving;
     let has_keys = ganglion_gateway::keys::list(&config.data_dir).is_ok_and(|all| !all.is_empty());
@@ -212,19 +213,19 @@ fn bind(address: SocketAddr, flag: &str, held: &mut Vec<TcpListener>, report: &m
     report.error_with_hint(code, format!("cannot listen at {address}: {error}"), hint);
 }
 
-/// What became of a try to reach a bootnode.
+/// The result of probing a bootnode.
 enum Reached {
-    /// It is who it should be.
+    /// The bootnode has the expected peer id and subnet.
     Yes,
-    /// No such name, or nobody at the address.
+    /// Name resolution or the connection failed.
     No(String),
-    /// Somebody is there.
+    /// The TCP connection succeeded, but the handshake did not complete.
     Stranger,
     /// A node answers, but not the expected one.
     Other(p2p::Mismatch),
 }
 
-/// Whether somebody is there to begin with, by connecting as a node would, with a key that nobody knows.
+/// Checks each bootnode by connecting as a node would, with a throwaway key.
 pub(super) async fn bootnodes(patient: &Patient, report: &mut Report) {
     let config = &patient.config;
     if config.bootnodes.is_empty() {
@@ -302,7 +303,8 @@ async fn reach(patient: &Patient, address: &Address, endpoint: &Endpoint) -> Rea
         Err(error) => return Reached::No(format!("cannot start the local network stack: {error}")),
     };
     let met = async {
-        // A connection proves the peer id only. A peer has an agent once it has reported this subnet.
+        // A connection proves only the peer id. `agent` is set once the peer has also identified
+        // this subnet.
         while network.peers_changed().await {
             if let Some(mismatch) = network.mismatches().pop() {
                 return Reached::Other(mismatch);
@@ -318,7 +320,7 @@ async fn reach(patient: &Patient, address: &Address, endpoint: &Endpoint) -> Rea
     met
 }
 
-/// A connection that is closed at once.
+/// Tests that the endpoint accepts a TCP connection.
 fn connect(endpoint: &Endpoint) -> Result<(), String> {
     let addresses = (endpoint.host.as_str(), endpoint.port).to_socket_addrs();
     let addresses = addresses.map_err(|error| format!("its name does not resolve: {error}"))?;

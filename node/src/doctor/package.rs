@@ -14,7 +14,7 @@ use crate::diagnostics::Code;
 pub(crate) const PACKAGE_REMEDY: &str = "Set package_worker to validator or miner to run the subnet's \
     package, and consent with `ganglion package allow`. `ganglion join LINE --validate` or `--mine` does both.";
 
-/// Whether the node has no worker at all, although the subnet's package could provide one.
+/// Returns whether the node has no worker at all, although the subnet's package could provide one.
 pub(crate) fn lacks_package_worker(config: &Config, manifest: &Manifest) -> bool {
     config.worker == Worker::Auto
         && config.serving.worker_url.is_none()
@@ -22,7 +22,8 @@ pub(crate) fn lacks_package_worker(config: &Config, manifest: &Manifest) -> bool
         && manifest.task.params.as_ref().and_then(PackageId::of).is_some()
 }
 
-/// How a package runs in this process's node, with the reason that its status lacks.
+/// Returns how this process would confine a package. Unlike the API status, the result says why
+/// confinement is unavailable.
 pub(crate) fn enforcement_of(package: &PackageStatus, config: &Config) -> Enforcement {
     let allowed = AllowList::of(config);
     match allowed.enforcement(true) {
@@ -47,7 +48,7 @@ pub(super) fn confinement(Patient { config, held, .. }: &Patient, report: &mut R
         .and_then(|one| Some((enforcement_of(&one, config), one.confinement?)))
     {
         Some((here, theirs)) if here.name() == theirs => format!("the package runs {here}"),
-        // A service has another user and other limits than this command.
+        // The results can differ, because a service runs with another user and other limits.
         Some((_, theirs)) => format!("the running node reports: {theirs}"),
         None if allowed.confines_all() => {
             format!("every package runs {}", allowed.enforcement(true))

@@ -15,7 +15,7 @@ use crate::models;
 use crate::worker::{Role, WorkerHandle, WorkerState};
 use crate::workers::{server_options, worker_spec};
 
-/// Longest wait for a chain's node, which asks several things.
+/// Timeout for querying the anchor chain, which takes several requests.
 const CHAIN_TIMEOUT: Duration = WAIT_MAX.saturating_mul(6);
 /// Longest wait for a worker to load; a node waits longer.
 const WORKER_TIMEOUT: Duration = Duration::from_secs(30);
@@ -177,7 +177,7 @@ enum Found {
     Forbidden,
 }
 
-/// The program as the system would look for it.
+/// Looks up a program by path or on `PATH`.
 fn find(word: &str) -> Found {
     if word.contains('/') {
         return runs(Path::new(word));
@@ -223,7 +223,7 @@ pub(super) async fn anchor(patient: &Patient, report: &mut Report) {
     }
 }
 
-/// Asks a chain the way the node does.
+/// Checks that the anchor chain responds and that the paying account is funded.
 async fn ask(patient: &Patient, chain: &dyn ganglion_chain::Anchor, report: &mut Report) {
     if !patient.online {
         return;

@@ -8,10 +8,9 @@ use crate::api::{ApiError, Client, reachable};
 use crate::diagnostics::Code;
 use crate::http;
 
-/// Of this program.
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// Whether the node answered.
+/// Checks the running node's status and readiness. Returns whether the expected node responded.
 pub(super) fn node(patient: &Patient, report: &mut Report) -> bool {
     let config = &patient.config;
     let address = match config.api.port() {

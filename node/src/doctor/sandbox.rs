@@ -21,8 +21,8 @@ fn leaves_runner_to_node(config: &Config, manifest: &Manifest) -> bool {
         || (has_package && settings.host_leader && settings.runner_command.is_empty())
 }
 
-/// Starts the runner without a submission. Only the node may run a package's runner, so the sandbox
-/// is then tested alone.
+/// Starts the runner in the sandbox without a submission. If only the node may start the runner, as
+/// for a package, tests just the sandbox.
 pub(crate) async fn test(
     config: &Config,
     manifest: &Manifest,

@@ -7,7 +7,7 @@ use ganglion_consensus::yuma::{EpochOutput, SparseRow};
 use super::error::Location;
 use super::format::Expected;
 
-/// What checking found.
+/// The results of checking vector files.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
     /// Cases read.
@@ -18,7 +18,7 @@ pub struct Report {
     pub fields_equal: u64,
     /// Cases with a difference.
     pub cases_differing: u64,
-    /// The first difference of all.
+    /// The first difference in any case.
     pub first_difference: Option<Difference>,
 }
 
@@ -40,12 +40,12 @@ impl fmt::Display for Report {
     }
 }
 
-/// Where a result is not as expected.
+/// A mismatch between a step's result and its expected value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Difference {
     /// The line of the case.
     pub place: Location,
-    /// Its id.
+    /// The id of the case.
     pub case: String,
     /// The step, counted from zero.
     pub step: usize,
@@ -65,7 +65,8 @@ impl Expected {
         *self == Self::default()
     }
 
-    /// The first field that differs, with the index and both values. Adds to `equal` those before.
+    /// Describes the first mismatch, with its field, index and both values. Adds the number of
+    /// matching fields before it to `equal`.
     pub(super) fn compare(&self, output: &EpochOutput, equal: &mut u64) -> Option<String> {
         macro_rules! compare {
             ($($field:ident)*) => {$(

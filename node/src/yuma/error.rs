@@ -27,7 +27,7 @@ impl fmt::Display for Location {
     }
 }
 
-/// Why a file could not be run or checked.
+/// An error in running or checking a vector file.
 #[derive(Debug, Error)]
 pub enum VectorError {
     /// The file cannot be opened.
@@ -35,26 +35,26 @@ pub enum VectorError {
     Open {
         /// Name of the file.
         file: String,
-        /// What the system says.
+        /// The underlying IO error.
         source: io::Error,
     },
-    /// The file breaks off or is damaged.
+    /// The file is truncated or corrupt.
     #[error("{place}: read failed: {source}")]
     Read {
         /// The line being read.
         place: Location,
-        /// What the system or the decompressor says.
+        /// The underlying IO or decompression error.
         source: io::Error,
     },
-    /// A line is longer than any case has to be.
+    /// A line exceeds the length limit.
     #[error("{place}: the line is longer than {limit} bytes")]
     LineTooLong {
         /// The line.
         place: Location,
-        /// Longest line allowed.
+        /// The limit, in bytes.
         limit: u64,
     },
-    /// A line is not a case.
+    /// A line does not parse as a case.
     #[error("{place}{}: {}{message}", column_of(*.column), case_of(.case.as_ref(), .path))]
     Malformed {
         /// The line.
@@ -63,9 +63,9 @@ pub enum VectorError {
         column: usize,
         /// Id of the case, if the line has one that can be read.
         case: Option<String>,
-        /// Where in the object, such as `input.weights[3][0]`; empty at its top.
+        /// JSON path of the error, such as `input.weights[3][0]`; empty at the top level.
         path: String,
-        /// What is wrong there.
+        /// The parser's error message.
         message: String,
     },
     /// A step breaks a rule of the format.
@@ -73,23 +73,23 @@ pub enum VectorError {
     Step {
         /// The line of the case.
         place: Location,
-        /// Its id.
+        /// The id of the case.
         case: String,
         /// The step, counted from zero.
         step: usize,
-        /// The rule.
+        /// The violated rule.
         rule: Rule,
     },
-    /// The epoch refuses the state of a step.
+    /// The epoch function rejects a step's input.
     #[error("{place}: case {case}, step {step}: {source}")]
     Epoch {
         /// The line of the case.
         place: Location,
-        /// Its id.
+        /// The id of the case.
         case: String,
         /// The step, counted from zero.
         step: usize,
-        /// Why.
+        /// The epoch function's error.
         source: YumaError,
     },
     /// The file has no cases.
@@ -115,7 +115,7 @@ fn case_of(case: Option<&String>, path: &str) -> String {
 /// A rule of the vector format that a step breaks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum Rule {
-    /// A whole matrix and rows of it at once.
+    /// A step sets both a whole matrix and individual rows of it.
     #[error("`set` has both `{0}` and `{0}_rows`")]
     Both(&'static str),
     /// A row for a uid that does not exist.
@@ -123,21 +123,21 @@ pub enum Rule {
     NoSuchRow {
         /// `weights` or `bonds`.
         field: &'static str,
-        /// The uid named.
+        /// The out-of-range uid.
         uid: u16,
-        /// Number of rows there are.
+        /// Number of rows in the matrix.
         rows: usize,
     },
-    /// Commit-reveal without its blocks.
+    /// `commit_reveal` is on, but `commit_blocks` is missing.
     #[error("`commit_reveal` is true, but there are no `commit_blocks`")]
     NoCommitBlocks,
-    /// A step to be checked that expects nothing.
+    /// A step has no expected values to check.
     #[error("there is nothing in `expected` to compare with")]
     NothingExpected,
 }
 
 impl VectorError {
-    /// Whether standard output was closed by its reader, which is no failure: `... | head`.
+    /// Returns whether the error is a broken pipe, as in `... | head`, which callers should ignore.
     #[must_use]
     pub fn is_closed_pipe(&self) -> bool {
         matches!(self, Self::Write(source) if source.kind() == io::ErrorKind::BrokenPipe)

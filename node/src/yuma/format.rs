@@ -8,12 +8,12 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use super::error::{Location, Rule, VectorError};
 
-/// Largest subnet whose results are written with their raw numbers.
+/// Maximum number of uids for which the output includes the `raw_*` fields.
 const RAW_UIDS_MAX: usize = 64;
-/// Steps of one case. An empty one takes 3 bytes in the line and 800 in memory.
+/// Maximum steps per case. An empty step takes 3 bytes of input but 800 bytes of memory.
 const STEPS_MAX: usize = 100_000;
 
-/// One line. Keys that are not named here, such as tags, say nothing about the result.
+/// A test case, parsed from one line. Unknown keys, such as tags, are ignored.
 #[derive(Debug, Deserialize)]
 pub(super) struct Case<E> {
     pub(super) id: String,
@@ -51,7 +51,7 @@ pub(super) fn too_large(place: &Location, message: String) -> VectorError {
     VectorError::Malformed { place, column: 0, case: None, path, message }
 }
 
-/// An epoch: what changes before it and what must come out.
+/// One epoch of a case: the state changes before it, and its expected output.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Step<E> {
@@ -65,7 +65,7 @@ impl<E: DeserializeOwned> Case<E> {
     pub(super) fn parse(place: &Location, line: &[u8]) -> Result<Self, VectorError> {
         footprint::require("the line".as_ref(), JsonCosts::NUMBERS.of(line))
             .map_err(|error| too_large(place, error.to_string()))?;
-        // Following the path costs time on every entry, so it is done for bad lines only.
+        // Tracking the JSON path is slow, so reparse with it only after an error.
         serde_json::from_slice(line).or_else(|_| {
             let mut json = serde_json::Deserializer::from_slice(line);
             let case = serde_path_to_error::deserialize(&mut json)
@@ -86,10 +86,10 @@ fn malformed(
     struct Named {
         id: String,
     }
-    // Each of these may quote most of the line.
+    // Truncate the message, path and id, each of which may quote most of the line.
     let short = |text: String| text.chars().take(1_024).collect::<String>();
     let (text, path) = (short(error.to_string()), short(path));
-    // The line of the error is always the first, because it is the only one the parser saw.
+    // Strip serde's position from the message: it sees a single line, and so always reports line 1.
     let position = format!(" at line {} column {}", error.line(), error.column());
     VectorError::Malformed {
         place: place.clone(),
@@ -106,16 +106,16 @@ macro_rules! state {
         required { $($field:ident: $type:ty,)* }
         optional { $($option:ident: $option_type:ty,)* }
     ) => {
-        /// Everything an epoch reads.
+        /// The complete input of an epoch.
         #[derive(Debug, Deserialize)]
         #[serde(deny_unknown_fields)]
         pub(super) struct State {
-            // Naming the function makes even an `Option` required.
+            // `deserialize_with` makes the key required even for an `Option`.
             $(#[serde(deserialize_with = "Deserialize::deserialize")] $field: $type,)*
             $($option: Option<$option_type>,)*
         }
 
-        /// What a step replaces: whole fields, or single rows of the two matrices.
+        /// A step's changes to the state: whole fields, or single rows of the two matrices.
         #[derive(Debug, Default, Deserialize)]
         #[serde(deny_unknown_fields)]
         pub(super) struct StepState {
@@ -195,12 +195,12 @@ impl<'de> Deserialize<'de> for Mode {
     }
 }
 
-/// Tells a key that is there from one that is not, whatever its value.
+/// Deserializes any present value as `Some`, to distinguish `null` from a missing key.
 fn given<'de, T: Deserialize<'de>, D: Deserializer<'de>>(from: D) -> Result<Option<T>, D::Error> {
     T::deserialize(from).map(Some)
 }
 
-/// Replaces rows one after the other: the last one given for a uid is the one that stays.
+/// Replaces matrix rows in order, so the last entry for a uid wins.
 fn replace_rows(
     field: &'static str,
     rows: &mut [SparseRow],
@@ -216,7 +216,7 @@ fn replace_rows(
 
 impl State {
     pub(super) fn input(&self) -> Result<EpochInput<'_>, Rule> {
-        // Blocks that an earlier step left behind mean nothing once commit-reveal is off.
+        // Ignore `commit_blocks` from an earlier step once commit-reveal is off.
         let commit_blocks = self.commit_blocks.as_deref().filter(|_| self.commit_reveal);
         if self.commit_reveal && commit_blocks.is_none() {
             return Err(Rule::NoCommitBlocks);
@@ -252,13 +252,13 @@ impl State {
         })
     }
 
-    /// The consensus mode of liquid alpha, and the consensus stored by the previous step.
+    /// Returns the consensus mode of liquid alpha, and the consensus stored by the previous step.
     pub(super) fn consensus_mode(&self) -> (ConsensusMode, &[u16]) {
         let mode = self.liquid_alpha_consensus_mode.map(|mode| mode.0).unwrap_or_default();
         (mode, self.previous_consensus.as_deref().unwrap_or_default())
     }
 
-    /// Takes over what the next epoch reads from the last one.
+    /// Carries an epoch's bonds, consensus and permits over to the next step.
     pub(super) fn advance(&mut self, output: &EpochOutput) {
         self.bonds.clone_from(&output.bonds);
         self.previous_consensus = Some(output.consensus.clone());
@@ -266,7 +266,7 @@ impl State {
     }
 }
 
-/// What a step must give. A key that is missing is not compared.
+/// A step's expected output. Missing keys are not compared.
 #[derive(Debug, Default, Deserialize, PartialEq, Eq)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Expected {
@@ -286,7 +286,7 @@ pub(super) struct Expected {
     pub(super) raw_dividends: Option<Vec<i64>>,
 }
 
-/// The result of a step, by the keys of [`Expected`].
+/// The output of a step, with the same keys as [`Expected`].
 #[derive(Debug, Serialize)]
 pub(super) struct StepOutput {
     consensus: Vec<u16>,

@@ -27,7 +27,7 @@ pub(super) struct Lines {
     buffer: Vec<u8>,
 }
 
-/// What messages call a file.
+/// Returns a file's display name for error messages.
 pub(super) fn name_of(file: &Path) -> String {
     if is_stdin(file) { "standard input".to_owned() } else { file.display().to_string() }
 }
@@ -36,7 +36,7 @@ fn is_stdin(file: &Path) -> bool {
     file.as_os_str() == "-"
 }
 
-/// Converts a whole file of at most `limit` bytes, as Windows PowerShell's `>` writes it.
+/// Decodes a UTF-16 file of at most `limit` bytes. Windows PowerShell's `>` writes that encoding.
 fn from_utf16(source: impl Read, limit: u64) -> io::Result<String> {
     let mut bytes = Vec::new();
     if source.take(limit.saturating_add(1)).read_to_end(&mut bytes)? as u64 > limit {
@@ -58,7 +58,8 @@ impl Lines {
     }
 
     fn new(file: String, mut source: impl Read + 'static, limit: u64) -> io::Result<Self> {
-        // A pipe may hand out one byte at a time, so the magic is read apart and put back.
+        // A pipe may deliver one byte at a time, so read the magic bytes fully and then chain them
+        // back.
         let mut start = Vec::with_capacity(GZIP_MAGIC.len());
         source.by_ref().take(2).read_to_end(&mut start)?;
         let (compressed, is_utf16) = (start == GZIP_MAGIC, UTF16_MARKS.contains(&&start[..]));
@@ -73,13 +74,13 @@ impl Lines {
         Ok(Self { file, reader, line: 0, limit, buffer: Vec::new() })
     }
 
-    /// The next line that is not blank, without its end.
+    /// Returns the next non-blank line, without trailing whitespace.
     pub(super) fn next(&mut self) -> Result<Option<(Location, &[u8])>, VectorError> {
         loop {
             self.line += 1;
             self.buffer.clear();
             let place = Location { file: self.file.clone(), line: self.line };
-            // One more than the limit tells a line that fits from one that does not.
+            // Read one extra byte to detect a line over the limit.
             let mut bounded = self.reader.by_ref().take(self.limit.saturating_add(1));
             if let Err(source) = bounded.read_until(b'\n', &mut self.buffer) {
                 return Err(VectorError::Read { place, source });

@@ -31,8 +31,8 @@ const LINE_BYTES_MAX: u64 = 96 << 20;
 /// Writes one line for every case of `files`: its id and the result of each of its steps.
 ///
 /// # Errors
-/// At the first case that cannot be read or run, or the first file without cases; lines of the cases
-/// before it are written.
+/// Fails at the first case that cannot be read or run, or the first file without cases. Earlier
+/// results have been written by then.
 pub fn run(files: &[PathBuf], out: &mut impl Write) -> Result<(), VectorError> {
     for file in files {
         for_each_case(file, |place, case: Case<IgnoredAny>| {
@@ -54,12 +54,12 @@ pub fn run(files: &[PathBuf], out: &mut impl Write) -> Result<(), VectorError> {
     out.flush().map_err(VectorError::Write)
 }
 
-/// Runs every case of `files` and compares each step with what it expects.
+/// Runs every case of `files` and compares each step with its expected output.
 ///
-/// The rest of a case after a difference counts as not run, because it would build on that.
+/// A case stops at its first difference, because later steps depend on that result.
 ///
 /// # Errors
-/// At the first case that cannot be read or run, or where there is nothing to compare.
+/// Fails at the first case that cannot be read or run, or that has a step without expected values.
 pub fn check(files: &[PathBuf]) -> Result<Report, VectorError> {
     let mut report = Report::default();
     for file in files {
@@ -101,7 +101,7 @@ fn for_each_case<E: DeserializeOwned>(
     if is_empty { Err(VectorError::NoCase { file: lines::name_of(file) }) } else { Ok(()) }
 }
 
-/// Plays the steps of one case, each on the state that the one before left.
+/// Runs the steps of one case, carrying the state from each step to the next.
 struct Player {
     place: Location,
     id: String,

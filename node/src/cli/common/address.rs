@@ -11,12 +11,12 @@ use crate::cli::keys::find;
 use crate::diagnostics::Code;
 use crate::keys::{KeyError, KeyFile, KeyKind};
 
-/// The hotkey that `text` means.
+/// Resolves an address, a key name or a key file's path to a hotkey.
 pub(crate) fn hotkey(global: &Global, text: &str) -> Result<Hotkey, Failure> {
     public(global, KeyKind::Hotkey, text).map(Hotkey::new)
 }
 
-/// A uid or a hotkey, as the API's routes take it.
+/// Resolves a uid or a hotkey argument to the form that API routes accept.
 pub(crate) fn participant(global: &Global, text: &str) -> Result<String, Failure> {
     match text::trim(text).parse::<u16>() {
         Ok(uid) => Ok(uid.to_string()),
@@ -24,7 +24,7 @@ pub(crate) fn participant(global: &Global, text: &str) -> Result<String, Failure
     }
 }
 
-/// The coldkey that `text` means.
+/// Resolves an address, a key name or a key file's path to a coldkey.
 pub(crate) fn coldkey(global: &Global, text: &str) -> Result<Coldkey, Failure> {
     public(global, KeyKind::Coldkey, text).map(Coldkey::new)
 }
@@ -36,7 +36,7 @@ fn public(global: &Global, kind: KeyKind, text: &str) -> Result<[u8; 32], Failur
     }
 }
 
-/// The file and public key of a key that has to sign, and so must be on this machine.
+/// Returns the file and public key of a signing key, which must be on this machine.
 pub(crate) fn local_key(
     global: &Global,
     kind: KeyKind,
@@ -56,8 +56,8 @@ pub(crate) fn local_key(
     Err(Failure::input(Code::NO_SUCH_KEY, sentence))
 }
 
-/// `text` with an address replaced by the name of its local key, for a setting that takes only names
-/// and paths.
+/// Replaces an address with the name of its local key, for settings that accept only names and
+/// paths. Other text is returned unchanged.
 pub(crate) fn as_name(global: &Global, kind: KeyKind, text: &str) -> Result<String, Failure> {
     if exists(global, kind, text) || !resembles_address(text::trim(text)) {
         return Ok(text.into());
@@ -66,7 +66,7 @@ pub(crate) fn as_name(global: &Global, kind: KeyKind, text: &str) -> Result<Stri
     Ok(local_name(global, kind, &key).unwrap_or_else(|| text.into()))
 }
 
-/// The name of the local key of this kind that has the address.
+/// Returns the name of the local key with this kind and public key.
 pub(crate) fn local_name(global: &Global, kind: KeyKind, key: &[u8; 32]) -> Option<String> {
     let home = global.home();
     let has = |name: &String| {
@@ -75,7 +75,7 @@ pub(crate) fn local_name(global: &Global, kind: KeyKind, key: &[u8; 32]) -> Opti
     home.key_names(kind).ok()?.into_iter().find(has)
 }
 
-/// Whether this machine knows the address as a hotkey, and not also as a coldkey.
+/// Returns whether this machine knows the address as a hotkey, and not also as a coldkey.
 pub(crate) fn is_local_hotkey(global: &Global, key: &[u8; 32]) -> bool {
     local_name(global, KeyKind::Hotkey, key).is_some()
         && local_name(global, KeyKind::Coldkey, key).is_none()
@@ -89,7 +89,8 @@ pub(crate) fn require_spendable(what: &str, coldkey: &Coldkey) -> Result<(), Fai
     }
 }
 
-/// The error for `what`, which is a key of the `actual` kind where the other kind is needed.
+/// Builds the error for a hotkey given where a coldkey is needed, or the reverse. `what` names the
+/// key in the message.
 pub(crate) fn wrong_role(what: &str, actual: KeyKind) -> Failure {
     let sentence = format!("{what} is a {}, not a {}", actual.name(), other(actual).name());
     Failure::input(Code::ADDRESS_ROLE, sentence)
@@ -127,7 +128,7 @@ fn local_file(global: &Global, kind: KeyKind, text: &str) -> Result<(PathBuf, [u
     }
 }
 
-/// The error for text that is neither an address nor a local key, if it was meant as an address.
+/// Returns an error if `text` looks like an address but does not parse as one.
 pub(crate) fn mistyped(text: &str) -> Option<Failure> {
     let text = text::trim(text);
     let error = text.parse::<Hotkey>().err()?;

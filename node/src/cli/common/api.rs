@@ -21,7 +21,7 @@ use crate::diagnostics::Code;
 use crate::files::{FileError, shell_word};
 use crate::http::{self, ApiToken};
 
-/// Which node to ask.
+/// Flags that select the node to query.
 #[derive(Clone, Debug, Args)]
 pub(crate) struct ApiArgs {
     /// API address of the node, such as 127.0.0.1:7880 [default: the address of --node]
@@ -39,7 +39,8 @@ pub(crate) struct ApiArgs {
 }
 
 impl ApiArgs {
-    /// The URL of that node. Unlike a client's, it may have `https` and a path.
+    /// Returns the selected node's URL. Unlike a [`Client`]'s address, it may use `https` and have
+    /// a path.
     pub(crate) fn url(&self, global: &Global) -> Result<String, Failure> {
         match self.api.as_ref().filter(|api| api.contains("://")) {
             Some(url) => Ok(url.clone()),
@@ -47,7 +48,7 @@ impl ApiArgs {
         }
     }
 
-    /// The flags that select this node again in a suggested command, each after a space.
+    /// Returns the flags that select this node in a suggested command, each preceded by a space.
     pub(crate) fn flags(&self, global: &Global) -> String {
         let home = global.home.iter().filter(|home| {
             std::env::var_os("GANGLION_HOME").is_none_or(|inherited| inherited != home.as_os_str())
@@ -62,26 +63,27 @@ impl ApiArgs {
         flags.map(|(flag, value)| format!(" {flag} {}", shell_word(&value))).collect()
     }
 
-    /// Whether a flag or the environment names a node.
+    /// Returns whether a flag or the environment names a node.
     pub(crate) fn is_given(&self) -> bool {
         self.api.is_some() || self.data_dir.is_some() || self.node != "default"
     }
 
-    /// For a command that also works offline: the client, if a node is named or the default one has
-    /// been started.
+    /// Returns a client if the user selected a node or the default node has ever been started. Used
+    /// by commands that also work offline.
     pub(crate) fn known_client(&self, global: &Global) -> Option<Result<Client, Failure>> {
         let was_started = || http::announced(&global.home().node(&self.node).ok()?);
         (self.is_given() || was_started().is_some()).then(|| self.client(global))
     }
 
-    /// The settings of that node, unless it is named by its address.
+    /// Returns the selected node's settings, unless it was selected with `--api`.
     pub(crate) fn local_config(&self, global: &Global) -> Option<config::Config> {
         self.resolve(global).ok().filter(|_| self.api.is_none())
     }
 
     fn resolve(&self, global: &Global) -> Result<config::Config, Failure> {
         let home = global.home();
-        // Earlier releases ignored the variable here, so a node of the home still comes first.
+        // For compatibility, an existing node in the home directory takes precedence over
+        // `GANGLION_DATA_DIR`.
         let has_no_node = self.node == "default" && !home.nodes().join(&self.node).exists();
         let inherited = crate::cli::paths::variable("GANGLION_DATA_DIR").filter(|_| has_no_node);
         let (node, data_dir) = (self.node.clone(), self.data_dir.clone().or(inherited));
@@ -89,7 +91,7 @@ impl ApiArgs {
         Ok(config::resolve(&args, &home, &last_run::environment(&args, &home))?)
     }
 
-    /// The client of that node.
+    /// Creates an API client for the selected node.
     pub(crate) fn client(&self, global: &Global) -> Result<Client, Failure> {
         if let Some(api) = &self.api {
             let client = Client::new(api)?;
@@ -106,7 +108,7 @@ impl ApiArgs {
         }
         let config = self.resolve(global)?;
         let address = match config.api.port() {
-            // The system chose the port, and the node wrote it down.
+            // The OS chose the port, and the node recorded it in its data directory.
             0 => http::announced(&config.data_dir).ok_or_else(|| {
                 let sentence = format!("node {:?} has not been started yet", self.node);
                 Failure::environment(Code::NODE_NOT_STARTED, sentence)
@@ -119,15 +121,15 @@ impl ApiArgs {
         }
         let token = match &self.api_token_file {
             Some(path) => Some(ApiToken::read(path)?),
-            // What only reads needs none, so a file of another user is no hindrance here.
+            // Read-only requests need no token, so an unreadable token file is not an error.
             None => ApiToken::read(&ApiToken::path(&config.data_dir)).ok(),
         };
         Ok(Client::new(&reachable(address).to_string())?.with_token(token))
     }
 }
 
-/// Warns if something listens at `address` although the node of `dir` does not. That is no error,
-/// since the address may be a tunnel.
+/// Warns if a process other than the node in `dir` listens at `address`. This is only a warning,
+/// because the address may be a tunnel.
 fn warn_of_other_node(dir: &Path, address: SocketAddr) {
     let has_port = http::announced(dir).is_some_and(|own| own.port() == address.port());
     let shown = dir.display();
@@ -144,7 +146,8 @@ fn warn_of_other_node(dir: &Path, address: SocketAddr) {
     }
 }
 
-/// The token of the node of this home that serves at an address, if one says so and this user may read it.
+/// Returns the API token of the local node that serves the URL `base`, if there is one and its
+/// token file is readable.
 fn token_of_neighbour(global: &Global, base: &str) -> Option<ApiToken> {
     let nodes = std::fs::read_dir(global.home().nodes()).ok()?;
     let serves = |dir: &PathBuf| {
@@ -154,14 +157,14 @@ fn token_of_neighbour(global: &Global, base: &str) -> Option<ApiToken> {
     ApiToken::read(&ApiToken::path(&dir)).ok()
 }
 
-/// A refusal that needs a cure of this command.
+/// Converts an API error, replacing its hint if it has the given HTTP status.
 pub(crate) fn with_hint(error: ApiError, status: u16, hint: &str) -> Failure {
     let special = error.status() == Some(status);
     let failure = Failure::from(error);
     if special { failure.with_hint(hint) } else { failure }
 }
 
-/// Rows for people: numbers to the right, no frame, colours on terminals only.
+/// A borderless text table with right-aligned numbers. Colours appear only on terminals.
 #[derive(Debug)]
 pub(crate) struct Rows {
     table: Table,
@@ -169,7 +172,7 @@ pub(crate) struct Rows {
 }
 
 impl Rows {
-    /// Column heads; those that begin with `>` stand to the right.
+    /// Creates a table with these column headers. A leading `>` right-aligns the column.
     pub(crate) fn new(heads: &[&str]) -> Self {
         let mut table = Table::new();
         table.load_style(presets::NOTHING).set_content_arrangement(ContentArrangement::Disabled);
@@ -195,7 +198,6 @@ impl Rows {
         }
     }
 
-    /// Adds a row.
     pub(crate) fn add(&mut self, cells: impl IntoIterator<Item = Cell>) {
         let cells: Vec<Cell> = cells
             .into_iter()
@@ -206,14 +208,14 @@ impl Rows {
         self.table.add_row(cells);
     }
 
-    /// The lines, each ended.
+    /// Renders the table with a newline after each row.
     pub(crate) fn render(&self) -> String {
         let lines = self.table.lines().map(|line| format!("{}\n", line.trim_end()));
         lines.collect()
     }
 }
 
-/// An address as people tell it from others.
+/// Abbreviates an address to its first six and last four characters.
 pub(crate) fn short(address: &str) -> String {
     match (address.get(..6), address.len().checked_sub(4).and_then(|at| address.get(at..))) {
         (Some(head), Some(tail)) if address.len() > 14 => format!("{head}..{tail}"),
@@ -221,17 +223,17 @@ pub(crate) fn short(address: &str) -> String {
     }
 }
 
-/// A hash as people tell it from others.
+/// Abbreviates a hash to its first 12 characters.
 pub(crate) fn short_hash(hash: &str) -> &str {
     hash.get(..12).unwrap_or(hash)
 }
 
-/// An amount in units.
+/// Formats an amount in units, with full precision.
 pub(crate) fn units(amount: Amount) -> String {
     Rao::new(amount.0).to_string()
 }
 
-/// An amount in units with at most four decimals, for columns.
+/// Formats an amount in units with at most four decimals, for table columns.
 pub(crate) fn about(amount: Amount) -> String {
     let tenthousandths = amount.0 / 100_000;
     let (whole, rest) = (tenthousandths / 10_000, tenthousandths % 10_000);
@@ -242,7 +244,7 @@ pub(crate) fn about(amount: Amount) -> String {
     }
 }
 
-/// A 65535th as a share of one.
+/// Formats a fraction of 65,535 as a decimal between 0 and 1.
 pub(crate) fn share(value: u16) -> String {
     match value {
         0 => "0".into(),

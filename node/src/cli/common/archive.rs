@@ -16,10 +16,11 @@ use crate::cli::wallet::operation::unless_busy;
 use crate::files::FileError;
 use crate::units::show_bytes;
 
-/// Names of each kind that a command lists before it publishes them.
+/// Maximum number of included files, and of excluded files, listed before publishing.
 pub(crate) const LISTED_MAX: usize = 30;
 
-/// Shows what is published and what is not. `command` lists all of it.
+/// Lists the included and the excluded files, up to `most` of each. The text refers the user to
+/// `command` for the rest.
 pub(crate) fn listing(
     files: &[String],
     left_out: &[String],
@@ -70,7 +71,8 @@ pub(crate) fn save(
     })
 }
 
-/// Creating `output` first claims the name, so the rename replaces nothing of the user's.
+/// Moves the unpacked files to `output`. Creating `output` exclusively first ensures that the
+/// rename overwrites no user data.
 fn put_in_place(dir: &Path, output: &Path) -> io::Result<()> {
     let found = fs::read_dir(dir)?.take(2).map(|entry| entry.map(|entry| entry.path()));
     match &found.collect::<io::Result<Vec<_>>>()?[..] {

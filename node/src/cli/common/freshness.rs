@@ -6,17 +6,18 @@ use crate::api::Client;
 use crate::cli::exit::Failure;
 use crate::cli::output;
 
-/// Whether a node's ledger is the subnet's current one. Ask before reading the figures: a node may
-/// finish syncing in between.
+/// Whether a node's ledger is up to date. Query this before the figures, because the node may
+/// finish syncing between the two requests.
 #[derive(Debug, Default)]
 pub(crate) struct Freshness {
-    /// Why it is not, as the rest of a sentence about the node.
+    /// Why the ledger is stale, phrased to follow "this node". `None` if it is current.
     cause: Option<String>,
     epoch: u64,
 }
 
 impl Freshness {
-    /// A node that does not answer gives no figures either, so that error is left to their request.
+    /// Queries the node's status. Errors are ignored, because the request for the figures will
+    /// report them.
     pub(crate) fn of(client: &Client) -> Self {
         client.get_value("/v1/status").map(|status| Self::from_status(&status)).unwrap_or_default()
     }
@@ -25,7 +26,7 @@ impl Freshness {
         Self { cause: cause(status), epoch: status["epoch"].as_u64().unwrap_or_default() }
     }
 
-    /// Names the epoch of the figures themselves, which may be later than that of the status.
+    /// Sets the epoch that the figures belong to, which may be later than the status's epoch.
     pub(crate) fn at(self, epoch: u64) -> Self {
         Self { epoch, ..self }
     }

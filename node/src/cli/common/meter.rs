@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use super::progress::ProgressLine;
 
-/// A line with rate and time to go, a few times a second.
+/// A progress line with the rate and the remaining time, updated at most every 200 ms.
 pub(in crate::cli) struct Meter {
     line: ProgressLine,
     began: Instant,
@@ -22,15 +22,15 @@ impl Meter {
         }
         self.shown = Some(Instant::now());
         let seconds = self.began.elapsed().as_secs_f64().max(0.001);
-        #[expect(clippy::cast_precision_loss, reason = "for a line that is shown")]
+        #[expect(clippy::cast_precision_loss, reason = "only displayed")]
         let rate = done as f64 / seconds;
         let left = all.saturating_sub(done);
-        #[expect(clippy::cast_precision_loss, reason = "for a line that is shown")]
+        #[expect(clippy::cast_precision_loss, reason = "only displayed")]
         let to_go = if rate > 0.0 { left as f64 / rate } else { 0.0 };
         self.line.show(&format!("{what}: {done} of {all}, {rate:.0}/s, {to_go:.0} s left"));
     }
 
-    /// Another thing begins.
+    /// Resets the rate measurement for a new phase of work.
     pub(in crate::cli) fn restart(&mut self) {
         self.began = Instant::now();
         self.shown = None;

@@ -5,8 +5,7 @@ use crate::api::types::Status;
 use crate::cli::exit::Failure;
 use crate::units::show_ms;
 
-/// Where a subnet is and how fast it goes. An epoch may last longer than its length, so that times
-/// are the earliest.
+/// A subnet's current epoch and epoch length. Epochs can overrun, so estimates are lower bounds.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Pace {
     closing: u64,
@@ -24,7 +23,7 @@ impl Pace {
         Ok(Self::of(&client.get("/v1/status")?))
     }
 
-    /// `epoch 130 (in about 12m)`: when an epoch ends.
+    /// Formats when an epoch ends, as in `epoch 130 (in about 12m)`.
     pub(crate) fn end_of(&self, epoch: u64) -> String {
         match epoch.checked_sub(self.closing) {
             Some(ahead) => {
@@ -35,7 +34,7 @@ impl Pace {
         }
     }
 
-    /// `epoch 130 on (in about 12m)`: when an epoch begins.
+    /// Formats when an epoch begins, as in `epoch 130 on (in about 12m)`.
     pub(crate) fn from(&self, epoch: u64) -> String {
         match epoch.checked_sub(self.closing) {
             Some(ahead @ 1..) => {
@@ -48,7 +47,7 @@ impl Pace {
     }
 }
 
-/// Two digits that matter, rounded up.
+/// Formats a duration, rounded up to about two significant digits.
 fn about_ms(ms: u64) -> String {
     const STEPS: [(u64, u64); 4] =
         [(120_000, 1_000), (7_200_000, 60_000), (172_800_000, 3_600_000), (u64::MAX, 86_400_000)];

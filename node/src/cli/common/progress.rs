@@ -6,17 +6,17 @@ use std::time::{Duration, Instant};
 
 use crate::cli::output;
 
-/// Pause between two lines in a log file.
+/// Minimum interval between progress lines when they cannot be redrawn in place.
 const LOG_EVERY: Duration = Duration::from_secs(10);
 
 static BESIDE_LOG: AtomicBool = AtomicBool::new(false);
 
-/// From now on this process also logs to standard error, so no line can be written over.
+/// Disables redrawing in place, because this process now also logs to standard error.
 pub(crate) fn share_with_log() {
     BESIDE_LOG.store(true, Ordering::Relaxed);
 }
 
-/// A line on a terminal that is written over; in a log file, a line now and then.
+/// A progress line that is redrawn in place on a terminal, and logged periodically otherwise.
 pub(crate) struct ProgressLine {
     terminal: bool,
     logged: Option<(Instant, String)>,
@@ -31,7 +31,7 @@ impl ProgressLine {
 
     pub(crate) fn show(&mut self, text: &str) {
         if self.terminal {
-            // What cannot be shown is lost.
+            // Progress output is best effort.
             let _ = write!(std::io::stderr(), "\r\x1b[K{}", ganglion_base::text::line(text));
             self.shown = true;
         } else if self.is_news(text) {
@@ -45,7 +45,7 @@ impl ProgressLine {
         self.logged.as_ref().is_none_or(news)
     }
 
-    /// Takes the line away, for what is written next.
+    /// Erases the line, so that other output can follow.
     pub(crate) fn clear(&mut self) {
         if self.shown {
             let _ = write!(std::io::stderr(), "\r\x1b[K");
@@ -53,7 +53,7 @@ impl ProgressLine {
         }
     }
 
-    /// Leaves the line where it is.
+    /// Ends the line with a newline, leaving it on screen.
     pub(crate) fn end(&mut self) {
         if self.shown {
             let _ = writeln!(std::io::stderr());

@@ -13,7 +13,7 @@ use crate::cli::exit::Failure;
 use crate::config::{Config, ConfigArgs};
 use crate::manifest;
 
-/// Which node's files.
+/// Flags that select a node's data directory.
 #[derive(Clone, Debug, Args)]
 pub(crate) struct NodeArgs {
     /// Name of the node: its data is in HOME/nodes/NAME
@@ -25,7 +25,7 @@ pub(crate) struct NodeArgs {
 }
 
 impl NodeArgs {
-    /// The settings, and the manifest that they name.
+    /// Loads the node's settings and manifest.
     pub(crate) fn resolve(&self, global: &Global) -> Result<(Config, Arc<Manifest>), Failure> {
         let config = crate::cli::operate::config::resolve(global, &self.settings())?;
         let manifest = manifest::load(&config.manifest)?;
@@ -37,7 +37,7 @@ impl NodeArgs {
         ConfigArgs { node, data_dir, ..ConfigArgs::default() }
     }
 
-    /// The flag that names this node, for a command that is shown.
+    /// Returns the flag that selects this node in a suggested command.
     pub(crate) fn flag(&self) -> String {
         match &self.data_dir {
             Some(dir) => {

@@ -15,7 +15,7 @@ use crate::units::show_bytes;
 /// How long a command waits for a node that makes no progress.
 const STALL_MAX: Duration = Duration::from_secs(30);
 
-/// What the node is doing, while its ledger is not the subnet's current one.
+/// Describes the node's sync progress. Returns `None` if its ledger is current.
 pub(crate) fn progress(report: &StatusReport) -> Option<String> {
     let status = &report.status;
     if let Some(join) = &status.joining {
@@ -35,7 +35,7 @@ pub(crate) fn progress(report: &StatusReport) -> Option<String> {
     }
 }
 
-/// The node's status once it has synced, or has made no progress for [`STALL_MAX`].
+/// Waits until the node has synced or has stalled for [`STALL_MAX`], and returns its status.
 pub(crate) fn synced_status(client: &Client) -> Result<Value, Failure> {
     let (mut line, mut last) = (ProgressLine::new(), None);
     let mut progressed = Instant::now();

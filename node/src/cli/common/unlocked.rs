@@ -9,12 +9,13 @@ thread_local! {
     static HOTKEY: RefCell<Option<KeyPair>> = const { RefCell::new(None) };
 }
 
-/// Keeps the hotkey until this thread ends.
+/// Caches the decrypted hotkey for the lifetime of this thread.
 pub(crate) fn keep(hotkey: KeyPair) {
     HOTKEY.set(Some(hotkey));
 }
 
-/// [`KeyFile::load`], unless this thread has kept that key.
+/// Returns the cached hotkey if it matches the file at `path`, and otherwise calls
+/// [`KeyFile::load`].
 pub(crate) fn load(
     path: &Path,
     kind: KeyKind,

@@ -112,7 +112,7 @@ fn mismatch() -> Failure {
     )
 }
 
-/// Has the node fetch the submission.
+/// Asks the node to fetch the submission, and waits until it completes or stalls.
 fn wait_for_node(client: &Client, route: &str, patience: Duration) -> Result<(), Failure> {
     let (mut line, mut most, mut progressed) = (ProgressLine::new(), 0, Instant::now());
     loop {

@@ -31,16 +31,16 @@ pub(crate) fn run(global: &Global, command: &SubmissionCommand) -> Result<(), Fa
     }
 }
 
-/// What a new submission must meet. Fails outside a competition.
+/// Fetches the requirements for a new submission. Fails if the subnet is not a competition.
 fn terms(client: &Client) -> Result<SubmissionTerms, Failure> {
     unless_busy(|| client.get("/v1/submissions")).map_err(|error| match error.status() {
-        // Such a release cannot run a competition.
+        // A node without this route is too old to run a competition.
         Some(404) => Failure::input(Code::RULE_NO_COMPETITION, "the subnet is not a competition"),
         _ => error.into(),
     })
 }
 
-/// The failure of a request about a submission that should exist.
+/// Converts the error of a submission request, mapping HTTP 404 to `NO_SUBMISSION`.
 fn absent(error: ApiError) -> Failure {
     match error.status() {
         Some(404) => Failure::check(Code::NO_SUBMISSION, error.to_string()),
@@ -48,7 +48,7 @@ fn absent(error: ApiError) -> Failure {
     }
 }
 
-/// Whether `index` is that of the bytes that the ledger records.
+/// Returns whether `index` matches the commitment and size recorded in the ledger.
 fn is_recorded(index: &SubmissionIndex, row: &SubmissionDetail) -> bool {
     let record = row.author.parse::<Hotkey>().ok().zip(Digest::from_hex(&row.commitment));
     record.is_some_and(|(author, commitment)| index.matches(&author, &commitment, row.size))

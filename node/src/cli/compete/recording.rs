@@ -40,8 +40,11 @@ pub(super) struct Recorder<'a> {
 }
 
 impl Recorder<'_> {
-    /// Returns once the record is certified, or the ledger has moved on and another attempt may succeed.
-    /// `is_needed` is asked after the work, during which the earlier submission may have taken the lead.
+    /// Does the proof of work and sends the operation. Returns `Ok` when it is certified, or when
+    /// the ledger changed and the caller should retry.
+    ///
+    /// `is_needed` is called after the work, because the miner's previous submission may have taken
+    /// the lead meanwhile.
     pub(super) fn attempt(
         &self,
         is_needed: impl FnOnce() -> Result<bool, Failure>,
@@ -98,7 +101,8 @@ impl Recorder<'_> {
         Ok(())
     }
 
-    /// A pending operation has the nonce. It may be this very submission, from another command.
+    /// Waits for the next cut, because a pending operation uses the nonce. That operation may be
+    /// the same submission, sent by another command.
     fn wait_for_cut(&self) -> Result<(), Failure> {
         output::note("Another operation of the hotkey is pending; waiting for its cut.");
         let mut stall = Stall::new();
@@ -129,7 +133,7 @@ impl Recorder<'_> {
                     return ControlFlow::Continue(());
                 }
                 asked = Instant::now();
-                // A node that does not answer may be back before the work is done.
+                // Keep searching on errors: the node may be back before the work is done.
                 match terms(client) {
                     Ok(now) if now.difficulty != difficulty => ControlFlow::Break(now.difficulty),
                     _ => ControlFlow::Continue(()),

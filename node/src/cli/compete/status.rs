@@ -67,7 +67,7 @@ fn percent(millionths: i64) -> String {
     format!("{:.2} %", millionths as f64 / 1e4)
 }
 
-/// Where a submission stands, in sentences.
+/// Describes a submission's queue position, trial or verdict.
 pub(super) fn standing(row: &SubmissionDetail, pace: Pace) -> String {
     let lead = show_capped_lead(row.lead_ppm, row.margin_ppm);
     let margin = percent(row.margin_ppm.into());
@@ -109,7 +109,7 @@ pub(super) fn standing(row: &SubmissionDetail, pace: Pace) -> String {
     }
 }
 
-/// Says that a submission is private, or when it was released.
+/// Describes whether a submission is private, or when it was released.
 pub(super) fn access(row: &SubmissionDetail, pace: Pace) -> Option<String> {
     Some(match (row.private, row.released_at) {
         (false, epoch) => format!("public since epoch {}", epoch?),
@@ -121,7 +121,7 @@ pub(super) fn access(row: &SubmissionDetail, pace: Pace) -> Option<String> {
     })
 }
 
-/// `3 of 4 validators hold it, with 75 % of the stake`.
+/// Summarises replication, as in `3 of 4 validators hold it, with 75 % of the stake`.
 pub(super) fn holders(reports: &SubmissionReports) -> String {
     let all = &reports.validators;
     let count = all.iter().filter(|one| one.held_bytes >= reports.submission.size).count();
@@ -130,7 +130,7 @@ pub(super) fn holders(reports: &SubmissionReports) -> String {
     format!("{count} of {} validators hold it, with {share} % of the stake", all.len())
 }
 
-/// The lines with the validators' medians; empty before the trial.
+/// Formats the validators' median score and metrics. The result is empty before the trial.
 fn scores(row: &SubmissionDetail) -> String {
     let Some(scores) = &row.scores else { return String::new() };
     let mut text = format!("score       {} in its trial", show_score(scores.score_ppm));

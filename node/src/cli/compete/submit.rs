@@ -38,9 +38,10 @@ use crate::files::FileError;
 use crate::keys::KeyKind;
 use crate::units::show_bytes;
 
-/// How often the operation is signed if the ledger keeps moving on first.
+/// Maximum attempts to record a submission while the nonce or the difficulty keeps changing.
 const ATTEMPTS_MAX: u32 = 16;
-/// How long the node may be away, as in a restart, while validators fetch.
+/// How long the node may be unreachable, such as during a restart, while validators fetch the
+/// submission.
 const AWAY_MAX: Duration = Duration::from_secs(60);
 
 /// Enter a model or a program into a competition.
@@ -143,12 +144,12 @@ pub(crate) fn run(global: &Global, args: &SubmitArgs) -> Result<(), Failure> {
     report(global, args, client, &reports)
 }
 
-/// The content digest that these files have as a submission.
+/// Returns the content digest that these files have as a submission.
 pub(crate) fn digest_of(client: &Client, path: &Path) -> Result<String, Failure> {
     Ok(upload::index_of(path, terms(client)?.max_bytes)?.digest().to_hex())
 }
 
-/// Whether the hotkey's latest submission has these files, and no longer competes or leads.
+/// Returns whether the hotkey's latest submission has these files, and no longer competes or leads.
 pub(crate) fn was_tried(client: &Client, hotkey: &Hotkey, path: &Path) -> Result<bool, Failure> {
     let route = format!("/v1/submissions/{hotkey}");
     let row: SubmissionDetail = match unless_busy(|| client.get(&route)) {
@@ -159,7 +160,7 @@ pub(crate) fn was_tried(client: &Client, hotkey: &Hotkey, path: &Path) -> Result
     Ok(is_over && is_recorded(&upload::index_of(path, terms(client)?.max_bytes)?, &row))
 }
 
-/// The node's latest submission, if it has one.
+/// Returns the node's latest submission, if it has one.
 fn recorded(sender: &Sender<'_>) -> Result<Option<SubmissionDetail>, Failure> {
     let route = format!("/v1/submissions/{}", own_hotkey(sender)?);
     match unless_busy(|| sender.client.get(&route)) {
@@ -168,8 +169,8 @@ fn recorded(sender: &Sender<'_>) -> Result<Option<SubmissionDetail>, Failure> {
     }
 }
 
-/// The record of these files, if they are queued, on trial or leading. Fails if other files cannot
-/// be replaced.
+/// Returns the ledger record of these files if they are queued, on trial or leading. Fails if the
+/// miner has a different submission that cannot be replaced.
 fn current(
     sender: &Sender<'_>,
     index: &SubmissionIndex,
@@ -205,7 +206,7 @@ fn own_hotkey(sender: &Sender<'_>) -> Result<Hotkey, Failure> {
     sender.status.hotkey.parse().map_err(invalid)
 }
 
-/// Says what submitting these files does to the node's earlier submission.
+/// Prints how submitting these files affects the node's previous submission.
 fn note_replacement(sender: &Sender<'_>, index: &SubmissionIndex) -> Result<(), Failure> {
     let Some(old) = recorded(sender)? else { return Ok(()) };
     output::note(match old.status.as_str() {
@@ -257,7 +258,8 @@ fn enter(
     Err(Failure::check(Code::WORK_OVERTAKEN, sentence))
 }
 
-/// Validators fetch a submission from the node of its hotkey, so no other key may sign it.
+/// Finds the key file `name` and checks that it is the node's hotkey. Validators fetch a submission
+/// from its signer's node, so no other key may sign it.
 fn key_file(global: &Global, name: &str, hotkey: &Hotkey) -> Result<PathBuf, Failure> {
     let (path, public) = local_key(global, KeyKind::Hotkey, name).map_err(|failure| {
         failure.with_hint("Name the key file of the node's hotkey with --hotkey.")
@@ -318,7 +320,7 @@ fn is_fetched(reports: &SubmissionReports) -> bool {
     reports.holding_stake_rao.0 >= stake_to_certify(reports.total_stake_rao.0)
 }
 
-/// Polls the validators' reports until enough of them hold `row`.
+/// Polls the validators' reports until a quorum has fetched the submission.
 fn wait(
     client: &Client,
     row: &SubmissionDetail,

@@ -16,12 +16,13 @@ use crate::cli::wallet::operation::unless_busy;
 use crate::diagnostics::Code;
 use crate::units::show_bytes;
 
-/// The node verifies what it already holds before it answers, which can outlast one request.
+/// Maximum attempts to begin an upload. The node first verifies the parts that it already has,
+/// which can exceed the request timeout.
 const BEGIN_ATTEMPTS: u32 = 30;
-/// Parts that are packed too quickly to need a line of progress.
+/// Number of parts packed before progress is shown, so that small submissions show none.
 const QUIET_PARTS: u32 = 32;
 
-/// Cuts a stream into parts.
+/// A writer that splits its input into parts of `PART_BYTES` and passes each to `on_part`.
 struct Parts<F> {
     buffer: Vec<u8>,
     next: u32,
@@ -68,7 +69,7 @@ fn pack(
     parts.end_part().map(|()| size)
 }
 
-/// Fails at once if the archive would exceed `max_bytes`.
+/// Packs `path` to compute its index. Fails early if the archive would exceed `max_bytes`.
 pub(super) fn index_of(path: &Path, max_bytes: u64) -> Result<SubmissionIndex, Failure> {
     let (mut hashes, mut line) = (Vec::new(), ProgressLine::new());
     let size = pack(path, max_bytes, |number, part| {

@@ -27,7 +27,7 @@ const SUMMARY: &str = "  \
     testnet.toml   the nodes and rules of a local subnet\n  \
     README.md      from here to a deployment on several hosts\n";
 
-/// A competition on the same task.
+/// Template for a competition on the default template's task.
 const COMPETITION: [(&str, &str); 7] = [
     TEMPLATE[0],
     ("runner.py", include_str!("../../../template/competition/runner.py")),
@@ -47,7 +47,7 @@ const COMPETITION_SUMMARY: &str = "  \
     testnet.toml   the nodes and rules of a local competition\n  \
     README.md      from here to a deployment on several hosts\n";
 
-/// A competition whose tasks are episodes.
+/// Template for a competition whose tasks are episodes.
 const EPISODES: [(&str, &str); 7] = [
     ("validator.py", include_str!("../../../template/episodes/validator.py")),
     ("runner.py", include_str!("../../../template/episodes/runner.py")),
@@ -67,7 +67,7 @@ const EPISODES_SUMMARY: &str = "  \
     testnet.toml   the nodes and rules of a local competition\n  \
     README.md      from here to a deployment on several hosts\n";
 
-/// A subnet that is written against Bittensor's SDK.
+/// Template for a subnet written against Bittensor's SDK.
 const BITTENSOR: [(&str, &str); 6] = [
     ("protocol.py", include_str!("../../../template/neurons/protocol.py")),
     ("validator.py", include_str!("../../../template/neurons/validator.py")),
@@ -85,7 +85,7 @@ const BITTENSOR_SUMMARY: &str = "  \
     requirements.txt  Bittensor's SDK, all that the scripts import\n  \
     README.md         how to run, inspect and test it\n";
 
-/// Names have at most 64 characters, and the scorer's ends in `-scorer`.
+/// Maximum length of a task name: the limit of 64 characters, minus the scorer's suffix `-scorer`.
 const NAME_CHARS_MAX: usize = 57;
 
 #[derive(Debug, Args)]
@@ -172,7 +172,7 @@ pub(crate) fn run(global: &Global, args: &NewArgs) -> Result<(), Failure> {
     ))
 }
 
-/// A valid task type, different from the built-in ones, from the last part of a path.
+/// Derives a valid task type from the last path component, avoiding the built-in types.
 fn task_name(dir: &Path) -> String {
     let name = dir.file_name().unwrap_or_default().to_string_lossy().to_ascii_lowercase();
     let words = name.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());

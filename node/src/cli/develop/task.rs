@@ -20,11 +20,11 @@ use crate::models::{self, Pack, Sample};
 use crate::tasks::INPUT_BYTES;
 use crate::units::{parse_ms, show_bytes};
 
-/// Bytes of an input: what any subnet takes at most. The node knows the limit of its own.
+/// The largest input that any subnet accepts. The node enforces its own subnet's limit.
 const INPUT_BYTES_MAX: u64 = ganglion_types::limits::PAYLOAD_BYTES as u64;
 /// Characters of a task or an answer that are shown without `--json`.
 const SHOWN_CHARS: usize = 400;
-/// What the node may take longer than the miners.
+/// Time added to the miners' timeout, to let the node respond.
 const MARGIN: Duration = Duration::from_secs(5);
 
 /// Send tasks to the subnet's miners.
@@ -153,7 +153,7 @@ fn submit_sample(
     ask_sample(global, client, args, &sample, Some((pack, &label)))
 }
 
-/// For a task without a pack: one of the tasks of a validator's latest round.
+/// Submits a task from a validator's latest round, for task types without a built-in pack.
 fn submit_validator_sample(
     global: &Global,
     client: &Client,
@@ -204,7 +204,7 @@ fn no_sample(number: usize, count: usize) -> Failure {
         .with_hint(format!("Give 0 to {}.", count - 1))
 }
 
-/// A value for a terminal; `--json` has all of it.
+/// Formats a value for the terminal, truncated to [`SHOWN_CHARS`].
 fn abridged(value: &Value) -> String {
     let json = value.to_string();
     match json.char_indices().nth(SHOWN_CHARS) {
@@ -215,7 +215,7 @@ fn abridged(value: &Value) -> String {
     }
 }
 
-/// A pack's sample by its number, or a random one.
+/// Returns a pack's sample by its number, or a random one.
 fn sample(pack: &dyn Pack, number: Option<usize>) -> Result<(usize, Sample), Failure> {
     let drawn = getrandom::u32().map_err(no_randomness)?;
     let number = number.unwrap_or(usize::try_from(drawn).unwrap_or(0) % pack.samples());

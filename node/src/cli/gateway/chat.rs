@@ -80,7 +80,8 @@ fn failed(server: &Server, error: &ServerError) -> Failure {
     }
 }
 
-/// A miner's text without what could control the terminal. Escapes would clutter prose, so nothing is shown.
+/// Strips terminal control characters from a miner's text. They are dropped because escaping them
+/// would clutter the prose.
 fn plain(content: &str) -> String {
     content.replace(|c| text::is_unsafe(c) && !matches!(c, '\n' | '\t'), "")
 }

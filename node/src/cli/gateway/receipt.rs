@@ -38,7 +38,7 @@ Example:
     },
 }
 
-/// A saved body: JSON, or an event stream. Adds the memory that it takes when parsed to `memory`.
+/// Reads a saved JSON or event-stream body, and adds its estimated parsed size to `memory`.
 fn read(path: &Path, memory: &mut u64) -> Result<String, Failure> {
     let body = files::read_text(path, FILE_BYTES)?;
     // Each event is held as bytes and as a value.

@@ -17,10 +17,10 @@ use crate::config::{AnchorBackend, EvmConfig, SubstrateConfig, SubstratePlace};
 use crate::diagnostics::Code;
 use crate::{config, files};
 
-/// Far above a thousand anchors with their paths.
+/// Size limit of the anchor file; ample for a thousand anchors with their Merkle paths.
 const FILE_BYTES_MAX: u64 = 4 << 20;
 
-/// Which anchor, and whom to ask about it.
+/// Flags that select the anchor file and the chain to verify it on.
 #[derive(Debug, Args)]
 pub(crate) struct AnchoredArgs {
     /// Also verify an anchor, from the output of `ganglion anchor find EPOCH --json`
@@ -44,10 +44,10 @@ pub(crate) struct AnchoredArgs {
 }
 
 impl AnchoredArgs {
-    /// Adds what holds to the report; does nothing without the flag.
+    /// Verifies the anchors in `--anchor`, if given, and adds the first valid one to `report`.
     ///
     /// # Errors
-    /// Why no anchor of the file holds.
+    /// Fails if the file is unreadable or contains no valid anchor.
     pub(crate) fn check(
         &self,
         proof: &EpochProof,
@@ -76,7 +76,8 @@ impl AnchoredArgs {
         Err(refused(reasons.last().map_or("", String::as_str)))
     }
 
-    /// The chain that is asked. It has to be named by the caller: a file could name any.
+    /// Opens the chain that the flags select. The anchor file is untrusted, so it must not choose
+    /// the chain.
     fn chain(&self) -> Result<Arc<dyn Anchor>, Failure> {
         let rpc = self.anchor_rpc.clone().unwrap_or_default();
         let wrong = |value: &str, what: &str, rule: String| {
@@ -123,7 +124,7 @@ fn refused(reason: &str) -> Failure {
     Failure::check(Code::ANCHOR_REFUSED, sentence)
 }
 
-/// What is told of an anchor that holds; else why it does not.
+/// Verifies one anchor on the chain. Returns its JSON summary, or the reason why it is invalid.
 async fn holds(
     chain: &dyn Anchor,
     claim: &AnchorFound,
@@ -173,13 +174,13 @@ async fn holds(
     }))
 }
 
-/// The report says what was and what was not checked, the anchor's part included.
+/// Merges a verified anchor's `checked` and `not_checked` lists into the report.
 fn add(report: &mut Value, held: &Value) {
     let mut checked = report["checked"].as_array().cloned().unwrap_or_default();
     checked.push("the anchor names the proven cut, by its id or by its path in the range".into());
     checked.extend(held["checked"].as_array().cloned().unwrap_or_default());
     let mut not_checked = report["not_checked"].as_array().cloned().unwrap_or_default();
-    // That it was anchored is what has been checked now.
+    // The last entry says that anchoring was not checked, which is no longer true.
     not_checked.pop();
     not_checked.extend(held["not_checked"].as_array().cloned().unwrap_or_default());
     report["anchor"] = held.clone();

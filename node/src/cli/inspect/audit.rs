@@ -28,10 +28,10 @@ use crate::node::NodeError;
 use crate::proof::{HeaderProof, ProofFile, build};
 use crate::{files, manifest};
 
-/// A running node gives up a little earlier.
+/// Timeout for audit requests, slightly above the node's own.
 const WAIT_MAX: Duration = Duration::from_secs(65);
 
-/// Where an epoch is looked up.
+/// Flags that select a running node or a data directory as the source of an epoch.
 #[derive(Debug, Args)]
 pub(crate) struct From {
     #[command(flatten)]
@@ -73,11 +73,11 @@ pub(crate) struct DiffArgs {
     from: From,
 }
 
-/// What a stopped node has stored.
+/// The open store and the manifest of a stopped node.
 struct Stopped {
     reader: Reader,
     manifest: Arc<Manifest>,
-    // The reader holds the lock as well; the store goes with it.
+    // Keeps the store open while `reader` is in use. Both hold the directory lock.
     _store: Store,
 }
 
@@ -97,7 +97,7 @@ impl Stopped {
     }
 }
 
-/// Executing many epochs again takes longer than other answers.
+/// Sends a GET request with a long timeout, because the node may have to re-execute many epochs.
 fn patient(client: &Client, path: &str) -> Result<Value, Failure> {
     let missing = "List the epochs with `ganglion epoch list`.";
     client.get_value_within(path, WAIT_MAX).map_err(|error| match error.status() {
@@ -219,7 +219,7 @@ pub(crate) fn diff(global: &Global, args: &DiffArgs) -> Result<(), Failure> {
         "epoch": args.epoch,
         "equal": found.is_none() && our_cut == their_cut,
         "cuts": {"ours": our_cut.id().to_hex(), "theirs": their_cut.id().to_hex()},
-        // Rows that do not lead to the roots of the cut beside them are the ones that are wrong.
+        // The faulty side is the one whose rows do not hash to its own cut's roots.
         "misses": {
             "ours": audit::missed_root(&our_cut, &ours),
             "theirs": audit::missed_root(&their_cut, &theirs),
@@ -259,7 +259,7 @@ fn dump_of(client: &Client, epoch: u64) -> Result<(Cut, Vec<Stage>), Failure> {
 }
 
 fn read_dump(path: &Path, epoch: u64) -> Result<(Cut, Vec<Stage>), Failure> {
-    // Twice what a node's answer may have, for a dump that was indented.
+    // Allow twice the size limit of an API response, because the dump may be pretty-printed.
     let text = files::read_json_text(path, 128 << 20)?;
     footprint::require(path, JsonCosts::TREE.of(text.as_bytes()))?;
     let form = |error: serde_json::Error| audit::DumpError::Form(error.to_string());

@@ -130,7 +130,7 @@ fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
     }
     let last = epochs.iter().map(|entry| entry.summary.epoch).max();
     let oldest = args.from.or(last.map(|last| last.saturating_sub(args.limit - 1))).unwrap_or(0);
-    // Nodes of the first release have no such route, and keep every result.
+    // Nodes of release 0.1.0 lack this route, and keep every result.
     let kept = client.get::<NodeInfo>("/v1/node").map_or(1, |node| node.first_epoch);
     let mut text = rows.render();
     if oldest.max(1) < kept {
@@ -148,7 +148,7 @@ fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
 
 fn show(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
-    // A certified epoch never changes, but the latest one of a syncing node is old.
+    // Only the default epoch needs a staleness warning, because a certified epoch never changes.
     let freshness = args.epoch.map_or_else(|| Freshness::of(&client), |_| Freshness::default());
     let epoch = match args.epoch {
         Some(epoch) => epoch,
@@ -177,7 +177,7 @@ fn show(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     freshness.print(&detail_text(&report))
 }
 
-/// An epoch whose result the node lacks.
+/// Formats an epoch for which the node has only the cut, not the result.
 fn cut_text(cut: &EpochCut) -> String {
     let lines = [
         ("epoch", cut.epoch.to_string()),
@@ -192,7 +192,7 @@ fn cut_text(cut: &EpochCut) -> String {
     lines.map(|(name, value)| format!("{name:12} {value}\n")).concat()
 }
 
-/// The emission without the pay that was burned.
+/// Returns the emission without the pay that was burned.
 fn paid_out(epoch: &EpochSummary, outcome: &PayoutOutcome) -> Amount {
     Amount(epoch.emitted_rao.0.saturating_sub(outcome.burned_pay_rao.unwrap_or_default().0))
 }
@@ -207,7 +207,7 @@ fn explanation_text(explanation: &Explanation) -> String {
     text
 }
 
-/// Lines of at most 100 characters, the second and later ones indented.
+/// Word-wraps a paragraph at 100 characters, with a hanging indent.
 pub(super) fn wrapped(paragraph: &str) -> String {
     let (mut text, mut width) = (String::new(), 0);
     for word in paragraph.split(' ') {

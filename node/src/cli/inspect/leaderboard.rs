@@ -19,7 +19,7 @@ use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::units::show_bytes;
 
-/// Rows of each table without `--long`.
+/// Maximum rows per table without `--long`.
 const ROWS_SHOWN: usize = 10;
 
 /// Show the leader, its challengers and the queue of submissions.
@@ -96,7 +96,8 @@ impl Page<'_> {
         [text, scores, self.queue(), self.decided(), former].concat()
     }
 
-    /// A titled table that begins with the columns of an [`Entrant`]; empty without rows.
+    /// Renders a titled table whose first columns describe an [`Entrant`]. Returns an empty string
+    /// if there are no rows.
     fn table<'r, T>(
         &self,
         (title, heads): (&str, &[&str]),

@@ -12,7 +12,7 @@ use crate::cli::common::api::Rows;
 /// Validators with their uids.
 type Validators<'a> = [(u16, &'a MarkingReport)];
 
-/// The measured factor, in parentheses unless it is applied.
+/// Formats the measured factor, in parentheses if it is not applied to dividends.
 pub(super) fn factor_cell(report: Option<&MarkingReport>) -> Cell {
     let Some(report) = report else { return Cell::new("") };
     let factor = show_fraction(report.measured_factor);
@@ -24,8 +24,8 @@ pub(super) fn factor_cell(report: Option<&MarkingReport>) -> Cell {
     }
 }
 
-/// Whose factors are applied, then the reason for each validator that is below or near a floor.
-/// Empty without marking.
+/// Explains which factors are applied, and why any validator is below or near a floor. Returns an
+/// empty string without cross-marking.
 pub(super) fn notes(validators: &Validators<'_>) -> String {
     if validators.is_empty() {
         return String::new();
@@ -65,7 +65,7 @@ fn legend(validators: &Validators<'_>) -> String {
     }
 }
 
-/// A table with both measures of each validator. Empty without marking.
+/// Renders each validator's agreement and coverage. Returns an empty string without cross-marking.
 pub(super) fn measures(validators: &Validators<'_>) -> String {
     if validators.is_empty() {
         return String::new();

@@ -12,7 +12,7 @@ use crate::cli::exit::Failure;
 use crate::cli::wallet::describe::percent;
 use crate::cli::{Global, output};
 
-/// The column after the hotkey.
+/// Index of the optional name column, which follows the hotkey.
 const NAME_COLUMN: usize = 3;
 
 /// Show all participants and their rewards in the last epoch.

@@ -5,7 +5,7 @@ use comfy_table::{Cell, Color};
 use crate::api::competition::{PayoutOutcome, Standings};
 use crate::cli::common::api::units;
 
-/// Labelled lines; none in a subnet without `[payout]`.
+/// Returns labelled lines for burned pay, the leader and the challenger. Empty without `[payout]`.
 pub(super) fn lines(outcome: &PayoutOutcome) -> Vec<(&'static str, String)> {
     let mut lines = Vec::new();
     if let Some(burned) = outcome.burned_pay_rao {
@@ -23,7 +23,7 @@ pub(super) fn lines(outcome: &PayoutOutcome) -> Vec<(&'static str, String)> {
 
 pub(super) const NOT_COUNTED: &str = "half of the stake or more brought no new evaluation";
 
-/// The cell of the column STANDING.
+/// Returns the cell of the column STANDING.
 pub(super) fn standing_cell(standings: &Standings, uid: u16) -> Cell {
     match (standings.leader, standings.challenger) {
         (Some(leader), _) if leader.uid == uid => Cell::new("leader").fg(Color::Green),

@@ -49,7 +49,7 @@ Example:
     Status(ApiArgs),
 }
 
-/// Which chain, subnet and block.
+/// Flags that select the chain, subnet and block to read.
 #[derive(Debug, clap::Args)]
 pub(crate) struct ShowArgs {
     /// RPC URL of a chain node that you trust
@@ -94,7 +94,7 @@ fn status(global: &Global, api: &ApiArgs) -> Result<(), Failure> {
     freshness.print(&text)
 }
 
-/// The registry that the node's subnet follows, unless it keeps its own.
+/// Returns the external registry that the subnet follows, or `None` if it has none.
 pub(crate) fn followed(client: &Client) -> Result<Option<RegistryView>, Failure> {
     match unless_busy(|| client.get("/v1/registry")) {
         Err(error) if error.status() == Some(404) => Ok(None),
@@ -102,7 +102,8 @@ pub(crate) fn followed(client: &Client) -> Result<Option<RegistryView>, Failure>
     }
 }
 
-/// What units are worth in a subnet that follows a chain, as a paragraph; otherwise nothing.
+/// Returns a note that units are only a record if the subnet follows an external registry, and
+/// otherwise an empty string.
 pub(crate) fn units_note(client: &Client) -> &'static str {
     match followed(client) {
         Ok(Some(_)) => {
@@ -227,7 +228,6 @@ fn key_scheme_warning(registry: &ExternalRegistry) -> Option<String> {
     })
 }
 
-/// A word for what follows for a member.
 const fn word(standing: PermitStatus) -> &'static str {
     match standing {
         PermitStatus::Permitted => "permitted",

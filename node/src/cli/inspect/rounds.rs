@@ -55,7 +55,7 @@ pub(crate) fn run(global: &Global, args: &RoundsArgs) -> Result<(), Failure> {
     output::print(&format!("{now}Validators run this miner's submission themselves.\n\n{reports}"))
 }
 
-/// The reports on the node's own submission; `None` if it has none.
+/// Returns the reports on the node's own submission; `None` if it has none.
 fn own_submission(client: &Client) -> Option<(SubmissionReports, Pace)> {
     let status: Status = client.get("/v1/status").ok()?;
     let reports = client.get(&format!("/v1/submissions/{}/reports", status.uid?)).ok()?;
@@ -94,7 +94,7 @@ fn text(rounds: &RoundsWithScores) -> String {
     text
 }
 
-/// The value of the line `score` in `ganglion status`.
+/// Formats the `score` line of `ganglion status`.
 pub(super) fn score_line(latest: &LatestScores) -> String {
     let (epoch, count) = (latest.epoch, latest.scores.iter().filter(|one| one.tasks > 0).count());
     match latest.median {
@@ -104,7 +104,7 @@ pub(super) fn score_line(latest: &LatestScores) -> String {
     }
 }
 
-/// The lowest and the highest mean of a round.
+/// Formats the range of the validators' mean scores in a round.
 fn range(scores: &[ValidatorScore]) -> Option<String> {
     let means = || scores.iter().filter(|one| one.tasks > 0).map(|one| one.mean);
     let [low, high] =

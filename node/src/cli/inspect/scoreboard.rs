@@ -11,14 +11,14 @@ use ganglion_base::text::line;
 use super::epoch::wrapped;
 use crate::cli::common::api::Rows;
 
-/// Columns of the chart's longest bar.
+/// Width of the chart's longest bar, in characters.
 const BAR_COLUMNS: u64 = 40;
 /// Characters of the task params that are shown.
 const PARAMS_CHARS: usize = 160;
-/// Metrics that get a column.
+/// Maximum number of metric columns.
 const METRICS_SHOWN: usize = 8;
 
-/// Marks a figure that is only reported.
+/// Returns `*` for a figure that validators reported but did not certify.
 const fn mark(is_certified: bool) -> &'static str {
     if is_certified { "" } else { "*" }
 }
@@ -27,21 +27,21 @@ fn value(metric: &MetricValue) -> String {
     show_metric(metric.value.as_f64().unwrap_or_default(), &metric.unit)
 }
 
-/// `loss 2.310 nats (lower is better)` for each metric.
+/// Formats metrics as a list of entries such as `loss 2.310 nats (lower is better)`.
 pub(crate) fn metrics_text(metrics: &[MetricValue]) -> String {
     let text =
         |one: &MetricValue| format!("{} {} ({} is better)", one.name, value(one), one.better);
     line(&metrics.iter().map(text).collect::<Vec<_>>().join(", ")).into()
 }
 
-/// The lead in score if it is known, and otherwise the ledger's.
+/// Formats a submission's lead in score if known, and otherwise its lead in weight from the ledger.
 pub(super) fn lead(board: &Leaderboard, scores: Option<&EntryScores>, lead_ppm: i32) -> String {
     let margin = board.payout.as_ref().map_or(0, |rule| rule.margin_ppm);
     let is_certified = scores.is_none_or(|one| one.certified || one.lead_ppm.is_none());
     show_true_lead(scores, lead_ppm, margin) + mark(is_certified)
 }
 
-/// The margin, also as a lead in score if that differs.
+/// Formats the winning margin in weight, and also in score if the two differ.
 pub(super) fn margin(board: &Leaderboard) -> String {
     let margin = show_percent(board.margin_ppm);
     let task = board.task.as_ref().filter(|_| board.score_to_beat.is_some());
@@ -50,7 +50,7 @@ pub(super) fn margin(board: &Leaderboard) -> String {
     format!("{:.2} % in score, which is {margin} in weight", (factor - 1.0) * 100.0)
 }
 
-/// The task and the score to beat; empty outside a competition.
+/// Formats the task and the score to beat. Returns an empty string outside a competition.
 pub(super) fn heading(board: &Leaderboard, description: Option<&str>) -> String {
     let Some(task) = &board.task else { return String::new() };
     let mut text = format!("Task: {}, {} per validator and epoch", task.name, task.batch_size);
@@ -77,7 +77,7 @@ pub(super) fn heading(board: &Leaderboard, description: Option<&str>) -> String 
     text + "\n"
 }
 
-/// Every submission that has scores, with its uid, name and status.
+/// Returns the uid, name, status and scores of every scored submission.
 fn entries(board: &Leaderboard) -> Vec<(Option<u16>, &str, &str, &EntryScores)> {
     let leader = board.leader.iter().map(|one| (one.uid, &one.name, "leading", &one.scores));
     let trials = board.challengers.iter();
@@ -94,7 +94,7 @@ fn entries(board: &Leaderboard) -> Vec<(Option<u16>, &str, &str, &EntryScores)> 
     all.collect()
 }
 
-/// The table of scores and metrics and the chart, each with at most `limit` rows.
+/// Renders the score table and the chart, each with at most `limit` rows.
 pub(super) fn scores(board: &Leaderboard, limit: usize) -> String {
     let all = entries(board);
     if all.is_empty() {

@@ -66,7 +66,7 @@ fn state(seats: &Seats, row: &SeatRow) -> String {
     }
 }
 
-/// The share of the committee's stake that approves a validator's admission, as `50 %`.
+/// Returns the share of the committee's stake that approves a validator's admission, as `50 %`.
 pub(crate) fn approved(seats: &Seats, row: &SeatRow) -> String {
     let total = u128::from(seats.committee_rao.0.max(1));
     format!("{} %", u128::from(row.approvals_rao.0) * 100 / total)

@@ -58,7 +58,7 @@ pub(crate) fn run(global: &Global, args: &StatusArgs) -> Result<(), Failure> {
     output::print(&text(&status, &ready, &rounds))
 }
 
-/// For probes, which read the exit code, and for people, who read why.
+/// Reports readiness through the exit code, and prints the reasons if the node is not ready.
 fn ready(global: &Global, ready: &Ready) -> Result<(), Failure> {
     if global.json {
         output::print_json(&serde_json::to_value(ready).map_err(anyhow::Error::new)?)?;
@@ -153,7 +153,8 @@ fn stake(report: &StatusReport) -> String {
     )
 }
 
-/// Notices, then the reasons and warnings of readiness that do not repeat one.
+/// Returns the node's notices, followed by any readiness reasons and warnings that do not duplicate
+/// a notice.
 fn findings(report: &StatusReport, ready: &Ready) -> Vec<(&'static str, String)> {
     let notices = report.notices.iter().map(|notice| {
         let label = match notice.level {

@@ -20,7 +20,7 @@ use crate::diagnostics::Code;
 use crate::manifest;
 use crate::proof::{FILE_BYTES_MAX, Refusal, check_with_header};
 
-/// What a proof does not show, whoever checks it.
+/// Properties that a proof cannot establish, listed in every report.
 const NOT_CHECKED: [&str; 4] = [
     "that the checkpoint is right: you supplied it, and everything else depends on it",
     "that the items behind the cuts are still available",
@@ -106,7 +106,8 @@ fn checkpoint(args: &VerifyArgs) -> Result<Checkpoint, Failure> {
     })
 }
 
-/// The file as UTF-8. One that is too large or not text is returned as it is, for the verifier to refuse.
+/// Reads a proof file and converts it to UTF-8. Oversized or binary content is returned unchanged,
+/// so that the verifier rejects it.
 fn read(path: &Path) -> Result<Vec<u8>, Failure> {
     let limit = u64::try_from(FILE_BYTES_MAX).unwrap_or(u64::MAX).saturating_add(1);
     let mut bytes = Vec::new();

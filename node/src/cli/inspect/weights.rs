@@ -31,7 +31,7 @@ pub(crate) struct WeightsArgs {
 
 pub(crate) fn run(global: &Global, args: &WeightsArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
-    // A certified epoch never changes, but the latest one of a syncing node is old.
+    // Only the default epoch needs a staleness warning, because a certified epoch never changes.
     let freshness = args.epoch.map_or_else(|| Freshness::of(&client), |_| Freshness::default());
     let epoch = match args.epoch {
         Some(epoch) => epoch,
@@ -79,7 +79,7 @@ pub(crate) fn run(global: &Global, args: &WeightsArgs) -> Result<(), Failure> {
     freshness.print(&text)
 }
 
-/// A line per miner, a column per validator.
+/// Renders the weights with one row per miner and one column per validator.
 fn table(rows: &[&WeightsRow]) -> String {
     let heads: Vec<String> = rows.iter().map(|row| format!(">uid {}", row.uid)).collect();
     let heads = std::iter::once(">ON UID").chain(heads.iter().map(String::as_str));

@@ -31,7 +31,7 @@ Examples:
     Check(Files),
 }
 
-/// Which files.
+/// The vector files to read.
 #[derive(Debug, Args)]
 pub(crate) struct Files {
     /// Vector files, one case per line, plain or gzip; `-` is standard input
@@ -49,7 +49,7 @@ pub(crate) fn run(global: &Global, command: YumaCommand) -> Result<(), Failure> 
 fn print_results(files: &[PathBuf]) -> Result<(), Failure> {
     let mut out = BufWriter::with_capacity(1 << 16, io::stdout().lock());
     let done = yuma::run(files, &mut out);
-    // The results before a bad case are worth having.
+    // Flush even after an error, to keep the results of the earlier cases.
     let done = done.and(out.flush().map_err(VectorError::Write));
     match done {
         Err(error) if !error.is_closed_pipe() => Err(error.into()),

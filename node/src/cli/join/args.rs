@@ -10,7 +10,7 @@ use ganglion_types::Rao;
 use crate::cli::package::declared::consent_of;
 use crate::config::{CompetitionArgs, ConfigArgs};
 
-/// Bytes of a display name.
+/// Maximum length of a display name, in bytes.
 const NAME_BYTES_MAX: usize = 64;
 
 /// Join a subnet by its invitation, and run a node.

@@ -1,4 +1,4 @@
-//! Runs the ledger's commands against the node that `ganglion join` has started.
+//! Runs `register`, `record`, `stake` and `submit` against the node that `ganglion join` started.
 
 use std::ffi::OsString;
 use std::path::Path;
@@ -36,7 +36,7 @@ fn arguments<T: Args>(words: Vec<OsString>) -> Result<T, Failure> {
 }
 
 impl Enrollment {
-    /// The flags that every command takes.
+    /// Returns the flags that every command takes.
     fn common(&self, client: &Client) -> Vec<OsString> {
         let mut words = vec![
             flag("api", client.base()),
@@ -65,7 +65,7 @@ impl Enrollment {
         command()
     }
 
-    /// Registers by proof of work, or for at most `max_price`.
+    /// Registers by burning at most `max_price`, or by proof of work if that is `None`.
     pub(super) fn send_registration(
         &self,
         client: &Client,

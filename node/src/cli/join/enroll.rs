@@ -30,10 +30,10 @@ use crate::units::{now_ms, show_time};
 const PROGRESS_EVERY: Duration = Duration::from_secs(5);
 /// How long a worker may keep failing before the command gives up.
 const WORKER_FAILING_MAX: Duration = Duration::from_secs(20);
-/// How often a registration is tried, an epoch apart, while it fails with one of [`PASSING`].
+/// Maximum registration attempts, one per epoch, while the error is in [`RETRYABLE`].
 const REGISTRATIONS_MAX: u32 = 100;
-/// Failures that the next epoch may not have: others came first, or the registration of an
-/// interrupted run is pending.
+/// Registration errors worth retrying in the next epoch: other hotkeys registered first, or an
+/// interrupted run's registration is still pending.
 const PASSING: [Code; 7] = [
     Code::RULE_LITTLE_WORK,
     Code::RULE_EPOCH_LIMIT,
@@ -44,7 +44,7 @@ const PASSING: [Code; 7] = [
     Code::REFUSED,
 ];
 
-/// A node that is to take part.
+/// The settings and identity of a joining node.
 pub(super) struct Enrollment {
     pub(super) global: Global,
     pub(super) args: JoinArgs,
@@ -55,13 +55,14 @@ pub(super) struct Enrollment {
     pub(super) manifest: Manifest,
 }
 
-/// What a step is waiting for.
+/// The result of one poll: finished, or waiting with a progress message.
 pub(super) enum Step<T> {
     Done(T),
     Waiting(String),
 }
 
-/// Polls until `step` is done. Its text is shown in whole lines, because the node logs in between.
+/// Polls until `step` is done. Progress is printed as separate lines, because the node's log shares
+/// standard error.
 pub(super) fn wait<T>(mut step: impl FnMut() -> Result<Step<T>, Failure>) -> Result<T, Failure> {
     let mut shown: Option<(Instant, String)> = None;
     loop {
@@ -77,7 +78,7 @@ pub(super) fn wait<T>(mut step: impl FnMut() -> Result<Step<T>, Failure>) -> Res
     }
 }
 
-/// A node that is busy or restarting its server is asked again.
+/// Polls the node's status until `step` is done, retrying on transient API errors.
 fn poll<T>(
     client: &Client,
     mut step: impl FnMut(StatusReport) -> Result<Step<T>, Failure>,
@@ -89,8 +90,8 @@ fn poll<T>(
 }
 
 impl Enrollment {
-    /// Begins when it is first polled, by which time the node's API listens. Completes only with a
-    /// failure that must stop the node.
+    /// Runs the enrollment on a thread. This future is first polled once the API listens, and
+    /// completes only if a failure must stop the node.
     pub(super) async fn failure(self, hotkey: KeyPair) -> Failure {
         let (failed, failure) = tokio::sync::oneshot::channel();
         let thread = std::thread::Builder::new().name("join".into()).spawn(move || {
@@ -120,7 +121,7 @@ impl Enrollment {
         let status = poll(&client, |report| {
             Ok(syncing::progress(&report).map_or(Step::Done(report.status), Step::Waiting))
         })?;
-        // A participant keeps running: others may depend on it.
+        // Keep an already registered node running after a failure, because others may depend on it.
         match self.take_part(&client) {
             Err(failure)
                 if status.uid.is_some() && (self.args.submit.is_none() || self.args.once) =>
@@ -205,14 +206,15 @@ impl Enrollment {
         self.send_submission(client, path)
     }
 
-    /// A competition's validator that cannot run submissions must not register or stake.
+    /// Tests the sandbox of a competition's validator, which must not register or stake if it
+    /// cannot run submissions.
     fn test_sandbox(&self) -> Result<(), Failure> {
         let competition = self.manifest.hyperparameters.extensions.competition;
         let Some(competition) = competition.filter(|_| self.role == Some(Role::Validator)) else {
             return Ok(());
         };
         let mut limits = ganglion_runtime::sandbox::limits_of(&competition);
-        // The machine is busy while the node starts.
+        // Allow extra time, because the machine is busy while the node starts.
         limits.time = limits.time.max(WORKER_FAILING_MAX);
         let test = crate::doctor::sandbox::test(&self.config, &self.manifest, &limits);
         Ok(crate::cli::operate::run::runtime()?.block_on(test)?)
@@ -249,14 +251,14 @@ impl Enrollment {
         let price = registration.burn_price_rao.0;
         let headroom = Rao::new(price.saturating_add(price.div_ceil(2)));
         let max_price = self.args.burn.then(|| self.args.max_price.unwrap_or(headroom));
-        // `register` explains a closed subnet.
+        // If registration is closed, skip these steps and let `register` report the error.
         if registration.allowed {
             self.confirm(role, &coldkey, (registration, max_price))?;
             self.wait_for_worker(client)?;
             if role == Role::Miner && !self.args.skip_self_test {
                 self_test::before_registration(client, &self.config)?;
             }
-            // A validator without stake could lose its uid while it waits for funds.
+            // Wait for funds before registering, because a validator without stake can be pruned.
             let stake = self.args.stake.map_or(0, Rao::get);
             let needed = stake.saturating_add(max_price.map_or(0, |max| max.get().min(price)));
             if needed > 0 {
@@ -277,7 +279,7 @@ impl Enrollment {
             };
             attempts += 1;
             let may_pass = PASSING.into_iter().any(|code| failure.has_code(code));
-            // The registration of an interrupted run may have come first.
+            // An interrupted run may already have registered the hotkey.
             if may_pass && self.member(client)?.is_none() {
                 let report = failure.render();
                 let cause = report.lines().next().unwrap_or_default();
@@ -321,7 +323,8 @@ impl Enrollment {
         Ok(())
     }
 
-    /// A newcomer's immunity runs from its registration, so the worker must be ready first.
+    /// Waits until the worker is ready. The immunity period starts at registration, so the worker
+    /// must be ready before that.
     fn wait_for_worker(&self, client: &Client) -> Result<(), Failure> {
         package::wait_until_prepared(self, client)?;
         let mut failing_since = None;

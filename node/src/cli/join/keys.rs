@@ -16,11 +16,11 @@ use crate::keys::{
     KeyFile, KeyKind, KeyPair, Password, PasswordSource, Phrase, SecretUri, WordCount,
 };
 
-/// The file in the data directory with the address that the node registers with.
+/// The file in the data directory that stores the address of the chosen coldkey.
 const COLDKEY_FILE: &str = "coldkey";
 const COLDKEY_NAME: &str = "default";
 
-/// The node's hotkey, unlocked. With `may_create`, a missing one is created.
+/// Loads and decrypts the node's hotkey. With `may_create`, creates it if it is missing.
 pub(super) fn hotkey(config: &Config, may_create: bool) -> Result<KeyPair, Failure> {
     let path = &config.hotkey;
     if path.exists() || !may_create {
@@ -35,7 +35,7 @@ pub(super) fn hotkey(config: &Config, may_create: bool) -> Result<KeyPair, Failu
     Ok(pair)
 }
 
-/// The coldkey that was named now or in an earlier run.
+/// Returns the coldkey from `--coldkey`, or the one stored by an earlier run.
 pub(super) fn chosen_coldkey(
     global: &Global,
     args: &JoinArgs,
@@ -53,7 +53,7 @@ pub(super) fn chosen_coldkey(
     Ok(Some(coldkey))
 }
 
-/// The chosen coldkey, or else this home's, or else a new one. The choice is stored.
+/// Selects and stores the coldkey for rewards: the user's choice, else a local key, else a new one.
 pub(super) fn coldkey(
     global: &Global,
     args: &JoinArgs,
@@ -80,7 +80,7 @@ pub(super) fn coldkey(
     Ok(coldkey)
 }
 
-/// The key file of a coldkey, if it is on this machine.
+/// Returns the key file of a coldkey, if it is on this machine.
 pub(super) fn coldkey_file(global: &Global, args: &JoinArgs, coldkey: &Coldkey) -> Option<PathBuf> {
     let names = args.coldkey.iter().cloned().chain([coldkey.to_string()]);
     let mut found =

@@ -95,12 +95,12 @@ pub(crate) fn manifest_of(line: &str) -> Result<Manifest, Failure> {
     fetch_manifest(&mut invitation(line)?)
 }
 
-/// The text of an argument that is an invitation rather than a file.
+/// Returns the argument's text if it is an invitation rather than a path.
 pub(crate) fn as_invitation(given: &std::path::Path) -> Option<&str> {
     given.to_str().filter(|text| text.to_lowercase().contains("ganglion:") && !given.exists())
 }
 
-/// The manifest of an argument that is an invitation or a file.
+/// Loads a manifest from an argument that is either an invitation or a path.
 pub(crate) fn manifest_in(given: &std::path::Path) -> Result<Manifest, Failure> {
     as_invitation(given).map_or_else(|| Ok(manifest::load(given)?), manifest_of)
 }
@@ -109,8 +109,9 @@ fn resolve(global: &Global, args: &JoinArgs) -> Result<Config, Failure> {
     operate::config::resolve_with(global, &args.config, &args.competition)
 }
 
-/// The manifest that the node is to run: its own if it has joined before, or else the peers'. `None`
-/// if a running node, or that of a service, has moved to it.
+/// Returns the node's stored manifest if it has joined before, and otherwise fetches it from peers.
+/// Returns `None` if a running node or a service was switched to a successor, which leaves nothing
+/// to start.
 fn find_manifest(
     global: &Global,
     args: &mut JoinArgs,
@@ -119,7 +120,7 @@ fn find_manifest(
 ) -> Result<Option<Manifest>, Failure> {
     let given = args.config.manifest.take();
     let config = handover::before_run(|| resolve(global, args))?;
-    // A service or a container gives such a node its settings, and starts it.
+    // A managed node is configured and started by a service or a container.
     let names_key = args.config.hotkey.is_some() || std::env::var_os("GANGLION_HOTKEY").is_some();
     let is_managed = !names_key && last_run::applies(&args.config, &global.home());
     let exists = is_managed || config.data_dir.join(FILE_NAME).exists();
@@ -174,13 +175,13 @@ fn read_manifest(path: &str, invitation: &Invitation) -> Result<Manifest, Failur
 
 fn fetch_manifest(invitation: &mut Invitation) -> Result<Manifest, Failure> {
     output::note("Fetching the subnet's manifest from its peers, which have 20 s to answer.");
-    // No key is created for an invitation that leads nowhere.
+    // Use a throwaway key, so that a dead invitation leaves no key file behind.
     let mut seed = [0; 32];
     getrandom::fill(&mut seed).map_err(no_randomness)?;
     let warn = |text: &str| output::note(&format!("Warning: {}.", ganglion_base::text::line(text)));
     let fetch = manifests::fetch(invitation, SigningKey::from_bytes(&seed), CONNECT_TIME, warn);
     let fetched = run::runtime()?.block_on(fetch)?;
-    // Trusts no more than syncing from genesis does: every certificate is verified.
+    // The genesis checkpoint adds no trust: every certificate is still verified.
     invitation.checkpoint =
         invitation.checkpoint.or(fetched.is_pruned.then_some(Checkpoint::Genesis));
     // Parsing checks the manifest's rules.
@@ -193,8 +194,8 @@ fn fetch_manifest(invitation: &mut Invitation) -> Result<Manifest, Failure> {
     Ok(stored)
 }
 
-/// Creates what is missing of the keys and the data directory. `node.toml` comes last, and marks the
-/// node as complete.
+/// Creates any missing keys and the data directory. `node.toml` is written last, and marks the
+/// setup as complete.
 fn prepare(
     global: &Global,
     args: &mut JoinArgs,
@@ -249,7 +250,7 @@ fn prepare(
     role.map(|role| intended_role::write(&dir, role)).transpose()?;
     ganglion_worker::internal::remember_interpreter(&dir)?;
     crate::cli::service::directory::remember(&config)?;
-    // After a relaunch, the parent's invitation says nothing about the successor.
+    // After a relaunch, the parent subnet's peers and checkpoint do not apply to the successor.
     if invitation.subnet == subnet {
         use_invitation(args, &config, invitation);
     }
@@ -274,12 +275,12 @@ fn use_invitation(args: &mut JoinArgs, config: &Config, invitation: &Invitation)
     }
 }
 
-/// Whether the settings name a worker of the operator's choice.
+/// Returns whether the settings name a worker of the operator's choice.
 fn has_own_worker(config: &Config) -> bool {
     config.worker != Worker::Auto || config.serving.worker_url.is_some()
 }
 
-/// The role to register in; `None` for an observer.
+/// Returns the role to register in; `None` for an observer.
 fn role(args: &JoinArgs, config: &Config, manifest: &Manifest) -> Result<Option<Role>, Failure> {
     let rules = manifest.hyperparameters.extensions;
     if args.submit.is_some() && rules.competition.is_none() {

@@ -1,4 +1,5 @@
-//! Fits a joining node in among the other nodes of its home: its name, its hotkey and its ports.
+//! Chooses a joining node's name and ports, and checks its hotkey, to avoid conflicts with other
+//! local nodes.
 
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
 use std::ops::Range;
@@ -16,7 +17,7 @@ use crate::manifest;
 
 pub(super) const DEFAULT_NAME: &str = "default";
 const OWN_PREFIX: &str = "subnet-";
-/// The first of each is the setting's default.
+/// Candidate ports. Each range starts at the setting's default.
 const LISTEN_PORTS: Range<u16> = 7800..7880;
 const API_PORTS: Range<u16> = 7880..7960;
 /// The hosts that a joining node may choose to listen on.
@@ -24,7 +25,7 @@ const LOOPBACK: &[&str] = &["/ip4/127.0.0.1"];
 const IPV4: &[&str] = &["/ip4/0.0.0.0"];
 const DUAL_STACK: &[&str] = &["/ip4/0.0.0.0", "/ip6/::"];
 
-/// A node of this home.
+/// A node in the home directory.
 pub(super) struct LocalNode {
     pub(super) name: String,
     pub(super) config: Config,
@@ -37,7 +38,7 @@ impl LocalNode {
         Self { name, config, subnet: manifest.as_ref().map(Manifest::subnet_id), manifest }
     }
 
-    /// Whether it is a node of `subnet`, or has moved from there to a successor.
+    /// Returns whether the node belongs to `subnet`, or has moved from it to a successor.
     pub(super) fn has_joined(&self, subnet: SubnetId) -> bool {
         let moved = || Relaunched::read(&self.config.data_dir);
         self.subnet == Some(subnet)
@@ -45,7 +46,7 @@ impl LocalNode {
     }
 }
 
-/// The nodes whose settings can be read, by name.
+/// Returns the local nodes with readable settings, sorted by name.
 pub(super) fn all(global: &Global) -> Vec<LocalNode> {
     let home = global.home();
     let entries = std::fs::read_dir(home.nodes()).into_iter().flatten().flatten();
@@ -63,17 +64,18 @@ pub(super) fn all(global: &Global) -> Vec<LocalNode> {
     nodes
 }
 
-/// The name of a node whose home's `default` belongs to another subnet.
+/// Derives a node name from the subnet id, for when `default` belongs to another subnet.
 fn own_name(subnet: SubnetId) -> String {
     format!("{OWN_PREFIX}{}", &subnet.to_hex()[..8])
 }
 
-/// Whether the node has a name that [`name`] chooses by itself.
+/// Returns whether the node has a name that [`name`] chooses by itself.
 pub(super) fn is_automatic(args: &ConfigArgs, subnet: SubnetId) -> bool {
     args.data_dir.is_none() && (args.node == DEFAULT_NAME || args.node == own_name(subnet))
 }
 
-/// The name of the node for `subnet`: the one given, or `default` unless another subnet has it.
+/// Returns the name of the node for `subnet`: the one given, or `default` unless another subnet has
+/// it.
 pub(super) fn name(
     global: &Global,
     args: &ConfigArgs,
@@ -92,7 +94,8 @@ pub(super) fn name(
     }
 }
 
-/// One hotkey on two nodes of a subnet gets a validator slashed. Nor may it go on signing for a parent.
+/// Fails if another local node uses the hotkey in this subnet or its parent. Signing from two nodes
+/// gets a validator slashed.
 pub(super) fn require_unused(
     others: &[LocalNode],
     manifest: &Manifest,
@@ -126,7 +129,7 @@ pub(super) fn choose_ports(
                 || config.listen.iter().any(|at| at.as_str().ends_with(&suffix))
         })
     };
-    // With all of them taken, the system chooses.
+    // If the whole range is taken, port 0 lets the OS choose.
     let free = |mut ports: Range<u16>| {
         ports.find(|port| !is_reserved(*port) && is_free(*port)).unwrap_or(0)
     };
@@ -144,7 +147,7 @@ pub(super) fn choose_ports(
             };
             args.listen = listen(hosts, free(LISTEN_PORTS));
         }
-        // An external address names a port that must not move.
+        // Keep the port if an external address advertises it.
         Source::File { .. } if config.external.is_empty() => {
             let stored: Vec<&str> = config.listen.iter().map(|at| at.as_str()).collect();
             for hosts in [LOOPBACK, IPV4, DUAL_STACK] {
@@ -171,7 +174,7 @@ pub(super) fn choose_ports(
     }
 }
 
-/// Where a setting's value came from.
+/// Returns the source of a setting's value.
 pub(super) fn source(config: &Config, key: &str) -> Source {
     let shown = config.shown().iter().find(|shown| shown.key == key);
     shown.map_or(Source::Default, |shown| shown.source.clone())

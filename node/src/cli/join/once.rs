@@ -1,4 +1,5 @@
-//! `join --once`: a restart must not undo a later `unstake`, or replace a later submission.
+//! Records the steps that `join --once` has applied, so that a restart does not undo a later
+//! `unstake` or replace a later submission.
 
 use std::collections::BTreeMap;
 use std::path::Path;

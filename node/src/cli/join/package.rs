@@ -65,7 +65,8 @@ fn current(client: &Client) -> Result<Option<PackageStatus>, Failure> {
     }
 }
 
-/// The package in force, once the node has it.
+/// Waits for the node to fetch the current package, and returns its status. If the package will not
+/// be run, gives up after [`DESCRIPTION_WAIT`].
 pub(super) fn fetched(
     join: &Enrollment,
     client: &Client,
@@ -83,7 +84,7 @@ pub(super) fn fetched(
     })
 }
 
-/// What the subnet's authors say about it.
+/// Returns the package's description and links as labelled rows.
 pub(super) fn description(package: &PackageStatus) -> Vec<(&'static str, String)> {
     let lines = package.description.iter().flat_map(|text| text.lines());
     let lines = lines.filter(|line| !line.trim().is_empty()).enumerate();

@@ -1,4 +1,4 @@
-//! An invitation to a relaunched subnet moves the parent's node, instead of creating a second one.
+//! Switches an existing node to its subnet's successor when `join` gets the successor's invitation.
 
 use std::sync::Arc;
 
@@ -14,7 +14,8 @@ use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::invitation::Invitation;
 
-/// The node to move: the one that the flags name, or this home's only node of the parent.
+/// Finds the node to switch: the one that the flags name, or else the default or only local node of
+/// the parent subnet.
 pub(super) fn parent_node<'a>(
     args: &JoinArgs,
     manifest: &Manifest,
@@ -36,8 +37,8 @@ pub(super) fn parent_node<'a>(
     Err(Failure::input(Code::JOIN_CONFLICT, sentence).with_hint("Select one with --node."))
 }
 
-/// Verifies the successor against the node's own ledger, and moves the node. Returns whether it was
-/// running, and so goes on in its own process.
+/// Verifies the successor against the node's ledger, and switches the node to it. Returns `true` if
+/// the node was running and continues in its own process.
 pub(super) fn switch(
     global: &Global,
     args: &JoinArgs,

@@ -1,4 +1,4 @@
-//! What `ganglion join` shows of a subnet and of the node. Every value is escaped to one line.
+//! Formats the subnet and node summaries of `ganglion join`. Every value is escaped to one line.
 
 use std::cmp::Reverse;
 
@@ -21,16 +21,16 @@ use crate::files::shell_word;
 use crate::snapshots::Checkpoint;
 use crate::units::{show_ms, show_time};
 
-/// Validators that are listed.
+/// Maximum number of validators listed.
 const VALIDATORS_SHOWN: usize = 5;
 
-/// Names and values in two columns, without a final line break.
+/// Formats names and values in two columns, without a final newline.
 pub(super) fn columns(rows: &[(&str, String)]) -> String {
     let row = |(name, value): &(&str, String)| format!("{name:12} {}", line(value));
     rows.iter().map(row).collect::<Vec<_>>().join("\n")
 }
 
-/// What the manifest says.
+/// Prints a summary of the manifest and the checkpoint to standard error.
 pub(super) fn note_subnet(manifest: &Manifest, checkpoint: Option<Checkpoint>) {
     let mut rows = vec![
         ("subnet", format!("{} ({})", manifest.name, manifest.subnet_id())),
@@ -53,7 +53,7 @@ pub(super) fn note_subnet(manifest: &Manifest, checkpoint: Option<Checkpoint>) {
     output::note(&columns(&rows));
 }
 
-/// What the synced ledger says.
+/// Summarises the synced ledger: schedule, participants and registration cost.
 pub(super) fn ledger_rows(
     client: &Client,
     manifest: &Manifest,
@@ -95,7 +95,7 @@ pub(super) fn ledger_rows(
     Ok(rows)
 }
 
-/// The flags that select this node in a suggested command, each after a space.
+/// Returns the flags that select this node in a suggested command, each preceded by a space.
 pub(super) fn flags(global: &Global, args: &JoinArgs) -> String {
     let inherited = std::env::var_os("GANGLION_HOME");
     let home = global.home.iter().filter(|home| inherited.as_deref() != Some(home.as_os_str()));
@@ -107,7 +107,7 @@ pub(super) fn flags(global: &Global, args: &JoinArgs) -> String {
     node.into_iter().chain(home).collect()
 }
 
-/// The node that is about to run.
+/// Prints the node's data directory and keys.
 pub(super) fn print_node(
     global: &Global,
     args: &JoinArgs,
@@ -133,7 +133,7 @@ pub(super) fn print_node(
     output::print(&format!("{}\n", columns(&rows)))
 }
 
-/// The command with which somebody funds a coldkey.
+/// Formats the `ganglion transfer` command that funds a coldkey.
 pub(super) fn funding(amount: Option<Rao>, coldkey: &str) -> String {
     let amount = amount.map_or_else(|| "AMOUNT".into(), |amount| amount.to_string());
     format!("ganglion transfer {amount} --to {coldkey} --coldkey SENDER")

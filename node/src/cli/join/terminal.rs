@@ -6,7 +6,7 @@ use crate::cli::{Global, output};
 
 const ANSWER_BYTES_MAX: u64 = 256;
 
-/// Whether there is a person to ask.
+/// Returns whether the user can be prompted on a terminal.
 pub(crate) fn is_interactive(global: &Global) -> bool {
     io::stdin().is_terminal() && io::stderr().is_terminal() && !global.json
 }
@@ -20,7 +20,7 @@ pub(super) fn pause_log() -> StderrLock<'static> {
 pub(super) fn ask(context: &str, question: &str) -> String {
     let (mut terminal, mut answer) = (pause_log(), String::new());
     output::note(context);
-    // No answer is no consent.
+    // An IO error leaves the answer empty, which means no.
     let _ = write!(terminal, "{question} ")
         .and_then(|()| io::stdin().lock().take(ANSWER_BYTES_MAX).read_line(&mut answer));
     answer.trim().to_lowercase()

@@ -90,7 +90,7 @@ fn unknown() -> Failure {
     )
 }
 
-/// What the node's hotkey signed in its data directory.
+/// Opens the hotkey's slashing-protection data in the data directory.
 fn open(config: &Config, subnet: SubnetId) -> Result<SigningHistory, Failure> {
     let hotkey = hotkey(config)?;
     let history = SigningHistory::open(&config.data_dir, *subnet.as_bytes(), hotkey.as_bytes());
@@ -109,7 +109,7 @@ fn export(global: &Global, args: &ExportArgs) -> Result<(), Failure> {
         local.extend(value.map(|value| (name, value)));
     }
     let file = HistoryFile::new(subnet, &key, &watermark, &local);
-    // First: once the file is out it may be used.
+    // Disable signing before printing, because the file may be imported elsewhere at once.
     history.retire().map_err(NodeError::from)?;
     output::print_json(&json!(file))?;
     output::note(&format!(

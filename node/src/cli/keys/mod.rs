@@ -103,7 +103,7 @@ struct FileArgs {
     password: FreshPasswordArgs,
 }
 
-/// Where the password of an existing key comes from.
+/// Flags for the password of an existing key.
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct PasswordArgs {
     /// File with the password in its first line, also `GANGLION_PASSWORD_FILE`
@@ -112,12 +112,12 @@ pub(crate) struct PasswordArgs {
 }
 
 impl PasswordArgs {
-    /// A password that stands in a file.
+    /// Creates the equivalent of `--password-file FILE`.
     pub(crate) const fn of_file(file: PathBuf) -> Self {
         Self { password_file: Some(file) }
     }
 
-    /// Flag, then environment, then a person.
+    /// Returns the password source: the flag, else the environment, else a prompt.
     pub(crate) fn source(&self) -> PasswordSource {
         let file = self.password_file.clone();
         let file = file.or_else(|| super::paths::variable("GANGLION_PASSWORD_FILE"));
@@ -217,8 +217,8 @@ fn new(global: &Global, args: &NewArgs) -> Result<(), Failure> {
     let password = args.file.password.fresh()?;
     let phrase = Phrase::generate(words)?;
     let pair = SecretUri::of_phrase(phrase.clone()).pair();
-    // Shown before it is written: a phrase that was lost with the terminal must leave no key behind
-    // that somebody might put stake on.
+    // Show the phrase before writing the key. If the terminal closes in between, no key without a
+    // backup is left to receive funds.
     output::note(&format!(
         "Recovery phrase of {} '{}'. It is shown only once. Anyone who has it controls the key: write it\n\
          down on paper and keep it away from this machine.\n\n  {}\n",
@@ -246,7 +246,8 @@ fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> {
     write(global, &args.file, &path, &uri.pair(), &password)
 }
 
-/// The path of a key that is to be written, before a person is asked for a password in vain.
+/// Returns the path for a new key, and fails if it exists without `--force`. Called before the
+/// password prompt, to fail early.
 fn vacant(global: &Global, args: &FileArgs) -> Result<PathBuf, Failure> {
     let path = global.home().key_file(args.role.into(), &args.name)?;
     if path.exists() && !args.force {
@@ -337,7 +338,7 @@ fn list(global: &Global) -> Result<(), Failure> {
     output::print(&text)
 }
 
-/// The path and public key of a key here.
+/// Returns the path and public key of a local key.
 pub(crate) fn find(
     global: &Global,
     kind: KeyKind,
@@ -379,7 +380,7 @@ fn export(global: &Global, args: &ExportArgs) -> Result<(), Failure> {
     output::print(&seed).and_then(|()| output::print("\n"))
 }
 
-/// A key as it is shown.
+/// The public details of a key, for display.
 struct Described {
     name: String,
     kind: KeyKind,

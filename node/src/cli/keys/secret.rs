@@ -17,7 +17,7 @@ const BITTENSOR_HINT: &str = "Create a key with `ganglion keys new`, and let it 
 const NOT_ASCII_NOTE: &str = "The derivation path or passphrase is not ASCII. It is used byte for byte, so\n\
     another Unicode form of the same text gives a different key. Check the address.";
 
-/// The secret URI in `file`, or on standard input for `-`.
+/// Reads a secret URI from `file`, or from standard input for `-`.
 pub(super) fn read(file: &Path) -> Result<SecretUri, Failure> {
     let name = if file == Path::new("-") { Path::new(files::STDIN) } else { file }.display();
     let bittensor = || {
@@ -39,7 +39,8 @@ pub(super) fn read(file: &Path) -> Result<SecretUri, Failure> {
     if secret.starts_with('{') && secret.contains("\"ss58Address\"") {
         return Err(bittensor());
     }
-    // A phrase may span lines. A line after a step or passphrase would silently change the key.
+    // A phrase may span lines, but a line after the derivation path or passphrase would silently
+    // change the key.
     let path = secret.split_once('/').map_or("", |(_, path)| path);
     if path.contains(['\r', '\n']) {
         let message = format!("{name} has more lines after the derivation path or passphrase");
@@ -51,7 +52,8 @@ pub(super) fn read(file: &Path) -> Result<SecretUri, Failure> {
     Ok(SecretUri::parse(secret)?)
 }
 
-/// Whether `file` begins like an encrypted Bittensor key file. A pipe cannot be read again.
+/// Returns whether `file` is an encrypted Bittensor key file. Only regular files are checked,
+/// because a pipe cannot be reread.
 fn is_encrypted_wallet(file: &Path) -> bool {
     file.is_file()
         && files::read_bytes(file, 4 << 10).is_ok_and(|bytes| bytes.starts_with(b"$NACL"))

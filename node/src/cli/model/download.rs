@@ -1,4 +1,4 @@
-//! Downloads one file whose digest is known. It gets its name only once it is verified.
+//! Downloads a file with a known digest. The file gets its final name only after verification.
 
 use std::fs::{self, File};
 use std::io::{self, Read, Seek as _, Write as _};
@@ -16,20 +16,20 @@ use crate::files::FileError;
 use crate::units::{show_bytes, show_ms};
 
 const HUB: &str = "https://huggingface.co/";
-/// How long a server may be silent.
+/// Timeout for connecting, for the response headers, and between chunks of the body.
 const SILENCE_MAX: Duration = Duration::from_secs(60);
-/// Attempts in a row that get no further than an earlier one.
+/// Maximum consecutive attempts without progress.
 const ATTEMPTS_MAX: u32 = 3;
 const CHUNK_BYTES: usize = 256 << 10;
-/// Disk space that is left to others, such as a node.
+/// Disk space to leave free for other programs, such as the node.
 const RESERVE_BYTES: u64 = 256 << 20;
 const SHOW_EVERY: Duration = Duration::from_millis(200);
-/// The extension of a download that began again beside an incomplete one.
+/// File extension of a restarted download, which is written next to the earlier partial file.
 const RESTARTED: &str = "restarted";
 
 /// Why an attempt ended early.
 enum Stop {
-    /// Another attempt may get further.
+    /// A transient error, worth retrying.
     Network(String),
     Fatal(Failure),
 }
@@ -42,7 +42,7 @@ struct Download<'a> {
     held: u64,
     /// The bytes of `file` that an earlier run left.
     inherited: u64,
-    /// That run's file after a restart, which keeps it locked.
+    /// The earlier run's partial file after a restart, kept open to hold its lock.
     earlier: Option<File>,
     line: ProgressLine,
 }
@@ -67,7 +67,8 @@ fn digest_of(mut file: &File) -> io::Result<String> {
     Ok(hex::encode(hasher.finalize()))
 }
 
-/// Makes `target` the file with this digest. Returns whether it had to be downloaded.
+/// Downloads and verifies `target`, unless it exists with this digest. Returns whether it was
+/// downloaded.
 pub(super) fn fetch(url: &str, digest: &str, target: &Path) -> Result<bool, Failure> {
     if target.exists() {
         if File::open(target).and_then(|file| digest_of(&file)).map_err(unusable(target))? == digest
@@ -122,7 +123,8 @@ impl Download<'_> {
             }
             let is_resumed = self.inherited > 0;
             self.restart()?;
-            // What an earlier run left may have been damaged.
+            // Retry a resumed download from the start, because the earlier part may have been
+            // corrupt.
             if !is_resumed {
                 let sentence = format!(
                     "the download has the SHA-256 {found}, but the subnet pins {digest}; it was deleted"
@@ -132,7 +134,8 @@ impl Download<'_> {
         }
     }
 
-    /// Starts from the first byte. The URL may be wrong, so an earlier run's bytes stay.
+    /// Restarts from the first byte. An earlier run's partial file is kept, in case the current URL
+    /// is wrong.
     fn restart(&mut self) -> Result<(), Failure> {
         if self.inherited > 0 {
             self.line.clear();
@@ -207,7 +210,7 @@ impl Download<'_> {
         }
     }
 
-    /// A download that fills the disk is deleted.
+    /// Appends a chunk. Truncates the file if the write fails or the disk is nearly full.
     fn append(&mut self, chunk: &[u8]) -> Result<(), Failure> {
         self.held += chunk.len() as u64;
         let written = self
@@ -230,12 +233,13 @@ impl Download<'_> {
     }
 }
 
-/// Only Hugging Face gets `HF_TOKEN`, and no redirect carries it on.
+/// Requests `url` from byte offset `from`. `HF_TOKEN` is sent only to Hugging Face, and not
+/// forwarded on redirects.
 fn request(url: &str, from: u64) -> Result<ureq::http::Response<ureq::Body>, ureq::Error> {
     let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
     let on_hub = url.strip_prefix(HUB).map(|path| {
         let hub = variable("HF_ENDPOINT").unwrap_or_else(|| HUB.into());
-        // A browser's address names the file's page.
+        // A URL copied from a browser points to the file's web page (`/blob/`), not its content.
         format!("{}/{}", hub.trim_end_matches('/'), path.replacen("/blob/", "/resolve/", 1))
     });
     let agent: ureq::Agent = ureq::Agent::config_builder()
@@ -258,7 +262,8 @@ fn request(url: &str, from: u64) -> Result<ureq::http::Response<ureq::Body>, ure
         .unwrap_or(Err(ureq::Error::Timeout(ureq::Timeout::RecvResponse)))
 }
 
-/// Reads on a thread, because the client's own time limits cover a whole body. The last chunk is empty.
+/// Reads the body on a thread to allow a timeout per chunk, because ureq's timeouts cover the whole
+/// body. An empty chunk marks the end.
 fn read_ahead(mut body: impl Read + Send + 'static) -> Receiver<io::Result<Vec<u8>>> {
     let (sender, chunks) = sync_channel(4);
     std::thread::spawn(move || {

@@ -1,4 +1,4 @@
-//! `ganglion model download`: from an invitation to the commands that serve the subnet's model.
+//! `ganglion model download`: downloads the subnet's model and prints the commands that serve it.
 
 mod download;
 mod servers;
@@ -139,7 +139,7 @@ pub(crate) fn run(
     output::print(&format!("{} has the pinned digest.\n\n{steps}\n", file.display()))
 }
 
-/// Creates `dir` for `work`, and removes what stays empty after a failure.
+/// Creates `dir` and runs `work`. On failure, removes the new directories that are still empty.
 fn in_directory<T>(dir: &Path, work: impl FnOnce() -> Result<T, Failure>) -> Result<T, Failure> {
     let new: Vec<&Path> = dir.ancestors().take_while(|above| !above.exists()).collect();
     fs::create_dir_all(dir).map_err(|source| FileError::Io {
@@ -150,7 +150,7 @@ fn in_directory<T>(dir: &Path, work: impl FnOnce() -> Result<T, Failure>) -> Res
     work().inspect_err(|_| drop(new.iter().try_for_each(fs::remove_dir)))
 }
 
-/// The operator may have added a template to an earlier one.
+/// Writes the Modelfile unless one exists, because the operator may have added a template to it.
 fn write_modelfile(path: &Path, text: &str) -> Result<(), Failure> {
     match files::read_system(path) {
         None => files::write_atomic(path, text.as_bytes(), Access::Shared, false)?,

@@ -8,7 +8,7 @@ use ganglion_packs::calibrate::Params;
 use super::source::Model;
 use crate::units::show_millionths;
 
-/// Requests at once; the node keeps a quarter for its rounds.
+/// Concurrent requests of the model server. The node reserves a quarter of them for rounds.
 pub(super) const SLOTS: u64 = 4;
 /// Tokens of context if the subnet names none, for chat and for embeddings.
 const CHAT_CONTEXT: u64 = 4_096;
@@ -19,7 +19,8 @@ fn context(model: &Model) -> u64 {
     model.params["context_length"].as_u64().unwrap_or(default)
 }
 
-/// The server divides its context among the slots.
+/// Builds the `llama-server` command. The context size is multiplied by [`SLOTS`], because the
+/// server divides it among them.
 pub(super) fn llama_server(model: &Model, file: &Path) -> Vec<String> {
     let each = context(model);
     let mut options =
@@ -34,14 +35,14 @@ pub(super) fn llama_server(model: &Model, file: &Path) -> Vec<String> {
         .collect()
 }
 
-/// For the directory of the model's file. `None` if the system prompt could end its quotes, for
-/// which a Modelfile has no escape.
+/// Builds an Ollama Modelfile to be stored next to the model. Returns `None` if the system prompt
+/// could break out of its quotes, which a Modelfile cannot escape.
 pub(super) fn modelfile(model: &Model) -> Option<String> {
     let mut file = format!("FROM ./{}.gguf\n", model.plain_name());
     if let Some(prompt) =
         model.params["system_prompt"].as_str().filter(|text| model.is_chat && !text.is_empty())
     {
-        // Ollama drops characters that it cannot print, so those do not separate quotes.
+        // Ollama drops unprintable characters, so ignore them when looking for `"""`.
         let visible: String = prompt
             .chars()
             .filter(|c| c.is_ascii_graphic() || *c == ' ' || c.is_alphanumeric())

@@ -1,4 +1,4 @@
-//! What a subnet's task params say about its language model. All of it is untrusted text.
+//! Reads the description of a subnet's language model from its task params, which are untrusted.
 
 use ganglion_api::params_json;
 use ganglion_base::text::line;
@@ -20,19 +20,19 @@ pub(crate) struct Model {
 }
 
 impl Model {
-    /// `None` for another task.
+    /// Returns `None` unless the task is `chat` or `embeddings`.
     pub(crate) fn new(task: &str, params: Option<Value>) -> Option<Self> {
         let params = params.unwrap_or_default();
         let name = ganglion_packs::model_name(task, &params).into();
         [CHAT, EMBEDDINGS].contains(&task).then_some(Self { is_chat: task == CHAT, name, params })
     }
 
-    /// The model at genesis.
+    /// Returns the model at genesis.
     pub(crate) fn of(manifest: &Manifest) -> Option<Self> {
         Self::new(&manifest.task.task_type, manifest.task.params.as_ref().map(params_json))
     }
 
-    /// Its name, source and digest, as far as they are given, each on one line.
+    /// Returns labelled rows for the model's name and, if set, its URL and digest.
     pub(crate) fn rows(&self) -> Vec<(&'static str, String)> {
         let given = [("source", "weights_url"), ("sha256", "weights_sha256")];
         let given = given
@@ -45,7 +45,7 @@ impl Model {
             .collect()
     }
 
-    /// What a newcomer without a model server should do.
+    /// Returns advice for a user who has no model server yet.
     pub(crate) fn next_step(&self) -> &'static str {
         match self.source(None) {
             Ok(_) => {
@@ -55,7 +55,8 @@ impl Model {
         }
     }
 
-    /// For the subnet's authors: why newcomers cannot download the model that they pin or name.
+    /// Returns a warning for the subnet's authors if the model's URL or digest is set, but the
+    /// model cannot be downloaded.
     pub(crate) fn warning(&self) -> Option<String> {
         let is_meant =
             !self.params["weights_url"].is_null() || !self.params["weights_sha256"].is_null();
@@ -63,7 +64,7 @@ impl Model {
         Some(format!("newcomers cannot download the model: {why}."))
     }
 
-    /// The URL of the file, or of its `mirror`, and its digest in lower case.
+    /// Returns the download URL, which `mirror` overrides, and the lowercase digest.
     pub(super) fn source(&self, mirror: Option<&str>) -> Result<(String, String), Failure> {
         self.checked_source(mirror).map_err(|why| {
             Failure::input(Code::MODEL_SOURCE, format!("cannot download {}: {why}", self.name))
@@ -86,7 +87,7 @@ impl Model {
         ))
     }
 
-    /// A form of its name that is safe as a file's name, in a command and in Ollama.
+    /// Returns the model's name, sanitised for use in file names, shell commands and Ollama.
     pub(super) fn plain_name(&self) -> String {
         let last = self.name.rsplit('/').next().unwrap_or_default().to_lowercase();
         let plain = |c: char| if c.is_ascii_alphanumeric() || "._".contains(c) { c } else { '-' };

@@ -15,7 +15,7 @@ use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::http::BODY_BYTES_MAX;
 
-/// Longer than the node searches a slow chain.
+/// Request timeout of `anchor find`, above the node's own limit for searching the chain.
 const FIND_WITHIN: Duration = Duration::from_secs(60);
 
 /// Inspect and manage anchoring.

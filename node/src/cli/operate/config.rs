@@ -37,19 +37,19 @@ pub(crate) fn run(global: &Global, command: ConfigCommand) -> Result<(), Failure
     show(global, &resolve_with(global, &args.general, &args.competition)?)
 }
 
-/// The configuration of this process.
+/// Resolves the node's settings from flags, the environment and `node.toml`.
 pub(crate) fn resolve(global: &Global, args: &ConfigArgs) -> Result<Config, Failure> {
     resolve_with(global, args, &CompetitionArgs::default())
 }
 
-/// The same for a command that has the flags of the competition settings.
+/// Resolves the node's settings, including the competition flags.
 pub(crate) fn resolve_with(
     global: &Global,
     args: &ConfigArgs,
     competition: &CompetitionArgs,
 ) -> Result<Config, Failure> {
     let mut args = args.clone();
-    // -v and -q are short for a log level, and as strong as one.
+    // `-v` and `-q` are shorthands for `--log-level`, with a flag's precedence.
     let level = match (global.quiet, global.verbose) {
         (true, _) => Some("error"),
         (false, 0) => None,

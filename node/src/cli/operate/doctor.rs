@@ -46,7 +46,7 @@ pub(crate) fn run(global: &Global, args: &DoctorArgs) -> Result<(), Failure> {
     if let Ok(config) = &mut config {
         let bootnodes = config.bootnodes.clone();
         config.follow_relaunch();
-        // The parent's peers are expected to be gone.
+        // After a relaunch, skip the parent subnet's bootnodes, which are expected to be gone.
         config.bootnodes = bootnodes;
         if !doctor::is_of_another_user(&config.data_dir) {
             ganglion_worker::internal::recall_interpreter(&config.data_dir);

@@ -59,9 +59,7 @@ pub(crate) struct InitArgs {
 pub(crate) struct Prepared {
     /// The settings as the node will read them.
     pub(crate) config: Config,
-    /// The subnet.
     pub(crate) manifest: Manifest,
-    /// The node's key.
     pub(crate) hotkey: Hotkey,
 }
 
@@ -79,8 +77,8 @@ pub(crate) fn run(global: &Global, mut args: InitArgs) -> Result<(), Failure> {
     report(global, &prepared)
 }
 
-/// Checks everything first and writes afterwards, so that a failure leaves nothing half made.
-/// Also returns the lock on the settings.
+/// Validates all input before writing, so that a failure leaves no partial setup. Also returns the
+/// settings lock.
 fn prepare(global: &Global, args: &InitArgs) -> Result<(Prepared, File), Failure> {
     if args.config.manifest.is_none() {
         return Err(Failure::input(Code::INIT_NO_MANIFEST, "init needs the subnet's manifest"));
@@ -102,7 +100,7 @@ fn prepare(global: &Global, args: &InitArgs) -> Result<(Prepared, File), Failure
     // Another command may have written the settings while this one waited.
     let lock = lock_settings(&data_dir)?;
     let (given, config, manifest, hotkey) = check()?;
-    // Byte for byte as the user wrote it, comments included.
+    // Copy the manifest's text, to preserve the user's comments.
     let text = files::read_text(&config.manifest, manifest::BYTES_MAX)?;
     files::write_atomic(&data_dir.join(MANIFEST_NAME), text.as_bytes(), Access::Shared, true)?;
     files::write_atomic(&file, config::render(&given).as_bytes(), Access::Shared, args.force)?;
@@ -110,7 +108,7 @@ fn prepare(global: &Global, args: &InitArgs) -> Result<(Prepared, File), Failure
     ganglion_worker::internal::remember_interpreter(&data_dir)?;
     crate::cli::service::directory::remember(&config)?;
 
-    // What `run` will find, to be sure that it finds it.
+    // Resolve the settings again without flags, to check that `run` can load them.
     let again = ConfigArgs {
         node: args.config.node.clone(),
         data_dir: args.config.data_dir.clone(),
@@ -120,15 +118,15 @@ fn prepare(global: &Global, args: &InitArgs) -> Result<(Prepared, File), Failure
     Ok((Prepared { config, manifest, hotkey }, lock))
 }
 
-/// Writes these flags into `node.toml`, beside what it has. A file that already has them is left as
-/// it is, with its comments. The caller must hold [`lock_settings`].
+/// Merges these flags into `node.toml`. If no value changes, the file and its comments are left
+/// intact. The caller must hold [`lock_settings`].
 pub(crate) fn store_settings(
     global: &Global,
     args: &ConfigArgs,
     competition: &CompetitionArgs,
 ) -> Result<(), Failure> {
     let dir = args.data_dir(&global.home())?;
-    // The environment would hide values of the file.
+    // Ignore the environment, which would override the file's values.
     let settings = |args: &ConfigArgs, competition: &CompetitionArgs| {
         stored_settings(&config::resolve_with(args, competition, &global.home(), &|_| None)?, true)
     };
@@ -161,8 +159,8 @@ fn read_hotkey(config: &Config, global: &Global) -> Result<Hotkey, Failure> {
     })
 }
 
-/// The settings for `node.toml`: the flags, and with `keep_file` the values of the existing file.
-/// Defaults stay defaults, and the environment is not recorded.
+/// Collects the settings for `node.toml`: the flags, and with `keep_file` the existing file's
+/// values. Defaults and environment variables are not stored.
 fn stored_settings(
     config: &Config,
     keep_file: bool,
@@ -189,7 +187,7 @@ fn stored_settings(
     Ok(stored)
 }
 
-/// A flag's value in a form that means the same in any working directory.
+/// Makes a setting's value independent of the working directory.
 pub(super) fn portable(shown: &Shown, config: &Config) -> Result<Vec<String>, Failure> {
     let is_key_name = |value: &String| !value.contains('/') && !value.ends_with(".json");
     let competition = config.competition();

@@ -1,7 +1,8 @@
 //! Lets commands work with `--data-dir` alone on a node that has no `node.toml`.
 //!
-//! A service or a container gives such a node its settings at every start, and the node records them.
-//! The record serves only commands that name no manifest, so it never changes the service's next start.
+//! A service or container passes such a node's settings at every start, and the node saves them in
+//! `last-run.json`. Only commands that name no manifest read that file, so it never affects the
+//! service's next start.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -17,10 +18,10 @@ const RECORD: &str = "last-run.json";
 const BYTES_MAX: u64 = 256 << 10;
 const MANIFEST_VARIABLE: &str = "GANGLION_MANIFEST";
 
-/// Settings by their environment variables.
+/// Setting values, keyed by environment variable name.
 pub(crate) type Variables = BTreeMap<String, String>;
 
-/// The settings that came from flags or the environment, in a form for any working directory.
+/// Returns the settings that came from flags or the environment, with absolute paths.
 pub(crate) fn given(config: &Config) -> Result<Variables, Failure> {
     let is_worker = |shown: &Shown| init::WORKER_SETTINGS.contains(&shown.key);
     let has_worker_flag =
@@ -52,7 +53,7 @@ pub(super) fn record(config: &Config, running: &ganglion_types::Manifest) -> Res
     if !copy.exists() {
         files::write_atomic(&copy, manifest::render(running).as_bytes(), Access::Shared, true)?;
     }
-    // Another user's command has another home, in which the key's name means nothing.
+    // Store the key's absolute path, because its name would not resolve in another user's home.
     variables
         .insert("GANGLION_HOTKEY".into(), ganglion_config::paths::absolute_text(&config.hotkey)?);
     variables.remove("GANGLION_LOG_FORMAT");
@@ -60,12 +61,12 @@ pub(super) fn record(config: &Config, running: &ganglion_types::Manifest) -> Res
     Ok(files::write_atomic(&dir.join(RECORD), text.as_bytes(), Access::Private, true)?)
 }
 
-/// Whether a command with these flags takes settings from the record.
+/// Returns whether a command with these flags takes settings from `last-run.json`.
 pub(crate) fn applies(args: &ConfigArgs, home: &Home) -> bool {
     !recalled(args, home).is_empty()
 }
 
-/// Reads a variable of this process, or else from the record.
+/// Returns a lookup for environment variables that falls back to `last-run.json`.
 pub(crate) fn environment(
     args: &ConfigArgs,
     home: &Home,
@@ -82,7 +83,8 @@ fn recalled(args: &ConfigArgs, home: &Home) -> Variables {
     let text = files::read_text(&dir.join(RECORD), BYTES_MAX).unwrap_or_default();
     let mut variables: Variables = serde_json::from_str(&text).unwrap_or_default();
     if crate::doctor::is_of_another_user(&dir) {
-        // That user chose the server to which root would send the file.
+        // The directory's owner controls both this path and the server URL, and could make root
+        // leak any file.
         variables.remove("GANGLION_WORKER_API_KEY_FILE");
     }
     if let Some(etc) = unit_directory(&dir) {
@@ -91,7 +93,7 @@ fn recalled(args: &ConfigArgs, home: &Home) -> Variables {
     variables
 }
 
-/// Where `ganglion@.service` has the files of the instance with this data directory.
+/// Returns the configuration directory of the `ganglion@.service` instance that uses `data_dir`.
 fn unit_directory(data_dir: &Path) -> Option<PathBuf> {
     let dir = data_dir.canonicalize().ok()?;
     let states = ["/var/lib/ganglion", "/var/lib/private/ganglion"];
@@ -99,7 +101,8 @@ fn unit_directory(data_dir: &Path) -> Option<PathBuf> {
     Some(Path::new("/etc/ganglion").join(instance)).filter(|etc| etc.join(MANIFEST_NAME).exists())
 }
 
-/// The unit's credentials exist only while it runs, and release 0.2.0 kept no record.
+/// Points settings at the unit's files in `etc`. This is needed because systemd credentials exist
+/// only while the unit runs, and release 0.2.0 wrote no `last-run.json`.
 fn use_unit_files(variables: &mut Variables, etc: &Path) {
     let file = |name: &str| etc.join(name).display().to_string();
     if variables.is_empty() {

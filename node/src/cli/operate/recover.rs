@@ -48,24 +48,24 @@ pub(crate) struct RecoverArgs {
     node: NodeArgs,
 }
 
-/// What can be done about something.
+/// A repair action.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Step {
-    /// Put a part aside.
+    /// Quarantine the named file or directory.
     SetAside(String),
-    /// Keep a part of the certificate log.
+    /// Remove the damaged range of the certificate log, keeping the given side.
     MendLog(Keep),
-    /// Note that the log may end before the watermark.
+    /// Record that the watermark may be ahead of the certificate log.
     MarkAhead,
-    /// Make the tables from the log.
+    /// Rebuild the state tables from the certificate log.
     Rebuild,
 }
 
-/// Something wrong, and what follows.
+/// A problem and its remedy.
 struct Finding {
     what: String,
     then: String,
-    /// Its code if nothing here mends it.
+    /// The error code to report if this command cannot repair the problem.
     stays: Option<Code>,
 }
 
@@ -143,7 +143,8 @@ fn diagnose(
     args: &RecoverArgs,
 ) -> Result<Diagnosis, Failure> {
     let (dir, subnet) = (&config.data_dir, *manifest.subnet_id().as_bytes());
-    // What an interrupted repair left says nothing of the log.
+    // Clean up after an interrupted repair first, because its leftovers do not reflect the log's
+    // state.
     if !args.dry_run && Repair::has_repair(dir) {
         Repair::open(dir, subnet)
             .and_then(|workshop| workshop.end_repair())
@@ -163,7 +164,7 @@ fn diagnose(
     Ok(diagnosis)
 }
 
-/// What a start finds; a dry run looks without changing anything.
+/// Opens the store as node startup does, or read-only for a dry run.
 fn open(dir: &Path, subnet: [u8; 32], dry_run: bool) -> Result<(Reader, Recovered), OpenError> {
     if dry_run {
         return look(dir, subnet);
@@ -171,7 +172,7 @@ fn open(dir: &Path, subnet: [u8; 32], dry_run: bool) -> Result<(Reader, Recovere
     open_store(dir, subnet).map(|(store, found)| (store.reader().clone(), found))
 }
 
-/// Tables, certificate log and snapshots, each as a start finds it.
+/// Checks the tables, the certificate log, the snapshots and the results.
 fn parts(
     (config, dry_run): (&Config, bool),
     manifest: &Arc<Manifest>,
@@ -208,7 +209,8 @@ fn parts(
             let damaged = damaged_results(&reader).map_err(NodeError::from)?;
             drop(reader);
             log(config, &workshop()?, Some(&found), diagnosis)?;
-            // Last, because other repairs matter more and depend on intact tables.
+            // Handle damaged results last, because other repairs matter more and need intact
+            // tables.
             if let Some(what) = damaged.filter(|_| !diagnosis.steps.contains(&Step::Rebuild)) {
                 results(diagnosis, &what, can_rebuild);
             }
@@ -270,7 +272,7 @@ fn bad_snapshot(diagnosis: &mut Diagnosis, epoch: u64, what: &str) {
     diagnosis.step(Step::SetAside(format!("snapshots/{epoch:020}.snapshot")));
 }
 
-/// Every payload of the certificate log, also those that a start does not read.
+/// Checks every payload of the certificate log, including those that startup does not read.
 fn log(
     config: &Config,
     workshop: &Repair,
@@ -279,11 +281,11 @@ fn log(
 ) -> Result<(), Failure> {
     let state = workshop.log_state().map_err(NodeError::from)?;
     let Some(damage) = state.damage else { return Ok(()) };
-    // Behind all that a start keeps it is a torn tail, which it cuts.
+    // Damage after the last certified epoch is a torn write, which startup truncates.
     if found.is_some_and(|found| found.certified == state.whole.map(|(_, last)| last)) {
         return Ok(());
     }
-    // An archive fetches all that it lost.
+    // An archive node must refetch the lost epochs, so it cannot keep only those after the damage.
     let tables_hold = !config.archive && !diagnosis.steps.contains(&Step::Rebuild);
     if tables_hold && let Some((first, last)) = workshop.behind_damage().map_err(NodeError::from)? {
         diagnosis.found(
@@ -327,7 +329,8 @@ fn repair_log(diagnosis: &mut Diagnosis, what: &str, kept: &str) {
     diagnosis.step(Step::Rebuild);
 }
 
-/// What keeps a node silent needs no hand: it ends by itself, and only so is it safe.
+/// Reports why signing is suspended. No repair is planned, because the only safe remedy is to wait
+/// until the suspension expires.
 fn signing(seen: &Contents, diagnosis: &mut Diagnosis) {
     let mark = seen.watermark.as_ref().ok().copied().flatten();
     if seen.standing.as_ref().is_some_and(SigningStatus::is_retired) {
@@ -356,7 +359,7 @@ fn signing(seen: &Contents, diagnosis: &mut Diagnosis) {
     }
 }
 
-/// Intact data is of no use to a node that cannot get the next epoch.
+/// Reports a node that cannot sync further without a new checkpoint, even if its data is intact.
 fn left_behind(config: &Config, seen: &Contents, diagnosis: &mut Diagnosis) {
     let Ok(certified) = &seen.certificates else { return };
     let epoch = certified.map_or(0, |(_, last, _)| last);
@@ -402,7 +405,7 @@ fn forks(seen: &Contents, args: &RecoverArgs, diagnosis: &mut Diagnosis) -> Resu
     }
 }
 
-/// Takes the steps and gives what was put aside.
+/// Applies the repair steps, and returns the quarantined paths.
 fn repair(dir: &Path, manifest: &Arc<Manifest>, steps: &[Step]) -> Result<Vec<String>, Failure> {
     let subnet = *manifest.subnet_id().as_bytes();
     let mut kept = Vec::new();
@@ -430,8 +433,8 @@ fn repair(dir: &Path, manifest: &Arc<Manifest>, steps: &[Step]) -> Result<Vec<St
     Ok(kept)
 }
 
-/// Makes the tables again; without a snapshot that leads on to the items of the log it begins with an empty log. What an empty log
-/// begins with is left to the next start, or to `db import`: genesis, or a snapshot.
+/// Rebuilds the tables. If no snapshot connects to the log's items, quarantines the log and returns
+/// its new path. The next start or `db import` then begins from genesis or a snapshot.
 fn remake(dir: &Path, manifest: &Arc<Manifest>) -> Result<Option<String>, Failure> {
     let subnet = *manifest.subnet_id().as_bytes();
     let open = || -> Result<Result<(), RestartError>, Failure> {

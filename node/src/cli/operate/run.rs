@@ -22,8 +22,8 @@ use crate::node::{self, NodeError, Start};
 use crate::testnet::setup::MARKER;
 use crate::{files, manifest, telemetry};
 
-/// Time for a clean stop after a signal; less than systemd's unit and Docker allow. Only a start that
-/// rebuilds the database needs longer, and that is safe to interrupt.
+/// Grace period after a signal, shorter than the stop timeouts of systemd's unit and Docker. Only a
+/// database rebuild at startup takes longer, and it is safe to interrupt.
 const STOP_GRACE: Duration = Duration::from_secs(8);
 
 /// Run a node.
@@ -60,7 +60,7 @@ pub(crate) struct RunArgs {
 }
 
 impl RunArgs {
-    /// Runs an existing node with these settings.
+    /// Creates the arguments that run an existing node with these settings.
     pub(crate) fn of(config: ConfigArgs) -> Self {
         let competition = CompetitionArgs::default();
         Self {
@@ -98,7 +98,7 @@ pub(crate) fn run(global: &Global, args: &RunArgs) -> Result<(), Failure> {
         exit_with_stdin: args.exit_with_stdin,
     };
     let start = Start { config: config.clone(), manifest: manifest.clone(), hotkey, behaviour };
-    // Only a node that has started is known to have the right manifest.
+    // Save the settings only after startup, which confirms that the manifest is correct.
     let record = async {
         if let Err(failure) = super::last_run::record(&config, &manifest) {
             tracing::warn!(
@@ -184,7 +184,8 @@ pub(crate) fn serve(
     Ok(())
 }
 
-/// Leaves an existing directory unchanged, and writes no `node.toml`: every start gives the settings.
+/// Creates the data directory if it is missing. Writes no `node.toml`, because the settings are
+/// passed at every start.
 fn create(config: &Config, manifest: &Manifest) -> Result<(), Failure> {
     let dir = &config.data_dir;
     files::create_private_dir(dir)?;
@@ -196,7 +197,7 @@ fn create(config: &Config, manifest: &Manifest) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Only a node that a testnet made can be told to break the rules.
+/// Validates `--behaviour`: only nodes created by a testnet may misbehave.
 fn behaviour(wanted: Option<Behaviour>, config: &Config) -> Result<Behaviour, Failure> {
     match wanted {
         None | Some(Behaviour::Honest) => Ok(Behaviour::Honest),
@@ -211,7 +212,7 @@ fn behaviour(wanted: Option<Behaviour>, config: &Config) -> Result<Behaviour, Fa
     }
 }
 
-/// Refuses a behaviour that cheats on sheets in a subnet that has none.
+/// Rejects a behaviour that cheats at cross-marking if the subnet has no cross-marking.
 fn require_marking(
     behaviour: Behaviour,
     manifest: &ganglion_types::Manifest,

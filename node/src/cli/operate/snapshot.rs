@@ -74,7 +74,7 @@ pub(crate) struct ImportArgs {
     config: ConfigArgs,
 }
 
-/// More than any snapshot that can be imported within the limit on memory.
+/// Size limit of a snapshot file. A larger one could not be imported within the memory limit.
 const FILE_BYTES_MAX: u64 = 128 << 20;
 
 pub(crate) fn run(global: &Global, command: SnapshotCommand) -> Result<(), Failure> {

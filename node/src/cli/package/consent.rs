@@ -64,7 +64,8 @@ struct Target {
     data_dir: Option<PathBuf>,
 }
 
-/// A shortened digest is not accepted, since another package could be made to begin like it.
+/// Parses a full digest. Prefixes are rejected, because an attacker could craft a package with the
+/// same prefix.
 fn digest(text: &str) -> Result<Digest, &'static str> {
     Digest::from_hex(&text.trim().to_ascii_lowercase()).ok_or("must be all 64 hexadecimal digits")
 }
@@ -108,7 +109,7 @@ pub(super) fn withdraw(global: &Global, args: &WithdrawArgs) -> Result<(), Failu
     report(global, &dir, &text)
 }
 
-/// What the node in `dir` knows, if it is running.
+/// Queries the packages of the node in `dir`. Returns `None` if it is not running.
 fn running_packages(dir: &Path) -> Option<SubnetPackages> {
     let address = reachable(crate::http::announced(dir)?);
     Client::new(&address.to_string()).ok()?.get("/v1/package").ok()

@@ -1,4 +1,4 @@
-//! Consent that comes with `run` or `join`: `--allow-code` and its variable.
+//! Consent to run a package, given to `run` or `join` by `--allow-code` or `GANGLION_ALLOW_CODE`.
 
 use std::path::Path;
 
@@ -13,11 +13,12 @@ const VARIABLE: &str = "GANGLION_ALLOW_CODE";
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Declared {
     consent: Consent,
-    /// A deployment's variable says all that is allowed, so a digest there ends an earlier `all`.
+    /// Set for the environment variable, which is authoritative: a digest there revokes an earlier
+    /// `all`.
     is_exclusive: bool,
 }
 
-/// The value of `--allow-code`.
+/// Parses the value of `--allow-code`.
 pub(crate) fn consent_of(text: &str) -> Result<Consent, &'static str> {
     match Digest::from_hex(text) {
         Some(digest) => Ok(Consent::Package(digest)),
@@ -26,7 +27,7 @@ pub(crate) fn consent_of(text: &str) -> Result<Consent, &'static str> {
     }
 }
 
-/// The flag's consent, or else the variable's.
+/// Returns the consent from the flag, or else from the environment variable.
 pub(crate) fn consent(flag: Option<Consent>) -> Result<Option<Declared>, Failure> {
     let text = std::env::var(VARIABLE).ok().filter(|text| flag.is_none() && !text.is_empty());
     let inherited = text.map(|text| consent_of(text.trim())).transpose();

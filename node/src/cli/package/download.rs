@@ -77,7 +77,7 @@ fn choose<'a>(all: &'a SubnetPackages, start: Option<&str>) -> Result<&'a Packag
     }
 }
 
-/// The verified index of the archive.
+/// Downloads the archive's index and verifies it against the package's digest.
 fn index_of(
     client: &Client,
     route: &str,

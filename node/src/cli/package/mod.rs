@@ -37,7 +37,7 @@ pub(crate) fn run(global: &Global, command: &PackageCommand) -> Result<(), Failu
     }
 }
 
-/// The packages that a node's ledger names.
+/// Fetches the subnet's current and proposed packages.
 fn packages(client: &Client) -> Result<SubnetPackages, Failure> {
     unless_busy(|| client.get("/v1/package")).map_err(|error| match error.status() {
         Some(404) => Failure::check(Code::PACKAGE_UNKNOWN, "the subnet has no package")

@@ -59,14 +59,15 @@ fn summary(packed: &Packed, listed_max: usize) -> String {
     format!("Package\n{}{listed}", super::show::contents(&packed.status()))
 }
 
-/// Packs a project, and shows what goes in.
+/// Packs a project and prints its contents to standard error.
 pub(crate) fn shown(dir: &Path) -> Result<Packed, Failure> {
     let packed = Packed::of(dir)?;
     output::note(summary(&packed, LISTED_MAX).trim_end());
     Ok(packed)
 }
 
-/// Names the project's package in a new manifest's task, and leaves its bytes for the first node.
+/// Packs a project, adds its id to a new manifest's task params, and saves the archive where local
+/// nodes find it.
 pub(crate) fn into_task(global: &Global, dir: &Path, task: &mut TaskSpec) -> Result<(), Failure> {
     let packed = shown(dir)?;
     let params = task.params.get_or_insert_default();
@@ -83,7 +84,7 @@ pub(crate) fn into_task(global: &Global, dir: &Path, task: &mut TaskSpec) -> Res
     Ok(())
 }
 
-/// Returns once the node holds the whole package, and so serves it.
+/// Uploads a package, and returns once the node has all of it and can serve it to peers.
 pub(crate) fn upload(client: &Client, packed: &Packed) -> Result<(), Failure> {
     let send =
         |route: &str, bytes: &[u8]| unless_busy(|| client.post_bytes::<Holding>(route, bytes));

@@ -52,7 +52,7 @@ fn row(text: &mut String, name: &str, value: &str) {
     let _ = writeln!(text, "  {name:13}{}", line(value));
 }
 
-/// What a package is, as indented lines.
+/// Formats a package's metadata as indented lines.
 pub(super) fn contents(package: &PackageStatus) -> String {
     let mut text = String::new();
     row(&mut text, "digest", &package.digest);
@@ -74,7 +74,7 @@ pub(super) fn contents(package: &PackageStatus) -> String {
     text
 }
 
-/// A value that may be absent or have several lines.
+/// Appends one row per line of `value`, labelling only the first.
 fn rows(text: &mut String, name: &str, value: Option<&str>) {
     for (at, part) in value.unwrap_or_default().lines().enumerate() {
         row(text, if at == 0 { name } else { "" }, part);

@@ -12,7 +12,7 @@ use crate::files::FileError;
 pub(super) struct Account {
     pub(super) uid: u32,
     pub(super) gid: u32,
-    /// The uid, if the user has no name that is valid in a unit.
+    /// The user name, or the numeric uid if the user has no name that is valid in a unit file.
     pub(super) name: String,
     pub(super) home: PathBuf,
 }
@@ -29,7 +29,7 @@ impl Account {
     }
 }
 
-/// A user's name and home directory. `getent` also knows the users of a directory service.
+/// Returns a user's name and home directory. `getent` also knows the users of a directory service.
 fn look_up(uid: u32) -> Option<(String, PathBuf)> {
     let output = Command::new("getent").args(["passwd", &uid.to_string()]).output().ok()?;
     let line = String::from_utf8(output.stdout).ok()?;
@@ -41,7 +41,7 @@ pub(super) fn is_root() -> bool {
     rustix::process::geteuid().is_root()
 }
 
-/// Under `sudo`, the base directory of the user who called it, unless root has nodes of its own.
+/// Under `sudo`, returns the invoking user's Ganglion home, unless root has nodes of its own.
 pub(super) fn home_before_sudo() -> Option<PathBuf> {
     let uid = std::env::var("SUDO_UID").ok()?.parse().ok()?;
     let is_meant = is_root() && !crate::home::Home::new(None).nodes().exists();

@@ -21,7 +21,8 @@ pub(crate) fn remember(config: &Config) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The recorded directory if it still exists, or else the current one. `None` for other workers.
+/// Returns the recorded directory if it still exists, or else the current one. Returns `None`
+/// unless the worker is a custom command.
 pub(super) fn of_worker(config: &Config) -> Option<PathBuf> {
     if !matches!(config.worker, Worker::Command(_)) {
         return None;

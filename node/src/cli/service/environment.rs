@@ -17,14 +17,14 @@ const PREFIXES: [&str; 9] =
 /// The environment of a service.
 #[derive(Debug, Default)]
 pub(super) struct Environment {
-    /// For the unit, which every user can read.
+    /// Variables written to the unit file, which is world-readable.
     pub(super) public: Variables,
-    /// Those that may be secrets.
+    /// Variables that may contain secrets, written to a private file.
     pub(super) private: Variables,
 }
 
 impl Environment {
-    /// `named` are the variables that the user asked for.
+    /// Collects the service's variables. `named` lists the extra ones from `--env`.
     pub(super) fn of(config: &Config, named: &[String]) -> Result<Self, Failure> {
         let is_kept = |name: &str| {
             NAMES.split(' ').any(|one| one.eq_ignore_ascii_case(name))
@@ -50,7 +50,7 @@ impl Environment {
         Ok(environment)
     }
 
-    /// The contents of the `EnvironmentFile`, if one is needed.
+    /// Returns the contents of the `EnvironmentFile`, if one is needed.
     pub(super) fn private_file(&self) -> Option<String> {
         let escape = |text: String, c: char| text.replace(c, &format!("\\{c}"));
         let line = |(name, value): (&String, &String)| {

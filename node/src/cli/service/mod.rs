@@ -135,7 +135,7 @@ fn install(global: &Global, args: &InstallArgs) -> Result<(), Failure> {
     let installed =
         service.install(&text, unit.variables.private_file().as_deref(), password.bytes());
     let status = installed.and_then(|()| wait_for_start(&service, &config)).inspect_err(|_| {
-        // The first failure is the one to report.
+        // Ignore a cleanup error, so that the original error is reported.
         let _ = service.remove();
     })?;
     if status.as_ref().is_some_and(|status| status.worker == "failing") {
@@ -183,7 +183,8 @@ fn require_free(service: &Service, config: &Config) -> Result<(), Failure> {
     Err(Failure::check(Code::SERVICE_CONFLICT, sentence).with_hint(hint))
 }
 
-/// The node's status once its worker has started. `None` if it does not answer yet, as in a migration.
+/// Waits for the worker to start, and returns the node's status. Returns `None` if the API is still
+/// not up after [`START_WAIT`], as during a migration.
 fn wait_for_start(service: &Service, config: &Config) -> Result<Option<Status>, Failure> {
     let (began, mut line) = (Instant::now(), ProgressLine::new());
     let key = KeyFile::read(&config.hotkey)?;

@@ -14,12 +14,12 @@ const UNITS: &str = "/etc/systemd/system";
 const SECRETS: &str = "/etc/credstore";
 const PREFIX: &str = "ganglion-";
 
-/// Whether systemd manages this machine.
+/// Returns whether systemd manages this machine.
 pub(crate) fn has_systemd() -> bool {
     Path::new("/run/systemd/system").is_dir()
 }
 
-/// The service that was installed for this data directory, if any.
+/// Returns the service that was installed for this data directory, if any.
 pub(crate) fn of_node(data_dir: &Path) -> Option<Service> {
     let marker = unit::marker(data_dir);
     fs::read_dir(UNITS).ok()?.flatten().find_map(|entry| {
@@ -38,7 +38,8 @@ pub(super) fn require_access() -> Result<(), Failure> {
     as_root(&["systemctl", "--version"], &[]).map(drop)
 }
 
-/// Runs a command with this input, and returns its output. `sudo` asks on the terminal itself.
+/// Runs a command as root with `input` on standard input, and returns its output. `sudo` prompts on
+/// the terminal directly.
 fn as_root(words: &[&str], input: &[u8]) -> Result<String, Failure> {
     let words = [if account::is_root() { &[][..] } else { &["sudo"] }, words].concat();
     let run = || {
@@ -49,7 +50,7 @@ fn as_root(words: &[&str], input: &[u8]) -> Result<String, Failure> {
             .stdout(Stdio::piped())
             .stderr(Stdio::piped());
         let mut child = command.spawn()?;
-        // A command that ends early says why.
+        // Ignore a write error: if the command exited early, its standard error has the reason.
         let _ = child.stdin.take().map(|mut stdin| stdin.write_all(input));
         child.wait_with_output()
     };
@@ -108,7 +109,7 @@ impl Service {
     pub(super) fn is_active(&self) -> bool {
         let words = ["systemctl", "is-active", &self.unit()];
         let asked = Command::new(words[0]).args(&words[1..]).output();
-        // Without D-Bus, only root can ask.
+        // Without D-Bus, only root can query systemd.
         asked.is_ok_and(|output| output.status.success()) || as_root(&words, &[]).is_ok()
     }
 
@@ -118,7 +119,8 @@ impl Service {
         as_root(&words, &[]).unwrap_or_default()
     }
 
-    /// The password is copied, since systemd would follow a link in a user's directory as root.
+    /// Writes the unit's files, then enables and starts it. The password is copied, because systemd
+    /// would follow a symlink in the user's directory as root.
     pub(super) fn install(
         &self,
         unit: &str,
@@ -141,7 +143,7 @@ impl Service {
     }
 
     pub(super) fn remove(&self) -> Result<(), Failure> {
-        // These fail for a unit that was never complete.
+        // These commands fail for a partly installed unit, which is harmless unless it still runs.
         let stopped = as_root(&["systemctl", "stop", &self.unit()], &[]);
         if self.is_active() {
             stopped?;

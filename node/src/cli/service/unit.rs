@@ -32,15 +32,15 @@ LimitCORE=0
 NoNewPrivileges=yes
 ProtectControlGroups=yes
 RestrictRealtime=yes";
-/// Creates the devices that CUDA needs. A worker cannot, since it gains no privileges.
+/// The program that creates CUDA's device nodes. The worker cannot do so under `NoNewPrivileges`.
 const NVIDIA_SETUP: &str = "/usr/bin/nvidia-modprobe";
-/// Whoever can use a container engine can become root.
+/// Container engine sockets, hidden because access to them is equivalent to root.
 const ENGINES: [&str; 4] = ["/run/docker.sock", "/run/containerd", "/run/podman", "/var/snap/lxd"];
 const TEMPORARY: [&str; 2] = ["/tmp", "/var/tmp"];
 const CACHE_VARIABLES: [&str; 6] =
     ["XDG_CACHE_HOME", "HF_HOME", "HF_HUB_CACHE", "TORCH_HOME", "PIP_CACHE_DIR", "UV_CACHE_DIR"];
 
-/// What the unit of a node depends on.
+/// The inputs for rendering a node's unit file.
 #[derive(Debug)]
 pub(super) struct Unit<'a> {
     service: &'a Service,
@@ -53,7 +53,7 @@ pub(super) struct Unit<'a> {
     is_competition: bool,
 }
 
-/// The line by which the unit of a data directory is found again.
+/// Returns the line of a unit file that identifies its data directory.
 pub(super) fn marker(data_dir: &Path) -> String {
     assignment("GANGLION_DATA_DIR", &real(data_dir).to_string_lossy())
 }
@@ -62,7 +62,7 @@ fn real(path: &Path) -> PathBuf {
     path.canonicalize().or_else(|_| std::path::absolute(path)).unwrap_or_else(|_| path.into())
 }
 
-/// One word of a setting, in which systemd expands no specifier.
+/// Quotes one word for a unit file, escaping systemd's `%` specifiers.
 fn quoted(text: &str) -> String {
     format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\"").replace('%', "%%"))
 }
@@ -71,7 +71,8 @@ fn assignment(name: &str, value: &str) -> String {
     format!("Environment={}", quoted(&format!("{name}={value}")))
 }
 
-/// systemd refuses quotes and backslashes in the name of a program, but not in its arguments.
+/// Builds the `ExecStart` value. An unusual path is passed through `sh`, because systemd allows
+/// quotes and backslashes only in arguments.
 fn command(program: &str) -> String {
     match program.chars().all(|c| super::is_name_char(c) || c == '/') {
         true => format!("{program} run"),
@@ -149,11 +150,13 @@ impl<'a> Unit<'a> {
     fn isolation(&self) -> Result<Vec<String>, Failure> {
         let mut fixed = Vec::new();
         if self.account.uid != 0 {
-            // In its own user namespace, it cannot see hidden files through the user's other processes.
+            // A separate user namespace stops the service from reaching hidden files through the
+            // user's other processes.
             fixed.extend(["PrivateUsers=yes", "CapabilityBoundingSet="]);
         }
         if !self.is_competition {
-            // Bubblewrap cannot mount a new /proc while these cover parts of the old one.
+            // Competitions omit these options, because they mask parts of /proc and bubblewrap then
+            // cannot mount a new one.
             fixed.extend(["ProtectKernelTunables=yes", "ProtectKernelLogs=yes"]);
         }
         fixed.push(if self.needs_temporary_files() {
@@ -161,7 +164,7 @@ impl<'a> Unit<'a> {
         } else {
             "PrivateTmp=yes"
         });
-        // The operator's own program may write wherever it did in the terminal.
+        // A custom worker keeps the write access that it had when run from a terminal.
         match self.config.worker {
             Worker::Command(_) => fixed.push("ProtectSystem=full"),
             _ => fixed.extend(["ProtectSystem=strict", "ProtectHome=read-only"]),
@@ -181,7 +184,7 @@ impl<'a> Unit<'a> {
         Ok(lines)
     }
 
-    /// Where a package that is not confined keeps its downloads.
+    /// Returns the cache directories that an unconfined package needs to write to.
     fn caches(&self) -> Vec<PathBuf> {
         let named = CACHE_VARIABLES.iter().filter_map(|name| self.variables.public.get(*name));
         let all = named
@@ -198,7 +201,8 @@ impl<'a> Unit<'a> {
         [vec![self.config.data_dir.clone()], named, self.caches()].concat()
     }
 
-    /// Coldkeys, and the ways in which a process could become the user outside the service.
+    /// Returns the paths to hide: coldkeys, and credentials or sockets that would allow escaping
+    /// the service.
     fn hidden(&self) -> Vec<PathBuf> {
         let in_home = [".ganglion/keys/coldkeys", ".bittensor", ".ssh", ".gnupg"];
         let mut all = vec![self.coldkeys()];
@@ -234,14 +238,15 @@ impl<'a> Unit<'a> {
             .any(|path| TEMPORARY.iter().any(|dir| path.starts_with(dir)))
     }
 
-    /// systemd skips paths that are missing when the service starts, so they are created as its user.
+    /// Creates the coldkey and cache directories as the service's user, because systemd ignores
+    /// path rules for directories that are missing at startup.
     pub(super) fn create_directories(&self) {
         let mut command = Command::new("mkdir");
         command.args(["-p", "-m", "0700", "--"]).arg(self.coldkeys()).args(self.caches());
         if account::is_root() {
             command.uid(self.account.uid).gid(self.account.gid);
         }
-        // What the user cannot create holds neither keys nor downloads.
+        // Ignore errors: a directory that the user cannot create will contain no keys or downloads.
         let _ = command.output();
     }
 
@@ -253,7 +258,7 @@ impl<'a> Unit<'a> {
         all.into_iter().filter_map(|(applies, text)| applies.then_some(text))
     }
 
-    /// What an administrator must add to the printed unit.
+    /// Describes the secret files that an administrator must create for a unit from `--print`.
     pub(super) fn private_files(&self) -> impl Iterator<Item = String> {
         let names: Vec<&str> = self.variables.private.keys().map(String::as_str).collect();
         let variables =

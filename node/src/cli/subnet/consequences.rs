@@ -1,4 +1,4 @@
-//! The side effects of a revision, as proposers and voters are told before they sign.
+//! Checks a revision's side effects, and warns proposers and voters before they sign.
 
 use ganglion_api::internal::ParametersReport;
 use ganglion_types::Change;
@@ -27,7 +27,7 @@ fn proposed(changes: &[Change], one: &Declaration) -> Option<u64> {
     changes.iter().find(|change| change.parameter == one.number).map(|change| change.value)
 }
 
-/// The changes of a pending revision that this release knows.
+/// Parses a pending revision's changes, skipping parameters unknown to this release.
 pub(super) fn changes_of(revision: &RevisionRow) -> Vec<Change> {
     let texts = revision.changes.iter().map(|one| format!("{}={}", one.name, one.to));
     texts.filter_map(|text| parameters::parse(&text).ok()).collect()
@@ -101,11 +101,12 @@ pub(super) fn warn_of_privacy(now: &InForce, changes: &[Change]) {
     output::note(&format!("Warning: this {effect}."));
 }
 
-/// Warns of changes that nodes of an earlier release, which can run the subnet so far, do not know.
+/// Warns if the changes would stop nodes of an earlier release that can still run the subnet.
 pub(super) fn warn_of_older_nodes(now: &InForce, changes: &[Change]) {
     let changed = || changes.iter().filter_map(|change| Declaration::of(change.parameter));
     let version = in_force(now, RULES).and_then(Rules::from_number).unwrap_or_default();
-    // The API shows a subnet without a table as one that has its off values.
+    // The API reports an absent manifest table as one whose parameters all have their disabled
+    // values.
     let adds = |belongs: fn(&Declaration) -> bool| {
         changed().any(belongs)
             && now.parameters.iter().all(|row| {
@@ -133,12 +134,13 @@ pub(super) fn warn_of_older_nodes(now: &InForce, changes: &[Change]) {
     ));
 }
 
-/// Whether a parameter is stored in `Extensions`, which releases before 0.2.0 do not know.
+/// Returns whether a parameter is stored in `Extensions`, which releases before 0.2.0 do not know.
 fn is_extension(one: &Declaration) -> bool {
     one.number >= const { Declaration::known("marking.excuse_unanswered").number }
 }
 
-/// One line for each number of epochs whose duration changes, also through `epoch_length`.
+/// Returns one line per period, counted in epochs, whose duration changes directly or through
+/// `epoch_length`.
 pub(super) fn durations(now: &ParametersReport, changes: &[Change]) -> Vec<String> {
     let after = |one| proposed(changes, one).or_else(|| in_force(&now.in_force, one));
     let lines = now.descriptions.iter().filter_map(|described| {

@@ -11,15 +11,15 @@ use crate::cli::{Global, output};
 
 /// A subnet's parameters and participants at one time.
 pub(crate) struct Current {
-    /// The epoch in which they are in force; `None` at genesis.
+    /// The epoch that these values apply to; `None` at genesis.
     pub(super) epoch: Option<u64>,
-    /// With that time's hyperparameters, timing and task params.
+    /// The manifest, updated with that epoch's hyperparameters, timing and task params.
     pub(crate) manifest: Manifest,
     pub(super) members: Members,
 }
 
 impl Current {
-    /// As a running node of this subnet has them, or else as the manifest does.
+    /// Queries a running node of this subnet, falling back to the manifest's genesis values.
     pub(super) fn of(global: &Global, api: &ApiArgs, manifest: &Manifest) -> Self {
         let in_force = api.known_client(global).map(|client| Self::in_force(&client?, manifest));
         match in_force {
@@ -35,7 +35,7 @@ impl Current {
         Self { epoch: None, manifest: manifest.clone(), members: Members::at_genesis(manifest) }
     }
 
-    /// `None` if the node belongs to another subnet.
+    /// Fetches the current values. Returns `None` if the node belongs to another subnet.
     pub(crate) fn in_force(client: &Client, manifest: &Manifest) -> Result<Option<Self>, Failure> {
         if client.get::<Status>("/v1/status")?.subnet != manifest.subnet_id().to_hex() {
             return Ok(None);
@@ -45,7 +45,7 @@ impl Current {
         for row in &now.parameters {
             // Setting an unchanged value could add a table that the subnet does not have.
             if values.get(row.number) != Some(row.value.0) {
-                // A later release may know more parameters.
+                // Ignore unknown parameters, because the node may run a later release.
                 let _ = values.set(&Change { parameter: row.number, value: row.value.0 });
             }
         }
@@ -67,7 +67,7 @@ impl Current {
         Ok(Some(Self { epoch: Some(now.epoch), manifest, members }))
     }
 
-    /// `at genesis` or `in epoch 12`.
+    /// Returns `at genesis` or, for example, `in epoch 12`.
     pub(super) fn when(&self) -> String {
         self.epoch.map_or("at genesis".into(), |epoch| format!("in epoch {epoch}"))
     }

@@ -30,7 +30,8 @@ pub(super) fn with_duration(text: &str, ms: Option<u64>) -> String {
     ms.map_or_else(|| text.into(), |ms| format!("{text} ({})", show_ms(ms)))
 }
 
-/// The object `parameters` of `subnet show --json`: each value by name, as a revision writes it.
+/// Builds the `parameters` object of `subnet show --json`, with values in the syntax of
+/// `subnet revise`.
 pub(super) fn parameters_json(manifest: &Manifest) -> Value {
     let values = Parameters::of(manifest);
     let all = DECLARATIONS.iter().zip(ganglion_types::Parameter::ALL);
@@ -40,7 +41,7 @@ pub(super) fn parameters_json(manifest: &Manifest) -> Value {
     .collect()
 }
 
-/// The choices that neither a revision nor a relaunch can change, with their values.
+/// Returns the choices that neither a revision nor a relaunch can change, with their values.
 pub(super) fn fixed(manifest: &Manifest) -> Vec<(&'static str, String)> {
     const ABSENT: &str = "absent; cannot be added";
     let (task, rules) = (&manifest.task, &manifest.hyperparameters);

@@ -10,7 +10,7 @@ use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 
-/// Refuses a new manifest with keys that cannot sign, and warns about hotkeys in a coldkey's place.
+/// Rejects a new manifest with keys that cannot sign, and warns about hotkeys used as coldkeys.
 pub(super) fn require_usable(global: &Global, manifest: &Manifest) -> Result<(), Failure> {
     let problems = problems_in(manifest);
     if !problems.is_empty() {
@@ -23,7 +23,8 @@ pub(super) fn require_usable(global: &Global, manifest: &Manifest) -> Result<(),
     Ok(())
 }
 
-/// The same findings for an existing manifest.
+/// Returns warnings about keys that cannot sign and hotkeys used as coldkeys in an existing
+/// manifest.
 pub(super) fn warnings(manifest: &Manifest) -> Vec<String> {
     let unusable = problems_in(manifest).into_iter().map(|problem| format!("{problem}."));
     unusable.chain(hotkeys_as_coldkeys(manifest).iter().map(role_warning)).collect()

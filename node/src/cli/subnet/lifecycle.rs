@@ -13,7 +13,7 @@ use crate::manifest::Committee;
 use crate::units;
 
 const DAY_MS: u64 = 86_400_000;
-/// The least time in which miners should be able to earn a third of the stake.
+/// Minimum time that miners should need to earn a third of the stake, which could halt the subnet.
 const SAFE_MS: u64 = 90 * DAY_MS;
 /// The stake that the emission is fitted to if the manifest has no participants yet.
 const ASSUMED_STAKE: Rao = Rao::new(4_000 * Rao::PER_UNIT);
@@ -59,8 +59,9 @@ impl LifecycleFlags {
     }
 }
 
-/// The largest emission of two significant digits at which that takes [`SAFE_MS`]. Miners get half of
-/// the emission and need half of the stake, so it is the stake spread over that time.
+/// Returns the largest emission, to two significant digits, at which miners need [`SAFE_MS`] to
+/// reach a third of the stake. They get half of the emission and must earn half of the initial
+/// stake, so the result is that stake spread over [`SAFE_MS`].
 fn fitted_emission(manifest: &Manifest) -> Rao {
     let stake = Committee::of(&manifest.participants, manifest.hyperparameters.max_validators);
     let stake = Some(stake.total()).filter(|stake| !stake.is_zero()).unwrap_or(ASSUMED_STAKE);
@@ -69,13 +70,13 @@ fn fitted_emission(manifest: &Manifest) -> Rao {
     Rao::new(exact - exact % 10_u64.pow(exact.ilog10().saturating_sub(1)))
 }
 
-/// The time in which miners earn half of `stake`, which is a third once they have staked it. `None` if
-/// they never do. Validators are assumed not to restake.
+/// Returns the milliseconds until miners have earned half of `stake`, which is a third of the total
+/// once they stake it, or `None` if they never do. Assumes that validators do not restake.
 fn time_to_a_third(manifest: &Manifest, stake: u128) -> Option<u64> {
     let rules = &manifest.hyperparameters;
     let burn = rules.extensions.payout.map_or(0, |payout| payout.burn);
     let kept = 65_535 - manifest.owner.map_or(0, |_| OWNER_CUT);
-    // Twice the miners' pay, in steps of 1 / scale rao.
+    // `pay` below is twice the miners' pay per epoch, in units of `1 / scale` rao.
     let scale = 65_535 * u128::from(MILLION);
     let share = u128::from(kept) * u128::from(MILLION.saturating_sub(burn));
     let period = u128::from(rules.extensions.rewards.halving_epochs);
@@ -91,7 +92,8 @@ fn time_to_a_third(manifest: &Manifest, stake: u128) -> Option<u64> {
     None
 }
 
-/// That time at the values in force; the outer `None` if another chain decides the stake.
+/// Applies [`time_to_a_third`] to the current values. The outer `None` means that an external
+/// registry determines the stake.
 fn horizon(current: &Current) -> Option<Option<u64>> {
     let stake = current.members.validators.iter().map(|(_, stake)| u128::from(*stake)).sum();
     current.manifest.registry.is_none().then(|| time_to_a_third(&current.manifest, stake))
@@ -105,7 +107,8 @@ fn show_span(ms: u64) -> String {
     }
 }
 
-/// Adds what the emission and the absence rule mean in time, and the warnings.
+/// Appends how soon miners reach a third of the stake and absent validators lose their seats, with
+/// any warnings.
 pub(super) fn show(text: &mut String, current: &Current) {
     let _ = writeln!(text, "\nStaying alive {}:", current.when());
     let _ = match horizon(current) {
@@ -147,7 +150,7 @@ pub(super) fn warnings(current: &Current) -> Vec<String> {
     short.map(warning).into_iter().collect()
 }
 
-/// The objects `committee_rules` and `rewards` of `subnet show --json`.
+/// Returns the objects `committee_rules` and `rewards` of `subnet show --json`.
 pub(super) fn json(current: &Current) -> [Value; 2] {
     let extensions = current.manifest.hyperparameters.extensions;
     let (committee, rewards) = (extensions.committee, extensions.rewards);

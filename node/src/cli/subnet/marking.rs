@@ -14,7 +14,8 @@ use crate::cli::output;
 use crate::diagnostics::Code;
 use crate::{models, parameters};
 
-/// Adds `[marking]` to a new manifest, and lowers the limits that a sheet does not fit.
+/// Adds `[marking]` to a new manifest, and lowers the uid limits if a score sheet would exceed its
+/// size limit.
 pub(super) fn switch_on(manifest: &mut Manifest) -> Result<(), Failure> {
     let task = &manifest.task;
     let pack = models::pack_of(&task.task_type, Some(&task.scorer));
@@ -62,7 +63,7 @@ pub(super) fn warnings(current: &Current) -> Vec<String> {
     marking_warnings::warnings(&current.manifest, &current.members)
 }
 
-/// Adds the parameters and the warnings, if the subnet has the table.
+/// Appends the cross-marking parameters and warnings, if the subnet has `[marking]`.
 pub(super) fn show(text: &mut String, current: &Current) {
     let Some(marking) = current.manifest.hyperparameters.marking else { return };
     let when = current.when();
@@ -79,7 +80,7 @@ pub(super) fn show(text: &mut String, current: &Current) {
     }
 }
 
-/// The `marking` object of `subnet show --json`; null without the table.
+/// Returns the `marking` object of `subnet show --json`; null without the table.
 pub(super) fn json(current: &Current) -> Value {
     current.manifest.hyperparameters.marking.map_or(Value::Null, |marking| {
         json!({

@@ -5,13 +5,14 @@ use ganglion_types::{Manifest, Marking, Role};
 use crate::manifest::Committee;
 use crate::models;
 
-/// With fewer validators, one has a third of the stake.
+/// With fewer validators, one of them has at least a third of the stake and is exempt.
 const VALIDATORS_MIN: usize = 4;
-/// A noisy scorer needs this many answers to a task for a steady agreement.
+/// Minimum answers per task for a stable agreement measure with a noisy scorer.
 const MINERS_MIN: usize = 4;
 /// Up to this tolerance, in millionths, a scorer is taken to be exact.
 const EXACT_TOLERANCE: u32 = 50_000;
-/// Two validators meet about every `validators / 2` epochs, and their sums need 8 meetings to settle.
+/// Warm-up epochs needed per validator. A pair of validators is compared about every
+/// `validators / 2` epochs, and its statistics settle after 8 comparisons.
 const WARM_UP_PER_VALIDATOR: usize = 4;
 /// A cheat that registers again after each warm-up earns for `warm_up` of every `warm_up +
 /// unbonding_epochs` epochs. This ratio keeps that to a quarter.
@@ -35,7 +36,7 @@ impl Members {
     }
 }
 
-/// One or two sentences for each finding; none if marking is off.
+/// Returns a warning for each problem found. Empty if cross-marking is off.
 pub(super) fn warnings(manifest: &Manifest, members: &Members) -> Vec<String> {
     let Some(marking) = manifest.hyperparameters.active_marking() else { return Vec::new() };
     let task = &manifest.task;

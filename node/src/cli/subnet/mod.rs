@@ -359,7 +359,8 @@ fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
     report_written(global, &manifest, &path.display().to_string(), &text)
 }
 
-/// Checks a new file as everybody else will read it. An invalid one is kept, to be edited.
+/// Parses the manifest that was just written, and reports the result. An invalid file is kept for
+/// editing.
 fn report_written(
     global: &Global,
     manifest: &Manifest,
@@ -391,7 +392,8 @@ fn report_written(
     }
 }
 
-/// An empty file usually means that `subnet entry > FILE` failed.
+/// Reads a participants file. An empty one is rejected, because it usually means that
+/// `subnet entry > FILE` failed.
 fn read_participants(path: &Path) -> Result<Genesis, Failure> {
     let genesis = manifest::load_genesis(path)?;
     if genesis == Genesis::default() {
@@ -575,7 +577,7 @@ fn show_committee(text: &mut String, manifest: &Manifest, committee: &Committee)
     }
 }
 
-/// What anybody who joins should know before.
+/// Returns warnings about concentrated stake, unusable keys and a model that cannot be downloaded.
 fn warnings(manifest: &Manifest, committee: &Committee) -> Vec<String> {
     let (certify, halt) = (committee.to_certify(), committee.to_halt());
     let holders = committee.members.iter().filter(|(_, stake)| *stake >= halt);

@@ -21,7 +21,8 @@ const NEW_RECORDS_PER_UID: u16 = 4;
 /// `payout.hold` of a new subnet with external weights. Bittensor validators evaluate about once an hour,
 /// and the miners' pay is burned until there is a leader.
 const EXTERNAL_HOLD: u16 = 3;
-/// Time in each round for making tasks and starting sandboxes, beside a tenth of the time limits.
+/// Time added to each round for generating tasks and starting sandboxes, on top of 10 % of the time
+/// limits.
 const ROUND_SPARE_MS: u64 = 3_000;
 /// The upload rate that a miner is assumed to have: 20 Mbit/s.
 const UPLOAD_BYTES_PER_MS: u64 = 2_500;
@@ -96,7 +97,7 @@ impl PayoutFlags {
         Ok(())
     }
 
-    /// The tables that the flags ask for.
+    /// Builds the optional manifest tables from the flags.
     pub(super) fn extensions(&self) -> Extensions {
         let mut payout = PayoutRules::OFF;
         payout.leader =
@@ -122,13 +123,13 @@ impl PayoutFlags {
     }
 }
 
-/// The answer time in which a validator can run the leader and all trials.
+/// Returns the answer time in which a validator can run the leader and all trials.
 pub(super) fn answer_time(extensions: &Extensions) -> u64 {
     let limits = extensions.competition.map_or(0, |table| table.round_ms());
     limits.saturating_add(limits / 10).saturating_add(ROUND_SPARE_MS)
 }
 
-/// Adds the rule, the tables and the warnings, if the subnet has any of the tables.
+/// Appends the payout rule, the optional tables and their warnings.
 pub(super) fn show(text: &mut String, current: &Current) {
     let extensions = &current.manifest.hyperparameters.extensions;
     if extensions.payout.is_some() {
@@ -152,7 +153,8 @@ pub(super) fn show(text: &mut String, current: &Current) {
     }
 }
 
-/// The objects `payout`, `records` and `competition` of `subnet show --json`; null without the table.
+/// Returns the objects `payout`, `records` and `competition` of `subnet show --json`; null without
+/// the table.
 pub(super) fn json(current: &Current) -> [Value; 3] {
     let extensions = &current.manifest.hyperparameters.extensions;
     let per_uid = extensions.records_per_uid;
@@ -163,7 +165,7 @@ pub(super) fn json(current: &Current) -> [Value; 3] {
     ]
 }
 
-/// The reasons why the rule works badly in this subnet.
+/// Returns warnings about ineffective or poorly tuned payout rules.
 pub(super) fn warnings(current: &Current) -> Vec<String> {
     let extensions = &current.manifest.hyperparameters.extensions;
     let Some(rules) = extensions.leader_rule() else {
@@ -179,8 +181,9 @@ pub(super) fn warnings(current: &Current) -> Vec<String> {
     [samples, remainder(&rules), fetch].into_iter().flatten().collect()
 }
 
-/// With pass-or-fail scores near 90 %, the lead between equal miners over `n` tasks has the standard
-/// deviation `score_power · √(2 / 9n)`. The margin should be twice that.
+/// Warns if a trial has too few tasks for its margin. With pass-or-fail scores near 90 %, the lead
+/// between equal miners over `n` tasks has standard deviation `score_power · √(2 / 9n)`, and the
+/// margin should be twice that.
 fn few_samples(current: &Current, rules: &PayoutRules) -> Option<String> {
     let task = &current.manifest.task;
     let validators = current.members.validators.len().max(1) as u64;
@@ -241,7 +244,8 @@ fn row<'a>(now: &'a InForce, name: &str) -> Option<&'a ParameterRow> {
     now.parameters.iter().find(|row| row.name == name)
 }
 
-/// Whether the leader rule is in force, under which the owner decides nothing alone.
+/// Returns whether the leader rule is on, in which case every revision needs the committee's
+/// approval.
 pub(super) fn has_leader_rule(now: &InForce) -> bool {
     row(now, "payout.leader").is_some_and(|row| row.value.0 != 0)
 }

@@ -1,4 +1,4 @@
-//! Human time scales: `subnet new --public`, and the periods in `subnet show`.
+//! Notice, voting, unbonding, immunity and absence periods in `subnet new` and `subnet show`.
 
 use std::fmt::Write as _;
 
@@ -17,12 +17,12 @@ use crate::units::{parse_ms, show_ms};
 const HOUR: u64 = 3_600_000;
 const DAY: u64 = 24 * HOUR;
 
-/// A parameter that gives people time to act.
+/// A period that the ledger counts in epochs and the user sets as a duration.
 struct Period {
     /// The name of its flag.
     name: &'static str,
     parameter: &'static Declaration,
-    /// The fewest epochs that a duration is converted to.
+    /// The minimum length, in epochs.
     floor: fn(&Hyperparameters) -> u64,
     /// The duration under `--public`.
     public_ms: u64,
@@ -103,8 +103,8 @@ fn parse_rules(text: &str) -> Result<Rules, String> {
 }
 
 impl PeriodFlags {
-    /// Sets `rules` and the periods. The manifest must have its epoch length and `[marking]`.
-    /// `absence_epochs` is the value of that flag, which takes precedence over `--public`.
+    /// Sets `rules` and the periods. Call this after the epoch length and `[marking]` are set.
+    /// `absence_epochs` is the value of `--absence-epochs`, which overrides `--public`.
     pub(super) fn apply(
         &self,
         manifest: &mut Manifest,
@@ -171,14 +171,15 @@ impl Period {
         Ok(())
     }
 
-    /// The number of epochs, and their duration unless the rule is off.
+    /// Returns the number of epochs, and their duration unless the rule is off.
     fn length(&self, values: &Parameters) -> (u64, Option<u64>) {
         let epochs = self.parameter.get(values).unwrap_or(0);
         (epochs, (!self.is_never(epochs)).then(|| epochs.saturating_mul(values.timing.epoch_ms)))
     }
 }
 
-/// Whether immunity is so long that registrations can replace nearly all established miners.
+/// Returns whether immunity is so long that registrations can replace nearly all established
+/// miners.
 fn is_floodable(rules: &Hyperparameters) -> bool {
     let immune = rules.immunity_period.saturating_mul(rules.max_registrations_per_epoch.into());
     rules.immunity_period > IMMUNITY.parameter.default_value
@@ -232,7 +233,7 @@ pub(super) fn warnings(current: &Current) -> Vec<String> {
     short.into_iter().chain(flood).collect()
 }
 
-/// The object `periods` of `subnet show --json`.
+/// Returns the object `periods` of `subnet show --json`.
 pub(super) fn json(current: &Current) -> Value {
     let entry = |period: &Period| {
         let (epochs, ms) = period.length(&Parameters::of(&current.manifest));

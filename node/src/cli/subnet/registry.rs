@@ -38,7 +38,7 @@ impl RegistryFlags {
     }
 }
 
-/// The warnings for a subnet that follows a chain.
+/// Returns the warnings for a subnet that follows a chain.
 pub(super) fn warnings(manifest: &Manifest) -> Vec<String> {
     let extensions = &manifest.hyperparameters.extensions;
     let burns = extensions.payout.is_some_and(|rules| rules.burn > 0 || rules.burn_uid.is_some());

@@ -91,7 +91,7 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
     };
     voter.send(operation, |sender| {
         let after: RevisionsReport = sender.client.get("/v1/revisions")?;
-        // The newest of this proposer that was not there before.
+        // Find our revision: the newest one by this signer that did not exist before.
         let known = |id: u64| before.revisions.iter().any(|one| one.id == id);
         let mine = |one: &&RevisionRow| one.proposer == signer && !known(one.id);
         Ok(told(after.pending.revisions.iter().rfind(mine), &after, Pace::now(&sender.client)?))
@@ -124,7 +124,7 @@ pub(crate) fn withdraw(global: &Global, args: &PendingArgs) -> Result<(), Failur
     })
 }
 
-/// Who decides a revision: the committee, if that is asked for any of the changes.
+/// Returns the approval class of a revision: `Committee` if any of its changes requires that.
 fn class(changes: &[Change]) -> ParameterClass {
     let classes = changes.iter().filter_map(|one| Parameter::of(one.parameter));
     classes.map(|one| one.class).max().unwrap_or(ParameterClass::Committee)
@@ -181,7 +181,7 @@ const fn verb(names: usize) -> &'static str {
     if names == 1 { "is" } else { "are" }
 }
 
-/// How a revision stands.
+/// Describes whether a revision is pending or decided.
 fn told(revision: Option<&RevisionRow>, report: &RevisionsReport, pace: Pace) -> Ending {
     let Some(one) = revision else {
         return balances::said(

@@ -66,7 +66,7 @@ pub(crate) fn revisions(global: &Global, args: &RevisionsArgs) -> Result<(), Fai
         return print(&client, "/v1/revisions", "ganglion/revisions/1");
     }
     let value = client.get_value("/v1/revisions")?;
-    // Task params are compared as they are, and escaped when they are shown.
+    // Keep an unescaped copy for comparing task params, which are escaped when rendered.
     let exact: Revisions = client.typed(value.clone())?;
     let report: RevisionsReport = client.typed(output::escaped(value))?;
     let all = &report.pending;
@@ -119,7 +119,7 @@ fn print(client: &Client, path: &str, schema: &str) -> Result<(), Failure> {
     output::print_json(&value)
 }
 
-/// What a revision changes, as one or more whole lines.
+/// Formats a revision's changes as newline-terminated lines.
 fn changes(client: &Client, one: &RevisionRow) -> Result<String, Failure> {
     if let Some(proposed) = &one.task_params {
         let current = client.get::<InForce>("/v1/parameters")?.task_params.unwrap_or_default();

@@ -17,7 +17,8 @@ pub(super) fn parse_share(text: &str) -> Result<u32, String> {
     share.ok_or_else(|| "must be a decimal from 0 to 0.5, such as 0.02".into())
 }
 
-/// The share that a validator needs; `None` if nodes carry no calls to this subnet's miners.
+/// Returns the stake share, in millionths, that a validator needs to call miners. `None` if the
+/// subnet has no live rounds.
 fn least_stake(current: &Current) -> Option<u32> {
     let extensions = current.manifest.hyperparameters.extensions;
     extensions.has_live_rounds().then_some(extensions.least_stake)
@@ -45,7 +46,8 @@ pub(super) fn show(text: &mut String, current: &Current) {
     }
 }
 
-/// Yuma follows the majority of the stake, so that majority must be able to probe.
+/// Warns if less than 2/3 of the stake qualifies. Yuma follows the majority of the stake, which
+/// must therefore be able to probe miners.
 pub(super) fn warnings(current: &Current) -> Vec<String> {
     let stakes = || current.members.validators.iter().map(|(_, stake)| u128::from(*stake));
     let (total, least) = (stakes().sum::<u128>(), least_stake(current).unwrap_or(0));
@@ -61,7 +63,7 @@ pub(super) fn warnings(current: &Current) -> Vec<String> {
     warning.into_iter().collect()
 }
 
-/// The object `serving` of `subnet show --json`.
+/// Returns the object `serving` of `subnet show --json`.
 pub(super) fn json(current: &Current) -> Value {
     json!({"least_stake_millionths": current.manifest.hyperparameters.extensions.least_stake})
 }

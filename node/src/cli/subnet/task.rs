@@ -56,8 +56,8 @@ impl TaskFlags {
         Ok(())
     }
 
-    /// The epoch length and phases, if a flag asks for times. The other time is that of `base`, or the
-    /// default.
+    /// Derives the epoch length and phases if `--answer-time` or `--scoring-time` is given. An
+    /// omitted time comes from `base`, or else the default.
     pub(crate) fn schedule(
         &self,
         task: &TaskSpec,
@@ -74,7 +74,7 @@ impl TaskFlags {
         })
     }
 
-    /// The epoch length and phases with an answer time of at least `least_ms`.
+    /// Returns the epoch length and phases with an answer time of at least `least_ms`.
     pub(super) fn schedule_with(
         &self,
         task: &TaskSpec,
@@ -105,7 +105,7 @@ fn parse_size(text: &str) -> Result<u32, String> {
         })
 }
 
-/// The sizes of subnet for which traffic is shown: name, validators, miners.
+/// Returns the scenarios for traffic estimates, as label, validator count and miner count.
 fn sizes(manifest: &Manifest) -> [(&'static str, u64, u64); 2] {
     let count = |role| manifest.participants.iter().filter(|one| one.role == role).count() as u64;
     let rules = &manifest.hyperparameters;
@@ -191,7 +191,7 @@ fn show_params(text: &mut String, task: &TaskSpec) {
     }
 }
 
-/// The `task` object of `subnet show --json`.
+/// Returns the `task` object of `subnet show --json`.
 pub(super) fn task_json(task: &TaskSpec) -> Value {
     json!({
         "type": task.task_type,
@@ -206,7 +206,7 @@ pub(super) fn task_json(task: &TaskSpec) -> Value {
     })
 }
 
-/// The `round` object of `subnet show --json`.
+/// Returns the `round` object of `subnet show --json`.
 pub(super) fn round_json(manifest: &Manifest) -> Value {
     let task = &manifest.task;
     let times = RoundTimes::of(manifest.epoch_ms, &manifest.phases, task);

@@ -16,7 +16,7 @@ use crate::diagnostics::Code;
 use crate::files;
 use crate::manifest::params::{self, Assignment, ParamError};
 
-/// Bytes of a file of task params, comments included.
+/// Size limit of a task params file, including comments.
 const FILE_BYTES_MAX: u64 = 256 * 1024;
 
 /// The flags that change task params.
@@ -45,8 +45,8 @@ impl TaskParamsArgs {
             || !self.unset.is_empty()
     }
 
-    /// The params to propose: those of the file or those in force, with keys removed and then set.
-    /// Prints how they differ from those in force, and hands a new package to the node.
+    /// Builds the params to propose: starts from the file or the current params, then removes and
+    /// sets keys. Prints the difference, and uploads any new package to the node.
     pub(crate) fn resolve(
         &self,
         sender: &Sender<'_>,
@@ -107,7 +107,7 @@ fn invalid(error: &ParamError) -> Failure {
     Failure::input(Code::CHANGE_VALUE, message).with_hint(error.hint)
 }
 
-/// Task params as a node's API gives them.
+/// Parses task params from an API response.
 pub(crate) fn from_json(json: &Value) -> Result<TaskParams, Failure> {
     match value(json) {
         Some(ParamValue::Table(params)) => Ok(params),
@@ -130,7 +130,7 @@ fn value(json: &Value) -> Option<ParamValue> {
     })
 }
 
-/// One line for each top-level key that goes (`-`) and for each that comes (`+`), as TOML.
+/// Formats a diff of the top-level keys as TOML lines prefixed with `-` or `+`.
 pub(crate) fn difference(from: &TaskParams, to: &TaskParams, indent: &str) -> String {
     if from == to {
         return format!("{indent}(no change)\n");
@@ -146,7 +146,7 @@ pub(crate) fn difference(from: &TaskParams, to: &TaskParams, indent: &str) -> St
     text
 }
 
-/// The section of `subnet parameters` on task params; empty if there is nothing to show.
+/// Returns the section of `subnet parameters` on task params; empty if there is nothing to show.
 pub(crate) fn section(all: &InForce, changed_only: bool) -> Result<String, Failure> {
     let (Some(current), Some(genesis)) = (&all.task_params, &all.task_params_genesis) else {
         return Ok(String::new());

@@ -15,20 +15,21 @@ use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::diagnostics::Code;
 
-/// The package that a revision of the task params names.
+/// Returns the package in a revision's task params. The outer `None` means that it does not replace
+/// them.
 fn package_of(revision: &RevisionRow) -> Option<Option<PackageId>> {
     Some(PackageId::of(&from_json(revision.task_params.as_ref()?).ok()?))
 }
 
-/// The pending revisions that name another package than `package`.
+/// Returns the pending revisions that name another package than `package`.
 fn others(waiting: &Revisions, package: Option<PackageId>) -> impl Iterator<Item = &RevisionRow> {
     waiting.revisions.iter().filter(move |one| package_of(one).is_some_and(|own| own != package))
 }
 
-/// Carries the package in force over to params that were made without `--package`.
+/// Copies the current package into params proposed without `--package`.
 ///
 /// # Errors
-/// If they change its entry by hand, or would undo a decided upgrade.
+/// Fails if the params set the package entry directly, or would undo a decided upgrade.
 pub(super) fn keep_package(
     current: &TaskParams,
     proposed: &mut TaskParams,
@@ -62,7 +63,7 @@ pub(super) fn keep_package(
     Ok(())
 }
 
-/// What a revision does to the task params, as a heading and whole lines.
+/// Formats a change of task params as a heading and a diff.
 pub(super) fn describe(from: &TaskParams, to: &TaskParams) -> String {
     let changes = difference(from, to, "    ");
     match (PackageId::of(from), PackageId::of(to)) {
@@ -75,15 +76,16 @@ pub(super) fn describe(from: &TaskParams, to: &TaskParams) -> String {
     }
 }
 
-/// A revision of other params that an upgrade has overtaken differs in both. The ledger keeps no
-/// former package, so it cannot be told from a revision that means to change both.
+/// Returns whether a proposal changes both the package and other params, as one made before the
+/// last upgrade would. The ledger stores no earlier packages, so this cannot be distinguished from
+/// a deliberate change of both.
 fn may_undo_upgrade(current: &TaskParams, proposed: &TaskParams) -> bool {
     let mut names = current.0.keys().chain(proposed.0.keys());
     let differs = |name: &str| current.0.get(name) != proposed.0.get(name);
     differs(PARAM) && names.any(|name| name != PARAM && differs(name))
 }
 
-/// Tells a voter what a revision does to the periods or the task params, before it is approved.
+/// Prints a revision's effects on periods and task params before the voter approves it.
 pub(super) fn show_to_voter(voter: &Voter<'_>, id: u64) -> Result<(), Failure> {
     let (client, waiting) = (&voter.sender.client, &voter.report.pending);
     let revision = waiting.revisions.iter().find(|one| one.id == id);

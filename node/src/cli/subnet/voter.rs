@@ -57,7 +57,7 @@ impl<'a> Voter<'a> {
         sent.map_err(|error| explain(error, &self.report))
     }
 
-    /// The stake for which the signer votes, and the keys that can add more, with their stake.
+    /// Returns the signer's voting stake, and the other eligible voters with theirs.
     pub(super) fn stakes(&self) -> (Amount, Vec<(&str, Amount)>) {
         let (address, hotkeys) = (self.signer.address(), &self.report.hotkey_voters);
         let voters: Vec<_> = if hotkeys.is_empty() {
@@ -78,12 +78,14 @@ impl<'a> Voter<'a> {
     }
 }
 
-/// Whether the subnet follows a chain, and yet only coldkeys vote.
+/// Returns whether the subnet follows an external registry but only coldkeys can vote. Such
+/// coldkeys may be unable to sign.
 pub(super) const fn may_be_stuck(report: &RevisionsReport) -> bool {
     report.follows_registry && report.hotkey_voters.is_empty()
 }
 
-/// Refuses before a package is uploaded, and before an older node fails to decode the operation.
+/// Builds the error for `--hotkey` where hotkeys cannot vote. Checking locally avoids a needless
+/// package upload, and a decoding error on older nodes.
 fn no_hotkey_votes(report: &RevisionsReport) -> Failure {
     if report.follows_registry {
         let message = "cannot vote with a node key under rules = 1: if the validators' coldkeys are \
@@ -94,7 +96,8 @@ fn no_hotkey_votes(report: &RevisionsReport) -> Failure {
     Failure::check(Code::RULE_COLDKEY_ONLY, message)
 }
 
-/// Beside a chain, the usual hints for an unusable coldkey lead nowhere.
+/// Replaces the hint for an unusable coldkey if the subnet follows an external registry, where the
+/// default hint does not apply.
 fn explain(failure: Failure, report: &RevisionsReport) -> Failure {
     let unusable = [
         Code::NO_SUCH_KEY,

@@ -9,8 +9,8 @@ use crate::units::show_ms;
 /// The counted epochs after which the ledger can decide a clear win.
 const EARLY_EPOCHS: u16 = 12;
 
-/// Epochs from the record to the lead, for a close win and a clear one, if every epoch counts and no
-/// other submission is ahead.
+/// Returns the epochs from submitting to leading, for a close win and for a clear one. Assumes that
+/// every epoch counts and the queue is empty.
 fn epochs(manifest: &Manifest) -> Option<[u64; 2]> {
     let extensions = &manifest.hyperparameters.extensions;
     let (table, hold) = (extensions.competition?, extensions.leader_rule()?.hold);

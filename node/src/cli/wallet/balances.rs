@@ -9,7 +9,7 @@ use crate::cli::common::api::units;
 use crate::cli::common::pace::Pace;
 use crate::cli::exit::Failure;
 
-/// The new balance of a coldkey and, with a hotkey, what is at stake there or on its way.
+/// Reports a coldkey's balance and, if a hotkey is given, its active and pending stake there.
 pub(crate) fn of(client: &Client, coldkey: &str, hotkey: Option<&str>) -> Result<Ending, Failure> {
     let account: Account = match client.get(&format!("/v1/accounts/{coldkey}")) {
         Err(error) if error.status() == Some(404) => return Ok(closed(coldkey)),
@@ -48,7 +48,7 @@ pub(crate) fn of(client: &Client, coldkey: &str, hotkey: Option<&str>) -> Result
     Ok(Ending { text, json })
 }
 
-/// Of a coldkey that gave all it had: an account that owns nothing is removed.
+/// Reports an account that the ledger removed because it became empty.
 fn closed(coldkey: &str) -> Ending {
     let figures = json!({
         "coldkey": coldkey,
@@ -67,7 +67,7 @@ fn waiting<'a>(queue: &'a [Waiting], hotkey: &str) -> Option<&'a Waiting> {
     queue.iter().find(|one| one.hotkey == hotkey)
 }
 
-/// An ending of one sentence.
+/// Builds a summary from a text and one JSON field.
 pub(crate) fn said(text: impl Into<String>, name: &str, value: Value) -> Ending {
     let mut json = Map::new();
     json.insert(name.into(), value);

@@ -50,7 +50,7 @@ pub(crate) fn run(
     })
 }
 
-/// Half as much again: room for one registration by somebody else before.
+/// Returns 1.5 times the price, which allows for one other registration coming first.
 fn headroom(price: u64) -> Rao {
     Rao::new(price.saturating_add(price.div_ceil(2)))
 }

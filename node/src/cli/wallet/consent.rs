@@ -12,10 +12,10 @@ use crate::cli::exit::Failure;
 use crate::cli::keys::PasswordArgs;
 use crate::keys::{KeyFile, KeyKind, KeyPair};
 
-/// Stands for a consent that is not given yet.
+/// Placeholder for the consent signature in a draft operation.
 pub(crate) const NOT_YET: Signature = Signature::new([0; 64]);
 
-/// Where the password of a hotkey comes from that a coldkey's operation names.
+/// Flags for the password of the consenting hotkey.
 #[derive(Clone, Debug, Args)]
 pub(crate) struct ConsentArgs {
     /// File with the hotkey's password, if it differs from the coldkey's
@@ -50,7 +50,7 @@ impl Consenter {
     }
 }
 
-/// The consent of a hotkey.
+/// Signs a hotkey's consent to being owned by `coldkey`.
 pub(crate) fn given(subnet: &SubnetId, coldkey: &Coldkey, hotkey: &KeyPair) -> Signature {
     let hash = consent_hash(subnet, coldkey, &hotkey.hotkey());
     sign::sign(hotkey.signing_key(), hash.as_bytes())

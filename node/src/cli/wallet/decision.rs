@@ -1,7 +1,8 @@
-//! Follows a signed operation until its outcome is known, and words every failure on the way.
+//! Tracks a signed operation until its outcome is known, and builds the error for each way it can
+//! fail.
 //!
-//! Once a request may have reached a node, only the ledger can say that the operation had no effect:
-//! it must be inadmissible for good, and absent from every cut since it was signed.
+//! Once a request may have reached a node, the operation is reported as having no effect only if it
+//! is permanently inadmissible and absent from every cut since it was signed.
 
 use std::time::{Duration, Instant};
 
@@ -17,36 +18,36 @@ use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::diagnostics::Code;
 
-/// Pause between two requests.
+/// Polling interval for API requests.
 pub(crate) const PAUSE: Duration = Duration::from_millis(400);
-/// How long a node that has accepted the operation may be away, as in a restart.
+/// How long a node that accepted the operation may be unreachable, such as during a restart.
 const AWAY_MAX: Duration = Duration::from_secs(60);
-/// The same for a node that has not confirmed it.
+/// How long to retry if no node has confirmed receiving the operation.
 const UNCONFIRMED_MAX: Duration = Duration::from_secs(10);
 /// Epochs to wait for a cut that executes the operation.
 const EPOCHS_MAX: u64 = 18;
 /// Epochs to wait for a missing lower nonce, unless the user chose the nonce.
 const GAP_EPOCHS_MAX: u64 = 5;
 
-/// What a cut made of an operation.
+/// The result of executing an operation in a cut.
 pub(crate) struct Decision {
     pub(crate) epoch: u64,
-    /// `done`, or why not.
+    /// `done`, or the reason for the failure.
     pub(crate) outcome: String,
 }
 
-/// What is known for certain about an operation.
+/// The known final status of an operation.
 pub(crate) enum Fate {
     /// A node has accepted it, and the user does not want to wait.
     Accepted,
     Decided(Decision),
-    /// Its nonce went to another operation, so it can never take effect.
+    /// Another operation used the nonce, so this one can never take effect.
     NonceTaken,
-    /// It had no effect, for this reason.
+    /// The node rejected the operation, and it had no effect.
     Refused(ApiError),
 }
 
-/// An operation on its way to the ledger.
+/// Submits a signed operation and polls for its outcome.
 pub(crate) struct Tracker<'a> {
     pub(crate) client: &'a Client,
     pub(crate) journal: &'a Journal,
@@ -54,7 +55,7 @@ pub(crate) struct Tracker<'a> {
     pub(crate) entry: Option<Entry>,
     /// The flags that select the node in a suggested command.
     pub(crate) flags: String,
-    /// Whether this command has seen a node accept it.
+    /// Whether a node has confirmed accepting the operation during this command.
     pub(crate) accepted: bool,
 }
 
@@ -69,7 +70,7 @@ struct Waiting {
     began: Option<u64>,
 }
 
-/// Notices that a subnet certifies no more epochs.
+/// Detects that a subnet has stopped certifying epochs.
 pub(crate) struct Stall {
     closing: Option<u64>,
     progressed: Instant,
@@ -80,7 +81,7 @@ impl Stall {
         Self { closing: None, progressed: Instant::now() }
     }
 
-    /// Whether an epoch has been certified since the last call.
+    /// Returns whether an epoch has been certified since the last call.
     pub(crate) fn advanced(&mut self, status: &Status) -> bool {
         let before = self.closing.replace(status.closing);
         let advanced = before.is_some_and(|before| status.closing > before);
@@ -99,7 +100,8 @@ impl Stall {
 }
 
 impl Tracker<'_> {
-    /// The first submission. Returns a refusal only if the node certainly did not take the operation.
+    /// Submits the operation for the first time. Returns an error only if the node definitely
+    /// rejected it.
     pub(crate) fn offer(&mut self, exclusive: bool) -> Option<ApiError> {
         let (began, mut is_first) = (Instant::now(), true);
         loop {
@@ -121,10 +123,11 @@ impl Tracker<'_> {
         }
     }
 
-    /// Submits the operation again whenever the node may lack it, until its fate is known.
+    /// Polls until the operation's outcome is known, resubmitting it whenever the node may have
+    /// lost it.
     ///
     /// # Errors
-    /// If the operation may have taken effect, or may still.
+    /// Fails if the outcome is uncertain: the operation may have taken effect, or still may.
     pub(crate) fn follow(&mut self, wait: bool, own_nonce: bool) -> Result<Fate, Failure> {
         if self.accepted && !wait {
             return Ok(Fate::Accepted);
@@ -176,7 +179,8 @@ impl Tracker<'_> {
             match self.signed.post(self.client, false) {
                 Ok(_) if !waiting.wait => return Ok(Some(Ok(Fate::Accepted))),
                 Ok(_) => self.accepted = true,
-                // An equal operation of another sender: if it takes effect, it counts as theirs.
+                // Another sender submitted an identical operation, so its effect is attributed to
+                // that sender.
                 Err(error) if error.status() == Some(409) => return Ok(Some(Ok(Fate::NonceTaken))),
                 Err(error) if error.status() == Some(422) => refusal = Some(error),
                 Err(error) => return Err(error),
@@ -208,12 +212,13 @@ impl Tracker<'_> {
         Ok(self.still_pending(waiting, &status, &op).map(Err))
     }
 
-    /// A restarted node has lost its pool, and commands that did not wait will not fill it again.
+    /// Resubmits journaled operations with lower nonces. A restarted node has lost its pool, and
+    /// commands run with `--no-wait` are no longer there to resubmit.
     fn resend_lower_nonces(&self) {
         let nonce = self.signed.op.nonce;
         for lower in nonce.saturating_sub(ganglion_consensus::ledger::NONCE_WINDOW)..nonce {
             for other in self.journal.in_flight(lower) {
-                // One that was executed is refused.
+                // Errors are expected: the node rejects operations that were already executed.
                 let _ = other.post(self.client, false);
             }
         }
@@ -278,7 +283,7 @@ impl Tracker<'_> {
         )
     }
 
-    /// The failure for every fate but acceptance and success.
+    /// Converts an outcome to an error, unless the operation was accepted or succeeded.
     pub(crate) fn failure(&self, fate: &Fate) -> Option<Failure> {
         let no_effect =
             |cause: &str| format!("{cause} (operation {} had no effect)", self.signed.id());
@@ -296,7 +301,7 @@ impl Tracker<'_> {
             Fate::Refused(error) if error.code() == Code::RULE_EXPIRED => {
                 Some(Failure::check(Code::OPERATION_EXPIRED, no_effect(&error.to_string())))
             }
-            // Its id is that of the other operation too, if the two are equal.
+            // Omit the id, because an identical conflicting operation would share it.
             Fate::Refused(error) if error.status() == Some(409) => {
                 Some(Failure::check(Code::CONFLICT, format!("this command had no effect: {error}")))
             }
@@ -307,7 +312,7 @@ impl Tracker<'_> {
         }
     }
 
-    /// Prints the report of a fate, and only then drops the operation from the journal.
+    /// Prints the report, and only then removes the journal entry or marks it as sent.
     pub(crate) fn close(mut self, fate: &Fate, report: &str) -> Result<(), Failure> {
         let failure = self.failure(fate);
         if output::print(report).is_err() && failure.is_none() {
@@ -330,7 +335,7 @@ impl Tracker<'_> {
     }
 }
 
-/// The fate of an operation that a cut has dealt with for good.
+/// Returns the outcome of an operation that a cut has finally decided.
 pub(crate) fn executed(op: &OpStatus) -> Option<Fate> {
     let epoch = op.epoch.filter(|_| op.state == "decided" && !is_gap(op))?;
     let outcome = op.outcome.clone().unwrap_or_else(|| "unknown".into());
@@ -344,15 +349,16 @@ fn is_gap(op: &OpStatus) -> bool {
     op.outcome.as_ref().is_some_and(|outcome| outcome.starts_with(OUTCOME_GAP))
 }
 
-/// Whether the node knows that no cut has executed it so far.
+/// Returns whether the node confirms that no cut has executed the operation so far.
 pub(crate) fn is_unexecuted(op: &OpStatus) -> bool {
-    // A node without the search reports an expired operation as unknown, with a reason.
+    // An older node that cannot search past cuts reports an expired operation as `unknown` with a
+    // reason.
     matches!(op.state.as_str(), "pending" | "absent")
         || is_gap(op)
         || (op.state == "unknown" && op.outcome.is_some())
 }
 
-/// Where the subnet is on its way to the cut.
+/// Describes the current epoch's window, for a progress line.
 pub(crate) fn window(status: &Status) -> String {
     match status.deadline_in_ms {
         0 => format!("epoch {}: the window has closed, {}", status.closing, status.phase),

@@ -80,11 +80,11 @@ pub(crate) fn take(global: &Global, args: &TakeArgs) -> Result<(), Failure> {
     })
 }
 
-/// Reads `12.5%` as 65535ths, rounded down.
+/// Parses a percentage such as `12.5%` into a fraction of 65,535, rounded down.
 fn parse_percent(text: &str) -> Result<u16, String> {
     let wrong = || "must be a share in percent, such as 9% or 12.5%".to_owned();
     let number = text.trim().strip_suffix('%').ok_or_else(wrong)?.trim();
-    // Nine decimals, as an amount has.
+    // Reuse the amount parser, which accepts nine decimals.
     let share: Rao = number.parse().map_err(|_| wrong())?;
     let whole = u128::from(Rao::PER_UNIT) * 100;
     let part = u128::from(share.get()) * 65_535 / whole;

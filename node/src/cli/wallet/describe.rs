@@ -5,7 +5,7 @@ use ganglion_types::{Canonical as _, Change, Epoch, ExtensionOp, Operation, Para
 
 use crate::parameters;
 
-/// What an operation does, as an imperative without full stop.
+/// Describes an operation as an imperative phrase without a full stop.
 pub(crate) fn sentence(operation: &Operation) -> String {
     match operation.inner() {
         Operation::Stake { hotkey, amount } => format!("stake {amount} units on {hotkey}"),
@@ -85,7 +85,7 @@ fn revision(effective: Epoch, changes: &[Change]) -> String {
     format!("propose {} from epoch {effective} on", changes.join(", "))
 }
 
-/// A 65535th as people read shares: `18 %`, `12.34 %`.
+/// Formats a fraction of 65,535 as a percentage, such as `18 %` or `12.34 %`.
 pub(crate) fn percent(share: u16) -> String {
     let hundredths = (u32::from(share) * 10_000 + 32_767) / 65_535;
     let (whole, rest) = (hundredths / 100, hundredths % 100);

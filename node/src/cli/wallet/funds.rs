@@ -10,7 +10,7 @@ use crate::cli::Global;
 use crate::cli::common::api::{coldkey, hotkey};
 use crate::cli::exit::Failure;
 
-/// How much stake moves, on which hotkey, and who signs for it.
+/// Arguments shared by the commands that move stake.
 #[derive(Debug, Args)]
 pub(crate) struct StakeMove {
     /// Amount, in units
@@ -84,7 +84,7 @@ pub(crate) fn unstake(global: &Global, args: &UnstakeArgs) -> Result<(), Failure
 }
 
 impl StakeMove {
-    /// Sends the operation, and tells what its sender has then.
+    /// Sends the operation, and reports the signer's new balance and stake.
     pub(crate) fn send(
         &self,
         global: &Global,

@@ -87,7 +87,7 @@ fn change(global: &Global, args: &ChangeArgs, adds: bool) -> Result<(), Failure>
     })
 }
 
-/// The list with or without the `named` hotkeys.
+/// Returns the gateway list after adding or removing the `named` hotkeys.
 fn changed(before: &[String], named: &[String], adds: bool) -> Result<Vec<String>, Failure> {
     let listed = "List the gateways with `ganglion gateway list`.";
     if let Some(unknown) = named.iter().find(|one| !adds && !before.contains(one)) {

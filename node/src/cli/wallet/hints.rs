@@ -12,7 +12,7 @@ use crate::cli::exit::Failure;
 use crate::diagnostics::Code;
 use crate::keys::KeyKind;
 
-/// What a check says, as a failure with its next step.
+/// Converts a failed `/v1/ops/check` result to an error with a hint.
 pub(crate) fn refusal(check: &OpCheck, pace: Pace) -> Failure {
     let would = if check.admissible {
         "the operation would fail"
@@ -21,7 +21,7 @@ pub(crate) fn refusal(check: &OpCheck, pace: Pace) -> Failure {
     };
     let message = check.message.as_deref().unwrap_or("the node gave no reason");
     let code = Code::of_rule(check.rule.as_deref().unwrap_or_default());
-    // Of a rule that only the node knows, its word counts.
+    // For a rule unknown to this release, use the node's own hint.
     let hint = match &check.cure {
         Some(hint) if code == Code::RULE_UNKNOWN => hint,
         _ => code.hint(),
@@ -35,7 +35,8 @@ pub(crate) fn refusal(check: &OpCheck, pace: Pace) -> Failure {
     Failure::check(code, format!("{would}: {message}")).with_hint(hint)
 }
 
-/// The failure for an operation whose hotkey is not registered because the address is a coldkey.
+/// Returns the failure for an operation whose hotkey is not registered because the address is a
+/// coldkey.
 pub(crate) fn coldkey_as_hotkey(
     global: &Global,
     client: &Client,

@@ -1,4 +1,4 @@
-//! The signed operations of a home whose outcome no command has reported yet.
+//! An on-disk journal of signed operations whose outcome has not been reported yet.
 //!
 //! ```text
 //! HOME/operations/SUBNET-SIGNER/lock            held while a command picks a nonce and submits
@@ -47,7 +47,8 @@ impl Journal {
         Self { dir: home.path().join(DIRECTORY).join(name) }
     }
 
-    /// Searches the journals of all signers. There is no entry while another command owns the file.
+    /// Finds an operation by id in all signers' journals. The [`Entry`] is `None` while another
+    /// command has its file locked.
     pub(crate) fn find(home: &Home, id: &str) -> Option<(Self, Signed, Option<Entry>)> {
         list(&home.path().join(DIRECTORY)).into_iter().find_map(|dir| {
             let journal = Self { dir };
@@ -57,8 +58,8 @@ impl Journal {
         })
     }
 
-    /// Excludes the signer's other commands until the result is dropped. A home that cannot be
-    /// written has no lock; the node still keeps the nonces apart.
+    /// Locks out the signer's other commands until the result is dropped. Returns `None` if the
+    /// home directory is read-only; the node still rejects duplicate nonces.
     pub(crate) fn lock(&self) -> Result<Option<File>, Failure> {
         let created = files::create_private_dir(&self.dir).ok();
         let Some(file) = created.and_then(|()| File::create(self.dir.join("lock")).ok()) else {
@@ -117,14 +118,15 @@ impl Journal {
         }))
     }
 
-    /// The operations that use this nonce and that a command is waiting for or has reported as sent.
+    /// Returns the operations that use this nonce and that a command is waiting for or has reported
+    /// as sent.
     pub(crate) fn in_flight(&self, nonce: u64) -> Vec<Signed> {
         let mut found = self.announced(nonce);
         found.retain(|signed| signed.op.operation.as_link().is_none());
         found
     }
 
-    /// The same for links, which all have nonce 0 without using it up.
+    /// Returns the link operations in flight. Links all carry nonce 0 without consuming it.
     pub(crate) fn links_in_flight(&self) -> Vec<Signed> {
         let mut found = self.announced(0);
         found.retain(|signed| signed.op.operation.as_link().is_some());
@@ -142,7 +144,7 @@ impl Journal {
         self.dir.join(format!("{:020}-{}.{state}", signed.op.nonce, signed.id()))
     }
 
-    /// In order of nonce.
+    /// Lists the journal's files in nonce order.
     fn files(&self) -> Vec<PathBuf> {
         list(&self.dir).into_iter().filter(|path| is(path, OPEN) || is(path, SENT)).collect()
     }
@@ -151,23 +153,25 @@ impl Journal {
 impl Entry {
     fn acquire(path: &Path) -> Option<Self> {
         let file = File::open(path).ok()?;
-        // Its owner removes or renames the file before it lets go of the lock.
+        // Check existence after locking, because the previous owner removes or renames the file
+        // before unlocking.
         let is_ours = file.try_lock().is_ok() && path.exists();
         is_ours.then(|| Self { path: path.into(), _lock: file })
     }
 
-    /// The user has been told the outcome.
+    /// Deletes the entry, once the outcome has been reported.
     pub(crate) fn remove(self) {
         self.warn(fs::remove_file(&self.path));
     }
 
-    /// The user has been told that a node accepted it.
+    /// Marks the entry as sent, once a node's acceptance has been reported.
     pub(crate) fn mark_sent(self) {
         self.warn(fs::rename(&self.path, self.path.with_extension(SENT)));
     }
 
     fn warn(&self, changed: std::io::Result<()>) {
-        // If a crash undid the change, the next equal command would be taken for a retry.
+        // Sync the directory: if a crash undid the change, the next identical command would be
+        // treated as a retry.
         let synced = changed.and_then(|()| File::open(self.path.with_file_name(""))?.sync_all());
         if let Err(error) = synced {
             output::note(&format!("Warning: cannot update {}: {error}", self.path.display()));

@@ -1,4 +1,4 @@
-//! `ganglion operation`: finds out what became of a signed operation.
+//! `ganglion operation`: looks up the outcome of a signed operation.
 
 use clap::Args;
 use ganglion_base::text;

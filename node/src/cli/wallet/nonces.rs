@@ -1,8 +1,8 @@
-//! Gives an operation a nonce of its own, however many commands sign with the key at once.
+//! Allocates nonces safely when several commands sign with one key concurrently.
 //!
-//! A node refuses a nonce that a pending operation has, and the journal shows it the operations that
-//! this home sent to other nodes. Commands on other machines that use other nodes can still pick the
-//! same nonce. Then one operation wins, and the other commands sign again.
+//! A node rejects a nonce that a pending operation uses, and journaled operations sent to other
+//! nodes are replayed to it first. Commands on other machines that use other nodes can still pick
+//! the same nonce. One operation then wins, and the other commands sign again.
 
 use std::ops::Range;
 
@@ -21,25 +21,25 @@ use crate::cli::exit::Failure;
 use crate::diagnostics::Code;
 use crate::keys::{KeyKind, KeyPair};
 
-/// Epochs for which an operation is valid at least.
+/// Minimum validity of an operation, in epochs.
 const VALID_EPOCHS: u64 = 16;
-/// Nodes that give equal operations different ids.
+/// Number of distinct expiry offsets ("lanes"); see [`valid_until`].
 const LANES: u64 = 256;
 /// Epochs to wait for a free nonce.
 const QUEUE_EPOCHS_MAX: u64 = 128;
 
-/// The last epoch of an operation that is sent through the node of `status`.
+/// Returns the expiry epoch of an operation sent through the node of `status`.
 ///
-/// Equal operations with one nonce would have one id, and all their senders would take its outcome
-/// for their own. A node prevents this among its own senders. Between nodes, this epoch differs,
-/// because each node has its own remainder modulo [`LANES`].
+/// Identical operations with the same nonce would share an id, and each sender would mistake the
+/// outcome for its own. A node prevents this among its own clients. Across nodes, the ids differ
+/// because each node's expiry has its own remainder modulo [`LANES`].
 pub(crate) fn valid_until(status: &Status, own_nonce: bool) -> Epoch {
     let least = status.closing.saturating_add(VALID_EPOCHS);
     if own_nonce {
         return Epoch::new(least);
     }
     if !status.reserves_nonces {
-        // Such a node does not keep its own senders apart, so each picks a lane by chance.
+        // An older node does not distinguish its clients, so each picks a random lane.
         return Epoch::new(next_in_lane(least, getrandom::u64().unwrap_or_default()));
     }
     let unregistered = || blake3::hash(status.hotkey.as_bytes()).as_bytes()[0].into();
@@ -52,9 +52,9 @@ const fn next_in_lane(least: u64, lane: u64) -> u64 {
 
 /// The nonces of a signer.
 pub(crate) struct Nonces {
-    /// The one that the ledger executes next.
+    /// The nonce that the ledger executes next.
     pub(crate) due: u64,
-    /// Those that may be free now.
+    /// Nonces that may currently be unused.
     pub(crate) free: Range<u64>,
 }
 
@@ -68,13 +68,13 @@ impl Nonces {
         Self { due, free: due..due.saturating_add(Pool::MEMBERSHIP_OPS as u64) }
     }
 
-    /// The nonce to check a draft with.
+    /// Returns the nonce to check a draft with.
     pub(crate) fn likely(&self) -> u64 {
         self.free.clone().next().unwrap_or(self.due)
     }
 }
 
-/// An operation after its first submission, with its fate if the node refused it.
+/// A submitted operation's tracker, and its outcome if the node rejected it.
 type Offered<'a> = (Tracker<'a>, Option<Fate>);
 
 impl Sender<'_> {
@@ -100,7 +100,8 @@ impl Sender<'_> {
                 Some(nonce) => vec![nonce],
                 None => self.nonces(signer)?.free.collect(),
             };
-            // Read after the nonces, so that they are within the window in this epoch or used up.
+            // Read the status after the nonces, so that each nonce is either within this epoch's
+            // window or already used.
             let status: Status = unless_busy(|| self.client.get("/v1/status"))?;
             let valid_until = valid_until(&status, self.args.nonce.is_some());
             for nonce in nonces {
@@ -125,7 +126,8 @@ impl Sender<'_> {
         }
     }
 
-    /// Returns nothing if the nonce is taken and another may be tried.
+    /// Journals and submits the operation. Returns `None` if its nonce is taken and the caller
+    /// should try the next.
     fn offer<'a>(
         &'a self,
         journal: &'a Journal,
@@ -133,7 +135,8 @@ impl Sender<'_> {
     ) -> Result<Option<Offered<'a>>, Failure> {
         let automatic = self.args.nonce.is_none();
         if automatic {
-            // Sent through another node, or lost by this one: either way the node should have it.
+            // Resubmit journaled operations with this nonce, which this node may have lost or never
+            // received.
             let holds_nonce = |other: &Signed| {
                 let status = other.post(&self.client, false).err().and_then(|error| error.status());
                 !matches!(status, Some(400..=408 | 410..500))
@@ -164,7 +167,8 @@ impl Sender<'_> {
                 Ok(None)
             }
             Some(error) => {
-                // While the journal is locked, or another command would send it after all.
+                // Remove the entry while the journal is still locked, or another command could
+                // resubmit it.
                 tracker.entry.take().into_iter().for_each(super::journal::Entry::remove);
                 Ok(Some((tracker, Some(Fate::Refused(error)))))
             }

@@ -43,12 +43,12 @@ use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::keys::{KeyKind, KeyPair};
 
-/// How often an operation is signed if other operations keep winning its nonce.
+/// Maximum times to sign an operation while other operations keep taking its nonce.
 const SIGNINGS_MAX: u32 = 32;
 /// How long a request is repeated while the node answers that it is busy.
 const BUSY_MAX: Duration = Duration::from_secs(20);
 
-/// How an operation is sent.
+/// Flags shared by all commands that send an operation.
 #[derive(Debug, Args)]
 pub(crate) struct SendArgs {
     #[command(flatten)]
@@ -69,7 +69,7 @@ pub(crate) struct SendArgs {
     pub(crate) password: PasswordArgs,
 }
 
-/// How an operation of a coldkey is sent.
+/// Flags of commands that sign with a coldkey.
 #[derive(Debug, Args)]
 pub(crate) struct ColdkeyArgs {
     /// Coldkey that signs: the name of a local key, or the path of its file
@@ -84,36 +84,36 @@ pub(crate) struct Signer {
     pub(crate) kind: KeyKind,
     path: PathBuf,
     pub(crate) public: [u8; 32],
-    /// Its nonces when the command began.
+    /// The key's nonces when the command began.
     pub(crate) nonces: Nonces,
-    /// The coldkey whose account changes, SS58.
+    /// SS58 address of the coldkey whose account is affected.
     pub(crate) coldkey: String,
 }
 
 impl Signer {
-    /// SS58.
+    /// Returns the signer's SS58 address.
     pub(crate) fn address(&self) -> String {
         Hotkey::new(self.public).to_string()
     }
 }
 
-/// What is told at the end besides the outcome.
+/// Extra details reported after a successful operation.
 #[derive(Default)]
 pub(crate) struct Ending {
-    /// For people, a sentence or more.
+    /// Sentences appended to the text output.
     pub(crate) text: String,
-    /// For scripts.
+    /// Fields added to the JSON output.
     pub(crate) json: Map<String, Value>,
 }
 
-/// Sends operations by one node.
+/// Sends operations through one node.
 pub(crate) struct Sender<'a> {
     global: &'a Global,
     pub(crate) args: &'a SendArgs,
     pub(crate) client: Client,
     pub(crate) status: Status,
     pub(crate) subnet: SubnetId,
-    /// Prints no report, for a command whose output is about something else.
+    /// Suppresses the report, for commands that use standard output for something else.
     pub(crate) is_silent: bool,
 }
 
@@ -133,13 +133,14 @@ impl<'a> Sender<'a> {
         Pace::of(&self.status)
     }
 
-    /// A coldkey of this machine with its account.
+    /// Finds a local coldkey and fetches its account's nonces.
     pub(crate) fn coldkey(&self, name: &str) -> Result<Signer, Failure> {
         let (path, public) = local_key(self.global, KeyKind::Coldkey, name)?;
         let coldkey = Coldkey::new(public).to_string();
         let nonces = match account(&self.client, &coldkey)? {
             Some(account) => Nonces::of_account(&account),
-            // An interrupted earlier run may have sent everything, which removes the account.
+            // An interrupted earlier run may have transferred the whole balance, which removes the
+            // account.
             None if self.journal(&public).has_open() => Nonces { due: 0, free: 0..0 },
             None => Nonces::of_account(&self.account(&coldkey)?),
         };
@@ -152,13 +153,13 @@ impl<'a> Sender<'a> {
             .map_err(|error| with_hint(error, 404, hint))
     }
 
-    /// A hotkey of this machine with its uid.
+    /// Finds a local hotkey and fetches its metagraph row.
     pub(crate) fn hotkey(&self, name: &str) -> Result<(Signer, MetagraphRow), Failure> {
         let (path, public) = local_key(self.global, KeyKind::Hotkey, name)?;
         self.hotkey_at(path, public)
     }
 
-    /// The same for a key file that has been found already.
+    /// Builds a signer for an already located hotkey file, and fetches its metagraph row.
     pub(crate) fn hotkey_at(
         &self,
         path: PathBuf,
@@ -178,7 +179,7 @@ impl<'a> Sender<'a> {
         })
     }
 
-    /// Sends an operation that is complete as it is.
+    /// Checks, signs and sends an operation that needs no secret-derived fields.
     pub(crate) fn send(
         &self,
         signer: &Signer,
@@ -188,8 +189,8 @@ impl<'a> Sender<'a> {
         self.send_confirmed(signer, operation, || Ok(()), |_, operation| Ok(operation), ending)
     }
 
-    /// Sends an operation. `seal` adds what needs a secret, once the check has passed; it is given
-    /// the unlocked signer.
+    /// Sends an operation. After the check passes, `seal` receives the decrypted signer and fills
+    /// in the fields that need a secret.
     pub(crate) fn send_sealed(
         &self,
         signer: &Signer,
@@ -210,7 +211,7 @@ impl<'a> Sender<'a> {
         ending: impl FnOnce(&Self) -> Result<Ending, Failure>,
     ) -> Result<(), Failure> {
         let journal = self.journal(&signer.public);
-        // Ahead of the check, which fails if the earlier run has spent the funds.
+        // Resume before checking, because the check would fail if the earlier run spent the funds.
         if !self.args.dry_run
             && let Some((tracker, fate)) = self.resume(&journal, signer, &draft)?
         {
@@ -266,7 +267,7 @@ impl<'a> Sender<'a> {
     pub(crate) fn follow(&self, tracker: &mut Tracker<'_>) -> Result<Fate, Failure> {
         tracker.follow(!self.args.no_wait, self.args.nonce.is_some()).inspect_err(|_| {
             if self.global.json {
-                // The error has the id too.
+                // Ignore a write error, because the returned error also contains the id.
                 let _ =
                     output::print_json(&record(&tracker.signed, None, Some("unknown"), Map::new()));
             }
@@ -296,7 +297,8 @@ impl<'a> Sender<'a> {
         Ok((op, checked))
     }
 
-    /// Refuses what would surely fail. An operation behind pending ones cannot be checked.
+    /// Fails if the check did, unless `--force` is set. A nonce gap passes, because an operation
+    /// queued behind others cannot be checked.
     fn require(&self, op: &RegistryOp, check: &OpCheck) -> Result<(), Failure> {
         if check.succeeds {
             return Ok(());
@@ -377,7 +379,7 @@ impl<'a> Sender<'a> {
     }
 }
 
-/// Asks what would become of an operation, without any signature.
+/// Asks the node to dry-run an unsigned operation.
 pub(crate) fn check(
     client: &Client,
     subnet: SubnetId,
@@ -388,7 +390,7 @@ pub(crate) fn check(
     Ok(unless_busy(|| client.post("/v1/ops/check", &request, None))?)
 }
 
-/// Repeats a request that changes nothing while the node is busy, as with many commands at once.
+/// Retries an idempotent request for up to [`BUSY_MAX`] while the node responds with 503.
 pub(crate) fn unless_busy<T>(request: impl Fn() -> Result<T, ApiError>) -> Result<T, ApiError> {
     let began = Instant::now();
     loop {
@@ -401,13 +403,13 @@ pub(crate) fn unless_busy<T>(request: impl Fn() -> Result<T, ApiError>) -> Resul
     }
 }
 
-/// Details of a successful operation. Failing to get them must not make the command fail.
+/// Downgrades a failure to fetch details to a warning, because the operation has already succeeded.
 pub(crate) fn after_success<T>(details: Result<T, Failure>) -> Option<T> {
     let warning = "Warning: the operation is done, but the node did not send the new state.";
     details.inspect_err(|_| output::note(warning)).ok()
 }
 
-/// The report in the format that the user chose.
+/// Renders a report as text or JSON.
 pub(crate) fn rendered(global: &Global, line: &str, record: &Value) -> String {
     match global.json {
         true => format!("{}\n", text::json(&format!("{record:#}"))),

@@ -94,7 +94,7 @@ fn agrees() -> bool {
         && matches!(answer.trim().to_lowercase().as_str(), "y" | "yes")
 }
 
-/// The account of an address, if it has one.
+/// Returns the account of an address, if it has one.
 pub(crate) fn account(client: &Client, address: &str) -> Result<Option<Account>, Failure> {
     match unless_busy(|| client.get(&format!("/v1/accounts/{address}"))) {
         Err(error) if error.status() == Some(404) => Ok(None),

@@ -82,7 +82,7 @@ pub(crate) fn run(global: &Global, command: &RecordCommand) -> Result<(), Failur
     }
 }
 
-/// An empty value deletes.
+/// Sets a record, or deletes it if `value` is empty.
 fn change(global: &Global, args: &RecordArgs, value: &str) -> Result<(), Failure> {
     let sender = Sender::new(global, &args.send)?;
     let (signer, row) = sender.hotkey(args.hotkey.as_ref().unwrap_or(&sender.status.hotkey))?;
@@ -101,7 +101,7 @@ fn change(global: &Global, args: &RecordArgs, value: &str) -> Result<(), Failure
     })
 }
 
-/// All pages. `filter` is empty or ends with `&`.
+/// Fetches all pages of records. `filter` is a query prefix that is empty or ends with `&`.
 fn fetch(client: &Client, filter: &str) -> Result<Records, Failure> {
     let page = |from: u16| {
         unless_busy(|| client.get::<Records>(&format!("/v1/records?{filter}from={from}")))

@@ -34,9 +34,10 @@ use crate::diagnostics::Code;
 use crate::keys::{KeyKind, KeyPair};
 use crate::pow::{self, Progress, Search};
 
-/// How often a newer cut is asked for while searching.
+/// Interval for polling the latest cut during the proof-of-work search.
 const REFRESH: Duration = Duration::from_secs(1);
-/// Answers that may come too late before somebody else's luck is no longer the reason.
+/// Maximum attempts when solutions keep arriving after a newer cut. More failures than this are
+/// unlikely to be chance.
 const ATTEMPTS_MAX: u32 = 8;
 
 /// Register a hotkey in a running node's subnet, by proof of work or by paying from a balance.
@@ -91,7 +92,7 @@ pub(crate) struct RegisterArgs {
     pub(crate) consent: ConsentArgs,
 }
 
-/// What is registered.
+/// The fields of a registration, without its proof of work.
 #[derive(Clone, Copy)]
 struct Draft {
     hotkey: Hotkey,
@@ -100,7 +101,7 @@ struct Draft {
     seed_tail: Option<Digest>,
 }
 
-/// Who works for it.
+/// Computes the proof of work for a registration, and submits it.
 struct Applicant<'a> {
     sender: &'a Sender<'a>,
     journal: &'a Journal,
@@ -111,7 +112,7 @@ struct Applicant<'a> {
 
 pub(crate) fn run(global: &Global, args: &RegisterArgs) -> Result<(), Failure> {
     let sender = Sender::new(global, &args.send)?;
-    // A full or closed subnet is told before a person is asked for a password.
+    // Report a full or closed subnet before prompting for a password.
     let registration: Registration = sender.client.get("/v1/registration")?;
     require_capacity(&registration)?;
     if args.burn {
@@ -138,7 +139,7 @@ fn work(
         seed_tail: role::draft_tail(args.role.into()),
     };
     require_admissible(client, &registration, &draft, args.send.force)?;
-    // A user's own new coldkey is the usual case here.
+    // A local coldkey without an account is normal here, and needs no confirmation.
     if !receiver.is_local {
         receiver.confirm(global, &args.send, args.confirm)?;
     }
@@ -170,7 +171,8 @@ fn work(
     tracker.close(&fate, &rendered(global, &text, &record))
 }
 
-/// The registration of a miner on behalf of another command, checked and not yet worked for.
+/// A miner registration for `ganglion submit` that has passed its checks but has no proof of work
+/// yet.
 pub(crate) struct NewMiner(Draft);
 
 impl NewMiner {
@@ -209,7 +211,7 @@ impl NewMiner {
         let applicant = Applicant { sender, journal: &journal, pair, draft, threads };
         let applied = applicant.apply(client.get("/v1/registration")?);
         let registered = applied.and_then(|(tracker, fate)| tracker.close(&fate, ""));
-        // The registration of an interrupted earlier run may have come first.
+        // An interrupted earlier run may already have registered the hotkey.
         match registered {
             Err(_) if uid_of(client, &draft.hotkey.to_string()).is_ok_and(|uid| uid.is_some()) => {
                 Ok(())
@@ -219,7 +221,7 @@ impl NewMiner {
     }
 }
 
-/// Everything but the work, asked before any of it is done.
+/// Checks every rule except the proof of work, before that work is started.
 fn require_admissible(
     client: &Client,
     registration: &Registration,
@@ -296,7 +298,8 @@ impl Draft {
 }
 
 impl<'a> Applicant<'a> {
-    /// Works until the node takes the registration, and follows it.
+    /// Repeats the proof of work until the node accepts the registration, and waits for the
+    /// outcome.
     fn apply(&self, mut registration: Registration) -> Result<(Tracker<'a>, Fate), Failure> {
         let client = &self.sender.client;
         for _ in 0..ATTEMPTS_MAX {
@@ -311,8 +314,8 @@ impl<'a> Applicant<'a> {
             drop(lock);
             let fate = refused
                 .map_or_else(|| self.sender.follow(&mut tracker), |error| Ok(Fate::Refused(error)));
-            // A node that was behind accepts work that the next cut makes too little. A hotkey
-            // registers only once, so a second operation is safe even if the first is pending.
+            // A lagging node may accept work that the next cut makes insufficient. Retrying is safe
+            // even if the first operation is pending, because a hotkey can register only once.
             let is_refused = match &fate {
                 Ok(fate) => matches!(fate, Fate::Refused(error) if error.status() == Some(422)),
                 Err(failure) => failure.has_code(Code::RULE_LITTLE_WORK),
@@ -336,7 +339,7 @@ impl<'a> Applicant<'a> {
         ))
     }
 
-    /// Finds a nonce for the newest cut, however often that changes.
+    /// Searches for a proof-of-work nonce, restarting whenever a new cut arrives.
     fn work(&self, mut registration: Registration) -> Result<(Registration, u64), Failure> {
         let mut line = ProgressLine::new();
         loop {
@@ -388,7 +391,6 @@ fn bound_to(registration: &Registration) -> Result<(SubnetId, CutId), Failure> {
 
 pub(crate) fn progress_text(progress: Progress, difficulty: u64) -> String {
     let rate = progress.rate();
-    // Shown with three digits.
     #[allow(clippy::cast_precision_loss, reason = "an estimate")]
     let expected = difficulty as f64 / rate.max(1.0);
     format!(

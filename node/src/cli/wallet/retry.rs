@@ -11,11 +11,12 @@ use crate::cli::output;
 use crate::diagnostics::Code;
 use crate::units;
 
-/// After this long, an equal command may be the next payment of a schedule and not a retry.
+/// After this long, an identical command may be a new scheduled payment rather than a retry.
 const RETRY_MS_MAX: u64 = 60 * 60 * 1_000;
 
 impl Sender<'_> {
-    /// The earlier run's operation, if it stands for this command.
+    /// Follows a matching operation of an interrupted run. Returns `None` if a new one should be
+    /// signed.
     pub(crate) fn resume<'a>(
         &'a self,
         journal: &'a Journal,
@@ -36,7 +37,7 @@ impl Sender<'_> {
         let fate = self.follow(&mut tracker)?;
         let is_past =
             matches!(&fate, Fate::Decided(decision) if decision.epoch < self.status.closing);
-        // A setting that a later operation may have changed is simply set again.
+        // If later operations may have overwritten this setting, sign it again.
         let is_outdated =
             is_past && !moves_funds(draft) && signer.nonces.due > tracker.signed.op.nonce + 1;
         if is_outdated || tracker.failure(&fate).is_some() {
@@ -56,10 +57,11 @@ impl Sender<'_> {
     }
 }
 
-/// Operations with a consent or a seed tail differ from their drafts, but repeating them is harmless.
+/// Returns whether `earlier` came from the same command as `draft`. Operations with a consent or
+/// seed tail never match their drafts, but are harmless to repeat.
 fn is_same_request(earlier: &Operation, draft: &Operation) -> bool {
     match (earlier.inner(), draft.inner()) {
-        // By default the first epoch moves with the time of the command.
+        // Ignore `effective`, whose default depends on when the command runs.
         (Operation::Revise { changes: one, .. }, Operation::Revise { changes: other, .. }) => {
             one == other
         }

@@ -5,7 +5,7 @@ use ganglion_types::{Digest, Role};
 
 use crate::keys::KeyPair;
 
-/// A role.
+/// The value of `--role`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum RoleFlag {
     /// Runs a model and answers tasks
@@ -23,7 +23,7 @@ impl From<RoleFlag> for Role {
     }
 }
 
-/// Which task-seed chain of a validator's hotkey.
+/// Flags that select a validator's task-seed chain.
 #[derive(Clone, Copy, Debug, Args)]
 pub(crate) struct SeedArgs {
     /// Index of the validator's task-seed chain
@@ -32,13 +32,13 @@ pub(crate) struct SeedArgs {
 }
 
 impl SeedArgs {
-    /// The tail that a validator registers. Takes some 65,536 hashes.
+    /// Computes the seed chain tail that a validator registers, at a cost of about 65,536 hashes.
     pub(crate) fn tail(self, role: Role, hotkey: &KeyPair) -> Option<Digest> {
         (role == Role::Validator).then(|| hotkey.seed_chain_tail(self.seed_index))
     }
 }
 
-/// What stands for that tail as long as the hotkey is locked.
+/// Returns a placeholder seed tail for a draft, before the hotkey is decrypted.
 pub(crate) fn draft_tail(role: Role) -> Option<Digest> {
     (role == Role::Validator).then_some(Digest::ZERO)
 }

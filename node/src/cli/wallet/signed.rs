@@ -13,7 +13,7 @@ use crate::keys::KeyPair;
 use crate::units;
 
 const SCHEMA: &str = "ganglion/signed-operation/1";
-/// Time for one `POST /v1/ops`.
+/// Timeout for one `POST /v1/ops`.
 const POST_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Debug)]
@@ -23,11 +23,12 @@ pub(crate) struct Signed {
     /// The epoch being closed when it was signed: no earlier cut can include it.
     pub(crate) since: u64,
     pub(crate) signed_at_ms: u64,
-    /// Equal operations have equal ids, so the node tells their senders apart by this key.
+    /// A random key that lets the node distinguish senders of identical operations, which share an
+    /// id.
     idempotency_key: String,
 }
 
-/// The form in a journal file.
+/// The JSON format of a journal file.
 #[derive(Serialize, Deserialize)]
 struct Stored {
     schema: String,
@@ -58,7 +59,8 @@ impl Signed {
         *self.item.subnet()
     }
 
-    /// Submits it. With `exclusive`, the node refuses a nonce that a pending operation has.
+    /// Submits the operation. With `exclusive`, the node rejects it if a pending operation uses its
+    /// nonce.
     pub(crate) fn post(&self, client: &Client, exclusive: bool) -> Result<SubmittedOp, ApiError> {
         let exclusive = if exclusive { "true" } else { "false" };
         let headers =
@@ -82,7 +84,7 @@ impl Signed {
         })
     }
 
-    /// `None` unless `json` holds a correctly signed operation.
+    /// Parses a journal file. Returns `None` unless it contains a correctly signed operation.
     pub(crate) fn from_json(json: &[u8]) -> Option<Self> {
         let Stored { schema, item, since, signed_at_ms, idempotency_key } =
             serde_json::from_slice(json).ok()?;

@@ -42,7 +42,7 @@ pub(crate) struct LogsArgs {
 /// One node's log, and how many of its bytes were read.
 struct Log {
     node: String,
-    /// Set if the node has several processes.
+    /// The process name, if the node has several processes.
     process: Option<String>,
     path: PathBuf,
     read: u64,
@@ -150,7 +150,8 @@ fn print_to_reader(text: &str) -> Result<bool, Failure> {
 /// Resolves when standard output is a pipe that lost its reader, so that `logs -f | grep -m1 WORD` also
 /// ends while the logs are quiet.
 async fn reader_gone() {
-    // The checked constructor would make standard output non-blocking. Nothing is written through this.
+    // The checked constructor would make standard output non-blocking. This handle is only polled,
+    // never written to.
     match io::stdout().as_fd().try_clone_to_owned().and_then(Sender::from_owned_fd_unchecked) {
         Ok(out) => drop(out.ready(Interest::ERROR).await),
         // A regular file cannot be watched.
@@ -158,7 +159,7 @@ async fn reader_gone() {
     }
 }
 
-/// The complete lines that were written after the offset `from`, which moves past them.
+/// Reads the complete lines after the offset `from`, up to 1 MiB, and advances the offset.
 async fn more(path: &Path, from: &mut u64) -> io::Result<String> {
     let mut file = tokio::fs::File::open(path).await?;
     file.seek(io::SeekFrom::Start(*from)).await?;

@@ -27,11 +27,11 @@ use crate::testnet::table;
 use crate::testnet::up::Options;
 use crate::{config, units};
 
-/// A testnet that was told to end has this long: nodes are killed after 5 s.
+/// How long `testnet down` waits for shutdown. Nodes that do not stop are killed after 5 s.
 const DOWN: Duration = Duration::from_secs(60);
 /// Time for a clean stop and the report after a signal.
 const STOP_GRACE: Duration = Duration::from_secs(30);
-/// Pause between two looks at a log or a lock.
+/// Polling interval for log files and the testnet's lock.
 const POLL: Duration = Duration::from_millis(250);
 
 /// Run and inspect a complete subnet on this machine.
@@ -217,7 +217,7 @@ pub(crate) fn run(global: &Global, command: TestnetCommand) -> Result<(), Failur
             TestnetCommand::Keys(args) => keys::run(global, args),
         }
     });
-    // A question to a node that hangs is not waited for.
+    // Do not wait for requests to a hung node.
     runtime.shutdown_timeout(Duration::from_millis(100));
     done
 }
@@ -261,7 +261,7 @@ async fn start(global: &Global, args: UpArgs) -> Result<(), Failure> {
     }
 }
 
-/// Gives an order; notes go to standard error.
+/// Sends a control command to the running testnet, and prints its notes to standard error.
 async fn give(dir: &DirArgs, order: &Order) -> Result<Value, Failure> {
     Ok(control::give(&dir.layout()?, order, output::note).await?)
 }
@@ -330,7 +330,7 @@ async fn add_miner(global: &Global, args: AddArgs) -> Result<(), Failure> {
     ))
 }
 
-/// The testnet that was set up in a directory.
+/// Reads a testnet's state file. Fails if the directory contains no testnet.
 fn known(layout: &Layout) -> Result<State, Failure> {
     State::read(layout)?.ok_or_else(|| {
         let sentence = format!("there is no testnet in {}", layout.dir().display());

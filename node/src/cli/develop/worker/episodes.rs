@@ -1,4 +1,4 @@
-//! The episodes of `worker check --submission`.
+//! Support for episodes (multi-step tasks) in `worker check --submission`.
 
 use std::io;
 use std::time::Duration;
@@ -30,7 +30,7 @@ pub(super) async fn check(validator: &WorkerHandle, task: Option<MadeTask>) -> R
     checked.map_err(|error| failed("the environment fails without any submission", &error))
 }
 
-/// A round's tasks, which show the progress as they are taken.
+/// A task source for one round that updates the progress line as tasks are read.
 pub(super) struct RoundTasks<'a> {
     pub(super) number: u32,
     pub(super) tasks: &'a [MadeTask],

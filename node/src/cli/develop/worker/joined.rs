@@ -1,4 +1,5 @@
-//! The competition of a local node, for `worker check --submission` without further flags.
+//! Takes the defaults of `worker check --submission` from a local node that has joined a
+//! competition.
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
@@ -29,7 +30,8 @@ pub(super) struct Joined {
     config: Config,
     /// The subnet id in hex.
     subnet: String,
-    /// With the values in force if the node is running, and otherwise those of genesis.
+    /// The manifest with the current parameters if the node is running, or else the genesis
+    /// parameters.
     pub(super) manifest: Manifest,
     /// Present if the node is running.
     client: Option<Client>,
@@ -54,8 +56,8 @@ impl Joined {
         Some(Self { config, subnet, manifest: manifest.unwrap_or(genesis), client, lock: None })
     }
 
-    /// Fills in what the flags left open, from the node's settings and then from the package.
-    /// Returns the package's sandbox, if its runner is needed.
+    /// Fills in options that no flag set, first from the node's settings and then from the package.
+    /// Returns the package's sandbox if its runner is needed.
     pub(super) async fn complete(
         &mut self,
         global: &Global,
@@ -98,7 +100,8 @@ impl Joined {
         Ok(sandbox)
     }
 
-    /// The directory in which a package stays installed between checks. Only one package is kept.
+    /// Locks and returns the directory that caches the installed package between checks. Removes
+    /// any other package.
     fn directory(&mut self, global: &Global, digest: &Digest) -> Result<PathBuf, FileError> {
         let all = global.home().path().join("packages/check");
         create_private_dir(&all)?;
@@ -128,7 +131,8 @@ impl Joined {
             return Err(Failure::check(Code::JOIN_UNCONFIRMED, message)
                 .with_hint("Run this command as the node's user."));
         }
-        // Consent to all upgrades excludes one that drops confinement, which only the node can tell.
+        // Consent to all upgrades does not cover one that drops confinement. Only the running node
+        // can detect that case.
         let is_covered = |client| stored.project.confined || is_allowed_by_node(client, &hex);
         let consents = Consents::read(dir)?;
         if consents.names(digest)
@@ -156,7 +160,8 @@ impl Joined {
     }
 }
 
-/// Asks for up to three seconds, because the node reads a new consent once a second.
+/// Returns whether the node allows the package. Polls for up to three seconds, because the node
+/// rereads consents once a second.
 fn is_allowed_by_node(client: &Client, digest: &str) -> bool {
     (0..4).any(|attempt| {
         std::thread::park_timeout(Duration::from_secs(attempt.min(1)));

@@ -33,7 +33,7 @@ use crate::worker::protocol::LIVE_DATA;
 use crate::worker::{Answer, Role, WorkerError, WorkerHandle, WorkerInfo, WorkerState};
 use crate::workers::worker_spec;
 
-/// The probe is seeded, so every check shows the same images and two models compare.
+/// A fixed seed, so that every check uses the same images and results are comparable.
 const CHECK_SEED: [u8; 32] = *b"ganglion worker check, seed one.";
 /// Time to end the workers after a signal.
 const STOP_GRACE: Duration = Duration::from_secs(2);
@@ -147,7 +147,7 @@ pub(crate) fn run(global: &Global, args: WorkerArgs) -> Result<(), Failure> {
     }
 }
 
-/// A signal ends the workers first, and then this process.
+/// Runs `check` to completion. On a signal, kills the workers and then exits the process.
 fn until_stopped(check: impl Future<Output = Result<(), Failure>>) -> Result<(), Failure> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(anyhow::Error::new)?;
@@ -215,7 +215,7 @@ async fn check_rounds(global: &Global, plan: &Plan, miner: &[String]) -> Result<
     first.map_or(Ok(()), |problem| Err(Failure::check(problem.code, problem.message)))
 }
 
-/// The command of a built-in worker's name; any other words are a command already.
+/// Expands a built-in worker's name to its command line. Other input is treated as a command line.
 fn command_of(words: &[String]) -> Result<Vec<String>, Failure> {
     match words {
         [name] if models::builtin(name).is_ok() => {
@@ -226,8 +226,8 @@ fn command_of(words: &[String]) -> Result<Vec<String>, Failure> {
     }
 }
 
-/// Waits for the first start of each worker and shows those that load. A failed start is not retried:
-/// the error is the worker's name and the reason.
+/// Waits for all workers to start, showing their loading progress. A failed start is not retried,
+/// and returns the worker's name and the reason.
 async fn first_start<'a>(
     workers: &[(&'a str, &WorkerHandle)],
     progress: &mut ProgressLine,
@@ -263,7 +263,8 @@ async fn first_start<'a>(
     }
 }
 
-/// Cut to the terminal's width, because a line that wraps cannot be written over.
+/// Formats a worker's loading progress. The line is truncated to the terminal's width, because a
+/// wrapped line cannot be redrawn.
 fn loading_line(name: &str, handle: &WorkerHandle, elapsed: Duration) -> String {
     let last = handle.last_line().map(|line| format!(": {line}")).unwrap_or_default();
     let line = format!("the {name} is loading, {} s{last}", elapsed.as_secs());
@@ -368,7 +369,7 @@ fn failed(what: &str, error: &WorkerError) -> Failure {
     Failure::check(Code::WORKER_FAILED, format!("{what}: {}", explain(error)))
 }
 
-/// An error with the worker's own message.
+/// Formats an error together with its source, which contains the worker's own message.
 fn explain(error: &WorkerError) -> String {
     let cause = std::error::Error::source(error).map(|cause| format!(": {cause}"));
     format!("{error}{}", cause.unwrap_or_default())

@@ -107,7 +107,8 @@ async fn check(global: &Global, packed: &Packed, mut plan: Plan) -> Result<(), F
     problem.map_or(Ok(()), |problem| Err(Failure::check(problem.code, problem.message)))
 }
 
-/// Starts a worker that has no counterpart in the package. A validator also makes one batch.
+/// Starts the only worker of a package that has just a miner or just a validator. A validator must
+/// also generate one batch.
 async fn try_alone(plan: &Plan, role: Role, command: &[String]) -> Result<(), Failure> {
     let (worker, is_validator) = (play::spawn(plan, role, command)?, role == Role::Validator);
     let name = if is_validator { "validator" } else { "miner" };

@@ -12,7 +12,7 @@ use crate::manifest::round::{DEFAULT_EPOCH_MS, RoundTimes};
 use crate::testnet::{setup, spec};
 use crate::{config, manifest};
 
-/// Validators of a subnet that is not described, as in the default testnet.
+/// Number of validators assumed without a manifest or testnet file. Matches the default testnet.
 const DEFAULT_VALIDATORS: u32 = 4;
 
 /// Flags of a check that plays rounds.
@@ -44,12 +44,12 @@ pub(super) struct RoundArgs {
 }
 
 impl RoundArgs {
-    /// Whether a flag says which subnet to imitate.
+    /// Returns whether a flag says which subnet to imitate.
     pub(super) const fn names_subnet(&self) -> bool {
         self.manifest.is_some() || self.testnet.is_some() || self.task.is_some()
     }
 
-    /// Rounds of the subnet that a manifest or a testnet file describes.
+    /// Creates arguments that take the subnet from a manifest or a testnet file.
     pub(super) fn of_file(
         manifest: Option<PathBuf>,
         testnet: Option<PathBuf>,
@@ -59,21 +59,22 @@ impl RoundArgs {
     }
 }
 
-/// What to play.
+/// The workers, task and schedule of a check.
 #[derive(Debug)]
 pub(super) struct Plan {
     /// The validator's command; empty if neither a flag nor a testnet file names it.
     pub(super) validator: Vec<String>,
     /// The subnet id in hex.
     pub(super) subnet: String,
-    /// Its type is empty if the workers are to name it.
+    /// The task. An empty `task_type` means that the workers' `hello` replies determine it.
     pub(super) task: TaskSpec,
     pub(super) validators: u32,
-    /// Miners whose answers the scorer would get.
+    /// Number of miners whose answers the scorer would have to score.
     pub(super) miners: u32,
     pub(super) rounds: Option<u32>,
     pub(super) times: RoundTimes,
-    /// Whether the user gave the times. The default ones are compared with, but not enforced.
+    /// Whether exceeding `times` fails the check. False for the default schedule, which is only
+    /// reported.
     pub(super) enforced: bool,
     pub(super) startup_ms: Option<u64>,
     pub(super) rules: Hyperparameters,
@@ -90,7 +91,7 @@ impl Plan {
         Self::with_default(args, None)
     }
 
-    /// Imitates `joined`, unless the flags name a file.
+    /// Builds a plan from the flags. Uses the manifest `joined` unless they name a file.
     pub(super) fn with_default(
         args: &RoundArgs,
         joined: Option<Manifest>,
@@ -168,7 +169,7 @@ impl Plan {
     }
 }
 
-/// The words of the flag that is named after a validator, runner or sandbox.
+/// Splits the value of `--validator`, `--runner` or `--sandbox-command` into shell words.
 pub(super) fn command_words(flag: &str, line: &str) -> Result<Vec<String>, Failure> {
     config::split_words(line).filter(|words| !words.is_empty()).ok_or_else(|| {
         let example = match flag {

@@ -20,20 +20,21 @@ use crate::worker::{Answer, MadeTask, Role, WorkerError, WorkerHandle};
 use crate::workers::worker_spec;
 
 const DEFAULT_ROUNDS: u32 = 3;
-/// Without `--rounds`, the most rounds that are played until `weigh` gives a weight.
+/// Without `--rounds`, the maximum number of rounds to play while waiting for `weigh` to return a
+/// weight.
 const WEIGH_ROUNDS: u32 = 16;
 /// Without `--rounds`, no further round begins after this long.
 const PLAY_TIME: Duration = Duration::from_secs(30);
-/// Least time for a call of the validator, and for a round's answers when no schedule is given: a slow
-/// worker is measured rather than cut off.
+/// Minimum timeout for a validator call, and for a round's answers if no schedule is given. It is
+/// long so that slow workers are measured rather than cut off.
 pub(super) const GENEROUS: Duration = Duration::from_secs(60);
-/// Bytes of inputs and secrets of one round, which are all in memory.
+/// Maximum total size of one round's inputs and secrets, which are kept in memory.
 const ROUND_BYTES_MAX: usize = 1 << 30;
 
-/// Bytes of tasks asked for in one call, from a validator that can split a batch; as in a node.
+/// Maximum bytes of tasks requested per call from a validator that can split a batch. Matches the
+/// node's limit.
 const CALL_BYTES: usize = 32 << 20;
 
-/// The two workers.
 struct Players {
     validator: WorkerHandle,
     miner: WorkerHandle,
@@ -66,7 +67,7 @@ pub(super) fn hotkey(role: Role) -> String {
     KeyPair::from_seed(&[if role == Role::Miner { 2 } else { 1 }; 32]).hotkey().to_string()
 }
 
-/// The hotkey of a second miner, which never answers.
+/// Returns the hotkey of a second miner, which never answers.
 pub(super) fn absent_hotkey() -> String {
     KeyPair::from_seed(&[3; 32]).hotkey().to_string()
 }
@@ -81,7 +82,7 @@ pub(super) fn spawn(plan: &Plan, role: Role, words: &[String]) -> Result<WorkerH
     Ok(WorkerHandle::spawn(spec))
 }
 
-/// Waits until all have started, or one has failed to.
+/// Waits until all workers have started, or one fails.
 pub(super) async fn start<const N: usize>(
     workers: [(&str, &WorkerHandle); N],
     progress: &mut ProgressLine,
@@ -162,7 +163,7 @@ impl Players {
             }
             let is_waiting = outcome.weighing.as_ref().is_some_and(Weighing::is_waiting);
             let is_enough = (round >= DEFAULT_ROUNDS && !is_waiting) || began.elapsed() > PLAY_TIME;
-            // After a late round the miner may still be busy with it.
+            // Stop after a round with timeouts, because the miner may still be working on it.
             if outcome.late > 0 || (plan.rounds.is_none() && is_enough) {
                 break;
             }
@@ -170,7 +171,8 @@ impl Players {
         Ok((outcome, first_batch))
     }
 
-    /// The batches of all validators, and the time of the slowest: real validators work in parallel.
+    /// Generates every validator's batch. Also returns the slowest batch's time, because real
+    /// validators work in parallel.
     async fn make_round(
         &self,
         plan: &Plan,
@@ -204,7 +206,7 @@ impl Players {
         Ok((tasks, slowest))
     }
 
-    /// The miner's answers in the order of the tasks; `None` where it failed or was late.
+    /// Collects the miner's answers in task order, with `None` for a failure or a timeout.
     async fn answer(
         &self,
         tasks: &[MadeTask],
@@ -225,7 +227,7 @@ impl Players {
                 (index, result, asked.elapsed())
             }
         };
-        // No more than the worker takes at once, so that latency does not include a queue.
+        // Stay within the worker's concurrency, so that latency excludes queueing time.
         let at_once = usize::try_from(outcome.miner.info.max_concurrency).unwrap_or(1);
         let asked = futures::stream::iter(tasks.iter().enumerate()).map(ask);
         let mut asked = asked.buffer_unordered(at_once.max(1));
@@ -304,7 +306,8 @@ impl Players {
     }
 }
 
-/// The task type that both workers serve. One that serves any task repeats the name it was given.
+/// Returns the task type that both workers serve. A worker that reports `ANY_TASK` matches every
+/// type.
 fn common_task(
     plan: &Plan,
     validator: &Started,

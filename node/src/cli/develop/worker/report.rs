@@ -14,9 +14,9 @@ use crate::units;
 use crate::worker::WorkerInfo;
 use crate::worker::reasons::Reasons;
 
-/// Distinct error messages that are kept of one worker.
+/// Maximum number of distinct error messages kept per worker.
 const ERRORS_MAX: usize = 3;
-/// Ends the message about tasks that differ between draws.
+/// Advice appended to the error about a nondeterministic `make_task`.
 pub(super) const DECLARE_LIVE_DATA: &str = "If tasks are built on live data, declare the feature \
     `live_data`; in Python, @make_task(live_data=True)";
 
@@ -44,10 +44,10 @@ impl Errors {
     }
 }
 
-/// What the rounds showed.
+/// Measurements collected over all rounds.
 #[derive(Debug)]
 pub(super) struct Outcome {
-    /// The task type, if anybody named one.
+    /// The task type, if the plan or a worker named one.
     task: Option<String>,
     pub(super) validator: Started,
     pub(super) miner: Started,
@@ -56,9 +56,9 @@ pub(super) struct Outcome {
     pub(super) late: u32,
     pub(super) miner_errors: Errors,
     pub(super) scorer_errors: Errors,
-    /// Of every answer.
+    /// Latency of each answer.
     pub(super) latencies: Vec<Duration>,
-    /// Of every scored answer, in millionths.
+    /// Score of each scored answer, in millionths.
     pub(super) scores: Vec<i64>,
     pub(super) reasons: Reasons,
     /// Time that the miner worked, in all rounds.
@@ -126,7 +126,8 @@ impl Outcome {
         }
     }
 
-    /// As in a round, a failed task scores 0, and so does a late one if the schedule is enforced.
+    /// Returns the mean score. As in a real round, failed tasks score 0, and so do late ones if the
+    /// schedule is enforced.
     fn mean_score(&self, plan: &Plan) -> Option<f64> {
         let zeros = self.miner_errors.count + if plan.enforced { self.late } else { 0 };
         let all = count(self.scores.len()) + zeros;
@@ -135,7 +136,7 @@ impl Outcome {
         (all > 0).then(|| sum / f64::from(all))
     }
 
-    /// Median, 95th percentile and maximum.
+    /// Returns the median, 95th percentile and maximum latency.
     fn latency(&self) -> Option<[Duration; 3]> {
         let mut sorted = self.latencies.clone();
         sorted.sort_unstable();
@@ -160,7 +161,7 @@ impl Outcome {
         self.weighing.as_ref().map_or(Duration::ZERO, |weighing| weighing.slowest)
     }
 
-    /// Whether the validator's own weights pay the miner, or may still do so.
+    /// Returns whether `weigh` gave the miner a weight above 0, or still has its answers pending.
     fn may_be_weighed(&self) -> bool {
         let may_pay = |one: &Weighing| one.share.map_or(one.pending > 0, |share| share > 0.0);
         self.weighing.as_ref().is_some_and(may_pay)
@@ -199,7 +200,7 @@ impl Outcome {
         }
     }
 
-    /// Every reason why the check fails.
+    /// Returns every reason why the check fails.
     pub(super) fn problems(&self, plan: &Plan) -> Vec<Problem> {
         let mut problems = Vec::new();
         let mut add = |code, message| problems.push(Problem { code, message });

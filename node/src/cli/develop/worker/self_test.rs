@@ -75,13 +75,13 @@ pub(super) struct SelfTestArgs {
     api: ApiArgs,
 }
 
-/// What a subnet asks of a miner.
+/// A subnet's requirements for a miner's model server.
 #[derive(Debug)]
 struct Rules {
     task: String,
     scorer: String,
     params: Value,
-    /// The tasks of all validators, and the time for them.
+    /// Number of tasks per round from all validators, and the time allowed to answer them.
     round: (u32, Duration),
 }
 
@@ -141,7 +141,8 @@ impl Rules {
     }
 }
 
-/// The flags, and without `--url` the node's settings for what they leave open.
+/// Builds the server options from the flags. Without `--url`, the node's settings supply the
+/// defaults.
 fn server(args: &SelfTestArgs, local: Option<&Config>) -> Result<ServerOptions, Failure> {
     let given = args.url.clone().map(|url| ServerOptions { url, ..ServerOptions::default() });
     let base = given.or_else(|| server_options(&local?.serving)).ok_or_else(|| {

@@ -60,7 +60,7 @@ pub(super) struct SubmissionArgs {
     api: ApiArgs,
 }
 
-/// What the rounds showed.
+/// Results of evaluating one submission over all rounds.
 #[derive(Debug, Default)]
 struct Outcome {
     /// Size of the archive, if it could be made.
@@ -163,7 +163,8 @@ fn unusable_temporary(error: io::Error) -> Failure {
     Failure::environment(Code::EVALUATION_FILES, message)
 }
 
-/// Takes the submission through its archive into `dir`. The inner error is the submission's fault.
+/// Packs the submission and unpacks it into `dir`. The inner error means that the submission is
+/// invalid; the outer one is a local failure.
 fn repack(path: &Path, dir: &Path, max_bytes: u64) -> Result<Result<u64, ArchiveError>, Failure> {
     if let Err(error) = path.metadata() {
         let message = format!("cannot read the submission {}: {error}", path.display());
@@ -202,7 +203,7 @@ impl Batch for Round<'_> {
 }
 
 impl Round<'_> {
-    /// The sum of the scores.
+    /// Scores the answers and returns their sum, in millionths.
     async fn score(
         self,
         plan: &Plan,
@@ -308,7 +309,7 @@ impl Outcome {
         self.episodes.push(played);
     }
 
-    /// What the runner printed before its last problem, such as a traceback.
+    /// Returns the runner's output before its most recent problem, such as a traceback.
     fn log(&self) -> &[String] {
         self.rounds
             .iter()
@@ -342,12 +343,12 @@ impl Outcome {
         self.points as f64 / SCORE_ONE as f64 / f64::from(self.tasks.max(1))
     }
 
-    /// The runner's outputs, which in episodes are actions.
+    /// Counts the runner's outputs. In episodes, each action is one output.
     fn outputs(&self) -> u32 {
         self.rounds.iter().map(|round| round.answered).sum()
     }
 
-    /// The tasks that got an answer, or whose episode has an outcome.
+    /// Counts the answered tasks, or the finished episodes.
     fn answered(&self) -> u32 {
         if self.episodes.is_empty() {
             return self.outputs();
@@ -363,7 +364,7 @@ impl Outcome {
         self.rounds.iter().find_map(|round| round.first_error.as_deref())
     }
 
-    /// The highest value of any round.
+    /// Returns the maximum of `figure` over all rounds.
     fn most(&self, figure: impl Fn(&Evaluation) -> Option<u64>) -> Option<u64> {
         self.rounds.iter().filter_map(figure).max()
     }
@@ -389,7 +390,7 @@ impl Outcome {
         }
     }
 
-    /// Each resource: its name in JSON and in text, the peak, the limit, and how to show it.
+    /// Returns each resource's JSON key, label, peak usage, limit and formatter.
     fn resources(&self, plan: &Plan) -> Vec<Resource> {
         let limits = &plan.competition;
         let time = self.most(|round| Some(ms(round.time)));

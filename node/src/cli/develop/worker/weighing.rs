@@ -15,7 +15,8 @@ use crate::jobs::feature_conflict;
 use crate::worker::protocol::{WEIGH, Weigh, WeighedMiner};
 use crate::worker::{Role, WorkerHandle};
 
-/// Fails if a node would refuse this validator's worker, which has started, under these rules.
+/// Fails if the worker's features conflict with `rules`, so that a node would reject it. The worker
+/// must have started.
 pub(super) fn check_features(
     validator: &WorkerHandle,
     rules: &Hyperparameters,
@@ -30,7 +31,7 @@ pub(super) fn check_features(
         .with_hint("Use max_steps and an environment together; see docs/guides/episodes.md."))
 }
 
-/// What the calls of `weigh` showed.
+/// Results of the `weigh` calls.
 #[derive(Debug, Default)]
 pub(super) struct Weighing {
     pub(super) calls: u32,
@@ -39,19 +40,20 @@ pub(super) struct Weighing {
     pub(super) pending: u32,
     /// The first round with a weight above 0.
     pub(super) first_round: Option<u32>,
-    /// The miner's share of the last table with a weight above 0.
+    /// The miner's share in the latest weight table that was not all zero.
     pub(super) share: Option<f64>,
     /// The longest call.
     pub(super) slowest: Duration,
 }
 
 impl Weighing {
-    /// `None` if the validator, which has started, does not offer `weigh`.
+    /// Returns `None` if the validator does not offer `weigh`. The worker must have started.
     pub(super) fn of(validator: &WorkerHandle) -> Option<Self> {
         validator.has_feature(WEIGH).then(Self::default)
     }
 
-    /// Ends a round in which the miner had this mean score, beside one that did not answer.
+    /// Calls `weigh` at the end of a round, with the miner's mean score and a second miner that did
+    /// not answer.
     pub(super) async fn weigh(
         &mut self,
         validator: &WorkerHandle,
@@ -82,7 +84,7 @@ impl Weighing {
         }
     }
 
-    /// Whether every call has worked, and none has given a weight yet.
+    /// Returns whether every call has worked, and none has given a weight yet.
     pub(super) const fn is_waiting(&self) -> bool {
         self.first_round.is_none() && self.errors.count == 0
     }

@@ -59,7 +59,8 @@ pub(crate) fn run(global: &Global, args: &EarningsArgs) -> Result<(), Failure> {
         return Err(Failure::input(Code::USAGE, message).with_hint(hint));
     }
     let client = args.api.client(global)?;
-    // A period with a given end is either complete or refused, however far the node is behind.
+    // With an explicit end, the node returns the complete period or an error, so staleness does not
+    // matter.
     let freshness = if args.to.0.is_none() { Freshness::of(&client) } else { Freshness::default() };
     let statement = Statement::fetch(&client, args)?;
     if global.json {

@@ -1,4 +1,4 @@
-//! A statement as text, CSV and JSON. Every form has the exact amounts.
+//! Renders an earnings statement as text, CSV or JSON, always with exact amounts.
 
 use comfy_table::Cell;
 use ganglion_api::internal::StatementRow;
@@ -95,8 +95,9 @@ pub(super) fn csv(statement: &Statement) -> String {
     std::iter::once(header).chain(rows).map(|line| line + "\n").collect()
 }
 
-/// Quotes a name. Spreadsheets evaluate even quoted fields, so one that does not start with a letter
-/// gets an apostrophe. So does the text after a semicolon, where some locales start a new cell.
+/// Quotes a name and guards against formula injection. Spreadsheets evaluate even quoted fields, so
+/// text that does not start with a letter gets a leading apostrophe. This is repeated after each
+/// semicolon, where some locales start a new cell.
 fn csv_text(name: &str) -> String {
     let guarded = |part: &str| {
         let guard = if part.starts_with(char::is_alphabetic) { "" } else { "'" };

@@ -22,7 +22,7 @@ pub(super) struct Statement {
     pub(super) period: StatementPeriod,
     pub(super) totals: StatementTotals,
     pub(super) pool: Option<Pool>,
-    /// The highest pay first.
+    /// One row per coldkey, sorted by descending pay.
     pub(super) rows: Vec<StatementRow>,
 }
 

@@ -1,4 +1,4 @@
-//! Reads the ends of a period.
+//! Parses the `--from` and `--to` times of `ganglion earnings`.
 
 use ganglion_base::text;
 use ganglion_base::units::{now_ms, parse_ms, parse_time};

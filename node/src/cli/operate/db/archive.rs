@@ -86,7 +86,7 @@ pub(super) fn export(global: &Global, args: &ExportArgs) -> Result<(), Failure> 
     report(global, &moved, "written", to_stdout)
 }
 
-/// Under another name until it is whole.
+/// Writes the archive to `PATH.part`, and renames it to `path` when it is complete.
 fn to_file(
     path: &Path,
     write: impl FnOnce(&mut dyn Write) -> Result<Moved, Failure>,
@@ -102,7 +102,7 @@ fn to_file(
         Ok(moved)
     });
     written.inspect_err(|_| {
-        // The failure is what is reported.
+        // Ignore a cleanup error, so that the original error is reported.
         let _ = std::fs::remove_file(&part);
     })
 }
@@ -111,7 +111,7 @@ pub(super) fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> 
     let (config, manifest) = args.node.resolve(global)?;
     let trusted = match args.checkpoint {
         Some(Checkpoint::Cut(epoch, cut)) => Some((epoch, cut)),
-        // An archive that begins with genesis needs no trust.
+        // An archive that begins at genesis needs no checkpoint.
         None | Some(Checkpoint::Genesis) => None,
     };
     let subnet = *manifest.subnet_id().as_bytes();

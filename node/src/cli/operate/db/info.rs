@@ -30,7 +30,7 @@ pub(in crate::cli) struct InfoArgs {
     node: NodeArgs,
 }
 
-/// What only the tables know, from the tables of a stopped node or from a running one.
+/// Status of the state database, read from disk if the node is stopped and from its API otherwise.
 struct Applied {
     schema: u32,
     epoch: Option<u64>,
@@ -54,7 +54,7 @@ pub(super) fn run(global: &Global, args: &InfoArgs) -> Result<(), Failure> {
         Holder::Process(_) => ask(&config),
         Holder::Nobody => open(&config, *subnet.as_bytes()),
     };
-    // Damage is reported from `seen`.
+    // Errors are ignored here, because `inspect` has already found any damage.
     let gaps = inspect_gaps(&config.data_dir, subnet.as_bytes());
     let (format, mut gaps) = gaps.unwrap_or((certificate_log::FORMAT, Vec::new()));
     gaps.retain(|gap| !gap.is_empty());
@@ -68,7 +68,7 @@ pub(super) fn run(global: &Global, args: &InfoArgs) -> Result<(), Failure> {
 fn open(config: &Config, subnet: [u8; 32]) -> Applied {
     let (schema, epoch, trouble) = match look(&config.data_dir, subnet) {
         Ok((reader, found)) => (reader.schema(), found.applied, None),
-        // Nothing was ever kept here.
+        // The store has not been created yet.
         Err(OpenError::NotInitialised { .. }) => (SCHEMA, None, None),
         Err(error) => (SCHEMA, None, Some(error.to_string())),
     };

@@ -59,12 +59,12 @@ pub(super) fn run(global: &Global, args: &VerifyArgs) -> Result<(), Failure> {
     end(global, &verified, &faults)
 }
 
-/// Agreement log and watermark.
+/// Reports damage to the agreement log or the watermark.
 fn signing(found: &Recovered) -> Option<Diagnostic> {
     let fault = |sentence: String| Some(Diagnostic::new(Code::VOTES_LOST, sentence));
     match (&found.standing, found.watermark) {
         (SigningStatus::Whole { .. }, _) => None,
-        // Silent on purpose.
+        // In the next two cases signing is disabled deliberately, not by damage.
         (standing, _) if standing.is_retired() => None,
         (_, Some(mark)) if mark.ahead => None,
         (SigningStatus::MuteThrough { epoch }, _) => fault(format!(

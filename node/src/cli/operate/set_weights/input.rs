@@ -14,7 +14,7 @@ use serde_json::{Map, Value};
 use crate::cli::exit::Failure;
 use crate::diagnostics::Code;
 
-/// Above what a vector of 4,096 hotkeys takes.
+/// Size limit of the input, enough for a vector of 4,096 hotkeys.
 const FILE_BYTES: u64 = 1 << 20;
 const FORMS: &str =
     r#"Write JSON: {"HOTKEY": 0.7, ...}, or {"uids": [1, 2], "values": [0.7, 0.3], "epoch": N}."#;
@@ -52,7 +52,7 @@ pub(super) fn read(path: &Path) -> Result<String, Failure> {
     })
 }
 
-/// Reads the body of a request, or only its table of hotkeys.
+/// Parses either a full `SetWeights` body or a bare map from hotkeys to weights.
 pub(super) fn parse_json(source: &str) -> Result<SetWeights, Failure> {
     let refuse = |cause| invalid(format!("invalid vector: {cause}")).with_hint(FORMS);
     request(&text::plain_spaces(source)).map_err(refuse)
@@ -79,7 +79,7 @@ fn request(source: &str) -> Result<SetWeights, String> {
             format!("the weight of {key:?} is not a number: {:.40}", value.to_string())
         })?;
     }
-    // One field at a time, because the errors do not name theirs.
+    // Deserialize each field separately, because serde's errors do not name the field.
     for (name, value) in &fields {
         SetWeights::deserialize(serde_json::json!({ name: value }))
             .map_err(|error| format!("`{name}`: {error}"))?;
@@ -87,7 +87,7 @@ fn request(source: &str) -> Result<SetWeights, String> {
     SetWeights::deserialize(Value::from(fields)).map_err(|error| error.to_string())
 }
 
-/// Parses an object. JSON parsers let the last of two equal keys win, which would lose a weight.
+/// Parses a JSON object and rejects duplicate keys, which would silently drop a weight.
 fn object(source: &str) -> Result<Map<String, Value>, String> {
     let value = serde_json::from_str(source).map_err(|error| {
         let cause = if source.contains("NaN") || source.contains("Infinity") {
@@ -103,7 +103,7 @@ fn object(source: &str) -> Result<Map<String, Value>, String> {
     repeated_key(source).map_or(Ok(fields), |key| Err(format!("{key:?} is given twice")))
 }
 
-/// The first key that occurs twice in a JSON object or in the objects that are its values.
+/// Returns the first key that occurs twice in a JSON object or in the objects that are its values.
 fn repeated_key(source: &str) -> Option<String> {
     struct Search;
     impl<'de> Visitor<'de> for Search {

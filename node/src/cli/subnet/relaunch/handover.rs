@@ -35,12 +35,12 @@ use crate::{manifest, units};
 const SUCCESSOR: &str = "successor.toml";
 const REQUEST: &str = "successor.json";
 const REJECTED: &str = "successor.rejected";
-/// In the parent's directory; contains the successor's id.
+/// Marker file in the parent's archived directory. It contains the successor's id.
 const MARK: &str = "relaunched-as";
 const SMALL_BYTES_MAX: u64 = 64 * 1024;
 const POLL: Duration = Duration::from_secs(2);
 
-/// An operator's decision to move a node.
+/// An operator's request to switch the node to a successor, stored as `successor.json`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Request {
     /// The successor's id. A manifest without a request for it is ignored.
@@ -64,14 +64,16 @@ impl Request {
         write(&dir.join(REQUEST), &serde_json::json!(self).to_string())
     }
 
-    /// Compares a successor with the parent's state, as far as this request demands.
+    /// Checks a successor against the parent's state. Returns `false` if the cuts differ but
+    /// `unverified` allows that.
     pub(super) fn verify(&self, parent: &State, successor: &Manifest) -> Result<bool, Failure> {
         match parent.check_successor(successor) {
             Ok(()) => Ok(true),
             Err(SuccessorError::OtherEpoch { .. } | SuccessorError::OtherCut { .. })
                 if self.unverified =>
             {
-                // The parent must not be given up for a subnet that cannot start.
+                // Still check that the successor can start, because leaving the parent is
+                // irreversible.
                 let broken =
                     State::genesis(Arc::new(successor.clone())).err().into_iter().flatten();
                 let broken: Vec<_> =
@@ -90,7 +92,7 @@ fn is_requested(dir: &Path) -> bool {
     Request::read(dir).is_some()
 }
 
-/// Completes once a move is requested.
+/// Waits until a switch request appears in the data directory.
 pub(crate) async fn requested(dir: &Path) {
     while !is_requested(dir) {
         tokio::time::sleep(POLL).await;
@@ -101,17 +103,17 @@ fn withdraw(dir: &Path) -> Result<(), Failure> {
     remove(&dir.join(REQUEST))
 }
 
-/// Why the last request was rejected, if it was.
+/// Returns the reason why the last switch request was rejected, if any.
 pub(super) fn rejection(dir: &Path) -> Option<String> {
     files::read_text(&dir.join(REJECTED), SMALL_BYTES_MAX).ok()
 }
 
-/// Where the data of a parent is kept.
+/// Returns the directory that archives a parent subnet's data.
 pub(super) fn parent_dir(dir: &Path, parent: &SubnetId) -> PathBuf {
     dir.join(format!("parent-{parent:.12}", parent = parent.to_hex()))
 }
 
-/// Refuses to run the directory that a move has left the parent's data in.
+/// Fails if `dir` is a parent subnet's archived directory, which must not be run.
 pub(super) fn refuse_parent(dir: &Path) -> Result<(), Failure> {
     let Ok(successor) = files::read_text(&dir.join(MARK), SMALL_BYTES_MAX) else { return Ok(()) };
     let sentence =
@@ -119,7 +121,7 @@ pub(super) fn refuse_parent(dir: &Path) -> Result<(), Failure> {
     Err(Failure::environment(Code::RELAUNCHED, sentence))
 }
 
-/// Completes a requested move, and returns the settings of the node that is to run.
+/// Completes any pending switch, and returns the node's settings afterwards.
 pub(crate) fn before_run(resolve: impl Fn() -> Result<Config, Failure>) -> Result<Config, Failure> {
     let config = resolve()?;
     refuse_parent(&config.data_dir)?;
@@ -134,8 +136,8 @@ pub(crate) fn before_run(resolve: impl Fn() -> Result<Config, Failure>) -> Resul
     resolve()
 }
 
-/// Carries out the request in a stopped node's directory, if there is one. A request that does not pass
-/// the check is withdrawn, and the directory stays the parent's.
+/// Executes the pending switch request of a stopped node, if any. A request that fails verification
+/// is withdrawn, and the node stays on the parent subnet.
 pub(super) fn complete(config: &Config) -> Result<(), Failure> {
     let dir = &config.data_dir;
     let _lock = is_requested(dir).then(|| lock_settings(dir)).transpose()?;
@@ -160,8 +162,8 @@ pub(super) fn complete(config: &Config) -> Result<(), Failure> {
     withdraw(dir)
 }
 
-/// Copies the validator's supplied vector for the epochs that it had left, so that miners earn before
-/// the next one arrives.
+/// Copies the vector from `set-weights` to the successor for its remaining validity, so that miners
+/// earn until the next one is set.
 fn carry_weights(config: &Config, kept: &Path, successor: &Manifest) -> Result<(), Failure> {
     let Some(parent) = successor.succession() else { return Ok(()) };
     let stored =
@@ -205,14 +207,16 @@ fn leave(
     record.parents.push(subnet.to_hex());
     record.checkpoints.extend(config.checkpoint.map(|checkpoint| checkpoint.to_string()));
     record.peers = request.peers.iter().cloned().chain(addresses(parent, successor)).collect();
-    // From here on the settings name the successor's place, which has the parent until the last step.
+    // Once `relaunched.json` exists, the settings point to `subnet.toml` in the data directory.
+    // That file must contain the parent's manifest until the final rename.
     write(&dir.join(MANIFEST_NAME), &manifest::render(&manifest))?;
     record.write(dir)?;
     write(&moving.join(MARK), &format!("{}\n", successor.subnet_id()))
 }
 
-/// Records are signed for the parent, so only their addresses can be used. The first address of every
-/// peer comes before any second one, and peers with more stake come first.
+/// Extracts dial addresses from the stored peer records, whose signatures are valid only for the
+/// parent. Every peer's first address precedes any second one, and peers with more stake come
+/// first.
 fn addresses(parent: Parent, successor: &Manifest) -> Vec<String> {
     let without = successor.succession().map_or(&[][..], |succession| &succession.without);
     let Parent { state, mut peers, .. } = parent;
@@ -258,7 +262,7 @@ pub(crate) fn restart() -> Failure {
     use std::os::unix::process::CommandExt as _;
     let mut words = std::env::args_os();
     let name = words.next().unwrap_or_default();
-    // The file may have been replaced since this process started.
+    // The executable may have been replaced since this process started.
     let program = std::env::current_exe().ok().filter(|path| path.exists());
     let program = program.unwrap_or_else(|| name.clone().into());
     let error = std::process::Command::new(program).arg0(name).args(words).exec();

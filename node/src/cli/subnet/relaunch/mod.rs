@@ -24,7 +24,7 @@ use crate::diagnostics::Code;
 use crate::files::{self, Access, shell_word};
 use crate::{manifest, units};
 
-/// Differences that an error lists.
+/// Maximum number of differences listed in an error.
 const DIFFERENCES_SHOWN: usize = 8;
 
 /// Write the manifest of a halted subnet's successor
@@ -89,7 +89,7 @@ pub(super) fn relaunch(global: &Global, args: &RelaunchArgs) -> Result<(), Failu
     let genesis_time = args.genesis_time.unwrap_or(state.chain().time);
     let successor = state.successor(&without, genesis_time).map_err(|error| refused(&error))?;
     let (text, shown) = (manifest::render(&successor), args.out.display().to_string());
-    // Everybody else gets the successor through this file.
+    // Verify the rendered text, because that is what other operators will load.
     let successor = manifest::parse(&shown, &text)?;
     verify(state, &successor)?;
     if u64::try_from(text.len()).is_ok_and(|bytes| bytes > manifest::BYTES_MAX) {
@@ -97,7 +97,7 @@ pub(super) fn relaunch(global: &Global, args: &RelaunchArgs) -> Result<(), Failu
         return Err(Failure::check(Code::NO_SUCCESSOR, sentence)
             .with_hint("Nodes read at most 64 MiB: this ledger is too large to be relaunched."));
     }
-    // Repeating the command is harmless.
+    // Accept an identical existing file, so that the command is idempotent.
     if !files::read_text(&args.out, manifest::BYTES_MAX).is_ok_and(|there| there == text) {
         files::write_atomic(&args.out, text.as_bytes(), Access::Shared, false).map_err(
             |error| {
@@ -202,7 +202,7 @@ fn validator(global: &Global, state: &State, text: &str) -> Result<Hotkey, Failu
     state.participant(uid).map(|one| one.hotkey).ok_or_else(vacant)
 }
 
-/// Prints a value for scripts, or text for people.
+/// Prints `value` with `--json`, and `text` otherwise.
 fn print(
     global: &Global,
     schema: &str,

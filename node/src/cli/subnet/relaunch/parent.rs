@@ -22,7 +22,7 @@ use crate::{http, units};
 
 /// Epoch lengths without a certified cut after which a subnet counts as halted.
 const HALTED_AFTER: u64 = 3;
-/// The node may have to execute epochs again for a page of rows.
+/// Timeout for one page of ledger rows, for which the node may have to re-execute epochs.
 const PAGE_WAIT: Duration = Duration::from_secs(65);
 
 /// A node's copy of the subnet that is relaunched.
@@ -34,12 +34,13 @@ pub(super) struct Parent {
     pub(super) peers: Vec<PeerRecord>,
 }
 
-/// Whether a process uses the data directory.
+/// Returns whether a process uses the data directory.
 pub(super) fn is_running(dir: &Path) -> bool {
     matches!(DirectoryLock::holder(dir), Ok(Holder::Process(_)))
 }
 
-/// The API of the node that runs in this data directory, once it has announced its address.
+/// Creates a client for the node running in `dir`. Fails until the node has recorded its API
+/// address.
 pub(super) fn client(dir: &Path) -> Result<Client, Failure> {
     let address = http::announced(dir).ok_or_else(|| {
         let sentence = format!("{} is in use, but no node serves an API there", dir.display());
@@ -75,7 +76,7 @@ impl Parent {
         let status: StatusReport = client.get("/v1/status")?;
         let ledger: Ledger = client.get("/v1/ledger")?;
         let state = if ledger.epoch == 0 {
-            // Genesis has no stages.
+            // The stages route has no rows for genesis, so build that state from the manifest.
             State::genesis(manifest.clone()).ok()
         } else {
             let mut rows = BTreeMap::new();
@@ -95,12 +96,12 @@ impl Parent {
         Ok(Self { state, status: Some(status), peers: Vec::new() })
     }
 
-    /// The validators that a running node does not hear from.
+    /// Returns the validators that the running node considers offline.
     pub(super) fn missing(&self) -> Option<&[MissingValidator]> {
         Some(&self.status.as_ref()?.presence.as_ref()?.missing)
     }
 
-    /// A reason to think that this is not the subnet's last state.
+    /// Returns a reason to suspect that this is not the subnet's final state, if there is one.
     pub(super) fn doubt(&self) -> Option<String> {
         let (epoch, length) = (self.state.epoch(), self.state.timing().epoch_ms);
         if let Some(ahead) = self.status.as_ref().and_then(|report| report.status.behind) {
@@ -109,7 +110,8 @@ impl Parent {
             ));
         }
         let Some(age) = units::now_ms().checked_sub(self.state.chain().time) else {
-            // A wrong clock has moved the subnet's time ahead, so only a running node can tell.
+            // The last cut's time is in the future because of a wrong clock, so rely on the running
+            // node's notices.
             let mut notices = self.status.iter().flat_map(|report| &report.notices);
             let is_halted = notices.any(|one| matches!(&*one.code, "halted" | "successor"));
             let time = units::show_time(self.state.chain().time);
@@ -127,7 +129,8 @@ impl Parent {
         self.doubt().map_or(Ok(()), |doubt| Err(Failure::check(Code::NOT_HALTED, doubt)))
     }
 
-    /// What this node's view of the network says against a successor.
+    /// Returns warnings where the successor's excluded validators differ from those that this node
+    /// sees offline.
     pub(super) fn warnings(&self, successor: &Manifest) -> Vec<String> {
         if self.status.as_ref().is_none_or(|report| report.status.peers == 0) {
             let epoch = self.state.epoch();

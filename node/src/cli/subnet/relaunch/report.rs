@@ -44,7 +44,7 @@ pub(in crate::cli::subnet) fn show(text: &mut String, manifest: &Manifest) {
     let _ = writeln!(text, "           of which {}", parts.join(", "));
 }
 
-/// The same for `subnet show --json`; null for a subnet that is no successor.
+/// Builds the `relaunch` object of `subnet show --json`; null unless the subnet is a successor.
 pub(in crate::cli::subnet) fn show_json(manifest: &Manifest) -> Value {
     let Some(succession) = manifest.succession() else { return Value::Null };
     let mut value = json!({

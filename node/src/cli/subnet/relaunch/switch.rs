@@ -21,7 +21,7 @@ use crate::diagnostics::Code;
 
 /// Time for a node to stop, check the successor and start again.
 const RESTART_WAIT: Duration = Duration::from_secs(120);
-/// Time for a node that runs to learn its addresses.
+/// How long to wait for a started node to learn its addresses and produce an invitation.
 const INVITATION_WAIT: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(200);
 
@@ -54,12 +54,12 @@ pub(crate) struct SwitchArgs {
     node: NodeArgs,
 }
 
-/// A move that has passed its checks, and has changed nothing yet.
+/// A verified switch to a successor that has not been executed yet.
 pub(crate) struct Plan<'a> {
     config: &'a Config,
     successor: &'a Manifest,
     request: Request,
-    /// What the operator should read before it happens.
+    /// A description of the switch, shown to the operator first.
     pub(crate) summary: String,
 }
 
@@ -86,7 +86,7 @@ impl<'a> Plan<'a> {
         Ok(Self { config, successor, request, summary })
     }
 
-    /// Moves the node. Returns whether it is running, as it was before.
+    /// Executes the switch. Returns whether the node was running, in which case it has restarted.
     pub(crate) fn carry_out(&self) -> Result<bool, Failure> {
         let dir = &self.config.data_dir;
         self.request.write(dir, self.successor)?;
@@ -107,11 +107,12 @@ pub(in crate::cli::subnet) fn run(global: &Global, args: &SwitchArgs) -> Result<
     let (dir, mut id) = (config.data_dir.clone(), successor.subnet_id().to_hex());
     let mut is_running = parent::is_running(&dir);
     if !is_running {
-        // An interrupted move has passed its checks, or fails them again now.
+        // Finish an interrupted switch first. It is verified again unless it already passed.
         handover::complete(&config)?;
     }
     let (config, current) = args.node.resolve(global)?;
-    // A node that this command runs repeats the command when it moves to a later successor.
+    // A node started by this command re-executes it when switching to a later successor, so `file`
+    // may name a former subnet.
     if Relaunched::read(&dir).is_some_and(|record| record.parents.contains(&id)) {
         successor = Manifest::clone(&current);
         id = successor.subnet_id().to_hex();
@@ -140,7 +141,7 @@ pub(in crate::cli::subnet) fn run(global: &Global, args: &SwitchArgs) -> Result<
         scope.spawn(move || {
             while is_over.recv_timeout(PAUSE) == Err(std::sync::mpsc::RecvTimeoutError::Timeout) {
                 if runs(&moved.dir, &moved.id) {
-                    // The node goes on even if nobody reads this.
+                    // A failure to print must not stop the node.
                     let _ = moved.print(global, true);
                     return;
                 }
@@ -152,7 +153,7 @@ pub(in crate::cli::subnet) fn run(global: &Global, args: &SwitchArgs) -> Result<
     })
 }
 
-/// A node that is the successor's.
+/// The result of a completed switch, for display.
 struct Moved {
     dir: PathBuf,
     id: String,
@@ -187,7 +188,7 @@ impl Moved {
     }
 }
 
-/// Whether a node of `subnet` answers in this data directory.
+/// Returns whether a node of `subnet` answers in this data directory.
 fn runs(dir: &Path, subnet: &str) -> bool {
     let status = || parent::client(dir).ok()?.get::<Status>("/v1/status").ok();
     status().is_some_and(|status| status.subnet == subnet)

@@ -97,7 +97,7 @@ impl LinkArgs {
             Some(dir) => dir.clone(),
             None => paths::expand_home(Path::new(wallet::DEFAULT_DIRECTORY))?,
         };
-        // GANGLION_PASSWORD_FILE belongs to the node's key.
+        // Ignore `GANGLION_PASSWORD_FILE`, which is for the node's key.
         let file = self.wallet_password_file.clone();
         let passwords = file.map_or(PasswordSource::Ask(Prompt::OnTerminal), PasswordSource::File);
         Ok(wallet::open(&dir, name, &self.wallet_hotkey, &passwords)?)
@@ -128,7 +128,8 @@ pub(crate) fn run(global: &Global, args: &LinkArgs) -> Result<(), Failure> {
     let (wallet, key) = (args.open_wallet(name)?, Hotkey::new(public));
     let (hotkey, registry) = (wallet.hotkey(), followed(&sender.client)?);
 
-    // A node without a worker cannot mine, and beside a chain a link is of no other use to it.
+    // With an external registry, default to validating if the node has no worker, since it cannot
+    // mine.
     let validates = registry.is_some()
         && !args.revoke
         && sender.status.hotkey == key.to_string()
@@ -169,7 +170,7 @@ pub(crate) fn run(global: &Global, args: &LinkArgs) -> Result<(), Failure> {
     report.print(global, link.as_ref(), row.as_ref().map(|row| row.role.as_str()))
 }
 
-/// All links of the node's subnet.
+/// Fetches all links of the node's subnet.
 pub(crate) fn fetch(client: &Client) -> Result<Links, Failure> {
     let hint = "Upgrade the node: its release does not have links.";
     unless_busy(|| client.get("/v1/links")).map_err(|error| with_hint(error, 404, hint))

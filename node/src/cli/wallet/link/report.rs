@@ -1,4 +1,4 @@
-//! What `ganglion link` prints.
+//! Formats the output of `ganglion link`.
 
 use comfy_table::Cell;
 use ganglion_base::text;
@@ -14,21 +14,21 @@ use crate::cli::exit::Failure;
 use crate::cli::wallet::hints::refusal;
 use crate::cli::{Global, output};
 
-/// Where a subnet's participants come from, which decides what a link does.
+/// The source of a subnet's participants, which determines a link's effect.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Registry {
     Own,
-    /// Another chain, of which no snapshot has been adopted yet.
+    /// An external registry whose first snapshot has not been adopted yet.
     Awaited,
     Adopted,
 }
 
-/// What one run was asked to do, and what it sent.
+/// The requested link change and the operations that were sent for it.
 pub(super) struct Report {
     hotkey: Hotkey,
     key: Hotkey,
     revoke: bool,
-    /// The key that loses the link, as the node named it.
+    /// The previously linked key, if this run replaces it.
     replaces: Option<String>,
     registry: Registry,
     pub(super) link: Option<Sent>,
@@ -50,12 +50,13 @@ impl Report {
         Self { hotkey, key, revoke, replaces, registry, link: None, serve: None }
     }
 
-    /// Whether the link was sent without waiting for its cut.
+    /// Returns whether the link was sent without waiting for its cut.
     pub(super) fn is_pending(&self) -> bool {
         self.link.as_ref().is_some_and(|sent| sent.epoch.is_none())
     }
 
-    /// `now` and `role` are the link and the key's role after the last cut, where they are known.
+    /// Prints the result. `now` and `role` are the link and the key's role after the last cut, if
+    /// known.
     pub(super) fn print(
         &self,
         global: &Global,
@@ -124,7 +125,7 @@ impl Report {
         }
     }
 
-    /// `check` is `None` if the link is already as asked.
+    /// Prints the result of `--dry-run`. `check` is `None` if the link needs no change.
     pub(super) fn dry_run(
         &self,
         global: &Global,
@@ -186,7 +187,7 @@ pub(super) fn list(global: &Global, links: &Links) -> Result<(), Failure> {
     })
 }
 
-/// One row for each link, in order of uid; those that have ended come last.
+/// Renders the links in uid order, with ended links last.
 pub(crate) fn table(links: &[LinkRow]) -> String {
     let mut links: Vec<&LinkRow> = links.iter().collect();
     links.sort_by_key(|link| (link.uid.is_none(), link.uid));

@@ -24,14 +24,14 @@ pub(super) struct Sent {
     pub(super) epoch: Option<u64>,
 }
 
-/// The two keys of a link, and the node that takes their operations.
+/// Signs and sends link operations with the wallet's key and the node's key.
 pub(super) struct Linker<'a> {
     sender: &'a Sender<'a>,
     journal: Journal,
     wallet: Sr25519Key,
     path: PathBuf,
     key: Hotkey,
-    /// Unlocked when it first has to sign.
+    /// The node's key, decrypted on first use.
     pair: Option<KeyPair>,
     revoke: bool,
 }
@@ -47,14 +47,14 @@ impl<'a> Linker<'a> {
         Self { sender, journal, wallet, path, key, pair: None, revoke }
     }
 
-    /// What the next cut would make of the link. Nothing is signed.
+    /// Asks the node whether the link would succeed, without signing anything.
     pub(super) fn check(&self) -> Result<OpCheck, Failure> {
         let draft = LinkOp::new(self.wallet.hotkey(), self.revoke, Signature::new([0; 64]));
         let op = self.operation(draft, valid_until(self.closing()?));
         operation::check(&self.sender.client, self.sender.subnet, &op)
     }
 
-    /// Whether the node's key is known to have a uid with this role.
+    /// Returns whether the node's key is known to have a uid with this role.
     pub(super) fn has_role(&self, role: Role) -> bool {
         self.sender.member(&self.key).is_ok_and(|row| row.role == role.name())
     }
@@ -69,7 +69,7 @@ impl<'a> Linker<'a> {
             return Err(refusal(&check, self.sender.pace()));
         }
         let pair = self.unlock()?;
-        // Read after the password prompt, because a link is valid for a few epochs only.
+        // Read the epoch after the password prompt, because a link is valid for only a few epochs.
         let closing = self.closing()?;
         let (subnet, until) = (self.sender.subnet, valid_until(closing));
         let link = self.wallet.sign_link(&subnet, &self.key, self.revoke, until);
@@ -159,7 +159,8 @@ impl<'a> Linker<'a> {
     }
 }
 
-/// One epoch less than the limit, so that a peer that is one cut behind admits the link too.
+/// Returns a link's expiry: one epoch below the limit, so that peers that are one cut behind also
+/// accept it.
 const fn valid_until(closing: u64) -> Epoch {
     Epoch::new(closing.saturating_add(LINK_EPOCHS - 1))
 }
