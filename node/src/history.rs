@@ -149,7 +149,9 @@ impl HistoryFile {
     /// Hashes every field except the checksum and the signature, each with a length prefix.
     fn digest(&self) -> Digest {
         let value = |value: &Option<Value>| {
-            value.as_ref().map_or_else(String::new, |one| format!("{} {}", one.round, one.cut))
+            value
+                .as_ref()
+                .map_or_else(String::new, |value| format!("{} {}", value.round, value.cut))
         };
         let local = self.local.iter().map(|(name, value)| format!("{name} {value}"));
         let fields = [
@@ -272,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_written_reads_back_for_this_node_only() {
+    fn round_trips_and_rejects_other_subnet_or_hotkey() {
         let (text, hotkey) = text();
         let file = HistoryFile::parse(&text).unwrap();
         assert_eq!(file.watermark(subnet(), hotkey), Ok(watermark()));

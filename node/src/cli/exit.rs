@@ -6,6 +6,6 @@ use crate::diagnostics::Code;
 
 /// Builds the error for a failure of the OS random number generator.
 pub(super) fn no_randomness(error: getrandom::Error) -> Failure {
-    let sentence = format!("cannot get random bytes from the operating system: {error}");
-    Failure::environment(Code::NO_RANDOMNESS, sentence)
+    let message = format!("cannot get random bytes from the operating system: {error}");
+    Failure::environment(Code::NO_RANDOMNESS, message)
 }

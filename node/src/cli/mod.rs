@@ -221,16 +221,16 @@ pub fn main() -> Exit {
     }
     let cli = match parse() {
         Ok(cli) => cli,
-        Err(usage) => return misused(&usage),
+        Err(usage) => return report_usage_error(&usage),
     };
     let json = cli.global.json;
-    explain_exhaustion(json);
+    install_exhaustion_hook(json);
     ganglion_worker::internal::provide_sdk(cli.global.home().path());
     // Without the handlers, signals still end the process.
     let _ = signals::install();
     let outcome = run(cli);
     signals::exit_if_pending();
-    outcome.map_or_else(|failure| ended(&failure, json), |()| Exit::Ok)
+    outcome.map_or_else(|failure| report_failure(&failure, json), |()| Exit::Ok)
 }
 
 /// Returns the command tree, with the top-level help grouped by audience.
@@ -251,14 +251,14 @@ fn parse() -> Result<Cli, clap::Error> {
 
 /// Installs a panic hook that reports thread or file descriptor exhaustion as an environment error.
 /// Libraries panic in those cases, although they are not bugs.
-fn explain_exhaustion(json: bool) {
-    let (others, main) = (std::panic::take_hook(), std::thread::current().id());
+fn install_exhaustion_hook(json: bool) {
+    let (previous_hook, main) = (std::panic::take_hook(), std::thread::current().id());
     std::panic::set_hook(Box::new(move |panic| {
         let message = panic.payload().downcast_ref::<String>();
         let Some(message) = message.filter(|text| hint_for_exhaustion(text).is_some()) else {
-            return others(panic);
+            return previous_hook(panic);
         };
-        let exit = ended(&Failure::environment(Code::SYSTEM_REFUSED, message), json);
+        let exit = report_failure(&Failure::environment(Code::SYSTEM_REFUSED, message), json);
         // Unwinding would wait for threads that never started.
         if std::thread::current().id() == main {
             std::process::exit(exit as i32);
@@ -266,19 +266,19 @@ fn explain_exhaustion(json: bool) {
     }));
 }
 
-fn ended(failure: &Failure, json: bool) -> Exit {
+fn report_failure(failure: &Failure, json: bool) -> Exit {
     let text = if json { failure.json() } else { failure.render() };
     output::note(text.trim_end());
     failure.exit()
 }
 
 /// Handles a clap error: prints help or the version and exits, or reports invalid usage.
-fn misused(usage: &clap::Error) -> Exit {
+fn report_usage_error(usage: &clap::Error) -> Exit {
     let plain = usage.render().to_string();
-    let Some(sentence) = plain.strip_prefix("error: ") else { usage.exit() };
+    let Some(message) = plain.strip_prefix("error: ") else { usage.exit() };
     // Parsing failed, so look for `--json` in the raw arguments.
     if std::env::args_os().any(|word| word == "--json") {
-        return ended(&Failure::input(Code::USAGE, sentence.trim_end()), true);
+        return report_failure(&Failure::input(Code::USAGE, message.trim_end()), true);
     }
     let shown = usage.render().ansi().to_string();
     let shown = if io::stderr().is_terminal() { &shown } else { &plain };
@@ -390,7 +390,7 @@ mod tests {
 
     /// clap would wrap a longer line again, leaving a word or two on a line of their own.
     #[test]
-    fn every_line_of_every_help_fits_the_width_that_help_is_shown_in() {
+    fn help_lines_fit_100_columns() {
         let mut left = vec![Cli::command()];
         let mut seen = 0;
         while let Some(command) = left.pop() {

@@ -30,8 +30,8 @@ fn write(text: &str) -> Result<(), Failure> {
     let mut out = io::stdout().lock();
     match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
-            let sentence = format!("cannot write to standard output: {error}");
-            Err(Failure::environment(Code::OUTPUT, sentence))
+            let message = format!("cannot write to standard output: {error}");
+            Err(Failure::environment(Code::OUTPUT, message))
         }
         _ => Ok(()),
     }
@@ -122,7 +122,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_terminal_gets_the_colours_of_tables_and_no_other_controls() {
+    fn keeps_table_colours_and_escapes_other_controls() {
         let mut table = comfy_table::Table::new();
         let bold = Cell::new("a").add_attribute(comfy_table::Attribute::Bold);
         table.enforce_styling().add_row([bold, Cell::new("b").fg(comfy_table::Color::Red)]);

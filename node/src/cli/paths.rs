@@ -70,8 +70,8 @@ pub(super) fn check_environment() -> Result<(), Failure> {
     match SETTINGS.iter().find(|setting| std::env::var_os(setting.env).is_some_and(is_invalid)) {
         None => Ok(()),
         Some(setting) => {
-            let sentence = format!("environment {}: the value is not valid UTF-8", setting.env);
-            Err(Failure::input(Code::SETTINGS, sentence)
+            let message = format!("environment {}: the value is not valid UTF-8", setting.env);
+            Err(Failure::input(Code::SETTINGS, message)
                 .with_hint("Rename the file, or name a symbolic link to it."))
         }
     }

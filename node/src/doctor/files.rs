@@ -8,7 +8,7 @@ use ganglion_runtime::internal::Obstacle;
 use ganglion_storage::{Contents, Holder, OpenError, SigningStatus, inspect};
 use ganglion_types::{Hotkey, Manifest};
 
-use super::{Known, Patient, Report};
+use super::{LoadedKey, Report, Target};
 use crate::config::Config;
 use crate::diagnostics::Code;
 use crate::files;
@@ -18,7 +18,7 @@ use crate::node::NodeError;
 use crate::units::show_bytes;
 
 /// Free bytes below which disk space is an error, because the next epochs may not fit.
-const LITTLE_SPACE: u64 = 64 << 20;
+const CRITICAL_SPACE: u64 = 64 << 20;
 /// Free bytes below which disk space is a warning.
 const LOW_SPACE: u64 = 1 << 30;
 /// Network file systems, whose locks and fsync may lack the guarantees that a node needs.
@@ -29,9 +29,9 @@ pub(super) fn manifest(config: &Config, report: &mut Report) -> Option<Manifest>
     match manifest::load(&config.manifest) {
         Ok(manifest) => {
             let id = manifest.subnet_id().to_hex();
-            let (many, name) = (manifest.participants.len(), &manifest.name);
+            let (count, name) = (manifest.participants.len(), &manifest.name);
             let short = id.get(..8).unwrap_or(&id);
-            report.good("manifest", format!("subnet {name} ({short}), {many} uids at genesis"));
+            report.good("manifest", format!("subnet {name} ({short}), {count} uids at genesis"));
             Some(manifest)
         }
         Err(error) => {
@@ -45,12 +45,12 @@ pub(super) fn manifest(config: &Config, report: &mut Report) -> Option<Manifest>
 /// on the current stake.
 pub(super) fn stake(manifest: &Manifest, report: &mut Report) {
     let committee = Committee::at_genesis(manifest);
-    if let [(uid, most), _, ..] = committee.members[..]
-        && most >= committee.to_halt()
+    if let [(uid, largest), _, ..] = committee.members[..]
+        && largest >= committee.to_halt()
     {
         report.warning_with_hint(Code::STAKE_CONCENTRATED, format!(
                 "uid {uid} holds {} of the committee's stake at genesis: no epoch can be certified without it",
-                committee.share(most)
+                committee.share(largest)
             ), "Spread the stake with `ganglion delegate`, or change the manifest before genesis.");
     }
 }
@@ -59,7 +59,7 @@ pub(super) fn key(
     config: &Config,
     manifest: Option<&Manifest>,
     report: &mut Report,
-) -> Option<Known> {
+) -> Option<LoadedKey> {
     let path = &config.hotkey;
     let file = match KeyFile::read(path) {
         Ok(file) => file,
@@ -68,16 +68,16 @@ pub(super) fn key(
             return None;
         }
     };
-    let asks = matches!(config.password, PasswordSource::Ask(_)) && file.is_encrypted();
+    let prompts = matches!(config.password, PasswordSource::Ask(_)) && file.is_encrypted();
     let service = crate::cli::service::of_node(&config.data_dir);
-    if asks && !service.is_some_and(|service| service.supplies_password()) {
+    if prompts && !service.is_some_and(|service| service.supplies_password()) {
         report.warning(
             Code::KEY_PASSWORD,
             "the hotkey is encrypted and no password_file is set: the password must be typed \
              at each start",
         );
     }
-    let pair = match asks {
+    let pair = match prompts {
         true => None,
         false => match KeyFile::load(path, KeyKind::Hotkey, &config.password) {
             Ok(pair) => Some(pair),
@@ -88,14 +88,15 @@ pub(super) fn key(
         },
     };
     let hotkey = Hotkey::new(file.public()?);
-    let seat =
-        manifest.and_then(|one| one.participants.iter().position(|seat| seat.hotkey == hotkey));
-    let place = match seat {
+    let listed = manifest.and_then(|manifest| {
+        manifest.participants.iter().position(|listed| listed.hotkey == hotkey)
+    });
+    let location = match listed {
         Some(uid) => format!("uid {uid} at genesis"),
         None => "no uid at genesis; `ganglion status` shows its role now".into(),
     };
-    report.good("key", format!("hotkey {hotkey}, {place}"));
-    Some(Known { hotkey, pair })
+    report.good("key", format!("hotkey {hotkey}, {location}"));
+    Some(LoadedKey { hotkey, pair })
 }
 
 /// Runs the data directory checks that need no manifest. Returns whether the directory exists.
@@ -109,19 +110,19 @@ pub(super) fn directory(config: &Config, report: &mut Report) -> bool {
         );
         return false;
     }
-    medium(dir, report);
+    file_system(dir, report);
     space(dir, report);
     true
 }
 
-pub(super) fn data(patient: &mut Patient, report: &mut Report) {
-    if !directory(&patient.config, report) {
+pub(super) fn data(target: &mut Target, report: &mut Report) {
+    if !directory(&target.config, report) {
         return;
     }
-    let subnet = *patient.manifest.subnet_id().as_bytes();
-    let hotkey = patient.key.as_ref().map(|key| key.hotkey.as_bytes());
-    let seen = match inspect(&patient.config.data_dir, subnet, hotkey) {
-        Ok(seen) => seen,
+    let subnet = *target.manifest.subnet_id().as_bytes();
+    let hotkey = target.key.as_ref().map(|key| key.hotkey.as_bytes());
+    let contents = match inspect(&target.config.data_dir, subnet, hotkey) {
+        Ok(contents) => contents,
         Err(error @ OpenError::OtherSubnet { .. }) => {
             return report.error(Code::OTHER_SUBNET, error.to_string());
         }
@@ -130,32 +131,32 @@ pub(super) fn data(patient: &mut Patient, report: &mut Report) {
         }
         Err(error) => return report.failed(Code::DATA, &NodeError::from(error)),
     };
-    if let Holder::Process(pid) = seen.holder {
-        patient.held = Some(pid);
+    if let Holder::Process(pid) = contents.holder {
+        target.lock_holder = Some(pid);
     } else {
-        writable(&patient.config.data_dir, report);
+        writable(&target.config.data_dir, report);
     }
-    patient.certified = seen.certificates.as_ref().ok().and_then(|range| range.map(|all| all.1));
-    contents(patient, &seen, report);
+    target.certified = contents.certificates.as_ref().ok().and_then(|range| range.map(|all| all.1));
+    check_contents(target, &contents, report);
 }
 
-fn contents(patient: &Patient, seen: &Contents, report: &mut Report) {
-    let flag = patient.flag();
+fn check_contents(target: &Target, contents: &Contents, report: &mut Report) {
+    let flag = target.flag();
     let recover = format!(
         "`ganglion recover --dry-run {flag}` shows the damage and the planned repairs; run it without \
          --dry-run to apply them."
     );
     let before = report.findings.len();
-    if let Err(error) = &seen.certificates {
+    if let Err(error) = &contents.certificates {
         report.error_with_hint(
             Code::DAMAGED,
             format!("the certificate log: {error}"),
             recover.as_str(),
         );
     }
-    match &seen.watermark {
+    match &contents.watermark {
         Err(error) => report.error_with_hint(Code::DAMAGED, format!("the watermark: {error}"), recover.as_str()),
-        Ok(_) if seen.standing.as_ref().is_some_and(SigningStatus::is_retired) => report.error_with_hint(
+        Ok(_) if contents.standing.as_ref().is_some_and(SigningStatus::is_retired) => report.error_with_hint(
             Code::RETIRED,
             "this node does not sign because its slashing-protection data was exported: its key may be signing elsewhere",
             format!(
@@ -163,23 +164,23 @@ fn contents(patient: &Patient, seen: &Contents, report: &mut Report) {
                  reinstate --yes {flag}`."
             ),
         ),
-        _ => mute(seen, report),
+        _ => signing_suspension(contents, report),
     }
-    for (epoch, _) in &seen.forks {
+    for (epoch, _) in &contents.forks {
         report.error(
             Code::FORKED,
             format!("epoch {epoch} has two certified cuts: the node is frozen"),
         );
     }
-    let (config, epoch) = (&patient.config, patient.certified.unwrap_or_default());
+    let (config, epoch) = (&target.config, target.certified.unwrap_or_default());
     // A running node reports this as a notice.
-    if patient.held.is_none()
+    if target.lock_holder.is_none()
         && let Some(obstacle) = Obstacle::read(&config.data_dir, epoch, config.checkpoint)
     {
         let cause = ganglion_base::text::line(&obstacle.cause).to_string();
         report.error_with_hint(Code::NEEDS_CHECKPOINT, cause, Obstacle::REMEDY);
     }
-    for path in &seen.set_aside {
+    for path in &contents.set_aside {
         report.note(
             "set-aside",
             format!(
@@ -188,11 +189,11 @@ fn contents(patient: &Patient, seen: &Contents, report: &mut Report) {
             ),
         );
     }
-    for path in &seen.strays {
+    for path in &contents.strays {
         report.note("stray", format!("{} was not created by ganglion", path.display()));
     }
     if report.findings.len() == before {
-        let last = match patient.certified {
+        let last = match target.certified {
             Some(epoch) => format!("certified up to epoch {epoch}"),
             None => "no epoch yet".into(),
         };
@@ -200,8 +201,8 @@ fn contents(patient: &Patient, seen: &Contents, report: &mut Report) {
     }
 }
 
-fn mute(seen: &Contents, report: &mut Report) {
-    let until = match &seen.standing {
+fn signing_suspension(contents: &Contents, report: &mut Report) {
+    let until = match &contents.standing {
         Some(SigningStatus::MuteThrough { epoch }) => format!("through epoch {epoch}"),
         Some(SigningStatus::MuteUnknown) => "until one full epoch has passed".into(),
         _ => return,
@@ -216,18 +217,18 @@ fn mute(seen: &Contents, report: &mut Report) {
 
 fn space(dir: &Path, report: &mut Report) {
     let Ok(free) = fs4::available_space(dir) else { return };
-    let sentence = format!("{} of disk space free for {}", show_bytes(free), dir.display());
-    if free < LITTLE_SPACE {
-        report.error(Code::DISK_FULL, sentence);
+    let message = format!("{} of disk space free for {}", show_bytes(free), dir.display());
+    if free < CRITICAL_SPACE {
+        report.error(Code::DISK_FULL, message);
     } else if free < LOW_SPACE {
-        report.warning(Code::DISK_LOW, sentence);
+        report.warning(Code::DISK_LOW, message);
     } else {
-        report.good("disk", sentence);
+        report.good("disk", message);
     }
 }
 
 /// Reports a read-only, network, in-memory or container file system under `dir`.
-fn medium(dir: &Path, report: &mut Report) {
+fn file_system(dir: &Path, report: &mut Report) {
     let Ok(dir) = dir.canonicalize() else { return };
     let Some(mounts) = ganglion_base::files::read_system("/proc/self/mounts") else { return };
     let Some((kind, options)) = mount_of(&dir, &mounts) else { return };
@@ -267,10 +268,10 @@ fn medium(dir: &Path, report: &mut Report) {
 fn mount_of<'a>(dir: &Path, mounts: &'a str) -> Option<(&'a str, &'a str)> {
     let lines = mounts.lines().filter_map(|line| {
         let mut words = line.split(' ');
-        let (_, place, kind, options) =
+        let (_, location, kind, options) =
             (words.next()?, words.next()?, words.next()?, words.next()?);
-        let place = place.replace("\\040", " ");
-        dir.starts_with(&place).then_some((place.len(), kind, options))
+        let location = location.replace("\\040", " ");
+        dir.starts_with(&location).then_some((location.len(), kind, options))
     });
     lines.max_by_key(|(length, ..)| *length).map(|(_, kind, options)| (kind, options))
 }
@@ -307,7 +308,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_longest_and_then_the_last_mount_counts() {
+    fn picks_longest_then_latest_mount() {
         let mounts = "/dev/a / ext4 rw 0 0\ntmpfs /d tmpfs rw,size=1k 0 0\nx /data\\040x nfs4 ro 0 0\n\
                       /dev/b /d xfs rw 0 0\nbroken\n";
         assert_eq!(mount_of(Path::new("/d/node"), mounts), Some(("xfs", "rw")));

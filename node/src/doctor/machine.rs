@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use ganglion_services::internal::Memory;
 
-use super::{Patient, Report};
+use super::{Report, Target};
 use crate::diagnostics::Code;
 use crate::units::{show_bytes, show_ms};
 
 /// Free bytes below which a node with a built-in worker is likely to be OOM-killed.
-const LITTLE_MEMORY: u64 = 128 << 20;
+const CRITICAL_MEMORY: u64 = 128 << 20;
 /// Free bytes below which memory is a warning.
 const LOW_MEMORY: u64 = 512 << 20;
 /// File descriptors needed besides peer connections: tables, logs, API sockets and the worker.
@@ -23,25 +23,25 @@ const SHORTEST_EPOCH_MS: u64 = 2_000;
 /// Checks available memory, taking container limits into account.
 pub(super) fn memory(report: &mut Report) {
     let Some(Memory { available: free, .. }) = Memory::read() else { return };
-    let sentence = format!("{} of memory free", show_bytes(free));
-    if free < LITTLE_MEMORY {
-        report.error(Code::MEMORY, sentence);
+    let message = format!("{} of memory free", show_bytes(free));
+    if free < CRITICAL_MEMORY {
+        report.error(Code::MEMORY, message);
     } else if free < LOW_MEMORY {
-        report.warning(Code::MEMORY, sentence);
+        report.warning(Code::MEMORY, message);
     } else {
-        report.good("memory", sentence);
+        report.good("memory", message);
     }
 }
 
 pub(super) fn open_files(connections: u32, report: &mut Report) {
     let Some(limits) = ganglion_base::files::read_system("/proc/self/limits") else { return };
-    let Some(most) = open_files_most(&limits) else { return };
+    let Some(limit) = open_files_limit(&limits) else { return };
     let needed = u64::from(connections) + OWN_FILES;
-    let sentence = format!("the open-file limit is {most}; up to {needed} may be needed");
-    if most < needed {
+    let message = format!("the open-file limit is {limit}; up to {needed} may be needed");
+    if limit < needed {
         report.error_with_hint(
             Code::OPEN_FILES,
-            sentence,
+            message,
             format!(
                 "Raise the limit: `ulimit -n {0}`, LimitNOFILE={0} in a systemd unit, or lower \
                  max_connections.",
@@ -49,11 +49,11 @@ pub(super) fn open_files(connections: u32, report: &mut Report) {
             ),
         );
     } else {
-        report.good("open-files", sentence);
+        report.good("open-files", message);
     }
 }
 
-fn open_files_most(limits: &str) -> Option<u64> {
+fn open_files_limit(limits: &str) -> Option<u64> {
     let line = limits.lines().find_map(|line| line.strip_prefix("Max open files"))?;
     match line.split_whitespace().next()? {
         "unlimited" => Some(u64::MAX),
@@ -62,9 +62,9 @@ fn open_files_most(limits: &str) -> Option<u64> {
 }
 
 /// Detects a slow clock, using the fact that no epoch is certified before its window ends.
-pub(super) fn clock(patient: &Patient, report: &mut Report) {
-    let (manifest, now) = (&patient.manifest, crate::units::now_ms());
-    let epochs = patient.certified.unwrap_or_default();
+pub(super) fn clock(target: &Target, report: &mut Report) {
+    let (manifest, now) = (&target.manifest, crate::units::now_ms());
+    let epochs = target.certified.unwrap_or_default();
     if synchronised() == Some(false) {
         report.warning(Code::CLOCK_FREE, "the system does not synchronise its clock");
     }
@@ -73,8 +73,8 @@ pub(super) fn clock(patient: &Patient, report: &mut Report) {
 
 fn compare_clock(now: u64, genesis: u64, (epochs, epoch_ms): (u64, u64), report: &mut Report) {
     let behind = |length: u64| {
-        let least = genesis.saturating_add(epochs.saturating_mul(length));
-        Some(least.saturating_sub(now)).filter(|behind| epochs > 0 && *behind > CLOCK_SLACK_MS)
+        let earliest = genesis.saturating_add(epochs.saturating_mul(length));
+        Some(earliest.saturating_sub(now)).filter(|behind| epochs > 0 && *behind > CLOCK_SLACK_MS)
     };
     let early = format!("epoch {epochs} is certified but has not ended by the system clock");
     if let Some(behind) = behind(SHORTEST_EPOCH_MS) {
@@ -96,13 +96,13 @@ fn compare_clock(now: u64, genesis: u64, (epochs, epoch_ms): (u64, u64), report:
 
 /// Asks systemd whether NTP has synchronised the clock. Returns `None` without systemd.
 fn synchronised() -> Option<bool> {
-    let asked = Command::new("timedatectl")
+    let output = Command::new("timedatectl")
         .args(["show", "--property=NTPSynchronized", "--value"])
         .stdin(Stdio::null())
         .stderr(Stdio::null())
         .output()
         .ok()?;
-    match String::from_utf8_lossy(&asked.stdout).trim() {
+    match String::from_utf8_lossy(&output.stdout).trim() {
         "yes" => Some(true),
         "no" => Some(false),
         _ => None,
@@ -110,7 +110,7 @@ fn synchronised() -> Option<bool> {
 }
 
 /// Timeout for one response from another machine.
-pub(super) const WAIT_MAX: Duration = Duration::from_secs(5);
+pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[cfg(test)]
 mod tests {
@@ -118,7 +118,7 @@ mod tests {
     use crate::doctor::Level;
 
     #[test]
-    fn epochs_that_a_revision_may_have_shortened_do_not_prove_a_wrong_clock() {
+    fn clock_check_allows_for_shortened_epochs() {
         let level = |now| {
             let mut report = Report::default();
             compare_clock(now, 0, (100, 12_000), &mut report);
@@ -131,10 +131,10 @@ mod tests {
     }
 
     #[test]
-    fn the_soft_limit_of_open_files_counts() {
+    fn reads_soft_open_file_limit() {
         let limits = "Limit  Soft  Hard\nMax open files            1024    524288   files\n";
-        assert_eq!(open_files_most(limits), Some(1_024));
-        assert_eq!(open_files_most("Max open files   unlimited unlimited files"), Some(u64::MAX));
-        assert_eq!(open_files_most("Max cpu time 1 2"), None);
+        assert_eq!(open_files_limit(limits), Some(1_024));
+        assert_eq!(open_files_limit("Max open files   unlimited unlimited files"), Some(u64::MAX));
+        assert_eq!(open_files_limit("Max cpu time 1 2"), None);
     }
 }

@@ -6,13 +6,14 @@
 //! Each check adds findings to one report. Nothing is changed, except that a small probe file is
 //! written to the data directory and removed. A check is skipped if its prerequisite is missing.
 
+mod anchor;
 mod files;
 mod machine;
 mod network;
 pub(crate) mod package;
-mod parts;
 mod running;
 pub(crate) mod sandbox;
+mod worker;
 
 use ed25519_dalek::SigningKey;
 use ganglion_base::text;
@@ -95,8 +96,8 @@ impl Report {
 
     /// Adds an error finding for each diagnostic of `error`.
     fn failed(&mut self, code: Code, error: &impl Diagnose) {
-        for told in error.diagnostics() {
-            self.error_with_hint(code, told.sentence, told.cure);
+        for diagnostic in error.diagnostics() {
+            self.error_with_hint(code, diagnostic.sentence, diagnostic.cure);
         }
     }
 
@@ -119,20 +120,20 @@ impl Report {
 }
 
 /// The hotkey read from the node's key file.
-struct Known {
+struct LoadedKey {
     hotkey: Hotkey,
     /// The decrypted key, unless that would need a password prompt.
     pair: Option<KeyPair>,
 }
 
 /// The node being diagnosed, with the facts that earlier checks have collected.
-struct Patient {
+struct Target {
     config: Config,
     manifest: Manifest,
     /// The node's key, if its file is readable.
-    key: Option<Known>,
+    key: Option<LoadedKey>,
     /// `Some` if a process has locked the data directory, with its pid if known.
-    held: Option<Option<u32>>,
+    lock_holder: Option<Option<u32>>,
     /// Last epoch in the certificate log.
     certified: Option<u64>,
     /// Whether checks may contact other machines.
@@ -178,26 +179,26 @@ pub(crate) async fn examine_config(
         files::directory(&config, &mut report);
         return report;
     };
-    let mut patient = Patient { config, manifest, key, held: None, certified: None, online };
-    files::data(&mut patient, &mut report);
-    machine::clock(&patient, &mut report);
-    let answers = running::node(&patient, &mut report);
-    package::confinement(&patient, &mut report);
-    sandbox::check(&patient, &mut report).await;
-    network::addresses(&patient, &mut report);
-    if !answers {
-        files::stake(&patient.manifest, &mut report);
-        network::ports(&patient, &mut report);
-        if is_of_another_user(&patient.config.data_dir) {
+    let mut target = Target { config, manifest, key, lock_holder: None, certified: None, online };
+    files::data(&mut target, &mut report);
+    machine::clock(&target, &mut report);
+    let is_running = running::node(&target, &mut report);
+    package::confinement(&target, &mut report);
+    sandbox::check(&target, &mut report).await;
+    network::addresses(&target, &mut report);
+    if !is_running {
+        files::stake(&target.manifest, &mut report);
+        network::ports(&target, &mut report);
+        if is_of_another_user(&target.config.data_dir) {
             report.note(
                 "worker",
                 "root tests neither the worker nor the anchors of another user's node",
             );
         } else {
-            parts::worker(&patient, &mut report).await;
-            parts::anchor(&patient, &mut report).await;
+            worker::check(&target, &mut report).await;
+            anchor::check(&target, &mut report).await;
         }
-        network::bootnodes(&patient, &mut report).await;
+        network::bootnodes(&target, &mut report).await;
     }
     report
 }
@@ -209,7 +210,7 @@ pub(crate) fn is_of_another_user(data_dir: &std::path::Path) -> bool {
     rustix::process::geteuid().is_root() && data_dir.metadata().is_ok_and(|meta| meta.uid() != 0)
 }
 
-impl Patient {
+impl Target {
     fn pair(&self) -> Option<&SigningKey> {
         Some(self.key.as_ref()?.pair.as_ref()?.signing_key())
     }

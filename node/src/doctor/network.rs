@@ -9,8 +9,8 @@ use ganglion_p2p as p2p;
 use ganglion_services::condition::describe_mismatch;
 use multiaddr::{Multiaddr, Protocol};
 
-use super::machine::WAIT_MAX;
-use super::{Patient, Report};
+use super::machine::RESPONSE_TIMEOUT;
+use super::{Report, Target};
 use crate::config::{Address, Config};
 use crate::diagnostics::Code;
 use crate::keys::peer_id;
@@ -76,8 +76,8 @@ fn is_public(ip: IpAddr) -> bool {
 }
 
 /// Checks that the API is not exposed, and that peers can reach the node's advertised addresses.
-pub(super) fn addresses(patient: &Patient, report: &mut Report) {
-    let config = &patient.config;
+pub(super) fn addresses(target: &Target, report: &mut Report) {
+    let config = &target.config;
     if !config.api.ip().is_loopback() {
         report.warning(
             Code::API_OPEN,
@@ -86,11 +86,11 @@ pub(super) fn addresses(patient: &Patient, report: &mut Report) {
     }
     api_hosts(config, report);
     let (listen, external) = (endpoints(&config.listen), endpoints(&config.external));
-    let far: Vec<Endpoint> = endpoints(&config.bootnodes)
+    let remote: Vec<Endpoint> = endpoints(&config.bootnodes)
         .into_iter()
         .filter(|endpoint| !endpoint.is_loopback())
         .collect();
-    if far.is_empty() {
+    if remote.is_empty() {
         return;
     }
     if listen.iter().all(Endpoint::is_loopback) && external.is_empty() {
@@ -102,7 +102,7 @@ pub(super) fn addresses(patient: &Patient, report: &mut Report) {
     }
     for endpoint in &external {
         if endpoint.ip().is_some_and(|ip| !is_public(ip))
-            && far.iter().any(|far| far.ip().is_some_and(is_public))
+            && remote.iter().any(|remote| remote.ip().is_some_and(is_public))
         {
             report.warning(
                 Code::EXTERNAL_PRIVATE,
@@ -111,8 +111,11 @@ pub(super) fn addresses(patient: &Patient, report: &mut Report) {
         }
     }
     if external.is_empty()
-        && let Some(own) =
-            far.iter().filter_map(Endpoint::ip).filter(|ip| is_public(*ip)).find_map(toward)
+        && let Some(own) = remote
+            .iter()
+            .filter_map(Endpoint::ip)
+            .filter(|ip| is_public(*ip))
+            .find_map(local_address_for)
         && !is_public(own)
     {
         report.warning(
@@ -124,25 +127,25 @@ pub(super) fn addresses(patient: &Patient, report: &mut Report) {
     }
 }
 
-/// Returns the local address that routes to `far`. Connecting a UDP socket sends no packets.
-fn toward(far: IpAddr) -> Option<IpAddr> {
-    let any: IpAddr = if far.is_ipv4() { [0; 4].into() } else { [0; 16].into() };
+/// Returns the local address that routes to `remote`. Connecting a UDP socket sends no packets.
+fn local_address_for(remote: IpAddr) -> Option<IpAddr> {
+    let any: IpAddr = if remote.is_ipv4() { [0; 4].into() } else { [0; 16].into() };
     let socket = UdpSocket::bind((any, 0)).ok()?;
-    socket.connect((far, 9)).ok()?;
+    socket.connect((remote, 9)).ok()?;
     Some(socket.local_addr().ok()?.ip())
 }
 
 /// Checks that the configured ports can be bound. Skipped while the node runs.
-pub(super) fn ports(patient: &Patient, report: &mut Report) {
-    if patient.held.is_some() {
+pub(super) fn ports(target: &Target, report: &mut Report) {
+    if target.lock_holder.is_some() {
         return;
     }
     let before = report.findings.len();
-    let listen = &patient.config.listen;
+    let listen = &target.config.listen;
     let addresses = || {
         endpoints(listen)
             .into_iter()
-            .filter_map(|one| Some((SocketAddr::new(one.ip()?, one.port), "listen")))
+            .filter_map(|endpoint| Some((SocketAddr::new(endpoint.ip()?, endpoint.port), "listen")))
     };
     let is_skipped = |at: &SocketAddr| {
         at.is_ipv6() && at.ip().is_unspecified() && listen.len() > 1 && !p2p::internal::has_ipv6()
@@ -150,14 +153,13 @@ pub(super) fn ports(patient: &Patient, report: &mut Report) {
     // Test one address family at a time, because these IPv6 sockets, unlike the node's, also claim
     // the IPv4 port.
     for is_ipv6 in [false, true] {
-        let all =
-            addresses().filter(|(at, _)| !is_skipped(at)).chain([(patient.config.api, "api")]);
-        let metrics = ganglion_config::internal::metrics_address(&patient.config);
+        let all = addresses().filter(|(at, _)| !is_skipped(at)).chain([(target.config.api, "api")]);
+        let metrics = ganglion_config::internal::metrics_address(&target.config);
         let all = all.chain(metrics.map(|address| (address, "metrics")));
         // Keep the listeners open, to detect two settings with the same port.
-        let mut held = Vec::new();
+        let mut listeners = Vec::new();
         for (address, flag) in all.filter(|(at, _)| at.is_ipv6() == is_ipv6) {
-            bind(address, flag, &mut held, report);
+            bind(address, flag, &mut listeners, report);
         }
     }
     if report.findings.len() == before {
@@ -176,17 +178,17 @@ fn api_hosts(config: &Config, report: &mut Report) {
     let published = config.gateway_hosts().iter().chain(&serving.explorer.hosts);
     let published: Vec<String> = published.map(plain).collect();
     for name in serving.api_hosts.iter().filter(|name| !published.contains(&plain(name))) {
-        let sentence = format!(
+        let message = format!(
             "{name} is in api_hosts, so on the API port it opens every route, including \
              POST /v1/tasks, without an API key"
         );
-        report.warning(Code::API_HOST_OPEN, sentence);
+        report.warning(Code::API_HOST_OPEN, message);
     }
 }
 
-fn bind(address: SocketAddr, flag: &str, held: &mut Vec<TcpListener>, report: &mut Report) {
+fn bind(address: SocketAddr, flag: &str, listeners: &mut Vec<TcpListener>, report: &mut Report) {
     let error = match TcpListener::bind(address) {
-        Ok(listener) => return held.push(listener),
+        Ok(listener) => return listeners.push(listener),
         Err(error) => error,
     };
     let (code, hint) = match error.kind() {
@@ -214,24 +216,25 @@ fn bind(address: SocketAddr, flag: &str, held: &mut Vec<TcpListener>, report: &m
 }
 
 /// The result of probing a bootnode.
-enum Reached {
+enum Probe {
     /// The bootnode has the expected peer id and subnet.
-    Yes,
+    Reachable,
     /// Name resolution or the connection failed.
-    No(String),
+    Unreachable(String),
     /// The TCP connection succeeded, but the handshake did not complete.
-    Stranger,
+    NoHandshake,
     /// A node answers, but not the expected one.
-    Other(p2p::Mismatch),
+    Mismatch(p2p::Mismatch),
 }
 
 /// Checks each bootnode by connecting as a node would, with a throwaway key.
-pub(super) async fn bootnodes(patient: &Patient, report: &mut Report) {
-    let config = &patient.config;
+pub(super) async fn bootnodes(target: &Target, report: &mut Report) {
+    let config = &target.config;
     if config.bootnodes.is_empty() {
-        let others = patient.manifest.participants.iter();
-        let alone = others.filter(|one| Some(one.hotkey) != patient.hotkey()).count() == 0;
-        if !alone && patient.certified.is_none() {
+        let others = target.manifest.participants.iter();
+        let alone =
+            others.filter(|participant| Some(participant.hotkey) != target.hotkey()).count() == 0;
+        if !alone && target.certified.is_none() {
             report.warning(
                 Code::NO_BOOTNODES,
                 "no bootnodes are set and this node knows no peers yet: it waits for inbound connections",
@@ -239,7 +242,7 @@ pub(super) async fn bootnodes(patient: &Patient, report: &mut Report) {
         }
         return;
     }
-    let own = patient.hotkey().map(|hotkey| peer_id(&hotkey).to_base58());
+    let own = target.hotkey().map(|hotkey| peer_id(&hotkey).to_base58());
     let mut reached = 0;
     let mut failed = Vec::new();
     for address in &config.bootnodes {
@@ -248,23 +251,23 @@ pub(super) async fn bootnodes(patient: &Patient, report: &mut Report) {
             report.note("bootnode-self", format!("bootnode {address} is this node itself"));
             continue;
         }
-        if !patient.online {
+        if !target.online {
             continue;
         }
-        match reach(patient, address, &endpoint).await {
-            Reached::Yes => reached += 1,
-            Reached::No(reason) => failed.push((
+        match probe(target, address, &endpoint).await {
+            Probe::Reachable => reached += 1,
+            Probe::Unreachable(reason) => failed.push((
                 Code::BOOTNODE_UNREACHABLE,
                 format!("cannot reach bootnode {address}: {reason}"),
             )),
-            Reached::Other(mismatch) => {
+            Probe::Mismatch(mismatch) => {
                 let code = match mismatch.kind {
                     p2p::MismatchKind::Subnet(_) | p2p::MismatchKind::Version(_) => Code::BOOTNODE_OTHER_SUBNET,
                     _ => Code::BOOTNODE_STRANGER,
                 };
-                failed.push((code, describe_mismatch(&mismatch, &patient.manifest.subnet_id())));
+                failed.push((code, describe_mismatch(&mismatch, &target.manifest.subnet_id())));
             }
-            Reached::Stranger => failed.push((
+            Probe::NoHandshake => failed.push((
                 Code::BOOTNODE_STRANGER,
                 format!(
                     "handshake with {}:{} failed: it did not identify as a node of this subnet with that peer id",
@@ -276,48 +279,51 @@ pub(super) async fn bootnodes(patient: &Patient, report: &mut Report) {
     if reached > 0 {
         report.good("bootnodes", format!("{reached} of {} reachable", config.bootnodes.len()));
     }
-    for (code, sentence) in failed {
+    for (code, message) in failed {
         if reached > 0 {
-            report.warning(code, sentence);
+            report.warning(code, message);
         } else {
-            report.error(code, sentence);
+            report.error(code, message);
         }
     }
 }
 
-async fn reach(patient: &Patient, address: &Address, endpoint: &Endpoint) -> Reached {
+async fn probe(target: &Target, address: &Address, endpoint: &Endpoint) -> Probe {
     if let Err(reason) = connect(endpoint) {
-        return Reached::No(reason);
+        return Probe::Unreachable(reason);
     }
     let mut secret = [0; 32];
     if getrandom::fill(&mut secret).is_err() {
-        return Reached::No("cannot generate a temporary key".into());
+        return Probe::Unreachable("cannot generate a temporary key".into());
     }
     let settings = p2p::Config {
         bootnodes: vec![address.as_str().to_owned()],
         discover: false,
-        ..p2p::Config::new(SigningKey::from_bytes(&secret), patient.manifest.subnet_id())
+        ..p2p::Config::new(SigningKey::from_bytes(&secret), target.manifest.subnet_id())
     };
     let (network, _events) = match p2p::internal::start_unlisted(settings).await {
         Ok(started) => started,
-        Err(error) => return Reached::No(format!("cannot start the local network stack: {error}")),
+        Err(error) => {
+            return Probe::Unreachable(format!("cannot start the local network stack: {error}"));
+        }
     };
-    let met = async {
+    let handshake = async {
         // A connection proves only the peer id. `agent` is set once the peer has also identified
         // this subnet.
         while network.peers_changed().await {
             if let Some(mismatch) = network.mismatches().pop() {
-                return Reached::Other(mismatch);
+                return Probe::Mismatch(mismatch);
             }
             if network.peers().iter().any(|peer| peer.agent.is_some()) {
-                return Reached::Yes;
+                return Probe::Reachable;
             }
         }
-        Reached::Stranger
+        Probe::NoHandshake
     };
-    let met = tokio::time::timeout(WAIT_MAX, met).await.unwrap_or(Reached::Stranger);
+    let handshake =
+        tokio::time::timeout(RESPONSE_TIMEOUT, handshake).await.unwrap_or(Probe::NoHandshake);
     network.shutdown();
-    met
+    handshake
 }
 
 /// Tests that the endpoint accepts a TCP connection.
@@ -339,7 +345,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn private_addresses_are_known() {
+    fn classifies_public_and_private_addresses() {
         let public = |text: &str| is_public(text.parse().unwrap());
         for text in ["8.8.8.8", "100.128.0.1", "172.32.0.1", "2606:4700::1"] {
             assert!(public(text), "{text}");

@@ -6,7 +6,7 @@ use ganglion_types::Manifest;
 use ganglion_types::package::PackageId;
 use ganglion_worker::internal::Enforcement;
 
-use super::{Patient, Report};
+use super::{Report, Target};
 use crate::api::{Client, reachable};
 use crate::config::{Config, Worker};
 use crate::diagnostics::Code;
@@ -32,7 +32,7 @@ pub(crate) fn enforcement_of(package: &PackageStatus, config: &Config) -> Enforc
     }
 }
 
-pub(super) fn confinement(Patient { config, held, .. }: &Patient, report: &mut Report) {
+pub(super) fn confinement(Target { config, lock_holder, .. }: &Target, report: &mut Report) {
     if config.package_worker().is_none() {
         return;
     }
@@ -41,11 +41,11 @@ pub(super) fn confinement(Patient { config, held, .. }: &Patient, report: &mut R
         return report.error(Code::SETTINGS, format!("no package can run: {why}"));
     }
     let running = || {
-        let address = reachable(held.and(crate::http::announced(&config.data_dir))?);
+        let address = reachable(lock_holder.and(crate::http::announced(&config.data_dir))?);
         Client::new(&address.to_string()).ok()?.get::<SubnetPackages>("/v1/package").ok()?.current
     };
-    let sentence = match running()
-        .and_then(|one| Some((enforcement_of(&one, config), one.confinement?)))
+    let message = match running()
+        .and_then(|package| Some((enforcement_of(&package, config), package.confinement?)))
     {
         Some((here, theirs)) if here.name() == theirs => format!("the package runs {here}"),
         // The results can differ, because a service runs with another user and other limits.
@@ -55,5 +55,5 @@ pub(super) fn confinement(Patient { config, held, .. }: &Patient, report: &mut R
         }
         None => format!("a package that declares `confined` runs {}", allowed.enforcement(true)),
     };
-    report.note("confinement", sentence);
+    report.note("confinement", message);
 }

@@ -2,7 +2,7 @@
 
 use ganglion_api::condition::{Notice, NoticeLevel, StatusReport};
 
-use super::{Patient, Report};
+use super::{Report, Target};
 use crate::api::types::Ready;
 use crate::api::{ApiError, Client, reachable};
 use crate::diagnostics::Code;
@@ -11,16 +11,18 @@ use crate::http;
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// Checks the running node's status and readiness. Returns whether the expected node responded.
-pub(super) fn node(patient: &Patient, report: &mut Report) -> bool {
-    let config = &patient.config;
+pub(super) fn node(target: &Target, report: &mut Report) -> bool {
+    let config = &target.config;
     let address = match config.api.port() {
         0 => http::announced(&config.data_dir),
         _ => Some(config.api),
     };
     let client = address.and_then(|address| Client::new(&reachable(address).to_string()).ok());
-    let asked = client.map(|client| ask(&client));
-    match (asked, patient.held) {
-        (Some(Ok((status, ready))), held) => return judge(patient, &status, &ready, held, report),
+    let response = client.map(|client| fetch_status(&client));
+    match (response, target.lock_holder) {
+        (Some(Ok((status, ready))), lock_holder) => {
+            return check_status(target, &status, &ready, lock_holder, report);
+        }
         (Some(Err(error)), Some(pid)) => {
             let process = pid.map_or_else(|| "a process".into(), |pid| format!("process {pid}"));
             report.error_with_hint(
@@ -40,26 +42,26 @@ pub(super) fn node(patient: &Patient, report: &mut Report) -> bool {
     false
 }
 
-fn ask(client: &Client) -> Result<(StatusReport, Ready), ApiError> {
+fn fetch_status(client: &Client) -> Result<(StatusReport, Ready), ApiError> {
     Ok((client.get("/v1/status")?, client.readiness()?))
 }
 
-fn judge(
-    patient: &Patient,
+fn check_status(
+    target: &Target,
     now: &StatusReport,
     ready: &Ready,
-    held: Option<Option<u32>>,
+    lock_holder: Option<Option<u32>>,
     report: &mut Report,
 ) -> bool {
     let status = &now.status;
-    let own = patient.hotkey().is_none_or(|hotkey| hotkey.to_string() == status.hotkey);
-    let subnet = status.subnet == patient.manifest.subnet_id().to_hex();
-    if !(own && subnet && held.is_some()) {
+    let own = target.hotkey().is_none_or(|hotkey| hotkey.to_string() == status.hotkey);
+    let subnet = status.subnet == target.manifest.subnet_id().to_hex();
+    if !(own && subnet && lock_holder.is_some()) {
         report.error(
             Code::OTHER_NODE,
             format!(
                 "another node answers at {}: hotkey {}, subnet {}",
-                patient.config.api, status.hotkey, status.name
+                target.config.api, status.hotkey, status.name
             ),
         );
         return false;
@@ -83,7 +85,7 @@ fn judge(
     if status.is_hidden() {
         report.warning(Code::HIDDEN, "peers cannot connect to this node, and it has no relay");
     }
-    now.notices.iter().for_each(|one| notice(one, report));
+    now.notices.iter().for_each(|active| notice(active, report));
     let is_new = |text: &&String| now.notices.iter().all(|notice| notice.text != **text);
     for reason in ready.reasons.iter().filter(is_new) {
         report.error(Code::NOT_READY, reason.as_str());
@@ -103,10 +105,10 @@ fn notice(notice: &Notice, report: &mut Report) {
         _ => Code::NOTICE,
     };
     // The last sentence of a notice is its remedy.
-    let (sentence, hint) = notice.text.rsplit_once(". ").unwrap_or((&notice.text, code.hint()));
+    let (message, hint) = notice.text.rsplit_once(". ").unwrap_or((&notice.text, code.hint()));
     match notice.level {
         NoticeLevel::Info => report.note("notice", notice.text.as_str()),
-        NoticeLevel::Warning => report.warning_with_hint(code, sentence, hint),
-        NoticeLevel::Problem => report.error_with_hint(code, sentence, hint),
+        NoticeLevel::Warning => report.warning_with_hint(code, message, hint),
+        NoticeLevel::Problem => report.error_with_hint(code, message, hint),
     }
 }

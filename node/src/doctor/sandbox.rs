@@ -8,7 +8,7 @@ use ganglion_sandbox::{Limits, MachineFault};
 use ganglion_types::package::PackageId;
 use ganglion_types::{Competition, Manifest, Role};
 
-use super::{Patient, Report, parts};
+use super::{Report, Target, worker};
 use crate::config::Config;
 use crate::diagnostics::Diagnose as _;
 use crate::workers::subnet_of;
@@ -38,12 +38,12 @@ pub(crate) async fn test(
     Ok(())
 }
 
-pub(super) async fn check(patient: &Patient, report: &mut Report) {
-    let Patient { config, manifest, .. } = patient;
+pub(super) async fn check(target: &Target, report: &mut Report) {
+    let Target { config, manifest, .. } = target;
     let Some(competition) = &manifest.hyperparameters.extensions.competition else { return };
     let settings = config.competition();
     let roles = [
-        parts::genesis_role(patient),
+        worker::genesis_role(target),
         intended_role::read(&config.data_dir),
         config.package_worker(),
     ];

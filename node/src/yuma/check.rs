@@ -23,7 +23,7 @@ pub struct Report {
 }
 
 impl Report {
-    pub(super) fn differ(&mut self, difference: Difference) {
+    pub(super) fn add_difference(&mut self, difference: Difference) {
         self.cases_differing += 1;
         self.first_difference.get_or_insert(difference);
     }

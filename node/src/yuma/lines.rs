@@ -117,8 +117,8 @@ mod tests {
         struct Slow(Cursor<Vec<u8>>);
         impl Read for Slow {
             fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
-                let most = into.len().min(1);
-                self.0.read(&mut into[..most])
+                let length = into.len().min(1);
+                self.0.read(&mut into[..length])
             }
         }
         let source = Slow(Cursor::new(bytes.to_vec()));
@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn blank_lines_count_but_are_passed_over() {
+    fn skips_blank_lines_but_counts_them() {
         let lines = read(b"a\r\n\n  \nbc", 2).unwrap();
         assert_eq!(lines, [line(1, "a"), line(4, "bc")]);
         assert_eq!(read(b"", 2).unwrap(), []);
@@ -149,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn gzip_is_told_by_its_first_bytes_and_may_have_several_members() {
+    fn detects_and_reads_multi_member_gzip() {
         let bytes = [gzip("a\nb"), gzip("c\n")].concat();
         assert_eq!(read(&bytes, 2).unwrap(), [line(1, "a"), line(2, "bc")]);
     }

@@ -37,13 +37,13 @@ pub fn run(files: &[PathBuf], out: &mut impl Write) -> Result<(), VectorError> {
     for file in files {
         for_each_case(file, |place, case: Case<IgnoredAny>| {
             let mut line = format!(r#"{{"id":{},"steps":["#, serde_json::json!(case.id));
-            let mut player = Player::new(place, case.id, case.input);
+            let mut runner = CaseRunner::new(place, case.id, case.input);
             for (index, step) in case.steps.into_iter().enumerate() {
-                let output = serde_json::to_string(&StepOutput::new(player.play(step.set)?));
+                let output = serde_json::to_string(&StepOutput::new(runner.run_step(step.set)?));
                 let output = output.map_err(|error| VectorError::Write(error.into()))?;
                 if (line.len() + output.len()) as u64 > LINE_BYTES_MAX {
                     let message = "its results would take more than 96 MiB; split its steps";
-                    return Err(format::too_large(&player.place, message.into()));
+                    return Err(format::too_large(&runner.place, message.into()));
                 }
                 line.extend([if index == 0 { "" } else { "," }, &output]);
             }
@@ -65,16 +65,16 @@ pub fn check(files: &[PathBuf]) -> Result<Report, VectorError> {
     for file in files {
         for_each_case(file, |place, case: Case<Expected>| {
             report.cases += 1;
-            let mut player = Player::new(place, case.id, case.input);
+            let mut runner = CaseRunner::new(place, case.id, case.input);
             for (index, step) in case.steps.into_iter().enumerate() {
                 let expected = step.expected.filter(|expected| !expected.is_empty());
-                let expected = expected.ok_or_else(|| player.refuse(Rule::NothingExpected))?;
-                let output = player.play(step.set)?;
+                let expected = expected.ok_or_else(|| runner.rule_error(Rule::NothingExpected))?;
+                let output = runner.run_step(step.set)?;
                 report.epochs += 1;
                 if let Some(mismatch) = expected.compare(&output, &mut report.fields_equal) {
-                    report.differ(Difference {
-                        place: player.place.clone(),
-                        case: player.id.clone(),
+                    report.add_difference(Difference {
+                        place: runner.place.clone(),
+                        case: runner.id.clone(),
                         step: index,
                         mismatch,
                     });
@@ -102,21 +102,21 @@ fn for_each_case<E: DeserializeOwned>(
 }
 
 /// Runs the steps of one case, carrying the state from each step to the next.
-struct Player {
+struct CaseRunner {
     place: Location,
     id: String,
     state: State,
     step: usize,
 }
 
-impl Player {
+impl CaseRunner {
     fn new(place: Location, id: String, state: State) -> Self {
         Self { place, id, state, step: 0 }
     }
 
-    fn play(&mut self, set: StepState) -> Result<EpochOutput, VectorError> {
-        set.apply(&mut self.state).map_err(|rule| self.refuse(rule))?;
-        let input = self.state.input().map_err(|rule| self.refuse(rule))?;
+    fn run_step(&mut self, set: StepState) -> Result<EpochOutput, VectorError> {
+        set.apply(&mut self.state).map_err(|rule| self.rule_error(rule))?;
+        let input = self.state.input().map_err(|rule| self.rule_error(rule))?;
         let (mode, stored) = self.state.consensus_mode();
         let output =
             yuma::run_with_mode(&input, mode, stored).map_err(|source| VectorError::Epoch {
@@ -130,7 +130,7 @@ impl Player {
         Ok(output)
     }
 
-    fn refuse(&self, rule: Rule) -> VectorError {
+    fn rule_error(&self, rule: Rule) -> VectorError {
         let (place, case) = (self.place.clone(), self.id.clone());
         VectorError::Step { place, case, step: self.step, rule }
     }

@@ -52,8 +52,8 @@ pub(crate) fn local_key(
     if local_name(global, other(kind), &key).is_some() {
         return Err(wrong_role(&address.to_string(), other(kind)));
     }
-    let sentence = format!("this {} must sign, but no key file here has {address}", kind.name());
-    Err(Failure::input(Code::NO_SUCH_KEY, sentence))
+    let message = format!("this {} must sign, but no key file here has {address}", kind.name());
+    Err(Failure::input(Code::NO_SUCH_KEY, message))
 }
 
 /// Replaces an address with the name of its local key, for settings that accept only names and
@@ -92,8 +92,8 @@ pub(crate) fn require_spendable(what: &str, coldkey: &Coldkey) -> Result<(), Fai
 /// Builds the error for a hotkey given where a coldkey is needed, or the reverse. `what` names the
 /// key in the message.
 pub(crate) fn wrong_role(what: &str, actual: KeyKind) -> Failure {
-    let sentence = format!("{what} is a {}, not a {}", actual.name(), other(actual).name());
-    Failure::input(Code::ADDRESS_ROLE, sentence)
+    let message = format!("{what} is a {}, not a {}", actual.name(), other(actual).name());
+    Failure::input(Code::ADDRESS_ROLE, message)
 }
 
 const fn other(kind: KeyKind) -> KeyKind {
@@ -143,9 +143,9 @@ fn resembles_address(text: &str) -> bool {
     let alphanumeric = text.chars().filter(char::is_ascii_alphanumeric).count();
     let separators = text.matches(['-', '_']).count();
     // Every address with prefix 42 starts with 5C to 5H. Tables shorten it to `5FA9nQ..TTpu`.
-    let starts_like_one =
+    let has_address_prefix =
         matches!(text.as_bytes(), [b'5', b'C'..=b'H', ..] | [b'0', b'x' | b'X', ..]);
-    (starts_like_one && alphanumeric >= 8) || (alphanumeric >= 30 && separators <= 1)
+    (has_address_prefix && alphanumeric >= 8) || (alphanumeric >= 30 && separators <= 1)
 }
 
 #[cfg(test)]
@@ -155,7 +155,7 @@ mod tests {
     const ADDRESS: &str = "5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu";
 
     #[test]
-    fn damaged_addresses_are_told_from_names() {
+    fn distinguishes_mistyped_addresses_from_key_names() {
         let (first, cut) = (ADDRESS.replacen('5', "S", 1), &ADDRESS[..20]);
         let split = format!("{} {}", &ADDRESS[..24], &ADDRESS[24..]);
         let hex = "ab".repeat(32);

@@ -97,7 +97,7 @@ impl ApiArgs {
             let client = Client::new(api)?;
             let token = match &self.api_token_file {
                 Some(path) => Some(ApiToken::read(path)?),
-                None => token_of_neighbour(global, client.base()),
+                None => local_node_token(global, client.base()),
             };
             return Ok(client.with_token(token));
         }
@@ -110,8 +110,8 @@ impl ApiArgs {
         let address = match config.api.port() {
             // The OS chose the port, and the node recorded it in its data directory.
             0 => http::announced(&config.data_dir).ok_or_else(|| {
-                let sentence = format!("node {:?} has not been started yet", self.node);
-                Failure::environment(Code::NODE_NOT_STARTED, sentence)
+                let message = format!("node {:?} has not been started yet", self.node);
+                Failure::environment(Code::NODE_NOT_STARTED, message)
             })?,
             _ => self.data_dir.as_deref().and_then(http::announced).unwrap_or(config.api),
         };
@@ -148,7 +148,7 @@ fn warn_of_other_node(dir: &Path, address: SocketAddr) {
 
 /// Returns the API token of the local node that serves the URL `base`, if there is one and its
 /// token file is readable.
-fn token_of_neighbour(global: &Global, base: &str) -> Option<ApiToken> {
+fn local_node_token(global: &Global, base: &str) -> Option<ApiToken> {
     let nodes = std::fs::read_dir(global.home().nodes()).ok()?;
     let serves = |dir: &PathBuf| {
         http::announced(dir).is_some_and(|address| base == format!("http://{}", reachable(address)))
@@ -159,9 +159,9 @@ fn token_of_neighbour(global: &Global, base: &str) -> Option<ApiToken> {
 
 /// Converts an API error, replacing its hint if it has the given HTTP status.
 pub(crate) fn with_hint(error: ApiError, status: u16, hint: &str) -> Failure {
-    let special = error.status() == Some(status);
+    let has_status = error.status() == Some(status);
     let failure = Failure::from(error);
-    if special { failure.with_hint(hint) } else { failure }
+    if has_status { failure.with_hint(hint) } else { failure }
 }
 
 /// A borderless text table with right-aligned numbers. Colours appear only on terminals.
@@ -173,12 +173,12 @@ pub(crate) struct Rows {
 
 impl Rows {
     /// Creates a table with these column headers. A leading `>` right-aligns the column.
-    pub(crate) fn new(heads: &[&str]) -> Self {
+    pub(crate) fn new(headers: &[&str]) -> Self {
         let mut table = Table::new();
         table.load_style(presets::NOTHING).set_content_arrangement(ContentArrangement::Disabled);
-        let right: Vec<bool> = heads.iter().map(|head| head.starts_with('>')).collect();
+        let right: Vec<bool> = headers.iter().map(|head| head.starts_with('>')).collect();
         let rows = Self { table, right };
-        let cells: Vec<Cell> = heads
+        let cells: Vec<Cell> = headers
             .iter()
             .enumerate()
             .map(|(at, head)| {
@@ -234,7 +234,7 @@ pub(crate) fn units(amount: Amount) -> String {
 }
 
 /// Formats an amount in units with at most four decimals, for table columns.
-pub(crate) fn about(amount: Amount) -> String {
+pub(crate) fn short_units(amount: Amount) -> String {
     let tenthousandths = amount.0 / 100_000;
     let (whole, rest) = (tenthousandths / 10_000, tenthousandths % 10_000);
     match (amount.0, tenthousandths) {
@@ -258,21 +258,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_address_that_is_served_everywhere_is_asked_on_loopback() {
-        for (served, asked) in [
+    fn wildcard_address_maps_to_loopback() {
+        for (served, expected) in [
             ("0.0.0.0:7880", "127.0.0.1:7880"),
             ("[::]:1", "[::1]:1"),
             ("10.0.0.1:2", "10.0.0.1:2"),
         ] {
-            assert_eq!(reachable(served.parse().unwrap()).to_string(), asked);
+            assert_eq!(reachable(served.parse().unwrap()).to_string(), expected);
         }
     }
 
     #[test]
-    fn figures_of_columns_are_short_and_hide_nothing() {
-        assert_eq!(about(Amount(12_345_678_901)), "12.3456");
-        assert_eq!(about(Amount(99_999)), "<0.0001");
-        assert_eq!(about(Amount(0)), "0");
+    fn abbreviates_amounts_shares_and_addresses() {
+        assert_eq!(short_units(Amount(12_345_678_901)), "12.3456");
+        assert_eq!(short_units(Amount(99_999)), "<0.0001");
+        assert_eq!(short_units(Amount(0)), "0");
         assert_eq!(share(0), "0");
         assert_eq!(share(65_535), "1");
         assert_eq!(share(32_768), "0.5000");
@@ -281,7 +281,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_stand_to_the_right() {
+    fn right_aligns_numbers() {
         let mut rows = Rows::new(&[">UID", "NAME"]);
         rows.add([Cell::new(7), Cell::new("x")]);
         rows.add([Cell::new(1_000), Cell::new("y")]);

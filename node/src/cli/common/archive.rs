@@ -19,12 +19,12 @@ use crate::units::show_bytes;
 /// Maximum number of included files, and of excluded files, listed before publishing.
 pub(crate) const LISTED_MAX: usize = 30;
 
-/// Lists the included and the excluded files, up to `most` of each. The text refers the user to
+/// Lists the included and the excluded files, up to `limit` of each. The text refers the user to
 /// `command` for the rest.
 pub(crate) fn listing(
     files: &[String],
     left_out: &[String],
-    most: usize,
+    limit: usize,
     command: &str,
     is_private: bool,
 ) -> String {
@@ -37,11 +37,11 @@ pub(crate) fn listing(
         if !names.is_empty() {
             let _ = writeln!(text, "{heading}");
         }
-        for name in names.iter().take(most) {
+        for name in names.iter().take(limit) {
             let _ = writeln!(text, "  {}", line(name));
         }
-        if names.len() > most {
-            let _ = writeln!(text, "  and {} more, which `{command}` lists", names.len() - most);
+        if names.len() > limit {
+            let _ = writeln!(text, "  and {} more, which `{command}` lists", names.len() - limit);
         }
     }
     text
@@ -63,7 +63,7 @@ pub(crate) fn save(
     let size = parts.index.size();
     archive::unpack(&mut parts, &partial, size)
         .map_err(|error| parts.failure.take().unwrap_or_else(|| failure(&error)))?;
-    let placed = put_in_place(&partial, output);
+    let placed = move_to_output(&partial, output);
     let _ = fs::remove_dir_all(&partial);
     placed.map_err(|source| match source.kind() {
         io::ErrorKind::AlreadyExists => exists(output),
@@ -73,7 +73,7 @@ pub(crate) fn save(
 
 /// Moves the unpacked files to `output`. Creating `output` exclusively first ensures that the
 /// rename overwrites no user data.
-fn put_in_place(dir: &Path, output: &Path) -> io::Result<()> {
+fn move_to_output(dir: &Path, output: &Path) -> io::Result<()> {
     let found = fs::read_dir(dir)?.take(2).map(|entry| entry.map(|entry| entry.path()));
     match &found.collect::<io::Result<Vec<_>>>()?[..] {
         [only]

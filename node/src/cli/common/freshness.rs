@@ -87,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_node_that_is_in_step_gives_no_warning() {
+    fn warns_unless_node_is_synced() {
         let warning = |status: &Value| Freshness::from_status(status).warning();
         assert_eq!(warning(&json!({"epoch": 7, "phase": "window", "behind": null})), None);
         assert_eq!(warning(&json!({"epoch": 7, "current": true, "behind": 8})), None);

@@ -16,18 +16,19 @@ impl Meter {
         Self { line: ProgressLine::new(), began: Instant::now(), shown: None }
     }
 
-    pub(in crate::cli) fn show(&mut self, what: &str, done: u64, all: u64) {
-        if self.shown.is_some_and(|at| at.elapsed() < Duration::from_millis(200)) && done < all {
+    pub(in crate::cli) fn show(&mut self, label: &str, done: u64, total: u64) {
+        if self.shown.is_some_and(|at| at.elapsed() < Duration::from_millis(200)) && done < total {
             return;
         }
         self.shown = Some(Instant::now());
         let seconds = self.began.elapsed().as_secs_f64().max(0.001);
         #[expect(clippy::cast_precision_loss, reason = "only displayed")]
         let rate = done as f64 / seconds;
-        let left = all.saturating_sub(done);
+        let left = total.saturating_sub(done);
         #[expect(clippy::cast_precision_loss, reason = "only displayed")]
-        let to_go = if rate > 0.0 { left as f64 / rate } else { 0.0 };
-        self.line.show(&format!("{what}: {done} of {all}, {rate:.0}/s, {to_go:.0} s left"));
+        let seconds_left = if rate > 0.0 { left as f64 / rate } else { 0.0 };
+        self.line
+            .show(&format!("{label}: {done} of {total}, {rate:.0}/s, {seconds_left:.0} s left"));
     }
 
     /// Resets the rate measurement for a new phase of work.

@@ -3,10 +3,10 @@
 pub(crate) mod address;
 pub(crate) mod api;
 pub(crate) mod archive;
+pub(crate) mod clock;
 pub(crate) mod freshness;
+pub(crate) mod key_cache;
 pub(crate) mod meter;
-pub(crate) mod pace;
 pub(crate) mod progress;
-pub(crate) mod stopped;
+pub(crate) mod stopped_node;
 pub(crate) mod syncing;
-pub(crate) mod unlocked;

@@ -9,11 +9,11 @@ use crate::cli::output;
 /// Minimum interval between progress lines when they cannot be redrawn in place.
 const LOG_EVERY: Duration = Duration::from_secs(10);
 
-static BESIDE_LOG: AtomicBool = AtomicBool::new(false);
+static SHARES_STDERR_WITH_LOG: AtomicBool = AtomicBool::new(false);
 
 /// Disables redrawing in place, because this process now also logs to standard error.
 pub(crate) fn share_with_log() {
-    BESIDE_LOG.store(true, Ordering::Relaxed);
+    SHARES_STDERR_WITH_LOG.store(true, Ordering::Relaxed);
 }
 
 /// A progress line that is redrawn in place on a terminal, and logged periodically otherwise.
@@ -25,7 +25,8 @@ pub(crate) struct ProgressLine {
 
 impl ProgressLine {
     pub(crate) fn new() -> Self {
-        let terminal = std::io::stderr().is_terminal() && !BESIDE_LOG.load(Ordering::Relaxed);
+        let terminal =
+            std::io::stderr().is_terminal() && !SHARES_STDERR_WITH_LOG.load(Ordering::Relaxed);
         Self { terminal, logged: None, shown: false }
     }
 
@@ -34,15 +35,15 @@ impl ProgressLine {
             // Progress output is best effort.
             let _ = write!(std::io::stderr(), "\r\x1b[K{}", ganglion_base::text::line(text));
             self.shown = true;
-        } else if self.is_news(text) {
+        } else if self.should_log(text) {
             output::note(&ganglion_base::text::line(text));
             self.logged = Some((Instant::now(), text.to_owned()));
         }
     }
 
-    fn is_news(&self, text: &str) -> bool {
-        let news = |(at, last): &(Instant, String)| at.elapsed() >= LOG_EVERY && last != text;
-        self.logged.as_ref().is_none_or(news)
+    fn should_log(&self, text: &str) -> bool {
+        let is_due = |(at, last): &(Instant, String)| at.elapsed() >= LOG_EVERY && last != text;
+        self.logged.as_ref().is_none_or(is_due)
     }
 
     /// Erases the line, so that other output can follow.

@@ -8,8 +8,8 @@ use serde_json::Value;
 use super::progress::ProgressLine;
 use crate::api::Client;
 use crate::cli::exit::Failure;
-use crate::cli::wallet::decision::PAUSE;
 use crate::cli::wallet::operation::unless_busy;
+use crate::cli::wallet::tracker::PAUSE;
 use crate::units::show_bytes;
 
 /// How long a command waits for a node that makes no progress.

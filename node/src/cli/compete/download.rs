@@ -10,14 +10,14 @@ use ganglion_base::text::line;
 use ganglion_types::submission::{INDEX_BYTES_MAX, PART_BYTES, SubmissionIndex};
 use serde_json::json;
 
-use super::{absent, archive_failure, is_recorded, terms};
+use super::{archive_failure, is_recorded, submission_error, terms};
 use crate::api::Client;
 use crate::cli::common::address::participant;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::archive::{Parts, exists, save};
 use crate::cli::common::progress::ProgressLine;
-use crate::cli::wallet::decision::PAUSE;
 use crate::cli::wallet::operation::unless_busy;
+use crate::cli::wallet::tracker::PAUSE;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::units::{parse_ms, show_bytes};
@@ -82,20 +82,20 @@ pub(crate) fn download(
     client: &Client,
     miner: &str,
     output: &Path,
-    patience: Duration,
+    stall_timeout: Duration,
 ) -> Result<(SubmissionDetail, SubmissionIndex), Failure> {
-    let row: SubmissionDetail =
-        unless_busy(|| client.get(&format!("/v1/submissions/{miner}"))).map_err(absent)?;
+    let row: SubmissionDetail = unless_busy(|| client.get(&format!("/v1/submissions/{miner}")))
+        .map_err(submission_error)?;
     let route = format!("/v1/submissions/{}", row.uid);
     let last = row.size.saturating_sub(1) / PART_BYTES;
     // A node that holds a public submission needs no token.
     match client.get_bytes(&format!("{route}/parts/{last}"), PART_BYTES) {
         Ok(_) => {}
         Err(error) if row.private && error.status() == Some(403) => {
-            let sentence = format!("cannot download from uid {}: {error}", row.uid);
-            return Err(Failure::check(Code::SUBMISSION_PRIVATE, sentence));
+            let message = format!("cannot download from uid {}: {error}", row.uid);
+            return Err(Failure::check(Code::SUBMISSION_PRIVATE, message));
         }
-        Err(_) => wait_for_node(client, &route, patience)?,
+        Err(_) => wait_for_node(client, &route, stall_timeout)?,
     }
     let index =
         unless_busy(|| client.get_bytes(&format!("{route}/index"), INDEX_BYTES_MAX as u64))?;
@@ -113,22 +113,23 @@ fn mismatch() -> Failure {
 }
 
 /// Asks the node to fetch the submission, and waits until it completes or stalls.
-fn wait_for_node(client: &Client, route: &str, patience: Duration) -> Result<(), Failure> {
-    let (mut line, mut most, mut progressed) = (ProgressLine::new(), 0, Instant::now());
+fn wait_for_node(client: &Client, route: &str, stall_timeout: Duration) -> Result<(), Failure> {
+    let (mut line, mut max_held, mut progressed) = (ProgressLine::new(), 0, Instant::now());
     loop {
         let fetch = || client.post(&format!("{route}/fetch"), &json!({}), None);
-        let Holding { held_bytes, size, problem, .. } = unless_busy(fetch).map_err(absent)?;
+        let Holding { held_bytes, size, problem, .. } =
+            unless_busy(fetch).map_err(submission_error)?;
         if held_bytes == size {
             return Ok(());
         }
-        if held_bytes > most {
-            (most, progressed) = (held_bytes, Instant::now());
+        if held_bytes > max_held {
+            (max_held, progressed) = (held_bytes, Instant::now());
         }
         let progress = format!("{} of {}", show_bytes(held_bytes), show_bytes(size));
-        if progressed.elapsed() > patience {
+        if progressed.elapsed() > stall_timeout {
             let reason = problem.map_or_else(String::new, |problem| format!(": {problem}"));
-            let sentence = format!("the download stalled at {progress}{reason}");
-            return Err(Failure::check(Code::SUBMISSION_UNAVAILABLE, sentence));
+            let message = format!("the download stalled at {progress}{reason}");
+            return Err(Failure::check(Code::SUBMISSION_UNAVAILABLE, message));
         }
         line.show(&format!("the node is fetching it: {progress}"));
         std::thread::park_timeout(PAUSE);

@@ -41,7 +41,7 @@ fn terms(client: &Client) -> Result<SubmissionTerms, Failure> {
 }
 
 /// Converts the error of a submission request, mapping HTTP 404 to `NO_SUBMISSION`.
-fn absent(error: ApiError) -> Failure {
+fn submission_error(error: ApiError) -> Failure {
     match error.status() {
         Some(404) => Failure::check(Code::NO_SUBMISSION, error.to_string()),
         _ => error.into(),

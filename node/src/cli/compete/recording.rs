@@ -16,12 +16,12 @@ use crate::api::types::Status;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::no_randomness;
 use crate::cli::output;
-use crate::cli::wallet::decision::{Fate, PAUSE, Stall};
 use crate::cli::wallet::journal::Journal;
 use crate::cli::wallet::nonces::valid_until;
 use crate::cli::wallet::operation::{Sender, Signer, unless_busy};
 use crate::cli::wallet::register::progress_text;
 use crate::cli::wallet::signed::Signed;
+use crate::cli::wallet::tracker::{PAUSE, Resolution, Stall};
 use crate::diagnostics::Code;
 use crate::keys::KeyPair;
 use crate::pow::{self, Progress, Search};
@@ -51,8 +51,10 @@ impl Recorder<'_> {
     ) -> Result<(), Failure> {
         let sender = self.sender;
         let journal = sender.journal(&self.signer.public);
-        if let Some((tracker, fate)) = sender.resume(&journal, self.signer, &self.operation(0))? {
-            return tracker.close(&fate, "");
+        if let Some((tracker, resolution)) =
+            sender.resume(&journal, self.signer, &self.operation(0))?
+        {
+            return tracker.close(&resolution, "");
         }
         let nonce = sender.nonces(self.signer)?.due;
         let (pow_nonce, difficulty) = self.work(nonce)?;
@@ -75,26 +77,26 @@ impl Recorder<'_> {
         let lock = journal.lock()?;
         let entry = journal.record(&signed);
         let mut tracker = self.sender.tracker(journal, signed, entry);
-        let refused = tracker.offer(true);
+        let refused = tracker.submit(true);
         drop(lock);
-        let fate =
-            refused.map_or_else(|| tracker.follow(true, false), |error| Ok(Fate::Refused(error)));
+        let resolution = refused
+            .map_or_else(|| tracker.follow(true, false), |error| Ok(Resolution::Refused(error)));
         let is_harder = || terms(&self.sender.client).is_ok_and(|now| now.difficulty > difficulty);
-        let reason = match fate {
-            Ok(Fate::NonceTaken) => "Another operation of the hotkey came first",
-            Ok(Fate::Refused(error)) if error.code() == Code::RULE_NONCE => {
+        let reason = match resolution {
+            Ok(Resolution::NonceTaken) => "Another operation of the hotkey came first",
+            Ok(Resolution::Refused(error)) if error.code() == Code::RULE_NONCE => {
                 "Another operation of the hotkey came first"
             }
-            Ok(Fate::Refused(error)) if error.code() == Code::CONFLICT => {
+            Ok(Resolution::Refused(error)) if error.code() == Code::CONFLICT => {
                 tracker.discard();
                 return self.wait_for_cut();
             }
-            Ok(Fate::Refused(error)) if error.code() == Code::RULE_LITTLE_WORK => {
+            Ok(Resolution::Refused(error)) if error.code() == Code::RULE_LITTLE_WORK => {
                 "The queue has grown"
             }
             // The new operation takes the same nonce, so only one of the two can take effect.
             Err(_) if is_harder() => "The queue has grown",
-            fate => return tracker.close(&fate?, ""),
+            resolution => return tracker.close(&resolution?, ""),
         };
         tracker.discard();
         output::note(&format!("{reason}; repeating the proof of work."));
@@ -126,13 +128,13 @@ impl Recorder<'_> {
             PowChallenge::for_submission(&subnet, &hotkey, nonce, &self.commitment, self.size);
         let (mut difficulty, mut line) = (terms(client)?.difficulty, ProgressLine::new());
         loop {
-            let mut asked = Instant::now();
+            let mut refreshed_at = Instant::now();
             let watch = |progress: Progress| {
                 line.show(&progress_text(progress, difficulty));
-                if asked.elapsed() < REFRESH {
+                if refreshed_at.elapsed() < REFRESH {
                     return ControlFlow::Continue(());
                 }
-                asked = Instant::now();
+                refreshed_at = Instant::now();
                 // Keep searching on errors: the node may be back before the work is done.
                 match terms(client) {
                     Ok(now) if now.difficulty != difficulty => ControlFlow::Break(now.difficulty),

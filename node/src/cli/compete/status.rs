@@ -10,12 +10,12 @@ use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
 use serde_json::{Value, json};
 
-use super::{absent, terms};
+use super::{submission_error, terms};
 use crate::api::types::Status;
 use crate::cli::common::address::participant;
 use crate::cli::common::api::{ApiArgs, Rows, short};
+use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
-use crate::cli::common::pace::Pace;
 use crate::cli::inspect::scoreboard::metrics_text;
 use crate::cli::wallet::operation::unless_busy;
 use crate::cli::{Global, output};
@@ -50,10 +50,11 @@ pub(super) fn run(global: &Global, args: &StatusArgs) -> Result<(), Failure> {
         miner => participant(global, miner)?,
     };
     let route = format!("/v1/submissions/{miner}/reports");
-    let reports: SubmissionReports = unless_busy(|| client.get(&route)).map_err(absent)?;
+    let reports: SubmissionReports =
+        unless_busy(|| client.get(&route)).map_err(submission_error)?;
     match global.json {
         true => output::print_json(&to_json(&reports)),
-        false => output::print(&render(&reports, Pace::of(&status))),
+        false => output::print(&render(&reports, EpochClock::of(&status))),
     }
 }
 
@@ -68,13 +69,13 @@ fn percent(millionths: i64) -> String {
 }
 
 /// Describes a submission's queue position, trial or verdict.
-pub(super) fn standing(row: &SubmissionDetail, pace: Pace) -> String {
+pub(super) fn status_text(row: &SubmissionDetail, clock: EpochClock) -> String {
     let lead = show_capped_lead(row.lead_ppm, row.margin_ppm);
     let margin = percent(row.margin_ppm.into());
     let (place, decided) = (row.place.unwrap_or(0), row.decided_at.unwrap_or(0));
     let (epochs, hold) = (row.epochs, row.hold);
     let is_compared =
-        row.scores.as_ref().is_some_and(|one| one.certified && one.lead_ppm.is_some());
+        row.scores.as_ref().is_some_and(|scores| scores.certified && scores.lead_ppm.is_some());
     let also = match is_compared && i64::from(row.lead_ppm) > i64::from(row.margin_ppm) {
         true => " A winner's mean score must also lead by half of the margin in score.",
         false => "",
@@ -84,10 +85,10 @@ pub(super) fn standing(row: &SubmissionDetail, pace: Pace) -> String {
             let wait = row.longest_wait_epochs.unwrap_or(0);
             let latest = row.epoch.saturating_add(wait);
             let start = match row.starts == Some(latest) {
-                true => format!("runs from {}", pace.from(latest)),
+                true => format!("runs from {}", clock.from(latest)),
                 false => format!(
                     "begins within {wait} epochs, by {}, if every epoch counts and the leader stays",
-                    pace.end_of(latest)
+                    clock.end_of(latest)
                 ),
             };
             format!("It is number {place} in the queue. Its trial {start}.")
@@ -110,11 +111,11 @@ pub(super) fn standing(row: &SubmissionDetail, pace: Pace) -> String {
 }
 
 /// Describes whether a submission is private, or when it was released.
-pub(super) fn access(row: &SubmissionDetail, pace: Pace) -> Option<String> {
+pub(super) fn access(row: &SubmissionDetail, clock: EpochClock) -> Option<String> {
     Some(match (row.private, row.released_at) {
         (false, epoch) => format!("public since epoch {}", epoch?),
         (true, Some(epoch)) => {
-            format!("private; released from {}, or when it is replaced", pace.from(epoch))
+            format!("private; released from {}, or when it is replaced", clock.from(epoch))
         }
         (true, None) if row.status == "lost" => "private, and will not be released".into(),
         (true, None) => "private: validators can read it, and others only if it wins".into(),
@@ -124,7 +125,7 @@ pub(super) fn access(row: &SubmissionDetail, pace: Pace) -> Option<String> {
 /// Summarises replication, as in `3 of 4 validators hold it, with 75 % of the stake`.
 pub(super) fn holders(reports: &SubmissionReports) -> String {
     let all = &reports.validators;
-    let count = all.iter().filter(|one| one.held_bytes >= reports.submission.size).count();
+    let count = all.iter().filter(|report| report.held_bytes >= reports.submission.size).count();
     let share = u128::from(reports.holding_stake_rao.0) * 100
         / u128::from(reports.total_stake_rao.0.max(1));
     format!("{count} of {} validators hold it, with {share} % of the stake", all.len())
@@ -145,11 +146,11 @@ fn scores(row: &SubmissionDetail) -> String {
     text
 }
 
-pub(crate) fn render(reports: &SubmissionReports, pace: Pace) -> String {
+pub(crate) fn render(reports: &SubmissionReports, clock: EpochClock) -> String {
     let row = &reports.submission;
     let is_needed = !matches!(row.status.as_str(), "lost" | "replaced");
     let held = if is_needed { holders(reports) } else { "validators no longer keep it".into() };
-    let access = access(row, pace).map(|text| format!("access      {text}\n")).unwrap_or_default();
+    let access = access(row, clock).map(|text| format!("access      {text}\n")).unwrap_or_default();
     let mut text = format!(
         "miner       uid {}, {}\ncommitment  {}\nsize        {}; {held}\nrecorded    epoch {}\n\
          status      {}\n{access}{}\n",
@@ -158,23 +159,26 @@ pub(crate) fn render(reports: &SubmissionReports, pace: Pace) -> String {
         line(&row.commitment),
         show_bytes(row.size),
         row.submitted_at,
-        line(&standing(row, pace)),
+        line(&status_text(row, clock)),
         scores(row),
     );
     let mut rows = Rows::new(&[">UID", "VALIDATOR", ">HOLDS", ">ROUNDS", ">SCORE", ">LEADER"]);
     let score =
         |score: Option<i64>| score.map_or("-".into(), |score| format!("{:.4}", score as f64 / 1e6));
-    for one in &reports.validators {
-        let held =
-            if is_needed && one.error.is_none() { show_bytes(one.held_bytes) } else { "-".into() };
-        let (uid, rounds) = (one.uid.to_string(), one.rounds.to_string());
+    for report in &reports.validators {
+        let held = if is_needed && report.error.is_none() {
+            show_bytes(report.held_bytes)
+        } else {
+            "-".into()
+        };
+        let (uid, rounds) = (report.uid.to_string(), report.rounds.to_string());
         let cells = [
             uid,
-            short(&one.hotkey),
+            short(&report.hotkey),
             held,
             rounds,
-            score(one.score_ppm),
-            score(one.leader_score_ppm),
+            score(report.score_ppm),
+            score(report.leader_score_ppm),
         ];
         rows.add(cells.map(Cell::new));
     }
@@ -187,25 +191,30 @@ pub(crate) fn render(reports: &SubmissionReports, pace: Pace) -> String {
 }
 
 fn reasons(validators: &[ValidatorReport]) -> String {
-    if validators.iter().all(|one| one.reasons.is_empty()) {
+    if validators.iter().all(|report| report.reasons.is_empty()) {
         return String::new();
     }
     let mut rows = Rows::new(&[">UID", ">EPOCH", ">TASKS", "REASON"]);
-    for one in validators {
-        for reason in &one.reasons {
-            let numbers = [one.uid.into(), one.reasons_epoch.unwrap_or(0), reason.count.into()];
+    for report in validators {
+        for reason in &report.reasons {
+            let numbers =
+                [report.uid.into(), report.reasons_epoch.unwrap_or(0), reason.count.into()];
             rows.add(numbers.map(Cell::new).into_iter().chain([Cell::new(line(&reason.text))]));
         }
     }
     format!("\nThe scorer's last reasons, which only the author's node gets:\n{}", rows.render())
 }
 
-fn problems(one: &ValidatorReport) -> String {
-    let evaluation = format!("says of epoch {}", one.problem_epoch.unwrap_or(0));
-    [("sent no report", &one.error), ("says", &one.transfer_problem), (&evaluation, &one.problem)]
-        .iter()
-        .filter_map(|(verb, text)| {
-            Some(format!("uid {} {verb}: {}\n", one.uid, line(text.as_ref()?)))
-        })
-        .collect()
+fn problems(report: &ValidatorReport) -> String {
+    let evaluation = format!("says of epoch {}", report.problem_epoch.unwrap_or(0));
+    [
+        ("sent no report", &report.error),
+        ("says", &report.transfer_problem),
+        (&evaluation, &report.problem),
+    ]
+    .iter()
+    .filter_map(|(verb, text)| {
+        Some(format!("uid {} {verb}: {}\n", report.uid, line(text.as_ref()?)))
+    })
+    .collect()
 }

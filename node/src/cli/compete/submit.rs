@@ -18,20 +18,20 @@ use ganglion_types::submission::{SubmissionIndex, commitment};
 use serde_json::json;
 
 use super::recording::Recorder;
-use super::{absent, archive_failure, is_recorded, status, terms, upload};
+use super::{archive_failure, is_recorded, status, submission_error, terms, upload};
 use crate::api::Client;
 use crate::api::types::InForce;
 use crate::cli::common::address::{local_key, local_name};
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::archive::{LISTED_MAX, listing};
-use crate::cli::common::pace::Pace;
+use crate::cli::common::clock::EpochClock;
+use crate::cli::common::key_cache;
 use crate::cli::common::progress::ProgressLine;
-use crate::cli::common::unlocked;
 use crate::cli::keys::PasswordArgs;
-use crate::cli::wallet::decision::PAUSE;
 use crate::cli::wallet::operation::{SendArgs, Sender, unless_busy};
 use crate::cli::wallet::receiver::ConfirmArgs;
 use crate::cli::wallet::register::NewMiner;
+use crate::cli::wallet::tracker::PAUSE;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::files::FileError;
@@ -42,7 +42,7 @@ use crate::units::show_bytes;
 const ATTEMPTS_MAX: u32 = 16;
 /// How long the node may be unreachable, such as during a restart, while validators fetch the
 /// submission.
-const AWAY_MAX: Duration = Duration::from_secs(60);
+const UNREACHABLE_MAX: Duration = Duration::from_secs(60);
 
 /// Enter a model or a program into a competition.
 #[derive(Debug, Args)]
@@ -106,17 +106,17 @@ pub(crate) fn run(global: &Global, args: &SubmitArgs) -> Result<(), Failure> {
     let sender = Sender::new(global, &send)?;
     let (client, terms) = (&sender.client, terms(&sender.client)?);
     if sender.status.role == "validator" {
-        let sentence = "cannot submit through this node: its hotkey is a validator's";
-        return Err(Failure::check(Code::RULE_NOT_MINER, sentence)
+        let message = "cannot submit through this node: its hotkey is a validator's";
+        return Err(Failure::check(Code::RULE_NOT_MINER, message)
             .with_hint("Select a miner's node with --node, or create one with `ganglion join`."));
     }
     let index = upload::index_of(&args.path, terms.max_bytes)?;
     let current = current(&sender, &index, args)?;
     let listed = list_submission(&args.path).map_err(|error| archive_failure(&error))?;
-    let most = if args.dry_run { usize::MAX } else { LISTED_MAX };
+    let limit = if args.dry_run { usize::MAX } else { LISTED_MAX };
     let is_private = terms.private_epochs > 0;
     output::note(
-        listing(&listed.files, &listed.left_out, most, "--dry-run", is_private).trim_end(),
+        listing(&listed.files, &listed.left_out, limit, "--dry-run", is_private).trim_end(),
     );
     if args.dry_run {
         if current.is_none() {
@@ -235,7 +235,7 @@ fn enter(
         NewMiner::check(global, sender, hotkey, &coldkey, args.confirm)
     });
     let newcomer = newcomer.transpose()?;
-    let pair = unlocked::load(&key_file, KeyKind::Hotkey, &args.password.source())?;
+    let pair = key_cache::load(&key_file, KeyKind::Hotkey, &args.password.source())?;
     note_replacement(sender, index)?;
     upload::upload(&sender.client, &args.path, index)?;
     if let Some(newcomer) = newcomer {
@@ -252,10 +252,10 @@ fn enter(
             return Ok(row);
         }
     }
-    let sentence = format!(
+    let message = format!(
         "submitting failed {ATTEMPTS_MAX} times: the queue or the hotkey's nonce changed first"
     );
-    Err(Failure::check(Code::WORK_OVERTAKEN, sentence))
+    Err(Failure::check(Code::WORK_OVERTAKEN, message))
 }
 
 /// Finds the key file `name` and checks that it is the node's hotkey. Validators fetch a submission
@@ -267,8 +267,8 @@ fn key_file(global: &Global, name: &str, hotkey: &Hotkey) -> Result<PathBuf, Fai
     if public == *hotkey.as_bytes() {
         return Ok(path);
     }
-    let sentence = format!("cannot submit as {}: the node runs as {hotkey}", Hotkey::new(public));
-    Err(Failure::input(Code::SUBMISSION_NODE, sentence))
+    let message = format!("cannot submit as {}: the node runs as {hotkey}", Hotkey::new(public));
+    Err(Failure::input(Code::SUBMISSION_NODE, message))
 }
 
 fn default_coldkey(global: &Global, hotkey: &Hotkey) -> Result<String, Failure> {
@@ -277,8 +277,8 @@ fn default_coldkey(global: &Global, hotkey: &Hotkey) -> Result<String, Failure> 
         [local_name(global, KeyKind::Hotkey, hotkey.as_bytes()), Some("default".into())];
     let preferred = preferred.into_iter().flatten().find(|name| names.contains(name));
     preferred.or_else(|| (names.len() == 1).then(|| names[0].clone())).ok_or_else(|| {
-        let sentence = format!("cannot register {hotkey}: no coldkey was chosen for its rewards");
-        Failure::input(Code::NO_SUCH_KEY, sentence).with_hint(
+        let message = format!("cannot register {hotkey}: no coldkey was chosen for its rewards");
+        Failure::input(Code::NO_SUCH_KEY, message).with_hint(
             "Name one with --coldkey; `ganglion keys new --help` shows how to create it.",
         )
     })
@@ -331,33 +331,33 @@ fn wait(
     loop {
         match client.get::<SubmissionReports>(&route) {
             Ok(reports) if reports.submission.commitment != row.commitment => {
-                let sentence = "the submission was replaced by another one before it was fetched";
-                return Err(Failure::check(Code::SUBMISSION_UNFETCHED, sentence));
+                let message = "the submission was replaced by another one before it was fetched";
+                return Err(Failure::check(Code::SUBMISSION_UNFETCHED, message));
             }
             Ok(reports) if no_wait || is_fetched(&reports) => return Ok(reports),
             Ok(reports) if reports.submission.decided_at.is_some() => {
                 if reports.submission.status != "lost" {
                     return Ok(reports);
                 }
-                let sentence =
+                let message =
                     "the submission lost its trial before enough validators said that they held it";
-                return Err(Failure::check(Code::SUBMISSION_UNFETCHED, sentence));
+                return Err(Failure::check(Code::SUBMISSION_UNFETCHED, message));
             }
             Ok(reports) => {
                 line.show(&progress(&reports));
                 answered = Instant::now();
             }
-            Err(error) if error.is_transient() && answered.elapsed() < AWAY_MAX => {
+            Err(error) if error.is_transient() && answered.elapsed() < UNREACHABLE_MAX => {
                 line.show("the node is not responding; waiting for it");
             }
             Err(error) => {
                 let hint =
                     "The submission keeps its place. Start the node and repeat this command.";
-                let is_away = error.is_transient();
-                return Err(if is_away {
+                let is_unreachable = error.is_transient();
+                return Err(if is_unreachable {
                     Failure::from(error).with_hint(hint)
                 } else {
-                    absent(error)
+                    submission_error(error)
                 });
             }
         }
@@ -367,13 +367,13 @@ fn wait(
 
 fn progress(reports: &SubmissionReports) -> String {
     let (all, size) = (&reports.validators, reports.submission.size);
-    let fetched: u64 = all.iter().map(|one| one.held_bytes).sum();
-    let mut lacking = all.iter().filter(|one| one.held_bytes < size);
-    let problem = lacking.find_map(|one| {
+    let fetched: u64 = all.iter().map(|report| report.held_bytes).sum();
+    let mut lacking = all.iter().filter(|report| report.held_bytes < size);
+    let problem = lacking.find_map(|report| {
         Some(format!(
             "; uid {}: {}",
-            one.uid,
-            one.transfer_problem.as_ref().or(one.error.as_ref())?
+            report.uid,
+            report.transfer_problem.as_ref().or(report.error.as_ref())?
         ))
     });
     let (fetched, needed) =
@@ -397,9 +397,9 @@ fn report(
         record["may_go_offline"] = may_go_offline.into();
         return output::print_json(&record);
     }
-    let pace = Pace::now(client)?;
+    let clock = EpochClock::now(client)?;
     let access =
-        status::access(row, pace).map(|text| format!("It is {text}.\n")).unwrap_or_default();
+        status::access(row, clock).map(|text| format!("It is {text}.\n")).unwrap_or_default();
     let advice = match may_go_offline {
         true => "The node may go offline now.",
         false => "Keep the node online until over 2/3 of the stake holds it.",
@@ -410,7 +410,7 @@ fn report(
         show_bytes(row.size),
         row.uid,
         status::holders(reports),
-        line(&status::standing(row, pace)),
+        line(&status::status_text(row, clock)),
         args.api.flags(global),
     ))
 }

@@ -96,8 +96,8 @@ pub(super) fn upload(client: &Client, path: &Path, index: &SubmissionIndex) -> R
         return Ok(());
     }
     let changed = || {
-        let sentence = format!("{} changed while it was being submitted", path.display());
-        Failure::input(Code::SUBMISSION_FILES, sentence)
+        let message = format!("{} changed while it was being submitted", path.display());
+        Failure::input(Code::SUBMISSION_FILES, message)
     };
     let mut line = ProgressLine::new();
     let sent = pack(path, u64::MAX, |number, part| {

@@ -133,9 +133,9 @@ pub(crate) fn run(global: &Global, args: &NewArgs) -> Result<(), Failure> {
     };
     let paths: Vec<_> = template.iter().map(|(name, _)| dir.join(name)).collect();
     if let Some(path) = paths.iter().find(|path| path.symlink_metadata().is_ok()) {
-        let sentence = format!("{} already exists; nothing was written", path.display());
+        let message = format!("{} already exists; nothing was written", path.display());
         return Err(
-            Failure::input(Code::FILE_EXISTS, sentence).with_hint("Choose another directory.")
+            Failure::input(Code::FILE_EXISTS, message).with_hint("Choose another directory.")
         );
     }
     let io = |source| FileError::Io { verb: "create", path: dir.clone(), source };

@@ -25,7 +25,7 @@ const INPUT_BYTES_MAX: u64 = ganglion_types::limits::PAYLOAD_BYTES as u64;
 /// Characters of a task or an answer that are shown without `--json`.
 const SHOWN_CHARS: usize = 400;
 /// Time added to the miners' timeout, to let the node respond.
-const MARGIN: Duration = Duration::from_secs(5);
+const TIMEOUT_MARGIN: Duration = Duration::from_secs(5);
 
 /// Send tasks to the subnet's miners.
 #[derive(Debug, Subcommand)]
@@ -105,16 +105,16 @@ fn input(args: &SubmitArgs) -> Result<Value, Failure> {
 fn call(client: &Client, args: &SubmitArgs, input: &Value) -> Result<Value, Failure> {
     let bytes = input.to_string().len();
     if bytes > INPUT_BYTES {
-        let sentence =
+        let message =
             format!("the task has {bytes} bytes; the limit for an external task is {INPUT_BYTES}");
-        return Err(Failure::input(Code::TASK_FORM, sentence).with_hint("Send a smaller task."));
+        return Err(Failure::input(Code::TASK_FORM, message).with_hint("Send a smaller task."));
     }
     let call = TaskCall {
         input: input.clone(),
         miners: Some(args.miners),
         timeout_ms: Some(args.timeout),
     };
-    let timeout = Duration::from_millis(args.timeout) + MARGIN;
+    let timeout = Duration::from_millis(args.timeout) + TIMEOUT_MARGIN;
     let answers = client.post_value("/v1/tasks", &call, Some(timeout)).map_err(|error| {
         if error.status() == Some(400) {
             return with_hint(error, 400, "Compare the input with a valid one, which --sample shows.");
@@ -150,7 +150,7 @@ fn submit_sample(
         output::print(&format!("{picture}\nsample {number}, a {label}\n"))?;
     }
     let sample = json!({"number": number, "label": label, "input": input});
-    ask_sample(global, client, args, &sample, Some((pack, &label)))
+    send_sample(global, client, args, &sample, Some((pack, &label)))
 }
 
 /// Submits a task from a validator's latest round, for task types without a built-in pack.
@@ -160,27 +160,33 @@ fn submit_validator_sample(
     args: &SubmitArgs,
     number: Option<usize>,
 ) -> Result<(), Failure> {
-    let asked = match number {
+    let requested = match number {
         Some(number) => u32::try_from(number).unwrap_or(u32::MAX),
         None => getrandom::u32().map_err(no_randomness)?,
     };
     let sample: TaskSample =
-        client.get(&format!("/v1/tasks/sample?number={asked}")).map_err(|error| {
-            match error.status() {
-                Some(404 | 503) => Failure::check(Code::TASK_OTHER, error.to_string()),
-                _ => error.into(),
-            }
+        client.get(&format!("/v1/tasks/sample?number={requested}")).map_err(|error| match error
+            .status()
+        {
+            Some(404 | 503) => Failure::check(Code::TASK_OTHER, error.to_string()),
+            _ => error.into(),
         })?;
-    if let Some(number) = number.filter(|_| asked >= sample.count) {
+    if let Some(number) = number.filter(|_| requested >= sample.count) {
         return Err(no_sample(number, sample.count as usize));
     }
     if !global.json {
         output::print(&format!("sample {}: {}\n", sample.number, abridged(&sample.input)))?;
     }
-    ask_sample(global, client, args, &json!({"number": sample.number, "input": sample.input}), None)
+    send_sample(
+        global,
+        client,
+        args,
+        &json!({"number": sample.number, "input": sample.input}),
+        None,
+    )
 }
 
-fn ask_sample(
+fn send_sample(
     global: &Global,
     client: &Client,
     args: &SubmitArgs,
@@ -224,16 +230,16 @@ fn sample(pack: &dyn Pack, number: Option<usize>) -> Result<(usize, Sample), Fai
 }
 
 fn show(answers: &TaskAnswers, expected: Option<(&dyn Pack, &Value)>) -> Result<(), Failure> {
-    let mut heads = vec![">UID", "MINER", "ANSWER"];
-    heads.extend(expected.map(|_| ""));
-    heads.extend([">LATENCY", "SIGNATURE"]);
-    let mut rows = Rows::new(&heads);
+    let mut headers = vec![">UID", "MINER", "ANSWER"];
+    headers.extend(expected.map(|_| ""));
+    headers.extend([">LATENCY", "SIGNATURE"]);
+    let mut rows = Rows::new(&headers);
     for answer in &answers.answers {
-        let said = expected.and_then(|(pack, _)| pack.label(&answer.output));
-        let shown = abridged(said.as_ref().unwrap_or(&answer.output));
+        let predicted = expected.and_then(|(pack, _)| pack.label(&answer.output));
+        let shown = abridged(predicted.as_ref().unwrap_or(&answer.output));
         let mut cells =
             vec![Cell::new(answer.uid), Cell::new(short(&answer.hotkey)), Cell::new(shown)];
-        cells.extend(expected.map(|(_, label)| match said.as_ref() == Some(label) {
+        cells.extend(expected.map(|(_, label)| match predicted.as_ref() == Some(label) {
             true => Cell::new("right").fg(Color::Green),
             false => Cell::new("wrong").fg(Color::Red),
         }));

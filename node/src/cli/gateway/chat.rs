@@ -57,10 +57,10 @@ struct Chat<'a> {
 }
 
 fn failed(server: &Server, error: &ServerError) -> Failure {
-    let said = error.said.as_ref().map(|(_, message)| printable(message.as_bytes(), 400));
+    let server_message = error.said.as_ref().map(|(_, message)| printable(message.as_bytes(), 400));
     let failure = Failure::check(
         Code::CHAT_FAILED,
-        format!("{}: {}", server.url(), said.unwrap_or_else(|| error.to_string())),
+        format!("{}: {}", server.url(), server_message.unwrap_or_else(|| error.to_string())),
     );
     match error.kind {
         _ if error.said.as_ref().is_some_and(|(code, _)| code == "gateway_not_authorised") => {
@@ -82,7 +82,7 @@ fn failed(server: &Server, error: &ServerError) -> Failure {
 
 /// Strips terminal control characters from a miner's text. They are dropped because escaping them
 /// would clutter the prose.
-fn plain(content: &str) -> String {
+fn strip_controls(content: &str) -> String {
     content.replace(|c| text::is_unsafe(c) && !matches!(c, '\n' | '\t'), "")
 }
 
@@ -147,10 +147,10 @@ pub(crate) fn run(global: &Global, args: &ChatArgs) -> Result<(), Failure> {
 impl Chat<'_> {
     /// Prints the answer as it arrives. Only a complete exchange becomes part of the conversation.
     async fn ask(&mut self, message: &str) -> Result<(), Failure> {
-        let asked = json!({"role": "user", "content": message});
+        let user_message = json!({"role": "user", "content": message});
         let system = self.args.system.iter().map(|text| json!({"role": "system", "content": text}));
         let messages: Vec<_> =
-            system.chain(self.messages.iter().cloned()).chain([asked.clone()]).collect();
+            system.chain(self.messages.iter().cloned()).chain([user_message.clone()]).collect();
         let body = json!({"model": self.model, "messages": messages, "temperature": self.args.temperature, "max_tokens": self.args.max_tokens});
         let request = Request::parse(Route::Chat, body.to_string().as_bytes());
         let request = request.map_err(|invalid| Failure::input(Code::USAGE, invalid.message))?;
@@ -166,7 +166,7 @@ impl Chat<'_> {
         } else {
             self.stream(&request).await?
         };
-        self.messages.extend([asked, json!({"role": "assistant", "content": answer})]);
+        self.messages.extend([user_message, json!({"role": "assistant", "content": answer})]);
         Ok(())
     }
 
@@ -180,7 +180,7 @@ impl Chat<'_> {
         let result = loop {
             let mut deltas = Vec::new();
             let result = response.next(&mut answer, &mut deltas).await;
-            deltas.iter().try_for_each(|delta| output::print(&plain(&delta.content)))?;
+            deltas.iter().try_for_each(|delta| output::print(&strip_controls(&delta.content)))?;
             if result.is_err() || deltas.is_empty() {
                 break result;
             }
@@ -208,6 +208,6 @@ impl Chat<'_> {
 mod tests {
     #[test]
     fn a_miner_cannot_control_the_terminal() {
-        assert_eq!(super::plain("a\u{1b}[2J\r\u{9b}\u{202e}é\n\tb"), "a[2Jé\n\tb");
+        assert_eq!(super::strip_controls("a\u{1b}[2J\r\u{9b}\u{202e}é\n\tb"), "a[2Jé\n\tb");
     }
 }

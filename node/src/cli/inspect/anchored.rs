@@ -57,36 +57,36 @@ impl AnchoredArgs {
         let Some(path) = &self.anchor else { return Ok(()) };
         let text = files::read_json_text(path, FILE_BYTES_MAX)?;
         let claims: Vec<AnchorFound> = serde_json::from_str(&text).map_err(|error| {
-            let sentence = format!("invalid anchor file {}: {error}", path.display());
-            Failure::input(Code::ANCHOR_FORM, sentence)
+            let message = format!("invalid anchor file {}: {error}", path.display());
+            Failure::input(Code::ANCHOR_FORM, message)
         })?;
         let chain = self.chain()?;
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-        let runtime = runtime.map_err(|error| refused(&error.to_string()))?;
+        let runtime = runtime.map_err(|error| verification_failure(&error.to_string()))?;
         let mut reasons = vec!["the file contains no anchors".to_owned()];
         for claim in &claims {
-            match runtime.block_on(holds(chain.as_ref(), claim, proof, proven)) {
-                Ok(held) => {
-                    add(report, &held);
+            match runtime.block_on(verify_anchor(chain.as_ref(), claim, proof, proven)) {
+                Ok(summary) => {
+                    merge_into_report(report, &summary);
                     return Ok(());
                 }
                 Err(reason) => reasons.push(reason),
             }
         }
-        Err(refused(reasons.last().map_or("", String::as_str)))
+        Err(verification_failure(reasons.last().map_or("", String::as_str)))
     }
 
     /// Opens the chain that the flags select. The anchor file is untrusted, so it must not choose
     /// the chain.
     fn chain(&self) -> Result<Arc<dyn Anchor>, Failure> {
         let rpc = self.anchor_rpc.clone().unwrap_or_default();
-        let wrong = |value: &str, what: &str, rule: String| {
-            let sentence = format!("invalid {what} {value:?}: it {rule}");
-            Failure::input(Code::CHAIN_VALUE, sentence)
+        let invalid = |value: &str, what: &str, rule: String| {
+            let message = format!("invalid {what} {value:?}: it {rule}");
+            Failure::input(Code::CHAIN_VALUE, message)
         };
         let backend = if let Some(genesis) = &self.anchor_genesis {
             let hash = config::genesis(genesis);
-            let genesis = hash.map_err(|rule| wrong(genesis, "block hash", rule))?;
+            let genesis = hash.map_err(|rule| invalid(genesis, "block hash", rule))?;
             AnchorBackend::Substrate(SubstrateConfig {
                 rpc,
                 genesis,
@@ -96,7 +96,7 @@ impl AnchoredArgs {
             (&self.anchor_contract, self.anchor_chain_id)
         {
             let contract = config::contract(address);
-            let contract = contract.map_err(|rule| wrong(address, "contract address", rule))?;
+            let contract = contract.map_err(|rule| invalid(address, "contract address", rule))?;
             AnchorBackend::Evm(EvmConfig {
                 rpc,
                 chain_id,
@@ -107,8 +107,8 @@ impl AnchoredArgs {
                 final_after: self.anchor_blocks,
             })
         } else {
-            let sentence = "the anchor's chain is not specified";
-            return Err(Failure::input(Code::CHAIN_UNNAMED, sentence));
+            let message = "the anchor's chain is not specified";
+            return Err(Failure::input(Code::CHAIN_UNNAMED, message));
         };
         if let Some(warning) = chains::warning(&backend) {
             output::note(warning);
@@ -118,21 +118,21 @@ impl AnchoredArgs {
     }
 }
 
-fn refused(reason: &str) -> Failure {
-    let sentence =
+fn verification_failure(reason: &str) -> Failure {
+    let message =
         format!("anchor verification failed, although the row's proof is valid: {reason}");
-    Failure::check(Code::ANCHOR_REFUSED, sentence)
+    Failure::check(Code::ANCHOR_REFUSED, message)
 }
 
 /// Verifies one anchor on the chain. Returns its JSON summary, or the reason why it is invalid.
-async fn holds(
+async fn verify_anchor(
     chain: &dyn Anchor,
     claim: &AnchorFound,
     proof: &EpochProof,
     proven: &Proven,
 ) -> Result<Value, String> {
-    let odd = |what: &str| format!("cannot decode {what} of the anchor");
-    let payload = hex::decode(&claim.payload).map_err(|_| odd("the payload"))?;
+    let undecodable = |what: &str| format!("cannot decode {what} of the anchor");
+    let payload = hex::decode(&claim.payload).map_err(|_| undecodable("the payload"))?;
     let payload = AnchorPayload::from_bytes(&payload).map_err(|error| error.to_string())?;
     if payload.subnet() != proof.subnet {
         return Err("the anchor belongs to another subnet".into());
@@ -140,7 +140,7 @@ async fn holds(
     let path = match &claim.path {
         None => None,
         Some(text) => {
-            let bytes = hex::decode(text).map_err(|_| odd("the path"))?;
+            let bytes = hex::decode(text).map_err(|_| undecodable("the path"))?;
             let limit = usize::try_from(FILE_BYTES_MAX).unwrap_or(usize::MAX);
             Some(MerkleProof::from_bytes(&bytes, limit).map_err(|error| error.to_string())?)
         }
@@ -150,7 +150,7 @@ async fn holds(
     }
     let hash = |text: &str, what| {
         let bytes = hex::decode(text.trim_start_matches("0x")).ok();
-        bytes.and_then(|bytes| <[u8; 32]>::try_from(bytes).ok()).ok_or_else(|| odd(what))
+        bytes.and_then(|bytes| <[u8; 32]>::try_from(bytes).ok()).ok_or_else(|| undecodable(what))
     };
     let point = ChainPoint {
         height: claim.height,
@@ -175,14 +175,14 @@ async fn holds(
 }
 
 /// Merges a verified anchor's `checked` and `not_checked` lists into the report.
-fn add(report: &mut Value, held: &Value) {
+fn merge_into_report(report: &mut Value, summary: &Value) {
     let mut checked = report["checked"].as_array().cloned().unwrap_or_default();
     checked.push("the anchor names the proven cut, by its id or by its path in the range".into());
-    checked.extend(held["checked"].as_array().cloned().unwrap_or_default());
+    checked.extend(summary["checked"].as_array().cloned().unwrap_or_default());
     let mut not_checked = report["not_checked"].as_array().cloned().unwrap_or_default();
     // The last entry says that anchoring was not checked, which is no longer true.
     not_checked.pop();
-    not_checked.extend(held["not_checked"].as_array().cloned().unwrap_or_default());
-    report["anchor"] = held.clone();
+    not_checked.extend(summary["not_checked"].as_array().cloned().unwrap_or_default());
+    report["anchor"] = summary.clone();
     (report["checked"], report["not_checked"]) = (checked.into(), not_checked.into());
 }

@@ -19,7 +19,7 @@ use crate::api::Client;
 use crate::api::types::{ReplayReport, RowReport};
 use crate::audit::{self, ASK_AN_ARCHIVE, Dump, read_epoch, verdict};
 use crate::cli::common::api::{ApiArgs, Rows, hotkey, short_hash, with_hint};
-use crate::cli::common::stopped::open_store;
+use crate::cli::common::stopped_node::open_store;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::MANIFEST_NAME;
@@ -29,11 +29,11 @@ use crate::proof::{HeaderProof, ProofFile, build};
 use crate::{files, manifest};
 
 /// Timeout for audit requests, slightly above the node's own.
-const WAIT_MAX: Duration = Duration::from_secs(65);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(65);
 
 /// Flags that select a running node or a data directory as the source of an epoch.
 #[derive(Debug, Args)]
-pub(crate) struct From {
+pub(crate) struct SourceArgs {
     #[command(flatten)]
     api: ApiArgs,
     /// Read a stopped node's data directory instead of querying a running node
@@ -51,7 +51,7 @@ pub(crate) struct ProveArgs {
     #[arg(long, value_name = "EPOCH", default_value_t = 0)]
     from_checkpoint: u64,
     #[command(flatten)]
-    from: From,
+    from: SourceArgs,
 }
 
 #[derive(Debug, Args)]
@@ -59,7 +59,7 @@ pub(crate) struct EpochArgs {
     /// Epoch number
     epoch: u64,
     #[command(flatten)]
-    from: From,
+    from: SourceArgs,
 }
 
 #[derive(Debug, Args)]
@@ -70,18 +70,18 @@ pub(crate) struct DiffArgs {
     #[arg(long, value_name = "NODE|FILE")]
     with: String,
     #[command(flatten)]
-    from: From,
+    from: SourceArgs,
 }
 
 /// The open store and the manifest of a stopped node.
-struct Stopped {
+struct StoppedNode {
     reader: Reader,
     manifest: Arc<Manifest>,
     // Keeps the store open while `reader` is in use. Both hold the directory lock.
     _store: Store,
 }
 
-impl Stopped {
+impl StoppedNode {
     fn open(dir: &Path) -> Result<Self, Failure> {
         let manifest = manifest::load(&dir.join(MANIFEST_NAME))?;
         let subnet = *manifest.subnet_id().as_bytes();
@@ -98,9 +98,9 @@ impl Stopped {
 }
 
 /// Sends a GET request with a long timeout, because the node may have to re-execute many epochs.
-fn patient(client: &Client, path: &str) -> Result<Value, Failure> {
+fn get_with_long_timeout(client: &Client, path: &str) -> Result<Value, Failure> {
     let missing = "List the epochs with `ganglion epoch list`.";
-    client.get_value_within(path, WAIT_MAX).map_err(|error| match error.status() {
+    client.get_value_within(path, REQUEST_TIMEOUT).map_err(|error| match error.status() {
         Some(504) => with_hint(
             error,
             504,
@@ -116,9 +116,9 @@ pub(crate) fn prove(global: &Global, args: &ProveArgs) -> Result<(), Failure> {
     let Some(dir) = &args.from.dir else {
         let client = args.from.api.client(global)?;
         let path = format!("/v1/epochs/{}/proof/{hotkey}?from={start}", args.epoch);
-        return output::print_json(&patient(&client, &path)?);
+        return output::print_json(&get_with_long_timeout(&client, &path)?);
     };
-    let stopped = Stopped::open(dir)?;
+    let stopped = StoppedNode::open(dir)?;
     let (start, epoch) = (Epoch::new(start), Epoch::new(args.epoch));
     let proof = build(&stopped.reader, &stopped.manifest, start, epoch, hotkey)?;
     let header = HeaderProof::build(&stopped.reader, epoch)?;
@@ -129,11 +129,12 @@ pub(crate) fn replay(global: &Global, args: &EpochArgs) -> Result<(), Failure> {
     let report: ReplayReport = match &args.from.dir {
         None => {
             let client = args.from.api.client(global)?;
-            let value = patient(&client, &format!("/v1/epochs/{}/replay", args.epoch))?;
+            let value =
+                get_with_long_timeout(&client, &format!("/v1/epochs/{}/replay", args.epoch))?;
             client.typed(value)?
         }
         Some(dir) => {
-            let stopped = Stopped::open(dir)?;
+            let stopped = StoppedNode::open(dir)?;
             let epoch = Epoch::new(args.epoch);
             let replayed = read_epoch(&stopped.reader, &stopped.manifest, epoch)?;
             ReplayReport::from(&verdict(&stopped.reader, &replayed)?)
@@ -154,7 +155,7 @@ pub(crate) fn replay(global: &Global, args: &EpochArgs) -> Result<(), Failure> {
 
 fn replay_text(report: &ReplayReport) -> String {
     let mut text = format!("epoch {}, cut {}\n\n", report.epoch, text::line(&report.cut));
-    let judged = |equal: Option<bool>| match equal {
+    let comparison_cell = |equal: Option<bool>| match equal {
         Some(true) => Cell::new("equal"),
         Some(false) => Cell::new("DIFFERS").fg(Color::Red),
         None => Cell::new("not stored"),
@@ -163,12 +164,12 @@ fn replay_text(report: &ReplayReport) -> String {
     for stage in &report.stages {
         let equal = stage.stored.as_ref().map(|stored| *stored == stage.executed);
         let (name, digest) = (Cell::new(&stage.name), Cell::new(short_hash(&stage.executed)));
-        rows.add([name, Cell::new(stage.rows), digest, judged(equal)]);
+        rows.add([name, Cell::new(stage.rows), digest, comparison_cell(equal)]);
     }
     let _ = writeln!(text, "{}", rows.render());
     let mut rows = Rows::new(&["ROOT", "REPLAYED", "CERTIFIED"]);
     for root in &report.roots {
-        let equal = judged(Some(root.certified == root.executed));
+        let equal = comparison_cell(Some(root.certified == root.executed));
         rows.add([Cell::new(&root.name), Cell::new(short_hash(&root.executed)), equal]);
     }
     text.push_str(&rows.render());
@@ -194,10 +195,10 @@ pub(crate) fn export(global: &Global, args: &EpochArgs) -> Result<(), Failure> {
     let value = match &args.from.dir {
         None => {
             let client = args.from.api.client(global)?;
-            patient(&client, &format!("/v1/epochs/{}/dump", args.epoch))?
+            get_with_long_timeout(&client, &format!("/v1/epochs/{}/dump", args.epoch))?
         }
         Some(dir) => {
-            let (cut, stages) = Stopped::open(dir)?.stages(args.epoch)?;
+            let (cut, stages) = StoppedNode::open(dir)?.stages(args.epoch)?;
             json!(Dump::new(&cut, &stages))
         }
     };
@@ -207,7 +208,7 @@ pub(crate) fn export(global: &Global, args: &EpochArgs) -> Result<(), Failure> {
 pub(crate) fn diff(global: &Global, args: &DiffArgs) -> Result<(), Failure> {
     let (our_cut, ours) = match &args.from.dir {
         None => dump_of(&args.from.api.client(global)?, args.epoch)?,
-        Some(dir) => Stopped::open(dir)?.stages(args.epoch)?,
+        Some(dir) => StoppedNode::open(dir)?.stages(args.epoch)?,
     };
     let (their_cut, theirs) = match Path::new(&args.with).is_file() {
         true => read_dump(Path::new(&args.with), args.epoch)?,
@@ -254,7 +255,7 @@ fn diff_text(report: &Value, row: Option<RowReport>) -> String {
 }
 
 fn dump_of(client: &Client, epoch: u64) -> Result<(Cut, Vec<Stage>), Failure> {
-    let value = patient(client, &format!("/v1/epochs/{epoch}/dump"))?;
+    let value = get_with_long_timeout(client, &format!("/v1/epochs/{epoch}/dump"))?;
     Ok(client.typed::<Dump>(value)?.read()?)
 }
 
@@ -265,8 +266,8 @@ fn read_dump(path: &Path, epoch: u64) -> Result<(Cut, Vec<Stage>), Failure> {
     let form = |error: serde_json::Error| audit::DumpError::Form(error.to_string());
     let dump: Dump = serde_json::from_str(&text).map_err(form)?;
     if dump.epoch != epoch {
-        let sentence = format!("{} contains epoch {}, not {epoch}", path.display(), dump.epoch);
-        return Err(Failure::input(Code::DUMP_EPOCH, sentence));
+        let message = format!("{} contains epoch {}, not {epoch}", path.display(), dump.epoch);
+        return Err(Failure::input(Code::DUMP_EPOCH, message));
     }
     Ok(dump.read()?)
 }

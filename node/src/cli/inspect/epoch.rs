@@ -12,7 +12,9 @@ use crate::api::competition::{EpochListEntry, EpochReport, PayoutOutcome, Standi
 use crate::api::history::EpochCut;
 use crate::api::types::{Amount, EpochSummary, ResultRow, Status};
 use crate::audit::ASK_AN_ARCHIVE;
-use crate::cli::common::api::{ApiArgs, Rows, about, share, short, short_hash, units, with_hint};
+use crate::cli::common::api::{
+    ApiArgs, Rows, share, short, short_hash, short_units, units, with_hint,
+};
 use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
@@ -123,7 +125,7 @@ fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
             Cell::new(epoch.signers),
             Cell::new(epoch.lists),
             Cell::new(epoch.items),
-            Cell::new(about(paid_out(epoch, &entry.payout))),
+            Cell::new(short_units(paid_out(epoch, &entry.payout))),
             Cell::new(latency),
             missed,
         ]);
@@ -131,12 +133,15 @@ fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
     let last = epochs.iter().map(|entry| entry.summary.epoch).max();
     let oldest = args.from.or(last.map(|last| last.saturating_sub(args.limit - 1))).unwrap_or(0);
     // Nodes of release 0.1.0 lack this route, and keep every result.
-    let kept = client.get::<NodeInfo>("/v1/node").map_or(1, |node| node.first_epoch);
+    let first_stored = client.get::<NodeInfo>("/v1/node").map_or(1, |node| node.first_epoch);
     let mut text = rows.render();
-    if oldest.max(1) < kept {
-        let _ = writeln!(text, "This node keeps no results before epoch {kept}, and lists none.");
+    if oldest.max(1) < first_stored {
+        let _ = writeln!(
+            text,
+            "This node keeps no results before epoch {first_stored}, and lists none."
+        );
     }
-    let first = oldest.max(kept);
+    let first = oldest.max(first_stored);
     let listed = epochs.iter().filter(|entry| entry.summary.epoch >= first).count() as u64;
     if last.is_some_and(|last| last >= first.saturating_add(listed)) {
         text.push_str(
@@ -211,8 +216,8 @@ fn explanation_text(explanation: &Explanation) -> String {
 pub(super) fn wrapped(paragraph: &str) -> String {
     let (mut text, mut width) = (String::new(), 0);
     for word in paragraph.split(' ') {
-        let long = word.chars().count();
-        if width > 0 && width + 1 + long > 100 {
+        let length = word.chars().count();
+        if width > 0 && width + 1 + length > 100 {
             text.push_str("\n  ");
             width = 2;
         } else if width > 0 {
@@ -220,7 +225,7 @@ pub(super) fn wrapped(paragraph: &str) -> String {
             width += 1;
         }
         text.push_str(word);
-        width += long;
+        width += length;
     }
     text.push('\n');
     text
@@ -246,7 +251,7 @@ fn detail_text(report: &EpochReport) -> String {
     let when = if report.gaps.signed_stake_is_todays { " today" } else { "" };
     line("certificate", format!("{} signers with {signed} units of stake{when}", head.signers));
     let kinds: Vec<String> =
-        detail.item_kinds.iter().map(|(kind, many)| format!("{many} {kind}")).collect();
+        detail.item_kinds.iter().map(|(kind, count)| format!("{count} {kind}")).collect();
     let kinds = match kinds.is_empty() {
         _ if !detail.items_kept => format!("{}, no longer kept by this node", head.items),
         true => "none".into(),
@@ -262,8 +267,8 @@ fn detail_text(report: &EpochReport) -> String {
     }
     if !detail.operations.is_empty() {
         let mut rows = Rows::new(&["OPERATION", "BY", "OUTCOME"]);
-        for one in &detail.operations {
-            let cells = [one.operation.clone(), short(&one.signer), one.outcome.clone()];
+        for op in &detail.operations {
+            let cells = [op.operation.clone(), short(&op.signer), op.outcome.clone()];
             rows.add(cells.map(Cell::new));
         }
         let _ = write!(text, "\n{}", rows.render());
@@ -275,17 +280,17 @@ fn rewards_text(results: &[ResultRow], standings: Option<Standings>) -> String {
     let marked: Vec<_> =
         results.iter().filter_map(|row| Some((row.uid, row.marking.as_ref()?))).collect();
     let has_factors = !marked.is_empty();
-    let mut heads = vec![">UID", "HOTKEY", ">CONSENSUS", ">TRUST", ">INCENTIVE", ">DIVIDENDS"];
-    heads.extend(has_factors.then_some(">FACTOR"));
-    heads.push(">PAID");
-    heads.extend(standings.map(|_| "STANDING"));
-    let mut rows = Rows::new(&heads);
+    let mut headers = vec![">UID", "HOTKEY", ">CONSENSUS", ">TRUST", ">INCENTIVE", ">DIVIDENDS"];
+    headers.extend(has_factors.then_some(">FACTOR"));
+    headers.push(">PAID");
+    headers.extend(standings.map(|_| "STANDING"));
+    let mut rows = Rows::new(&headers);
     for row in results {
         let mut cells = vec![Cell::new(row.uid), Cell::new(short(&row.hotkey))];
         let shares = [row.consensus, row.validator_trust, row.incentive, row.dividends];
         cells.extend(shares.map(share).map(Cell::new));
         cells.extend(has_factors.then(|| marking::factor_cell(row.marking.as_ref())));
-        cells.push(Cell::new(about(row.paid_rao)));
+        cells.push(Cell::new(short_units(row.paid_rao)));
         cells.extend(standings.map(|all| payout::standing_cell(&all, row.uid)));
         rows.add(cells);
     }

@@ -100,7 +100,7 @@ impl Page<'_> {
     /// if there are no rows.
     fn table<'r, T>(
         &self,
-        (title, heads): (&str, &[&str]),
+        (title, headers): (&str, &[&str]),
         all: &'r [T],
         cells: impl Fn(&'r T) -> (Entrant<'r>, Vec<String>),
     ) -> String {
@@ -108,8 +108,8 @@ impl Page<'_> {
             return String::new();
         }
         let has_files = self.board.competition.is_some();
-        let file_heads: &[&str] = if has_files { &["SUBMISSION", ">SIZE"] } else { &[] };
-        let mut rows = Rows::new(&[&[">UID", "HOTKEY", "NAME"], file_heads, heads].concat());
+        let file_headers: &[&str] = if has_files { &["SUBMISSION", ">SIZE"] } else { &[] };
+        let mut rows = Rows::new(&[&[">UID", "HOTKEY", "NAME"], file_headers, headers].concat());
         let shown = if self.long { all.len() } else { all.len().min(ROWS_SHOWN) };
         for ((uid, hotkey, name, commitment, size), rest) in all.iter().take(shown).map(cells) {
             let hotkey = if self.long { hotkey.into() } else { short(hotkey) };
@@ -130,16 +130,16 @@ impl Page<'_> {
     }
 
     fn leaders(&self, title: &str, leaders: &[LeaderRow]) -> String {
-        self.table((title, &[">SINCE", ">EPOCHS", ">WON BY", ">SHARE"]), leaders, |one| {
-            let lead = scoreboard::lead(self.board, one.scores.as_ref(), one.lead_ppm);
-            let won_by = or_dash((one.lead_ppm != 0).then_some(lead));
+        self.table((title, &[">SINCE", ">EPOCHS", ">WON BY", ">SHARE"]), leaders, |row| {
+            let lead = scoreboard::lead(self.board, row.scores.as_ref(), row.lead_ppm);
+            let won_by = or_dash((row.lead_ppm != 0).then_some(lead));
             (
-                (one.uid, &one.hotkey, one.name.as_deref(), one.commitment.as_deref(), one.size),
+                (row.uid, &row.hotkey, row.name.as_deref(), row.commitment.as_deref(), row.size),
                 vec![
-                    one.since.to_string(),
-                    one.epochs.to_string(),
+                    row.since.to_string(),
+                    row.epochs.to_string(),
                     won_by,
-                    show_percent(one.share_ppm),
+                    show_percent(row.share_ppm),
                 ],
             )
         })
@@ -157,59 +157,59 @@ impl Page<'_> {
             None => "Challengers (they need a weight above 0)".into(),
         };
         let has_validators = self.long && board.competition.is_some();
-        let mut heads = vec![">LEAD", ">EPOCHS"];
-        heads.extend(has_validators.then_some("BY VALIDATOR"));
-        self.table((&title, &heads), &board.challengers, |one: &ChallengerRow| {
-            let is_compared = board.leader.is_some() && (one.starts.is_none() || one.epochs > 0);
-            let lead = scoreboard::lead(board, one.scores.as_ref(), one.lead_ppm);
+        let mut headers = vec![">LEAD", ">EPOCHS"];
+        headers.extend(has_validators.then_some("BY VALIDATOR"));
+        self.table((&title, &headers), &board.challengers, |row: &ChallengerRow| {
+            let is_compared = board.leader.is_some() && (row.starts.is_none() || row.epochs > 0);
+            let lead = scoreboard::lead(board, row.scores.as_ref(), row.lead_ppm);
             let lead = or_dash(is_compared.then_some(lead));
-            let mut cells = vec![lead, format!("{} of {}", one.epochs, one.hold)];
-            let means = one.validators.iter();
+            let mut cells = vec![lead, format!("{} of {}", row.epochs, row.hold)];
+            let means = row.validators.iter();
             let means = means.map(|mean| {
                 format!("uid {} {}", mean.uid, show_capped_lead(mean.lead_ppm, board.margin_ppm))
             });
             cells.extend(has_validators.then(|| means.collect::<Vec<_>>().join(", ")));
-            let (name, commitment) = (one.name.as_deref(), one.commitment.as_deref());
-            ((Some(one.uid), &one.hotkey, name, commitment, one.size), cells)
+            let (name, commitment) = (row.name.as_deref(), row.commitment.as_deref());
+            ((Some(row.uid), &row.hotkey, name, commitment, row.size), cells)
         })
     }
 
     fn queue(&self) -> String {
-        let heads = [">PLACE", ">SUBMITTED", ">EARLIEST START", ">LONGEST WAIT"];
-        self.table(("Queue", &heads), &self.board.queue, |one: &QueueRow| {
-            let (place, submitted) = (one.place.to_string(), one.submitted_at.to_string());
+        let headers = [">PLACE", ">SUBMITTED", ">EARLIEST START", ">LONGEST WAIT"];
+        self.table(("Queue", &headers), &self.board.queue, |row: &QueueRow| {
+            let (place, submitted) = (row.place.to_string(), row.submitted_at.to_string());
             (
                 (
-                    Some(one.uid),
-                    &one.hotkey,
-                    one.name.as_deref(),
-                    Some(&one.commitment),
-                    Some(one.size),
+                    Some(row.uid),
+                    &row.hotkey,
+                    row.name.as_deref(),
+                    Some(&row.commitment),
+                    Some(row.size),
                 ),
-                vec![place, submitted, or_dash(one.starts), one.longest_wait.to_string()],
+                vec![place, submitted, or_dash(row.starts), row.longest_wait.to_string()],
             )
         })
     }
 
     fn decided(&self) -> String {
-        let heads = ["VERDICT", ">IN EPOCH", ">LEAD", ">EPOCHS"];
-        self.table(("Decided", &heads), &self.board.decided, |one: &VerdictRow| {
-            let lead = scoreboard::lead(self.board, one.scores.as_ref(), one.lead_ppm);
-            let is_compared = one.status == "lost" || one.lead_ppm != 0;
-            let (epoch, lead) = (one.decided_at.to_string(), or_dash(is_compared.then_some(lead)));
+        let headers = ["VERDICT", ">IN EPOCH", ">LEAD", ">EPOCHS"];
+        self.table(("Decided", &headers), &self.board.decided, |row: &VerdictRow| {
+            let lead = scoreboard::lead(self.board, row.scores.as_ref(), row.lead_ppm);
+            let is_compared = row.status == "lost" || row.lead_ppm != 0;
+            let (epoch, lead) = (row.decided_at.to_string(), or_dash(is_compared.then_some(lead)));
             (
                 (
-                    Some(one.uid),
-                    &one.hotkey,
-                    one.name.as_deref(),
-                    Some(&one.commitment),
-                    Some(one.size),
+                    Some(row.uid),
+                    &row.hotkey,
+                    row.name.as_deref(),
+                    Some(&row.commitment),
+                    Some(row.size),
                 ),
                 vec![
-                    if one.status == "lost" { "lost" } else { "won" }.into(),
+                    if row.status == "lost" { "lost" } else { "won" }.into(),
                     epoch,
                     lead,
-                    one.epochs.to_string(),
+                    row.epochs.to_string(),
                 ],
             )
         })

@@ -6,7 +6,7 @@ use comfy_table::{Cell, Color};
 use super::{marking, payout, registry};
 use crate::api::competition::MetagraphReport;
 use crate::api::types::MetagraphRow;
-use crate::cli::common::api::{ApiArgs, Rows, about, share, short, short_hash};
+use crate::cli::common::api::{ApiArgs, Rows, share, short, short_hash, short_units};
 use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
 use crate::cli::wallet::describe::percent;
@@ -52,25 +52,25 @@ pub(crate) fn run(global: &Global, args: &MetagraphArgs) -> Result<(), Failure> 
 
 fn text(report: &MetagraphReport, long: bool) -> String {
     let (graph, standings) = (&report.metagraph, report.payout.standings);
-    let mut heads = vec![">UID", "ROLE", "HOTKEY"];
+    let mut headers = vec![">UID", "ROLE", "HOTKEY"];
     let has_names = !report.names.is_empty();
-    heads.extend(has_names.then_some("SELF-DECLARED NAME"));
+    headers.extend(has_names.then_some("SELF-DECLARED NAME"));
     if long {
-        heads.push("COLDKEY");
+        headers.push("COLDKEY");
     }
-    heads.extend([">STAKE", "PERMIT", ">CONSENSUS", ">TRUST", ">INCENTIVE", ">DIVIDENDS"]);
+    headers.extend([">STAKE", "PERMIT", ">CONSENSUS", ">TRUST", ">INCENTIVE", ">DIVIDENDS"]);
     let marked: Vec<_> =
         graph.rows.iter().filter_map(|row| Some((row.uid, row.marking.as_ref()?))).collect();
     let has_factors = !marked.is_empty();
-    heads.extend(has_factors.then_some(">FACTOR"));
-    heads.extend([">PAID", ">RANK", ">UPDATED"]);
+    headers.extend(has_factors.then_some(">FACTOR"));
+    headers.extend([">PAID", ">RANK", ">UPDATED"]);
     if long {
-        heads.extend([">DELEGATED", ">TAKE", ">IMMUNE UNTIL"]);
+        headers.extend([">DELEGATED", ">TAKE", ">IMMUNE UNTIL"]);
     }
-    heads.extend(standings.map(|_| "STANDING"));
+    headers.extend(standings.map(|_| "STANDING"));
     let has_links = !report.links.is_empty();
-    heads.extend(has_links.then_some("LINKED"));
-    let mut rows = Rows::new(&heads);
+    headers.extend(has_links.then_some("LINKED"));
+    let mut rows = Rows::new(&headers);
     for row in &graph.rows {
         let standing = standings.map(|all| payout::standing_cell(&all, row.uid));
         let linked =
@@ -102,26 +102,26 @@ fn cells(epoch: u64, row: &MetagraphRow, long: bool, has_factors: bool) -> Vec<C
         (false, _) if is_validator => "no",
         (false, _) => "",
     };
-    let paid = Cell::new(about(row.paid_rao));
+    let paid = Cell::new(short_units(row.paid_rao));
     let paid = if row.paid_rao.0 > 0 { paid.fg(Color::Green) } else { paid };
     let mut cells = vec![Cell::new(row.uid), Cell::new(&row.role), Cell::new(address(&row.hotkey))];
     if long {
         cells.push(Cell::new(&row.coldkey));
     }
-    let of_validators = |text: String| Cell::new(if is_validator { text } else { String::new() });
+    let validator_cell = |text: String| Cell::new(if is_validator { text } else { String::new() });
     cells.extend([
-        of_validators(about(row.stake_rao)),
+        validator_cell(short_units(row.stake_rao)),
         Cell::new(permit),
         Cell::new(share(row.consensus)),
-        of_validators(share(row.validator_trust)),
+        validator_cell(share(row.validator_trust)),
         Cell::new(share(row.incentive)),
-        of_validators(share(row.dividends)),
+        validator_cell(share(row.dividends)),
     ]);
     cells.extend(has_factors.then(|| marking::factor_cell(row.marking.as_ref())));
     cells.extend([
         paid,
         Cell::new(row.rank.map_or_else(String::new, |rank| rank.to_string())),
-        of_validators(match epoch.saturating_sub(row.last_update) {
+        validator_cell(match epoch.saturating_sub(row.last_update) {
             0 => "now".into(),
             ago => format!("-{ago}"),
         }),
@@ -130,8 +130,8 @@ fn cells(epoch: u64, row: &MetagraphRow, long: bool, has_factors: bool) -> Vec<C
         let immune =
             if row.immune_until > epoch { row.immune_until.to_string() } else { String::new() };
         cells.extend([
-            of_validators(about(row.delegated_rao)),
-            of_validators(percent(row.take)),
+            validator_cell(short_units(row.delegated_rao)),
+            validator_cell(percent(row.take)),
             Cell::new(immune),
         ]);
     }

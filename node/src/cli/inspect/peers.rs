@@ -38,12 +38,12 @@ pub(crate) fn run(global: &Global, args: &PeersArgs) -> Result<(), Failure> {
 }
 
 fn text(peers: &[Peer], long: bool) -> String {
-    let mut heads = vec![">UID", "ROLE", "HOTKEY"];
+    let mut headers = vec![">UID", "ROLE", "HOTKEY"];
     if long {
-        heads.push("PEER ID");
+        headers.push("PEER ID");
     }
-    heads.extend(["STATE", ">RTT", ">SCORE", "AGENT", "ADDRESSES"]);
-    let mut rows = Rows::new(&heads);
+    headers.extend(["STATE", ">RTT", ">SCORE", "AGENT", "ADDRESSES"]);
+    let mut rows = Rows::new(&headers);
     for peer in peers {
         let hotkey = if long { peer.hotkey.clone() } else { short(&peer.hotkey) };
         let mut cells = vec![

@@ -86,7 +86,7 @@ fn status(global: &Global, api: &ApiArgs) -> Result<(), Failure> {
     if global.json {
         return freshness.print_json(value);
     }
-    let mut text = standing(&client.typed(output::escaped(value))?);
+    let mut text = status_text(&client.typed(output::escaped(value))?);
     // A node of an earlier release has no such route.
     if let Some(links) = link::fetch(&client).ok().filter(|all| !all.links.is_empty()) {
         text.push_str(&format!("\nLinked hotkeys\n{}", link::table(&links.links)));
@@ -114,7 +114,7 @@ pub(crate) fn units_note(client: &Client) -> &'static str {
     }
 }
 
-fn standing(view: &RegistryView) -> String {
+fn status_text(view: &RegistryView) -> String {
     let taken = view.taken.as_ref().map_or_else(
         || {
             "nothing yet: participants are those of genesis. With [links], over 2/3 of their stake\n          \
@@ -145,8 +145,8 @@ fn standing(view: &RegistryView) -> String {
 
 fn show(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     let genesis = config::genesis(&args.genesis).map_err(|rule| {
-        let sentence = format!("invalid block hash {:?}: it {rule}", args.genesis);
-        Failure::input(Code::CHAIN_VALUE, sentence)
+        let message = format!("invalid block hash {:?}: it {rule}", args.genesis);
+        Failure::input(Code::CHAIN_VALUE, message)
     })?;
     let proven = args.proven.iter().map(|text| hotkey(global, text));
     let proven = proven.collect::<Result<BTreeSet<Hotkey>, Failure>>()?;
@@ -166,8 +166,8 @@ fn show(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
 
 #[cfg(not(feature = "substrate"))]
 fn read(_: &ShowArgs, _: [u8; 32]) -> Result<ExternalRegistry, Failure> {
-    let sentence = "this program was built without the substrate feature";
-    Err(Failure::input(Code::FEATURE_MISSING, sentence))
+    let message = "this program was built without the substrate feature";
+    Err(Failure::input(Code::FEATURE_MISSING, message))
 }
 
 #[cfg(feature = "substrate")]
@@ -216,8 +216,8 @@ fn failed(error: RegistryError) -> Failure {
 /// Warns about keys that are certainly not ed25519.
 fn key_scheme_warning(registry: &ExternalRegistry) -> Option<String> {
     let members = registry.members();
-    let hotkeys = members.iter().filter(|one| !can_sign(one.hotkey.as_bytes())).count();
-    let coldkeys = members.iter().filter(|one| !can_sign(one.coldkey.as_bytes())).count();
+    let hotkeys = members.iter().filter(|member| !can_sign(member.hotkey.as_bytes())).count();
+    let coldkeys = members.iter().filter(|member| !can_sign(member.coldkey.as_bytes())).count();
     (hotkeys + coldkeys > 0).then(|| {
         format!(
             "Warning: of {} members, {hotkeys} have a hotkey and {coldkeys} a coldkey that is not \
@@ -228,7 +228,7 @@ fn key_scheme_warning(registry: &ExternalRegistry) -> Option<String> {
     })
 }
 
-const fn word(standing: PermitStatus) -> &'static str {
+const fn permit_label(standing: PermitStatus) -> &'static str {
     match standing {
         PermitStatus::Permitted => "permitted",
         PermitStatus::NotPermitted => "not permitted",
@@ -238,14 +238,14 @@ const fn word(standing: PermitStatus) -> &'static str {
 
 fn text(registry: &ExternalRegistry, listed: &[ListedMember]) -> String {
     let mut rows = Rows::new(&[">UID", "HOTKEY", "COLDKEY", ">STAKE", "STANDING", ">REGISTERED"]);
-    for one in listed {
+    for entry in listed {
         rows.add(vec![
-            Cell::new(one.member.uid),
-            Cell::new(one.member.hotkey),
-            Cell::new(short(&one.member.coldkey.to_string())),
-            Cell::new(one.member.stake),
-            Cell::new(word(one.standing)),
-            Cell::new(one.member.registered_at),
+            Cell::new(entry.member.uid),
+            Cell::new(entry.member.hotkey),
+            Cell::new(short(&entry.member.coldkey.to_string())),
+            Cell::new(entry.member.stake),
+            Cell::new(permit_label(entry.standing)),
+            Cell::new(entry.member.registered_at),
         ]);
     }
     format!(
@@ -261,15 +261,15 @@ fn text(registry: &ExternalRegistry, listed: &[ListedMember]) -> String {
 fn report(registry: &ExternalRegistry, listed: &[ListedMember]) -> Value {
     let members: Vec<Value> = listed
         .iter()
-        .map(|one| {
+        .map(|entry| {
             json!({
-                "uid": one.member.uid.get(),
-                "hotkey": one.member.hotkey.to_string(),
-                "coldkey": one.member.coldkey.to_string(),
-                "stake_rao": output::rao_json(one.member.stake),
-                "permit": one.member.permit,
-                "registered_at": one.member.registered_at,
-                "standing": word(one.standing),
+                "uid": entry.member.uid.get(),
+                "hotkey": entry.member.hotkey.to_string(),
+                "coldkey": entry.member.coldkey.to_string(),
+                "stake_rao": output::rao_json(entry.member.stake),
+                "permit": entry.member.permit,
+                "registered_at": entry.member.registered_at,
+                "standing": permit_label(entry.standing),
             })
         })
         .collect();
@@ -291,7 +291,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_member_is_shown_with_what_follows_for_it() {
+    fn shows_permit_status_of_every_member() {
         let member = |uid: u16, key: u8, permit| ExternalMember {
             uid: Uid::new(uid),
             hotkey: Hotkey::new([key; 32]),
@@ -301,20 +301,20 @@ mod tests {
             registered_at: 77,
         };
         let members = vec![member(0, 1, true), member(1, 2, true), member(4, 3, false)];
-        let place = (4_200, Digest::new([2; 32]));
-        let registry = ExternalRegistry::new(Digest::new([1; 32]), place, 11, members).unwrap();
+        let block = (4_200, Digest::new([2; 32]));
+        let registry = ExternalRegistry::new(Digest::new([1; 32]), block, 11, members).unwrap();
         let listed = registry.listed(&BTreeSet::from([Hotkey::new([1; 32])]));
         let report = report(&registry, &listed);
         let standings: Vec<&Value> =
-            report["members"].as_array().unwrap().iter().map(|one| &one["standing"]).collect();
+            report["members"].as_array().unwrap().iter().map(|entry| &entry["standing"]).collect();
         assert_eq!(standings, ["permitted", "key unproven", "not permitted"]);
         assert_eq!(report["digest"], registry.digest().to_hex());
         assert!(key_scheme_warning(&registry).is_some_and(|warning| warning.contains("sr25519")));
         let text = text(&registry, &listed);
         assert!(text.contains(&registry.digest().to_hex()), "{text}");
-        for one in &listed {
-            let line = text.lines().find(|line| line.contains(&one.member.hotkey.to_string()));
-            assert!(line.is_some_and(|line| line.contains(word(one.standing))), "{text}");
+        for entry in &listed {
+            let line = text.lines().find(|line| line.contains(&entry.member.hotkey.to_string()));
+            assert!(line.is_some_and(|line| line.contains(permit_label(entry.standing))), "{text}");
         }
     }
 }

@@ -13,7 +13,7 @@ use crate::api::rounds::{
     ValidatorScore,
 };
 use crate::cli::common::api::{ApiArgs, Rows, short};
-use crate::cli::common::pace::Pace;
+use crate::cli::common::clock::EpochClock;
 use crate::cli::compete::status;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
@@ -49,17 +49,18 @@ pub(crate) fn run(global: &Global, args: &RoundsArgs) -> Result<(), Failure> {
         return output::print_json(&value);
     }
     let rounds: RoundsWithScores = client.typed(output::escaped(value))?;
-    let Some((reports, pace)) = submission else { return output::print(&text(&rounds)) };
-    let now = rounds.problem.map(|one| format!("Now: {}.\n\n", one.message)).unwrap_or_default();
-    let reports = status::render(&reports, pace);
+    let Some((reports, clock)) = submission else { return output::print(&text(&rounds)) };
+    let now =
+        rounds.problem.map(|problem| format!("Now: {}.\n\n", problem.message)).unwrap_or_default();
+    let reports = status::render(&reports, clock);
     output::print(&format!("{now}Validators run this miner's submission themselves.\n\n{reports}"))
 }
 
 /// Returns the reports on the node's own submission; `None` if it has none.
-fn own_submission(client: &Client) -> Option<(SubmissionReports, Pace)> {
+fn own_submission(client: &Client) -> Option<(SubmissionReports, EpochClock)> {
     let status: Status = client.get("/v1/status").ok()?;
     let reports = client.get(&format!("/v1/submissions/{}/reports", status.uid?)).ok()?;
-    Some((reports, Pace::of(&status)))
+    Some((reports, EpochClock::of(&status)))
 }
 
 fn text(rounds: &RoundsWithScores) -> String {
@@ -82,10 +83,12 @@ fn text(rounds: &RoundsWithScores) -> String {
         let table = validators(scores);
         let _ = write!(text, "\nScores in epoch {epoch}, as each validator reports them:\n{table}");
     }
-    let asked = |round: &&RoundWithScores| {
-        round.report.finished && round.report.validator.as_ref().is_some_and(|one| one.tasks > 0)
+    let sent_tasks = |round: &&RoundWithScores| {
+        round.report.finished
+            && round.report.validator.as_ref().is_some_and(|validator| validator.tasks > 0)
     };
-    if let Some(RoundWithScores { report, miner_reasons, .. }) = rounds.rounds.iter().find(asked)
+    if let Some(RoundWithScores { report, miner_reasons, .. }) =
+        rounds.rounds.iter().find(sent_tasks)
         && let Some(validator) = &report.validator
     {
         let table = miners(validator, miner_reasons);
@@ -96,7 +99,8 @@ fn text(rounds: &RoundsWithScores) -> String {
 
 /// Formats the `score` line of `ganglion status`.
 pub(super) fn score_line(latest: &LatestScores) -> String {
-    let (epoch, count) = (latest.epoch, latest.scores.iter().filter(|one| one.tasks > 0).count());
+    let (epoch, count) =
+        (latest.epoch, latest.scores.iter().filter(|score| score.tasks > 0).count());
     match latest.median {
         None => format!("none in epoch {epoch}; `ganglion rounds` shows why"),
         Some(mean) if count == 1 => format!("{mean:.3} in epoch {epoch}, by 1 validator"),
@@ -106,7 +110,7 @@ pub(super) fn score_line(latest: &LatestScores) -> String {
 
 /// Formats the range of the validators' mean scores in a round.
 fn range(scores: &[ValidatorScore]) -> Option<String> {
-    let means = || scores.iter().filter(|one| one.tasks > 0).map(|one| one.mean);
+    let means = || scores.iter().filter(|score| score.tasks > 0).map(|score| score.mean);
     let [low, high] =
         [means().reduce(f64::min)?, means().reduce(f64::max)?].map(|mean| format!("{mean:.3}"));
     Some(if low == high { low } else { format!("{low} to {high}") })
@@ -118,13 +122,13 @@ fn reason_text(reason: &ScoreReason) -> String {
 
 fn validators(scores: &[ValidatorScore]) -> String {
     let mut rows = Rows::new(&[">UID", "VALIDATOR", ">SCORE", ">TASKS", "REASONS"]);
-    for one in scores {
-        let mut reasons = one.reasons.iter().map(reason_text);
+    for score in scores {
+        let mut reasons = score.reasons.iter().map(reason_text);
         rows.add([
-            Cell::new(one.uid),
-            Cell::new(short(&one.validator)),
-            Cell::new(if one.tasks > 0 { format!("{:.3}", one.mean) } else { "-".into() }),
-            Cell::new(one.tasks),
+            Cell::new(score.uid),
+            Cell::new(short(&score.validator)),
+            Cell::new(if score.tasks > 0 { format!("{:.3}", score.mean) } else { "-".into() }),
+            Cell::new(score.tasks),
             Cell::new(reasons.next().unwrap_or_default()),
         ]);
         for reason in reasons {
@@ -137,8 +141,10 @@ fn validators(scores: &[ValidatorScore]) -> String {
 fn miners(round: &ValidatorRound, reasons: &[MinerReasons]) -> String {
     let mut rows = Rows::new(&[">UID", "MINER", ">ANSWERED", ">SCORE", ">SERVICE", "PROBLEM"]);
     for miner in &round.miners {
-        let reason =
-            reasons.iter().find(|one| one.uid == miner.uid).and_then(|one| one.reasons.first());
+        let reason = reasons
+            .iter()
+            .find(|entry| entry.uid == miner.uid)
+            .and_then(|entry| entry.reasons.first());
         rows.add([
             Cell::new(miner.uid),
             Cell::new(short(&miner.hotkey)),

@@ -29,15 +29,16 @@ fn value(metric: &MetricValue) -> String {
 
 /// Formats metrics as a list of entries such as `loss 2.310 nats (lower is better)`.
 pub(crate) fn metrics_text(metrics: &[MetricValue]) -> String {
-    let text =
-        |one: &MetricValue| format!("{} {} ({} is better)", one.name, value(one), one.better);
+    let text = |metric: &MetricValue| {
+        format!("{} {} ({} is better)", metric.name, value(metric), metric.better)
+    };
     line(&metrics.iter().map(text).collect::<Vec<_>>().join(", ")).into()
 }
 
 /// Formats a submission's lead in score if known, and otherwise its lead in weight from the ledger.
 pub(super) fn lead(board: &Leaderboard, scores: Option<&EntryScores>, lead_ppm: i32) -> String {
     let margin = board.payout.as_ref().map_or(0, |rule| rule.margin_ppm);
-    let is_certified = scores.is_none_or(|one| one.certified || one.lead_ppm.is_none());
+    let is_certified = scores.is_none_or(|scores| scores.certified || scores.lead_ppm.is_none());
     show_true_lead(scores, lead_ppm, margin) + mark(is_certified)
 }
 
@@ -79,15 +80,20 @@ pub(super) fn heading(board: &Leaderboard, description: Option<&str>) -> String 
 
 /// Returns the uid, name, status and scores of every scored submission.
 fn entries(board: &Leaderboard) -> Vec<(Option<u16>, &str, &str, &EntryScores)> {
-    let leader = board.leader.iter().map(|one| (one.uid, &one.name, "leading", &one.scores));
+    let leader =
+        board.leader.iter().map(|entry| (entry.uid, &entry.name, "leading", &entry.scores));
     let trials = board.challengers.iter();
-    let trials = trials.map(|one| (Some(one.uid), &one.name, "on trial", &one.scores));
-    let former =
-        board.former_leaders.iter().map(|one| (one.uid, &one.name, "replaced", &one.scores));
-    let lost = board.decided.iter().filter(|one| one.status == "lost");
-    let lost = lost.map(|one| (Some(one.uid), &one.name, "lost", &one.scores));
+    let trials = trials.map(|entry| (Some(entry.uid), &entry.name, "on trial", &entry.scores));
+    let former = board
+        .former_leaders
+        .iter()
+        .map(|entry| (entry.uid, &entry.name, "replaced", &entry.scores));
+    let lost = board.decided.iter().filter(|entry| entry.status == "lost");
+    let lost = lost.map(|entry| (Some(entry.uid), &entry.name, "lost", &entry.scores));
     let mut ended: Vec<_> = former.chain(lost).collect();
-    ended.sort_by_key(|(.., scores)| std::cmp::Reverse(scores.as_ref().map(|one| one.score_ppm)));
+    ended.sort_by_key(|(.., scores)| {
+        std::cmp::Reverse(scores.as_ref().map(|entry| entry.score_ppm))
+    });
     let all = leader.chain(trials).chain(ended).filter_map(|(uid, name, status, scores)| {
         Some((uid, name.as_deref().unwrap_or_default(), status, scores.as_ref()?))
     });
@@ -102,13 +108,14 @@ pub(super) fn scores(board: &Leaderboard, limit: usize) -> String {
     }
     let mut metrics: Vec<&MetricValue> = Vec::new();
     for metric in all.iter().take(limit).flat_map(|(.., scores)| &scores.metrics) {
-        if metrics.len() < METRICS_SHOWN && metrics.iter().all(|one| one.name != metric.name) {
+        if metrics.len() < METRICS_SHOWN && metrics.iter().all(|column| column.name != metric.name)
+        {
             metrics.push(metric);
         }
     }
-    let names: Vec<_> = metrics.iter().map(|one| format!(">{}*", one.name)).collect();
-    let heads = [">UID", "NAME", "STATUS", ">SCORE", ">AGAINST"].into_iter();
-    let mut rows = Rows::new(&heads.chain(names.iter().map(String::as_str)).collect::<Vec<_>>());
+    let names: Vec<_> = metrics.iter().map(|column| format!(">{}*", column.name)).collect();
+    let headers = [">UID", "NAME", "STATUS", ">SCORE", ">AGAINST"].into_iter();
+    let mut rows = Rows::new(&headers.chain(names.iter().map(String::as_str)).collect::<Vec<_>>());
     for (uid, name, status, scores) in all.iter().take(limit) {
         let score = |score| show_score(score) + mark(scores.certified);
         let cells = [
@@ -118,8 +125,8 @@ pub(super) fn scores(board: &Leaderboard, limit: usize) -> String {
             Some(score(scores.score_ppm)),
             scores.leader_score_ppm.map(score),
         ];
-        let own = |name: &str| scores.metrics.iter().find(|one| one.name == name).map(value);
-        let cells = cells.into_iter().chain(metrics.iter().map(|one| own(&one.name)));
+        let own = |name: &str| scores.metrics.iter().find(|column| column.name == name).map(value);
+        let cells = cells.into_iter().chain(metrics.iter().map(|column| own(&column.name)));
         rows.add(cells.map(|cell| Cell::new(cell.as_deref().unwrap_or("-"))));
     }
     let mut text = format!("\nScores (the validators' median by stake):\n{}", rows.render());
@@ -128,7 +135,7 @@ pub(super) fn scores(board: &Leaderboard, limit: usize) -> String {
     }
     if !metrics.is_empty() {
         let all: Vec<_> =
-            metrics.iter().map(|one| format!("{} {}", one.better, one.name)).collect();
+            metrics.iter().map(|column| format!("{} {}", column.better, column.name)).collect();
         text += &wrapped(&format!("Better: {}. Metrics leave out failed tasks.", all.join(", ")));
     }
     text += "Figures with * are only reported by validators. All others are certified.\n";
@@ -136,12 +143,12 @@ pub(super) fn scores(board: &Leaderboard, limit: usize) -> String {
 }
 
 fn chart(points: &[BestScore]) -> String {
-    let Some(top) = points.iter().map(|one| one.score_ppm).max() else { return String::new() };
+    let Some(top) = points.iter().map(|point| point.score_ppm).max() else { return String::new() };
     let mut rows = Rows::new(&[">EPOCH", ">SCORE", ""]);
-    for one in points {
-        let columns = u64::from(one.score_ppm) * BAR_COLUMNS / u64::from(top.max(1));
-        let score = show_score(one.score_ppm) + mark(one.certified);
-        rows.add([one.epoch.to_string(), score, "#".repeat(columns as usize)].map(Cell::new));
+    for point in points {
+        let columns = u64::from(point.score_ppm) * BAR_COLUMNS / u64::from(top.max(1));
+        let score = show_score(point.score_ppm) + mark(point.certified);
+        rows.add([point.epoch.to_string(), score, "#".repeat(columns as usize)].map(Cell::new));
     }
     format!("\nBest score over time (each leader's when it won, and now):\n{}", rows.render())
 }

@@ -6,7 +6,7 @@ use ganglion_api::seats::{SeatRow, Seats};
 use serde_json::json;
 
 use crate::cli::Global;
-use crate::cli::common::api::{ApiArgs, Rows, about, short};
+use crate::cli::common::api::{ApiArgs, Rows, short, short_units};
 use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
 
@@ -39,9 +39,9 @@ pub(crate) fn run(global: &Global, args: &SeatsArgs) -> Result<(), Failure> {
         table.add([
             Cell::new(row.uid),
             Cell::new(short(&row.hotkey)),
-            Cell::new(about(row.stake_rao)),
+            Cell::new(short_units(row.stake_rao)),
             Cell::new(row.last_heard.map_or("-".into(), |epoch| epoch.to_string())),
-            Cell::new(row.room_rao.map_or("any".into(), about)),
+            Cell::new(row.room_rao.map_or("any".into(), short_units)),
             Cell::new(if row.restakes { "yes" } else { "no" }),
             Cell::new(state(&seats, row)),
         ]);

@@ -10,7 +10,7 @@ use serde_json::json;
 
 use crate::api::rounds::RoundsWithScores;
 use crate::api::types::{JoinStatus, Ready, Status, SyncStatus};
-use crate::cli::common::api::{ApiArgs, about, short_hash};
+use crate::cli::common::api::{ApiArgs, short_hash, short_units};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
@@ -87,7 +87,7 @@ fn joining(join: &JoinStatus) -> String {
     )
 }
 
-fn catching_up(sync: &SyncStatus) -> String {
+fn sync_text(sync: &SyncStatus) -> String {
     let SyncStatus { verified, left, epochs_per_second, eta_s } = sync;
     let speed = match (epochs_per_second, eta_s) {
         (Some(rate), Some(eta)) => format!("{rate:.0} per second, {eta} s left"),
@@ -141,15 +141,15 @@ fn stake(report: &StatusReport) -> String {
     }
     let online = match &report.presence {
         Some(presence) => {
-            format!("{} online ({} %)", about(presence.online_rao), presence.percent())
+            format!("{} online ({} %)", short_units(presence.online_rao), presence.percent())
         }
         None => "online unknown".into(),
     };
     format!(
         "{} units in the committee, {online}; {} needed to certify, {} offline halts it",
-        about(status.stake_total_rao),
-        about(status.stake_to_certify_rao),
-        about(status.stake_to_halt_rao),
+        short_units(status.stake_total_rao),
+        short_units(status.stake_to_certify_rao),
+        short_units(status.stake_to_halt_rao),
     )
 }
 
@@ -166,7 +166,8 @@ fn findings(report: &StatusReport, ready: &Ready) -> Vec<(&'static str, String)>
     });
     let reasons = ready.reasons.iter().map(|reason| ("NOT READY", reason.clone()));
     let warnings = ready.warnings.iter().map(|warning| ("warning", warning.clone()));
-    let is_new = |(_, text): &(&str, String)| report.notices.iter().all(|one| one.text != *text);
+    let is_new =
+        |(_, text): &(&str, String)| report.notices.iter().all(|notice| notice.text != *text);
     notices.chain(reasons.chain(warnings).filter(is_new)).collect()
 }
 
@@ -193,12 +194,14 @@ fn text(report: &StatusReport, ready: &Ready, rounds: &RoundsWithScores) -> Stri
         line("joining", joining(join));
     }
     if let Some(sync) = &status.sync {
-        line("behind", catching_up(sync));
+        line("behind", sync_text(sync));
     }
     let signing = if status.signing { "yes" } else { "no" };
     line("signing", format!("{signing}: {}", status.signing_reason));
     line("worker", worker(status));
-    if let Some(round) = rounds.rounds.iter().map(|one| &one.report).find(|round| round.finished) {
+    if let Some(round) =
+        rounds.rounds.iter().map(|round| &round.report).find(|round| round.finished)
+    {
         line("round", format!("{}: {}", round.epoch, round.summary));
     }
     if let Some(latest) = &rounds.latest_scores {
@@ -206,7 +209,8 @@ fn text(report: &StatusReport, ready: &Ready, rounds: &RoundsWithScores) -> Stri
     }
     line("peers", format!("{} connected", status.peers));
     line("stake", stake(report));
-    if let Some(presence) = report.presence.as_ref().filter(|one| !one.missing.is_empty()) {
+    if let Some(presence) = report.presence.as_ref().filter(|presence| !presence.missing.is_empty())
+    {
         line("missing", missing_text(presence));
     }
     line("missed", format!("{} epochs since it started", status.missed));

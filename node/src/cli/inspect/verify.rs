@@ -74,7 +74,7 @@ pub(crate) fn run(global: &Global, args: &VerifyArgs) -> Result<(), Failure> {
         }
         Err(refusal) => {
             if global.json {
-                output::print_json(&refused(&refusal))?;
+                output::print_json(&refusal_json(&refusal))?;
             }
             let code = refusal.code();
             Err(Failure::check(
@@ -125,7 +125,7 @@ fn read(path: &Path) -> Result<Vec<u8>, Failure> {
     }
 }
 
-fn refused(refusal: &Refusal) -> Value {
+fn refusal_json(refusal: &Refusal) -> Value {
     json!({
         "schema": "ganglion/verify/1",
         "holds": false,
@@ -206,8 +206,8 @@ fn text(report: &Value, header: &PayoutOutcome) -> String {
         line("since", format!("Unix time {} by the chain's clock", string(&anchor["time"])));
     }
     for (name, list) in [("checked", "checked"), ("NOT checked", "not_checked")] {
-        for one in report[list].as_array().into_iter().flatten() {
-            line(name, string(one));
+        for entry in report[list].as_array().into_iter().flatten() {
+            line(name, string(entry));
         }
     }
     text

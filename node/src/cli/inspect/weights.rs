@@ -39,8 +39,8 @@ pub(crate) fn run(global: &Global, args: &WeightsArgs) -> Result<(), Failure> {
     };
     let freshness = freshness.at(epoch);
     let pruned = || {
-        let sentence = format!("the weights of epoch {epoch} are no longer kept by this node");
-        Failure::input(Code::WEIGHTS_PRUNED, sentence)
+        let message = format!("the weights of epoch {epoch} are no longer kept by this node");
+        Failure::input(Code::WEIGHTS_PRUNED, message)
     };
     let report = client.get::<EpochReport>(&format!("/v1/epochs/{epoch}"));
     let EpochReport { detail, gaps, .. } = report.map_err(|error| match error.status() {
@@ -63,9 +63,9 @@ pub(crate) fn run(global: &Global, args: &WeightsArgs) -> Result<(), Failure> {
         return freshness.print_json(value);
     }
     if rows.is_empty() && unknown.is_empty() {
-        let who = args.uid.map_or_else(String::new, |uid| format!(" of uid {uid}"));
+        let uid_suffix = args.uid.map_or_else(String::new, |uid| format!(" of uid {uid}"));
         freshness.warn();
-        output::note(&format!("No weights{who} counted in epoch {epoch}."));
+        output::note(&format!("No weights{uid_suffix} counted in epoch {epoch}."));
         return Ok(());
     }
     let mut text = format!("Epoch {epoch}\n\n");
@@ -81,9 +81,9 @@ pub(crate) fn run(global: &Global, args: &WeightsArgs) -> Result<(), Failure> {
 
 /// Renders the weights with one row per miner and one column per validator.
 fn table(rows: &[&WeightsRow]) -> String {
-    let heads: Vec<String> = rows.iter().map(|row| format!(">uid {}", row.uid)).collect();
-    let heads = std::iter::once(">ON UID").chain(heads.iter().map(String::as_str));
-    let mut table = Rows::new(&heads.collect::<Vec<_>>());
+    let headers: Vec<String> = rows.iter().map(|row| format!(">uid {}", row.uid)).collect();
+    let headers = std::iter::once(">ON UID").chain(headers.iter().map(String::as_str));
+    let mut table = Rows::new(&headers.collect::<Vec<_>>());
     table.add(
         std::iter::once(Cell::new("")).chain(rows.iter().map(|r| Cell::new(short(&r.hotkey)))),
     );

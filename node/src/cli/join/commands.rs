@@ -23,7 +23,7 @@ fn flag(name: &str, value: impl Into<OsString>) -> OsString {
     word
 }
 
-fn misused(error: clap::Error) -> Failure {
+fn usage_error(error: clap::Error) -> Failure {
     Failure::input(Code::USAGE, error.to_string().trim_end())
 }
 
@@ -32,12 +32,12 @@ fn arguments<T: Args>(words: Vec<OsString>) -> Result<T, Failure> {
     command
         .try_get_matches_from(words)
         .and_then(|found| T::from_arg_matches(&found))
-        .map_err(misused)
+        .map_err(usage_error)
 }
 
 impl Enrollment {
     /// Returns the flags that every command takes.
-    fn common(&self, client: &Client) -> Vec<OsString> {
+    fn common_flags(&self, client: &Client) -> Vec<OsString> {
         let mut words = vec![
             flag("api", client.base()),
             flag("api-token-file", ApiToken::path(&self.config.data_dir)),
@@ -57,11 +57,11 @@ impl Enrollment {
     }
 
     /// Runs a command, with the log paused if it will ask for the password of `payer`.
-    fn signing<T>(&self, payer: Option<&Coldkey>, command: impl FnOnce() -> T) -> T {
+    fn with_log_paused<T>(&self, payer: Option<&Coldkey>, command: impl FnOnce() -> T) -> T {
         let payer = payer.and_then(|key| keys::coldkey_file(&self.global, &self.args, key));
-        let asks = matches!(self.config.password, PasswordSource::Ask(_))
+        let prompts = matches!(self.config.password, PasswordSource::Ask(_))
             && payer.is_some_and(|path| KeyFile::read(&path).is_ok_and(|file| file.is_encrypted()));
-        let _paused = (asks && terminal::is_interactive(&self.global)).then(terminal::pause_log);
+        let _paused = (prompts && terminal::is_interactive(&self.global)).then(terminal::pause_log);
         command()
     }
 
@@ -72,22 +72,23 @@ impl Enrollment {
         (role, coldkey): (Role, &Coldkey),
         max_price: Option<Rao>,
     ) -> Result<(), Failure> {
-        let mut words = self.common(client);
+        let mut words = self.common_flags(client);
         words.extend([self.coldkey_flag(coldkey), flag("role", role.name()), "--yes".into()]);
         words.extend(self.args.threads.map(|count| flag("threads", count.to_string())));
         if let Some(price) = max_price {
             words.extend(["--burn".into(), flag("max-price", price.to_string())]);
         }
         let args = arguments(words)?;
-        self.signing(max_price.and(Some(coldkey)), || register::run(&self.global, &args))
+        self.with_log_paused(max_price.and(Some(coldkey)), || register::run(&self.global, &args))
     }
 
     pub(super) fn send_name(&self, client: &Client, name: &str) -> Result<(), Failure> {
         let value = ["--", "name", name].map(OsString::from);
-        let words = ["set".into()].into_iter().chain(self.common(client)).chain(value);
+        let words = ["set".into()].into_iter().chain(self.common_flags(client)).chain(value);
         let command = RecordCommand::augment_subcommands(clap::Command::new("join"));
-        let found = command.no_binary_name(true).try_get_matches_from(words).map_err(misused)?;
-        let command = RecordCommand::from_arg_matches(&found).map_err(misused)?;
+        let found =
+            command.no_binary_name(true).try_get_matches_from(words).map_err(usage_error)?;
+        let command = RecordCommand::from_arg_matches(&found).map_err(usage_error)?;
         record::run(&self.global, &command)
     }
 
@@ -97,14 +98,14 @@ impl Enrollment {
         coldkey: &Coldkey,
         amount: Rao,
     ) -> Result<(), Failure> {
-        let mut words = self.common(client);
+        let mut words = self.common_flags(client);
         words.extend([self.coldkey_flag(coldkey), amount.to_string().into()]);
         let args = arguments(words)?;
-        self.signing(Some(coldkey), || funds::stake(&self.global, &args))
+        self.with_log_paused(Some(coldkey), || funds::stake(&self.global, &args))
     }
 
     pub(super) fn send_submission(&self, client: &Client, path: &Path) -> Result<(), Failure> {
-        let mut words = self.common(client);
+        let mut words = self.common_flags(client);
         words.extend(self.args.threads.map(|count| flag("threads", count.to_string())));
         words.extend(["--".into(), path.into()]);
         let args = arguments(words)?;

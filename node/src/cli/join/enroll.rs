@@ -12,13 +12,13 @@ use super::{keys, once, package, summary, terminal};
 use crate::api::types::{Metagraph, MetagraphRow, Ready, Registration, Status};
 use crate::api::{Client, reachable};
 use crate::cli::common::api::units;
-use crate::cli::common::{syncing, unlocked};
+use crate::cli::common::{key_cache, syncing};
 use crate::cli::compete::submit;
 use crate::cli::develop::worker::self_test;
 use crate::cli::exit::Failure;
-use crate::cli::wallet::decision::PAUSE;
 use crate::cli::wallet::operation::unless_busy;
 use crate::cli::wallet::receiver::account;
+use crate::cli::wallet::tracker::PAUSE;
 use crate::cli::{Global, output};
 use crate::config::Config;
 use crate::diagnostics::Code;
@@ -34,7 +34,7 @@ const WORKER_FAILING_MAX: Duration = Duration::from_secs(20);
 const REGISTRATIONS_MAX: u32 = 100;
 /// Registration errors worth retrying in the next epoch: other hotkeys registered first, or an
 /// interrupted run's registration is still pending.
-const PASSING: [Code; 7] = [
+const RETRYABLE: [Code; 7] = [
     Code::RULE_LITTLE_WORK,
     Code::RULE_EPOCH_LIMIT,
     Code::NOT_DONE,
@@ -95,7 +95,7 @@ impl Enrollment {
     pub(super) async fn failure(self, hotkey: KeyPair) -> Failure {
         let (failed, failure) = tokio::sync::oneshot::channel();
         let thread = std::thread::Builder::new().name("join".into()).spawn(move || {
-            unlocked::keep(hotkey);
+            key_cache::keep(hotkey);
             if let Err(failure) = self.run() {
                 // The node may have stopped by itself.
                 let _ = failed.send(failure);
@@ -122,7 +122,7 @@ impl Enrollment {
             Ok(syncing::progress(&report).map_or(Step::Done(report.status), Step::Waiting))
         })?;
         // Keep an already registered node running after a failure, because others may depend on it.
-        match self.take_part(&client) {
+        match self.enroll(&client) {
             Err(failure)
                 if status.uid.is_some() && (self.args.submit.is_none() || self.args.once) =>
             {
@@ -138,7 +138,7 @@ impl Enrollment {
         output::note("The node keeps running.");
     }
 
-    fn take_part(&self, client: &Client) -> Result<(), Failure> {
+    fn enroll(&self, client: &Client) -> Result<(), Failure> {
         let package = package::fetched(self, client)?;
         let registration: Registration = unless_busy(|| client.get("/v1/registration"))?;
         let mut rows = package.as_ref().map(package::description).unwrap_or_default();
@@ -236,8 +236,8 @@ impl Enrollment {
         let Some(role) = self.role.filter(|role| is_given && role.name() != row.role) else {
             return Ok(());
         };
-        let sentence = format!("the hotkey is registered as a {}, not a {}", row.role, role.name());
-        Err(Failure::check(Code::JOIN_CONFLICT, sentence)
+        let message = format!("the hotkey is registered as a {}, not a {}", row.role, role.name());
+        Err(Failure::check(Code::JOIN_CONFLICT, message)
             .with_hint("Run `ganglion serve` to change its role, or join with another --node."))
     }
 
@@ -262,8 +262,8 @@ impl Enrollment {
             let stake = self.args.stake.map_or(0, Rao::get);
             let needed = stake.saturating_add(max_price.map_or(0, |max| max.get().min(price)));
             if needed > 0 {
-                let least = self.manifest.hyperparameters.min_balance;
-                wait_for_funds(client, &coldkey, Rao::new(needed).max(least))?;
+                let min_balance = self.manifest.hyperparameters.min_balance;
+                wait_for_funds(client, &coldkey, Rao::new(needed).max(min_balance))?;
             }
         }
         poll(client, |report| match report.status.genesis_time {
@@ -278,12 +278,12 @@ impl Enrollment {
                 return Ok(());
             };
             attempts += 1;
-            let may_pass = PASSING.into_iter().any(|code| failure.has_code(code));
+            let is_retryable = RETRYABLE.into_iter().any(|code| failure.has_code(code));
             // An interrupted run may already have registered the hotkey.
-            if may_pass && self.member(client)?.is_none() {
+            if is_retryable && self.member(client)?.is_none() {
                 let report = failure.render();
                 let cause = report.lines().next().unwrap_or_default();
-                let cause = cause.split_once("]: ").map_or(cause, |(_, sentence)| sentence);
+                let cause = cause.split_once("]: ").map_or(cause, |(_, message)| message);
                 output::note(&format!("Registering again in the next epoch: {cause}"));
                 let epoch = client.get::<Status>("/v1/status")?.epoch;
                 poll(client, |report| match report.status.epoch > epoch {
@@ -294,7 +294,7 @@ impl Enrollment {
             if let Some(row) = self.member(client)? {
                 return self.check_member(&row);
             }
-            if !may_pass || attempts == REGISTRATIONS_MAX {
+            if !is_retryable || attempts == REGISTRATIONS_MAX {
                 return Err(failure);
             }
         }
@@ -316,8 +316,8 @@ impl Enrollment {
             output::note(&offer);
         } else if !(terminal::is_interactive(&self.global) && terminal::agrees(&offer, "Register?"))
         {
-            let sentence = format!("the hotkey was not registered, which costs {cost}");
-            return Err(Failure::check(Code::JOIN_UNCONFIRMED, sentence)
+            let message = format!("the hotkey was not registered, which costs {cost}");
+            return Err(Failure::check(Code::JOIN_UNCONFIRMED, message)
                 .with_hint("Repeat the command with --yes to register."));
         }
         Ok(())
@@ -334,7 +334,8 @@ impl Enrollment {
                     > WORKER_FAILING_MAX =>
             {
                 let ready = client.get::<Ready>("/v1/node").map(|ready| ready.reasons);
-                let reason = ready.into_iter().flatten().find(|one| one.starts_with("the worker"));
+                let reason =
+                    ready.into_iter().flatten().find(|reason| reason.starts_with("the worker"));
                 let reason = reason.unwrap_or_else(|| "the worker is failing".into());
                 Err(Failure::check(
                     Code::JOIN_WORKER,
@@ -349,8 +350,9 @@ impl Enrollment {
     fn publish_name(&self, client: &Client, name: &str) -> Result<(), Failure> {
         let route = format!("/v1/records?participant={}", self.hotkey);
         let Records { records, .. } = unless_busy(|| client.get(&route))?;
-        let is_set =
-            records.iter().any(|one| one.name == "name" && one.value.as_deref() == Some(name));
+        let is_set = records
+            .iter()
+            .any(|record| record.name == "name" && record.value.as_deref() == Some(name));
         if is_set { Ok(()) } else { self.send_name(client, name) }
     }
 
@@ -360,7 +362,8 @@ impl Enrollment {
         let Some(row) = row else { return Ok(()) };
         let queued =
             account(client, &row.coldkey)?.into_iter().flat_map(|account| account.entering);
-        let queued: u64 = queued.filter(|one| one.uid == row.uid).map(|one| one.amount_rao.0).sum();
+        let queued: u64 =
+            queued.filter(|entry| entry.uid == row.uid).map(|entry| entry.amount_rao.0).sum();
         let own = row.stake_rao.0.saturating_sub(row.delegated_rao.0).saturating_add(queued);
         let missing = self.args.stake.map_or(0, |wanted| wanted.get().saturating_sub(own));
         if missing > 0 {
@@ -374,7 +377,7 @@ impl Enrollment {
             output::note(&format!(
                 "A validator needs stake. Have the coldkey funded, then stake from another terminal:\n  {}\n  \
                  ganglion stake AMOUNT --hotkey {} --coldkey {}{}",
-                summary::funding(None, &row.coldkey),
+                summary::funding_command(None, &row.coldkey),
                 self.hotkey,
                 row.coldkey,
                 summary::flags(&self.global, &self.args),
@@ -392,7 +395,7 @@ fn wait_for_funds(client: &Client, coldkey: &Coldkey, needed: Rao) -> Result<(),
             0 => Step::Done(()),
             missing => Step::Waiting(format!(
                 "Waiting for funds. Whoever sends them runs: {}",
-                summary::funding(Some(Rao::new(missing)), &coldkey)
+                summary::funding_command(Some(Rao::new(missing)), &coldkey)
             )),
         })
     })

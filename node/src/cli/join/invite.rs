@@ -47,7 +47,7 @@ pub(crate) fn run(global: &Global, args: &InviteArgs) -> Result<(), Failure> {
         Failure::environment(Code::NODE_ANSWER, format!("the node sent an {error}"))
     })?;
     if !args.addresses.is_empty() {
-        let given = args.addresses.iter().map(|place| PeerAddress::at(place, &status.peer_id));
+        let given = args.addresses.iter().map(|address| PeerAddress::at(address, &status.peer_id));
         invitation = given
             .collect::<Result<_, _>>()
             .and_then(|given| Invitation::new(invitation.subnet, given, invitation.checkpoint))

@@ -68,8 +68,8 @@ pub(super) fn coldkey(
                 address::coldkey(global, COLDKEY_NAME)?
             }
             _ => {
-                let sentence = "cannot choose a coldkey for the rewards: this home has several";
-                return Err(Failure::input(Code::JOIN_CONFLICT, sentence)
+                let message = "cannot choose a coldkey for the rewards: this home has several";
+                return Err(Failure::input(Code::JOIN_CONFLICT, message)
                     .with_hint("Select one with --coldkey; `ganglion keys list` shows them."));
             }
         },
@@ -98,8 +98,8 @@ fn create_coldkey(global: &Global, args: &JoinArgs, config: &Config) -> Result<C
             source.fresh()?
         }
         _ => {
-            let sentence = "cannot create a coldkey: there is no terminal to ask for its password";
-            return Err(Failure::input(Code::NO_PASSWORD, sentence).with_hint(
+            let message = "cannot create a coldkey: there is no terminal to ask for its password";
+            return Err(Failure::input(Code::NO_PASSWORD, message).with_hint(
                 "Add --coldkey ADDRESS to keep the coldkey elsewhere, --password-file FILE, or \
                  --no-password.",
             ));

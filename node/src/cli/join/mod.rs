@@ -148,16 +148,16 @@ fn find_manifest(
         return Ok((!is_running && !is_service).then_some(manifest));
     }
     let Some(own) = own else { return Ok(Some(manifest)) };
-    let sentence = format!("{} belongs to another subnet", own.config.data_dir.display());
-    Err(Failure::input(Code::JOIN_CONFLICT, sentence)
+    let message = format!("{} belongs to another subnet", own.config.data_dir.display());
+    Err(Failure::input(Code::JOIN_CONFLICT, message)
         .with_hint("Give a new name with --node, or omit the flag."))
 }
 
 fn managed_elsewhere(invitation: &Invitation) -> Failure {
     let checkpoint = invitation.checkpoint.map(|cut| format!(" and GANGLION_CHECKPOINT={cut}"));
-    let sentence =
+    let message =
         "the node is already in this subnet, and gets its settings from a service or container";
-    Failure::input(Code::JOIN_CONFLICT, sentence).with_hint(format!(
+    Failure::input(Code::JOIN_CONFLICT, message).with_hint(format!(
         "Set GANGLION_BOOTNODES={}{} there to use this invitation.",
         invitation.bootnodes().join(","),
         checkpoint.unwrap_or_default()
@@ -169,8 +169,8 @@ fn read_manifest(path: &str, invitation: &Invitation) -> Result<Manifest, Failur
     if manifest.subnet_id() == invitation.subnet {
         return Ok(manifest);
     }
-    let sentence = format!("{path} does not match the invitation's subnet id");
-    Err(Failure::input(Code::MANIFEST_MISMATCH, sentence).with_hint("Omit --manifest."))
+    let message = format!("{path} does not match the invitation's subnet id");
+    Err(Failure::input(Code::MANIFEST_MISMATCH, message).with_hint("Omit --manifest."))
 }
 
 fn fetch_manifest(invitation: &mut Invitation) -> Result<Manifest, Failure> {
@@ -187,8 +187,8 @@ fn fetch_manifest(invitation: &mut Invitation) -> Result<Manifest, Failure> {
     // Parsing checks the manifest's rules.
     let stored = manifest::parse("the subnet's manifest", &manifest::render(&fetched.manifest))?;
     if stored.subnet_id() != invitation.subnet {
-        let sentence = "cannot store the subnet's manifest: this release cannot write it as TOML";
-        return Err(Failure::check(Code::MANIFEST, sentence)
+        let message = "cannot store the subnet's manifest: this release cannot write it as TOML";
+        return Err(Failure::check(Code::MANIFEST, message)
             .with_hint("Ask the subnet's operators for the file, and pass it with --manifest."));
     }
     Ok(stored)
@@ -216,8 +216,8 @@ fn prepare(
     if let Some(coldkey) = coldkey.filter(|_| args.stake.is_some() || args.burn)
         && keys::coldkey_file(global, args, &coldkey).is_none()
     {
-        let sentence = format!("--stake and --burn need the key file of the coldkey {coldkey}");
-        return Err(Failure::input(Code::JOIN_CONFLICT, sentence)
+        let message = format!("--stake and --burn need the key file of the coldkey {coldkey}");
+        return Err(Failure::input(Code::JOIN_CONFLICT, message)
             .with_hint("Omit the flag, and run `ganglion stake` on the coldkey's machine."));
     }
     summary::note_subnet(
@@ -226,7 +226,8 @@ fn prepare(
     );
     let hotkey = keys::hotkey(&config, is_new)?;
     nodes::require_unused(others, manifest, &hotkey.hotkey())?;
-    let is_listed = manifest.participants.iter().any(|one| one.hotkey == hotkey.hotkey());
+    let is_listed =
+        manifest.participants.iter().any(|participant| participant.hotkey == hotkey.hotkey());
     if coldkey.is_some() || (is_new && role.is_some() && !is_listed) {
         keys::coldkey(global, args, &config)?;
     }
@@ -235,8 +236,8 @@ fn prepare(
     // Another command may have written the settings while this one waited.
     let config = resolve(global, args)?;
     if dir.join(FILE_NAME).exists() && manifest::load(&config.manifest)?.subnet_id() != subnet {
-        let sentence = format!("another command has taken {} for another subnet", dir.display());
-        return Err(Failure::input(Code::JOIN_CONFLICT, sentence).with_hint("Repeat this command."));
+        let message = format!("another command has taken {} for another subnet", dir.display());
+        return Err(Failure::input(Code::JOIN_CONFLICT, message).with_hint("Repeat this command."));
     }
     // Fails if the node is running.
     match Store::init(&dir, *subnet.as_bytes()) {
@@ -287,7 +288,7 @@ fn role(args: &JoinArgs, config: &Config, manifest: &Manifest) -> Result<Option<
         return Err(Failure::input(Code::RULE_NO_COMPETITION, "the subnet is not a competition"));
     }
     let is_scorer = matches!(&config.worker, Worker::Builtin(name)
-        if crate::models::builtin(name).is_ok_and(|one| one.role == crate::worker::Role::Validator));
+        if crate::models::builtin(name).is_ok_and(|builtin| builtin.role == crate::worker::Role::Validator));
     let implied =
         has_own_worker(config).then_some(if is_scorer { Role::Validator } else { Role::Miner });
     Ok(match (args.validate, args.mine || args.submit.is_some()) {

@@ -16,7 +16,7 @@ use crate::keys::KeyFile;
 use crate::manifest;
 
 pub(super) const DEFAULT_NAME: &str = "default";
-const OWN_PREFIX: &str = "subnet-";
+const FALLBACK_PREFIX: &str = "subnet-";
 /// Candidate ports. Each range starts at the setting's default.
 const LISTEN_PORTS: Range<u16> = 7800..7880;
 const API_PORTS: Range<u16> = 7880..7960;
@@ -42,7 +42,7 @@ impl LocalNode {
     pub(super) fn has_joined(&self, subnet: SubnetId) -> bool {
         let moved = || Relaunched::read(&self.config.data_dir);
         self.subnet == Some(subnet)
-            || moved().is_some_and(|one| one.parents.contains(&subnet.to_hex()))
+            || moved().is_some_and(|record| record.parents.contains(&subnet.to_hex()))
     }
 }
 
@@ -60,18 +60,18 @@ pub(super) fn all(global: &Global) -> Vec<LocalNode> {
             Some(LocalNode::new(name, config, manifest))
         })
         .collect();
-    nodes.sort_by(|one, other| one.name.cmp(&other.name));
+    nodes.sort_by(|node, other| node.name.cmp(&other.name));
     nodes
 }
 
 /// Derives a node name from the subnet id, for when `default` belongs to another subnet.
-fn own_name(subnet: SubnetId) -> String {
-    format!("{OWN_PREFIX}{}", &subnet.to_hex()[..8])
+fn fallback_name(subnet: SubnetId) -> String {
+    format!("{FALLBACK_PREFIX}{}", &subnet.to_hex()[..8])
 }
 
 /// Returns whether the node has a name that [`name`] chooses by itself.
 pub(super) fn is_automatic(args: &ConfigArgs, subnet: SubnetId) -> bool {
-    args.data_dir.is_none() && (args.node == DEFAULT_NAME || args.node == own_name(subnet))
+    args.data_dir.is_none() && (args.node == DEFAULT_NAME || args.node == fallback_name(subnet))
 }
 
 /// Returns the name of the node for `subnet`: the one given, or `default` unless another subnet has
@@ -85,11 +85,12 @@ pub(super) fn name(
     if !is_automatic(args, subnet) {
         return args.node.clone();
     }
-    let is_chosen = |node: &&LocalNode| node.name == args.node || node.name.starts_with(OWN_PREFIX);
+    let is_chosen =
+        |node: &&LocalNode| node.name == args.node || node.name.starts_with(FALLBACK_PREFIX);
     let exists = |name: &str| global.home().nodes().join(name).join(FILE_NAME).exists();
     match nodes.iter().filter(is_chosen).find(|node| node.has_joined(subnet)) {
         Some(node) => node.name.clone(),
-        None if exists(&args.node) || exists(&own_name(subnet)) => own_name(subnet),
+        None if exists(&args.node) || exists(&fallback_name(subnet)) => fallback_name(subnet),
         None => args.node.clone(),
     }
 }
@@ -109,8 +110,8 @@ pub(super) fn require_unused(
             && subnets.contains(&node.subnet)
     };
     let Some(LocalNode { name, .. }) = others.iter().find(has_key) else { return Ok(()) };
-    let sentence = format!("the node {name} already has the hotkey {hotkey} in this subnet");
-    Err(Failure::input(Code::JOIN_CONFLICT, sentence).with_hint(format!(
+    let message = format!("the node {name} already has the hotkey {hotkey} in this subnet");
+    Err(Failure::input(Code::JOIN_CONFLICT, message).with_hint(format!(
         "Add --node {name} to resume that node, or give a new key's name with --hotkey."
     )))
 }

@@ -33,8 +33,8 @@ pub(super) fn select_worker(
     let Some(role) = role.filter(|_| is_wanted) else { return Ok(()) };
     let (params, rules) = (manifest.task.params.as_ref(), manifest.hyperparameters.extensions);
     if role == Role::Miner && rules.competition.is_some() {
-        let sentence = "the subnet is a competition: its miners submit files, and run no worker";
-        let failure = Failure::input(Code::JOIN_CONFLICT, sentence);
+        let message = "the subnet is a competition: its miners submit files, and run no worker";
+        let failure = Failure::input(Code::JOIN_CONFLICT, message);
         return Err(failure.with_hint("Use --submit PATH instead of --mine."));
     }
     let needs_none = match role {
@@ -53,8 +53,8 @@ pub(super) fn select_worker(
 }
 
 fn no_program(role: Role) -> Failure {
-    let sentence = format!("the subnet has no package with a {}'s program", role.name());
-    Failure::input(Code::JOIN_CONFLICT, sentence)
+    let message = format!("the subnet has no package with a {}'s program", role.name());
+    Failure::input(Code::JOIN_CONFLICT, message)
         .with_hint("Give your own with --worker-command, --worker-url or --worker.")
 }
 
@@ -136,8 +136,8 @@ pub(super) fn obtain_consent(
         "a" | "all" | "also" => package::allow(dir, Consent::All)?,
         _ => {
             let yes = if join.args.yes { "" } else { " --yes registers without a question." };
-            let sentence = "the subnet's code was not run: it needs your consent";
-            return Err(Failure::check(Code::JOIN_UNCONFIRMED, sentence).with_hint(format!(
+            let message = "the subnet's code was not run: it needs your consent";
+            return Err(Failure::check(Code::JOIN_UNCONFIRMED, message).with_hint(format!(
                 "Add --allow-code {digest}, or --allow-code all to include upgrades; in a container, \
                  set GANGLION_ALLOW_CODE.{yes}",
                 digest = digest.to_hex()

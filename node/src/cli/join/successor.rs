@@ -33,8 +33,8 @@ pub(super) fn parent_node<'a>(
         return Ok(default.or(parents.first()).copied());
     }
     let names: Vec<&str> = parents.iter().map(|node| node.name.as_str()).collect();
-    let sentence = format!("several nodes belong to this subnet's parent: {}", names.join(", "));
-    Err(Failure::input(Code::JOIN_CONFLICT, sentence).with_hint("Select one with --node."))
+    let message = format!("several nodes belong to this subnet's parent: {}", names.join(", "));
+    Err(Failure::input(Code::JOIN_CONFLICT, message).with_hint("Select one with --node."))
 }
 
 /// Verifies the successor against the node's ledger, and switches the node to it. Returns `true` if
@@ -56,11 +56,11 @@ pub(super) fn switch(
     if !(args.yes
         || (terminal::is_interactive(global) && terminal::agrees(&plan.summary, &question)))
     {
-        let sentence = format!("the node {} was not moved to the successor", node.name);
-        return Err(Failure::check(Code::JOIN_UNCONFIRMED, sentence)
+        let message = format!("the node {} was not moved to the successor", node.name);
+        return Err(Failure::check(Code::JOIN_UNCONFIRMED, message)
             .with_hint("Add --yes to move it. It then never signs for the parent again."));
     }
-    let is_running = plan.carry_out()?;
+    let is_running = plan.execute()?;
     if is_running && global.json {
         let subnet = successor.subnet_id().to_hex();
         let moved =

@@ -11,7 +11,7 @@ use super::args::JoinArgs;
 use super::keys;
 use crate::api::Client;
 use crate::api::types::{Metagraph, Registration, Status};
-use crate::cli::common::api::{about, short, units};
+use crate::cli::common::api::{short, short_units, units};
 use crate::cli::exit::Failure;
 use crate::cli::model::Model;
 use crate::cli::wallet::operation::unless_busy;
@@ -65,7 +65,7 @@ pub(super) fn ledger_rows(
     let miners = members.iter().filter(|row| row.role == "miner").count();
     members.retain(|row| row.role == "validator" && row.permit && row.stake_rao.0 > 0);
     members.sort_by_key(|row| Reverse(row.stake_rao.0));
-    let (epoch, emission) = (show_ms(status.epoch_ms), about(status.budget_rao));
+    let (epoch, emission) = (show_ms(status.epoch_ms), short_units(status.budget_rao));
     let mut schedule =
         format!("epoch {}; every {epoch}, {emission} units are emitted", status.epoch);
     if !report.external_weights {
@@ -75,7 +75,7 @@ pub(super) fn ledger_rows(
     let mut rows = vec![
         ("schedule", schedule),
         ("miners", format!("{miners}; {} uids are free", registration.free)),
-        ("validators", format!("{} with a stake of {} units", members.len(), about(total))),
+        ("validators", format!("{} with a stake of {} units", members.len(), short_units(total))),
     ];
     rows.extend(members.iter().take(VALIDATORS_SHOWN).map(|row| {
         let percent = u128::from(row.stake_rao.0) * 100 / u128::from(total.0.max(1));
@@ -134,7 +134,7 @@ pub(super) fn print_node(
 }
 
 /// Formats the `ganglion transfer` command that funds a coldkey.
-pub(super) fn funding(amount: Option<Rao>, coldkey: &str) -> String {
+pub(super) fn funding_command(amount: Option<Rao>, coldkey: &str) -> String {
     let amount = amount.map_or_else(|| "AMOUNT".into(), |amount| amount.to_string());
     format!("ganglion transfer {amount} --to {coldkey} --coldkey SENDER")
 }

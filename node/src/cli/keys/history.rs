@@ -7,7 +7,7 @@ use ganglion_storage::{AdoptError, SigningHistory, Watermark};
 use ganglion_types::{Hotkey, SubnetId};
 use serde_json::json;
 
-use crate::cli::common::stopped::NodeArgs;
+use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::Config;
@@ -83,7 +83,7 @@ pub(crate) fn run(global: &Global, command: &HistoryCommand) -> Result<(), Failu
     }
 }
 
-fn unknown() -> Failure {
+fn unknown_watermark() -> Failure {
     Failure::check(
         Code::WATERMARK_UNKNOWN,
         "cannot tell how far this node has signed: its watermark is missing or damaged",
@@ -101,7 +101,7 @@ fn export(global: &Global, args: &ExportArgs) -> Result<(), Failure> {
     let (config, manifest) = args.node.resolve(global)?;
     let subnet = manifest.subnet_id();
     let mut history = open(&config, subnet)?;
-    let watermark = history.to_give_away().ok_or_else(unknown)?;
+    let watermark = history.to_give_away().ok_or_else(unknown_watermark)?;
     let key = KeyFile::load(&config.hotkey, KeyKind::Hotkey, &config.password)?;
     let mut local = Local::new();
     for name in LOCAL {
@@ -143,11 +143,11 @@ fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> {
     let given = file.watermark(manifest.subnet_id(), hotkey(&config)?)?;
     let local = file.local()?;
     let mut history = open(&config, manifest.subnet_id())?;
-    history.adopt(&given, &local).map_err(|error| refused(error, &args.node))?;
+    history.adopt(&given, &local).map_err(|error| import_error(error, &args.node))?;
     let now = history.watermark().unwrap_or(given);
     if history.is_retired() {
-        let sentence = "signing remains disabled: the file is not newer than the history exported from this node";
-        return Err(Failure::check(Code::RETIRED, sentence).with_hint(format!(
+        let message = "signing remains disabled: the file is not newer than the history exported from this node";
+        return Err(Failure::check(Code::RETIRED, message).with_hint(format!(
             "Export the history on the machine that has the key now, and import that. If no other \
              machine signs with the key: ganglion keys history reinstate {} --yes",
             args.node.flag()
@@ -156,13 +156,13 @@ fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> {
     report(global, &now, "The node resumes signing after that epoch.")
 }
 
-fn refused(error: AdoptError, node: &NodeArgs) -> Failure {
-    let sentence = error.to_string();
+fn import_error(error: AdoptError, node: &NodeArgs) -> Failure {
+    let message = error.to_string();
     match error {
         AdoptError::Open(error) => NodeError::from(error).into(),
-        AdoptError::Unknown => unknown(),
+        AdoptError::Unknown => unknown_watermark(),
         AdoptError::NotLater { .. } => {
-            Failure::input(Code::HISTORY_NOT_LATER, sentence).with_hint(format!(
+            Failure::input(Code::HISTORY_NOT_LATER, message).with_hint(format!(
                 "There is nothing to import: start the node with `ganglion run {}`. If this file \
                  should be the newer one, export it again from the machine that signed last.",
                 node.flag()
@@ -175,9 +175,9 @@ fn reinstate(global: &Global, args: &ReinstateArgs) -> Result<(), Failure> {
     let (config, manifest) = args.node.resolve(global)?;
     let mut history = open(&config, manifest.subnet_id())?;
     if !history.is_retired() {
-        history.watermark().ok_or_else(unknown)?;
-        let sentence = "nothing to reinstate: the history of this node was not exported";
-        return Err(Failure::input(Code::HISTORY_KEPT, sentence)
+        history.watermark().ok_or_else(unknown_watermark)?;
+        let message = "nothing to reinstate: the history of this node was not exported";
+        return Err(Failure::input(Code::HISTORY_KEPT, message)
             .with_hint(format!("Start the node with `ganglion run {}`.", args.node.flag())));
     }
     if !args.yes {
@@ -187,7 +187,7 @@ fn reinstate(global: &Global, args: &ReinstateArgs) -> Result<(), Failure> {
         ));
     }
     history.reinstate().map_err(NodeError::from)?;
-    let now = history.watermark().ok_or_else(unknown)?;
+    let now = history.watermark().ok_or_else(unknown_watermark)?;
     report(global, &now, "The node may sign again after that epoch.")
 }
 

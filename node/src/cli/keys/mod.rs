@@ -100,7 +100,7 @@ struct FileArgs {
     #[arg(long)]
     force: bool,
     #[command(flatten)]
-    password: FreshPasswordArgs,
+    password: NewPasswordArgs,
 }
 
 /// Flags for the password of an existing key.
@@ -126,7 +126,7 @@ impl PasswordArgs {
 }
 
 #[derive(Debug, Args)]
-struct FreshPasswordArgs {
+struct NewPasswordArgs {
     #[command(flatten)]
     existing: PasswordArgs,
     /// Store the key unencrypted
@@ -134,7 +134,7 @@ struct FreshPasswordArgs {
     no_password: bool,
 }
 
-impl FreshPasswordArgs {
+impl NewPasswordArgs {
     fn fresh(&self) -> Result<Password, KeyError> {
         match self.no_password {
             true => Ok(Password::none()),
@@ -213,7 +213,7 @@ pub(crate) fn run(global: &Global, command: KeysCommand) -> Result<(), Failure> 
 
 fn new(global: &Global, args: &NewArgs) -> Result<(), Failure> {
     let words = if args.words == "24" { WordCount::TwentyFour } else { WordCount::Twelve };
-    let path = vacant(global, &args.file)?;
+    let path = new_key_path(global, &args.file)?;
     let password = args.file.password.fresh()?;
     let phrase = Phrase::generate(words)?;
     let pair = SecretUri::of_phrase(phrase.clone()).pair();
@@ -241,14 +241,14 @@ fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> {
     if uri.is_development() && !args.dev {
         return Err(KeyError::DevelopmentPhrase.into());
     }
-    let path = vacant(global, &args.file)?;
+    let path = new_key_path(global, &args.file)?;
     let password = args.file.password.fresh()?;
     write(global, &args.file, &path, &uri.pair(), &password)
 }
 
 /// Returns the path for a new key, and fails if it exists without `--force`. Called before the
 /// password prompt, to fail early.
-fn vacant(global: &Global, args: &FileArgs) -> Result<PathBuf, Failure> {
+fn new_key_path(global: &Global, args: &FileArgs) -> Result<PathBuf, Failure> {
     let path = global.home().key_file(args.role.into(), &args.name)?;
     if path.exists() && !args.force {
         return Err(files::FileError::Exists { path }.into());
@@ -274,7 +274,7 @@ fn write(
         output::note("The password begins or ends with white space, which is part of it.");
     }
     output::note(SCHEME_NOTE);
-    print_keys(global, vec![Described::new(&args.name, path, &file)?])
+    print_keys(global, vec![KeyInfo::new(&args.name, path, &file)?])
 }
 
 fn show(global: &Global, args: &NamedArgs) -> Result<(), Failure> {
@@ -290,7 +290,7 @@ fn show(global: &Global, args: &NamedArgs) -> Result<(), Failure> {
         let name = public.and_then(|key| address::local_name(global, kind, key.as_bytes()));
         let name = name.as_deref().unwrap_or(word);
         match home.read_key(kind, name) {
-            Ok((path, file)) => found.push(Described::new(name, &path, &file)?),
+            Ok((path, file)) => found.push(KeyInfo::new(name, &path, &file)?),
             Err(KeyError::NoSuchKey { .. }) => {}
             Err(error @ KeyError::Name { .. }) => {
                 return Err(address::mistyped(word).unwrap_or_else(|| error.into()));
@@ -315,7 +315,7 @@ fn list(global: &Global) -> Result<(), Failure> {
     for kind in [KeyKind::Hotkey, KeyKind::Coldkey] {
         for name in home.key_names(kind)? {
             let read = home.read_key(kind, &name).map_err(Failure::from);
-            match read.and_then(|(path, file)| Described::new(&name, &path, &file)) {
+            match read.and_then(|(path, file)| KeyInfo::new(&name, &path, &file)) {
                 Ok(key) => keys.push(key),
                 // One damaged file must not hide the others.
                 Err(failure) => output::note(failure.render().trim_end()),
@@ -323,7 +323,7 @@ fn list(global: &Global) -> Result<(), Failure> {
         }
     }
     if global.json {
-        let keys: Vec<Value> = keys.iter().map(Described::json).collect();
+        let keys: Vec<Value> = keys.iter().map(KeyInfo::json).collect();
         return output::print_json(&json!({"schema": "ganglion/keys/1", "keys": keys}));
     }
     if keys.is_empty() {
@@ -346,8 +346,8 @@ pub(crate) fn find(
 ) -> Result<(PathBuf, [u8; 32]), Failure> {
     let (path, file) = global.home().read_key(kind, name)?;
     let public = file.public().ok_or_else(|| {
-        let sentence = format!("{} has no public key", path.display());
-        Failure::input(Code::KEY_WITHOUT_ADDRESS, sentence)
+        let message = format!("{} has no public key", path.display());
+        Failure::input(Code::KEY_WITHOUT_ADDRESS, message)
     })?;
     Ok((path, public))
 }
@@ -381,7 +381,7 @@ fn export(global: &Global, args: &ExportArgs) -> Result<(), Failure> {
 }
 
 /// The public details of a key, for display.
-struct Described {
+struct KeyInfo {
     name: String,
     kind: KeyKind,
     address: String,
@@ -391,7 +391,7 @@ struct Described {
     path: PathBuf,
 }
 
-impl Described {
+impl KeyInfo {
     fn new(name: &str, path: &Path, file: &KeyFile) -> Result<Self, Failure> {
         let hotkey = Hotkey::from_hex(file.public_hex()).ok_or_else(|| {
             Failure::input(Code::KEY_WITHOUT_ADDRESS, "the key file has no public key")
@@ -436,11 +436,11 @@ impl Described {
     }
 }
 
-fn print_keys(global: &Global, keys: Vec<Described>) -> Result<(), Failure> {
+fn print_keys(global: &Global, keys: Vec<KeyInfo>) -> Result<(), Failure> {
     if global.json {
-        let keys: Vec<Value> = keys.iter().map(Described::json).collect();
+        let keys: Vec<Value> = keys.iter().map(KeyInfo::json).collect();
         return output::print_json(&json!({"schema": "ganglion/keys/1", "keys": keys}));
     }
-    let texts: Vec<String> = keys.iter().map(Described::text).collect();
+    let texts: Vec<String> = keys.iter().map(KeyInfo::text).collect();
     output::print(&texts.join("\n"))
 }

@@ -17,7 +17,7 @@ use crate::units::{show_bytes, show_ms};
 
 const HUB: &str = "https://huggingface.co/";
 /// Timeout for connecting, for the response headers, and between chunks of the body.
-const SILENCE_MAX: Duration = Duration::from_secs(60);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// Maximum consecutive attempts without progress.
 const ATTEMPTS_MAX: u32 = 3;
 const CHUNK_BYTES: usize = 256 << 10;
@@ -27,8 +27,8 @@ const SHOW_EVERY: Duration = Duration::from_millis(200);
 /// File extension of a restarted download, which is written next to the earlier partial file.
 const RESTARTED: &str = "restarted";
 
-/// Why an attempt ended early.
-enum Stop {
+/// The failure of one download attempt.
+enum AttemptError {
     /// A transient error, worth retrying.
     Network(String),
     Fatal(Failure),
@@ -39,7 +39,7 @@ struct Download<'a> {
     /// The incomplete file.
     path: PathBuf,
     file: File,
-    held: u64,
+    downloaded: u64,
     /// The bytes of `file` that an earlier run left.
     inherited: u64,
     /// The earlier run's partial file after a restart, kept open to hold its lock.
@@ -47,12 +47,12 @@ struct Download<'a> {
     line: ProgressLine,
 }
 
-fn unusable(path: &Path) -> impl Fn(io::Error) -> Failure {
+fn file_error(path: &Path) -> impl Fn(io::Error) -> Failure {
     |source| FileError::Io { verb: "use", path: path.into(), source }.into()
 }
 
 fn open(path: &Path) -> Result<File, Failure> {
-    File::options().read(true).append(true).create(true).open(path).map_err(unusable(path))
+    File::options().read(true).append(true).create(true).open(path).map_err(file_error(path))
 }
 
 fn failed(why: &str) -> Failure {
@@ -71,13 +71,14 @@ fn digest_of(mut file: &File) -> io::Result<String> {
 /// downloaded.
 pub(super) fn fetch(url: &str, digest: &str, target: &Path) -> Result<bool, Failure> {
     if target.exists() {
-        if File::open(target).and_then(|file| digest_of(&file)).map_err(unusable(target))? == digest
+        if File::open(target).and_then(|file| digest_of(&file)).map_err(file_error(target))?
+            == digest
         {
             return Ok(false);
         }
-        let sentence =
+        let message =
             format!("{} exists, but is not the file that the subnet pins", target.display());
-        return Err(Failure::check(Code::MODEL_DIGEST, sentence)
+        return Err(Failure::check(Code::MODEL_DIGEST, message)
             .with_hint("Remove it, or choose another directory with --dir."));
     }
     let path = target.with_extension(format!("{digest:.12}.partial"));
@@ -85,18 +86,18 @@ pub(super) fn fetch(url: &str, digest: &str, target: &Path) -> Result<bool, Fail
     if matches!(file.try_lock(), Err(fs::TryLockError::WouldBlock)) {
         return Err(failed("another command is downloading it").with_hint("Wait for that command."));
     }
-    let held = file.metadata().map_err(unusable(&path))?.len();
+    let downloaded = file.metadata().map_err(file_error(&path))?.len();
     let mut download = Download {
         url,
         path: path.clone(),
         file,
-        held,
-        inherited: held,
+        downloaded,
+        inherited: downloaded,
         earlier: None,
         line: ProgressLine::new(),
     };
-    let result = download.verified(digest);
-    if result.is_err() && (download.held == 0 || download.earlier.is_some()) {
+    let result = download.download_and_verify(digest);
+    if result.is_err() && (download.downloaded == 0 || download.earlier.is_some()) {
         // The next run does not resume this file.
         let _ = fs::remove_file(&download.path);
     }
@@ -105,7 +106,7 @@ pub(super) fn fetch(url: &str, digest: &str, target: &Path) -> Result<bool, Fail
         .file
         .sync_all()
         .and_then(|()| fs::rename(&download.path, target))
-        .map_err(unusable(target))?;
+        .map_err(file_error(target))?;
     for leftover in [path.with_extension(RESTARTED), path] {
         let _ = fs::remove_file(leftover);
     }
@@ -113,11 +114,11 @@ pub(super) fn fetch(url: &str, digest: &str, target: &Path) -> Result<bool, Fail
 }
 
 impl Download<'_> {
-    fn verified(&mut self, digest: &str) -> Result<(), Failure> {
+    fn download_and_verify(&mut self, digest: &str) -> Result<(), Failure> {
         loop {
             self.complete()?;
             self.line.clear();
-            let found = digest_of(&self.file).map_err(unusable(&self.path))?;
+            let found = digest_of(&self.file).map_err(file_error(&self.path))?;
             if found == digest {
                 return Ok(());
             }
@@ -126,10 +127,10 @@ impl Download<'_> {
             // Retry a resumed download from the start, because the earlier part may have been
             // corrupt.
             if !is_resumed {
-                let sentence = format!(
+                let message = format!(
                     "the download has the SHA-256 {found}, but the subnet pins {digest}; it was deleted"
                 );
-                return Err(Failure::check(Code::MODEL_DIGEST, sentence));
+                return Err(Failure::check(Code::MODEL_DIGEST, message));
             }
         }
     }
@@ -142,7 +143,7 @@ impl Download<'_> {
             crate::cli::output::note(
                 "Cannot continue the earlier download from this URL; starting again.",
             );
-            self.file.set_len(self.inherited).map_err(unusable(&self.path))?;
+            self.file.set_len(self.inherited).map_err(file_error(&self.path))?;
             let path = self.path.with_extension(RESTARTED);
             self.earlier = Some(std::mem::replace(&mut self.file, open(&path)?));
             (self.path, self.inherited) = (path, 0);
@@ -151,20 +152,20 @@ impl Download<'_> {
     }
 
     fn discard(&mut self) -> Result<(), Failure> {
-        self.held = 0;
-        self.file.set_len(0).map_err(unusable(&self.path))
+        self.downloaded = 0;
+        self.file.set_len(0).map_err(file_error(&self.path))
     }
 
     fn complete(&mut self) -> Result<(), Failure> {
-        let (mut furthest, mut attempts) = (self.held, 0);
+        let (mut furthest, mut attempts) = (self.downloaded, 0);
         loop {
             let why = match self.attempt() {
                 Ok(()) => return Ok(()),
-                Err(Stop::Fatal(failure)) => return Err(failure),
-                Err(Stop::Network(why)) => why,
+                Err(AttemptError::Fatal(failure)) => return Err(failure),
+                Err(AttemptError::Network(why)) => why,
             };
-            attempts = if self.held > furthest { 0 } else { attempts + 1 };
-            furthest = furthest.max(self.held);
+            attempts = if self.downloaded > furthest { 0 } else { attempts + 1 };
+            furthest = furthest.max(self.downloaded);
             if attempts == ATTEMPTS_MAX {
                 return Err(failed(&why));
             }
@@ -172,50 +173,50 @@ impl Download<'_> {
         }
     }
 
-    fn attempt(&mut self) -> Result<(), Stop> {
-        let response =
-            request(self.url, self.held).map_err(|error| Stop::Network(error.to_string()))?;
+    fn attempt(&mut self) -> Result<(), AttemptError> {
+        let response = request(self.url, self.downloaded)
+            .map_err(|error| AttemptError::Network(error.to_string()))?;
         let answer = format!("the server answered {}", response.status());
         match response.status().as_u16() {
             200 | 206 if response.body().mime_type() == Some("text/html") => {
                 let failure = failed("the server sent a web page");
-                return Err(Stop::Fatal(
+                return Err(AttemptError::Fatal(
                     failure.with_hint("Give the file's own address with --url."),
                 ));
             }
             206 => {}
             // This server cannot resume.
-            200 => self.restart().map_err(Stop::Fatal)?,
-            416 if self.held > 0 => return Ok(()),
-            429 | 500.. => return Err(Stop::Network(answer)),
-            _ => return Err(Stop::Fatal(failed(&answer))),
+            200 => self.restart().map_err(AttemptError::Fatal)?,
+            416 if self.downloaded > 0 => return Ok(()),
+            429 | 500.. => return Err(AttemptError::Network(answer)),
+            _ => return Err(AttemptError::Fatal(failed(&answer))),
         }
-        let (start, coming) = (self.held, response.body().content_length());
-        self.require_space(coming.unwrap_or(0)).map_err(Stop::Fatal)?;
+        let (start, remaining) = (self.downloaded, response.body().content_length());
+        self.require_space(remaining.unwrap_or(0)).map_err(AttemptError::Fatal)?;
         let chunks = read_ahead(response.into_body().into_reader());
         let (began, mut shown) = (Instant::now(), Instant::now());
         loop {
             let chunk = chunks
-                .recv_timeout(SILENCE_MAX)
+                .recv_timeout(IDLE_TIMEOUT)
                 .unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()));
-            let chunk = chunk.map_err(|error| Stop::Network(error.to_string()))?;
+            let chunk = chunk.map_err(|error| AttemptError::Network(error.to_string()))?;
             if chunk.is_empty() {
                 return Ok(());
             }
-            self.append(&chunk).map_err(Stop::Fatal)?;
+            self.append(&chunk).map_err(AttemptError::Fatal)?;
             if shown.elapsed() >= SHOW_EVERY {
                 shown = Instant::now();
-                self.line.show(&progress((start, self.held), coming, began.elapsed()));
+                self.line.show(&progress((start, self.downloaded), remaining, began.elapsed()));
             }
         }
     }
 
     /// Appends a chunk. Truncates the file if the write fails or the disk is nearly full.
     fn append(&mut self, chunk: &[u8]) -> Result<(), Failure> {
-        self.held += chunk.len() as u64;
+        self.downloaded += chunk.len() as u64;
         let written = self
             .require_space(chunk.len() as u64)
-            .and_then(|()| self.file.write_all(chunk).map_err(unusable(&self.path)));
+            .and_then(|()| self.file.write_all(chunk).map_err(file_error(&self.path)));
         written.or_else(|failure| self.discard().and(Err(failure)))
     }
 
@@ -225,10 +226,10 @@ impl Download<'_> {
             return Ok(());
         }
         let [free, bytes, reserve] = [free, bytes, RESERVE_BYTES].map(show_bytes);
-        let sentence = format!(
+        let message = format!(
             "the model does not fit: the disk has {free} free, but needs {bytes} and {reserve} to spare"
         );
-        Err(Failure::environment(Code::DISK_FULL, sentence)
+        Err(Failure::environment(Code::DISK_FULL, message)
             .with_hint("Free some space, or choose another disk with --dir."))
     }
 }
@@ -244,7 +245,7 @@ fn request(url: &str, from: u64) -> Result<ureq::http::Response<ureq::Body>, ure
     });
     let agent: ureq::Agent = ureq::Agent::config_builder()
         .tls_config(TlsConfig::builder().root_certs(RootCerts::PlatformVerifier).build())
-        .timeout_connect(Some(SILENCE_MAX))
+        .timeout_connect(Some(IDLE_TIMEOUT))
         .http_status_as_error(false)
         .build()
         .into();
@@ -258,7 +259,7 @@ fn request(url: &str, from: u64) -> Result<ureq::http::Response<ureq::Body>, ure
     let (sender, response) = sync_channel(1);
     std::thread::spawn(move || sender.send(request.call()).is_ok());
     response
-        .recv_timeout(SILENCE_MAX)
+        .recv_timeout(IDLE_TIMEOUT)
         .unwrap_or(Err(ureq::Error::Timeout(ureq::Timeout::RecvResponse)))
 }
 
@@ -273,15 +274,16 @@ fn read_ahead(mut body: impl Read + Send + 'static) -> Receiver<io::Result<Vec<u
     chunks
 }
 
-fn progress((start, held): (u64, u64), coming: Option<u64>, time: Duration) -> String {
-    let rate = ((held - start) * 1_000
+fn progress((start, downloaded): (u64, u64), remaining: Option<u64>, time: Duration) -> String {
+    let rate = ((downloaded - start) * 1_000
         / u64::try_from(time.as_millis()).unwrap_or(u64::MAX).max(1))
     .max(1);
-    let (done, speed) = (show_bytes(held), show_bytes(rate));
-    let Some(all) = coming.map(|coming| start.saturating_add(coming).max(held)) else {
+    let (done, speed) = (show_bytes(downloaded), show_bytes(rate));
+    let Some(all) = remaining.map(|remaining| start.saturating_add(remaining).max(downloaded))
+    else {
         return format!("{done}, {speed}/s");
     };
-    let bar = "#".repeat(usize::try_from(held * 20 / all).unwrap_or(0));
-    let left = show_ms((all - held).div_ceil(rate).saturating_mul(1_000));
+    let bar = "#".repeat(usize::try_from(downloaded * 20 / all).unwrap_or(0));
+    let left = show_ms((all - downloaded).div_ceil(rate).saturating_mul(1_000));
     format!("[{bar:20}] {done} of {}, {speed}/s, {left} left", show_bytes(all))
 }

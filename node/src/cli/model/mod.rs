@@ -57,9 +57,9 @@ fn find(global: &Global, args: &DownloadArgs) -> Result<Model, Failure> {
     let model = if let Some(subnet) = &args.subnet {
         Model::of(&join::manifest_in(subnet)?)
     } else {
-        let asked =
+        let response =
             args.api.client(global).and_then(|client| Ok(client.get::<SubnetInfo>("/v1/subnet")?));
-        let info = asked
+        let info = response
             .map_err(|failure| failure.with_hint("Give the invitation, or start the node."))?;
         Model::new(&info.task, info.task_params)
     };
@@ -80,9 +80,9 @@ pub(crate) fn run(
     let (url, digest) = model.source(args.url.as_deref())?;
     let modelfile = servers::modelfile(&model);
     if args.ollama && modelfile.is_none() {
-        let sentence =
+        let message =
             "cannot write a Modelfile: the system prompt has three quotes or a control character";
-        return Err(Failure::check(Code::MODEL_SOURCE, sentence)
+        return Err(Failure::check(Code::MODEL_SOURCE, message)
             .with_hint("Omit --ollama, and use llama-server."));
     }
     let dir = args
@@ -90,15 +90,15 @@ pub(crate) fn run(
         .clone()
         .unwrap_or_else(|| global.home().path().join(format!("models/{digest:.12}")));
     let dir = PathBuf::from(ganglion_config::paths::absolute_text(&dir)?);
-    let file = dir.join(format!("{}.gguf", model.plain_name()));
+    let file = dir.join(format!("{}.gguf", model.safe_name()));
     if !file.exists() {
         output::note(&line(&format!("Getting {} from {url}", model.name)));
     }
     let downloaded = in_directory(&dir, || download::fetch(&url, &digest, &file))?;
     let command = servers::llama_server(&model, &file);
-    let recipe = file.with_extension("Modelfile");
+    let modelfile_path = file.with_extension("Modelfile");
     if let Some(text) = modelfile.as_ref().filter(|_| args.ollama) {
-        write_modelfile(&recipe, text)?;
+        write_modelfile(&modelfile_path, text)?;
     }
     let (program, origin) =
         if args.ollama { ("ollama", "ollama.com") } else { ("llama-server", "llama.cpp") };
@@ -123,11 +123,11 @@ pub(crate) fn run(
         .as_deref()
         .and_then(join::as_invitation)
         .map_or_else(|| "LINE".into(), shell_word);
-    let (name, recipe) = (model.plain_name(), shell_word(&recipe.to_string_lossy()));
+    let (name, modelfile_path) = (model.safe_name(), shell_word(&modelfile_path.to_string_lossy()));
     let steps = match modelfile.filter(|_| args.ollama) {
         Some(text) => format!(
             "Its Modelfile:\n  {}\n\nServe it, and join from another terminal:\n  \
-             OLLAMA_NUM_PARALLEL={SLOTS} OLLAMA_KEEP_ALIVE=-1 ollama serve\n  ollama create {name} -f {recipe}\n  \
+             OLLAMA_NUM_PARALLEL={SLOTS} OLLAMA_KEEP_ALIVE=-1 ollama serve\n  ollama create {name} -f {modelfile_path}\n  \
              ganglion join {invitation} --worker-url http://127.0.0.1:11434 --worker-model {name} --worker-concurrency {SLOTS}",
             text.trim_end().replace('\n', "\n  ")
         ),

@@ -38,7 +38,7 @@ pub(super) fn llama_server(model: &Model, file: &Path) -> Vec<String> {
 /// Builds an Ollama Modelfile to be stored next to the model. Returns `None` if the system prompt
 /// could break out of its quotes, which a Modelfile cannot escape.
 pub(super) fn modelfile(model: &Model) -> Option<String> {
-    let mut file = format!("FROM ./{}.gguf\n", model.plain_name());
+    let mut file = format!("FROM ./{}.gguf\n", model.safe_name());
     if let Some(prompt) =
         model.params["system_prompt"].as_str().filter(|text| model.is_chat && !text.is_empty())
     {

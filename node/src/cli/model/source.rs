@@ -58,9 +58,9 @@ impl Model {
     /// Returns a warning for the subnet's authors if the model's URL or digest is set, but the
     /// model cannot be downloaded.
     pub(crate) fn warning(&self) -> Option<String> {
-        let is_meant =
+        let is_declared =
             !self.params["weights_url"].is_null() || !self.params["weights_sha256"].is_null();
-        let why = self.checked_source(None).err().filter(|_| is_meant)?;
+        let why = self.checked_source(None).err().filter(|_| is_declared)?;
         Some(format!("newcomers cannot download the model: {why}."))
     }
 
@@ -88,7 +88,7 @@ impl Model {
     }
 
     /// Returns the model's name, sanitised for use in file names, shell commands and Ollama.
-    pub(super) fn plain_name(&self) -> String {
+    pub(super) fn safe_name(&self) -> String {
         let last = self.name.rsplit('/').next().unwrap_or_default().to_lowercase();
         let plain = |c: char| if c.is_ascii_alphanumeric() || "._".contains(c) { c } else { '-' };
         let name: String =

@@ -16,7 +16,7 @@ use crate::diagnostics::Code;
 use crate::http::BODY_BYTES_MAX;
 
 /// Request timeout of `anchor find`, above the node's own limit for searching the chain.
-const FIND_WITHIN: Duration = Duration::from_secs(60);
+const FIND_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Inspect and manage anchoring.
 #[derive(Debug, Subcommand)]
@@ -112,55 +112,55 @@ fn show(
     if global.json {
         return output::print_json(&value);
     }
-    let board: AnchorStatus = api.client(global)?.typed(output::escaped(value))?;
-    output::print(&text(&board))
+    let anchors: AnchorStatus = api.client(global)?.typed(output::escaped(value))?;
+    output::print(&text(&anchors))
 }
 
-fn status(board: &AnchorStatus) -> String {
+fn status(anchors: &AnchorStatus) -> String {
     let mut text = String::new();
     let mut line = |name: &str, value: String| {
         let _ = writeln!(text, "{name:11} {value}");
     };
-    line("chain", board.chain.clone());
+    line("chain", anchors.chain.clone());
     let only_read = || "none: this node reads anchors but does not publish them".into();
-    line("publisher", board.publisher.clone().unwrap_or_else(only_read));
-    let lag = board.certified.saturating_sub(board.done);
-    line("final", format!("up to epoch {} of {}, {lag} behind", board.done, board.certified));
-    if let Some((first, last)) = board.queued {
-        line("queued", format!("epochs {first} to {last}, rank {}", board.rank));
+    line("publisher", anchors.publisher.clone().unwrap_or_else(only_read));
+    let lag = anchors.certified.saturating_sub(anchors.done);
+    line("final", format!("up to epoch {} of {}, {lag} behind", anchors.done, anchors.certified));
+    if let Some((first, last)) = anchors.queued {
+        line("queued", format!("epochs {first} to {last}, rank {}", anchors.rank));
     }
-    line("pending", board.under_way.len().to_string());
-    if let (Some(height), Some(finalized)) = (board.height, board.finalized) {
+    line("pending", anchors.under_way.len().to_string());
+    if let (Some(height), Some(finalized)) = (anchors.height, anchors.finalized) {
         line("height", format!("{height}, final {finalized}"));
     }
-    if let Some(balance) = &board.balance {
-        let price = board.price.as_deref().unwrap_or("?");
+    if let Some(balance) = &anchors.balance {
+        let price = anchors.price.as_deref().unwrap_or("?");
         line("balance", format!("{balance}; an anchor costs {price} at most"));
     }
-    if !matches!(board.spent.as_str(), "" | "0") {
-        line("fees", format!("{} for finalized anchors", board.spent));
+    if !matches!(anchors.spent.as_str(), "" | "0") {
+        line("fees", format!("{} for finalized anchors", anchors.spent));
     }
-    if let Some(left) = &board.budget_left {
+    if let Some(left) = &anchors.budget_left {
         line("budget", format!("{left} left of anchor_daily_budget"));
     }
-    if board.rate_limited {
+    if anchors.rate_limited {
         line("endpoint", "rate-limited; requests are spaced".into());
     }
     for (name, value) in [
-        ("PARKED", &board.parked),
-        ("failure", &board.failure),
-        ("warning", &board.warning),
-        ("conflict", &board.stranger),
+        ("PARKED", &anchors.parked),
+        ("failure", &anchors.failure),
+        ("warning", &anchors.warning),
+        ("conflict", &anchors.stranger),
     ] {
         if let Some(value) = value {
             line(name, value.clone());
         }
     }
-    if board.parked.is_some() {
+    if anchors.parked.is_some() {
         line("help", "Fix the cause, then run `ganglion anchor retry`.".into());
-    } else if board.over_budget {
+    } else if anchors.over_budget {
         line("help", "Wait, or raise anchor_daily_budget and restart the node.".into());
-    } else if board.held {
+    } else if anchors.held {
         line(
             "help",
             "Fund the account, or raise anchor_fee_cap; anchoring resumes automatically.".into(),
@@ -169,29 +169,29 @@ fn status(board: &AnchorStatus) -> String {
     text
 }
 
-fn list(board: &AnchorStatus) -> String {
+fn list(anchors: &AnchorStatus) -> String {
     let mut rows = Rows::new(&[">FIRST", ">LAST", "STATE", ">HEIGHT", "CUT", "TRANSACTION", "BY"]);
-    for one in board.under_way.iter().rev().chain(&board.settled) {
-        rows.add(cells(one));
+    for anchor in anchors.under_way.iter().rev().chain(&anchors.settled) {
+        rows.add(cells(anchor));
     }
     rows.render()
 }
 
-fn cells(one: &FlightSeen) -> Vec<Cell> {
+fn cells(anchor: &FlightSeen) -> Vec<Cell> {
     vec![
-        Cell::new(one.first),
-        Cell::new(one.last),
-        Cell::new(&one.state),
-        Cell::new(one.height.map_or_else(String::new, |height| height.to_string())),
-        Cell::new(short(&one.cut)),
-        Cell::new(one.transaction.as_deref().unwrap_or("")),
-        Cell::new(one.by.as_deref().unwrap_or("this node")),
+        Cell::new(anchor.first),
+        Cell::new(anchor.last),
+        Cell::new(&anchor.state),
+        Cell::new(anchor.height.map_or_else(String::new, |height| height.to_string())),
+        Cell::new(short(&anchor.cut)),
+        Cell::new(anchor.transaction.as_deref().unwrap_or("")),
+        Cell::new(anchor.by.as_deref().unwrap_or("this node")),
     ]
 }
 
 fn find(global: &Global, epoch: u64, api: &ApiArgs) -> Result<(), Failure> {
     let client = api.client(global)?;
-    let value = client.get_value_within(&format!("/v1/anchors/find/{epoch}"), FIND_WITHIN)?;
+    let value = client.get_value_within(&format!("/v1/anchors/find/{epoch}"), FIND_TIMEOUT)?;
     if global.json {
         return output::print_json(&value);
     }
@@ -201,14 +201,14 @@ fn find(global: &Global, epoch: u64, api: &ApiArgs) -> Result<(), Failure> {
         return Ok(());
     }
     let mut rows = Rows::new(&[">FIRST", ">LAST", "CUTS", "FINALITY", ">HEIGHT", "PUBLISHER"]);
-    for one in &found {
+    for anchor in &found {
         rows.add(vec![
-            Cell::new(one.first),
-            Cell::new(one.last),
-            Cell::new(&one.truth),
-            Cell::new(&one.finality),
-            Cell::new(one.height),
-            Cell::new(&one.publisher),
+            Cell::new(anchor.first),
+            Cell::new(anchor.last),
+            Cell::new(&anchor.truth),
+            Cell::new(&anchor.finality),
+            Cell::new(anchor.height),
+            Cell::new(&anchor.publisher),
         ]);
     }
     output::print(&rows.render())
@@ -226,15 +226,18 @@ fn witnesses(global: &Global, api: &ApiArgs) -> Result<(), Failure> {
         return Ok(());
     }
     let mut rows = Rows::new(&["WITNESS", ">FROM", ">TO", ">EPOCH", "STATUS"]);
-    for one in &witnesses {
-        let standing =
-            if one.rewrite.is_some() { "REWRITTEN: --json shows the proof" } else { "consistent" };
+    for witness in &witnesses {
+        let verdict = if witness.rewrite.is_some() {
+            "REWRITTEN: --json shows the proof"
+        } else {
+            "consistent"
+        };
         rows.add(vec![
-            Cell::new(&one.hotkey),
-            Cell::new(one.first),
-            Cell::new(one.last),
-            Cell::new(one.epoch),
-            Cell::new(standing),
+            Cell::new(&witness.hotkey),
+            Cell::new(witness.first),
+            Cell::new(witness.last),
+            Cell::new(witness.epoch),
+            Cell::new(verdict),
         ]);
     }
     output::print(&rows.render())
@@ -243,8 +246,8 @@ fn witnesses(global: &Global, api: &ApiArgs) -> Result<(), Failure> {
 fn accuse(global: &Global, proof: &std::path::Path, api: &ApiArgs) -> Result<(), Failure> {
     let text = crate::files::read_json_text(proof, BODY_BYTES_MAX.try_into().unwrap_or(u64::MAX))?;
     let raw = serde_json::value::RawValue::from_string(text).map_err(|error| {
-        let sentence = format!("invalid proof file {}: {error}", proof.display());
-        Failure::input(Code::PROOF_FORM, sentence)
+        let message = format!("invalid proof file {}: {error}", proof.display());
+        Failure::input(Code::PROOF_FORM, message)
             .with_hint("Create the proof with `ganglion epoch prove` on a node that has the conflicting history.")
     })?;
     let value = api.client(global)?.post_value("/v1/forks", &raw, None)?;
@@ -282,8 +285,8 @@ fn deploy(global: &Global, args: &DeployArgs) -> Result<(), Failure> {
     let evm = chains::evm(&config, options).map_err(|error| failed(&error))?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(|error| failed(&error))?;
-    let made = runtime.block_on(evm.deploy(300, Duration::from_millis(500)));
-    let (address, height) = made.map_err(|error| match error {
+    let deployed = runtime.block_on(evm.deploy(300, Duration::from_millis(500)));
+    let (address, height) = deployed.map_err(|error| match error {
         ganglion_chain::AnchorError::Unreachable(_) => failed(&error).with_hint(
             "Check that the chain node responds. If the message names a contract, set it as \
              anchor_contract and run `ganglion doctor` to see whether it exists. Deploying again \

@@ -66,8 +66,8 @@ pub(crate) fn run(global: &Global, args: &DoctorArgs) -> Result<(), Failure> {
         output::print(&text(&report))?;
     }
     if errors > 0 {
-        let sentence = format!("{errors} of {} findings are errors", report.findings.len());
-        return Err(Failure::check(Code::NODE_HINDERED, sentence));
+        let message = format!("{errors} of {} findings are errors", report.findings.len());
+        return Err(Failure::check(Code::NODE_HINDERED, message));
     }
     if args.strict && warnings > 0 {
         return Err(Failure::check(Code::DOCTOR_WARNINGS, format!("{warnings} warnings")));

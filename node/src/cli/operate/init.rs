@@ -72,7 +72,7 @@ pub(crate) fn run(global: &Global, mut args: InitArgs) -> Result<(), Failure> {
     match Store::init(&prepared.config.data_dir, *subnet.as_bytes()) {
         // Replacing the settings leaves the store as it is.
         Err(OpenError::AlreadyInitialised { .. }) if args.force => {}
-        made => made.map_err(NodeError::from)?,
+        result => result.map_err(NodeError::from)?,
     }
     report(global, &prepared)
 }
@@ -109,12 +109,12 @@ fn prepare(global: &Global, args: &InitArgs) -> Result<(Prepared, File), Failure
     crate::cli::service::directory::remember(&config)?;
 
     // Resolve the settings again without flags, to check that `run` can load them.
-    let again = ConfigArgs {
+    let without_flags = ConfigArgs {
         node: args.config.node.clone(),
         data_dir: args.config.data_dir.clone(),
         ..ConfigArgs::default()
     };
-    let config = config::resolve(&again, &home, &env)?;
+    let config = config::resolve(&without_flags, &home, &env)?;
     Ok((Prepared { config, manifest, hotkey }, lock))
 }
 
@@ -134,7 +134,7 @@ pub(crate) fn store_settings(
     let no_flags = ConfigArgs { node, data_dir, ..ConfigArgs::default() };
     let (file, given) = (dir.join(FILE_NAME), settings(args, competition)?);
     if file.exists()
-        && settings(&no_flags, &CompetitionArgs::default()).is_ok_and(|had| had == given)
+        && settings(&no_flags, &CompetitionArgs::default()).is_ok_and(|existing| existing == given)
     {
         return Ok(());
     }
@@ -219,8 +219,8 @@ fn command_line(words: &[String]) -> String {
 
 fn report(global: &Global, prepared: &Prepared) -> Result<(), Failure> {
     let Prepared { config, manifest, hotkey } = prepared;
-    let listed = manifest.participants_by_uid().find(|(_, one)| one.hotkey == *hotkey);
-    let (participant, role) = listed.map(|(uid, one)| (uid.get(), one.role)).unzip();
+    let listed = manifest.participants_by_uid().find(|(_, member)| member.hotkey == *hotkey);
+    let (participant, role) = listed.map(|(uid, member)| (uid.get(), member.role)).unzip();
     if global.json {
         return output::print_json(&json!({
             "schema": "ganglion/init/1",

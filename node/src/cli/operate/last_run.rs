@@ -24,8 +24,10 @@ pub(crate) type Variables = BTreeMap<String, String>;
 /// Returns the settings that came from flags or the environment, with absolute paths.
 pub(crate) fn given(config: &Config) -> Result<Variables, Failure> {
     let is_worker = |shown: &Shown| init::WORKER_SETTINGS.contains(&shown.key);
-    let has_worker_flag =
-        config.shown().iter().any(|one| is_worker(one) && matches!(one.source, Source::Flag(_)));
+    let has_worker_flag = config
+        .shown()
+        .iter()
+        .any(|shown| is_worker(shown) && matches!(shown.source, Source::Flag(_)));
     let mut variables = Variables::new();
     for shown in config.shown() {
         let counts = match shown.source {
@@ -33,7 +35,9 @@ pub(crate) fn given(config: &Config) -> Result<Variables, Failure> {
             Source::Environment(_) => !(has_worker_flag && is_worker(shown)),
             Source::File { .. } | Source::Default => false,
         };
-        if let Some(setting) = SETTINGS.iter().find(|one| counts && one.field.key == shown.key) {
+        if let Some(setting) =
+            SETTINGS.iter().find(|setting| counts && setting.field.key == shown.key)
+        {
             variables.insert(setting.env.into(), init::portable(shown, config)?.join(","));
         }
     }
@@ -63,7 +67,7 @@ pub(super) fn record(config: &Config, running: &ganglion_types::Manifest) -> Res
 
 /// Returns whether a command with these flags takes settings from `last-run.json`.
 pub(crate) fn applies(args: &ConfigArgs, home: &Home) -> bool {
-    !recalled(args, home).is_empty()
+    !saved_variables(args, home).is_empty()
 }
 
 /// Returns a lookup for environment variables that falls back to `last-run.json`.
@@ -71,11 +75,11 @@ pub(crate) fn environment(
     args: &ConfigArgs,
     home: &Home,
 ) -> impl Fn(&str) -> Option<String> + use<> {
-    let recalled = recalled(args, home);
-    move |name| std::env::var(name).ok().or_else(|| recalled.get(name).cloned())
+    let saved_variables = saved_variables(args, home);
+    move |name| std::env::var(name).ok().or_else(|| saved_variables.get(name).cloned())
 }
 
-fn recalled(args: &ConfigArgs, home: &Home) -> Variables {
+fn saved_variables(args: &ConfigArgs, home: &Home) -> Variables {
     let names_manifest = args.manifest.is_some() || std::env::var_os(MANIFEST_VARIABLE).is_some();
     let dir =
         args.data_dir(home).ok().filter(|dir| !names_manifest && !dir.join(FILE_NAME).exists());

@@ -16,7 +16,7 @@ use ganglion_storage::{
 use ganglion_types::{Hotkey, Manifest};
 use serde_json::json;
 
-use crate::cli::common::stopped::{NodeArgs, open_store};
+use crate::cli::common::stopped_node::{NodeArgs, open_store};
 use crate::cli::exit::Failure;
 use crate::cli::keys::history::hotkey;
 use crate::cli::{Global, output};
@@ -52,9 +52,9 @@ pub(crate) struct RecoverArgs {
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Step {
     /// Quarantine the named file or directory.
-    SetAside(String),
+    Quarantine(String),
     /// Remove the damaged range of the certificate log, keeping the given side.
-    MendLog(Keep),
+    RepairLog(Keep),
     /// Record that the watermark may be ahead of the certificate log.
     MarkAhead,
     /// Rebuild the state tables from the certificate log.
@@ -63,10 +63,10 @@ enum Step {
 
 /// A problem and its remedy.
 struct Finding {
-    what: String,
-    then: String,
+    problem: String,
+    remedy: String,
     /// The error code to report if this command cannot repair the problem.
-    stays: Option<Code>,
+    unrepairable: Option<Code>,
 }
 
 #[derive(Default)]
@@ -76,8 +76,12 @@ struct Diagnosis {
 }
 
 impl Diagnosis {
-    fn found(&mut self, what: impl Into<String>, then: impl Into<String>) {
-        self.findings.push(Finding { what: what.into(), then: then.into(), stays: None });
+    fn found(&mut self, problem: impl Into<String>, remedy: impl Into<String>) {
+        self.findings.push(Finding {
+            problem: problem.into(),
+            remedy: remedy.into(),
+            unrepairable: None,
+        });
     }
 
     fn step(&mut self, step: Step) {
@@ -96,14 +100,14 @@ pub(crate) fn run(global: &Global, args: &RecoverArgs) -> Result<(), Failure> {
     }
     let mut kept = Vec::new();
     if !args.dry_run && !diagnosis.steps.is_empty() {
-        kept = repair(dir, &manifest, &diagnosis.steps)?;
+        kept = apply_steps(dir, &manifest, &diagnosis.steps)?;
     }
     if global.json {
         output::print_json(&json!({
             "schema": "ganglion/recover/1",
             "dry_run": args.dry_run,
-            "findings": diagnosis.findings.iter().map(|one| json!({
-                "what": one.what, "then": one.then, "mended": one.stays.is_none() && !args.dry_run,
+            "findings": diagnosis.findings.iter().map(|finding| json!({
+                "what": finding.problem, "then": finding.remedy, "mended": finding.unrepairable.is_none() && !args.dry_run,
             })).collect::<Vec<_>>(),
             "put_aside": kept,
         }))?;
@@ -116,9 +120,9 @@ pub(crate) fn run(global: &Global, args: &RecoverArgs) -> Result<(), Failure> {
             args.node.flag()
         ))?;
     }
-    match diagnosis.findings.iter().find(|one| one.stays.is_some()) {
-        Some(Finding { what, then, stays: Some(code) }) => {
-            Err(Failure::check(*code, what.as_str()).with_hint(then))
+    match diagnosis.findings.iter().find(|finding| finding.unrepairable.is_some()) {
+        Some(Finding { problem, remedy, unrepairable: Some(code) }) => {
+            Err(Failure::check(*code, problem.as_str()).with_hint(remedy))
         }
         _ => Ok(()),
     }
@@ -128,8 +132,8 @@ fn report(diagnosis: &Diagnosis, dry_run: bool) -> Result<(), Failure> {
     if diagnosis.findings.is_empty() {
         return output::print("Nothing is wrong with this node's data.\n");
     }
-    for one in diagnosis.findings.iter().filter(|one| one.stays.is_none()) {
-        output::print(&format!("problem: {}\n action: {}\n", one.what, one.then))?;
+    for finding in diagnosis.findings.iter().filter(|finding| finding.unrepairable.is_none()) {
+        output::print(&format!("problem: {}\n action: {}\n", finding.problem, finding.remedy))?;
     }
     if dry_run && !diagnosis.steps.is_empty() {
         output::print("Nothing was changed. Run without --dry-run to apply these repairs.\n")?;
@@ -147,20 +151,20 @@ fn diagnose(
     // state.
     if !args.dry_run && Repair::has_repair(dir) {
         Repair::open(dir, subnet)
-            .and_then(|workshop| workshop.end_repair())
+            .and_then(|repair| repair.end_repair())
             .map_err(NodeError::from)?;
     }
     let hotkey = hotkey(config).ok();
-    let seen = inspect(dir, subnet, hotkey.as_ref().map(Hotkey::as_bytes));
-    let seen = seen.map_err(NodeError::from)?;
-    if let Holder::Process(pid) = seen.holder {
+    let contents = inspect(dir, subnet, hotkey.as_ref().map(Hotkey::as_bytes));
+    let contents = contents.map_err(NodeError::from)?;
+    if let Holder::Process(pid) = contents.holder {
         return Err(NodeError::from(OpenError::Locked { dir: dir.clone(), pid }).into());
     }
     let mut diagnosis = Diagnosis::default();
-    parts((config, args.dry_run), manifest, &seen, &mut diagnosis)?;
-    signing(&seen, &mut diagnosis);
-    forks(&seen, args, &mut diagnosis)?;
-    left_behind(config, &seen, &mut diagnosis);
+    check_store((config, args.dry_run), manifest, &contents, &mut diagnosis)?;
+    check_signing(&contents, &mut diagnosis);
+    check_forks(&contents, args, &mut diagnosis)?;
+    check_sync_obstacle(config, &contents, &mut diagnosis);
     Ok(diagnosis)
 }
 
@@ -173,14 +177,14 @@ fn open(dir: &Path, subnet: [u8; 32], dry_run: bool) -> Result<(Reader, Recovere
 }
 
 /// Checks the tables, the certificate log, the snapshots and the results.
-fn parts(
+fn check_store(
     (config, dry_run): (&Config, bool),
     manifest: &Arc<Manifest>,
-    seen: &Contents,
+    contents: &Contents,
     diagnosis: &mut Diagnosis,
 ) -> Result<(), Failure> {
     let subnet = *manifest.subnet_id().as_bytes();
-    let workshop = || match dry_run {
+    let repair = || match dry_run {
         true => Ok(Repair::look(&config.data_dir, subnet)),
         false => Repair::open(&config.data_dir, subnet).map_err(NodeError::from),
     };
@@ -190,44 +194,48 @@ fn parts(
             let is_jumping = unfinished_jump(&reader).map_err(NodeError::from)?.is_some()
                 && snapshot(&reader, manifest, certified).map_err(NodeError::from)?.is_ok();
             if applied.unwrap_or(0).saturating_add(1) < certified && !is_jumping {
-                tables(diagnosis, &lagging(applied, certified));
+                plan_table_rebuild(diagnosis, &lagging(applied, certified));
             }
             let state = applied
                 .filter(|applied| *applied > 0)
                 .map(|applied| restart::stored_state(&reader, manifest, applied).map(drop));
             if let Some(Err(error)) = state {
-                tables(diagnosis, &error.to_string());
+                plan_table_rebuild(diagnosis, &error.to_string());
             }
             let from = reader.complete_from().unwrap_or(0);
             let mut can_rebuild = from <= 1;
             for epoch in reader.snapshots().epochs().map_err(NodeError::from)? {
                 match snapshot(&reader, manifest, epoch).map_err(NodeError::from)? {
                     Ok(()) => can_rebuild |= epoch.saturating_add(1) >= from,
-                    Err(what) => bad_snapshot(diagnosis, epoch, &what),
+                    Err(problem) => plan_snapshot_quarantine(diagnosis, epoch, &problem),
                 }
             }
             let damaged = damaged_results(&reader).map_err(NodeError::from)?;
             drop(reader);
-            log(config, &workshop()?, Some(&found), diagnosis)?;
+            check_log(config, &repair()?, Some(&found), diagnosis)?;
             // Handle damaged results last, because other repairs matter more and need intact
             // tables.
-            if let Some(what) = damaged.filter(|_| !diagnosis.steps.contains(&Step::Rebuild)) {
-                results(diagnosis, &what, can_rebuild);
+            if let Some(problem) = damaged.filter(|_| !diagnosis.steps.contains(&Step::Rebuild)) {
+                plan_results_rebuild(diagnosis, &problem, can_rebuild);
             }
             Ok(())
         }
-        Err(OpenError::NotInitialised { dir }) if seen.groups.is_empty() => {
+        Err(OpenError::NotInitialised { dir }) if contents.groups.is_empty() => {
             Err(NodeError::from(OpenError::NotInitialised { dir }).into())
         }
         Err(error @ OpenError::Damaged { part: Part::State, .. }) => {
-            tables(diagnosis, &error.to_string());
-            log(config, &workshop()?, None, diagnosis)
+            plan_table_rebuild(diagnosis, &error.to_string());
+            check_log(config, &repair()?, None, diagnosis)
         }
         Err(OpenError::Damaged { part: Part::CertificateLog, .. }) => {
             let before = diagnosis.findings.len();
-            log(config, &workshop()?, None, diagnosis)?;
+            check_log(config, &repair()?, None, diagnosis)?;
             if diagnosis.findings.len() == before {
-                torn(diagnosis, "it ends before epochs that this node has applied or signed", seen);
+                plan_truncated_log_repair(
+                    diagnosis,
+                    "it ends before epochs that this node has applied or signed",
+                    contents,
+                );
             }
             Ok(())
         }
@@ -235,59 +243,59 @@ fn parts(
     }
 }
 
-fn tables(diagnosis: &mut Diagnosis, what: &str) {
+fn plan_table_rebuild(diagnosis: &mut Diagnosis, problem: &str) {
     diagnosis.found(
-        format!("the tables (state/): {what}"),
+        format!("the tables (state/): {problem}"),
         "they are quarantined and rebuilt from the certificate log and snapshots",
     );
-    diagnosis.step(Step::SetAside("state".into()));
+    diagnosis.step(Step::Quarantine("state".into()));
     diagnosis.step(Step::Rebuild);
 }
 
-fn results(diagnosis: &mut Diagnosis, what: &str, can_rebuild: bool) {
-    let what = format!("results/: {what}");
+fn plan_results_rebuild(diagnosis: &mut Diagnosis, problem: &str, can_rebuild: bool) {
+    let problem = format!("results/: {problem}");
     if !can_rebuild {
-        let then =
+        let remedy =
             "Run the node until it has taken a snapshot, and then repeat `ganglion recover`.";
         return diagnosis.findings.push(Finding {
-            what,
-            then: then.into(),
-            stays: Some(Code::DAMAGED),
+            problem,
+            remedy: remedy.into(),
+            unrepairable: Some(Code::DAMAGED),
         });
     }
     diagnosis.found(
-        what,
+        problem,
         "the tables are rebuilt, which computes results again if the certificate log has their \
          items; intact results are kept",
     );
-    diagnosis.step(Step::SetAside("state".into()));
+    diagnosis.step(Step::Quarantine("state".into()));
     diagnosis.step(Step::Rebuild);
 }
 
-fn bad_snapshot(diagnosis: &mut Diagnosis, epoch: u64, what: &str) {
+fn plan_snapshot_quarantine(diagnosis: &mut Diagnosis, epoch: u64, problem: &str) {
     diagnosis.found(
-        format!("the snapshot of epoch {epoch}: {what}"),
+        format!("the snapshot of epoch {epoch}: {problem}"),
         "it is quarantined; the node will take new snapshots",
     );
-    diagnosis.step(Step::SetAside(format!("snapshots/{epoch:020}.snapshot")));
+    diagnosis.step(Step::Quarantine(format!("snapshots/{epoch:020}.snapshot")));
 }
 
 /// Checks every payload of the certificate log, including those that startup does not read.
-fn log(
+fn check_log(
     config: &Config,
-    workshop: &Repair,
+    repair: &Repair,
     found: Option<&Recovered>,
     diagnosis: &mut Diagnosis,
 ) -> Result<(), Failure> {
-    let state = workshop.log_state().map_err(NodeError::from)?;
+    let state = repair.log_state().map_err(NodeError::from)?;
     let Some(damage) = state.damage else { return Ok(()) };
     // Damage after the last certified epoch is a torn write, which startup truncates.
     if found.is_some_and(|found| found.certified == state.whole.map(|(_, last)| last)) {
         return Ok(());
     }
     // An archive node must refetch the lost epochs, so it cannot keep only those after the damage.
-    let tables_hold = !config.archive && !diagnosis.steps.contains(&Step::Rebuild);
-    if tables_hold && let Some((first, last)) = workshop.behind_damage().map_err(NodeError::from)? {
+    let keeps_tables = !config.archive && !diagnosis.steps.contains(&Step::Rebuild);
+    if keeps_tables && let Some((first, last)) = repair.behind_damage().map_err(NodeError::from)? {
         diagnosis.found(
             format!("the certificate log: {damage}"),
             format!(
@@ -295,7 +303,7 @@ fn log(
                  node resumes where it stopped"
             ),
         );
-        diagnosis.step(Step::MendLog(Keep::Behind));
+        diagnosis.step(Step::RepairLog(Keep::Behind));
         diagnosis.step(Step::Rebuild);
         return Ok(());
     }
@@ -303,46 +311,46 @@ fn log(
         Some((first, last)) => format!("epochs {first} to {last} are kept"),
         None => "none of its epochs can be kept".into(),
     };
-    repair_log(diagnosis, &damage.to_string(), &kept);
+    plan_log_repair(diagnosis, &damage.to_string(), &kept);
     Ok(())
 }
 
-fn torn(diagnosis: &mut Diagnosis, what: &str, seen: &Contents) {
-    let kept = match &seen.certificates {
+fn plan_truncated_log_repair(diagnosis: &mut Diagnosis, problem: &str, contents: &Contents) {
+    let kept = match &contents.certificates {
         Ok(Some((first, last, _))) => format!("epochs {first} to {last} are kept"),
         _ => "none of its epochs can be kept".into(),
     };
-    repair_log(diagnosis, what, &kept);
+    plan_log_repair(diagnosis, problem, &kept);
 }
 
-fn repair_log(diagnosis: &mut Diagnosis, what: &str, kept: &str) {
+fn plan_log_repair(diagnosis: &mut Diagnosis, problem: &str, kept: &str) {
     diagnosis.found(
-        format!("the certificate log: {what}"),
+        format!("the certificate log: {problem}"),
         format!(
             "a copy is quarantined, {kept}, the tables are rebuilt, and the other epochs are fetched \
              from peers; the node does not sign until it is past the last epoch that it signed"
         ),
     );
-    diagnosis.step(Step::MendLog(Keep::Before));
-    diagnosis.step(Step::SetAside("state".into()));
+    diagnosis.step(Step::RepairLog(Keep::Before));
+    diagnosis.step(Step::Quarantine("state".into()));
     diagnosis.step(Step::MarkAhead);
     diagnosis.step(Step::Rebuild);
 }
 
 /// Reports why signing is suspended. No repair is planned, because the only safe remedy is to wait
 /// until the suspension expires.
-fn signing(seen: &Contents, diagnosis: &mut Diagnosis) {
-    let mark = seen.watermark.as_ref().ok().copied().flatten();
-    if seen.standing.as_ref().is_some_and(SigningStatus::is_retired) {
+fn check_signing(contents: &Contents, diagnosis: &mut Diagnosis) {
+    let mark = contents.watermark.as_ref().ok().copied().flatten();
+    if contents.standing.as_ref().is_some_and(SigningStatus::is_retired) {
         diagnosis.findings.push(Finding {
-            what: "this node's slashing-protection data was exported: its key may be signing elsewhere"
+            problem: "this node's slashing-protection data was exported: its key may be signing elsewhere"
                 .into(),
-            then: "If the key will never sign elsewhere, run `ganglion keys history reinstate`.".into(),
-            stays: Some(Code::RETIRED),
+            remedy: "If the key will never sign elsewhere, run `ganglion keys history reinstate`.".into(),
+            unrepairable: Some(Code::RETIRED),
         });
         return;
     }
-    match &seen.standing {
+    match &contents.standing {
         Some(SigningStatus::MuteUnknown) => diagnosis.found(
             "the watermark is missing or damaged: the last epoch that this node signed is unknown",
             "none needed: the node syncs without signing for one full epoch, then resumes signing",
@@ -360,27 +368,31 @@ fn signing(seen: &Contents, diagnosis: &mut Diagnosis) {
 }
 
 /// Reports a node that cannot sync further without a new checkpoint, even if its data is intact.
-fn left_behind(config: &Config, seen: &Contents, diagnosis: &mut Diagnosis) {
-    let Ok(certified) = &seen.certificates else { return };
+fn check_sync_obstacle(config: &Config, contents: &Contents, diagnosis: &mut Diagnosis) {
+    let Ok(certified) = &contents.certificates else { return };
     let epoch = certified.map_or(0, |(_, last, _)| last);
     if let Some(obstacle) = Obstacle::read(&config.data_dir, epoch, config.checkpoint) {
-        let what = ganglion_base::text::line(&obstacle.cause).to_string();
-        let (then, stays) = (Obstacle::REMEDY.into(), Some(Code::NEEDS_CHECKPOINT));
-        diagnosis.findings.push(Finding { what, then, stays });
+        let problem = ganglion_base::text::line(&obstacle.cause).to_string();
+        let (remedy, unrepairable) = (Obstacle::REMEDY.into(), Some(Code::NEEDS_CHECKPOINT));
+        diagnosis.findings.push(Finding { problem, remedy, unrepairable });
     }
 }
 
-fn forks(seen: &Contents, args: &RecoverArgs, diagnosis: &mut Diagnosis) -> Result<(), Failure> {
-    for (epoch, proof) in &seen.forks {
+fn check_forks(
+    contents: &Contents,
+    args: &RecoverArgs,
+    diagnosis: &mut Diagnosis,
+) -> Result<(), Failure> {
+    for (epoch, proof) in &contents.forks {
         if args.clear_fork == Some(*epoch) && !proof {
             diagnosis.found(
                 format!("the proof that epoch {epoch} has two certified cuts is damaged"),
                 "it is quarantined as requested, which unfreezes the node",
             );
-            diagnosis.step(Step::SetAside(format!("fork-{epoch:020}")));
+            diagnosis.step(Step::Quarantine(format!("fork-{epoch:020}")));
             continue;
         }
-        let then = match proof {
+        let remedy = match proof {
             true => {
                 "A fork cannot be repaired locally. Keep this directory: it proves who signed both cuts. \
                  The subnet's governance must restart it as a new subnet (`parent` in its manifest)."
@@ -393,57 +405,64 @@ fn forks(seen: &Contents, args: &RecoverArgs, diagnosis: &mut Diagnosis) -> Resu
             ),
         };
         let kept = if *proof { "the proof is valid" } else { "its proof is damaged" };
-        let what = format!("epoch {epoch} has two certified cuts, and {kept}: the node is frozen");
-        diagnosis.findings.push(Finding { what, then, stays: Some(Code::FORKED) });
+        let problem =
+            format!("epoch {epoch} has two certified cuts, and {kept}: the node is frozen");
+        diagnosis.findings.push(Finding { problem, remedy, unrepairable: Some(Code::FORKED) });
     }
     match args.clear_fork {
-        Some(epoch) if seen.forks.iter().all(|(one, _)| *one != epoch) => Err(Failure::input(
-            Code::FORK_UNKNOWN,
-            format!("this node has no record of a fork at epoch {epoch}"),
-        )),
+        Some(epoch) if contents.forks.iter().all(|(forked, _)| *forked != epoch) => {
+            Err(Failure::input(
+                Code::FORK_UNKNOWN,
+                format!("this node has no record of a fork at epoch {epoch}"),
+            ))
+        }
         _ => Ok(()),
     }
 }
 
 /// Applies the repair steps, and returns the quarantined paths.
-fn repair(dir: &Path, manifest: &Arc<Manifest>, steps: &[Step]) -> Result<Vec<String>, Failure> {
+fn apply_steps(
+    dir: &Path,
+    manifest: &Arc<Manifest>,
+    steps: &[Step],
+) -> Result<Vec<String>, Failure> {
     let subnet = *manifest.subnet_id().as_bytes();
     let mut kept = Vec::new();
     let mut rebuild = false;
     {
-        let workshop = Repair::open(dir, subnet).map_err(NodeError::from)?;
+        let repair = Repair::open(dir, subnet).map_err(NodeError::from)?;
         for step in steps {
             match step {
-                Step::SetAside(name) => {
-                    let aside = workshop.quarantine(name).map_err(NodeError::from)?;
-                    kept.extend(aside.map(|path| path.display().to_string()));
+                Step::Quarantine(name) => {
+                    let quarantined = repair.quarantine(name).map_err(NodeError::from)?;
+                    kept.extend(quarantined.map(|path| path.display().to_string()));
                 }
-                Step::MendLog(keep) => {
-                    let aside = workshop.repair_log(*keep).map_err(NodeError::from)?.aside;
-                    kept.extend(aside.map(|path| path.display().to_string()));
+                Step::RepairLog(keep) => {
+                    let quarantined = repair.repair_log(*keep).map_err(NodeError::from)?.aside;
+                    kept.extend(quarantined.map(|path| path.display().to_string()));
                 }
-                Step::MarkAhead => workshop.mark_ahead().map_err(NodeError::from)?,
+                Step::MarkAhead => repair.mark_ahead().map_err(NodeError::from)?,
                 Step::Rebuild => rebuild = true,
             }
         }
     }
     if rebuild {
-        kept.extend(remake(dir, manifest)?);
+        kept.extend(rebuild_tables(dir, manifest)?);
     }
     Ok(kept)
 }
 
 /// Rebuilds the tables. If no snapshot connects to the log's items, quarantines the log and returns
 /// its new path. The next start or `db import` then begins from genesis or a snapshot.
-fn remake(dir: &Path, manifest: &Arc<Manifest>) -> Result<Option<String>, Failure> {
+fn rebuild_tables(dir: &Path, manifest: &Arc<Manifest>) -> Result<Option<String>, Failure> {
     let subnet = *manifest.subnet_id().as_bytes();
     let open = || -> Result<Result<(), RestartError>, Failure> {
         let (mut store, found) = Store::open(dir, subnet).map_err(NodeError::from)?;
         if restart::is_fresh(&found) {
             return Ok(Ok(()));
         }
-        let made = restart::recover(&mut store, &found, manifest);
-        Ok(made.map(|state| {
+        let restored = restart::recover(&mut store, &found, manifest);
+        Ok(restored.map(|state| {
             output::note(&format!("Restored the state after epoch {}.", state.epoch()))
         }))
     };
@@ -455,13 +474,13 @@ fn remake(dir: &Path, manifest: &Arc<Manifest>) -> Result<Option<String>, Failur
                  from its peers. If they no longer have the first epochs, set `checkpoint` in node.toml \
                  or restore a backup (`ganglion db import`).",
             );
-            let workshop = Repair::open(dir, subnet).map_err(NodeError::from)?;
-            let aside = workshop.repair_log(Keep::Nothing).map_err(NodeError::from)?.aside;
-            workshop.quarantine("state").map_err(NodeError::from)?;
-            workshop.mark_ahead().map_err(NodeError::from)?;
-            drop(workshop);
+            let repair = Repair::open(dir, subnet).map_err(NodeError::from)?;
+            let quarantined = repair.repair_log(Keep::Nothing).map_err(NodeError::from)?.aside;
+            repair.quarantine("state").map_err(NodeError::from)?;
+            repair.mark_ahead().map_err(NodeError::from)?;
+            drop(repair);
             open()?.map_err(NodeError::from)?;
-            Ok(aside.map(|path| path.display().to_string()))
+            Ok(quarantined.map(|path| path.display().to_string()))
         }
         Err(error) => Err(NodeError::from(error).into()),
     }

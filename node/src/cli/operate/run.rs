@@ -81,9 +81,9 @@ pub(crate) fn run(global: &Global, args: &RunArgs) -> Result<(), Failure> {
     if super::last_run::applies(&settings, &global.home())
         && crate::doctor::is_of_another_user(&settings.data_dir(&global.home())?)
     {
-        let sentence =
+        let message =
             "this node belongs to another user's service, whose worker must not run as root";
-        return Err(Failure::input(Code::SERVICE_CONFLICT, sentence)
+        return Err(Failure::input(Code::SERVICE_CONFLICT, message)
             .with_hint("Start that service instead."));
     }
     let mut config = handover::before_run(resolve)?;
@@ -137,7 +137,7 @@ pub(crate) fn serve(
     failure: impl Future<Output = Failure> + Send,
 ) -> Result<(), Failure> {
     let stop = signals::intercept(STOP_GRACE);
-    let (withheld, _last_lines) = telemetry::log(&config);
+    let (suppressed, _last_lines) = telemetry::log(&config);
     if options.init {
         create(&config, &manifest)?;
     }
@@ -147,7 +147,7 @@ pub(crate) fn serve(
     provide_sdk(&config.data_dir);
     recall_interpreter(&config.data_dir);
     let runtime = runtime()?;
-    runtime.spawn(withheld.report());
+    runtime.spawn(suppressed.report());
     if behaviour != Behaviour::Honest {
         tracing::warn!(%behaviour, "this testnet node is configured to misbehave");
     }

@@ -104,7 +104,7 @@ fn headers(files: &SnapshotFiles) -> Result<Vec<Snapshot>, Failure> {
     Ok(headers)
 }
 
-fn shown(header: &Snapshot) -> serde_json::Value {
+fn header_json(header: &Snapshot) -> serde_json::Value {
     json!({
         "epoch": header.epoch.get(),
         "cut": header.cut.to_hex(),
@@ -126,7 +126,7 @@ fn bytes(header: &Snapshot) -> u64 {
 fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
     let headers = headers(&files_of(global, &args.config)?)?;
     if global.json {
-        let all: Vec<serde_json::Value> = headers.iter().map(shown).collect();
+        let all: Vec<serde_json::Value> = headers.iter().map(header_json).collect();
         return output::print_json(&json!(all));
     }
     if headers.is_empty() {
@@ -155,32 +155,32 @@ fn export(global: &Global, args: &ExportArgs) -> Result<(), Failure> {
         return Err(Failure::input(Code::SNAPSHOT_MISSING, "snapshot not found"));
     };
     let parts = files.parts(header.epoch.get()).map_err(NodeError::from)?;
-    let parts = parts.ok_or_else(|| refused(&BadSnapshot::Damaged))?;
+    let parts = parts.ok_or_else(|| invalid_snapshot(&BadSnapshot::Damaged))?;
     files::write_atomic(&args.out, &file::encode(&parts), Access::Shared, args.force)?;
     if global.json {
-        return output::print_json(&shown(header));
+        return output::print_json(&header_json(header));
     }
     let checkpoint = Checkpoint::Cut(header.epoch, header.cut);
     output::print(&format!("epoch {}, checkpoint {checkpoint}\n", header.epoch))
 }
 
-fn refused(error: &BadSnapshot) -> Failure {
+fn invalid_snapshot(error: &BadSnapshot) -> Failure {
     Failure::check(Code::SNAPSHOT_REFUSED, format!("invalid snapshot: {error}"))
 }
 
 fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> {
     let config = super::config::resolve(global, &args.config)?;
     let Some(Checkpoint::Cut(epoch, cut)) = config.checkpoint else {
-        let sentence = "importing a snapshot requires a trusted checkpoint";
-        return Err(Failure::input(Code::SNAPSHOT_TRUST, sentence));
+        let message = "importing a snapshot requires a trusted checkpoint";
+        return Err(Failure::input(Code::SNAPSHOT_TRUST, message));
     };
     let manifest = Arc::new(manifest::load(&config.manifest)?);
     let bytes = files::read_bytes(&args.file, FILE_BYTES_MAX)?;
-    let parts = file::decode(&bytes).ok_or_else(|| refused(&BadSnapshot::Damaged))?;
+    let parts = file::decode(&bytes).ok_or_else(|| invalid_snapshot(&BadSnapshot::Damaged))?;
     drop(bytes);
     let memory = parts.iter().map(|part| ganglion_persist::snapshots::import_bytes(part)).sum();
     ganglion_base::footprint::require(&args.file, memory)?;
-    let loaded = snapshots::load(&parts, &manifest).map_err(|error| refused(&error))?;
+    let loaded = snapshots::load(&parts, &manifest).map_err(|error| invalid_snapshot(&error))?;
     if (loaded.cut.epoch, loaded.cut.id()) != (epoch, cut) {
         let found = Checkpoint::Cut(loaded.cut.epoch, loaded.cut.id());
         return Err(Failure::check(
@@ -204,7 +204,7 @@ fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> {
 
 fn report(global: &Global, loaded: &Loaded) -> Result<(), Failure> {
     if global.json {
-        return output::print_json(&shown(&loaded.header));
+        return output::print_json(&header_json(&loaded.header));
     }
     let rows = rows(&loaded.header);
     output::print(&format!(

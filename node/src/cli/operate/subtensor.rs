@@ -109,11 +109,13 @@ impl Node for LocalNode {
 
 pub(crate) fn run(global: &Global, args: SubtensorArgs) -> Result<(), Failure> {
     let aliases = args.aliases.as_deref().map(read_aliases).transpose()?.unwrap_or_default();
-    if let Some(config) =
-        args.api.local_config(global).filter(|one| args.api.is_given() && !one.data_dir.exists())
+    if let Some(config) = args
+        .api
+        .local_config(global)
+        .filter(|config| args.api.is_given() && !config.data_dir.exists())
     {
-        let sentence = format!("there is no node in {}", config.data_dir.display());
-        return Err(Failure::input(Code::USAGE, sentence).with_hint("Check --node and --home."));
+        let message = format!("there is no node in {}", config.data_dir.display());
+        return Err(Failure::input(Code::USAGE, message).with_hint("Check --node and --home."));
     }
     let client = args.api.client(global)?;
     let status: Status = client.get("/v1/status")?;
@@ -154,7 +156,8 @@ pub(crate) fn run(global: &Global, args: SubtensorArgs) -> Result<(), Failure> {
             Some(_) => format!("{key}; `ganglion link` links a wallet to it"),
             None => format!("{key}, which holds no uid"),
         };
-        let netuid = netuid.map_or("the first that a client names".into(), |one| one.to_string());
+        let netuid =
+            netuid.map_or("the first that a client names".into(), |netuid| netuid.to_string());
         output::print(&format!(
             "Serving subnet {} at {url}. Stop with Ctrl-C.\n\
              netuid    {netuid}\nblocks    {tempo} per epoch, of {block_ms} ms each\nacts for  {signer}\n",

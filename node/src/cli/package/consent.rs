@@ -80,8 +80,8 @@ impl Target {
         if dir.is_dir() {
             return Ok(dir);
         }
-        let sentence = format!("there is no node in {}", dir.display());
-        Err(Failure::input(Code::FILE_MISSING, sentence).with_hint(
+        let message = format!("there is no node in {}", dir.display());
+        Err(Failure::input(Code::FILE_MISSING, message).with_hint(
             "Create it with `ganglion init`, or name another with --node or --data-dir.",
         ))
     }
@@ -93,7 +93,9 @@ pub(super) fn allow(global: &Global, args: &AllowArgs) -> Result<(), Failure> {
     let Some(digest) = args.target.digest.map(|digest| digest.to_hex()) else {
         return report(global, &dir, "This node may run the subnet's package and every upgrade.");
     };
-    if running_packages(&dir).is_some_and(|known| known.all().all(|one| one.digest != digest)) {
+    if running_packages(&dir)
+        .is_some_and(|known| known.all().all(|package| package.digest != digest))
+    {
         output::note("Note: the subnet has no current or proposed package with this digest.");
     }
     report(global, &dir, &format!("This node may run package {digest}."))

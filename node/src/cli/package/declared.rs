@@ -53,7 +53,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_digest_in_the_variable_ends_the_consent_to_all_upgrades() {
+    fn digest_in_environment_revokes_consent_to_all() {
         let (dir, digest) = (tempfile::tempdir().unwrap(), Digest::new([1; 32]));
         package::allow(dir.path(), Consent::All).unwrap();
         for is_exclusive in [false, true] {

@@ -48,10 +48,10 @@ pub(super) fn run(global: &Global, args: &DownloadArgs) -> Result<(), Failure> {
         return Err(exists(&output));
     }
     save(Parts::new(&client, &route, &index, mismatch), &output, |error| {
-        let sentence = error.about("the package");
+        let message = error.about("the package");
         match error.is_machine_fault() {
-            true => Failure::environment(Code::FILE_UNUSABLE, sentence),
-            false => Failure::check(Code::PACKAGE_CONTENT, sentence)
+            true => Failure::environment(Code::FILE_UNUSABLE, message),
+            false => Failure::check(Code::PACKAGE_CONTENT, message)
                 .with_hint("Do not approve or allow this package."),
         }
     })?;
@@ -64,7 +64,7 @@ pub(super) fn run(global: &Global, args: &DownloadArgs) -> Result<(), Failure> {
 }
 
 fn choose<'a>(all: &'a SubnetPackages, start: Option<&str>) -> Result<&'a PackageStatus, Failure> {
-    let unknown = |sentence: String| Failure::input(Code::PACKAGE_UNKNOWN, sentence);
+    let unknown = |message: String| Failure::input(Code::PACKAGE_UNKNOWN, message);
     let Some(start) = start.map(str::to_ascii_lowercase) else {
         return all.current.as_ref().ok_or_else(|| unknown("no package is in force yet".into()));
     };
@@ -85,8 +85,8 @@ fn index_of(
 ) -> Result<SubmissionIndex, Failure> {
     if package.state == PackageState::Fetching {
         let why = package.problem.as_ref().map(|why| format!(": {why}")).unwrap_or_default();
-        let sentence = format!("the node is still fetching the package{why}");
-        return Err(Failure::check(Code::PACKAGE_TRANSFER, sentence));
+        let message = format!("the node is still fetching the package{why}");
+        return Err(Failure::check(Code::PACKAGE_TRANSFER, message));
     }
     let index =
         unless_busy(|| client.get_bytes(&format!("{route}/index"), INDEX_BYTES_MAX as u64))?;

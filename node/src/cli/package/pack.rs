@@ -99,6 +99,6 @@ pub(crate) fn upload(client: &Client, packed: &Packed) -> Result<(), Failure> {
     if held == id.size {
         return Ok(());
     }
-    let sentence = "the node did not store the whole package; nothing was signed";
-    Err(Failure::environment(Code::PACKAGE_TRANSFER, sentence))
+    let message = "the node did not store the whole package; nothing was signed";
+    Err(Failure::environment(Code::PACKAGE_TRANSFER, message))
 }

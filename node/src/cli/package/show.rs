@@ -10,8 +10,8 @@ use serde_json::json;
 
 use crate::cli::Global;
 use crate::cli::common::api::ApiArgs;
+use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
-use crate::cli::common::pace::Pace;
 use crate::units::show_bytes;
 
 /// Show the subnet's package and its pending upgrades.
@@ -35,14 +35,18 @@ pub(super) fn run(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
         value["schema"] = "ganglion/package/1".into();
         return freshness.print_json(value);
     }
-    let pace = Pace::now(&client)?;
-    let heading = |one: &PackageUpgrade| match one.decided {
-        true => format!("Upgrade by revision {}, from {}", one.revision, pace.from(one.from_epoch)),
-        false => format!("Proposed by revision {}, which needs approvals", one.revision),
+    let clock = EpochClock::now(&client)?;
+    let heading = |upgrade: &PackageUpgrade| match upgrade.decided {
+        true => format!(
+            "Upgrade by revision {}, from {}",
+            upgrade.revision,
+            clock.from(upgrade.from_epoch)
+        ),
+        false => format!("Proposed by revision {}, which needs approvals", upgrade.revision),
     };
     let current = packages.current.iter().map(|package| ("In force".to_owned(), package));
     let pending = packages.upcoming.iter().chain(&packages.proposed);
-    let sections = current.chain(pending.map(|one| (heading(one), &one.package)));
+    let sections = current.chain(pending.map(|upgrade| (heading(upgrade), &upgrade.package)));
     let sections = sections
         .map(|(heading, package)| format!("{heading}\n{}{}", contents(package), progress(package)));
     freshness.print(&sections.collect::<Vec<_>>().join("\n"))
@@ -98,7 +102,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_authors_text_stays_text_in_its_own_column() {
+    fn escapes_and_indents_author_text() {
         let package: PackageStatus = serde_json::from_value(json!({
             "digest": "ab", "size": 1, "state": "failed", "allowed": false,
             "description": "hi\u{1b}[2J\n  allowed      yes", "problem": "pip\r\u{9b}",

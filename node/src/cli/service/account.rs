@@ -19,8 +19,8 @@ pub(super) struct Account {
 
 impl Account {
     pub(super) fn owner_of(dir: &Path) -> Result<Self, Failure> {
-        let unread = |source| FileError::Io { verb: "read", path: dir.into(), source };
-        let (uid, gid) = dir.metadata().map(|meta| (meta.uid(), meta.gid())).map_err(unread)?;
+        let read_error = |source| FileError::Io { verb: "read", path: dir.into(), source };
+        let (uid, gid) = dir.metadata().map(|meta| (meta.uid(), meta.gid())).map_err(read_error)?;
         let (name, home) = look_up(uid).unzip();
         let name = name.filter(|name| name.chars().all(super::is_name_char));
         let (name, home) =
@@ -44,6 +44,6 @@ pub(super) fn is_root() -> bool {
 /// Under `sudo`, returns the invoking user's Ganglion home, unless root has nodes of its own.
 pub(super) fn home_before_sudo() -> Option<PathBuf> {
     let uid = std::env::var("SUDO_UID").ok()?.parse().ok()?;
-    let is_meant = is_root() && !crate::home::Home::new(None).nodes().exists();
-    Some(look_up(uid)?.1.join(".ganglion")).filter(|_| is_meant)
+    let applies = is_root() && !crate::home::Home::new(None).nodes().exists();
+    Some(look_up(uid)?.1.join(".ganglion")).filter(|_| applies)
 }

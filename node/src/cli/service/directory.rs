@@ -9,7 +9,7 @@ use crate::files::{self, Access};
 const FILE: &str = "working-directory";
 
 fn source(config: &Config) -> Option<&Source> {
-    config.shown().iter().find(|one| one.key == "worker_command").map(|one| &one.source)
+    config.shown().iter().find(|shown| shown.key == "worker_command").map(|shown| &shown.source)
 }
 
 /// Records the current directory if `--worker-command` was given.

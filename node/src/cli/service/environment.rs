@@ -27,7 +27,7 @@ impl Environment {
     /// Collects the service's variables. `named` lists the extra ones from `--env`.
     pub(super) fn of(config: &Config, named: &[String]) -> Result<Self, Failure> {
         let is_kept = |name: &str| {
-            NAMES.split(' ').any(|one| one.eq_ignore_ascii_case(name))
+            NAMES.split(' ').any(|listed| listed.eq_ignore_ascii_case(name))
                 || (is_name(name) && PREFIXES.iter().any(|prefix| name.starts_with(prefix)))
         };
         let shell = std::env::vars_os()

@@ -20,7 +20,7 @@ use self::unit::Unit;
 use crate::api::types::Status;
 use crate::api::{Client, reachable};
 use crate::cli::common::progress::ProgressLine;
-use crate::cli::common::stopped::NodeArgs;
+use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, operate, output};
 use crate::config::{Config, ConfigArgs, FILE_NAME};
@@ -102,8 +102,8 @@ fn install(global: &Global, args: &InstallArgs) -> Result<(), Failure> {
     let settings = ConfigArgs { password_file: args.password_file.clone(), ..args.node.settings() };
     let config = operate::config::resolve(global, &settings)?;
     if !config.data_dir.join(FILE_NAME).exists() {
-        let sentence = format!("there is no {FILE_NAME} in {}", config.data_dir.display());
-        return Err(Failure::input(Code::NOT_INITIALISED, sentence).with_hint(
+        let message = format!("there is no {FILE_NAME} in {}", config.data_dir.display());
+        return Err(Failure::input(Code::NOT_INITIALISED, message).with_hint(
             "Run `ganglion join` or `ganglion init` first, or select the node with --node.",
         ));
     }
@@ -147,7 +147,7 @@ fn install(global: &Global, args: &InstallArgs) -> Result<(), Failure> {
     }
     let state = status.map_or_else(
         || "is still starting".into(),
-        |one| format!("runs, with the role {}", one.role),
+        |status| format!("runs, with the role {}", status.role),
     );
     output::print(&format!(
         "The service {service} {state}. It starts at every boot.\n  \
@@ -166,7 +166,7 @@ fn report(service: &Service, installed: bool) -> serde_json::Value {
 }
 
 fn require_free(service: &Service, config: &Config) -> Result<(), Failure> {
-    let (sentence, hint) = if let Some(own) = of_node(&config.data_dir) {
+    let (message, hint) = if let Some(own) = of_node(&config.data_dir) {
         let hint =
             format!("Run `ganglion service uninstall{}` first to replace it.", node_flag(config));
         (format!("this node already has the service {own}"), hint)
@@ -180,7 +180,7 @@ fn require_free(service: &Service, config: &Config) -> Result<(), Failure> {
     } else {
         return Ok(());
     };
-    Err(Failure::check(Code::SERVICE_CONFLICT, sentence).with_hint(hint))
+    Err(Failure::check(Code::SERVICE_CONFLICT, message).with_hint(hint))
 }
 
 /// Waits for the worker to start, and returns the node's status. Returns `None` if the API is still
@@ -200,8 +200,8 @@ fn wait_for_start(service: &Service, config: &Config) -> Result<Option<Status>, 
         if !service.is_active() {
             drop(line);
             output::note(service.last_lines().trim_end());
-            let sentence = "the node stopped at once, so its service was removed again";
-            return Err(Failure::check(Code::SERVICE_MANAGER, sentence)
+            let message = "the node stopped at once, so its service was removed again";
+            return Err(Failure::check(Code::SERVICE_MANAGER, message)
                 .with_hint("Correct what its log above says, and repeat this command."));
         }
         if let Some(status) = status().filter(|status| status.worker != "starting") {

@@ -108,9 +108,9 @@ impl Service {
 
     pub(super) fn is_active(&self) -> bool {
         let words = ["systemctl", "is-active", &self.unit()];
-        let asked = Command::new(words[0]).args(&words[1..]).output();
+        let queried = Command::new(words[0]).args(&words[1..]).output();
         // Without D-Bus, only root can query systemd.
-        asked.is_ok_and(|output| output.status.success()) || as_root(&words, &[]).is_ok()
+        queried.is_ok_and(|output| output.status.success()) || as_root(&words, &[]).is_ok()
     }
 
     pub(super) fn last_lines(&self) -> String {

@@ -55,10 +55,10 @@ pub(super) struct Unit<'a> {
 
 /// Returns the line of a unit file that identifies its data directory.
 pub(super) fn marker(data_dir: &Path) -> String {
-    assignment("GANGLION_DATA_DIR", &real(data_dir).to_string_lossy())
+    assignment("GANGLION_DATA_DIR", &canonical(data_dir).to_string_lossy())
 }
 
-fn real(path: &Path) -> PathBuf {
+fn canonical(path: &Path) -> PathBuf {
     path.canonicalize().or_else(|_| std::path::absolute(path)).unwrap_or_else(|_| path.into())
 }
 
@@ -100,7 +100,7 @@ impl<'a> Unit<'a> {
     }
 
     pub(super) fn render(&self) -> Result<String, Failure> {
-        let (service, dir) = (self.service, real(&self.config.data_dir));
+        let (service, dir) = (self.service, canonical(&self.config.data_dir));
         let directory = match &self.directory {
             // This setting takes no quotes. The slash protects a final space or backslash.
             Some(path) => format!("{}/", absolute_text(path)?.replace('%', "%%")),
@@ -125,7 +125,7 @@ impl<'a> Unit<'a> {
             lines.push(format!("ExecStartPre=-+{NVIDIA_SETUP} -u -c=0"));
         }
         lines.push(format!("ExecStart={}", command(&absolute_text(&self.program)?)));
-        lines.push(assignment("GANGLION_HOME", &absolute_text(&real(self.config.home()))?));
+        lines.push(assignment("GANGLION_HOME", &absolute_text(&canonical(self.config.home()))?));
         lines.push(marker(&dir));
         lines.extend(self.variables.public.iter().map(|(name, value)| assignment(name, value)));
         if !self.variables.private.is_empty() {
@@ -140,8 +140,8 @@ impl<'a> Unit<'a> {
         lines.extend(self.isolation()?);
         lines.extend(["", "[Install]", "WantedBy=multi-user.target", ""].map(String::from));
         if let Some(line) = lines.iter().find(|line| line.contains(is_unsafe)) {
-            let sentence = format!("cannot write a control character into the unit: {line}");
-            return Err(Failure::input(Code::SERVICE_CONFLICT, sentence)
+            let message = format!("cannot write a control character into the unit: {line}");
+            return Err(Failure::input(Code::SERVICE_CONFLICT, message)
                 .with_hint("Rename the path, or change the variable."));
         }
         Ok(lines.join("\n"))
@@ -176,7 +176,7 @@ impl<'a> Unit<'a> {
             for path in paths {
                 lines.push(format!(
                     "{key}={}",
-                    quoted(&format!("-{}", absolute_text(&real(&path))?))
+                    quoted(&format!("-{}", absolute_text(&canonical(&path))?))
                 ));
             }
         }
@@ -232,7 +232,7 @@ impl<'a> Unit<'a> {
             .into_iter()
             .chain([self.program.clone()])
             .chain(self.directory.clone())
-            .map(|path| real(&path));
+            .map(|path| canonical(&path));
         paths
             .chain(words.map(PathBuf::from))
             .any(|path| TEMPORARY.iter().any(|dir| path.starts_with(dir)))

@@ -19,17 +19,17 @@ const PRIVATE_EPOCHS: &Declaration = Declaration::known("competition.private_epo
 const APPROVAL: &Declaration = Declaration::known("committee.approval");
 const STAKE_THRESHOLD: &Declaration = Declaration::known("stake_threshold");
 
-fn in_force(now: &InForce, one: &Declaration) -> Option<u64> {
-    now.parameters.iter().find(|row| row.number == one.number).map(|row| row.value.0)
+fn in_force(now: &InForce, declaration: &Declaration) -> Option<u64> {
+    now.parameters.iter().find(|row| row.number == declaration.number).map(|row| row.value.0)
 }
 
-fn proposed(changes: &[Change], one: &Declaration) -> Option<u64> {
-    changes.iter().find(|change| change.parameter == one.number).map(|change| change.value)
+fn proposed(changes: &[Change], declaration: &Declaration) -> Option<u64> {
+    changes.iter().find(|change| change.parameter == declaration.number).map(|change| change.value)
 }
 
 /// Parses a pending revision's changes, skipping parameters unknown to this release.
 pub(super) fn changes_of(revision: &RevisionRow) -> Vec<Change> {
-    let texts = revision.changes.iter().map(|one| format!("{}={}", one.name, one.to));
+    let texts = revision.changes.iter().map(|change| format!("{}={}", change.name, change.to));
     texts.filter_map(|text| parameters::parse(&text).ok()).collect()
 }
 
@@ -80,7 +80,9 @@ pub(super) fn check_validators(now: &ParametersReport, changes: &[Change]) -> Re
 pub(super) fn warn_of_privacy(now: &InForce, changes: &[Change]) {
     let old = in_force(now, PRIVATE_EPOCHS).unwrap_or(0);
     let new = proposed(changes, PRIVATE_EPOCHS).unwrap_or(old);
-    let lowers = |one| proposed(changes, one).is_some_and(|value| Some(value) < in_force(now, one));
+    let lowers = |declaration| {
+        proposed(changes, declaration).is_some_and(|value| Some(value) < in_force(now, declaration))
+    };
     if new > 0 && (lowers(APPROVAL) || lowers(STAKE_THRESHOLD)) {
         output::note(
             "Warning: this can let more validators read private submissions. Without approval, one \
@@ -110,18 +112,21 @@ pub(super) fn warn_of_older_nodes(now: &InForce, changes: &[Change]) {
     let adds = |belongs: fn(&Declaration) -> bool| {
         changed().any(belongs)
             && now.parameters.iter().all(|row| {
-                let declared = Declaration::of(row.number).filter(|one| belongs(one));
-                declared.is_none_or(|one| one.off() == Some(row.value.0) && row.text == row.genesis)
+                let declared =
+                    Declaration::of(row.number).filter(|declaration| belongs(declaration));
+                declared.is_none_or(|declaration| {
+                    declaration.off() == Some(row.value.0) && row.text == row.genesis
+                })
             })
     };
     let target = proposed(changes, RULES).and_then(Rules::from_number);
     let effect = if let Some(target) = target.filter(|target| *target > version) {
         format!("raises rules to {}, which cannot be undone", target.number())
-    } else if let Some(one) = changed().find(|one| one.since > version) {
-        format!("names the new parameter {}", one.name)
+    } else if let Some(declaration) = changed().find(|declaration| declaration.since > version) {
+        format!("names the new parameter {}", declaration.name)
     } else if version > Rules::V1 {
         return;
-    } else if adds(|one| one.table == "marking") {
+    } else if adds(|declaration| declaration.table == "marking") {
         "adds [marking] to the subnet".into()
     } else if adds(is_extension) {
         "adds a table, such as [payout], to the subnet".into()
@@ -135,22 +140,25 @@ pub(super) fn warn_of_older_nodes(now: &InForce, changes: &[Change]) {
 }
 
 /// Returns whether a parameter is stored in `Extensions`, which releases before 0.2.0 do not know.
-fn is_extension(one: &Declaration) -> bool {
-    one.number >= const { Declaration::known("marking.excuse_unanswered").number }
+fn is_extension(declaration: &Declaration) -> bool {
+    declaration.number >= const { Declaration::known("marking.excuse_unanswered").number }
 }
 
 /// Returns one line per period, counted in epochs, whose duration changes directly or through
 /// `epoch_length`.
 pub(super) fn durations(now: &ParametersReport, changes: &[Change]) -> Vec<String> {
-    let after = |one| proposed(changes, one).or_else(|| in_force(&now.in_force, one));
+    let after = |declaration| {
+        proposed(changes, declaration).or_else(|| in_force(&now.in_force, declaration))
+    };
     let lines = now.descriptions.iter().filter_map(|described| {
-        let one = Declaration::of(described.number).filter(|one| one.unit == Unit::Epochs)?;
-        let (old, new) = (in_force(&now.in_force, one)?, after(one)?);
+        let declaration = Declaration::of(described.number)
+            .filter(|declaration| declaration.unit == Unit::Epochs)?;
+        let (old, new) = (in_force(&now.in_force, declaration)?, after(declaration)?);
         let ms = new.checked_mul(after(EPOCH_LENGTH)?).filter(|ms| *ms > 0);
         let is_time = old == 0 || described.duration_ms.is_some();
         (is_time && ms != described.duration_ms && (described.in_use || new != old)).then(|| {
             let from = with_duration(&old.to_string(), described.duration_ms);
-            format!("{} {from} -> {}", one.name, with_duration(&new.to_string(), ms))
+            format!("{} {from} -> {}", declaration.name, with_duration(&new.to_string(), ms))
         })
     });
     lines.collect()

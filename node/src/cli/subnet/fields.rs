@@ -18,8 +18,9 @@ pub(super) fn show_table(
     values: Vec<(Field, String)>,
 ) {
     for (field, value) in values {
-        let declared = declared_in(table).find(|one| one.key == field.key);
-        let ms = declared.and_then(|one| duration_ms(one, &Parameters::of(manifest)));
+        let declared = declared_in(table).find(|declaration| declaration.key == field.key);
+        let ms =
+            declared.and_then(|declaration| duration_ms(declaration, &Parameters::of(manifest)));
         let unit = with_duration(field.unit, ms);
         let _ = writeln!(text, "  {:30} {:>20}  {unit}", field.key, value.trim_matches('"'));
     }
@@ -35,8 +36,8 @@ pub(super) fn with_duration(text: &str, ms: Option<u64>) -> String {
 pub(super) fn parameters_json(manifest: &Manifest) -> Value {
     let values = Parameters::of(manifest);
     let all = DECLARATIONS.iter().zip(ganglion_types::Parameter::ALL);
-    all.filter_map(|(one, parameter)| {
-        Some((one.name, crate::parameters::show(parameter, one.get(&values)?)))
+    all.filter_map(|(declaration, parameter)| {
+        Some((declaration.name, crate::parameters::show(parameter, declaration.get(&values)?)))
     })
     .collect()
 }

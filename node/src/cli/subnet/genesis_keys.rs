@@ -32,8 +32,8 @@ pub(super) fn warnings(manifest: &Manifest) -> Vec<String> {
 
 fn hotkeys_as_coldkeys(manifest: &Manifest) -> BTreeSet<Coldkey> {
     let hotkeys: BTreeSet<_> =
-        manifest.participants.iter().map(|one| one.hotkey.as_bytes()).collect();
-    let owners = manifest.participants.iter().map(|one| one.coldkey);
+        manifest.participants.iter().map(|participant| participant.hotkey.as_bytes()).collect();
+    let owners = manifest.participants.iter().map(|participant| participant.coldkey);
     let accounts = manifest.accounts.iter().map(|(coldkey, _)| *coldkey);
     let coldkeys = manifest.owner.into_iter().chain(owners).chain(accounts);
     coldkeys.filter(|coldkey| hotkeys.contains(coldkey.as_bytes())).collect()

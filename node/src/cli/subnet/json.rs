@@ -50,7 +50,7 @@ pub(super) fn manifest_json(
         "rewards": rewards,
         "serving": super::serving::json(current),
         "participants": participants
-            .map(|(uid, one)| participant_json(Some(uid.index()), one))
+            .map(|(uid, participant)| participant_json(Some(uid.index()), participant))
             .collect::<Vec<_>>(),
         "accounts": accounts.collect::<Vec<_>>(),
         "owner": manifest.owner.map(|owner| owner.to_string()),
@@ -135,13 +135,13 @@ fn hyperparameters_json(h: &Hyperparameters) -> Value {
     })
 }
 
-pub(super) fn participant_json(uid: Option<usize>, one: &GenesisParticipant) -> Value {
+pub(super) fn participant_json(uid: Option<usize>, participant: &GenesisParticipant) -> Value {
     json!({
         "uid": uid,
-        "role": one.role.name(),
-        "hotkey": one.hotkey.to_string(),
-        "coldkey": one.coldkey.to_string(),
-        "stake_rao": output::rao_json(one.stake),
-        "seed_tail": one.seed_tail.map(|tail| tail.to_hex()),
+        "role": participant.role.name(),
+        "hotkey": participant.hotkey.to_string(),
+        "coldkey": participant.coldkey.to_string(),
+        "stake_rao": output::rao_json(participant.stake),
+        "seed_tail": participant.seed_tail.map(|tail| tail.to_hex()),
     })
 }

@@ -40,7 +40,7 @@ pub(super) fn switch_on(manifest: &mut Manifest) -> Result<(), Failure> {
         return Err(Failure::input(Code::USAGE, "--marking needs at least 4 tasks in a batch")
             .with_hint("Raise --batch-size, or omit --marking."));
     }
-    let most = u16::try_from(marking.uids_max(task.batch_size)).unwrap_or(u16::MAX);
+    let max_uids = u16::try_from(marking.uids_max(task.batch_size)).unwrap_or(u16::MAX);
     let rules = &mut manifest.hyperparameters;
     rules.marking = Some(marking);
     rules.extensions.excuse_unanswered = true;
@@ -48,10 +48,10 @@ pub(super) fn switch_on(manifest: &mut Manifest) -> Result<(), Failure> {
         ("max_allowed_uids", &mut rules.max_allowed_uids),
         ("max_validators", &mut rules.max_validators),
     ] {
-        if *limit > most {
-            *limit = most;
+        if *limit > max_uids {
+            *limit = max_uids;
             output::note(&format!(
-                "Note: {name} is {most}, so that a validator's scores fit into its reveal. A \
+                "Note: {name} is {max_uids}, so that a validator's scores fit into its reveal. A \
                  smaller --batch-size allows more."
             ));
         }
@@ -98,7 +98,8 @@ pub(super) fn json(current: &Current) -> Value {
 }
 
 fn is_marking(number: u32) -> bool {
-    Parameter::of(number).is_some_and(|one| one.name.starts_with(parameters::MARKING_PREFIX))
+    Parameter::of(number)
+        .is_some_and(|parameter| parameter.name.starts_with(parameters::MARKING_PREFIX))
 }
 
 /// Warns about changes that leave marking off.

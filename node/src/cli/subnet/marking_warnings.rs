@@ -31,7 +31,7 @@ impl Members {
         let committee = Committee::of(all, manifest.hyperparameters.max_validators);
         Self {
             validators: committee.members.iter().map(|(uid, stake)| (*uid, stake.get())).collect(),
-            miners: all.iter().filter(|one| one.role == Role::Miner).count(),
+            miners: all.iter().filter(|participant| participant.role == Role::Miner).count(),
         }
     }
 }
@@ -110,24 +110,24 @@ fn few_miners(manifest: &Manifest, members: &Members) -> String {
 
 fn warm_up(members: &Members, marking: &Marking) -> Option<String> {
     let count = members.validators.len();
-    let least = WARM_UP_PER_VALIDATOR * count;
-    (marking.enforce && usize::from(marking.warm_up) < least).then(|| {
+    let minimum = WARM_UP_PER_VALIDATOR * count;
+    (marking.enforce && usize::from(marking.warm_up) < minimum).then(|| {
         format!(
             "{count} validators are compared too rarely during the warm-up, so honest ones may \
-             be penalised. Raise marking.warm_up to {least}."
+             be penalised. Raise marking.warm_up to {minimum}."
         )
     })
 }
 
 fn unbonding(manifest: &Manifest, marking: &Marking) -> Option<String> {
     let warm_up = u64::from(marking.warm_up);
-    let (epochs, least) =
+    let (epochs, minimum) =
         (manifest.hyperparameters.unbonding_epochs, warm_up * UNBONDING_PER_WARM_UP);
     // With an external registry, that chain's rules decide what registering again costs.
-    (marking.enforce && manifest.registry.is_none() && epochs < least).then(|| {
+    (marking.enforce && manifest.registry.is_none() && epochs < minimum).then(|| {
         format!(
             "a copier that registers again after each warm-up is paid in up to {} % of the epochs. \
-             Raise unbonding_epochs to {least}, or lower marking.warm_up.",
+             Raise unbonding_epochs to {minimum}, or lower marking.warm_up.",
             100 * warm_up / (warm_up + epochs)
         )
     })

@@ -541,14 +541,15 @@ fn show_committee(text: &mut String, manifest: &Manifest, committee: &Committee)
     let mut table = comfy_table::Table::new();
     table.load_style(comfy_table::presets::NOTHING);
     table.set_header(["uid", "role", "hotkey", "stake", "share"]);
-    for (uid, one) in manifest.participants_by_uid() {
+    for (uid, participant) in manifest.participants_by_uid() {
         let seated = committee.members.iter().any(|(member, _)| *member == uid.index());
-        let share = if seated { committee.share(one.stake) } else { String::new() };
-        let stake = if one.stake.is_zero() { String::new() } else { one.stake.to_string() };
+        let share = if seated { committee.share(participant.stake) } else { String::new() };
+        let stake =
+            if participant.stake.is_zero() { String::new() } else { participant.stake.to_string() };
         table.add_row([
             uid.to_string(),
-            one.role.name().into(),
-            one.hotkey.to_string(),
+            participant.role.name().into(),
+            participant.hotkey.to_string(),
             stake,
             share,
         ]);
@@ -559,13 +560,13 @@ fn show_committee(text: &mut String, manifest: &Manifest, committee: &Committee)
         let _ = writeln!(text, " {}", line.trim_end());
     }
     let (certify, halt) = (committee.to_certify(), committee.to_halt());
-    let who = |stake| match committee.fewest_holding(stake) {
+    let holders = |stake| match committee.fewest_holding(stake) {
         1 => "one validator has that alone".to_owned(),
-        many => format!("at least {many} validators together"),
+        count => format!("at least {count} validators together"),
     };
     let _ = writeln!(text, "\nStake       {} units in the committee", committee.total());
-    let _ = writeln!(text, "to certify  {certify} units ({})", who(certify));
-    let _ = writeln!(text, "to halt     {halt} units ({})", who(halt));
+    let _ = writeln!(text, "to certify  {certify} units ({})", holders(certify));
+    let _ = writeln!(text, "to halt     {halt} units ({})", holders(halt));
     for warning in warnings(manifest, committee) {
         let _ = writeln!(text, "WARNING: {warning}");
     }

@@ -134,8 +134,8 @@ pub(super) fn show(text: &mut String, current: &Current) {
     let extensions = &current.manifest.hyperparameters.extensions;
     if extensions.payout.is_some() {
         let _ = writeln!(text, "\nPay of miners {}:", current.when());
-        for sentence in describe_payout(extensions) {
-            let _ = writeln!(text, "  {sentence}");
+        for message in describe_payout(extensions) {
+            let _ = writeln!(text, "  {message}");
         }
         text.push_str(&super::win_time::text(&current.manifest));
         if extensions.leader_rule().is_some() {
@@ -253,7 +253,7 @@ pub(super) fn has_leader_rule(now: &InForce) -> bool {
 /// Refuses changes of a table that cannot be added, and warns of those that have no effect.
 pub(super) fn check_revision(now: &InForce, changes: &[Change]) -> Result<(), Failure> {
     let names = changes.iter().filter_map(|change| Parameter::of(change.parameter));
-    let names: Vec<&str> = names.map(|one| one.name).collect();
+    let names: Vec<&str> = names.map(|parameter| parameter.name).collect();
     let is_missing =
         |name: &&&str| name.starts_with(parameters::COMPETITION_PREFIX) && row(now, name).is_none();
     if let Some(name) = names.iter().find(is_missing) {
@@ -262,7 +262,7 @@ pub(super) fn check_revision(now: &InForce, changes: &[Change]) -> Result<(), Fa
             "A revision cannot add that table. `ganglion subnet new --competition` writes a new subnet.",
         ));
     }
-    let leader = Parameter::named("payout.leader").map(|one| one.number);
+    let leader = Parameter::named("payout.leader").map(|parameter| parameter.number);
     let proposed = changes.iter().find(|change| Some(change.parameter) == leader);
     let is_tuned =
         names.iter().any(|name| name.starts_with("payout.") && !name.starts_with("payout.burn"));

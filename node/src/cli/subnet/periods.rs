@@ -48,7 +48,9 @@ const UNBONDING: Period = Period {
     name: "unbonding",
     parameter: Declaration::known("unbonding_epochs"),
     floor: |rules| {
-        rules.active_marking().map_or(0, |one| u64::from(one.warm_up) * UNBONDING_PER_WARM_UP)
+        rules
+            .active_marking()
+            .map_or(0, |marking| u64::from(marking.warm_up) * UNBONDING_PER_WARM_UP)
     },
     public_ms: 2 * DAY,
     short_ms: DAY,
@@ -152,7 +154,7 @@ impl Period {
             true => values
                 .violations(manifest)
                 .into_iter()
-                .find(|one| one.field == self.parameter.path()),
+                .find(|violation| violation.field == self.parameter.path()),
             false => self.parameter.violation(epochs),
         };
         if let Some(violation) = violation {

@@ -59,7 +59,7 @@ pub(super) fn warn_of_revision(report: &RevisionsReport, changes: &[Change]) {
     ];
     for (number, text) in COSTLY {
         if report.follows_registry
-            && changes.iter().any(|one| one.parameter == number && one.value > 0)
+            && changes.iter().any(|change| change.parameter == number && change.value > 0)
         {
             output::note(&format!("Warning: {text}"));
         }

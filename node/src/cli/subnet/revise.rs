@@ -15,10 +15,10 @@ use super::voter::{NEEDS_NEW_LAUNCH, Voter, VoterArgs, may_be_stuck};
 use super::{consequences, marking, payout};
 use crate::api::types::RevisionRow;
 use crate::cli::common::api::units;
-use crate::cli::common::pace::Pace;
+use crate::cli::common::clock::EpochClock;
 use crate::cli::exit::Failure;
 use crate::cli::wallet::balances;
-use crate::cli::wallet::operation::Ending;
+use crate::cli::wallet::operation::Summary;
 use crate::cli::{Global, output};
 use crate::parameters;
 
@@ -70,10 +70,10 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
         None
     };
     let has_leader_rule = payout::has_leader_rule(now);
-    let alone = !has_leader_rule
+    let owner_decides = !has_leader_rule
         && (params.is_some() || class(&changes) == ParameterClass::Owner)
         && before.owner.as_deref() == Some(signer.as_str());
-    let delay = match alone && params.is_none() {
+    let delay = match owner_decides && params.is_none() {
         true if closes_registration(&changes) => OWNER_DELAY,
         true => before.owner_delay,
         false => before.revision_delay,
@@ -83,7 +83,7 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
     if args.effective.is_some_and(|epoch| epoch < earliest) {
         output::note(&format!("Note: epoch {earliest} is the earliest allowed; using it instead."));
     }
-    output::note(&who_decides(&changes, &voter, alone, has_leader_rule));
+    output::note(&approval_note(&changes, &voter, owner_decides, has_leader_rule));
     let effective = Epoch::new(effective);
     let operation = match params {
         Some(params) => Operation::ReviseTaskParams { effective, params },
@@ -92,9 +92,13 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
     voter.send(operation, |sender| {
         let after: RevisionsReport = sender.client.get("/v1/revisions")?;
         // Find our revision: the newest one by this signer that did not exist before.
-        let known = |id: u64| before.revisions.iter().any(|one| one.id == id);
-        let mine = |one: &&RevisionRow| one.proposer == signer && !known(one.id);
-        Ok(told(after.pending.revisions.iter().rfind(mine), &after, Pace::now(&sender.client)?))
+        let known = |id: u64| before.revisions.iter().any(|revision| revision.id == id);
+        let mine = |revision: &&RevisionRow| revision.proposer == signer && !known(revision.id);
+        Ok(revision_summary(
+            after.pending.revisions.iter().rfind(mine),
+            &after,
+            EpochClock::now(&sender.client)?,
+        ))
     })
 }
 
@@ -104,10 +108,10 @@ pub(crate) fn approve(global: &Global, args: &PendingArgs) -> Result<(), Failure
     let operation = Operation::Approve { revision: args.id };
     voter.send(operation, |sender| {
         let after: RevisionsReport = sender.client.get("/v1/revisions")?;
-        Ok(told(
-            after.pending.revisions.iter().find(|one| one.id == args.id),
+        Ok(revision_summary(
+            after.pending.revisions.iter().find(|revision| revision.id == args.id),
             &after,
-            Pace::now(&sender.client)?,
+            EpochClock::now(&sender.client)?,
         ))
     })
 }
@@ -116,7 +120,7 @@ pub(crate) fn withdraw(global: &Global, args: &PendingArgs) -> Result<(), Failur
     let voter = Voter::new(global, &args.sign)?;
     let operation = Operation::Extension(ExtensionOp::Withdraw { revision: args.id });
     voter.send(operation, |_| {
-        Ok(balances::said(
+        Ok(balances::summary(
             format!("Revision {} is withdrawn.", args.id),
             "withdrawn",
             json!(args.id),
@@ -126,24 +130,24 @@ pub(crate) fn withdraw(global: &Global, args: &PendingArgs) -> Result<(), Failur
 
 /// Returns the approval class of a revision: `Committee` if any of its changes requires that.
 fn class(changes: &[Change]) -> ParameterClass {
-    let classes = changes.iter().filter_map(|one| Parameter::of(one.parameter));
-    classes.map(|one| one.class).max().unwrap_or(ParameterClass::Committee)
+    let classes = changes.iter().filter_map(|change| Parameter::of(change.parameter));
+    classes.map(|parameter| parameter.class).max().unwrap_or(ParameterClass::Committee)
 }
 
-fn who_decides(
+fn approval_note(
     changes: &[Change],
     voter: &Voter<'_>,
-    alone: bool,
+    owner_decides: bool,
     has_leader_rule: bool,
 ) -> String {
-    if alone {
+    if owner_decides {
         return "The owner alone decides this.".into();
     }
     let state = &voter.report.pending;
-    let committee = changes.iter().filter_map(|one| Parameter::of(one.parameter));
+    let committee = changes.iter().filter_map(|change| Parameter::of(change.parameter));
     let names: Vec<&str> = committee
-        .filter(|one| one.class == ParameterClass::Committee)
-        .map(|one| one.name)
+        .filter(|parameter| parameter.class == ParameterClass::Committee)
+        .map(|parameter| parameter.name)
         .collect();
     let mut text = match names.is_empty() {
         true if has_leader_rule => {
@@ -182,19 +186,23 @@ const fn verb(names: usize) -> &'static str {
 }
 
 /// Describes whether a revision is pending or decided.
-fn told(revision: Option<&RevisionRow>, report: &RevisionsReport, pace: Pace) -> Ending {
-    let Some(one) = revision else {
-        return balances::said(
+fn revision_summary(
+    revision: Option<&RevisionRow>,
+    report: &RevisionsReport,
+    clock: EpochClock,
+) -> Summary {
+    let Some(revision) = revision else {
+        return balances::summary(
             "The revision is no longer pending: `ganglion subnet parameters` shows what is in force.",
             "revision",
             json!(null),
         );
     };
     let flag = if report.hotkey_voters.is_empty() { "--coldkey" } else { "--hotkey" };
-    let text = match one.decided_at {
+    let text = match revision.decided_at {
         Some(_) => {
-            let (id, epoch) = (one.id, one.effective);
-            let last = pace.end_of(epoch.saturating_sub(1));
+            let (id, epoch) = (revision.id, revision.effective);
+            let last = clock.end_of(epoch.saturating_sub(1));
             format!(
                 "Revision {id} is decided and takes effect in epoch {epoch}. The notice ends \
                  with {last}."
@@ -203,12 +211,12 @@ fn told(revision: Option<&RevisionRow>, report: &RevisionsReport, pace: Pace) ->
         None => format!(
             "Revision {} is pending: approved by {} of the {} units it needs. Others can approve it with \
              `ganglion subnet approve {} {flag} NAME`, until the end of {}.",
-            one.id,
-            units(one.support_rao),
+            revision.id,
+            units(revision.support_rao),
             units(report.pending.needed_rao),
-            one.id,
-            pace.end_of(one.lapses_at)
+            revision.id,
+            clock.end_of(revision.lapses_at)
         ),
     };
-    balances::said(text, "revision", json!(one))
+    balances::summary(text, "revision", json!(revision))
 }

@@ -13,8 +13,8 @@ use super::{consequences, task_params};
 use crate::api::Client;
 use crate::api::types::{InForce, RevisionRow, Revisions};
 use crate::cli::common::api::{ApiArgs, Rows, short, units};
+use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
-use crate::cli::common::pace::Pace;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 
@@ -70,11 +70,11 @@ pub(crate) fn revisions(global: &Global, args: &RevisionsArgs) -> Result<(), Fai
     let exact: Revisions = client.typed(value.clone())?;
     let report: RevisionsReport = client.typed(output::escaped(value))?;
     let all = &report.pending;
-    let pace = Pace::now(&client)?;
+    let clock = EpochClock::now(&client)?;
     let mut text = String::new();
-    for (one, exact) in all.revisions.iter().zip(&exact.revisions) {
-        let _ = write!(text, "revision {}  {}", one.id, changes(&client, exact)?);
-        describe(&mut text, one, &report, pace);
+    for (revision, exact) in all.revisions.iter().zip(&exact.revisions) {
+        let _ = write!(text, "revision {}  {}", revision.id, changes(&client, exact)?);
+        describe(&mut text, revision, &report, clock);
     }
     if all.revisions.is_empty() {
         text.push_str("No revisions are pending.\n");
@@ -99,14 +99,14 @@ pub(crate) fn revisions(global: &Global, args: &RevisionsArgs) -> Result<(), Fai
 fn voters(report: &RevisionsReport) -> String {
     if report.hotkey_voters.is_empty() {
         let mut rows = Rows::new(&["COLDKEY", ">STAKE"]);
-        for one in &report.pending.approvers {
-            rows.add([Cell::new(&one.coldkey), Cell::new(units(one.stake_rao))]);
+        for voter in &report.pending.approvers {
+            rows.add([Cell::new(&voter.coldkey), Cell::new(units(voter.stake_rao))]);
         }
         return rows.render();
     }
     let mut rows = Rows::new(&["NODE KEY", "COLDKEY", ">STAKE"]);
-    for one in &report.hotkey_voters {
-        rows.add([&one.hotkey, &short(&one.coldkey), &units(one.stake_rao)].map(Cell::new));
+    for voter in &report.hotkey_voters {
+        rows.add([&voter.hotkey, &short(&voter.coldkey), &units(voter.stake_rao)].map(Cell::new));
     }
     rows.render()
 }
@@ -120,49 +120,54 @@ fn print(client: &Client, path: &str, schema: &str) -> Result<(), Failure> {
 }
 
 /// Formats a revision's changes as newline-terminated lines.
-fn changes(client: &Client, one: &RevisionRow) -> Result<String, Failure> {
-    if let Some(proposed) = &one.task_params {
+fn changes(client: &Client, revision: &RevisionRow) -> Result<String, Failure> {
+    if let Some(proposed) = &revision.task_params {
         let current = client.get::<InForce>("/v1/parameters")?.task_params.unwrap_or_default();
         let (from, to) = (task_params::from_json(&current)?, task_params::from_json(proposed)?);
         return Ok(super::upgrade::describe(&from, &to));
     }
-    let changes: Vec<String> = one
+    let changes: Vec<String> = revision
         .changes
         .iter()
         .map(|change| format!("{} {} -> {}", change.name, change.from, change.to))
         .collect();
     let mut text = format!("{}\n", ganglion_base::text::line(&changes.join(", ")));
     for line in
-        consequences::durations(&client.get("/v1/parameters")?, &consequences::changes_of(one))
+        consequences::durations(&client.get("/v1/parameters")?, &consequences::changes_of(revision))
     {
         let _ = writeln!(text, "  period     {line}");
     }
     Ok(text)
 }
 
-fn describe(text: &mut String, one: &RevisionRow, report: &RevisionsReport, pace: Pace) {
-    let proposer = short(&one.proposer);
-    let _ = writeln!(text, "  proposed   by {proposer} in epoch {}", one.proposed_at);
-    if let Some(epoch) = one.decided_at {
+fn describe(
+    text: &mut String,
+    revision: &RevisionRow,
+    report: &RevisionsReport,
+    clock: EpochClock,
+) {
+    let proposer = short(&revision.proposer);
+    let _ = writeln!(text, "  proposed   by {proposer} in epoch {}", revision.proposed_at);
+    if let Some(epoch) = revision.decided_at {
         let _ = writeln!(text, "  decided    in epoch {epoch}");
-        let _ = writeln!(text, "  effective  from {}", pace.from(one.effective));
+        let _ = writeln!(text, "  effective  from {}", clock.from(revision.effective));
         return;
     }
-    let _ = writeln!(text, "  effective  epoch {} at the earliest", one.effective);
+    let _ = writeln!(text, "  effective  epoch {} at the earliest", revision.effective);
     let _ = writeln!(
         text,
         "  approved   with {} of the {} units it needs",
-        units(one.support_rao),
+        units(revision.support_rao),
         units(report.pending.needed_rao)
     );
     let approvals: Vec<_> = if report.hotkey_voters.is_empty() {
-        one.approvals.iter().map(|by| (&by.coldkey, by.stake_rao)).collect()
+        revision.approvals.iter().map(|by| (&by.coldkey, by.stake_rao)).collect()
     } else {
-        let approving = report.hotkey_voters.iter().filter(|by| by.approves.contains(&one.id));
+        let approving = report.hotkey_voters.iter().filter(|by| by.approves.contains(&revision.id));
         approving.map(|by| (&by.hotkey, by.stake_rao)).collect()
     };
     for (key, stake) in approvals {
         let _ = writeln!(text, "             {key} with {} units", units(stake));
     }
-    let _ = writeln!(text, "  expires    at the end of {}", pace.end_of(one.lapses_at));
+    let _ = writeln!(text, "  expires    at the end of {}", clock.end_of(revision.lapses_at));
 }

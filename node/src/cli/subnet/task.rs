@@ -107,7 +107,9 @@ fn parse_size(text: &str) -> Result<u32, String> {
 
 /// Returns the scenarios for traffic estimates, as label, validator count and miner count.
 fn sizes(manifest: &Manifest) -> [(&'static str, u64, u64); 2] {
-    let count = |role| manifest.participants.iter().filter(|one| one.role == role).count() as u64;
+    let count = |role| {
+        manifest.participants.iter().filter(|participant| participant.role == role).count() as u64
+    };
     let rules = &manifest.hyperparameters;
     let (validators, uids) = (u64::from(rules.max_validators), u64::from(rules.max_allowed_uids));
     [

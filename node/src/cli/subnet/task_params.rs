@@ -80,7 +80,7 @@ impl TaskParamsArgs {
             let failure = Failure::input(Code::CHANGE_VALUE, format!("task params {rule}"));
             return Err(failure.with_hint("Keep large data in the workers, and name it here."));
         }
-        let pending = waiting.revisions.iter().rfind(|one| one.task_params.is_some());
+        let pending = waiting.revisions.iter().rfind(|revision| revision.task_params.is_some());
         if let Some(pending) = pending.filter(|_| self.file.is_none()) {
             output::note(&format!(
                 "Note: revision {} also replaces the task params. This one starts from those in \
@@ -136,8 +136,8 @@ pub(crate) fn difference(from: &TaskParams, to: &TaskParams, indent: &str) -> St
         return format!("{indent}(no change)\n");
     }
     let mut text = String::new();
-    for (sign, one, other) in [('-', from, to), ('+', to, from)] {
-        let mut only = one.clone();
+    for (sign, side, other) in [('-', from, to), ('+', to, from)] {
+        let mut only = side.clone();
         only.0.retain(|key, value| other.0.get(key) != Some(value));
         for line in params::render(&only).lines() {
             let _ = writeln!(text, "{indent}{sign} {line}");

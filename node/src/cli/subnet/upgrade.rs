@@ -22,8 +22,14 @@ fn package_of(revision: &RevisionRow) -> Option<Option<PackageId>> {
 }
 
 /// Returns the pending revisions that name another package than `package`.
-fn others(waiting: &Revisions, package: Option<PackageId>) -> impl Iterator<Item = &RevisionRow> {
-    waiting.revisions.iter().filter(move |one| package_of(one).is_some_and(|own| own != package))
+fn with_other_package(
+    waiting: &Revisions,
+    package: Option<PackageId>,
+) -> impl Iterator<Item = &RevisionRow> {
+    waiting
+        .revisions
+        .iter()
+        .filter(move |revision| package_of(revision).is_some_and(|own| own != package))
 }
 
 /// Copies the current package into params proposed without `--package`.
@@ -37,23 +43,25 @@ pub(super) fn keep_package(
 ) -> Result<(), Failure> {
     let entry = current.0.get(PARAM);
     if proposed.0.get(PARAM).is_some_and(|own| Some(own) != entry) {
-        let sentence = format!("cannot set {PARAM} by hand: no node would have that package");
-        return Err(Failure::input(Code::UPGRADE_CONFLICT, sentence)
+        let message = format!("cannot set {PARAM} by hand: no node would have that package");
+        return Err(Failure::input(Code::UPGRADE_CONFLICT, message)
             .with_hint("Remove that entry, and name the project with --package DIR."));
     }
     proposed.0.extend(entry.map(|entry| (PARAM.to_owned(), entry.clone())));
     let package = PackageId::of(current);
-    if let Some(upgrade) = others(waiting, package).find(|one| one.decided_at.is_some()) {
+    if let Some(upgrade) =
+        with_other_package(waiting, package).find(|revision| revision.decided_at.is_some())
+    {
         let (id, epoch) = (upgrade.id, upgrade.effective);
-        let sentence = format!(
+        let message = format!(
             "revision {id} upgrades the package in epoch {epoch}, and this revision would bring \
              the old package back"
         );
-        return Err(Failure::check(Code::UPGRADE_CONFLICT, sentence).with_hint(format!(
+        return Err(Failure::check(Code::UPGRADE_CONFLICT, message).with_hint(format!(
             "Wait for epoch {epoch}, or add --package DIR with the files of that upgrade."
         )));
     }
-    if let Some(upgrade) = others(waiting, package).next() {
+    if let Some(upgrade) = with_other_package(waiting, package).next() {
         output::note(&format!(
             "Warning: revision {} proposes an upgrade. If this revision takes effect after it, the \
              old package comes back.",
@@ -88,14 +96,14 @@ fn may_undo_upgrade(current: &TaskParams, proposed: &TaskParams) -> bool {
 /// Prints a revision's effects on periods and task params before the voter approves it.
 pub(super) fn show_to_voter(voter: &Voter<'_>, id: u64) -> Result<(), Failure> {
     let (client, waiting) = (&voter.sender.client, &voter.report.pending);
-    let revision = waiting.revisions.iter().find(|one| one.id == id);
+    let revision = waiting.revisions.iter().find(|row| row.id == id);
     let now: ParametersReport = client.get("/v1/parameters")?;
     let changes = revision.map(consequences::changes_of).unwrap_or_default();
     consequences::check_validators(&now, &changes)?;
     consequences::warn_of_privacy(&now.in_force, &changes);
     super::registry::warn_of_revision(&voter.report, &changes);
     consequences::note_durations(&now, &changes);
-    let Some(proposed) = revision.and_then(|one| one.task_params.as_ref()) else { return Ok(()) };
+    let Some(proposed) = revision.and_then(|row| row.task_params.as_ref()) else { return Ok(()) };
     let current = now.in_force.task_params.unwrap_or_default();
     let (current, proposed) = (from_json(&current)?, from_json(proposed)?);
     output::note(format!("Revision {id}: {}", describe(&current, &proposed)).trim_end());
@@ -107,7 +115,7 @@ pub(super) fn show_to_voter(voter: &Voter<'_>, id: u64) -> Result<(), Failure> {
         ));
     }
     let package = PackageId::of(&proposed);
-    if let Some(other) = others(waiting, package).find(|one| one.decided_at.is_some()) {
+    if let Some(other) = with_other_package(waiting, package).find(|row| row.decided_at.is_some()) {
         output::note(&format!(
             "Warning: revision {} is decided and names another package. Whichever takes effect \
              later replaces the other's.",
@@ -159,17 +167,17 @@ mod tests {
     }
 
     #[test]
-    fn a_proposal_that_an_upgrade_overtook_is_suspect() {
+    fn flags_proposal_that_predates_an_upgrade() {
         let mut stale = params("a");
         stale["top"] = 300.into();
         let [old, new, stale] =
-            [params("a"), params("b"), stale].map(|one| from_json(&one).unwrap());
+            [params("a"), params("b"), stale].map(|json| from_json(&json).unwrap());
         assert!(may_undo_upgrade(&new, &stale));
         assert!(!may_undo_upgrade(&old, &stale) && !may_undo_upgrade(&old, &new));
     }
 
     #[test]
-    fn an_upgrade_is_shown_as_one() {
+    fn describes_package_change_as_upgrade() {
         let [old, new] = ["a", "b"].map(|digit| from_json(&params(digit)).unwrap());
         let text = describe(&old, &new);
         assert!(

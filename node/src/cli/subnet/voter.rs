@@ -7,7 +7,7 @@ use ganglion_types::{ExtensionOp, Operation};
 use crate::api::types::Amount;
 use crate::cli::Global;
 use crate::cli::exit::Failure;
-use crate::cli::wallet::operation::{ColdkeyArgs, Ending, Sender, Signer};
+use crate::cli::wallet::operation::{ColdkeyArgs, Sender, Signer, Summary};
 use crate::diagnostics::Code;
 use crate::keys::KeyKind;
 
@@ -39,7 +39,9 @@ impl<'a> Voter<'a> {
         let signer = match &args.hotkey {
             Some(_) if report.hotkey_voters.is_empty() => return Err(no_hotkey_votes(&report)),
             Some(name) => sender.hotkey(name)?.0,
-            None => sender.coldkey(&args.sign.coldkey).map_err(|error| explain(error, &report))?,
+            None => sender
+                .coldkey(&args.sign.coldkey)
+                .map_err(|error| with_voter_hint(error, &report))?,
         };
         Ok(Self { sender, signer, report })
     }
@@ -47,14 +49,14 @@ impl<'a> Voter<'a> {
     pub(super) fn send(
         &self,
         operation: Operation,
-        ending: impl FnOnce(&Sender<'a>) -> Result<Ending, Failure>,
+        summarise: impl FnOnce(&Sender<'a>) -> Result<Summary, Failure>,
     ) -> Result<(), Failure> {
         if self.signer.kind == KeyKind::Hotkey {
             let operation = Operation::Extension(ExtensionOp::ByHotkey(Box::new(operation)));
-            return self.sender.send(&self.signer, operation, ending);
+            return self.sender.send(&self.signer, operation, summarise);
         }
-        let sent = self.sender.send(&self.signer, operation, ending);
-        sent.map_err(|error| explain(error, &self.report))
+        let sent = self.sender.send(&self.signer, operation, summarise);
+        sent.map_err(|error| with_voter_hint(error, &self.report))
     }
 
     /// Returns the signer's voting stake, and the other eligible voters with theirs.
@@ -62,9 +64,9 @@ impl<'a> Voter<'a> {
         let (address, hotkeys) = (self.signer.address(), &self.report.hotkey_voters);
         let voters: Vec<_> = if hotkeys.is_empty() {
             let coldkeys = self.report.pending.approvers.iter();
-            coldkeys.map(|one| (&one.coldkey, &one.coldkey, one.stake_rao)).collect()
+            coldkeys.map(|voter| (&voter.coldkey, &voter.coldkey, voter.stake_rao)).collect()
         } else {
-            hotkeys.iter().map(|one| (&one.hotkey, &one.coldkey, one.stake_rao)).collect()
+            hotkeys.iter().map(|voter| (&voter.hotkey, &voter.coldkey, voter.stake_rao)).collect()
         };
         let (mut own, mut others) = (0_u64, Vec::new());
         for (key, coldkey, stake) in voters {
@@ -98,7 +100,7 @@ fn no_hotkey_votes(report: &RevisionsReport) -> Failure {
 
 /// Replaces the hint for an unusable coldkey if the subnet follows an external registry, where the
 /// default hint does not apply.
-fn explain(failure: Failure, report: &RevisionsReport) -> Failure {
+fn with_voter_hint(failure: Failure, report: &RevisionsReport) -> Failure {
     let unusable = [
         Code::NO_SUCH_KEY,
         Code::NOT_FOUND,

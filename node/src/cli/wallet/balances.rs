@@ -2,20 +2,20 @@
 
 use serde_json::{Map, Value, json};
 
-use super::operation::Ending;
+use super::operation::Summary;
 use crate::api::Client;
 use crate::api::types::{Account, Amount, Waiting};
 use crate::cli::common::api::units;
-use crate::cli::common::pace::Pace;
+use crate::cli::common::clock::EpochClock;
 use crate::cli::exit::Failure;
 
 /// Reports a coldkey's balance and, if a hotkey is given, its active and pending stake there.
-pub(crate) fn of(client: &Client, coldkey: &str, hotkey: Option<&str>) -> Result<Ending, Failure> {
+pub(crate) fn of(client: &Client, coldkey: &str, hotkey: Option<&str>) -> Result<Summary, Failure> {
     let account: Account = match client.get(&format!("/v1/accounts/{coldkey}")) {
         Err(error) if error.status() == Some(404) => return Ok(closed(coldkey)),
         account => account?,
     };
-    let pace = Pace::now(client)?;
+    let clock = EpochClock::now(client)?;
     let mut text = format!("The balance is {} units.", units(account.balance_rao));
     let mut figures = json!({
         "coldkey": account.coldkey,
@@ -32,31 +32,31 @@ pub(crate) fn of(client: &Client, coldkey: &str, hotkey: Option<&str>) -> Result
             ("leaving_rao", "leaves stake", &account.leaving),
         ] {
             let waiting = waiting(queue, hotkey);
-            figures[name] = json!(waiting.map_or(Amount(0), |one| one.amount_rao));
-            if let Some(one) = waiting {
-                let (amount, when) = (units(one.amount_rao), pace.end_of(one.moved_by));
+            figures[name] = json!(waiting.map_or(Amount(0), |entry| entry.amount_rao));
+            if let Some(entry) = waiting {
+                let (amount, when) = (units(entry.amount_rao), clock.end_of(entry.moved_by));
                 text.push_str(&format!(" {amount} more {verb} by the end of {when}."));
             }
         }
-        if let Some(last) = account.unbonding.iter().rfind(|one| one.hotkey == hotkey) {
-            let (amount, when) = (units(last.amount_rao), pace.end_of(last.release_epoch));
+        if let Some(last) = account.unbonding.iter().rfind(|entry| entry.hotkey == hotkey) {
+            let (amount, when) = (units(last.amount_rao), clock.end_of(last.release_epoch));
             text.push_str(&format!(" {amount} units return to the balance after {when}."));
         }
     }
     let mut json = Map::new();
     json.insert("account".into(), figures);
-    Ok(Ending { text, json })
+    Ok(Summary { text, json })
 }
 
 /// Reports an account that the ledger removed because it became empty.
-fn closed(coldkey: &str) -> Ending {
+fn closed(coldkey: &str) -> Summary {
     let figures = json!({
         "coldkey": coldkey,
         "balance_rao": Amount(0),
         "nonce": null,
         "unbonding_rao": Amount(0),
     });
-    said(
+    summary(
         "The balance is 0 units, so the account is removed until it receives a transfer.",
         "account",
         figures,
@@ -64,12 +64,12 @@ fn closed(coldkey: &str) -> Ending {
 }
 
 fn waiting<'a>(queue: &'a [Waiting], hotkey: &str) -> Option<&'a Waiting> {
-    queue.iter().find(|one| one.hotkey == hotkey)
+    queue.iter().find(|entry| entry.hotkey == hotkey)
 }
 
 /// Builds a summary from a text and one JSON field.
-pub(crate) fn said(text: impl Into<String>, name: &str, value: Value) -> Ending {
+pub(crate) fn summary(text: impl Into<String>, name: &str, value: Value) -> Summary {
     let mut json = Map::new();
     json.insert(name.into(), value);
-    Ending { text: text.into(), json }
+    Summary { text: text.into(), json }
 }

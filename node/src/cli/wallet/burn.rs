@@ -3,7 +3,7 @@
 use ganglion_types::{Operation, Rao, Role};
 
 use super::consent::{self, Consenter};
-use super::operation::{Ending, Sender};
+use super::operation::{Sender, Summary};
 use super::register::{RegisterArgs, uid_of};
 use super::{balances, role};
 use crate::api::types::Registration;
@@ -33,20 +33,20 @@ pub(crate) fn run(
         max_price,
         consent,
     };
-    let draft = operation(role::draft_tail(role), consent::NOT_YET);
+    let draft = operation(role::draft_tail(role), consent::PLACEHOLDER);
     let subnet = sender.subnet;
     let seal = |signer: &KeyPair, _| {
         let pair = consenter.unlock()?;
-        let consent = consent::given(&subnet, &signer.coldkey(), &pair);
+        let consent = consent::signature(&subnet, &signer.coldkey(), &pair);
         Ok(operation(args.seed.tail(role, &pair), consent))
     };
     sender.send_sealed(&signer, draft, seal, |sender| {
         let uid = uid_of(&sender.client, &hotkey.to_string())?;
-        let Ending { text, mut json } = balances::of(&sender.client, &signer.coldkey, None)?;
+        let Summary { text, mut json } = balances::of(&sender.client, &signer.coldkey, None)?;
         json.insert("hotkey".into(), hotkey.to_string().into());
         json.insert("uid".into(), uid.into());
         let uid = uid.map_or_else(|| "a uid".into(), |uid| format!("uid {uid}"));
-        Ok(Ending { text: format!("It holds {uid}. {text}"), json })
+        Ok(Summary { text: format!("It holds {uid}. {text}"), json })
     })
 }
 

@@ -13,7 +13,7 @@ use crate::cli::keys::PasswordArgs;
 use crate::keys::{KeyFile, KeyKind, KeyPair};
 
 /// Placeholder for the consent signature in a draft operation.
-pub(crate) const NOT_YET: Signature = Signature::new([0; 64]);
+pub(crate) const PLACEHOLDER: Signature = Signature::new([0; 64]);
 
 /// Flags for the password of the consenting hotkey.
 #[derive(Clone, Debug, Args)]
@@ -51,7 +51,7 @@ impl Consenter {
 }
 
 /// Signs a hotkey's consent to being owned by `coldkey`.
-pub(crate) fn given(subnet: &SubnetId, coldkey: &Coldkey, hotkey: &KeyPair) -> Signature {
+pub(crate) fn signature(subnet: &SubnetId, coldkey: &Coldkey, hotkey: &KeyPair) -> Signature {
     let hash = consent_hash(subnet, coldkey, &hotkey.hotkey());
     sign::sign(hotkey.signing_key(), hash.as_bytes())
 }

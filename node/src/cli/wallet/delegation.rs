@@ -76,19 +76,19 @@ pub(crate) fn take(global: &Global, args: &TakeArgs) -> Result<(), Failure> {
     sender.send(&signer, operation, |_| {
         let text =
             format!("The validator's owner keeps {} from the next epoch on.", percent(args.take));
-        Ok(balances::said(text, "take", json!(args.take)))
+        Ok(balances::summary(text, "take", json!(args.take)))
     })
 }
 
 /// Parses a percentage such as `12.5%` into a fraction of 65,535, rounded down.
 fn parse_percent(text: &str) -> Result<u16, String> {
-    let wrong = || "must be a share in percent, such as 9% or 12.5%".to_owned();
-    let number = text.trim().strip_suffix('%').ok_or_else(wrong)?.trim();
+    let invalid = || "must be a share in percent, such as 9% or 12.5%".to_owned();
+    let number = text.trim().strip_suffix('%').ok_or_else(invalid)?.trim();
     // Reuse the amount parser, which accepts nine decimals.
-    let share: Rao = number.parse().map_err(|_| wrong())?;
+    let share: Rao = number.parse().map_err(|_| invalid())?;
     let whole = u128::from(Rao::PER_UNIT) * 100;
     let part = u128::from(share.get()) * 65_535 / whole;
-    u16::try_from(part).map_err(|_| wrong())
+    u16::try_from(part).map_err(|_| invalid())
 }
 
 #[cfg(test)]
@@ -96,7 +96,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn percent_is_read_as_it_is_told() {
+    fn parses_percentages() {
         for (text, share) in
             [("0%", 0), ("18%", 11_796), ("100 %", u16::MAX), ("12.5%", 8_191), ("0.001%", 0)]
         {

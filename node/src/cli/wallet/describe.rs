@@ -6,7 +6,7 @@ use ganglion_types::{Canonical as _, Change, Epoch, ExtensionOp, Operation, Para
 use crate::parameters;
 
 /// Describes an operation as an imperative phrase without a full stop.
-pub(crate) fn sentence(operation: &Operation) -> String {
+pub(crate) fn operation_text(operation: &Operation) -> String {
     match operation.inner() {
         Operation::Stake { hotkey, amount } => format!("stake {amount} units on {hotkey}"),
         Operation::Unstake { hotkey, amount } => format!("unstake {amount} units from {hotkey}"),
@@ -75,11 +75,11 @@ pub(crate) fn sentence(operation: &Operation) -> String {
 }
 
 fn revision(effective: Epoch, changes: &[Change]) -> String {
-    let change = |one: &Change| match Parameter::of(one.parameter) {
+    let change = |change: &Change| match Parameter::of(change.parameter) {
         Some(parameter) => {
-            format!("{} = {}", parameter.name, parameters::show(parameter, one.value))
+            format!("{} = {}", parameter.name, parameters::show(parameter, change.value))
         }
-        None => format!("parameter {} = {}", one.parameter, one.value),
+        None => format!("parameter {} = {}", change.parameter, change.value),
     };
     let changes: Vec<String> = changes.iter().map(change).collect();
     format!("propose {} from epoch {effective} on", changes.join(", "))
@@ -100,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn shares_are_told_in_percent() {
+    fn formats_shares_as_percentages() {
         for (share, text) in
             [(0, "0 %"), (11_796, "18 %"), (u16::MAX, "100 %"), (3_277, "5 %"), (8_191, "12.5 %")]
         {

@@ -11,7 +11,7 @@ use super::balances;
 use super::operation::{SendArgs, Sender, unless_busy};
 use crate::cli::Global;
 use crate::cli::common::address;
-use crate::cli::common::api::{ApiArgs, Rows, about, short};
+use crate::cli::common::api::{ApiArgs, Rows, short, short_units};
 use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
 use crate::diagnostics::Code;
@@ -65,9 +65,9 @@ fn change(global: &Global, args: &ChangeArgs, adds: bool) -> Result<(), Failure>
     let sender = Sender::new(global, &args.send)?;
     let (signer, row) = sender.hotkey(args.hotkey.as_ref().unwrap_or(&sender.status.hotkey))?;
     let now: Gateways = unless_busy(|| sender.client.get("/v1/gateways"))?;
-    let Some(own) = now.validators.iter().find(|one| one.uid == row.uid) else {
-        let sentence = format!("uid {} is no validator, so it cannot have gateways", row.uid);
-        return Err(Failure::check(Code::USAGE, sentence)
+    let Some(own) = now.validators.iter().find(|validator| validator.uid == row.uid) else {
+        let message = format!("uid {} is no validator, so it cannot have gateways", row.uid);
+        return Err(Failure::check(Code::USAGE, message)
             .with_hint("Run this on the validator's node, or name its key with --hotkey."));
     };
     let gateways = changed(&own.gateways, &named, adds)?;
@@ -83,25 +83,25 @@ fn change(global: &Global, args: &ChangeArgs, adds: bool) -> Result<(), Failure>
     let value = gateways.join(" ").into();
     let record = ExtensionOp::SetRecord { name: GATEWAYS_RECORD.into(), value };
     sender.send(&signer, Operation::Extension(record), |_| {
-        Ok(balances::said(caveat, "gateways", json!(gateways)))
+        Ok(balances::summary(caveat, "gateways", json!(gateways)))
     })
 }
 
 /// Returns the gateway list after adding or removing the `named` hotkeys.
 fn changed(before: &[String], named: &[String], adds: bool) -> Result<Vec<String>, Failure> {
     let listed = "List the gateways with `ganglion gateway list`.";
-    if let Some(unknown) = named.iter().find(|one| !adds && !before.contains(one)) {
-        let sentence = format!("nothing to revoke: {unknown} is no gateway of this validator");
-        return Err(Failure::check(Code::NOT_FOUND, sentence).with_hint(listed));
+    if let Some(unknown) = named.iter().find(|gateway| !adds && !before.contains(gateway)) {
+        let message = format!("nothing to revoke: {unknown} is no gateway of this validator");
+        return Err(Failure::check(Code::NOT_FOUND, message).with_hint(listed));
     }
     let mut after = before.to_vec();
-    after.retain(|one| !named.contains(one));
+    after.retain(|gateway| !named.contains(gateway));
     after.extend(named.iter().filter(|_| adds).cloned());
     after.sort();
     after.dedup();
     if after.len() > GATEWAYS_MAX {
-        let sentence = format!("a validator can have at most {GATEWAYS_MAX} gateways");
-        return Err(Failure::check(Code::USAGE, sentence)
+        let message = format!("a validator can have at most {GATEWAYS_MAX} gateways");
+        return Err(Failure::check(Code::USAGE, message)
             .with_hint("Remove one with `ganglion gateway revoke`."));
     }
     Ok(after)
@@ -125,11 +125,11 @@ fn list(global: &Global, api: &ApiArgs) -> Result<(), Failure> {
     }
     let mut table = Rows::new(&[">UID", "VALIDATOR", ">STAKE", "SERVED", "GATEWAYS"]);
     for row in &all.validators {
-        let gateways: Vec<String> = row.gateways.iter().map(|one| short(one)).collect();
+        let gateways: Vec<String> = row.gateways.iter().map(|gateway| short(gateway)).collect();
         table.add([
             Cell::new(row.uid),
             Cell::new(short(&row.hotkey)),
-            Cell::new(about(row.stake_rao)),
+            Cell::new(short_units(row.stake_rao)),
             Cell::new(if row.qualifies { "yes" } else { "no" }),
             Cell::new(if gateways.is_empty() { "-".into() } else { gateways.join(", ") }),
         ]);

@@ -7,13 +7,13 @@ use crate::api::Client;
 use crate::api::types::OpCheck;
 use crate::cli::Global;
 use crate::cli::common::address::local_name;
-use crate::cli::common::pace::Pace;
+use crate::cli::common::clock::EpochClock;
 use crate::cli::exit::Failure;
 use crate::diagnostics::Code;
 use crate::keys::KeyKind;
 
 /// Converts a failed `/v1/ops/check` result to an error with a hint.
-pub(crate) fn refusal(check: &OpCheck, pace: Pace) -> Failure {
+pub(crate) fn refusal(check: &OpCheck, clock: EpochClock) -> Failure {
     let would = if check.admissible {
         "the operation would fail"
     } else {
@@ -28,7 +28,7 @@ pub(crate) fn refusal(check: &OpCheck, pace: Pace) -> Failure {
     };
     let hint = match check.passes_from_epoch {
         Some(epoch) => {
-            format!("The check passes from {}, if nothing else changes. {hint}", pace.from(epoch))
+            format!("The check passes from {}, if nothing else changes. {hint}", clock.from(epoch))
         }
         None => hint.to_owned(),
     };
@@ -58,10 +58,10 @@ pub(crate) fn coldkey_as_hotkey(
     let is_coldkey = local_name(global, KeyKind::Coldkey, hotkey.as_bytes()).is_some()
         || account(client, &hotkey.to_string()).ok()?.is_some();
     is_coldkey.then(|| {
-        let sentence = format!(
+        let message = format!(
             "the operation would fail: {hotkey} is not registered: it is a coldkey, not a hotkey"
         );
-        Failure::check(Code::RULE_NOT_REGISTERED, sentence).with_hint(format!(
+        Failure::check(Code::RULE_NOT_REGISTERED, message).with_hint(format!(
             "Give a hotkey; `ganglion wallet {hotkey} --long` lists this coldkey's."
         ))
     })

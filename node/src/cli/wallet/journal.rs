@@ -68,8 +68,8 @@ impl Journal {
         let began = Instant::now();
         while matches!(file.try_lock(), Err(TryLockError::WouldBlock)) {
             if began.elapsed() > LOCK_WAIT {
-                let sentence = format!("another command has locked {}", self.dir.display());
-                return Err(Failure::environment(Code::SIGNER_BUSY, sentence));
+                let message = format!("another command has locked {}", self.dir.display());
+                return Err(Failure::environment(Code::SIGNER_BUSY, message));
             }
             std::thread::park_timeout(LOCK_PAUSE);
         }
@@ -77,7 +77,7 @@ impl Journal {
     }
 
     pub(crate) fn has_open(&self) -> bool {
-        self.files().iter().any(|path| is(path, OPEN))
+        self.files().iter().any(|path| has_state(path, OPEN))
     }
 
     pub(crate) fn contains(&self, signed: &Signed) -> bool {
@@ -112,7 +112,7 @@ impl Journal {
             return Ok(None);
         }
         let _lock = self.lock()?;
-        Ok(self.files().into_iter().filter(|path| is(path, OPEN)).find_map(|path| {
+        Ok(self.files().into_iter().filter(|path| has_state(path, OPEN)).find_map(|path| {
             let signed = read(&path).filter(&matches)?;
             Some((signed, Entry::acquire(&path)?))
         }))
@@ -121,22 +121,22 @@ impl Journal {
     /// Returns the operations that use this nonce and that a command is waiting for or has reported
     /// as sent.
     pub(crate) fn in_flight(&self, nonce: u64) -> Vec<Signed> {
-        let mut found = self.announced(nonce);
+        let mut found = self.with_nonce(nonce);
         found.retain(|signed| signed.op.operation.as_link().is_none());
         found
     }
 
     /// Returns the link operations in flight. Links all carry nonce 0 without consuming it.
     pub(crate) fn links_in_flight(&self) -> Vec<Signed> {
-        let mut found = self.announced(0);
+        let mut found = self.with_nonce(0);
         found.retain(|signed| signed.op.operation.as_link().is_some());
         found
     }
 
-    fn announced(&self, nonce: u64) -> Vec<Signed> {
+    fn with_nonce(&self, nonce: u64) -> Vec<Signed> {
         let prefix = format!("{nonce:020}-");
         let files = self.files().into_iter().filter(|path| stem(path).starts_with(&prefix));
-        let wanted = files.filter(|path| is(path, SENT) || Entry::acquire(path).is_none());
+        let wanted = files.filter(|path| has_state(path, SENT) || Entry::acquire(path).is_none());
         wanted.filter_map(|path| read(&path)).collect()
     }
 
@@ -146,7 +146,10 @@ impl Journal {
 
     /// Lists the journal's files in nonce order.
     fn files(&self) -> Vec<PathBuf> {
-        list(&self.dir).into_iter().filter(|path| is(path, OPEN) || is(path, SENT)).collect()
+        list(&self.dir)
+            .into_iter()
+            .filter(|path| has_state(path, OPEN) || has_state(path, SENT))
+            .collect()
     }
 }
 
@@ -161,15 +164,15 @@ impl Entry {
 
     /// Deletes the entry, once the outcome has been reported.
     pub(crate) fn remove(self) {
-        self.warn(fs::remove_file(&self.path));
+        self.sync_or_warn(fs::remove_file(&self.path));
     }
 
     /// Marks the entry as sent, once a node's acceptance has been reported.
     pub(crate) fn mark_sent(self) {
-        self.warn(fs::rename(&self.path, self.path.with_extension(SENT)));
+        self.sync_or_warn(fs::rename(&self.path, self.path.with_extension(SENT)));
     }
 
-    fn warn(&self, changed: std::io::Result<()>) {
+    fn sync_or_warn(&self, changed: std::io::Result<()>) {
         // Sync the directory: if a crash undid the change, the next identical command would be
         // treated as a retry.
         let synced = changed.and_then(|()| File::open(self.path.with_file_name(""))?.sync_all());
@@ -186,7 +189,7 @@ fn list(dir: &Path) -> Vec<PathBuf> {
     paths
 }
 
-fn is(path: &Path, state: &str) -> bool {
+fn has_state(path: &Path, state: &str) -> bool {
     path.extension().is_some_and(|extension| extension == state)
 }
 

@@ -5,11 +5,11 @@ use ganglion_base::text;
 use ganglion_types::ItemId;
 use serde_json::json;
 
-use super::decision::{Decision, Fate, Tracker, executed, is_unexecuted};
-use super::describe::sentence;
+use super::describe::operation_text;
 use super::journal::{Entry, Journal};
 use super::operation::unless_busy;
 use super::signed::Signed;
+use super::tracker::{Decision, Resolution, Tracker, executed, is_unexecuted};
 use crate::api::types::{OpStatus, Status};
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::freshness::Freshness;
@@ -65,8 +65,8 @@ pub(crate) fn run(global: &Global, args: &OperationArgs) -> Result<(), Failure> 
         return report(global, (&op, &status), None, None);
     };
     if signed.subnet().to_hex() != status.subnet {
-        let sentence = format!("operation {id} is signed for subnet {}", signed.subnet());
-        return Err(Failure::input(Code::RULE_SUBNET, sentence));
+        let message = format!("operation {id} is signed for subnet {}", signed.subnet());
+        return Err(Failure::input(Code::RULE_SUBNET, message));
     }
     let op = unless_busy(|| signed.status(&client))?;
     if !args.resend || executed(&op).is_some() {
@@ -80,10 +80,10 @@ pub(crate) fn run(global: &Global, args: &OperationArgs) -> Result<(), Failure> 
 }
 
 fn resend(global: &Global, mut tracker: Tracker<'_>) -> Result<(), Failure> {
-    let fate = tracker.follow(true, true)?;
+    let resolution = tracker.follow(true, true)?;
     let op = unless_busy(|| tracker.signed.status(tracker.client))?;
     let report = describe(global, &op, Some(&tracker.signed));
-    tracker.close(&fate, &report)
+    tracker.close(&resolution, &report)
 }
 
 fn forget(global: &Global, id: &str, entry: Option<Entry>) -> Result<(), Failure> {
@@ -96,9 +96,9 @@ fn forget(global: &Global, id: &str, entry: Option<Entry>) -> Result<(), Failure
 }
 
 fn not_recorded(id: &str) -> Failure {
-    let sentence =
+    let message =
         format!("operation {id} is not recorded in this home, or its command is still running");
-    Failure::input(Code::NOT_FOUND, sentence)
+    Failure::input(Code::NOT_FOUND, message)
         .with_hint("Use the --home of the command that signed it.")
 }
 
@@ -114,22 +114,22 @@ fn report(
         |code, cause: &str| Failure::check(code, format!("operation {id} had no effect: {cause}"));
     let expired = signed.is_some_and(|signed| signed.op.valid_until.get() < status.closing);
     let verdict = match (executed(op), op.outcome.as_deref()) {
-        (Some(Fate::Decided(Decision { outcome, .. })), _) if outcome == "done" => Ok(()),
+        (Some(Resolution::Decided(Decision { outcome, .. })), _) if outcome == "done" => Ok(()),
         (Some(_), Some(outcome)) if outcome != "unknown" => Err(no_effect(Code::NOT_DONE, outcome)),
         (None, _) if expired && is_unexecuted(op) => {
             Err(no_effect(Code::OPERATION_EXPIRED, "it expired"))
         }
         (None, Some(reason)) if op.state != "pending" => Err(no_effect(Code::NOT_DONE, reason)),
         (None, _) if is_unexecuted(op) => {
-            let sentence =
+            let message =
                 format!("operation {id} has had no effect so far, and may still take effect");
-            return Err(Failure::check(Code::OPERATION_PENDING, sentence));
+            return Err(Failure::check(Code::OPERATION_PENDING, message));
         }
         _ => {
-            let sentence = format!("this node does not know the outcome of operation {id}");
+            let message = format!("this node does not know the outcome of operation {id}");
             let hint = "Check the id. Use the --home of the command that signed it, whose record says which \
                         cuts to search, or ask an archive node with --api.";
-            return Err(Failure::check(Code::OUTCOME_UNKNOWN, sentence).with_hint(hint));
+            return Err(Failure::check(Code::OUTCOME_UNKNOWN, message).with_hint(hint));
         }
     };
     entry.into_iter().for_each(Entry::remove);
@@ -156,7 +156,7 @@ fn describe(global: &Global, op: &OpStatus, signed: Option<&Signed>) -> String {
     };
     let lines = [
         ("id", Some(op.id.clone())),
-        ("operation", signed.map(|signed| sentence(&signed.op.operation))),
+        ("operation", signed.map(|signed| operation_text(&signed.op.operation))),
         ("nonce", signed.map(|signed| signed.op.nonce.to_string())),
         ("valid until", signed.map(|signed| format!("epoch {}", signed.op.valid_until))),
         ("state", Some(state.to_owned())),

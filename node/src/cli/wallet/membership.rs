@@ -68,7 +68,7 @@ pub(crate) fn serve(global: &Global, args: &ServeArgs) -> Result<(), Failure> {
             }
             Role::Miner => "The miner can answer tasks from the next epoch on.",
         };
-        Ok(balances::said(next, "role", json!(role.name())))
+        Ok(balances::summary(next, "role", json!(role.name())))
     })
 }
 
@@ -76,6 +76,7 @@ pub(crate) fn deregister(global: &Global, args: &DeregisterArgs) -> Result<(), F
     let sender = Sender::new(global, &args.send)?;
     let (signer, _) = sender.hotkey(&args.hotkey)?;
     let hotkey = signer.address();
-    let ending = |sender: &Sender<'_>| balances::of(&sender.client, &signer.coldkey, Some(&hotkey));
-    sender.send(&signer, Operation::Deregister, ending)
+    let summarise =
+        |sender: &Sender<'_>| balances::of(&sender.client, &signer.coldkey, Some(&hotkey));
+    sender.send(&signer, Operation::Deregister, summarise)
 }

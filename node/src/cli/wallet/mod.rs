@@ -3,7 +3,6 @@
 pub(crate) mod balances;
 pub(crate) mod burn;
 pub(crate) mod consent;
-pub(crate) mod decision;
 pub(crate) mod delegation;
 pub(crate) mod describe;
 pub(crate) mod funds;
@@ -24,3 +23,4 @@ pub(crate) mod rotate;
 pub(crate) mod seats;
 pub(crate) mod show;
 pub(crate) mod signed;
+pub(crate) mod tracker;

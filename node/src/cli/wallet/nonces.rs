@@ -11,10 +11,10 @@ use ganglion_consensus::ledger::NONCE_WINDOW;
 use ganglion_subnet::pool::Pool;
 use ganglion_types::{Epoch, Hotkey, Operation, RegistryOp};
 
-use super::decision::{Fate, PAUSE, Stall, Tracker, window};
 use super::journal::Journal;
 use super::operation::{Sender, Signer, unless_busy};
 use super::signed::Signed;
+use super::tracker::{PAUSE, Resolution, Stall, Tracker, window};
 use crate::api::types::{Account, Status};
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
@@ -34,20 +34,20 @@ const QUEUE_EPOCHS_MAX: u64 = 128;
 /// outcome for its own. A node prevents this among its own clients. Across nodes, the ids differ
 /// because each node's expiry has its own remainder modulo [`LANES`].
 pub(crate) fn valid_until(status: &Status, own_nonce: bool) -> Epoch {
-    let least = status.closing.saturating_add(VALID_EPOCHS);
+    let earliest = status.closing.saturating_add(VALID_EPOCHS);
     if own_nonce {
-        return Epoch::new(least);
+        return Epoch::new(earliest);
     }
     if !status.reserves_nonces {
         // An older node does not distinguish its clients, so each picks a random lane.
-        return Epoch::new(next_in_lane(least, getrandom::u64().unwrap_or_default()));
+        return Epoch::new(next_in_lane(earliest, getrandom::u64().unwrap_or_default()));
     }
     let unregistered = || blake3::hash(status.hotkey.as_bytes()).as_bytes()[0].into();
-    Epoch::new(next_in_lane(least, status.uid.map_or_else(unregistered, u64::from)))
+    Epoch::new(next_in_lane(earliest, status.uid.map_or_else(unregistered, u64::from)))
 }
 
-const fn next_in_lane(least: u64, lane: u64) -> u64 {
-    least.saturating_add(lane.wrapping_sub(least) % LANES)
+const fn next_in_lane(earliest: u64, lane: u64) -> u64 {
+    earliest.saturating_add(lane.wrapping_sub(earliest) % LANES)
 }
 
 /// The nonces of a signer.
@@ -75,7 +75,7 @@ impl Nonces {
 }
 
 /// A submitted operation's tracker, and its outcome if the node rejected it.
-type Offered<'a> = (Tracker<'a>, Option<Fate>);
+type Submitted<'a> = (Tracker<'a>, Option<Resolution>);
 
 impl Sender<'_> {
     pub(crate) fn nonces(&self, signer: &Signer) -> Result<Nonces, Failure> {
@@ -86,12 +86,12 @@ impl Sender<'_> {
     }
 
     /// Signs and submits an operation. Waits for a free nonce unless the user does not want to wait.
-    pub(crate) fn sign_and_offer<'a>(
+    pub(crate) fn sign_and_submit<'a>(
         &'a self,
         journal: &'a Journal,
         (signer, pair): (&Signer, &KeyPair),
         operation: &Operation,
-    ) -> Result<Offered<'a>, Failure> {
+    ) -> Result<Submitted<'a>, Failure> {
         let (mut line, mut stall) = (ProgressLine::new(), Stall::new());
         let mut waited = 0;
         loop {
@@ -108,8 +108,8 @@ impl Sender<'_> {
                 let operation = operation.clone();
                 let op = RegistryOp { signer: signer.public, nonce, valid_until, operation };
                 let signed = Signed::new(self.subnet, op, pair, status.closing)?;
-                if let Some(offered) = self.offer(journal, signed)? {
-                    return Ok(offered);
+                if let Some(submitted) = self.submit(journal, signed)? {
+                    return Ok(submitted);
                 }
             }
             drop(lock);
@@ -128,11 +128,11 @@ impl Sender<'_> {
 
     /// Journals and submits the operation. Returns `None` if its nonce is taken and the caller
     /// should try the next.
-    fn offer<'a>(
+    fn submit<'a>(
         &'a self,
         journal: &'a Journal,
         signed: Signed,
-    ) -> Result<Option<Offered<'a>>, Failure> {
+    ) -> Result<Option<Submitted<'a>>, Failure> {
         let automatic = self.args.nonce.is_none();
         if automatic {
             // Resubmit journaled operations with this nonce, which this node may have lost or never
@@ -146,20 +146,16 @@ impl Sender<'_> {
             }
         }
         if journal.contains(&signed) {
-            let sentence = format!(
+            let message = format!(
                 "this command had no effect: nonce {} is in use by the equal operation {}",
                 signed.op.nonce,
                 signed.id()
             );
-            return if automatic {
-                Ok(None)
-            } else {
-                Err(Failure::check(Code::CONFLICT, sentence))
-            };
+            return if automatic { Ok(None) } else { Err(Failure::check(Code::CONFLICT, message)) };
         }
         let entry = journal.record(&signed);
         let mut tracker = self.tracker(journal, signed, entry);
-        match tracker.offer(automatic) {
+        match tracker.submit(automatic) {
             Some(error)
                 if automatic && [Code::CONFLICT, Code::RULE_NONCE].contains(&error.code()) =>
             {
@@ -170,7 +166,7 @@ impl Sender<'_> {
                 // Remove the entry while the journal is still locked, or another command could
                 // resubmit it.
                 tracker.entry.take().into_iter().for_each(super::journal::Entry::remove);
-                Ok(Some((tracker, Some(Fate::Refused(error)))))
+                Ok(Some((tracker, Some(Resolution::Refused(error)))))
             }
             None => Ok(Some((tracker, None))),
         }
@@ -183,10 +179,10 @@ mod tests {
 
     #[test]
     fn nodes_in_different_lanes_never_share_a_last_epoch() {
-        for least in [0, 17, 255, 256, 70_000] {
+        for earliest in [0, 17, 255, 256, 70_000] {
             for lane in [0, 1, 17, 255, 300] {
-                let epoch = next_in_lane(least, lane);
-                assert!((least..least + LANES).contains(&epoch));
+                let epoch = next_in_lane(earliest, lane);
+                assert!((earliest..earliest + LANES).contains(&epoch));
                 assert_eq!(epoch % LANES, lane % LANES);
             }
         }

@@ -22,21 +22,21 @@ use ganglion_types::{
 };
 use serde_json::{Map, Value, json};
 
-use super::decision::{Decision, Fate, PAUSE, Tracker};
-use super::describe::sentence;
+use super::describe::operation_text;
 use super::hints::{coldkey_as_hotkey, refusal};
 use super::journal::{Entry, Journal};
 use super::nonces::{Nonces, valid_until};
 use super::receiver::account;
 use super::signed::Signed;
+use super::tracker::{Decision, PAUSE, Resolution, Tracker};
 use crate::api::types::{Account, Metagraph, MetagraphRow, OpCheck, Status, SubmitOp};
 use crate::api::{ApiError, Client};
 use crate::cli::common::address::local_key;
 use crate::cli::common::api::{ApiArgs, with_hint};
+use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
-use crate::cli::common::pace::Pace;
+use crate::cli::common::key_cache;
 use crate::cli::common::syncing::synced_status;
-use crate::cli::common::unlocked;
 use crate::cli::exit::Failure;
 use crate::cli::keys::PasswordArgs;
 use crate::cli::{Global, output};
@@ -99,7 +99,7 @@ impl Signer {
 
 /// Extra details reported after a successful operation.
 #[derive(Default)]
-pub(crate) struct Ending {
+pub(crate) struct Summary {
     /// Sentences appended to the text output.
     pub(crate) text: String,
     /// Fields added to the JSON output.
@@ -129,8 +129,8 @@ impl<'a> Sender<'a> {
         Ok(Self { global, args, client, status, subnet, is_silent: false })
     }
 
-    pub(crate) const fn pace(&self) -> Pace {
-        Pace::of(&self.status)
+    pub(crate) const fn clock(&self) -> EpochClock {
+        EpochClock::of(&self.status)
     }
 
     /// Finds a local coldkey and fetches its account's nonces.
@@ -174,8 +174,8 @@ impl<'a> Sender<'a> {
         let hotkey = hotkey.to_string();
         let graph: Metagraph = unless_busy(|| self.client.get("/v1/metagraph"))?;
         graph.rows.into_iter().find(|row| row.hotkey == hotkey).ok_or_else(|| {
-            let sentence = format!("{hotkey} is not registered as of epoch {}", graph.epoch);
-            Failure::check(Code::RULE_NOT_REGISTERED, sentence)
+            let message = format!("{hotkey} is not registered as of epoch {}", graph.epoch);
+            Failure::check(Code::RULE_NOT_REGISTERED, message)
         })
     }
 
@@ -184,9 +184,9 @@ impl<'a> Sender<'a> {
         &self,
         signer: &Signer,
         operation: Operation,
-        ending: impl FnOnce(&Self) -> Result<Ending, Failure>,
+        summarise: impl FnOnce(&Self) -> Result<Summary, Failure>,
     ) -> Result<(), Failure> {
-        self.send_confirmed(signer, operation, || Ok(()), |_, operation| Ok(operation), ending)
+        self.send_confirmed(signer, operation, || Ok(()), |_, operation| Ok(operation), summarise)
     }
 
     /// Sends an operation. After the check passes, `seal` receives the decrypted signer and fills
@@ -196,9 +196,9 @@ impl<'a> Sender<'a> {
         signer: &Signer,
         draft: Operation,
         seal: impl FnOnce(&KeyPair, Operation) -> Result<Operation, Failure>,
-        ending: impl FnOnce(&Self) -> Result<Ending, Failure>,
+        summarise: impl FnOnce(&Self) -> Result<Summary, Failure>,
     ) -> Result<(), Failure> {
-        self.send_confirmed(signer, draft, || Ok(()), seal, ending)
+        self.send_confirmed(signer, draft, || Ok(()), seal, summarise)
     }
 
     /// Like [`send_sealed`](Self::send_sealed), with `confirm` between the check and the password.
@@ -208,14 +208,14 @@ impl<'a> Sender<'a> {
         draft: Operation,
         confirm: impl FnOnce() -> Result<(), Failure>,
         seal: impl FnOnce(&KeyPair, Operation) -> Result<Operation, Failure>,
-        ending: impl FnOnce(&Self) -> Result<Ending, Failure>,
+        summarise: impl FnOnce(&Self) -> Result<Summary, Failure>,
     ) -> Result<(), Failure> {
         let journal = self.journal(&signer.public);
         // Resume before checking, because the check would fail if the earlier run spent the funds.
         if !self.args.dry_run
-            && let Some((tracker, fate)) = self.resume(&journal, signer, &draft)?
+            && let Some((tracker, resolution)) = self.resume(&journal, signer, &draft)?
         {
-            return self.report(tracker, &fate, ending);
+            return self.report(tracker, &resolution, summarise);
         }
         let (op, check) = self.check_draft(signer, draft)?;
         if self.args.dry_run {
@@ -230,19 +230,19 @@ impl<'a> Sender<'a> {
                  send with this key at the same time may count as one.",
             );
         }
-        let pair = unlocked::load(&signer.path, signer.kind, &self.args.password.source())?;
+        let pair = key_cache::load(&signer.path, signer.kind, &self.args.password.source())?;
         let operation = seal(&pair, op.operation)?;
         let mut signings = 0;
         loop {
             let (mut tracker, refused) =
-                self.sign_and_offer(&journal, (signer, &pair), &operation)?;
-            let fate = refused.map_or_else(|| self.follow(&mut tracker), Ok)?;
+                self.sign_and_submit(&journal, (signer, &pair), &operation)?;
+            let resolution = refused.map_or_else(|| self.follow(&mut tracker), Ok)?;
             signings += 1;
-            if !matches!(fate, Fate::NonceTaken)
+            if !matches!(resolution, Resolution::NonceTaken)
                 || self.args.nonce.is_some()
                 || signings == SIGNINGS_MAX
             {
-                return self.report(tracker, &fate, ending);
+                return self.report(tracker, &resolution, summarise);
             }
             output::note("Another operation used that nonce; signing again with the next one.");
             tracker.discard();
@@ -264,7 +264,7 @@ impl<'a> Sender<'a> {
     }
 
     /// Follows an operation. With `--json`, an unknown outcome still puts its id on standard output.
-    pub(crate) fn follow(&self, tracker: &mut Tracker<'_>) -> Result<Fate, Failure> {
+    pub(crate) fn follow(&self, tracker: &mut Tracker<'_>) -> Result<Resolution, Failure> {
         tracker.follow(!self.args.no_wait, self.args.nonce.is_some()).inspect_err(|_| {
             if self.global.json {
                 // Ignore a write error, because the returned error also contains the id.
@@ -323,41 +323,43 @@ impl<'a> Sender<'a> {
 
     fn refusal(&self, op: &RegistryOp, check: &OpCheck) -> Failure {
         coldkey_as_hotkey(self.global, &self.client, &op.operation, check)
-            .unwrap_or_else(|| refusal(check, self.pace()))
+            .unwrap_or_else(|| refusal(check, self.clock()))
     }
 
     fn report(
         &self,
         tracker: Tracker<'_>,
-        fate: &Fate,
-        ending: impl FnOnce(&Self) -> Result<Ending, Failure>,
+        resolution: &Resolution,
+        summarise: impl FnOnce(&Self) -> Result<Summary, Failure>,
     ) -> Result<(), Failure> {
         let signed = &tracker.signed;
-        let (text, record) = match fate {
-            _ if self.is_silent => return tracker.close(fate, ""),
-            Fate::Accepted => (signed.id(), record(signed, None, None, Map::new())),
-            Fate::Decided(Decision { epoch, outcome }) if outcome == "done" => {
-                let Ending { text, json } = after_success(ending(self)).unwrap_or_default();
-                let text =
-                    format!("{}: done in epoch {epoch}. {text}", sentence(&signed.op.operation));
+        let (text, record) = match resolution {
+            _ if self.is_silent => return tracker.close(resolution, ""),
+            Resolution::Accepted => (signed.id(), record(signed, None, None, Map::new())),
+            Resolution::Decided(Decision { epoch, outcome }) if outcome == "done" => {
+                let Summary { text, json } = after_success(summarise(self)).unwrap_or_default();
+                let text = format!(
+                    "{}: done in epoch {epoch}. {text}",
+                    operation_text(&signed.op.operation)
+                );
                 (text, record(signed, Some(*epoch), Some(outcome), json))
             }
-            Fate::Decided(Decision { epoch, outcome }) if self.global.json => {
+            Resolution::Decided(Decision { epoch, outcome }) if self.global.json => {
                 (String::new(), record(signed, Some(*epoch), Some(outcome), Map::new()))
             }
-            Fate::Decided(_) | Fate::NonceTaken | Fate::Refused(_) => {
-                return tracker.close(fate, "");
+            Resolution::Decided(_) | Resolution::NonceTaken | Resolution::Refused(_) => {
+                return tracker.close(resolution, "");
             }
         };
-        tracker.close(fate, &rendered(self.global, &text, &record))
+        tracker.close(resolution, &rendered(self.global, &text, &record))
     }
 
     fn show(&self, op: &RegistryOp, signer: &Signer, check: &OpCheck) -> Result<(), Failure> {
-        let (told, address) = (sentence(&op.operation), signer.address());
+        let (description, address) = (operation_text(&op.operation), signer.address());
         if self.global.json {
             output::print_json(&json!({
                 "schema": "ganglion/dry-run/1",
-                "operation": told,
+                "operation": description,
                 "signer": address,
                 "coldkey": signer.coldkey,
                 "nonce": op.nonce,
@@ -370,7 +372,7 @@ impl<'a> Sender<'a> {
                 false => "it would fail".into(),
             };
             output::print(&format!(
-                "would sign   {told}\nas           {address}\nnonce        {}\n\
+                "would sign   {description}\nas           {address}\nnonce        {}\n\
                  valid until  epoch {}\ncheck        {verdict}\nNothing was signed.\n",
                 op.nonce, op.valid_until,
             ))?;

@@ -48,12 +48,12 @@ impl Receiver {
             && !is_owner
             && let Some(role) = hotkey_role(global, client, &coldkey)?
         {
-            let sentence = format!("the {what} {coldkey} is not a coldkey: it is {role}");
+            let message = format!("the {what} {coldkey} is not a coldkey: it is {role}");
             if !args.force {
                 let hint = "Give a coldkey's address. To use this address anyway, add --force.";
-                return Err(Failure::input(Code::ADDRESS_ROLE, sentence).with_hint(hint));
+                return Err(Failure::input(Code::ADDRESS_ROLE, message).with_hint(hint));
             }
-            output::note(&format!("Warning: {sentence}."));
+            output::note(&format!("Warning: {message}."));
         }
         Ok(Self { coldkey, has_account: account.is_some(), is_local })
     }

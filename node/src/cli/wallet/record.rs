@@ -89,15 +89,14 @@ fn change(global: &Global, args: &RecordArgs, value: &str) -> Result<(), Failure
     if value.is_empty() && !args.send.force {
         let own = fetch(&sender.client, &format!("participant={}&", row.uid))?;
         if own.per_uid > 0 && own.records.iter().all(|record| record.name != args.name) {
-            let sentence =
-                format!("nothing to delete: uid {} has no record {}", row.uid, args.name);
-            return Err(Failure::check(Code::NOT_FOUND, sentence)
+            let message = format!("nothing to delete: uid {} has no record {}", row.uid, args.name);
+            return Err(Failure::check(Code::NOT_FOUND, message)
                 .with_hint("List the records with `ganglion record list`."));
         }
     }
     let record = ExtensionOp::SetRecord { name: args.name.clone(), value: value.into() };
     sender.send(&signer, Operation::Extension(record), |_| {
-        Ok(balances::said("", "name", json!(args.name)))
+        Ok(balances::summary("", "name", json!(args.name)))
     })
 }
 

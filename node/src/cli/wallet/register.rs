@@ -13,21 +13,21 @@ use ganglion_types::{
 use serde_json::json;
 
 use super::consent::ConsentArgs;
-use super::decision::{Decision, Fate, Tracker};
 use super::hints::refusal;
 use super::journal::Journal;
 use super::operation::{SendArgs, Sender, after_success, rendered};
 use super::receiver::{ConfirmArgs, Receiver};
 use super::role::{RoleFlag, SeedArgs};
 use super::signed::Signed;
+use super::tracker::{Decision, Resolution, Tracker};
 use super::{burn, operation, role};
 use crate::api::Client;
 use crate::api::types::{Metagraph, Registration, Status};
 use crate::cli::common::address::local_key;
 use crate::cli::common::api::coldkey;
-use crate::cli::common::pace::Pace;
+use crate::cli::common::clock::EpochClock;
+use crate::cli::common::key_cache;
 use crate::cli::common::progress::ProgressLine;
-use crate::cli::common::unlocked;
 use crate::cli::exit::{Failure, no_randomness};
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
@@ -146,17 +146,17 @@ fn work(
     if args.send.dry_run {
         return show(global, &registration, &draft);
     }
-    let pair = unlocked::load(&path, KeyKind::Hotkey, &args.send.password.source())?;
+    let pair = key_cache::load(&path, KeyKind::Hotkey, &args.send.password.source())?;
     let draft = Draft { seed_tail: args.seed.tail(draft.role, &pair), ..draft };
     let cores = || std::thread::available_parallelism().map_or(1, NonZeroUsize::get);
     let threads = args.threads.map_or_else(cores, NonZeroUsize::get);
     let journal = sender.journal(&public);
     let applicant = Applicant { sender, journal: &journal, pair, draft, threads };
-    let (tracker, fate) = applicant.apply(registration)?;
+    let (tracker, resolution) = applicant.apply(registration)?;
     let (id, hotkey) = (tracker.signed.id(), draft.hotkey.to_string());
-    let (text, epoch, uid) = match &fate {
-        Fate::Accepted => (id.clone(), None, None),
-        Fate::Decided(Decision { epoch, outcome }) if outcome == "done" => {
+    let (text, epoch, uid) = match &resolution {
+        Resolution::Accepted => (id.clone(), None, None),
+        Resolution::Decided(Decision { epoch, outcome }) if outcome == "done" => {
             let uid = after_success(uid_of(client, &hotkey)).flatten();
             let held = uid.map_or_else(|| "a uid".into(), |uid| format!("uid {uid}"));
             let live = epoch + 1;
@@ -164,11 +164,11 @@ fn work(
                 format!("{hotkey} holds {held}: registered in epoch {epoch}, live from {live}");
             (text, Some(*epoch), uid)
         }
-        _ => return tracker.close(&fate, ""),
+        _ => return tracker.close(&resolution, ""),
     };
     let schema = "ganglion/registration/1";
     let record = json!({"schema": schema, "id": id, "hotkey": hotkey, "epoch": epoch, "uid": uid});
-    tracker.close(&fate, &rendered(global, &text, &record))
+    tracker.close(&resolution, &rendered(global, &text, &record))
 }
 
 /// A miner registration for `ganglion submit` that has passed its checks but has no proof of work
@@ -210,7 +210,7 @@ impl NewMiner {
         let journal = sender.journal(draft.hotkey.as_bytes());
         let applicant = Applicant { sender, journal: &journal, pair, draft, threads };
         let applied = applicant.apply(client.get("/v1/registration")?);
-        let registered = applied.and_then(|(tracker, fate)| tracker.close(&fate, ""));
+        let registered = applied.and_then(|(tracker, resolution)| tracker.close(&resolution, ""));
         // An interrupted earlier run may already have registered the hotkey.
         match registered {
             Err(_) if uid_of(client, &draft.hotkey.to_string()).is_ok_and(|uid| uid.is_some()) => {
@@ -234,7 +234,7 @@ fn require_admissible(
     if check.succeeds || only_work || force {
         return Ok(());
     }
-    Err(refusal(&check, Pace::now(client)?))
+    Err(refusal(&check, EpochClock::now(client)?))
 }
 
 fn show(global: &Global, registration: &Registration, draft: &Draft) -> Result<(), Failure> {
@@ -249,8 +249,8 @@ fn show(global: &Global, registration: &Registration, draft: &Draft) -> Result<(
             "replaces": registration.replaces,
         }));
     }
-    let replaced = registration.replaces.as_ref().map_or_else(String::new, |one| {
-        format!("replaces     uid {}, {}\n", one.uid, line(&one.hotkey))
+    let replaced = registration.replaces.as_ref().map_or_else(String::new, |pruned| {
+        format!("replaces     uid {}, {}\n", pruned.uid, line(&pruned.hotkey))
     });
     output::print(&format!(
         "would sign   register a {} by work\nas           {hotkey}\nfor          {coldkey}\n\
@@ -263,12 +263,12 @@ fn show(global: &Global, registration: &Registration, draft: &Draft) -> Result<(
 
 fn require_capacity(registration: &Registration) -> Result<(), Failure> {
     if !registration.allowed {
-        let sentence = "the subnet takes no registrations: registration_allowed is false";
-        return Err(Failure::check(Code::RULE_REGISTRATION_CLOSED, sentence));
+        let message = "the subnet takes no registrations: registration_allowed is false";
+        return Err(Failure::check(Code::RULE_REGISTRATION_CLOSED, message));
     }
     if registration.free == 0 && registration.replaces.is_none() {
-        let sentence = "the subnet is full: every uid is held by the committee or the owner";
-        return Err(Failure::check(Code::RULE_FULL, sentence).with_hint(
+        let message = "the subnet is full: every uid is held by the committee or the owner";
+        return Err(Failure::check(Code::RULE_FULL, message).with_hint(
             "Wait until a participant deregisters, or choose a subnet with a higher max_allowed_uids.",
         ));
     }
@@ -300,7 +300,7 @@ impl Draft {
 impl<'a> Applicant<'a> {
     /// Repeats the proof of work until the node accepts the registration, and waits for the
     /// outcome.
-    fn apply(&self, mut registration: Registration) -> Result<(Tracker<'a>, Fate), Failure> {
+    fn apply(&self, mut registration: Registration) -> Result<(Tracker<'a>, Resolution), Failure> {
         let client = &self.sender.client;
         for _ in 0..ATTEMPTS_MAX {
             let (found, nonce) = self.work(registration)?;
@@ -310,21 +310,25 @@ impl<'a> Applicant<'a> {
             let lock = self.journal.lock()?;
             let entry = self.journal.record(&signed);
             let mut tracker = self.sender.tracker(self.journal, signed, entry);
-            let refused = tracker.offer(true);
+            let refused = tracker.submit(true);
             drop(lock);
-            let fate = refused
-                .map_or_else(|| self.sender.follow(&mut tracker), |error| Ok(Fate::Refused(error)));
+            let resolution = refused.map_or_else(
+                || self.sender.follow(&mut tracker),
+                |error| Ok(Resolution::Refused(error)),
+            );
             // A lagging node may accept work that the next cut makes insufficient. Retrying is safe
             // even if the first operation is pending, because a hotkey can register only once.
-            let is_refused = match &fate {
-                Ok(fate) => matches!(fate, Fate::Refused(error) if error.status() == Some(422)),
+            let is_refused = match &resolution {
+                Ok(resolution) => {
+                    matches!(resolution, Resolution::Refused(error) if error.status() == Some(422))
+                }
                 Err(failure) => failure.has_code(Code::RULE_LITTLE_WORK),
             };
             let changed =
                 |now: &Registration| now.prev != found.prev || now.difficulty != found.difficulty;
             match is_refused.then(|| client.get("/v1/registration")) {
                 Some(Ok(now)) if changed(&now) => registration = now,
-                _ => return Ok((tracker, fate?)),
+                _ => return Ok((tracker, resolution?)),
             }
             tracker.discard();
             require_capacity(&registration)?;
@@ -344,13 +348,13 @@ impl<'a> Applicant<'a> {
         let mut line = ProgressLine::new();
         loop {
             let challenge = self.challenge(&registration)?;
-            let mut asked = Instant::now();
+            let mut refreshed_at = Instant::now();
             let watch = |progress: Progress| {
                 line.show(&progress_text(progress, registration.difficulty));
-                if asked.elapsed() < REFRESH {
+                if refreshed_at.elapsed() < REFRESH {
                     return ControlFlow::Continue(());
                 }
-                asked = Instant::now();
+                refreshed_at = Instant::now();
                 match self.sender.client.get::<Registration>("/v1/registration") {
                     Ok(fresh) if fresh.prev != registration.prev => ControlFlow::Break(Ok(fresh)),
                     Ok(_) => ControlFlow::Continue(()),
@@ -384,8 +388,8 @@ fn bound_to(registration: &Registration) -> Result<(SubnetId, CutId), Failure> {
     let subnet = SubnetId::from_hex(&registration.subnet);
     let prev = CutId::from_hex(&registration.prev);
     subnet.zip(prev).ok_or_else(|| {
-        let sentence = "the node sent an invalid subnet or cut id";
-        Failure::environment(Code::NODE_ANSWER, sentence)
+        let message = "the node sent an invalid subnet or cut id";
+        Failure::environment(Code::NODE_ANSWER, message)
     })
 }
 

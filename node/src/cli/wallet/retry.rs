@@ -3,9 +3,9 @@
 
 use ganglion_types::{ExtensionOp, Operation};
 
-use super::decision::{Fate, Tracker};
 use super::journal::Journal;
 use super::operation::{Sender, Signer};
+use super::tracker::{Resolution, Tracker};
 use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::diagnostics::Code;
@@ -22,7 +22,7 @@ impl Sender<'_> {
         journal: &'a Journal,
         signer: &Signer,
         draft: &Operation,
-    ) -> Result<Option<(Tracker<'a>, Fate)>, Failure> {
+    ) -> Result<Option<(Tracker<'a>, Resolution)>, Failure> {
         let adopted = journal.adopt(|earlier| {
             is_same_request(&earlier.op.operation, draft)
                 && self.args.nonce.is_none_or(|nonce| nonce == earlier.op.nonce)
@@ -34,13 +34,12 @@ impl Sender<'_> {
              following that operation."
         ));
         let mut tracker = self.tracker(journal, signed, Some(entry));
-        let fate = self.follow(&mut tracker)?;
-        let is_past =
-            matches!(&fate, Fate::Decided(decision) if decision.epoch < self.status.closing);
+        let resolution = self.follow(&mut tracker)?;
+        let is_past = matches!(&resolution, Resolution::Decided(decision) if decision.epoch < self.status.closing);
         // If later operations may have overwritten this setting, sign it again.
         let is_outdated =
             is_past && !moves_funds(draft) && signer.nonces.due > tracker.signed.op.nonce + 1;
-        if is_outdated || tracker.failure(&fate).is_some() {
+        if is_outdated || tracker.failure(&resolution).is_some() {
             output::note("That operation does not stand; signing a new one.");
             tracker.discard();
             return Ok(None);
@@ -49,11 +48,11 @@ impl Sender<'_> {
         if is_past && moves_funds(draft) && age_ms > RETRY_MS_MAX {
             let when = units::show_time(tracker.signed.signed_at_ms);
             tracker.discard();
-            let sentence =
+            let message =
                 format!("nothing was sent: the equal operation {id} of {when} took effect");
-            return Err(Failure::check(Code::ALREADY_DONE, sentence));
+            return Err(Failure::check(Code::ALREADY_DONE, message));
         }
-        Ok(Some((tracker, fate)))
+        Ok(Some((tracker, resolution)))
     }
 }
 
@@ -62,18 +61,18 @@ impl Sender<'_> {
 fn is_same_request(earlier: &Operation, draft: &Operation) -> bool {
     match (earlier.inner(), draft.inner()) {
         // Ignore `effective`, whose default depends on when the command runs.
-        (Operation::Revise { changes: one, .. }, Operation::Revise { changes: other, .. }) => {
-            one == other
+        (Operation::Revise { changes: first, .. }, Operation::Revise { changes: other, .. }) => {
+            first == other
         }
         (
-            Operation::ReviseTaskParams { params: one, .. },
+            Operation::ReviseTaskParams { params: first, .. },
             Operation::ReviseTaskParams { params: other, .. },
-        ) => one == other,
+        ) => first == other,
         // The draft has no proof of work yet.
         (
-            Operation::Extension(ExtensionOp::Submit { commitment: one, .. }),
+            Operation::Extension(ExtensionOp::Submit { commitment: first, .. }),
             Operation::Extension(ExtensionOp::Submit { commitment: other, .. }),
-        ) => one == other,
+        ) => first == other,
         _ => earlier == draft,
     }
 }

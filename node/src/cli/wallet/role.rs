@@ -15,8 +15,8 @@ pub(crate) enum RoleFlag {
 }
 
 impl From<RoleFlag> for Role {
-    fn from(seat: RoleFlag) -> Self {
-        match seat {
+    fn from(flag: RoleFlag) -> Self {
+        match flag {
             RoleFlag::Miner => Self::Miner,
             RoleFlag::Validator => Self::Validator,
         }

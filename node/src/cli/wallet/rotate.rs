@@ -43,11 +43,11 @@ pub(crate) fn run(global: &Global, args: &RotateArgs) -> Result<(), Failure> {
     let consenter = Consenter::find(global, &args.to, &args.consent, &args.sign.send.password)?;
     let signer = sender.coldkey(&args.sign.coldkey)?;
     let to = consenter.hotkey;
-    let draft = Operation::RotateHotkey { from, to, consent: consent::NOT_YET };
+    let draft = Operation::RotateHotkey { from, to, consent: consent::PLACEHOLDER };
     let subnet = sender.subnet;
     let seal = |signer: &crate::keys::KeyPair, _| {
         let pair = consenter.unlock()?;
-        let consent = consent::given(&subnet, &signer.coldkey(), &pair);
+        let consent = consent::signature(&subnet, &signer.coldkey(), &pair);
         Ok(Operation::RotateHotkey { from, to, consent })
     };
     sender.send_sealed(&signer, draft, seal, |sender| {
@@ -68,6 +68,6 @@ pub(crate) fn run(global: &Global, args: &RotateArgs) -> Result<(), Failure> {
             ));
         }
         let uid = json!(row.map(|row| row.uid));
-        Ok(balances::said(text, "uid", uid))
+        Ok(balances::summary(text, "uid", uid))
     })
 }

@@ -72,7 +72,7 @@ pub(crate) fn admit(global: &Global, args: &AdmitArgs) -> Result<(), Failure> {
             ),
             None => "The hotkey is no longer a validator.".to_owned(),
         };
-        Ok(balances::said(text, "admitted", json!(row.is_some_and(|row| row.admitted))))
+        Ok(balances::summary(text, "admitted", json!(row.is_some_and(|row| row.admitted))))
     })
 }
 
@@ -83,7 +83,7 @@ pub(crate) fn restake(global: &Global, args: &RestakeArgs) -> Result<(), Failure
     sender.send(&signer, Operation::Extension(ExtensionOp::Restake { hotkey, on }), |_| {
         let form = if on { "stake" } else { "balance" };
         let text = format!("From the next epoch on, the validator's pay becomes {form}.");
-        Ok(balances::said(text, "restakes", json!(on)))
+        Ok(balances::summary(text, "restakes", json!(on)))
     })
 }
 
@@ -95,13 +95,13 @@ pub(super) fn warn_of_refund(client: &Client, operation: &Operation) {
     };
     // A node of an earlier release has neither the route nor the rule.
     let Ok(seats) = client.get::<Seats>("/v1/seats") else { return };
-    let room = row_of(&seats, hotkey).and_then(|row| row.room_rao);
-    if let Some(room) = room.filter(|room| room.0 < amount.get()) {
+    let capacity = row_of(&seats, hotkey).and_then(|row| row.room_rao);
+    if let Some(capacity) = capacity.filter(|capacity| capacity.0 < amount.get()) {
         output::note(&format!(
             "Warning: only {} units fit, because a new validator must stay below a third of the \
              committee's stake. About {} will return to the balance.",
-            units(room),
-            Rao::new(amount.get() - room.0)
+            units(capacity),
+            Rao::new(amount.get() - capacity.0)
         ));
     }
 }

@@ -8,9 +8,9 @@ use super::describe::percent;
 use super::receiver::hotkey_role;
 use crate::api::account_history::Earnings;
 use crate::api::types::{Account, Waiting};
-use crate::cli::common::api::{ApiArgs, Rows, about, coldkey, short, units, with_hint};
+use crate::cli::common::api::{ApiArgs, Rows, coldkey, short, short_units, units, with_hint};
+use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
-use crate::cli::common::pace::Pace;
 use crate::cli::exit::Failure;
 use crate::cli::inspect::registry::units_note;
 use crate::cli::{Global, output};
@@ -51,8 +51,8 @@ pub(crate) fn run(global: &Global, args: &WalletArgs) -> Result<(), Failure> {
     if value.as_ref().is_err_and(|error| error.status() == Some(404))
         && let Ok(Some(role)) = hotkey_role(global, &client, &coldkey)
     {
-        let sentence = format!("{coldkey} has no account: it is {role}");
-        return Err(Failure::input(Code::NOT_FOUND, sentence).with_hint(Code::ADDRESS_ROLE.hint()));
+        let message = format!("{coldkey} has no account: it is {role}");
+        return Err(Failure::input(Code::NOT_FOUND, message).with_hint(Code::ADDRESS_ROLE.hint()));
     }
     let mut value = value.map_err(|error| {
         let hint = match crate::address::can_sign(coldkey.as_bytes()) {
@@ -71,7 +71,7 @@ pub(crate) fn run(global: &Global, args: &WalletArgs) -> Result<(), Failure> {
         return freshness.print_json(value);
     }
     let account: Account = client.typed(output::escaped(value))?;
-    let mut text = text(&account, Pace::now(&client)?, args.long);
+    let mut text = text(&account, EpochClock::now(&client)?, args.long);
     // Nodes of earlier releases have no such route.
     if let Ok(earnings) = client.get(&format!("/v1/accounts/{coldkey}/earnings")) {
         section(&mut text, "Earnings, without rewards on delegated stake", earned(&earnings));
@@ -79,7 +79,7 @@ pub(crate) fn run(global: &Global, args: &WalletArgs) -> Result<(), Failure> {
     freshness.at(account.epoch).print(&(text + units_note(&client)))
 }
 
-fn text(account: &Account, pace: Pace, long: bool) -> String {
+fn text(account: &Account, clock: EpochClock, long: bool) -> String {
     let mut text = format!(
         "coldkey     {}\nbalance     {} units\ntotal       {} units\nnext nonce  {}\nafter       \
          epoch {}\n",
@@ -92,7 +92,7 @@ fn text(account: &Account, pace: Pace, long: bool) -> String {
     let address = |text: &str| if long { text.to_owned() } else { short(text) };
     section(&mut text, "Participants", participants(account, &address));
     section(&mut text, "Delegated to others", delegations(account, &address));
-    section(&mut text, "Pending", on_the_way(account, pace, &address));
+    section(&mut text, "Pending", pending_amounts(account, clock, &address));
     if let Some(next) = account.unbonding_next {
         text.push_str(&format!(
             "Unbonding in total: {} units; `--from {next}` shows more entries.\n",
@@ -109,19 +109,19 @@ fn section(text: &mut String, head: &str, rows: Option<Rows>) {
 }
 
 fn participants(account: &Account, address: &dyn Fn(&str) -> String) -> Option<Rows> {
-    let heads = [">UID", "ROLE", "HOTKEY", ">OWN STAKE", ">DELEGATED", ">TAKE", ">PAID LAST"];
-    let mut rows = Rows::new(&heads);
+    let headers = [">UID", "ROLE", "HOTKEY", ">OWN STAKE", ">DELEGATED", ">TAKE", ">PAID LAST"];
+    let mut rows = Rows::new(&headers);
     for row in &account.participants {
         let is_validator = row.role == "validator";
-        let of_validators =
+        let validator_cell =
             |text: String| Cell::new(if is_validator { text } else { String::new() });
         rows.add([
             Cell::new(row.uid),
             Cell::new(&row.role),
             Cell::new(address(&row.hotkey)),
-            of_validators(units(row.own_stake())),
-            of_validators(units(row.delegated_rao)),
-            of_validators(percent(row.take)),
+            validator_cell(units(row.own_stake())),
+            validator_cell(units(row.delegated_rao)),
+            validator_cell(percent(row.take)),
             Cell::new(units(row.paid_rao)),
         ]);
     }
@@ -130,13 +130,13 @@ fn participants(account: &Account, address: &dyn Fn(&str) -> String) -> Option<R
 
 fn earned(earnings: &Earnings) -> Option<Rows> {
     let mut rows = Rows::new(&[">UID", ">PER DAY", ">PAID", "MEASURED OVER"]);
-    for one in &earnings.sources {
-        let span = show_ms(one.span_ms / 1_000 * 1_000);
+    for source in &earnings.sources {
+        let span = show_ms(source.span_ms / 1_000 * 1_000);
         rows.add([
-            Cell::new(one.uid.map_or_else(|| "owner".into(), |uid| uid.to_string())),
-            Cell::new(about(one.per_day_rao)),
-            Cell::new(about(one.paid_rao)),
-            Cell::new(format!("epochs {} to {} ({span})", one.from, earnings.epoch)),
+            Cell::new(source.uid.map_or_else(|| "owner".into(), |uid| uid.to_string())),
+            Cell::new(short_units(source.per_day_rao)),
+            Cell::new(short_units(source.paid_rao)),
+            Cell::new(format!("epochs {} to {} ({span})", source.from, earnings.epoch)),
         ]);
     }
     (!earnings.sources.is_empty()).then_some(rows)
@@ -144,37 +144,41 @@ fn earned(earnings: &Earnings) -> Option<Rows> {
 
 fn delegations(account: &Account, address: &dyn Fn(&str) -> String) -> Option<Rows> {
     let mut rows = Rows::new(&[">UID", "HOTKEY", ">AMOUNT", ">TAKE"]);
-    for one in &account.delegations {
+    for delegation in &account.delegations {
         rows.add([
-            Cell::new(one.uid),
-            Cell::new(address(&one.hotkey)),
-            Cell::new(units(one.amount_rao)),
-            Cell::new(percent(one.take)),
+            Cell::new(delegation.uid),
+            Cell::new(address(&delegation.hotkey)),
+            Cell::new(units(delegation.amount_rao)),
+            Cell::new(percent(delegation.take)),
         ]);
     }
     (!account.delegations.is_empty()).then_some(rows)
 }
 
-fn on_the_way(account: &Account, pace: Pace, address: &dyn Fn(&str) -> String) -> Option<Rows> {
+fn pending_amounts(
+    account: &Account,
+    clock: EpochClock,
+    address: &dyn Fn(&str) -> String,
+) -> Option<Rows> {
     let mut rows = Rows::new(&[">AMOUNT", "WHAT", "HOTKEY", "WHEN"]);
     let mut waiting = |what: &str, queue: &[Waiting]| {
-        for one in queue {
+        for entry in queue {
             rows.add([
-                Cell::new(units(one.amount_rao)),
+                Cell::new(units(entry.amount_rao)),
                 Cell::new(what),
-                Cell::new(address(&one.hotkey)),
-                Cell::new(format!("by the end of {}", pace.end_of(one.moved_by))),
+                Cell::new(address(&entry.hotkey)),
+                Cell::new(format!("by the end of {}", clock.end_of(entry.moved_by))),
             ]);
         }
     };
     waiting("enters stake", &account.entering);
     waiting("leaves stake", &account.leaving);
-    for one in &account.unbonding {
+    for entry in &account.unbonding {
         rows.add([
-            Cell::new(units(one.amount_rao)),
+            Cell::new(units(entry.amount_rao)),
             Cell::new("unbonds"),
-            Cell::new(address(&one.hotkey)),
-            Cell::new(format!("at the end of {}", pace.end_of(one.release_epoch))),
+            Cell::new(address(&entry.hotkey)),
+            Cell::new(format!("at the end of {}", clock.end_of(entry.release_epoch))),
         ]);
     }
     let any = !(account.entering.is_empty()

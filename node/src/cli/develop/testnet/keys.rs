@@ -53,33 +53,33 @@ pub(super) fn run(global: &Global, args: KeysArgs) -> Result<(), Failure> {
             "Warning: this leaves out the package, submissions and services. `ganglion testnet export` includes them.",
         );
     }
-    let handout = DeploymentBundle {
+    let bundle = DeploymentBundle {
         spec,
         dir: args.out,
         genesis_ms: deployment::genesis_in(args.genesis_in),
         uid: args.uid,
     };
-    let handed = internal::write_bundle(&handout, &parts)?;
-    let dir = handout.dir.display().to_string();
+    let written = internal::write_bundle(&bundle, &parts)?;
+    let dir = bundle.dir.display().to_string();
     if global.json {
-        let nodes = handed.nodes.iter().map(|(role, name)| json!({"name": name, "role": role}));
+        let nodes = written.nodes.iter().map(|(role, name)| json!({"name": name, "role": role}));
         return output::print_json(&json!({
             "schema": "ganglion/testnet-keys/1",
             "dir": dir,
-            "subnet": handed.subnet,
-            "genesis_ms": handout.genesis_ms,
+            "subnet": written.subnet,
+            "genesis_ms": bundle.genesis_ms,
             "nodes": nodes.collect::<Vec<_>>(),
-            "bootnodes": handed.bootnodes,
-            "uid": handed.uid,
+            "bootnodes": written.bootnodes,
+            "uid": written.uid,
         }));
     }
     output::print(&format!(
         "subnet     {}\ngenesis    {}\nmanifest   {dir}/subnet.toml\n\
          hotkeys    {dir}/keys/hotkeys, {} files of user {}; they have no password\nbootnodes  {}\n",
-        handed.subnet,
-        units::show_time(handout.genesis_ms),
-        handed.nodes.len(),
-        handed.uid,
-        handed.bootnodes.join(","),
+        written.subnet,
+        units::show_time(bundle.genesis_ms),
+        written.nodes.len(),
+        written.uid,
+        written.bootnodes.join(","),
     ))
 }

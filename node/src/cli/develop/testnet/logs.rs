@@ -13,7 +13,7 @@ use tokio::io::{AsyncReadExt as _, AsyncSeekExt as _, Interest};
 use tokio::net::unix::pipe::Sender;
 use tokio::time::timeout;
 
-use super::{DirArgs, POLL, known};
+use super::{DirArgs, POLL, read_state};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
@@ -76,7 +76,7 @@ pub(super) async fn run(global: &Global, args: &LogsArgs) -> Result<(), Failure>
     while print_to_reader(&text)? && timeout(POLL, reader_gone()).await.is_err() {
         text.clear();
         for log in &mut logs {
-            let new = more(&log.path, &mut log.read).await.unwrap_or_default();
+            let new = read_new_lines(&log.path, &mut log.read).await.unwrap_or_default();
             text.extend(new.lines().map(|line| render(log, line)));
         }
     }
@@ -85,7 +85,7 @@ pub(super) async fn run(global: &Global, args: &LogsArgs) -> Result<(), Failure>
 
 fn select(args: &LogsArgs) -> Result<Vec<Log>, Failure> {
     let layout = args.dir.layout()?;
-    let state = known(&layout)?;
+    let state = read_state(&layout)?;
     let all: Vec<&str> = state.nodes.iter().map(|node| node.name.as_str()).collect();
     let names = match &args.name {
         None => all,
@@ -105,9 +105,9 @@ fn select(args: &LogsArgs) -> Result<Vec<Log>, Failure> {
     }
     let owner = args.name.as_deref().unwrap_or("the testnet");
     if !names.iter().any(|name| layout.wallets().join(name).is_dir()) {
-        let sentence = format!("{owner} has no neuron");
+        let message = format!("{owner} has no neuron");
         return Err(
-            Failure::input(Code::TESTNET_NODE, sentence).with_hint("Omit --neuron and --process.")
+            Failure::input(Code::TESTNET_NODE, message).with_hint("Omit --neuron and --process.")
         );
     }
     let (mut logs, mut processes) = (Vec::new(), BTreeSet::new());
@@ -141,8 +141,8 @@ fn print_to_reader(text: &str) -> Result<bool, Failure> {
         Ok(()) => Ok(true),
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(false),
         Err(error) => {
-            let sentence = format!("cannot write to standard output: {error}");
-            Err(Failure::environment(Code::OUTPUT, sentence))
+            let message = format!("cannot write to standard output: {error}");
+            Err(Failure::environment(Code::OUTPUT, message))
         }
     }
 }
@@ -160,7 +160,7 @@ async fn reader_gone() {
 }
 
 /// Reads the complete lines after the offset `from`, up to 1 MiB, and advances the offset.
-async fn more(path: &Path, from: &mut u64) -> io::Result<String> {
+async fn read_new_lines(path: &Path, from: &mut u64) -> io::Result<String> {
     let mut file = tokio::fs::File::open(path).await?;
     file.seek(io::SeekFrom::Start(*from)).await?;
     let mut bytes = Vec::new();
@@ -176,14 +176,14 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_followed_log_gives_whole_lines_once() {
+    async fn follow_yields_each_complete_line_once() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("log");
         std::fs::write(&path, "one\ntw").unwrap();
         let mut from = 0;
-        assert_eq!(more(&path, &mut from).await.unwrap(), "one\n");
-        assert_eq!(more(&path, &mut from).await.unwrap(), "");
+        assert_eq!(read_new_lines(&path, &mut from).await.unwrap(), "one\n");
+        assert_eq!(read_new_lines(&path, &mut from).await.unwrap(), "");
         std::fs::write(&path, "one\ntwo\nthree\n").unwrap();
-        assert_eq!(more(&path, &mut from).await.unwrap(), "two\nthree\n");
+        assert_eq!(read_new_lines(&path, &mut from).await.unwrap(), "two\nthree\n");
     }
 }

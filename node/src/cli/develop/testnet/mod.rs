@@ -28,7 +28,7 @@ use crate::testnet::up::Options;
 use crate::{config, units};
 
 /// How long `testnet down` waits for shutdown. Nodes that do not stop are killed after 5 s.
-const DOWN: Duration = Duration::from_secs(60);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(60);
 /// Time for a clean stop and the report after a signal.
 const STOP_GRACE: Duration = Duration::from_secs(30);
 /// Polling interval for log files and the testnet's lock.
@@ -232,8 +232,8 @@ async fn start(global: &Global, args: UpArgs) -> Result<(), Failure> {
     let (spec, entrants) = Spec::load_with_entrants(args.file.as_deref(), &flags)?;
     let epochs = spec.length(args.epochs);
     if global.json && epochs.is_none() {
-        let sentence = "--json needs --epochs: it prints one object when the testnet ends";
-        return Err(Failure::input(Code::TESTNET_JSON, sentence));
+        let message = "--json needs --epochs: it prints one object when the testnet ends";
+        return Err(Failure::input(Code::TESTNET_JSON, message));
     }
     epochs.map_or(Ok(()), |epochs| spec.fits(epochs))?;
     let options = Options {
@@ -253,30 +253,31 @@ async fn start(global: &Global, args: UpArgs) -> Result<(), Failure> {
     }
     match &summary.report.failures[..] {
         [] => Ok(()),
-        [one] => Err(Failure::check(Code::TESTNET_FAILED, one.as_str())),
+        [only] => Err(Failure::check(Code::TESTNET_FAILED, only.as_str())),
         [first, rest @ ..] => {
-            let sentence = format!("{first}; and {} more", rest.len());
-            Err(Failure::check(Code::TESTNET_FAILED, sentence))
+            let message = format!("{first}; and {} more", rest.len());
+            Err(Failure::check(Code::TESTNET_FAILED, message))
         }
     }
 }
 
 /// Sends a control command to the running testnet, and prints its notes to standard error.
-async fn give(dir: &DirArgs, order: &Order) -> Result<Value, Failure> {
+async fn send_control(dir: &DirArgs, order: &Order) -> Result<Value, Failure> {
     Ok(control::give(&dir.layout()?, order, output::note).await?)
 }
 
 async fn status(global: &Global, args: &DirArgs) -> Result<(), Failure> {
-    let value = give(args, &Order::Status).await?;
-    let seen: Observation = serde::Deserialize::deserialize(&value).map_err(anyhow::Error::new)?;
-    let endpoints = internal::endpoints(&args.layout()?, &seen);
+    let value = send_control(args, &Order::Status).await?;
+    let observation: Observation =
+        serde::Deserialize::deserialize(&value).map_err(anyhow::Error::new)?;
+    let endpoints = internal::endpoints(&args.layout()?, &observation);
     if global.json {
         return output::print_json(
             &json!({"schema": "ganglion/testnet-status/1", "testnet": value, "endpoints": endpoints}),
         );
     }
-    let mut text = table::render(&seen, units::now_ms(), screen::width());
-    let first = seen.nodes.iter().find(|node| node.status.is_some());
+    let mut text = table::render(&observation, units::now_ms(), screen::width());
+    let first = observation.nodes.iter().find(|node| node.status.is_some());
     if let Some(node) = first {
         text.push_str(&format!("\nAPI of {}: {}\n", node.record.name, node.record.api()));
     }
@@ -288,7 +289,7 @@ async fn status(global: &Global, args: &DirArgs) -> Result<(), Failure> {
 
 async fn stop(global: &Global, args: StopArgs) -> Result<(), Failure> {
     let order = Order::Stop { name: args.node.name.clone(), kill: args.kill };
-    let value = give(&args.node.dir, &order).await?;
+    let value = send_control(&args.node.dir, &order).await?;
     if global.json {
         return output::print_json(&value);
     }
@@ -301,7 +302,7 @@ async fn stop(global: &Global, args: StopArgs) -> Result<(), Failure> {
 }
 
 async fn start_node(global: &Global, args: NameArgs) -> Result<(), Failure> {
-    let value = give(&args.dir, &Order::Start { name: args.name.clone() }).await?;
+    let value = send_control(&args.dir, &Order::Start { name: args.name.clone() }).await?;
     if global.json {
         return output::print_json(&value);
     }
@@ -311,13 +312,13 @@ async fn start_node(global: &Global, args: NameArgs) -> Result<(), Failure> {
 async fn add_miner(global: &Global, args: AddArgs) -> Result<(), Failure> {
     let words = config::split_words(&args.command).filter(|words| !words.is_empty());
     let Some(words) = words else {
-        let sentence = format!("invalid miner command {:?}", args.command);
-        return Err(Failure::input(Code::COMMAND_FORM, sentence));
+        let message = format!("invalid miner command {:?}", args.command);
+        return Err(Failure::input(Code::COMMAND_FORM, message));
     };
     // The testnet may run in another directory.
     let words = paths::command::expand_home(&words)?;
     let command = paths::command::portable(&words, std::path::Path::new("."))?;
-    let value = give(&args.dir, &Order::AddMiner { command, name: args.name }).await?;
+    let value = send_control(&args.dir, &Order::AddMiner { command, name: args.name }).await?;
     if global.json {
         return output::print_json(&value);
     }
@@ -331,17 +332,17 @@ async fn add_miner(global: &Global, args: AddArgs) -> Result<(), Failure> {
 }
 
 /// Reads a testnet's state file. Fails if the directory contains no testnet.
-fn known(layout: &Layout) -> Result<State, Failure> {
+fn read_state(layout: &Layout) -> Result<State, Failure> {
     State::read(layout)?.ok_or_else(|| {
-        let sentence = format!("there is no testnet in {}", layout.dir().display());
-        Failure::input(Code::TESTNET_MISSING, sentence)
+        let message = format!("there is no testnet in {}", layout.dir().display());
+        Failure::input(Code::TESTNET_MISSING, message)
     })
 }
 
 fn load(global: &Global, args: &LoadArgs) -> Result<(), Failure> {
     let layout = args.dir.layout()?;
     let plan = Plan { operations: args.operations, epochs: args.epochs, seed: args.seed };
-    let report = Load::new(&layout, &known(&layout)?, plan)?.run(plan, output::note)?;
+    let report = Load::new(&layout, &read_state(&layout)?, plan)?.run(plan, output::note)?;
     if global.json {
         return output::print_json(&serde_json::to_value(&report).map_err(anyhow::Error::new)?);
     }
@@ -360,11 +361,11 @@ async fn down(global: &Global, args: &DownArgs) -> Result<(), Failure> {
     }
     if args.purge {
         if layout.is_foreign()? {
-            let sentence = format!(
+            let message = format!(
                 "cannot purge {}: it is not empty and is not a testnet directory",
                 layout.dir().display()
             );
-            return Err(Failure::input(Code::TESTNET_FOREIGN, sentence)
+            return Err(Failure::input(Code::TESTNET_FOREIGN, message)
                 .with_hint("Name the testnet's directory with --dir."));
         }
         layout.purge()?;
@@ -381,11 +382,11 @@ async fn down(global: &Global, args: &DownArgs) -> Result<(), Failure> {
 
 /// Waits until the process that ran the testnet is gone.
 async fn wait_for_lock(layout: &Layout) -> Result<(), Failure> {
-    let deadline = Instant::now() + DOWN;
+    let deadline = Instant::now() + SHUTDOWN_TIMEOUT;
     while Lock::take(layout)?.is_none() {
         if Instant::now() >= deadline {
-            let sentence = "the testnet is still running after the request to stop";
-            return Err(Failure::check(Code::TESTNET_LINGERS, sentence));
+            let message = "the testnet is still running after the request to stop";
+            return Err(Failure::check(Code::TESTNET_LINGERS, message));
         }
         sleep(POLL).await;
     }

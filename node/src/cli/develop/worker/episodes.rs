@@ -26,7 +26,7 @@ pub(super) async fn check(validator: &WorkerHandle, task: Option<MadeTask>) -> R
         return Ok(());
     }
     let environment = Environment(validator.in_epoch(1));
-    let checked = environment.check(task, Instant::now() + play::GENEROUS).await;
+    let checked = environment.check(task, Instant::now() + play::MIN_TIMEOUT).await;
     checked.map_err(|error| failed("the environment fails without any submission", &error))
 }
 

@@ -26,7 +26,7 @@ use crate::config::{Config, Worker};
 use crate::diagnostics::Code;
 
 /// A node of this machine whose subnet is a competition.
-pub(super) struct Joined {
+pub(super) struct JoinedCompetition {
     config: Config,
     /// The subnet id in hex.
     subnet: String,
@@ -39,7 +39,7 @@ pub(super) struct Joined {
     lock: Option<File>,
 }
 
-impl Joined {
+impl JoinedCompetition {
     pub(super) fn find(global: &Global, api: &ApiArgs) -> Option<Self> {
         let config = api.local_config(global)?;
         let genesis = crate::manifest::load(&config.manifest).ok()?;
@@ -113,7 +113,7 @@ impl Joined {
         }
         let all = all.canonicalize().map_err(failed)?;
         let dir = all.join(digest.to_hex());
-        let found = fs::read_dir(&all).into_iter().flatten().flatten().map(|one| one.path());
+        let found = fs::read_dir(&all).into_iter().flatten().flatten().map(|entry| entry.path());
         // The next check retries a removal that fails.
         found.filter(|old| *old != dir).for_each(|old| drop(fs::remove_dir_all(old)));
         Ok(dir)
@@ -166,7 +166,7 @@ fn is_allowed_by_node(client: &Client, digest: &str) -> bool {
     (0..4).any(|attempt| {
         std::thread::park_timeout(Duration::from_secs(attempt.min(1)));
         let current = client.get::<SubnetPackages>("/v1/package").ok().and_then(|all| all.current);
-        current.is_some_and(|one| one.allowed && one.digest == digest)
+        current.is_some_and(|package| package.allowed && package.digest == digest)
     })
 }
 

@@ -130,8 +130,8 @@ struct CheckArgs {
 pub(crate) fn run(global: &Global, args: WorkerArgs) -> Result<(), Failure> {
     match (args.command, args.name) {
         (Some(_), Some(name)) => {
-            let sentence = format!("the worker name {name:?} cannot be combined with a command");
-            Err(Failure::input(Code::USAGE, sentence))
+            let message = format!("the worker name {name:?} cannot be combined with a command");
+            Err(Failure::input(Code::USAGE, message))
         }
         (Some(WorkerCommand::List), _) => list(global),
         (Some(WorkerCommand::Check(args)), _) => until_stopped(Box::pin(check(global, &args))),
@@ -254,7 +254,7 @@ async fn first_start<'a>(
         tokio::select! {
             started = &mut starts => return started,
             _ = tick.tick() => {
-                let loading = workers.iter().find(|(_, one)| *one.state().borrow() == WorkerState::Starting);
+                let loading = workers.iter().find(|(_, worker)| *worker.state().borrow() == WorkerState::Starting);
                 if let Some((name, handle)) = loading {
                     progress.show(&loading_line(name, handle, began.elapsed()));
                 }
@@ -273,7 +273,7 @@ fn loading_line(name: &str, handle: &WorkerHandle, elapsed: Duration) -> String 
     line.chars().take(width).collect()
 }
 
-async fn greet(handle: &WorkerHandle) -> Result<Started, Failure> {
+async fn wait_for_hello(handle: &WorkerHandle) -> Result<Started, Failure> {
     let started = first_start(&[("worker", handle)], &mut ProgressLine::new()).await;
     let mut started = started.map_err(|(_, reason)| {
         Failure::check(Code::WORKER_SILENT, format!("the worker failed to start: {reason}"))
@@ -282,12 +282,12 @@ async fn greet(handle: &WorkerHandle) -> Result<Started, Failure> {
 }
 
 async fn check_miner(global: &Global, handle: &WorkerHandle, draws: u32) -> Result<(), Failure> {
-    let Started { info, after: start } = greet(handle).await?;
+    let Started { info, after: start } = wait_for_hello(handle).await?;
     let started = Instant::now();
     let accuracy = DEFAULT_PACK.probe(handle, draws, CHECK_SEED).await;
     let accuracy = accuracy.map_err(|error| failed("the probe", &error))?;
     let rate = f64::from(accuracy.total) / started.elapsed().as_secs_f64().max(1e-9);
-    let [median, most] =
+    let [median, p95] =
         [50, 95].map(|percent| accuracy.latency(percent).unwrap_or_default().as_secs_f64() * 1e3);
     if global.json {
         output::print_json(&json!({
@@ -300,12 +300,12 @@ async fn check_miner(global: &Global, handle: &WorkerHandle, draws: u32) -> Resu
             "total": accuracy.total,
             "unanswered": accuracy.unanswered,
             "answers_per_second": rate,
-            "latency_ms": {"p50": median, "p95": most},
+            "latency_ms": {"p50": median, "p95": p95},
         }))?;
     } else {
         output::print(&format!(
             "{}start     {:.1} s\naccuracy  {accuracy}\nspeed     {rate:.0} answers per second\n\
-             latency   {median:.1} ms median, {most:.1} ms p95, {} at a time\n",
+             latency   {median:.1} ms median, {p95:.1} ms p95, {} at a time\n",
             heading(&info),
             start.as_secs_f64(),
             info.max_concurrency.min(8),
@@ -325,15 +325,15 @@ fn heading(info: &WorkerInfo) -> String {
 }
 
 async fn check_scorer(global: &Global, handle: &WorkerHandle) -> Result<(), Failure> {
-    let Started { info, .. } = greet(handle).await?;
+    let Started { info, .. } = wait_for_hello(handle).await?;
     let (handle, mut weighing) = (&handle.in_epoch(1), Weighing::of(handle));
     let is_live = handle.has_feature(LIVE_DATA);
     let draw = || handle.make_tasks([7; 32], 1, 10);
     let tasks = draw().await.map_err(|error| failed("make_task", &error))?;
     if !is_live && tasks != draw().await.map_err(|error| failed("make_task", &error))? {
-        let sentence =
+        let message =
             format!("make_task returned different tasks for the same seed. {DECLARE_LIVE_DATA}");
-        return Err(Failure::check(Code::WORKER_SEED, sentence));
+        return Err(Failure::check(Code::WORKER_SEED, message));
     }
     for task in &tasks {
         let answer = |uid, output| Answer { uid, output, latency_ms: 1, error: None };

@@ -87,8 +87,10 @@ async fn check(global: &Global, packed: &Packed, mut plan: Plan) -> Result<(), F
     }
     let outcome = match (plan.validator.is_empty(), miner.is_empty()) {
         (false, false) => Some(play::play(&plan, &miner).await?),
-        (false, true) => try_alone(&plan, Role::Validator, &plan.validator).await.map(|()| None)?,
-        (true, false) => try_alone(&plan, Role::Miner, &miner).await.map(|()| None)?,
+        (false, true) => {
+            check_single_worker(&plan, Role::Validator, &plan.validator).await.map(|()| None)?
+        }
+        (true, false) => check_single_worker(&plan, Role::Miner, &miner).await.map(|()| None)?,
         (true, true) => None,
     };
     let problem = outcome.as_ref().and_then(|outcome| outcome.problems(&plan).into_iter().next());
@@ -109,7 +111,7 @@ async fn check(global: &Global, packed: &Packed, mut plan: Plan) -> Result<(), F
 
 /// Starts the only worker of a package that has just a miner or just a validator. A validator must
 /// also generate one batch.
-async fn try_alone(plan: &Plan, role: Role, command: &[String]) -> Result<(), Failure> {
+async fn check_single_worker(plan: &Plan, role: Role, command: &[String]) -> Result<(), Failure> {
     let (worker, is_validator) = (play::spawn(plan, role, command)?, role == Role::Validator);
     let name = if is_validator { "validator" } else { "miner" };
     let mut tried = play::start([(name, &worker)], &mut ProgressLine::new()).await.map(drop);

@@ -136,7 +136,9 @@ impl Plan {
         let at_least_one = |count: usize| u32::try_from(count).unwrap_or(u32::MAX).max(1);
         if let Some(path) = &args.manifest {
             let manifest = manifest::load(path)?;
-            let count = |role| manifest.participants.iter().filter(|one| one.role == role).count();
+            let count = |role| {
+                manifest.participants.iter().filter(|participant| participant.role == role).count()
+            };
             self.validators = at_least_one(count(Role::Validator));
             self.miners = at_least_one(count(Role::Miner));
             self.subnet = manifest.subnet_id().to_hex();

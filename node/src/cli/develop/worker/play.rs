@@ -27,7 +27,7 @@ const WEIGH_ROUNDS: u32 = 16;
 const PLAY_TIME: Duration = Duration::from_secs(30);
 /// Minimum timeout for a validator call, and for a round's answers if no schedule is given. It is
 /// long so that slow workers are measured rather than cut off.
-pub(super) const GENEROUS: Duration = Duration::from_secs(60);
+pub(super) const MIN_TIMEOUT: Duration = Duration::from_secs(60);
 /// Maximum total size of one round's inputs and secrets, which are kept in memory.
 const ROUND_BYTES_MAX: usize = 1 << 30;
 
@@ -35,7 +35,7 @@ const ROUND_BYTES_MAX: usize = 1 << 30;
 /// node's limit.
 const CALL_BYTES: usize = 32 << 20;
 
-struct Players {
+struct WorkerPair {
     validator: WorkerHandle,
     miner: WorkerHandle,
 }
@@ -43,12 +43,12 @@ struct Players {
 /// Plays the rounds, then checks that a second validator process makes the same tasks.
 pub(super) async fn play(plan: &Plan, miner: &[String]) -> Result<Outcome, Failure> {
     let mut progress = ProgressLine::new();
-    let players = Players {
+    let pair = WorkerPair {
         validator: spawn(plan, Role::Validator, &plan.validator)?,
         miner: spawn(plan, Role::Miner, miner)?,
     };
-    let played = players.play(plan, &mut progress).await;
-    tokio::join!(players.validator.stop(), players.miner.stop());
+    let played = pair.play(plan, &mut progress).await;
+    tokio::join!(pair.validator.stop(), pair.miner.stop());
     let (mut outcome, first_batch) = played?;
 
     let second = spawn(plan, Role::Validator, &plan.validator)?;
@@ -101,7 +101,7 @@ pub(super) async fn make_batch(
 ) -> Result<Vec<MadeTask>, Failure> {
     // Fixed seeds, so that two miners are compared on the same tasks.
     let seed = blake3::hash(format!("ganglion worker check {round} {index}").as_bytes());
-    let deadline = Instant::now() + GENEROUS.max(Duration::from_millis(plan.times.answer_ms));
+    let deadline = Instant::now() + MIN_TIMEOUT.max(Duration::from_millis(plan.times.answer_ms));
     let (count, limits) = (plan.task.batch_size, validator.payloads());
     let step = match validator.makes_task_ranges() {
         true => (CALL_BYTES / (limits.input + limits.secret())).max(1),
@@ -122,7 +122,7 @@ fn fingerprints(tasks: &[MadeTask]) -> Vec<[blake3::Hash; 2]> {
     tasks.iter().map(|task| [blake3::hash(&task.input), blake3::hash(&task.secret)]).collect()
 }
 
-impl Players {
+impl WorkerPair {
     /// Returns the figures, and the fingerprints of the first batch.
     async fn play(
         &self,
@@ -146,7 +146,7 @@ impl Players {
             }
             let limit = match plan.enforced {
                 true => Duration::from_millis(plan.times.answer_ms).saturating_sub(making),
-                false => GENEROUS,
+                false => MIN_TIMEOUT,
             };
             outcome.rounds = round;
             let answers = self.answer(&tasks, limit, making, &mut outcome, progress).await;
@@ -228,9 +228,9 @@ impl Players {
             }
         };
         // Stay within the worker's concurrency, so that latency excludes queueing time.
-        let at_once = usize::try_from(outcome.miner.info.max_concurrency).unwrap_or(1);
+        let concurrency = usize::try_from(outcome.miner.info.max_concurrency).unwrap_or(1);
         let asked = futures::stream::iter(tasks.iter().enumerate()).map(ask);
-        let mut asked = asked.buffer_unordered(at_once.max(1));
+        let mut asked = asked.buffer_unordered(concurrency.max(1));
         let mut answers = vec![None; tasks.len()];
         let (mut finished, mut busy) = (0_u32, Duration::ZERO);
         while let Some((index, result, latency)) = asked.next().await {
@@ -274,7 +274,7 @@ impl Players {
         let (miner, absent) = (hotkey(Role::Miner), absent_hotkey());
         let validator = &self.validator.in_epoch(outcome.rounds.into());
         let began = Instant::now();
-        let deadline = began + GENEROUS.max(Duration::from_millis(plan.times.scoring_ms));
+        let deadline = began + MIN_TIMEOUT.max(Duration::from_millis(plan.times.scoring_ms));
         let calls = batch.filter_map(|(task, answer)| {
             let (output, latency) = answer?;
             let latency_ms = u64::try_from(latency.as_millis()).unwrap_or(u64::MAX);
@@ -285,8 +285,8 @@ impl Players {
             let responses = vec![(miner.clone(), given), (absent.clone(), missing)];
             Some(validator.score_with_reasons(task, responses, deadline))
         });
-        let at_once = usize::try_from(outcome.validator.info.max_concurrency).unwrap_or(1);
-        let mut calls = futures::stream::iter(calls).buffer_unordered(at_once.max(1));
+        let concurrency = usize::try_from(outcome.validator.info.max_concurrency).unwrap_or(1);
+        let mut calls = futures::stream::iter(calls).buffer_unordered(concurrency.max(1));
         while let Some(scores) = calls.next().await {
             if let Ok((scored, reasons)) = &scores {
                 add_reason(&mut outcome.reasons, scored, reasons);
@@ -324,8 +324,8 @@ fn common_task(
         return Ok(made.into_iter().chain(served).next());
     }
     made.iter().find(|task| served.contains(task)).cloned().map(Some).ok_or_else(|| {
-        let sentence = format!("the validator serves {made:?}, but the miner serves {served:?}");
-        Failure::check(Code::WORKER_TASK, sentence)
+        let message = format!("the validator serves {made:?}, but the miner serves {served:?}");
+        Failure::check(Code::WORKER_TASK, message)
             .with_hint("Name the same task in both hello replies.")
     })
 }

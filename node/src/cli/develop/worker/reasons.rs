@@ -7,9 +7,12 @@ use crate::worker::reasons::Reasons;
 
 /// Records the scorer's reason for the checked miner's answer, which is first and has uid 0.
 pub(super) fn add_reason(all: &mut Reasons, scored: &Scored, reasons: &[Option<String>]) {
-    let rejection = scored.findings.rejected.iter().find(|one| one.uid == 0);
+    let rejection = scored.findings.rejected.iter().find(|rejected| rejected.uid == 0);
     let given = reasons.first().and_then(Option::as_ref);
-    given.or(rejection.map(|one| &one.reason)).into_iter().for_each(|reason| all.add(reason));
+    given
+        .or(rejection.map(|rejected| &rejected.reason))
+        .into_iter()
+        .for_each(|reason| all.add(reason));
 }
 
 /// Returns a label and a text for each reason. Only the first line has a label.
@@ -20,7 +23,7 @@ pub(super) fn lines(reasons: &Reasons) -> impl Iterator<Item = (&'static str, St
 
 /// Formats the most frequent reason as `: REASON`, to end a message about zero scores. Empty if
 /// there is none.
-pub(super) fn because(reasons: &Reasons) -> String {
+pub(super) fn reason_suffix(reasons: &Reasons) -> String {
     reasons.most_frequent().first().map(|(text, _)| format!(": {text}")).unwrap_or_default()
 }
 

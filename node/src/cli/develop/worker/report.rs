@@ -163,7 +163,8 @@ impl Outcome {
 
     /// Returns whether `weigh` gave the miner a weight above 0, or still has its answers pending.
     fn may_be_weighed(&self) -> bool {
-        let may_pay = |one: &Weighing| one.share.map_or(one.pending > 0, |share| share > 0.0);
+        let may_pay =
+            |weighing: &Weighing| weighing.share.map_or(weighing.pending > 0, |share| share > 0.0);
         self.weighing.as_ref().is_some_and(may_pay)
     }
 
@@ -204,12 +205,12 @@ impl Outcome {
     pub(super) fn problems(&self, plan: &Plan) -> Vec<Problem> {
         let mut problems = Vec::new();
         let mut add = |code, message| problems.push(Problem { code, message });
-        for (errors, who) in [(&self.miner_errors, "miner"), (&self.scorer_errors, "scorer")] {
+        for (errors, role) in [(&self.miner_errors, "miner"), (&self.scorer_errors, "scorer")] {
             if let Some(first) = errors.first.first() {
                 let (failed, all) = (errors.count, self.tasks);
                 add(
                     Code::WORKER_FAILED,
-                    format!("the {who} failed {failed} of {all} tasks: {first}"),
+                    format!("the {role} failed {failed} of {all} tasks: {first}"),
                 );
             }
         }
@@ -234,8 +235,11 @@ impl Outcome {
         }
         let is_zero = !self.scores.is_empty() && self.scores.iter().all(|score| *score == 0);
         if is_zero && !self.may_be_weighed() {
-            let because = reasons::because(&self.reasons);
-            add(Code::WORKER_ZERO, format!("all {} answers scored 0{because}", self.scores.len()));
+            let reason_suffix = reasons::reason_suffix(&self.reasons);
+            add(
+                Code::WORKER_ZERO,
+                format!("all {} answers scored 0{reason_suffix}", self.scores.len()),
+            );
         }
         problems
     }
@@ -264,10 +268,10 @@ impl Outcome {
             if pending > 0 { format!("; {pending} answers left to weigh") } else { String::new() };
         line("mean score", mean + &left);
         reasons::lines(&self.reasons).for_each(|(name, reason)| line(name, reason));
-        if let Some([median, high, most]) = self.latency().map(|times| times.map(time)) {
-            line("latency", format!("{median} median, {high} p95, {most} max"));
-            let (rate, at_once) = (self.throughput(), self.miner.info.max_concurrency);
-            line("throughput", format!("{rate:.1} answers per second, {at_once} at a time"));
+        if let Some([median, high, slowest]) = self.latency().map(|times| times.map(time)) {
+            line("latency", format!("{median} median, {high} p95, {slowest} max"));
+            let (rate, concurrency) = (self.throughput(), self.miner.info.max_concurrency);
+            line("throughput", format!("{rate:.1} answers per second, {concurrency} at a time"));
         }
         let size = |largest: usize, limit: u32| {
             format!("{} of {}", units::show_bytes(largest as u64), units::show_bytes(limit.into()))
@@ -289,9 +293,9 @@ impl Outcome {
         if !plan.enforced {
             line("", "(default times; --testnet FILE or --manifest FILE checks yours)".into());
         }
-        for (errors, who) in [(&self.miner_errors, "miner"), (&self.scorer_errors, "scorer")] {
+        for (errors, role) in [(&self.miner_errors, "miner"), (&self.scorer_errors, "scorer")] {
             for message in &errors.first {
-                line(&format!("{who} error"), message.clone());
+                line(&format!("{role} error"), message.clone());
             }
         }
         text
@@ -309,7 +313,8 @@ impl Outcome {
             })
         };
         let problems = self.problems(plan);
-        let problem = |one: &Problem| json!({"code": one.code.name(), "message": one.message});
+        let problem =
+            |problem: &Problem| json!({"code": problem.code.name(), "message": problem.message});
         let latency = self.latency().map(|times| times.map(ms));
         json!({
             "schema": "ganglion/round-check/1",

@@ -93,7 +93,8 @@ fn round(batch_size: u32, validators: usize, answer_ms: u64) -> (u32, Duration) 
 impl Rules {
     fn of_manifest(manifest: Manifest) -> Self {
         let Manifest { task, participants, epoch_ms, phases, .. } = manifest;
-        let validators = participants.iter().filter(|one| one.role == Role::Validator).count();
+        let validators =
+            participants.iter().filter(|participant| participant.role == Role::Validator).count();
         let answer_ms = RoundTimes::of(epoch_ms, &phases, &task).answer_ms;
         Self {
             params: task.params.as_ref().map(params_json).unwrap_or_default(),
@@ -182,8 +183,8 @@ pub(super) fn run(global: &Global, args: &SelfTestArgs) -> Result<(), Failure> {
         output::print(&render(&checks))?;
     }
     let Some(check) = failure else { return Ok(()) };
-    let sentence = format!("the server failed the check `{}`: {}", check.name, check.message);
-    Err(Failure::check(Code::SELF_TEST, sentence))
+    let message = format!("the server failed the check `{}`: {}", check.name, check.message);
+    Err(Failure::check(Code::SELF_TEST, message))
 }
 
 /// Runs the quick checks for a miner that is about to register, if its subnet has any.
@@ -197,9 +198,9 @@ pub(crate) fn before_registration(client: &Client, config: &Config) -> Result<()
         output::note("`ganglion worker self-test` also checks the server's speed and its answers.");
         return Ok(());
     };
-    let sentence = format!("the hotkey was not registered: {}", check.message);
+    let message = format!("the hotkey was not registered: {}", check.message);
     let remedy = check.remedy.as_deref().unwrap_or_default();
-    Err(Failure::check(Code::SELF_TEST, sentence)
+    Err(Failure::check(Code::SELF_TEST, message)
         .with_hint(format!("{remedy} Then repeat the command; --skip-self-test registers anyway.")))
 }
 

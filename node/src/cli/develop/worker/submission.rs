@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use super::episodes::{self, RoundTasks};
-use super::joined::Joined;
+use super::joined::JoinedCompetition;
 use super::plan::{Plan, command_words};
 use super::reasons;
 use super::{CheckArgs, failed, play, weighing};
@@ -33,7 +33,7 @@ use crate::worker::{self, MadeTask, Role, SCORE_ONE, WorkerHandle};
 use crate::workers::subnet_of;
 
 /// How long the download of the leader may stall.
-const DOWNLOAD_PATIENCE: Duration = Duration::from_secs(60);
+const DOWNLOAD_STALL_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Flags of a check that evaluates a submission.
 #[derive(Debug, Args)]
@@ -83,9 +83,9 @@ pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Res
     let has_programs =
         args.rounds.validator.is_some() && (runner.is_some() || !args.command.is_empty());
     let uses_node = !args.rounds.names_subnet() && (!has_programs || *leader);
-    let mut joined = uses_node.then(|| Joined::find(global, api)).flatten();
+    let mut joined = uses_node.then(|| JoinedCompetition::find(global, api)).flatten();
     let mut plan =
-        Plan::with_default(&args.rounds, joined.as_ref().map(|one| one.manifest.clone()))?;
+        Plan::with_default(&args.rounds, joined.as_ref().map(|node| node.manifest.clone()))?;
     let sandbox = sandbox(global, args, &mut plan, joined.as_mut()).await?;
     let mut progress = ProgressLine::new();
     let (mut outcome, mut rival) = (Outcome::default(), None);
@@ -98,7 +98,7 @@ pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Res
             outcome.bytes = Some(bytes);
             let mut all = vec![(&mut outcome, dir.as_path())];
             if *leader {
-                download(&api.client(global)?, "leader", &leader_dir, DOWNLOAD_PATIENCE)?;
+                download(&api.client(global)?, "leader", &leader_dir, DOWNLOAD_STALL_TIMEOUT)?;
                 all.push((rival.insert(Outcome::default()), &leader_dir));
             }
             let validator = play::spawn(&plan, Role::Validator, &plan.validator)?;
@@ -134,7 +134,7 @@ async fn sandbox(
     global: &Global,
     args: &CheckArgs,
     plan: &mut Plan,
-    joined: Option<&mut Joined>,
+    joined: Option<&mut JoinedCompetition>,
 ) -> Result<Sandbox, Failure> {
     let SubmissionArgs { runner, runner_paths, sandbox_command, .. } = &args.submission;
     let runner = runner.as_deref().map(|line| command_words("runner", line)).transpose()?;
@@ -211,7 +211,7 @@ impl Round<'_> {
         outcome: &mut Outcome,
     ) -> Result<i64, Failure> {
         self.progress.show(&format!("round {}: scoring", self.number));
-        let time = play::GENEROUS.max(Duration::from_millis(plan.times.scoring_ms));
+        let time = play::MIN_TIMEOUT.max(Duration::from_millis(plan.times.scoring_ms));
         let (deadline, hotkey) = (Instant::now() + time, play::hotkey(Role::Miner));
         let (validator, mut points) = (validator.in_epoch(self.number.into()), 0);
         for (task, answer) in self.tasks.into_iter().zip(self.answers) {
@@ -328,12 +328,12 @@ impl Outcome {
     }
 
     fn metric_lines(&self) -> String {
-        let line = |one: &Measure| {
+        let line = |metric: &Measure| {
             format!(
                 "metric     {} {}, {} is better\n",
-                one.name,
-                show_metric(one.value, &one.unit),
-                one.better.name()
+                metric.name,
+                show_metric(metric.value, &metric.unit),
+                metric.better.name()
             )
         };
         self.metrics.get().iter().map(line).collect()
@@ -356,7 +356,7 @@ impl Outcome {
         self.episodes
             .iter()
             .flat_map(|round| &round.scores)
-            .map(|one| u32::from(one.is_some()))
+            .map(|score| u32::from(score.is_some()))
             .sum()
     }
 
@@ -365,7 +365,7 @@ impl Outcome {
     }
 
     /// Returns the maximum of `figure` over all rounds.
-    fn most(&self, figure: impl Fn(&Evaluation) -> Option<u64>) -> Option<u64> {
+    fn peak(&self, figure: impl Fn(&Evaluation) -> Option<u64>) -> Option<u64> {
         self.rounds.iter().filter_map(figure).max()
     }
 
@@ -386,17 +386,17 @@ impl Outcome {
         match self.first_error() {
             Some(error) => Some(format!("{missing} of {tasks} tasks got no answer: {error}")),
             None => (self.points == 0)
-                .then(|| format!("every answer scored 0{}", reasons::because(&self.reasons))),
+                .then(|| format!("every answer scored 0{}", reasons::reason_suffix(&self.reasons))),
         }
     }
 
     /// Returns each resource's JSON key, label, peak usage, limit and formatter.
     fn resources(&self, plan: &Plan) -> Vec<Resource> {
         let limits = &plan.competition;
-        let time = self.most(|round| Some(ms(round.time)));
-        let memory = self.most(|round| Some(round.usage?.memory_bytes));
-        let processes = self.most(|round| Some(round.usage?.processes.into()));
-        let scratch = self.most(|round| Some(round.usage?.scratch_bytes));
+        let time = self.peak(|round| Some(ms(round.time)));
+        let memory = self.peak(|round| Some(round.usage?.memory_bytes));
+        let processes = self.peak(|round| Some(round.usage?.processes.into()));
+        let scratch = self.peak(|round| Some(round.usage?.scratch_bytes));
         let mut all: Vec<Resource> = vec![
             ("bytes", "size", self.bytes, limits.max_bytes, show_bytes),
             ("time_ms", "time", time, limits.time_limit_ms, seconds),
@@ -412,7 +412,7 @@ impl Outcome {
             );
         }
         if limits.load_time_ms > 0 {
-            let used = self.most(|round| Some(ms(round.load_time)));
+            let used = self.peak(|round| Some(ms(round.load_time)));
             all.insert(1, ("load_ms", "loading", used, limits.load_time_ms, seconds));
         }
         all
@@ -440,7 +440,7 @@ impl Outcome {
             "steps": (!self.episodes.is_empty()).then(|| self.outputs()),
             "first_error": self.first_error(),
             "log": self.log(),
-            "load_ms": self.most(|round| Some(ms(round.load_time))),
+            "load_ms": self.peak(|round| Some(ms(round.load_time))),
             "loads": self.loads(),
             "unloaded": self.resident.unloaded,
             "used": used,
@@ -453,7 +453,7 @@ impl Outcome {
         for (name, reason) in reasons::lines(&self.reasons) {
             let _ = writeln!(text, "{name:<10} {reason}");
         }
-        if let Some(load) = self.most(|round| Some(ms(round.load_time))) {
+        if let Some(load) = self.peak(|round| Some(ms(round.load_time))) {
             let (done, all, steps) = (self.answered(), self.tasks, self.outputs());
             let _ = match self.episodes.is_empty() {
                 true => writeln!(text, "answered   {done} of {all} tasks"),

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use super::explain;
-use super::play::{GENEROUS, absent_hotkey, hotkey};
+use super::play::{MIN_TIMEOUT, absent_hotkey, hotkey};
 use super::report::{Errors, ms, time};
 use crate::cli::exit::Failure;
 use crate::diagnostics::Code;
@@ -69,7 +69,7 @@ impl Weighing {
         let burn = burn_uid.map(|_| hotkey(Role::Validator));
         let call = Weigh::new(miners, burn, rules.min_allowed_weights.into());
         let began = Instant::now();
-        let result = validator.in_epoch(round.into()).weigh(call, began + GENEROUS).await;
+        let result = validator.in_epoch(round.into()).weigh(call, began + MIN_TIMEOUT).await;
         self.calls += 1;
         self.slowest = self.slowest.max(began.elapsed());
         let table = match result {

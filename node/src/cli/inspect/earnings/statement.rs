@@ -45,7 +45,7 @@ impl Statement {
             let query =
                 query.iter().filter_map(|(name, value)| Some(format!("{name}={}", (*value)?)));
             let path = format!("/v1/earnings?{}", query.collect::<Vec<_>>().join("&"));
-            client.get::<StatementPage>(&path).map_err(refusal)
+            client.get::<StatementPage>(&path).map_err(statement_error)
         };
         let mut page = get(args.to.0, None)?;
         let period = page.period.clone();
@@ -135,7 +135,7 @@ fn invalid(reason: &str) -> Failure {
     Failure::check(Code::NODE_ANSWER, format!("the node sent an invalid statement: {reason}"))
 }
 
-fn refusal(error: ApiError) -> Failure {
+fn statement_error(error: ApiError) -> Failure {
     match error.status() {
         Some(409) => Failure::input(Code::PERIOD_OPEN, error.to_string()),
         Some(422) => Failure::input(Code::PERIOD_BEFORE_RELAUNCH, error.to_string()),

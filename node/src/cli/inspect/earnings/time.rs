@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn common_forms_are_read_and_ambiguous_ones_are_refused() {
+    fn parses_common_forms_and_rejects_ambiguous_ones() {
         let midnight = 1_769_817_600_000;
         let read = |text| parse_instant(text, midnight + 86_400_000);
         let good = "2026-01-31|2026-01-31 00:00|2026-01-31T00:00:00.000Z|2026-01-31 00:00 UTC|\

@@ -9,7 +9,7 @@ use ganglion_persist::archive::{self, ArchiveError, Moved};
 use serde_json::json;
 
 use crate::cli::common::meter::Meter;
-use crate::cli::common::stopped::{NodeArgs, open_store};
+use crate::cli::common::stopped_node::{NodeArgs, open_store};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
@@ -42,24 +42,26 @@ pub(in crate::cli) struct ImportArgs {
     node: NodeArgs,
 }
 
-fn refused(error: ArchiveError) -> Failure {
-    let sentence = error.to_string();
+fn archive_failure(error: ArchiveError) -> Failure {
+    let summary_line = error.to_string();
     match error {
         ArchiveError::Store(error) => NodeError::from(error).into(),
         ArchiveError::Restart(error) => NodeError::from(error).into(),
-        ArchiveError::Io(_) => Failure::environment(Code::ARCHIVE_FILE, sentence),
-        ArchiveError::Empty => Failure::input(Code::ARCHIVE_EMPTY, sentence),
-        ArchiveError::NoSnapshot { .. } => Failure::check(Code::ARCHIVE_NO_SNAPSHOT, sentence),
-        ArchiveError::NoArchive => Failure::input(Code::ARCHIVE_FORM, sentence),
-        ArchiveError::Newer { .. } => Failure::input(Code::ARCHIVE_NEWER, sentence),
-        ArchiveError::OtherSubnet => Failure::input(Code::ARCHIVE_SUBNET, sentence),
-        ArchiveError::Damaged { .. } => Failure::check(Code::ARCHIVE_DAMAGED, sentence),
-        ArchiveError::Untrusted { .. } => Failure::input(Code::ARCHIVE_UNTRUSTED, sentence),
+        ArchiveError::Io(_) => Failure::environment(Code::ARCHIVE_FILE, summary_line),
+        ArchiveError::Empty => Failure::input(Code::ARCHIVE_EMPTY, summary_line),
+        ArchiveError::NoSnapshot { .. } => Failure::check(Code::ARCHIVE_NO_SNAPSHOT, summary_line),
+        ArchiveError::NoArchive => Failure::input(Code::ARCHIVE_FORM, summary_line),
+        ArchiveError::Newer { .. } => Failure::input(Code::ARCHIVE_NEWER, summary_line),
+        ArchiveError::OtherSubnet => Failure::input(Code::ARCHIVE_SUBNET, summary_line),
+        ArchiveError::Damaged { .. } => Failure::check(Code::ARCHIVE_DAMAGED, summary_line),
+        ArchiveError::Untrusted { .. } => Failure::input(Code::ARCHIVE_UNTRUSTED, summary_line),
         ArchiveError::Snapshot(_) | ArchiveError::Epoch { .. } => {
-            Failure::check(Code::ARCHIVE_WRONG, sentence)
+            Failure::check(Code::ARCHIVE_WRONG, summary_line)
         }
-        ArchiveError::Gap { .. } => Failure::input(Code::ARCHIVE_GAP, sentence),
-        ArchiveError::SignedLater { .. } => Failure::input(Code::ARCHIVE_SIGNED_LATER, sentence),
+        ArchiveError::Gap { .. } => Failure::input(Code::ARCHIVE_GAP, summary_line),
+        ArchiveError::SignedLater { .. } => {
+            Failure::input(Code::ARCHIVE_SIGNED_LATER, summary_line)
+        }
     }
 }
 
@@ -71,18 +73,18 @@ pub(super) fn export(global: &Global, args: &ExportArgs) -> Result<(), Failure> 
     }
     let subnet = *manifest.subnet_id().as_bytes();
     let (store, _) = open_store(&config.data_dir, subnet).map_err(NodeError::from)?;
-    let mut pace = Meter::new();
+    let mut meter = Meter::new();
     let mut write = |to: &mut dyn Write| {
         archive::export(store.reader(), &manifest, to, &mut |done, all| {
-            pace.show("epochs written", done, all);
+            meter.show("epochs written", done, all);
         })
-        .map_err(refused)
+        .map_err(archive_failure)
     };
     let moved = match to_stdout {
         true => write(&mut BufWriter::new(io::stdout().lock()))?,
         false => to_file(&args.out, write)?,
     };
-    pace.end();
+    meter.end();
     report(global, &moved, "written", to_stdout)
 }
 
@@ -123,17 +125,17 @@ pub(super) fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> 
                 FileError::Io { verb: "read", path: args.file.clone(), source }
             })?)),
         };
-    let mut pace = Meter::new();
+    let mut meter = Meter::new();
     let moved =
         archive::import(&mut store, &found, &manifest, &mut stream, trusted, &mut |done, all| {
-            pace.show("epochs executed", done, all);
+            meter.show("epochs executed", done, all);
         })
-        .map_err(refused)?;
-    pace.end();
+        .map_err(archive_failure)?;
+    meter.end();
     report(global, &moved, "imported", false)
 }
 
-fn report(global: &Global, moved: &Moved, verb: &str, aside: bool) -> Result<(), Failure> {
+fn report(global: &Global, moved: &Moved, verb: &str, to_stderr: bool) -> Result<(), Failure> {
     let json = json!({
         "schema": "ganglion/db-archive/1",
         "snapshot": moved.snapshot,
@@ -142,17 +144,17 @@ fn report(global: &Global, moved: &Moved, verb: &str, aside: bool) -> Result<(),
         "epochs": moved.epochs,
         "bytes": moved.bytes,
     });
-    match (aside, global.json) {
+    match (to_stderr, global.json) {
         (false, true) => return output::print_json(&json),
-        (false, false) => return output::print(&format!("{}\n", sentence(moved, verb))),
+        (false, false) => return output::print(&format!("{}\n", summary_line(moved, verb))),
         // Standard output has the archive.
         (true, true) => output::note(&json.to_string()),
-        (true, false) => output::note(&sentence(moved, verb)),
+        (true, false) => output::note(&summary_line(moved, verb)),
     }
     Ok(())
 }
 
-fn sentence(moved: &Moved, verb: &str) -> String {
+fn summary_line(moved: &Moved, verb: &str) -> String {
     let snapshot = match moved.snapshot {
         Some(epoch) => format!("snapshot of epoch {epoch}, then "),
         None => String::new(),

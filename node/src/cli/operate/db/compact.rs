@@ -6,7 +6,7 @@ use clap::Args;
 use ganglion_storage::{OpenError, sizes};
 use serde_json::json;
 
-use crate::cli::common::stopped::{NodeArgs, open_store};
+use crate::cli::common::stopped_node::{NodeArgs, open_store};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::node::NodeError;

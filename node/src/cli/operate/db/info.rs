@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use crate::api::types::Status;
 use crate::api::{Client, reachable};
 use crate::cli::common::api::Rows;
-use crate::cli::common::stopped::NodeArgs;
+use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::exit::Failure;
 use crate::cli::keys::history::hotkey;
 use crate::cli::{Global, output};
@@ -31,11 +31,11 @@ pub(in crate::cli) struct InfoArgs {
 }
 
 /// Status of the state database, read from disk if the node is stopped and from its API otherwise.
-struct Applied {
+struct TableStatus {
     schema: u32,
     epoch: Option<u64>,
     signing: Option<String>,
-    trouble: Option<String>,
+    problem: Option<String>,
 }
 
 /// The certificate log's format, and the epochs that the node skipped.
@@ -49,10 +49,11 @@ pub(super) fn run(global: &Global, args: &InfoArgs) -> Result<(), Failure> {
     let subnet = manifest.subnet_id();
     let hotkey = hotkey(&config).ok();
     let hotkey = hotkey.as_ref().map(Hotkey::as_bytes);
-    let seen = inspect(&config.data_dir, *subnet.as_bytes(), hotkey).map_err(NodeError::from)?;
-    let applied = match seen.holder {
-        Holder::Process(_) => ask(&config),
-        Holder::Nobody => open(&config, *subnet.as_bytes()),
+    let contents =
+        inspect(&config.data_dir, *subnet.as_bytes(), hotkey).map_err(NodeError::from)?;
+    let applied = match contents.holder {
+        Holder::Process(_) => query_node(&config),
+        Holder::Nobody => read_tables(&config, *subnet.as_bytes()),
     };
     // Errors are ignored here, because `inspect` has already found any damage.
     let gaps = inspect_gaps(&config.data_dir, subnet.as_bytes());
@@ -60,22 +61,22 @@ pub(super) fn run(global: &Global, args: &InfoArgs) -> Result<(), Failure> {
     gaps.retain(|gap| !gap.is_empty());
     let log = Log { format, gaps };
     if global.json {
-        return output::print_json(&value(&config, &subnet.to_hex(), &seen, &applied, &log));
+        return output::print_json(&value(&config, &subnet.to_hex(), &contents, &applied, &log));
     }
-    output::print(&text(&config, &subnet.to_hex(), &seen, &applied, &log))
+    output::print(&text(&config, &subnet.to_hex(), &contents, &applied, &log))
 }
 
-fn open(config: &Config, subnet: [u8; 32]) -> Applied {
-    let (schema, epoch, trouble) = match look(&config.data_dir, subnet) {
+fn read_tables(config: &Config, subnet: [u8; 32]) -> TableStatus {
+    let (schema, epoch, problem) = match look(&config.data_dir, subnet) {
         Ok((reader, found)) => (reader.schema(), found.applied, None),
         // The store has not been created yet.
         Err(OpenError::NotInitialised { .. }) => (SCHEMA, None, None),
         Err(error) => (SCHEMA, None, Some(error.to_string())),
     };
-    Applied { schema, epoch, signing: None, trouble }
+    TableStatus { schema, epoch, signing: None, problem }
 }
 
-fn ask(config: &Config) -> Applied {
+fn query_node(config: &Config) -> TableStatus {
     let address = match config.api.port() {
         0 => http::announced(&config.data_dir),
         _ => Some(config.api),
@@ -84,32 +85,32 @@ fn ask(config: &Config) -> Applied {
         Client::new(&reachable(address).to_string()).ok()?.get::<Status>("/v1/status").ok()
     });
     match status {
-        Some(status) => Applied {
+        Some(status) => TableStatus {
             schema: SCHEMA,
             epoch: Some(status.epoch),
             signing: Some(status.signing_reason),
-            trouble: None,
+            problem: None,
         },
-        None => Applied {
+        None => TableStatus {
             schema: SCHEMA,
             epoch: None,
             signing: None,
-            trouble: Some("the running node does not respond, so its tables cannot be read".into()),
+            problem: Some("the running node does not respond, so its tables cannot be read".into()),
         },
     }
 }
 
-fn standing(seen: &Contents) -> (&'static str, String) {
-    if seen.standing.as_ref().is_some_and(SigningStatus::is_retired) {
+fn signing_state(contents: &Contents) -> (&'static str, String) {
+    if contents.standing.as_ref().is_some_and(SigningStatus::is_retired) {
         return ("retired", "does not sign: its slashing-protection data was exported".into());
     }
-    if let Ok(Some(mark)) = &seen.watermark
+    if let Ok(Some(mark)) = &contents.watermark
         && mark.ahead
     {
         let text = format!("mute through epoch {}: signing then resumes automatically", mark.epoch);
         return ("mute", text);
     }
-    match &seen.standing {
+    match &contents.standing {
         Some(SigningStatus::Whole { .. }) => ("whole", "may sign".into()),
         Some(SigningStatus::MuteThrough { epoch }) => (
             "mute",
@@ -124,27 +125,33 @@ fn standing(seen: &Contents) -> (&'static str, String) {
     }
 }
 
-fn value(config: &Config, subnet: &str, seen: &Contents, applied: &Applied, log: &Log) -> Value {
-    let (certified, log_error) = match &seen.certificates {
+fn value(
+    config: &Config,
+    subnet: &str,
+    contents: &Contents,
+    applied: &TableStatus,
+    log: &Log,
+) -> Value {
+    let (certified, log_error) = match &contents.certificates {
         Ok(range) => (*range, None),
         Err(error) => (None, Some(error.to_string())),
     };
-    let (mark, mark_error) = match &seen.watermark {
+    let (mark, mark_error) = match &contents.watermark {
         Ok(mark) => (*mark, None),
         Err(error) => (None, Some(error.to_string())),
     };
-    let holder = match seen.holder {
+    let holder = match contents.holder {
         Holder::Nobody => Value::Null,
         Holder::Process(pid) => json!({"pid": pid, "signing": applied.signing}),
     };
     let round_cut = |value: Option<ganglion_storage::RoundCut>| {
-        value.map(|one| json!({"round": one.round, "cut": hex::encode(one.cut)}))
+        value.map(|value| json!({"round": value.round, "cut": hex::encode(value.cut)}))
     };
     let texts = |paths: &[std::path::PathBuf]| -> Vec<String> {
         paths.iter().map(|path| path.display().to_string()).collect()
     };
     let damage: Vec<String> =
-        [log_error, mark_error, applied.trouble.clone()].into_iter().flatten().collect();
+        [log_error, mark_error, applied.problem.clone()].into_iter().flatten().collect();
     json!({
         "schema": "ganglion/db-info/1",
         "data_dir": config.data_dir.to_string_lossy(),
@@ -155,35 +162,41 @@ fn value(config: &Config, subnet: &str, seen: &Contents, applied: &Applied, log:
             "first": certified.map(|(first, ..)| first),
             "certified": certified.map(|(_, last, _)| last),
             "applied": applied.epoch,
-            "items_from": certified.map(|(.., whole)| whole),
+            "items_from": certified.map(|(.., items_from)| items_from),
             "skipped": log.gaps.iter().map(|gap| json!({"first": gap.start(), "last": gap.end()}))
                 .collect::<Vec<_>>(),
         },
-        "sizes": seen.groups.iter().map(|group| json!({
+        "sizes": contents.groups.iter().map(|group| json!({
             "part": group.name, "files": group.files, "bytes": group.bytes,
         })).collect::<Vec<_>>(),
-        "bytes": total(seen),
+        "bytes": total(contents),
         "watermark": mark.map(|mark| json!({
             "epoch": mark.epoch, "round": mark.round, "step": mark.step,
             "locked": round_cut(mark.locked), "valid": round_cut(mark.valid),
             "item_numbers_reserved": mark.item_seq_reserved,
         })),
-        "standing": standing(seen).0,
-        "standing_means": standing(seen).1,
-        "snapshots": seen.snapshots,
-        "set_aside": texts(&seen.set_aside),
-        "forks": seen.forks.iter().map(|(epoch, proof)| json!({"epoch": epoch, "proof_holds": proof}))
+        "standing": signing_state(contents).0,
+        "standing_means": signing_state(contents).1,
+        "snapshots": contents.snapshots,
+        "set_aside": texts(&contents.set_aside),
+        "forks": contents.forks.iter().map(|(epoch, proof)| json!({"epoch": epoch, "proof_holds": proof}))
             .collect::<Vec<_>>(),
-        "strays": texts(&seen.strays),
+        "strays": texts(&contents.strays),
         "damage": damage,
     })
 }
 
-fn total(seen: &Contents) -> u64 {
-    seen.groups.iter().fold(0, |sum, group| sum.saturating_add(group.bytes))
+fn total(contents: &Contents) -> u64 {
+    contents.groups.iter().fold(0, |sum, group| sum.saturating_add(group.bytes))
 }
 
-fn text(config: &Config, subnet: &str, seen: &Contents, applied: &Applied, log: &Log) -> String {
+fn text(
+    config: &Config,
+    subnet: &str,
+    contents: &Contents,
+    applied: &TableStatus,
+    log: &Log,
+) -> String {
     let mut text = String::new();
     let mut line = |name: &str, value: String| {
         let _ = writeln!(text, "{name:12} {value}");
@@ -192,19 +205,19 @@ fn text(config: &Config, subnet: &str, seen: &Contents, applied: &Applied, log: 
     line("subnet", subnet.into());
     line(
         "node",
-        match seen.holder {
+        match contents.holder {
             Holder::Nobody => "stopped".into(),
             Holder::Process(Some(pid)) => format!("running as process {pid}"),
             Holder::Process(None) => "running".into(),
         },
     );
     line("formats", format!("tables {}, certificate log {}", applied.schema, log.format));
-    match &seen.certificates {
+    match &contents.certificates {
         Ok(None) => line("certified", "no epoch yet".into()),
-        Ok(Some((first, last, whole))) => {
-            let items = match (whole <= first, whole <= last) {
+        Ok(Some((first, last, items_from))) => {
+            let items = match (items_from <= first, items_from <= last) {
                 (true, _) => "all with items".into(),
-                (false, true) => format!("with items from {whole} on"),
+                (false, true) => format!("with items from {items_from} on"),
                 (false, false) => "none with items".into(),
             };
             line("certified", format!("epochs {first} to {last}, {items}"));
@@ -214,12 +227,12 @@ fn text(config: &Config, subnet: &str, seen: &Contents, applied: &Applied, log: 
     for gap in &log.gaps {
         line("skipped", format!("epochs {} to {}, after an absence", gap.start(), gap.end()));
     }
-    match (applied.epoch, &applied.trouble) {
-        (_, Some(trouble)) => line("applied", format!("unknown: {trouble}")),
+    match (applied.epoch, &applied.problem) {
+        (_, Some(problem)) => line("applied", format!("unknown: {problem}")),
         (Some(epoch), None) => line("applied", format!("epoch {epoch}")),
         (None, None) => line("applied", "nothing yet".into()),
     }
-    match &seen.watermark {
+    match &contents.watermark {
         Ok(Some(mark)) => line(
             "signed",
             format!(
@@ -230,28 +243,28 @@ fn text(config: &Config, subnet: &str, seen: &Contents, applied: &Applied, log: 
         Ok(None) => line("signed", "unknown: the watermark is missing".into()),
         Err(error) => line("signed", format!("unknown: {error}")),
     }
-    let means = applied.signing.clone().unwrap_or_else(|| standing(seen).1);
-    line("signing", means);
+    let signing = applied.signing.clone().unwrap_or_else(|| signing_state(contents).1);
+    line("signing", signing);
     let list =
         |epochs: Vec<String>| if epochs.is_empty() { "none".into() } else { epochs.join(", ") };
-    line("snapshots", list(seen.snapshots.iter().map(u64::to_string).collect()));
-    for (epoch, proof) in &seen.forks {
+    line("snapshots", list(contents.snapshots.iter().map(u64::to_string).collect()));
+    for (epoch, proof) in &contents.forks {
         let proof = if *proof { "the proof is valid" } else { "the proof is damaged" };
         line("FORK", format!("epoch {epoch} has two certified cuts, {proof}: the node is frozen"));
     }
-    for path in &seen.set_aside {
+    for path in &contents.set_aside {
         line("quarantined", format!("{}: remove it when you no longer need it", path.display()));
     }
-    for path in &seen.strays {
+    for path in &contents.strays {
         line("stray", format!("{}: not created by ganglion", path.display()));
     }
     let mut rows = Rows::new(&["PART", ">FILES", ">BYTES", ">"]);
-    for group in &seen.groups {
+    for group in &contents.groups {
         let cells = [group.name.into(), group.files.to_string(), group.bytes.to_string()];
         let [name, files, bytes] = cells.map(Cell::new);
         rows.add([name, files, bytes, Cell::new(show_bytes(group.bytes))]);
     }
     let _ = write!(text, "\n{}", rows.render());
-    let _ = writeln!(text, "total {}", show_bytes(total(seen)));
+    let _ = writeln!(text, "total {}", show_bytes(total(contents)));
     text
 }

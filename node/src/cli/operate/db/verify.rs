@@ -8,7 +8,7 @@ use ganglion_storage::{OpenError, Recovered, SigningStatus};
 use serde_json::json;
 
 use crate::cli::common::meter::Meter;
-use crate::cli::common::stopped::{NodeArgs, open_store};
+use crate::cli::common::stopped_node::{NodeArgs, open_store};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::diagnostics::{Code, Diagnostic};
@@ -28,40 +28,40 @@ pub(super) fn run(global: &Global, args: &VerifyArgs) -> Result<(), Failure> {
         Ok(opened) => opened,
         Err(error @ OpenError::Damaged { .. }) => {
             let damaged = Diagnostic::new(Code::DAMAGED, error.to_string()).with_hint(recover);
-            return end(global, &Verified::default(), &[damaged]);
+            return report(global, &Verified::default(), &[damaged]);
         }
         Err(error) => return Err(NodeError::from(error).into()),
     };
-    let mut pace = Meter::new();
+    let mut meter = Meter::new();
     let mut walked = None;
     let verified = verify(store.reader(), &manifest, &mut |walk, done, all| {
         if walked.replace(walk) != Some(walk) {
-            pace.restart();
+            meter.restart();
         }
         let what = match walk {
             Walk::Epochs => "epochs",
             Walk::State => "state",
             Walk::Snapshots => "snapshots",
         };
-        pace.show(what, done, all);
+        meter.show(what, done, all);
     })
     .map_err(NodeError::from)?;
-    pace.end();
-    let damaged = |sentence| Diagnostic::new(Code::DAMAGED, sentence).with_hint(&recover);
+    meter.end();
+    let damaged = |message| Diagnostic::new(Code::DAMAGED, message).with_hint(&recover);
     let wrong = verified.wrong.iter();
     let wrong = wrong.map(|wrong| format!("{}, epoch {}: {}", wrong.part, wrong.epoch, wrong.what));
     let mut faults: Vec<Diagnostic> = wrong.map(damaged).collect();
-    faults.extend(signing(&found));
+    faults.extend(signing_fault(&found));
     let forks = store.forks().map_err(NodeError::from)?;
     faults.extend(forks.into_iter().filter(|(_, proof)| proof.is_none()).map(|(epoch, _)| {
         damaged(format!("forks, epoch {epoch}: the proof of its two cuts is damaged"))
     }));
-    end(global, &verified, &faults)
+    report(global, &verified, &faults)
 }
 
 /// Reports damage to the agreement log or the watermark.
-fn signing(found: &Recovered) -> Option<Diagnostic> {
-    let fault = |sentence: String| Some(Diagnostic::new(Code::VOTES_LOST, sentence));
+fn signing_fault(found: &Recovered) -> Option<Diagnostic> {
+    let fault = |message: String| Some(Diagnostic::new(Code::VOTES_LOST, message));
     match (&found.standing, found.watermark) {
         (SigningStatus::Whole { .. }, _) => None,
         // In the next two cases signing is disabled deliberately, not by damage.
@@ -76,7 +76,7 @@ fn signing(found: &Recovered) -> Option<Diagnostic> {
     }
 }
 
-fn end(global: &Global, verified: &Verified, faults: &[Diagnostic]) -> Result<(), Failure> {
+fn report(global: &Global, verified: &Verified, faults: &[Diagnostic]) -> Result<(), Failure> {
     if global.json {
         output::print_json(&json!({
             "schema": "ganglion/db-verify/1",
@@ -104,10 +104,10 @@ fn end(global: &Global, verified: &Verified, faults: &[Diagnostic]) -> Result<()
             verified.snapshots
         );
         if verified.committee_unknown > 0 {
-            let many = verified.committee_unknown;
+            let count = verified.committee_unknown;
             let _ = writeln!(
                 text,
-                "{many} certificates are from a committee unknown to this node, as is normal after \
+                "{count} certificates are from a committee unknown to this node, as is normal after \
                  a snapshot or pruning"
             );
         }

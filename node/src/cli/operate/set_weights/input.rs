@@ -129,7 +129,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn all_forms_give_one_request_and_errors_name_their_cause() {
+    fn parses_all_input_forms_and_explains_errors() {
         let expected = parse_pairs(&["a=0.5".into()]).unwrap();
         for text in [r#"{"a": 0.5}"#, "\u{feff}{\"weights\": {\"a\": 0.5}}\r\n"] {
             assert_eq!(parse_json(text).unwrap(), expected);

@@ -76,8 +76,9 @@ impl Request {
                 // irreversible.
                 let broken =
                     State::genesis(Arc::new(successor.clone())).err().into_iter().flatten();
-                let broken: Vec<_> =
-                    broken.map(|one| format!("{} {}", one.field, one.rule)).collect();
+                let broken: Vec<_> = broken
+                    .map(|violation| format!("{} {}", violation.field, violation.rule))
+                    .collect();
                 match broken.is_empty() {
                     true => Ok(false),
                     false => Err(super::mismatch(&SuccessorError::Differs(broken))),
@@ -116,9 +117,9 @@ pub(super) fn parent_dir(dir: &Path, parent: &SubnetId) -> PathBuf {
 /// Fails if `dir` is a parent subnet's archived directory, which must not be run.
 pub(super) fn refuse_parent(dir: &Path) -> Result<(), Failure> {
     let Ok(successor) = files::read_text(&dir.join(MARK), SMALL_BYTES_MAX) else { return Ok(()) };
-    let sentence =
+    let message =
         format!("cannot start: this node has moved to the successor {}", successor.trim());
-    Err(Failure::environment(Code::RELAUNCHED, sentence))
+    Err(Failure::environment(Code::RELAUNCHED, message))
 }
 
 /// Completes any pending switch, and returns the node's settings afterwards.
@@ -143,31 +144,31 @@ pub(super) fn complete(config: &Config) -> Result<(), Failure> {
     let _lock = is_requested(dir).then(|| lock_settings(dir)).transpose()?;
     let Some(request) = Request::read(dir) else { return Ok(()) };
     let successor = super::load(&dir.join(SUCCESSOR))?;
-    let parent = successor.succession().map(|one| one.subnet).unwrap_or_default();
-    let kept = parent_dir(dir, &parent);
-    let moving = kept.with_extension("moving");
-    if !kept.exists() {
+    let parent = successor.succession().map(|succession| succession.subnet).unwrap_or_default();
+    let archived = parent_dir(dir, &parent);
+    let moving = archived.with_extension("moving");
+    if !archived.exists() {
         if !moving.join(MARK).exists() {
-            leave(config, &request, &successor, &moving)?;
+            leave_parent(config, &request, &successor, &moving)?;
         }
         relocate_store(dir, &moving).map_err(NodeError::from)?;
-        rename(&moving, &kept)?;
+        rename(&moving, &archived)?;
     }
     match Store::init(dir, *successor.subnet_id().as_bytes()) {
         Ok(()) | Err(OpenError::AlreadyInitialised { .. }) => {}
         Err(error) => return Err(NodeError::from(error).into()),
     }
-    carry_weights(config, &kept, &successor)?;
+    carry_weights(config, &archived, &successor)?;
     rename(&dir.join(SUCCESSOR), &dir.join(MANIFEST_NAME))?;
     withdraw(dir)
 }
 
 /// Copies the vector from `set-weights` to the successor for its remaining validity, so that miners
 /// earn until the next one is set.
-fn carry_weights(config: &Config, kept: &Path, successor: &Manifest) -> Result<(), Failure> {
+fn carry_weights(config: &Config, archived: &Path, successor: &Manifest) -> Result<(), Failure> {
     let Some(parent) = successor.succession() else { return Ok(()) };
     let stored =
-        read_local(kept, *parent.subnet.as_bytes(), LOCAL_SUPPLIED).map_err(NodeError::from)?;
+        read_local(archived, *parent.subnet.as_bytes(), LOCAL_SUPPLIED).map_err(NodeError::from)?;
     let Some(mut vector) = stored.as_deref().and_then(Supplied::from_bytes) else { return Ok(()) };
     vector.since = Epoch::GENESIS.next();
     vector.valid_until = Epoch::new(vector.valid_until.get().saturating_sub(parent.epoch.get()));
@@ -177,7 +178,7 @@ fn carry_weights(config: &Config, kept: &Path, successor: &Manifest) -> Result<(
 }
 
 /// Checks the successor, ends signing for the parent, and prepares the directory for its data.
-fn leave(
+fn leave_parent(
     config: &Config,
     request: &Request,
     successor: &Manifest,
@@ -223,7 +224,7 @@ fn addresses(parent: Parent, successor: &Manifest) -> Vec<String> {
     peers.retain(|peer| !without.contains(&peer.signer));
     peers.sort_by_key(|peer| {
         let member = state.uid_of(&peer.signer).and_then(|uid| state.participant(uid));
-        std::cmp::Reverse(member.map(|one| one.stake))
+        std::cmp::Reverse(member.map(|participant| participant.stake))
     });
     let mut all = Vec::new();
     for peer in &peers {
@@ -234,7 +235,7 @@ fn addresses(parent: Parent, successor: &Manifest) -> Vec<String> {
         };
         all.extend(peer.addresses.iter().map(with_id).enumerate());
     }
-    all.sort_by_key(|(place, _)| *place);
+    all.sort_by_key(|(rank, _)| *rank);
     all.into_iter().map(|(_, address)| address).collect()
 }
 
@@ -266,6 +267,6 @@ pub(crate) fn restart() -> Failure {
     let program = std::env::current_exe().ok().filter(|path| path.exists());
     let program = program.unwrap_or_else(|| name.clone().into());
     let error = std::process::Command::new(program).arg0(name).args(words).exec();
-    let sentence = format!("cannot restart the node to move it to the successor: {error}");
-    Failure::environment(Code::SUCCESSOR_MOVE, sentence)
+    let message = format!("cannot restart the node to move it to the successor: {error}");
+    Failure::environment(Code::SUCCESSOR_MOVE, message)
 }

@@ -17,7 +17,7 @@ use serde_json::json;
 use self::parent::Parent;
 pub(super) use self::report::{show, show_json};
 use crate::cli::common::address;
-use crate::cli::common::stopped::NodeArgs;
+use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
@@ -74,7 +74,7 @@ pub(crate) struct VerifyArgs {
 pub(super) fn relaunch(global: &Global, args: &RelaunchArgs) -> Result<(), Failure> {
     let (config, manifest) = args.node.resolve(global)?;
     if manifest.registry.is_some() {
-        return Err(refused(&RelaunchError::Registry));
+        return Err(relaunch_error(&RelaunchError::Registry));
     }
     let parent = Parent::read(&config, &manifest)?;
     let state = &parent.state;
@@ -83,22 +83,23 @@ pub(super) fn relaunch(global: &Global, args: &RelaunchArgs) -> Result<(), Failu
     if !args.force {
         parent.require_halted()?;
         if without.is_empty() {
-            return Err(nobody_named(&parent));
+            return Err(no_validator_named(&parent));
         }
     }
     let genesis_time = args.genesis_time.unwrap_or(state.chain().time);
-    let successor = state.successor(&without, genesis_time).map_err(|error| refused(&error))?;
+    let successor =
+        state.successor(&without, genesis_time).map_err(|error| relaunch_error(&error))?;
     let (text, shown) = (manifest::render(&successor), args.out.display().to_string());
     // Verify the rendered text, because that is what other operators will load.
     let successor = manifest::parse(&shown, &text)?;
     verify(state, &successor)?;
     if u64::try_from(text.len()).is_ok_and(|bytes| bytes > manifest::BYTES_MAX) {
-        let sentence = format!("the successor's manifest would have {} bytes", text.len());
-        return Err(Failure::check(Code::NO_SUCCESSOR, sentence)
+        let message = format!("the successor's manifest would have {} bytes", text.len());
+        return Err(Failure::check(Code::NO_SUCCESSOR, message)
             .with_hint("Nodes read at most 64 MiB: this ledger is too large to be relaunched."));
     }
     // Accept an identical existing file, so that the command is idempotent.
-    if !files::read_text(&args.out, manifest::BYTES_MAX).is_ok_and(|there| there == text) {
+    if !files::read_text(&args.out, manifest::BYTES_MAX).is_ok_and(|existing| existing == text) {
         files::write_atomic(&args.out, text.as_bytes(), Access::Shared, false).map_err(
             |error| {
                 Failure::from(error)
@@ -122,7 +123,9 @@ pub(super) fn verify_successor(global: &Global, args: &VerifyArgs) -> Result<(),
     let parent = Parent::read(&config, &manifest)?;
     verify(&parent.state, &successor)?;
     let mut warnings = parent.warnings(&successor);
-    warnings.extend(parent.doubt().map(|doubt| format!("{doubt}.")));
+    warnings.extend(
+        parent.liveness_evidence().map(|liveness_evidence| format!("{liveness_evidence}.")),
+    );
     let report = report::Report { parent: &parent.state, successor: &successor, warnings };
     let verdict = "\nThe manifest continues this node's last certified state.\n";
     report.print(global, "ganglion/successor-check/1", &args.file, verdict)
@@ -165,7 +168,7 @@ fn mismatch(error: &SuccessorError) -> Failure {
     }
 }
 
-fn refused(error: &RelaunchError) -> Failure {
+fn relaunch_error(error: &RelaunchError) -> Failure {
     let failure = Failure::input(Code::NO_SUCCESSOR, error.to_string());
     match error {
         RelaunchError::Registry => failure.with_hint(
@@ -176,15 +179,15 @@ fn refused(error: &RelaunchError) -> Failure {
     }
 }
 
-fn nobody_named(parent: &Parent) -> Failure {
+fn no_validator_named(parent: &Parent) -> Failure {
     let failure = Failure::input(Code::NO_SUCCESSOR, "no validator is named with --without");
-    let members = parent.state.participants().filter(|(_, one)| one.is_member());
+    let members = parent.state.participants().filter(|(_, validator)| validator.is_member());
     let listed = |uids: Vec<String>| uids.join(" ");
     match parent.missing().filter(|missing| !missing.is_empty()) {
         Some(missing) => failure.with_hint(format!(
             "This node does not hear from {}. If they will not return, add: --without {}",
-            missing.iter().map(|one| format!("uid {}", one.uid)).collect::<Vec<_>>().join(", "),
-            listed(missing.iter().map(|one| one.hotkey.clone()).collect()),
+            missing.iter().map(|validator| format!("uid {}", validator.uid)).collect::<Vec<_>>().join(", "),
+            listed(missing.iter().map(|validator| validator.hotkey.clone()).collect()),
         )),
         None => failure.with_hint(format!(
             "Name those that are gone among the committee's uids: {}. `ganglion status` on a running \
@@ -199,7 +202,7 @@ fn validator(global: &Global, state: &State, text: &str) -> Result<Hotkey, Failu
         return Ok(state.acting_key(&address::hotkey(global, text)?));
     };
     let vacant = || Failure::input(Code::NO_SUCCESSOR, format!("no participant has uid {uid}"));
-    state.participant(uid).map(|one| one.hotkey).ok_or_else(vacant)
+    state.participant(uid).map(|participant| participant.hotkey).ok_or_else(vacant)
 }
 
 /// Prints `value` with `--json`, and `text` otherwise.

@@ -13,7 +13,7 @@ use ganglion_types::{Body, Canonical as _, CutId, Item, Manifest, PeerRecord, li
 use crate::api::condition::{MissingValidator, StatusReport};
 use crate::api::types::StageRows;
 use crate::api::{Client, Ledger, reachable};
-use crate::cli::common::stopped::open_store;
+use crate::cli::common::stopped_node::open_store;
 use crate::cli::exit::Failure;
 use crate::config::Config;
 use crate::diagnostics::Code;
@@ -43,8 +43,8 @@ pub(super) fn is_running(dir: &Path) -> bool {
 /// address.
 pub(super) fn client(dir: &Path) -> Result<Client, Failure> {
     let address = http::announced(dir).ok_or_else(|| {
-        let sentence = format!("{} is in use, but no node serves an API there", dir.display());
-        Failure::environment(Code::NODE_NOT_STARTED, sentence)
+        let message = format!("{} is in use, but no node serves an API there", dir.display());
+        Failure::environment(Code::NODE_NOT_STARTED, message)
     })?;
     Ok(Client::new(&reachable(address).to_string())?)
 }
@@ -92,7 +92,7 @@ impl Parent {
             state.root().to_hex() == ledger.state_root
                 && state.subnet().to_hex() == status.status.subnet
         });
-        let state = state.ok_or_else(|| unusable(client))?;
+        let state = state.ok_or_else(|| invalid_state(client))?;
         Ok(Self { state, status: Some(status), peers: Vec::new() })
     }
 
@@ -102,7 +102,7 @@ impl Parent {
     }
 
     /// Returns a reason to suspect that this is not the subnet's final state, if there is one.
-    pub(super) fn doubt(&self) -> Option<String> {
+    pub(super) fn liveness_evidence(&self) -> Option<String> {
         let (epoch, length) = (self.state.epoch(), self.state.timing().epoch_ms);
         if let Some(ahead) = self.status.as_ref().and_then(|report| report.status.behind) {
             return Some(format!(
@@ -113,7 +113,7 @@ impl Parent {
             // The last cut's time is in the future because of a wrong clock, so rely on the running
             // node's notices.
             let mut notices = self.status.iter().flat_map(|report| &report.notices);
-            let is_halted = notices.any(|one| matches!(&*one.code, "halted" | "successor"));
+            let is_halted = notices.any(|notice| matches!(&*notice.code, "halted" | "successor"));
             let time = units::show_time(self.state.chain().time);
             return (!is_halted).then(|| {
                 format!("the subnet does not look halted: epoch {epoch} has the future time {time}")
@@ -126,7 +126,9 @@ impl Parent {
     }
 
     pub(super) fn require_halted(&self) -> Result<(), Failure> {
-        self.doubt().map_or(Ok(()), |doubt| Err(Failure::check(Code::NOT_HALTED, doubt)))
+        self.liveness_evidence().map_or(Ok(()), |liveness_evidence| {
+            Err(Failure::check(Code::NOT_HALTED, liveness_evidence))
+        })
     }
 
     /// Returns warnings where the successor's excluded validators differ from those that this node
@@ -142,10 +144,10 @@ impl Parent {
         let (Some(missing), Some(succession)) = (self.missing(), successor.succession()) else {
             return Vec::new();
         };
-        let members = self.state.participants().filter(|(_, one)| one.is_member());
-        let warnings = members.filter_map(|(uid, one)| {
+        let members = self.state.participants().filter(|(_, participant)| participant.is_member());
+        let warnings = members.filter_map(|(uid, participant)| {
             let is_missing = missing.iter().any(|absent| absent.uid == uid.get());
-            match (succession.without.contains(&one.hotkey), is_missing) {
+            match (succession.without.contains(&participant.hotkey), is_missing) {
                 (true, false) => Some(format!("uid {uid} is left out, although it is online.")),
                 (false, true) => Some(format!(
                     "uid {uid} keeps its stake, but this node does not hear from it. It may have moved already."
@@ -170,7 +172,7 @@ fn read_table(
         let before = rows.len();
         for row in &page.rows {
             let decoded = hex::decode(&row.key).ok().zip(hex::decode(&row.value).ok());
-            let (key, value) = decoded.ok_or_else(|| unusable(client))?;
+            let (key, value) = decoded.ok_or_else(|| invalid_state(client))?;
             rows.insert((table.number(), key), value);
         }
         match page.rows.last().filter(|_| page.more && rows.len() > before) {
@@ -180,8 +182,8 @@ fn read_table(
     }
 }
 
-fn unusable(client: &Client) -> Failure {
-    let sentence = format!("the node at {} did not send a state of this manifest", client.base());
-    Failure::environment(Code::OTHER_SUBNET, sentence)
+fn invalid_state(client: &Client) -> Failure {
+    let message = format!("the node at {} did not send a state of this manifest", client.base());
+    Failure::environment(Code::OTHER_SUBNET, message)
         .with_hint("Stop the node, and run the command again: it then reads the node's files.")
 }

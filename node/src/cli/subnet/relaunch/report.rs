@@ -31,7 +31,13 @@ fn total(amounts: impl Iterator<Item = Rao>) -> Rao {
 }
 
 fn amount_of(succession: &Succession, kind: &str) -> Rao {
-    total(succession.amounts.iter().filter(|one| one.kind.name() == kind).map(|one| one.amount))
+    total(
+        succession
+            .amounts
+            .iter()
+            .filter(|entry| entry.kind.name() == kind)
+            .map(|entry| entry.amount),
+    )
 }
 
 /// Adds a successor's lines to the head of `subnet show`.
@@ -66,7 +72,7 @@ impl Report<'_> {
         global: &Global,
         schema: &str,
         file: &Path,
-        ending: &str,
+        footer: &str,
     ) -> Result<(), Failure> {
         let value = json!({
             "path": file.to_string_lossy(),
@@ -77,7 +83,7 @@ impl Report<'_> {
             "changes": self.changes(),
             "warnings": self.all_warnings(),
         });
-        super::print(global, schema, value, &(self.text() + ending))
+        super::print(global, schema, value, &(self.text() + footer))
     }
 
     pub(super) fn text(&self) -> String {
@@ -108,11 +114,12 @@ impl Report<'_> {
     fn changes(&self) -> Vec<String> {
         let parent = self.parent;
         let wait = parent.hyperparameters().unbonding_epochs;
-        let left_out =
-            parent.participants().filter(|(_, one)| self.without().contains(&one.hotkey));
+        let left_out = parent
+            .participants()
+            .filter(|(_, participant)| self.without().contains(&participant.hotkey));
         let mut changes: Vec<String> = left_out
-            .map(|(uid, one)| {
-                let (hotkey, stake) = (one.hotkey, one.stake);
+            .map(|(uid, participant)| {
+                let (hotkey, stake) = (participant.hotkey, participant.stake);
                 format!("uid {uid} {hotkey}: its {stake} units of stake unbond for {wait} epochs.")
             })
             .collect();
@@ -132,13 +139,15 @@ impl Report<'_> {
 
     fn all_warnings(&self) -> Vec<String> {
         let members = self.parent.committee();
-        let staying = members.iter().filter(|one| !self.without().contains(&one.hotkey));
-        let (all, stays) =
-            (total(members.iter().map(|one| one.stake)), total(staying.map(|one| one.stake)));
+        let staying = members.iter().filter(|member| !self.without().contains(&member.hotkey));
+        let (all, remaining) = (
+            total(members.iter().map(|member| member.stake)),
+            total(staying.map(|member| member.stake)),
+        );
         let mut warnings = self.warnings.clone();
-        if u128::from(stays.get()) * 3 < u128::from(all.get()) {
+        if u128::from(remaining.get()) * 3 < u128::from(all.get()) {
             warnings.push(format!(
-                "only {stays} of the committee's {all} units stay, so the validators that are left \
+                "only {remaining} of the committee's {all} units stay, so the validators that are left \
                  out can continue the parent on their own."
             ));
         }

@@ -12,7 +12,7 @@ use super::handover::{self, Request};
 use super::parent::{self, Parent};
 use super::report::Report;
 use crate::api::types::Status;
-use crate::cli::common::stopped::NodeArgs;
+use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::exit::Failure;
 use crate::cli::operate::{last_run, run};
 use crate::cli::{Global, output, service};
@@ -87,7 +87,7 @@ impl<'a> Plan<'a> {
     }
 
     /// Executes the switch. Returns whether the node was running, in which case it has restarted.
-    pub(crate) fn carry_out(&self) -> Result<bool, Failure> {
+    pub(crate) fn execute(&self) -> Result<bool, Failure> {
         let dir = &self.config.data_dir;
         self.request.write(dir, self.successor)?;
         if !parent::is_running(dir) {
@@ -121,9 +121,10 @@ pub(in crate::cli::subnet) fn run(global: &Global, args: &SwitchArgs) -> Result<
         let request = Request { unverified: args.unverified, ..Request::default() };
         let plan = Plan::check(&config, (&current, &successor), request, args.force)?;
         output::note(&plan.summary);
-        is_running = plan.carry_out()?;
+        is_running = plan.execute()?;
     }
-    let parent = successor.succession().map(|one| handover::parent_dir(&dir, &one.subnet));
+    let parent =
+        successor.succession().map(|succession| handover::parent_dir(&dir, &succession.subnet));
     let is_service = last_run::applies(&args.node.settings(), &global.home())
         || service::of_node(&dir).is_some();
     let moved = Moved {
@@ -140,7 +141,7 @@ pub(in crate::cli::subnet) fn run(global: &Global, args: &SwitchArgs) -> Result<
         let (ended, is_over) = std::sync::mpsc::sync_channel::<()>(0);
         scope.spawn(move || {
             while is_over.recv_timeout(PAUSE) == Err(std::sync::mpsc::RecvTimeoutError::Timeout) {
-                if runs(&moved.dir, &moved.id) {
+                if is_serving(&moved.dir, &moved.id) {
                     // A failure to print must not stop the node.
                     let _ = moved.print(global, true);
                     return;
@@ -189,22 +190,22 @@ impl Moved {
 }
 
 /// Returns whether a node of `subnet` answers in this data directory.
-fn runs(dir: &Path, subnet: &str) -> bool {
+fn is_serving(dir: &Path, subnet: &str) -> bool {
     let status = || parent::client(dir).ok()?.get::<Status>("/v1/status").ok();
     status().is_some_and(|status| status.subnet == subnet)
 }
 
 fn wait_until_running(dir: &Path, subnet: &str) -> Result<(), Failure> {
     let began = Instant::now();
-    while !runs(dir, subnet) {
+    while !is_serving(dir, subnet) {
         if let Some(reason) = handover::rejection(dir) {
             let reason = reason.lines().next().unwrap_or_default().to_owned();
-            let sentence = format!("the node stays with the parent: {reason}");
-            return Err(Failure::check(Code::SUCCESSOR_MISMATCH, sentence));
+            let message = format!("the node stays with the parent: {reason}");
+            return Err(Failure::check(Code::SUCCESSOR_MISMATCH, message));
         }
         if began.elapsed() > RESTART_WAIT {
-            let sentence = "the node has not restarted as the successor's within two minutes";
-            return Err(Failure::environment(Code::SUCCESSOR_MOVE, sentence).with_hint(
+            let message = "the node has not restarted as the successor's within two minutes";
+            return Err(Failure::environment(Code::SUCCESSOR_MOVE, message).with_hint(
                 "Read the node's log, and restart it with this release: it then completes the move.",
             ));
         }

@@ -103,7 +103,7 @@ impl LinkArgs {
         Ok(wallet::open(&dir, name, &self.wallet_hotkey, &passwords)?)
     }
 
-    fn sending(&self) -> SendArgs {
+    fn send_args(&self) -> SendArgs {
         SendArgs {
             api: self.api.clone(),
             dry_run: self.dry_run,
@@ -121,8 +121,8 @@ pub(crate) fn run(global: &Global, args: &LinkArgs) -> Result<(), Failure> {
         Freshness::of(&client).warn();
         return report::list(global, &fetch(&client)?);
     };
-    let sending = args.sending();
-    let sender = Sender::new(global, &sending)?;
+    let send_args = args.send_args();
+    let sender = Sender::new(global, &send_args)?;
     let key_name = args.hotkey.as_ref().unwrap_or(&sender.status.hotkey);
     let (path, public) = local_key(global, KeyKind::Hotkey, key_name)?;
     let (wallet, key) = (args.open_wallet(name)?, Hotkey::new(public));
@@ -144,7 +144,7 @@ pub(crate) fn run(global: &Global, args: &LinkArgs) -> Result<(), Failure> {
     if args.dry_run {
         let check = if is_done { None } else { Some(linker.check()?) };
         let serves = role.filter(|role| !linker.has_role(*role));
-        return report.dry_run(global, check.as_ref(), serves, sender.pace());
+        return report.dry_run(global, check.as_ref(), serves, sender.clock());
     }
 
     if is_done {

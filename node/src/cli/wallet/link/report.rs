@@ -9,7 +9,7 @@ use super::steps::Sent;
 use crate::api::links::{LinkRow, Links};
 use crate::api::types::{OpCheck, RegistryView};
 use crate::cli::common::api::Rows;
-use crate::cli::common::pace::Pace;
+use crate::cli::common::clock::EpochClock;
 use crate::cli::exit::Failure;
 use crate::cli::wallet::hints::refusal;
 use crate::cli::{Global, output};
@@ -131,7 +131,7 @@ impl Report {
         global: &Global,
         check: Option<&OpCheck>,
         serves: Option<Role>,
-        pace: Pace,
+        clock: EpochClock,
     ) -> Result<(), Failure> {
         let (hotkey, key) = (self.hotkey, self.key);
         let operation = check.map(|_| match self.revoke {
@@ -168,7 +168,7 @@ impl Report {
             let lines: String = fields.into_iter().filter_map(line).collect();
             output::print(&format!("{lines}Nothing was signed.\n"))?;
         }
-        check.filter(|check| !check.succeeds).map_or(Ok(()), |check| Err(refusal(check, pace)))
+        check.filter(|check| !check.succeeds).map_or(Ok(()), |check| Err(refusal(check, clock)))
     }
 }
 

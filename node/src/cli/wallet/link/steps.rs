@@ -9,12 +9,12 @@ use ganglion_types::{Epoch, ExtensionOp, Hotkey, Operation, RegistryOp, Role, Si
 use crate::api::types::{OpCheck, Status};
 use crate::cli::exit::Failure;
 use crate::cli::output;
-use crate::cli::wallet::decision::{Fate, Tracker};
 use crate::cli::wallet::hints::refusal;
 use crate::cli::wallet::journal::Journal;
 use crate::cli::wallet::operation::{self, Sender, unless_busy};
 use crate::cli::wallet::role::SeedArgs;
 use crate::cli::wallet::signed::Signed;
+use crate::cli::wallet::tracker::{Resolution, Tracker};
 use crate::keys::{KeyFile, KeyKind, KeyPair};
 
 /// An operation that a node has accepted.
@@ -66,7 +66,7 @@ impl<'a> Linker<'a> {
         }
         let check = self.check()?;
         if !check.succeeds {
-            return Err(refusal(&check, self.sender.pace()));
+            return Err(refusal(&check, self.sender.clock()));
         }
         let pair = self.unlock()?;
         // Read the epoch after the password prompt, because a link is valid for only a few epochs.
@@ -77,9 +77,9 @@ impl<'a> Linker<'a> {
         let lock = self.journal.lock()?;
         let entry = self.journal.record(&signed);
         let mut tracker = self.sender.tracker(&self.journal, signed, entry);
-        let refused = tracker.offer(true);
+        let refused = tracker.submit(true);
         drop(lock);
-        self.finish(tracker, refused.map(Fate::Refused))
+        self.finish(tracker, refused.map(Resolution::Refused))
     }
 
     /// Changes the role of the uid that the node's key holds.
@@ -88,7 +88,7 @@ impl<'a> Linker<'a> {
         let (signer, _) = self.sender.hotkey_at(self.path.clone(), *self.key.as_bytes())?;
         let serve = Operation::Serve { role, seed_tail: seed.tail(role, &pair) };
         let (tracker, refused) =
-            self.sender.sign_and_offer(&self.journal, (&signer, &pair), &serve)?;
+            self.sender.sign_and_submit(&self.journal, (&signer, &pair), &serve)?;
         self.finish(tracker, refused)
     }
 
@@ -114,7 +114,8 @@ impl<'a> Linker<'a> {
             ended => {
                 ended.into_iter().for_each(|(_, entry)| entry.remove());
                 let mut sent = self.journal.links_in_flight().into_iter();
-                sent.find(|one| self.is_same(one) && is_pending(one)).map(|one| (one, None))
+                sent.find(|signed| self.is_same(signed) && is_pending(signed))
+                    .map(|signed| (signed, None))
             }
         };
         let Some((signed, entry)) = earlier else { return Ok(None) };
@@ -128,12 +129,16 @@ impl<'a> Linker<'a> {
         earlier.op.operation.as_link().is_some_and(same)
     }
 
-    fn finish(&self, mut tracker: Tracker<'_>, refused: Option<Fate>) -> Result<Sent, Failure> {
-        let fate = refused.map_or_else(|| self.sender.follow(&mut tracker), Ok)?;
+    fn finish(
+        &self,
+        mut tracker: Tracker<'_>,
+        refused: Option<Resolution>,
+    ) -> Result<Sent, Failure> {
+        let resolution = refused.map_or_else(|| self.sender.follow(&mut tracker), Ok)?;
         let id = tracker.signed.id();
-        tracker.close(&fate, "")?;
-        let epoch = match fate {
-            Fate::Decided(decision) => Some(decision.epoch),
+        tracker.close(&resolution, "")?;
+        let epoch = match resolution {
+            Resolution::Decided(decision) => Some(decision.epoch),
             _ => None,
         };
         Ok(Sent { id, epoch })

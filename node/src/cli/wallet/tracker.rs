@@ -21,7 +21,7 @@ use crate::diagnostics::Code;
 /// Polling interval for API requests.
 pub(crate) const PAUSE: Duration = Duration::from_millis(400);
 /// How long a node that accepted the operation may be unreachable, such as during a restart.
-const AWAY_MAX: Duration = Duration::from_secs(60);
+const UNREACHABLE_MAX: Duration = Duration::from_secs(60);
 /// How long to retry if no node has confirmed receiving the operation.
 const UNCONFIRMED_MAX: Duration = Duration::from_secs(10);
 /// Epochs to wait for a cut that executes the operation.
@@ -37,7 +37,7 @@ pub(crate) struct Decision {
 }
 
 /// The known final status of an operation.
-pub(crate) enum Fate {
+pub(crate) enum Resolution {
     /// A node has accepted it, and the user does not want to wait.
     Accepted,
     Decided(Decision),
@@ -60,7 +60,7 @@ pub(crate) struct Tracker<'a> {
 }
 
 /// The state of [`Tracker::follow`] between two polls.
-struct Waiting {
+struct PollState {
     wait: bool,
     gap_epochs_max: u64,
     send: bool,
@@ -93,7 +93,7 @@ impl Stall {
 
     /// Describes the stall after five epoch lengths, and at least a minute, without a cut.
     pub(crate) fn problem(&self, status: &Status) -> Option<String> {
-        let limit = Duration::from_millis(status.epoch_ms.saturating_mul(5)).max(AWAY_MAX);
+        let limit = Duration::from_millis(status.epoch_ms.saturating_mul(5)).max(UNREACHABLE_MAX);
         (self.progressed.elapsed() > limit)
             .then(|| format!("epoch {} has stalled without a certificate", status.closing))
     }
@@ -102,7 +102,7 @@ impl Stall {
 impl Tracker<'_> {
     /// Submits the operation for the first time. Returns an error only if the node definitely
     /// rejected it.
-    pub(crate) fn offer(&mut self, exclusive: bool) -> Option<ApiError> {
+    pub(crate) fn submit(&mut self, exclusive: bool) -> Option<ApiError> {
         let (began, mut is_first) = (Instant::now(), true);
         loop {
             let Err(error) = self.signed.post(self.client, exclusive) else {
@@ -128,11 +128,11 @@ impl Tracker<'_> {
     ///
     /// # Errors
     /// Fails if the outcome is uncertain: the operation may have taken effect, or still may.
-    pub(crate) fn follow(&mut self, wait: bool, own_nonce: bool) -> Result<Fate, Failure> {
+    pub(crate) fn follow(&mut self, wait: bool, own_nonce: bool) -> Result<Resolution, Failure> {
         if self.accepted && !wait {
-            return Ok(Fate::Accepted);
+            return Ok(Resolution::Accepted);
         }
-        let mut waiting = Waiting {
+        let mut waiting = PollState {
             wait,
             gap_epochs_max: if own_nonce { EPOCHS_MAX } else { GAP_EPOCHS_MAX },
             send: !self.accepted,
@@ -151,7 +151,7 @@ impl Tracker<'_> {
         }
         let mut answered = Instant::now();
         loop {
-            let limit = if self.accepted { AWAY_MAX } else { UNCONFIRMED_MAX };
+            let limit = if self.accepted { UNREACHABLE_MAX } else { UNCONFIRMED_MAX };
             match self.poll(&mut waiting) {
                 Ok(Some(ended)) => return ended,
                 Ok(None) => answered = Instant::now(),
@@ -161,10 +161,10 @@ impl Tracker<'_> {
                     waiting.line.show("the node is not responding; waiting for it");
                 }
                 Err(error) => {
-                    let sentence = self.uncertain("may have taken effect", &error.to_string());
+                    let message = self.uncertain("may have taken effect", &error.to_string());
                     let failure = match error.fault() {
-                        Fault::Environment => Failure::environment(Code::OUTCOME_UNKNOWN, sentence),
-                        _ => Failure::check(Code::OUTCOME_UNKNOWN, sentence),
+                        Fault::Environment => Failure::environment(Code::OUTCOME_UNKNOWN, message),
+                        _ => Failure::check(Code::OUTCOME_UNKNOWN, message),
                     };
                     return Err(failure.with_hint(self.hint()));
                 }
@@ -173,33 +173,38 @@ impl Tracker<'_> {
         }
     }
 
-    fn poll(&mut self, waiting: &mut Waiting) -> Result<Option<Result<Fate, Failure>>, ApiError> {
+    fn poll(
+        &mut self,
+        waiting: &mut PollState,
+    ) -> Result<Option<Result<Resolution, Failure>>, ApiError> {
         let mut refusal = None;
         if waiting.send {
             match self.signed.post(self.client, false) {
-                Ok(_) if !waiting.wait => return Ok(Some(Ok(Fate::Accepted))),
+                Ok(_) if !waiting.wait => return Ok(Some(Ok(Resolution::Accepted))),
                 Ok(_) => self.accepted = true,
                 // Another sender submitted an identical operation, so its effect is attributed to
                 // that sender.
-                Err(error) if error.status() == Some(409) => return Ok(Some(Ok(Fate::NonceTaken))),
+                Err(error) if error.status() == Some(409) => {
+                    return Ok(Some(Ok(Resolution::NonceTaken)));
+                }
                 Err(error) if error.status() == Some(422) => refusal = Some(error),
                 Err(error) => return Err(error),
             }
         }
         let op = self.signed.status(self.client)?;
-        if let Some(fate) = executed(&op) {
-            return Ok(Some(match fate {
-                Fate::Decided(Decision { epoch, outcome }) if outcome == "unknown" => Err(self.unknown(
+        if let Some(resolution) = executed(&op) {
+            return Ok(Some(match resolution {
+                Resolution::Decided(Decision { epoch, outcome }) if outcome == "unknown" => Err(self.unknown(
                     &format!("the cut of epoch {epoch} includes it, but this node cannot replay that epoch"),
                 )),
-                fate => Ok(fate),
+                resolution => Ok(resolution),
             }));
         }
         if let Some(error @ ApiError::Refused { rule: Some(_), .. }) = refusal {
             return Ok(Some(match (is_unexecuted(&op), error.code()) {
                 (false, _) => Err(self.unknown("this node lacks the cuts that could include it")),
-                (true, Code::RULE_NONCE) => Ok(Fate::NonceTaken),
-                (true, code) if FINAL_REFUSALS.contains(&code) => Ok(Fate::Refused(error)),
+                (true, Code::RULE_NONCE) => Ok(Resolution::NonceTaken),
+                (true, code) if FINAL_REFUSALS.contains(&code) => Ok(Resolution::Refused(error)),
                 (true, code) => Err(self.pending(code, &error.to_string())),
             }));
         }
@@ -227,7 +232,7 @@ impl Tracker<'_> {
     /// Shows the progress, or returns the failure if waiting longer is pointless.
     fn still_pending(
         &self,
-        waiting: &mut Waiting,
+        waiting: &mut PollState,
         status: &Status,
         op: &OpStatus,
     ) -> Option<Failure> {
@@ -260,13 +265,13 @@ impl Tracker<'_> {
     }
 
     fn unknown(&self, cause: &str) -> Failure {
-        let sentence = self.uncertain("may have taken effect", cause);
+        let message = self.uncertain("may have taken effect", cause);
         let hint = format!(
             "Ask an archive node: `ganglion operation {} --api ADDRESS`. To stop following this \
              operation, add --forget.",
             self.signed.id()
         );
-        Failure::check(Code::OUTCOME_UNKNOWN, sentence).with_hint(hint)
+        Failure::check(Code::OUTCOME_UNKNOWN, message).with_hint(hint)
     }
 
     fn hint(&self) -> String {
@@ -284,45 +289,48 @@ impl Tracker<'_> {
     }
 
     /// Converts an outcome to an error, unless the operation was accepted or succeeded.
-    pub(crate) fn failure(&self, fate: &Fate) -> Option<Failure> {
+    pub(crate) fn failure(&self, resolution: &Resolution) -> Option<Failure> {
         let no_effect =
             |cause: &str| format!("{cause} (operation {} had no effect)", self.signed.id());
-        match fate {
-            Fate::Accepted => None,
-            Fate::Decided(Decision { outcome, .. }) if outcome == "done" => None,
-            Fate::Decided(decision) => {
+        match resolution {
+            Resolution::Accepted => None,
+            Resolution::Decided(Decision { outcome, .. }) if outcome == "done" => None,
+            Resolution::Decided(decision) => {
                 Some(Failure::check(Code::NOT_DONE, no_effect(&decision.outcome)))
             }
-            Fate::NonceTaken => {
+            Resolution::NonceTaken => {
                 let cause = format!("another operation used nonce {}", self.signed.op.nonce);
                 let failure = Failure::check(Code::NOT_DONE, no_effect(&cause));
                 Some(failure.with_hint(Code::RULE_NONCE.hint()))
             }
-            Fate::Refused(error) if error.code() == Code::RULE_EXPIRED => {
+            Resolution::Refused(error) if error.code() == Code::RULE_EXPIRED => {
                 Some(Failure::check(Code::OPERATION_EXPIRED, no_effect(&error.to_string())))
             }
             // Omit the id, because an identical conflicting operation would share it.
-            Fate::Refused(error) if error.status() == Some(409) => {
+            Resolution::Refused(error) if error.status() == Some(409) => {
                 Some(Failure::check(Code::CONFLICT, format!("this command had no effect: {error}")))
             }
-            Fate::Refused(error) => {
-                let sentence = no_effect(&error.to_string());
-                Some(Failure::input(error.code(), sentence).with_hint(error.hint()))
+            Resolution::Refused(error) => {
+                let message = no_effect(&error.to_string());
+                Some(Failure::input(error.code(), message).with_hint(error.hint()))
             }
         }
     }
 
     /// Prints the report, and only then removes the journal entry or marks it as sent.
-    pub(crate) fn close(mut self, fate: &Fate, report: &str) -> Result<(), Failure> {
-        let failure = self.failure(fate);
+    pub(crate) fn close(mut self, resolution: &Resolution, report: &str) -> Result<(), Failure> {
+        let failure = self.failure(resolution);
         if output::print(report).is_err() && failure.is_none() {
-            let state =
-                if matches!(fate, Fate::Accepted) { "may take effect" } else { "took effect" };
-            let sentence = self.uncertain(state, "cannot write the report to standard output");
-            return Err(Failure::environment(Code::OUTPUT, sentence).with_hint(self.hint()));
+            let state = if matches!(resolution, Resolution::Accepted) {
+                "may take effect"
+            } else {
+                "took effect"
+            };
+            let message = self.uncertain(state, "cannot write the report to standard output");
+            return Err(Failure::environment(Code::OUTPUT, message).with_hint(self.hint()));
         }
-        match (self.entry.take(), fate) {
-            (Some(entry), Fate::Accepted) => entry.mark_sent(),
+        match (self.entry.take(), resolution) {
+            (Some(entry), Resolution::Accepted) => entry.mark_sent(),
             (Some(entry), _) => entry.remove(),
             (None, _) => {}
         }
@@ -336,12 +344,12 @@ impl Tracker<'_> {
 }
 
 /// Returns the outcome of an operation that a cut has finally decided.
-pub(crate) fn executed(op: &OpStatus) -> Option<Fate> {
+pub(crate) fn executed(op: &OpStatus) -> Option<Resolution> {
     let epoch = op.epoch.filter(|_| op.state == "decided" && !is_gap(op))?;
     let outcome = op.outcome.clone().unwrap_or_else(|| "unknown".into());
     Some(match outcome.starts_with(OUTCOME_SUPERSEDED) {
-        true => Fate::NonceTaken,
-        false => Fate::Decided(Decision { epoch, outcome }),
+        true => Resolution::NonceTaken,
+        false => Resolution::Decided(Decision { epoch, outcome }),
     })
 }
 

@@ -7,13 +7,13 @@ use crate::units::show_ms;
 
 /// A subnet's current epoch and epoch length. Epochs can overrun, so estimates are lower bounds.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Pace {
+pub(crate) struct EpochClock {
     closing: u64,
     deadline_in_ms: u64,
     epoch_ms: u64,
 }
 
-impl Pace {
+impl EpochClock {
     pub(crate) const fn of(status: &Status) -> Self {
         let Status { closing, deadline_in_ms, epoch_ms, .. } = status;
         Self { closing: *closing, deadline_in_ms: *deadline_in_ms, epoch_ms: *epoch_ms }
@@ -28,7 +28,7 @@ impl Pace {
         match epoch.checked_sub(self.closing) {
             Some(ahead) => {
                 let ms = ahead.saturating_mul(self.epoch_ms).saturating_add(self.deadline_in_ms);
-                format!("epoch {epoch} (in about {})", about_ms(ms))
+                format!("epoch {epoch} (in about {})", approximate_duration(ms))
             }
             None => format!("epoch {epoch} (past)"),
         }
@@ -38,9 +38,9 @@ impl Pace {
     pub(crate) fn from(&self, epoch: u64) -> String {
         match epoch.checked_sub(self.closing) {
             Some(ahead @ 1..) => {
-                let whole = (ahead - 1).saturating_mul(self.epoch_ms);
-                let ms = whole.saturating_add(self.deadline_in_ms);
-                format!("epoch {epoch} on (in about {})", about_ms(ms))
+                let full_epochs_ms = (ahead - 1).saturating_mul(self.epoch_ms);
+                let ms = full_epochs_ms.saturating_add(self.deadline_in_ms);
+                format!("epoch {epoch} on (in about {})", approximate_duration(ms))
             }
             _ => format!("epoch {epoch} on (now)"),
         }
@@ -48,7 +48,7 @@ impl Pace {
 }
 
 /// Formats a duration, rounded up to about two significant digits.
-fn about_ms(ms: u64) -> String {
+fn approximate_duration(ms: u64) -> String {
     const STEPS: [(u64, u64); 4] =
         [(120_000, 1_000), (7_200_000, 60_000), (172_800_000, 3_600_000), (u64::MAX, 86_400_000)];
     let step = STEPS.iter().find(|(below, _)| ms < *below).map_or(86_400_000, |(_, step)| *step);
@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_are_as_fine_as_they_can_be_known() {
+    fn rounds_durations_up() {
         for (ms, text) in [
             (0, "1s"),
             (4_200, "5s"),
@@ -69,17 +69,17 @@ mod tests {
             (7_200_000, "2h"),
             (360_000_000, "5d"),
         ] {
-            assert_eq!(about_ms(ms), text, "{ms}");
+            assert_eq!(approximate_duration(ms), text, "{ms}");
         }
     }
 
     #[test]
-    fn an_epoch_is_told_by_what_is_left_of_this_one_and_those_between() {
-        let pace = Pace { closing: 10, deadline_in_ms: 4_000, epoch_ms: 10_000 };
-        assert_eq!(pace.end_of(9), "epoch 9 (past)");
-        assert_eq!(pace.end_of(10), "epoch 10 (in about 4s)");
-        assert_eq!(pace.end_of(12), "epoch 12 (in about 24s)");
-        assert_eq!(pace.from(10), "epoch 10 on (now)");
-        assert_eq!(pace.from(12), "epoch 12 on (in about 14s)");
+    fn estimates_epoch_start_and_end() {
+        let clock = EpochClock { closing: 10, deadline_in_ms: 4_000, epoch_ms: 10_000 };
+        assert_eq!(clock.end_of(9), "epoch 9 (past)");
+        assert_eq!(clock.end_of(10), "epoch 10 (in about 4s)");
+        assert_eq!(clock.end_of(12), "epoch 12 (in about 24s)");
+        assert_eq!(clock.from(10), "epoch 10 on (now)");
+        assert_eq!(clock.from(12), "epoch 12 on (in about 14s)");
     }
 }

@@ -21,12 +21,12 @@ pub(crate) fn load(
     kind: KeyKind,
     password: &PasswordSource,
 ) -> Result<KeyPair, KeyError> {
-    let kept = HOTKEY.with_borrow(Clone::clone).filter(|pair| {
+    let cached = HOTKEY.with_borrow(Clone::clone).filter(|pair| {
         kind == KeyKind::Hotkey
             && KeyFile::read(path)
                 .is_ok_and(|file| file.public() == Some(*pair.hotkey().as_bytes()))
     });
-    kept.map_or_else(|| KeyFile::load(path, kind, password), Ok)
+    cached.map_or_else(|| KeyFile::load(path, kind, password), Ok)
 }
 
 #[cfg(test)]
@@ -35,7 +35,7 @@ mod tests {
     use crate::keys::Password;
 
     #[test]
-    fn only_the_kept_key_needs_no_password() {
+    fn only_cached_key_loads_without_password() {
         let dir = tempfile::tempdir().unwrap();
         let (path, password) = (dir.path().join("k.json"), Password::new("p").unwrap());
         let file = KeyFile::seal(KeyKind::Hotkey, &KeyPair::from_seed(&[1; 32]), &password);

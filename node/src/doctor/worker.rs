@@ -1,38 +1,34 @@
-//! Checks of the worker and the anchor chain.
+//! Checks that the configured worker exists, starts and is healthy.
 
 use std::path::Path;
 use std::time::Duration;
 
 use tokio::time::timeout;
 
-use super::machine::WAIT_MAX;
 use super::package::{PACKAGE_REMEDY, lacks_package_worker};
-use super::{Patient, Report};
-use crate::anchors::chains;
-use crate::config::{AnchorBackend, Worker};
+use super::{Report, Target};
+use crate::config::Worker;
 use crate::diagnostics::Code;
 use crate::models;
 use crate::worker::{Role, WorkerHandle, WorkerState};
 use crate::workers::{server_options, worker_spec};
 
-/// Timeout for querying the anchor chain, which takes several requests.
-const CHAIN_TIMEOUT: Duration = WAIT_MAX.saturating_mul(6);
 /// Longest wait for a worker to load; a node waits longer.
 const WORKER_TIMEOUT: Duration = Duration::from_secs(30);
 
-pub(super) async fn worker(patient: &Patient, report: &mut Report) {
-    let task = &patient.manifest.task;
-    if let Some(role) = patient.config.package_worker() {
+pub(super) async fn check(target: &Target, report: &mut Report) {
+    let task = &target.manifest.task;
+    if let Some(role) = target.config.package_worker() {
         let role = role.name();
         let note = format!(
             "the package's {role}, which only the node starts: see `ganglion package show`"
         );
         return report.note("worker", note);
     }
-    if let Some(server) = server_options(&patient.config.serving) {
+    if let Some(server) = server_options(&target.config.serving) {
         let command = server.command(&std::env::current_exe().unwrap_or_default(), &task.scorer);
-        program(patient, &command, report).await;
-        let is_miner = genesis_role(patient) != Some(ganglion_types::Role::Validator);
+        program(target, &command, report).await;
+        let is_miner = genesis_role(target) != Some(ganglion_types::Role::Validator);
         if is_miner
             && models::pack_of(&task.task_type, Some(&task.scorer))
                 .is_some_and(models::Pack::has_probes)
@@ -43,10 +39,10 @@ pub(super) async fn worker(patient: &Patient, report: &mut Report) {
         return;
     }
     let needs_url = |pack: &dyn models::Pack| {
-        pack.needs_reference() && genesis_role(patient) == Some(ganglion_types::Role::Validator)
+        pack.needs_reference() && genesis_role(target) == Some(ganglion_types::Role::Validator)
     };
-    match &patient.config.worker {
-        Worker::Auto if patient.manifest.hyperparameters.extensions.external_weights => {
+    match &target.config.worker {
+        Worker::Auto if target.manifest.hyperparameters.extensions.external_weights => {
             report.good("worker", "none is needed: validators' own programs set the weights");
         }
         Worker::Auto if models::pack_of(&task.task_type, Some(&task.scorer)).is_some_and(needs_url) => report.error_with_hint(
@@ -56,11 +52,11 @@ pub(super) async fn worker(patient: &Patient, report: &mut Report) {
         ),
         Worker::Auto => match models::builtin(&task.scorer) {
             Ok(_) => report.good("worker", format!("{}, if the node is a validator", task.scorer)),
-            Err(_) if is_meant_to_work(patient) && lacks_package_worker(&patient.config, &patient.manifest) => {
-                let sentence = "this node has no worker, but the subnet has a package";
-                report.warning_with_hint(Code::WORKER_UNKNOWN, sentence, PACKAGE_REMEDY);
+            Err(_) if needs_worker(target) && lacks_package_worker(&target.config, &target.manifest) => {
+                let message = "this node has no worker, but the subnet has a package";
+                report.warning_with_hint(Code::WORKER_UNKNOWN, message, PACKAGE_REMEDY);
             }
-            Err(_) if genesis_role(patient).is_none() => {
+            Err(_) if genesis_role(target).is_none() => {
                 report.note("worker", "none: set worker_command before this node mines or validates");
             }
             Err(error) => report.warning_with_hint(
@@ -80,18 +76,18 @@ pub(super) async fn worker(patient: &Patient, report: &mut Report) {
             ),
             Ok(_) => report.good("worker", format!("{name}, built in")),
         },
-        Worker::Command(command) => program(patient, command, report).await,
+        Worker::Command(command) => program(target, command, report).await,
     }
 }
 
-async fn program(patient: &Patient, command: &[String], report: &mut Report) {
+async fn program(target: &Target, command: &[String], report: &mut Report) {
     let Some(word) = command.first() else { return };
     match find(word) {
-        Found::Runs => {}
-        Found::No => {
+        Lookup::Executable => {}
+        Lookup::Missing => {
             return report.error(Code::WORKER_MISSING, format!("worker program {word} not found"));
         }
-        Found::Forbidden => {
+        Lookup::NotExecutable => {
             return report.error_with_hint(
                 Code::WORKER_NOT_EXECUTABLE,
                 format!("worker program {word} is not executable"),
@@ -99,14 +95,14 @@ async fn program(patient: &Patient, command: &[String], report: &mut Report) {
             );
         }
     }
-    let role = match genesis_role(patient) {
+    let role = match genesis_role(target) {
         Some(ganglion_types::Role::Validator) => Role::Validator,
         _ => Role::Miner,
     };
-    let subnet = patient.manifest.subnet_id().to_hex();
-    let mut spec = worker_spec(command.to_vec(), role, &subnet, &patient.manifest.task);
-    spec.hotkey = patient.hotkey().map(|hotkey| hotkey.to_string());
-    spec.limits.hello = patient.config.worker_startup_timeout;
+    let subnet = target.manifest.subnet_id().to_hex();
+    let mut spec = worker_spec(command.to_vec(), role, &subnet, &target.manifest.task);
+    spec.hotkey = target.hotkey().map(|hotkey| hotkey.to_string());
+    spec.limits.hello = target.config.worker_startup_timeout;
     let handle = WorkerHandle::spawn(spec);
     let mut state = handle.state();
     let settled = state.wait_for(|state| *state != WorkerState::Starting);
@@ -134,7 +130,7 @@ async fn program(patient: &Patient, command: &[String], report: &mut Report) {
     health(&handle, report).await;
     handle.stop().await;
     if let Some(reason) = reason {
-        if patient.config.serving.worker_url.is_some() {
+        if target.config.serving.worker_url.is_some() {
             return report
                 .error(Code::MODEL_SERVER, format!("the worker failed to start: {reason}"));
         }
@@ -159,106 +155,55 @@ async fn health(handle: &WorkerHandle, report: &mut Report) {
     }
 }
 
-pub(super) fn genesis_role(patient: &Patient) -> Option<ganglion_types::Role> {
-    let mut participants = patient.manifest.participants.iter();
-    participants.find(|one| Some(one.hotkey) == patient.hotkey()).map(|one| one.role)
+pub(super) fn genesis_role(target: &Target) -> Option<ganglion_types::Role> {
+    let mut participants = target.manifest.participants.iter();
+    participants
+        .find(|participant| Some(participant.hotkey) == target.hotkey())
+        .map(|participant| participant.role)
 }
 
-fn is_meant_to_work(patient: &Patient) -> bool {
+fn needs_worker(target: &Target) -> bool {
     let role =
-        genesis_role(patient).or(ganglion_config::intended_role::read(&patient.config.data_dir));
-    let has_rounds = patient.manifest.hyperparameters.extensions.has_live_rounds();
+        genesis_role(target).or(ganglion_config::intended_role::read(&target.config.data_dir));
+    let has_rounds = target.manifest.hyperparameters.extensions.has_live_rounds();
     role.is_some_and(|role| has_rounds || role == ganglion_types::Role::Validator)
 }
 
-enum Found {
-    Runs,
-    No,
-    Forbidden,
+enum Lookup {
+    Executable,
+    Missing,
+    NotExecutable,
 }
 
 /// Looks up a program by path or on `PATH`.
-fn find(word: &str) -> Found {
+fn find(word: &str) -> Lookup {
     if word.contains('/') {
-        return runs(Path::new(word));
+        return check_executable(Path::new(word));
     }
     let path =
         crate::worker::search_path().or_else(|| std::env::var_os("PATH")).unwrap_or_default();
-    let mut found = Found::No;
+    let mut found = Lookup::Missing;
     for dir in std::env::split_paths(&path) {
-        match runs(&dir.join(word)) {
-            Found::Runs => return Found::Runs,
-            Found::Forbidden => found = Found::Forbidden,
-            Found::No => {}
+        match check_executable(&dir.join(word)) {
+            Lookup::Executable => return Lookup::Executable,
+            Lookup::NotExecutable => found = Lookup::NotExecutable,
+            Lookup::Missing => {}
         }
     }
     found
 }
 
-fn runs(path: &Path) -> Found {
-    let Ok(meta) = path.metadata() else { return Found::No };
+fn check_executable(path: &Path) -> Lookup {
+    let Ok(meta) = path.metadata() else { return Lookup::Missing };
     if !meta.is_file() {
-        return Found::No;
+        return Lookup::Missing;
     }
     #[cfg(unix)]
     {
         use std::os::unix::fs::PermissionsExt as _;
         if meta.permissions().mode() & 0o111 == 0 {
-            return Found::Forbidden;
+            return Lookup::NotExecutable;
         }
     }
-    Found::Runs
-}
-
-pub(super) async fn anchor(patient: &Patient, report: &mut Report) {
-    match &patient.config.anchor.backend {
-        AnchorBackend::None => report.note("anchor", "anchoring is disabled in the settings"),
-        AnchorBackend::Embedded => {
-            report.good("anchor", "epochs are anchored in this node's signed log")
-        }
-        outside => match chains::open(outside, patient.pair()) {
-            Ok(chain) => ask(patient, chain.as_ref(), report).await,
-            Err(error) => report.error(Code::ANCHOR_KEY, format!("anchors: {error}")),
-        },
-    }
-}
-
-/// Checks that the anchor chain responds and that the paying account is funded.
-async fn ask(patient: &Patient, chain: &dyn ganglion_chain::Anchor, report: &mut Report) {
-    if !patient.online {
-        return;
-    }
-    let survey = match timeout(CHAIN_TIMEOUT, chain.survey()).await {
-        Ok(Ok(survey)) => survey,
-        Ok(Err(error)) => {
-            return report
-                .error(Code::ANCHOR_CHAIN, format!("cannot query the anchor chain: {error}"));
-        }
-        Err(_) => {
-            return report.error_with_hint(
-                Code::ANCHOR_CHAIN,
-                "the anchor chain does not respond",
-                "Check that the node at anchor_rpc runs and can be reached from here.",
-            );
-        }
-    };
-    let price = survey.price;
-    match survey.balance {
-        None => report.note(
-            "anchor",
-            "no paying key is set: this node reads anchors but does not publish them",
-        ),
-        Some(balance) if balance < price => report.error(
-            Code::ANCHOR_POOR,
-            format!("the paying account has {balance}, and one anchor may cost {price}"),
-        ),
-        Some(balance) if balance / 20 < price => report.warning(
-            Code::ANCHOR_POOR,
-            format!(
-                "the paying account has {balance}, enough for {} anchors",
-                balance / price.max(1)
-            ),
-        ),
-        Some(_) => report.good("anchor", format!("the chain answers at height {}", survey.height)),
-    }
+    Lookup::Executable
 }

@@ -50,9 +50,9 @@ impl NodeArgs {
 
 /// Opens the store of a stopped node, and shows the progress of a migration.
 pub(crate) fn open_store(dir: &Path, subnet: [u8; 32]) -> Result<(Store, Recovered), OpenError> {
-    let mut pace = Meter::new();
-    let mut progress = |done, all| pace.show("epochs migrated", done, all);
+    let mut meter = Meter::new();
+    let mut progress = |done, all| meter.show("epochs migrated", done, all);
     let opened = Store::open_with_progress(dir, subnet, &mut progress);
-    pace.end();
+    meter.end();
     opened
 }
