@@ -5,6 +5,7 @@
 //! `docs/ARCHITECTURE.md` shows how the crates depend on each other.
 
 pub mod cli;
+mod compat;
 pub mod diagnostics;
 pub mod doctor;
 #[cfg(feature = "fuzzing")]
@@ -26,16 +27,5 @@ pub use ganglion_services::{
 pub use ganglion_testnet as testnet;
 pub use ganglion_worker as worker;
 
-#[deprecated(note = "renamed to `registry_watcher`")]
-pub use registry_watcher as observer;
-#[deprecated(note = "renamed to `shared_reader`")]
-pub use shared_reader as library;
-
-/// Former name of [`diagnostics`], with the former names of its items.
-#[deprecated(note = "renamed to `diagnostics`")]
-pub mod fault {
-    #[allow(deprecated, reason = "released names")]
-    pub use ganglion_base::diagnostics::deprecated::{Curable, Told};
-
-    pub use crate::diagnostics::{Code, Fault, code, failed, inadmissible, page, store};
-}
+#[allow(deprecated, reason = "released names")]
+pub use self::compat::{fault, library, observer};

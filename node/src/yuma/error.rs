@@ -17,10 +17,6 @@ pub struct Location {
     pub line: u64,
 }
 
-/// Former name of [`Location`].
-#[deprecated(note = "renamed to `Location`")]
-pub type Place = Location;
-
 impl fmt::Display for Location {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}:{}", self.file, self.line)

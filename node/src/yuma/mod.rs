@@ -17,9 +17,9 @@ use ganglion_base::text;
 use ganglion_consensus::yuma::{self, EpochOutput};
 use serde::de::{DeserializeOwned, IgnoredAny};
 
-pub use check::{Difference, Report};
 #[allow(deprecated, reason = "released name")]
-pub use error::Place;
+pub use crate::compat::Place;
+pub use check::{Difference, Report};
 pub use error::{Location, Rule, VectorError};
 
 use format::{Case, Expected, State, StepOutput, StepState};
