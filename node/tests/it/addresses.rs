@@ -1,4 +1,4 @@
-//! Addresses that cannot sign, have another role, were never seen, or were typed badly.
+//! Tests of address validation: keys that cannot sign, wrong key kinds, unknown accounts and typos.
 
 use std::fs::File;
 use std::io::Write as _;
@@ -15,7 +15,8 @@ use crate::asking::{ask, home, ok};
 use crate::run::Ganglion;
 use crate::world::{World, coldkey, hotkey};
 
-/// A key that the ledger accepts although it is outside the prime-order group, as 7 in 16 sr25519 keys are.
+/// Returns a key that the ledger accepts although it is outside the prime-order group, as 7 in 16
+/// sr25519 keys are.
 fn unspendable() -> Coldkey {
     let mut keys = (0..=255).map(|byte| *blake3::hash(&[byte]).as_bytes());
     Coldkey::new(keys.find(|key| is_sound_key(key) && !can_sign(key)).unwrap())

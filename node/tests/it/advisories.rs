@@ -1,11 +1,12 @@
-//! No locked dependency is below the version in which a flaw was mended that a stranger can use.
+//! Checks that no locked dependency has a known remotely exploitable vulnerability.
 //!
-//! Those of libp2p-gossipsub and yamux have no RUSTSEC number: scanners that read that database alone do not know of them.
-//! Flaws of parts that no node has (revocation lists, DNSSEC) are left out.
+//! The advisories of libp2p-gossipsub and yamux have no RUSTSEC number, so scanners that use only
+//! that database miss them. Advisories for features that a node does not use (revocation lists,
+//! DNSSEC) are omitted.
 
 use std::path::Path;
 
-/// Crate, first sound version, and what is wrong below it, as its advisory says.
+/// Each entry is a crate, its first patched version, and the advisory.
 const MENDED: &[(&str, [u64; 3], &str)] = &[
     ("libp2p", [0, 57, 0], "0.56 brings yamux 0.12 with GHSA-vxx9-2994-q338 in any build"),
     ("libp2p-gossipsub", [0, 49, 3], "GHSA-gc42-3jg7-rxr2: the back-off of a PRUNE overflows"),
@@ -33,7 +34,7 @@ const MENDED: &[(&str, [u64; 3], &str)] = &[
     ("tracing-subscriber", [0, 3, 20], "RUSTSEC-2025-0055: a stranger's text moves the terminal"),
 ];
 
-/// Names and versions of a lock file.
+/// Parses the package names and versions of a lock file.
 fn locked(text: &str) -> Vec<(String, [u64; 3])> {
     let lock: toml::Table = text.parse().expect("a lock file is TOML");
     let packages = lock["package"].as_array().expect("packages").iter();
@@ -48,7 +49,7 @@ fn locked(text: &str) -> Vec<(String, [u64; 3])> {
         .collect()
 }
 
-/// What is locked below its first sound version.
+/// Lists the locked packages that are older than their patched version.
 fn unsound(text: &str) -> Vec<String> {
     let mut found = Vec::new();
     for (name, version) in locked(text) {
@@ -71,7 +72,7 @@ fn nothing_locked_is_below_a_mended_version() {
     assert_eq!(unsound(&lock()), Vec::<String>::new());
 }
 
-/// What a check watches that is not there watches nothing.
+/// An entry for a crate that is not locked would check nothing.
 #[test]
 fn every_crate_watched_is_locked_or_known_to_be_gone() {
     let names: Vec<String> = locked(&lock()).into_iter().map(|(name, _)| name).collect();

@@ -1,4 +1,4 @@
-//! A running node and its anchors.
+//! Tests of a running node's witness log and fork reports.
 
 use serde_json::Value;
 
@@ -39,7 +39,7 @@ fn a_node_keeps_a_chained_log_of_what_it_saw_certified_through_a_restart() {
     assert!(metrics.contains("ganglion_anchor_lag_epochs "), "{metrics}");
 }
 
-/// A log that goes on from an older entry, as one that was put back from a copy does.
+/// The witness continues its log from an older entry, as after restoring a backup.
 #[test]
 fn a_log_that_is_written_anew_is_proven_by_those_who_kept_it() {
     let home = Ganglion::new();
@@ -86,7 +86,8 @@ fn a_log_that_is_written_anew_is_proven_by_those_who_kept_it() {
     assert!(metrics.contains("ganglion_anchor_rewrites_total 1"), "{metrics}");
 }
 
-/// One key ran twice from genesis: two histories, each certified. Nobody tells the second node but its operator.
+/// Running one key twice from genesis certifies two histories. The second node learns of the fork
+/// only through `anchor accuse`.
 #[test]
 fn a_proof_of_another_certified_cut_freezes_the_node_for_good() {
     let home = Ganglion::new();

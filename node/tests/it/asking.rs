@@ -1,4 +1,4 @@
-//! The commands that ask a node, through the binary, against a server over a real ledger.
+//! Runs the commands that use a node's API against a server with a real ledger.
 
 use ganglion_types::{Change, Epoch, Operation, Parameter, Rao};
 use serde_json::Value;
@@ -9,7 +9,7 @@ use crate::world::{World, cold, coldkey, hot, hotkey, secret};
 
 const MAX: u16 = u16::MAX;
 
-/// A home with the unencrypted keys of hotkey and coldkey number `n`, named `hN` and `cN`.
+/// Creates a home with an unencrypted hotkey `hN` and coldkey `cN` for each number N.
 pub(crate) fn home(numbers: &[u8]) -> Ganglion {
     let ganglion = Ganglion::new();
     for number in numbers {
@@ -197,7 +197,7 @@ fn a_transfer_moves_units_and_says_what_it_cannot() {
         &["stake", "1", "--hotkey", &hotkey(1).to_string(), "--coldkey", "c1"],
     );
     assert!(miner.err.contains("only validators hold stake"), "{miner:?}");
-    // To open an account takes at least min_balance.
+    // Creating an account requires at least `min_balance`.
     let dust = coldkey(40).to_string();
     let dust = ask(&ganglion, &world, &["transfer", "0.000001", "--to", &dust, "--coldkey", "c1"]);
     assert_eq!(dust.code, 1, "{dust:?}");

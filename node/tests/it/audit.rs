@@ -1,4 +1,4 @@
-//! Epochs taken apart, executed again and compared.
+//! Tests of epoch stages, replay and diff.
 
 use ganglion::api::types::{ReplayReport, StageRow, StageRows, Stages, Status};
 use ganglion_consensus::ledger::stages::{COMMITTEE, RESULT, stage_name};
@@ -128,7 +128,7 @@ fn a_diff_names_the_first_stage_and_row_of_two_nodes_or_of_a_file() {
     assert_eq!(report["difference"]["stage"], "accounts", "{report}");
     assert!(report["misses"]["ours"].is_null() && report["misses"]["theirs"].is_null());
 
-    // A file with one row changed by hand: it does not even lead to its own roots.
+    // A dump with one edited row no longer matches its own roots.
     let dump = ganglion.ok(&["epoch", "export", "3", "--api", &ours.api()]);
     let file = ganglion.file("epoch.json", &dump, 0o644);
     assert_eq!(diff("3", &file).code, 0);
@@ -173,7 +173,7 @@ fn a_frozen_node_shows_both_cuts() {
     assert!(text.contains("the stored proof is damaged"), "{text}");
 }
 
-/// A node that lived for three epochs and was stopped: its home, and its data directory.
+/// Returns the home and data directory of a stopped node with three certified epochs.
 fn stopped(spoil: bool) -> (Ganglion, String) {
     let ganglion = Ganglion::new();
     let import = ["keys", "import", "--role", "hotkey", "--name", "h0", "--mnemonic-file", "-"];
@@ -201,7 +201,7 @@ fn stopped(spoil: bool) -> (Ganglion, String) {
     (ganglion, dir)
 }
 
-/// Runs the node; it is asked to stop at once, if it starts at all.
+/// Runs the node with standard input closed, so that it stops right after starting.
 fn run(ganglion: &Ganglion, dir: &str) -> Ended {
     ganglion.run_with(&["run", "--data-dir", dir, "--exit-with-stdin"], &[], "")
 }
@@ -215,7 +215,7 @@ fn a_stopped_node_is_audited_in_its_directory() {
     let dump = ganglion.ok(&[&["epoch", "export", "2"], &at[..]].concat());
     let file = ganglion.file("two.json", &dump, 0o644);
     ganglion.ok(&[&["epoch", "diff", "2", "--with", &file], &at[..]].concat());
-    // Nobody kept the committees of this directory: they are computed again.
+    // This store has no saved committees, so the proof has to recompute them.
     let proof = ganglion.ok(&[&["epoch", "prove", "3", "h0"], &at[..]].concat());
     let file = ganglion.file("proof.json", &proof, 0o644);
     let manifest = ganglion.path("demo.toml").display().to_string();
@@ -254,7 +254,7 @@ fn a_node_that_knows_of_a_fork_starts_frozen_and_forgets_nothing() {
     let manifest = ganglion::manifest::load(&ganglion.path("demo.toml")).unwrap();
     let subnet = *manifest.subnet_id().as_bytes();
     let (mut store, _) = Store::open(&ganglion.path("data"), subnet).unwrap();
-    // What is kept is damaged: frozen all the same.
+    // The node must freeze even though the stored fork proof is corrupt.
     store.put_fork(3, b"no fork at all").unwrap();
     drop(store);
     for _ in 0..2 {

@@ -20,7 +20,7 @@ use tokio::time::timeout;
 
 use crate::world;
 
-/// Longer than anything here takes on a busy machine; reaching it is a failure.
+/// A timeout that is ample even on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(60);
 const MADE: JobId = JobId(1);
 
@@ -48,7 +48,7 @@ enum Serving {
     Silent,
 }
 
-/// Two answers of 700 KB: three parts.
+/// Builds a bundle of two 700 KB answers, which spans three parts.
 fn answers() -> (BundleIndex, Vec<u8>) {
     let answer = format!("\"{}good\"", "x".repeat(700_000)).into_bytes();
     let mut indexer = BundleIndexer::new(2);
@@ -96,7 +96,8 @@ struct Validator {
 }
 
 impl Validator {
-    /// With its tasks made, and connected to miners 1 and up.
+    /// Starts a validator, connects it to the given miners (numbered from 1), and generates its
+    /// tasks.
     async fn beside(miners: &[Serving]) -> Self {
         let mut manifest = world::manifest(&[10], 3, Hyperparameters::default());
         manifest.epoch_ms = 600_000;

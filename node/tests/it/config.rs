@@ -113,7 +113,7 @@ fn every_setting_is_shown_with_its_source() {
     ] {
         assert!(lines.contains(&line.to_owned()), "{line} in {lines:#?}");
     }
-    // An empty variable is none: compose files set those.
+    // An empty variable counts as unset, because Compose files often define empty ones.
     let connections = lines.iter().find(|line| line.starts_with("max_connections")).unwrap();
     assert!(connections.starts_with("max_connections = \"7\" # nodes/n1/node.toml:"));
 }

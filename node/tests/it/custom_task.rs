@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use crate::run::Ganglion;
 
-/// A home with the worker in `project/multiply.sh`.
+/// Returns a home with the worker in `project/multiply.sh`.
 fn project() -> Ganglion {
     let ganglion = Ganglion::new();
     fs::create_dir(ganglion.path("project")).unwrap();
@@ -21,7 +21,8 @@ fn node(name: &str, role: &str, fault: &str) -> String {
 
 const TASK: &str = "[manifest.task]\ntype = 'multiply'\nbatch_size = 4\nparams.factor = 3\n";
 
-/// Exit code, JSON report and standard error of a check with these faults and flags.
+/// Runs `worker check` with these injected faults and flags. Returns the exit code, JSON report and
+/// standard error.
 fn check(ganglion: &Ganglion, validator: &str, miner: &str, flags: &str) -> (i32, Value, String) {
     let validator = format!("/bin/sh project/multiply.sh {validator}");
     let mut args = vec!["worker", "check", "--json", "--validator", &validator];

@@ -1,4 +1,4 @@
-//! A node's files through the binary: looked at, checked, backed up, mended, and moved with their key.
+//! Tests of `db`, `recover` and `keys history` on a node's data directory.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -15,7 +15,7 @@ use serde_json::Value;
 use crate::run::Ganglion;
 use crate::world::{self, hot, lived_on_disk, secret};
 
-/// A node of three validators that lived for some epochs and was stopped.
+/// Creates a stopped node with `epochs` certified epochs, in a subnet of three validators.
 fn lived(epochs: u64) -> (Ganglion, PathBuf) {
     let home = Ganglion::new();
     let dir = initialised(&home, "n", &manifest());
@@ -44,7 +44,7 @@ fn flip(path: &Path, at: f64) {
     fs::write(path, bytes).unwrap();
 }
 
-/// Zeroes in place of a file.
+/// Overwrites a file with zeros.
 fn zero(path: &Path) {
     let bytes = fs::read(path).unwrap().len();
     fs::write(path, vec![0; bytes]).unwrap();
@@ -82,7 +82,7 @@ fn a_directory_is_described_and_found_whole() {
     assert_eq!(found["certificates_of_unknown_committee"], 0);
 }
 
-/// Damages one file, sees that verify names it, mends it, and sees that everything holds again.
+/// Applies `damage`, then checks that `db verify` reports it and that `recover` repairs it.
 fn mended(damage: impl Fn(&Path), part: &str, applied: Option<u64>) {
     let (home, dir) = lived(6);
     damage(&dir);
@@ -110,7 +110,7 @@ fn mended(damage: impl Fn(&Path), part: &str, applied: Option<u64>) {
     assert!(!again.contains("quarantined"), "{part}: {again}");
 }
 
-/// Every file with its bytes; a directory has none.
+/// Reads all files recursively. Directories map to empty contents.
 fn files(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let mut found = BTreeMap::new();
     for entry in fs::read_dir(dir).unwrap() {
@@ -126,14 +126,14 @@ fn files(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     found
 }
 
-/// Files that came, went or have other bytes.
+/// Lists the files that were added, removed or modified since `before`.
 fn changed(before: &BTreeMap<PathBuf, Vec<u8>>, dir: &Path) -> Vec<PathBuf> {
     let now = files(dir);
     let all: BTreeSet<&PathBuf> = before.keys().chain(now.keys()).collect();
     all.into_iter().filter(|path| before.get(*path) != now.get(*path)).cloned().collect()
 }
 
-/// What a start would cut, make or write anew stays until it comes.
+/// Inspection must not truncate, create or rewrite files as node startup would.
 #[test]
 fn looking_changes_nothing() {
     let (home, dir) = lived(3);
@@ -153,7 +153,7 @@ fn looking_changes_nothing() {
     assert_eq!(changed(&before, &dir), [] as [PathBuf; 0], "no tables are made");
 }
 
-/// The tables are looked at in a copy among the temporary files, which a killed process leaves there.
+/// A dry run reads a copy of the tables in `TMPDIR`, which a killed process leaves behind.
 #[test]
 fn a_copy_without_a_place_is_told_with_it_and_one_left_behind_goes() {
     let (home, _) = lived(1);
@@ -173,7 +173,7 @@ fn a_copy_without_a_place_is_told_with_it_and_one_left_behind_goes() {
     assert_eq!(fs::read_dir(&place).unwrap().count(), 0);
 }
 
-/// A start does not read them, so only `db verify` and `recover` find this damage.
+/// Startup does not read old results, so only `db verify` and `recover` find this damage.
 #[test]
 fn damaged_results_of_an_earlier_epoch_are_computed_again() {
     let damage = |dir: &Path| {
@@ -253,7 +253,7 @@ fn a_held_directory_and_a_newer_one_are_refused_with_the_cure() {
         assert_eq!(held.code, 3, "{held:?}");
         assert!(held.err.contains(&format!("process {}", std::process::id())), "{held:?}");
     }
-    // Looking needs no lock.
+    // `db info` needs no lock.
     let info = home.json(&["db", "info", "--node", "n"]);
     assert_eq!(info["running"]["pid"], std::process::id());
     drop(store);
@@ -283,7 +283,7 @@ fn an_archive_makes_a_node_of_equal_state_and_is_refused_when_changed() {
 
     let whole = fs::read(&out).unwrap();
     let other = initialised(&home, "m", &manifest());
-    // Broken off after some epochs: what came is kept, and the next import goes on.
+    // Importing a truncated archive keeps its complete epochs, and the next import resumes.
     let part = home.path("part").display().to_string();
     fs::write(&part, &whole[..whole.len() * 2 / 3]).unwrap();
     let broken = home.run(&["db", "import", "--node", "m", &part]);
@@ -311,7 +311,8 @@ fn an_archive_makes_a_node_of_equal_state_and_is_refused_when_changed() {
     assert_eq!((refused.code, refused.err.contains("another subnet")), (2, true), "{refused:?}");
 }
 
-/// A node that `recover` leaves with an empty log may begin by a checkpoint, or with its own backup, though it signed later.
+/// After `recover` empties the log, the node accepts a checkpoint or its own backup, even though it
+/// has signed later epochs.
 #[test]
 fn a_node_that_begins_anew_takes_its_backup() {
     let (home, dir) = lived(6);
@@ -334,12 +335,12 @@ fn a_node_that_begins_anew_takes_its_backup() {
     assert_eq!(info["standing"], "mute");
 }
 
-/// Starts a node as `ganglion run` does, and ends it before it does anything.
+/// Opens the store as `ganglion run` does, without running the node.
 fn started(dir: &Path, key: u8) -> Resumed {
     resume(dir, &Arc::new(manifest()), &KeyPair::from_seed(&[key; 32])).unwrap()
 }
 
-/// Its first start gives it genesis, which its peers may have left behind long ago.
+/// The first start commits genesis, but peers may have pruned the epochs that follow it.
 #[test]
 fn a_node_that_was_started_and_has_certified_nothing_still_begins_with_a_snapshot() {
     let (home, dir) = lived(3);
@@ -355,7 +356,7 @@ fn a_node_that_was_started_and_has_certified_nothing_still_begins_with_a_snapsho
     assert!(again.err.contains("already has epochs") && again.err.contains("keys history"));
     assert_eq!(started(&m, 0).epoch, 3);
 
-    // An archive that begins with that snapshot.
+    // Repeat the check with an archive that begins with that snapshot.
     let later = initialised(&home, "later", &manifest());
     lived_on_disk(&later, &manifest(), 6, false);
     let [whole, short] = ["whole", "short"].map(|name| home.path(name).display().to_string());
@@ -370,7 +371,7 @@ fn a_node_that_was_started_and_has_certified_nothing_still_begins_with_a_snapsho
     assert_eq!(home.json(&["db", "verify", "--node", "p"])["holds"], true);
 }
 
-/// No certificate brings back what a validator committed to and has not shown.
+/// Unrevealed weights cannot be recovered from certificates.
 #[test]
 fn what_a_node_alone_knows_outlives_its_tables_and_moves_with_its_key() {
     let (home, dir) = lived(6);
@@ -399,7 +400,7 @@ fn what_a_node_alone_knows_outlives_its_tables_and_moves_with_its_key() {
     assert_eq!(known(&target), expected);
 }
 
-/// A directory that gets another hotkey: what one key signed says nothing of the other.
+/// When a data directory changes hotkey, each key keeps its own signing history.
 #[test]
 fn the_history_of_one_key_is_never_taken_for_that_of_another() {
     let (home, dir) = lived(3);
@@ -430,14 +431,14 @@ fn the_history_of_one_key_is_never_taken_for_that_of_another() {
     home.ok(&["keys", "history", "import", "--node", "n", &file]);
     let found = started(&dir, 1).found;
     assert_eq!(found.standing, SigningStatus::MuteThrough { epoch: 4 });
-    // The first key comes back to its own.
+    // Switching back to the first key restores its history.
     let found = started(&dir, 0).found;
     assert_eq!(found.watermark.unwrap().position(), (4, 5, 0));
     let SigningStatus::Whole { entries } = found.standing else { panic!("mute") };
     assert_eq!(entries.len(), 1);
 }
 
-/// Also before the first start with another key puts its history in place.
+/// This must hold even before the node first starts with the new key.
 #[test]
 fn what_is_described_is_the_history_of_the_key_that_the_node_has() {
     let (home, dir) = lived(3);

@@ -1,5 +1,5 @@
-//! Nodes that something else starts: keys from `testnet keys`, a directory from `run --init`, probes by exit
-//! code.
+//! Tests of nodes run by containers or systemd: `testnet keys`, `run --init`, probes and unit
+//! files.
 
 use crate::process::{Node, free_port};
 use crate::run::Ganglion;
@@ -14,7 +14,7 @@ fn probe(home: &Ganglion, api: &str, flag: &str) -> (i32, String) {
     (ended.code, ended.out + &ended.err)
 }
 
-/// A node with flags alone, as a container has it.
+/// Starts a node configured only by flags, as in a container.
 fn start(home: &Ganglion, name: &str, listen: &str, more: &[&str]) -> Node {
     let api = format!("127.0.0.1:{}", free_port());
     let (key, dir) = (format!("net/keys/hotkeys/{name}.json"), format!("data/{name}"));
@@ -53,7 +53,7 @@ fn a_node_with_nothing_but_flags_makes_its_directory_and_is_probed() {
     validator.until_epoch(2);
     let first = validator.cut(1).unwrap();
 
-    // A directory that is there stays as it is.
+    // `--init` must leave an existing directory unchanged.
     let api = validator.api.clone();
     drop(validator);
     let (code, text) = probe(&home, &api, "--live");

@@ -1,5 +1,4 @@
-//! Documents keep what they promise: links lead somewhere, pages that are named exist, and commands
-//! that are shown are commands.
+//! Checks that the documentation's links, page references and example commands are valid.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -18,8 +17,8 @@ fn the_two_commands_of_the_readme_are_what_ci_runs() {
     }
 }
 
-/// With `--help` at its end a command line is parsed and nothing is done: an unknown command or flag
-/// is still an error. What follows `--` is another program's, what follows `>` the shell's.
+/// Appending `--help` parses a command line without running it, and still rejects unknown commands
+/// and flags. Everything after `--` or `>` is dropped, because it is not for `ganglion`.
 #[test]
 fn commands_that_documents_show_exist() {
     let mut wrong = Vec::new();
@@ -48,7 +47,8 @@ fn commands_that_documents_show_exist() {
     assert!(seen > 15, "only {seen} commands found: are they still read?");
 }
 
-/// Whether a shell would expand a `$` outside quotes, and so could split a path with spaces.
+/// Returns whether a shell would expand a `$` outside quotes, and so could split a path with
+/// spaces.
 fn has_unquoted_expansion(line: &str) -> bool {
     let mut quote = None;
     // The value of a plain assignment is never split.
@@ -103,7 +103,7 @@ fn links_between_documents_lead_somewhere() {
     assert!(seen > 50, "only {seen} links found: are they still read?");
 }
 
-/// Code says where a rule is written by the path of the page from the root.
+/// Source files refer to pages by their path from the repository root.
 #[test]
 fn pages_that_code_and_text_name_exist() {
     let root = root();
@@ -133,7 +133,7 @@ fn is_markdown(name: &Path) -> bool {
     name.extension().is_some_and(|extension| extension == "md")
 }
 
-/// Lines outside code blocks.
+/// Returns the lines outside code blocks.
 fn prose(text: &str) -> impl Iterator<Item = &str> {
     let mut code = false;
     text.lines().filter(move |line| {
@@ -143,7 +143,7 @@ fn prose(text: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-/// Targets of `[text](target)` and `![text](target)`.
+/// Returns the targets of `[text](target)` and `![text](target)`.
 fn links(text: &str) -> Vec<&str> {
     prose(text)
         .flat_map(|line| line.split("](").skip(1))
@@ -151,7 +151,7 @@ fn links(text: &str) -> Vec<&str> {
         .collect()
 }
 
-/// What a heading can be linked by, as hosts of code make it.
+/// Returns the link anchors of a page's headings, as GitHub generates them.
 fn anchors(text: &str) -> BTreeSet<String> {
     prose(text)
         .filter(|line| line.starts_with('#'))
@@ -167,7 +167,7 @@ fn anchors(text: &str) -> BTreeSet<String> {
         .collect()
 }
 
-/// A path without `.` and `..`.
+/// Resolves `.` and `..` in a path lexically.
 fn plain(path: &Path) -> PathBuf {
     let mut plain = PathBuf::new();
     for part in path.components() {
@@ -182,7 +182,7 @@ fn plain(path: &Path) -> PathBuf {
     plain
 }
 
-/// What follows the prompt in blocks marked `console`, continued lines joined, remarks cut off.
+/// Extracts the commands from `console` blocks, joining continued lines and dropping remarks.
 fn console_lines(text: &str) -> Vec<String> {
     let mut found: Vec<String> = Vec::new();
     let (mut inside, mut continues) = (false, false);
@@ -201,7 +201,7 @@ fn console_lines(text: &str) -> Vec<String> {
             _ if continues => line,
             _ => continue,
         };
-        // What stands after two spaces explains the command.
+        // Text after two spaces is a remark, not part of the command.
         let part = part.split_once("  ").map_or(part, |(command, _)| command);
         continues = part.ends_with('\\');
         if let Some(last) = found.last_mut() {

@@ -1,4 +1,4 @@
-//! `ganglion doctor` on a node that is well, and on the same node with one fault after the other.
+//! Tests `ganglion doctor` on a healthy node and with one injected fault at a time.
 
 use std::fs;
 use std::net::TcpListener;
@@ -37,7 +37,7 @@ impl Ward {
         ward
     }
 
-    /// A settings file with these lines more, or in place of the usual ones.
+    /// Writes `node.toml` with the lines in `more`, which override the defaults.
     fn set(&self, more: &str) {
         let Self { listen, api, .. } = self;
         let usual = [
@@ -63,7 +63,7 @@ impl Ward {
     }
 }
 
-/// The findings with this code, as level, sentence and cure.
+/// Returns the level, message and hint of each finding with this code.
 fn found(report: &Value, code: &str) -> Vec<(String, String, String)> {
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let all = report["findings"].as_array().unwrap().iter();
@@ -71,10 +71,10 @@ fn found(report: &Value, code: &str) -> Vec<(String, String, String)> {
     all.map(|one| (text(&one["level"]), text(&one["sentence"]), text(&one["cure"]))).collect()
 }
 
-/// What a fault needs as long as it lasts.
+/// A resource, such as a socket or a lock, that must stay alive for the fault to persist.
 type Kept = Box<dyn std::any::Any>;
 
-/// A fault: the code and level of the finding, what its sentence and its cure name, how it is made, and flags.
+/// An injected fault: the expected finding, the function that injects it, and extra `doctor` flags.
 struct Fault {
     code: &'static str,
     level: &'static str,
@@ -109,7 +109,7 @@ fn stranger_at(ward: &Ward) -> Kept {
     ward.set(&format!("bootnodes = [\"/ip4/127.0.0.1/tcp/{}/p2p/{peer}\"]", address.port()));
     std::thread::spawn({
         let stranger = stranger.try_clone().unwrap();
-        // Takes calls and says nothing, until the test process ends.
+        // Accept connections without responding, until the test process ends.
         move || stranger.incoming().map_while(Result::ok).collect::<Vec<_>>()
     });
     Box::new(stranger)
@@ -120,7 +120,7 @@ fn with_bootnode(ward: &Ward, host: &str, more: &str) -> Kept {
     settings(ward, &format!("bootnodes = [\"{host}/p2p/{peer}\"]\n{more}"))
 }
 
-/// Every kind of fault that can be made on any machine.
+/// The faults that can be injected on any machine.
 const FAULTS: [Fault; 35] = [
     fault!("settings", "error", "max_connections", "4 to 4096", |ward| {
         settings(ward, "max_connections = \"2\"")
@@ -299,7 +299,7 @@ fn each_planted_fault_is_found_with_its_cure() {
     assert!(missed.is_empty(), "{} of {}: {}", missed.len(), FAULTS.len(), missed.join("\n"));
 }
 
-/// What is wrong with the report on a node with this fault.
+/// Injects a fault and runs `doctor`. Returns a description if the report is not as expected.
 fn missed(fault: &Fault) -> Option<String> {
     let ward = Ward::new();
     let Fault { code, level, names, cure: hint, make, flags } = fault;
@@ -328,7 +328,7 @@ fn a_node_that_is_well_has_nothing_to_mend() {
     assert_eq!((exit, &report["errors"]), (0, &0.into()), "{report:#}");
     assert_eq!(found(&report, "bootnodes").len(), 1, "{report:#}");
     assert_eq!(found(&report, "key").len(), 1);
-    // With another node's peer id, the node that answers is not the one that is meant.
+    // The bootnode address has the wrong peer id.
     let wrong = ganglion::keys::peer_id(&ganglion_types::Hotkey::new([
         0x88, 0xdc, 0x34, 0x17, 0xd5, 0x05, 0x8e, 0xc4, 0xb4, 0x50, 0x3e, 0x0c, 0x12, 0xea, 0x1a,
         0x0a, 0x89, 0xbe, 0x20, 0x0f, 0xe9, 0x89, 0x22, 0x42, 0x3d, 0x43, 0x34, 0x01, 0x4f, 0xa6,
@@ -337,7 +337,7 @@ fn a_node_that_is_well_has_nothing_to_mend() {
     ward.set(&format!("bootnodes = [\"{listen}/p2p/{wrong}\"]"));
     let (exit, report) = ward.examine(&[], &[]);
     assert_eq!((exit, found(&report, "bootnode-stranger").len()), (1, 1), "{report:#}");
-    // Its address is another node's.
+    // Another node is listening on this node's API address.
     ward.set(&format!("api = \"{api}\""));
     let (exit, report) = ward.examine(&["--offline"], &[]);
     assert_eq!((exit, found(&report, "other-node").len()), (1, 1), "{report:#}");
@@ -380,7 +380,7 @@ fn a_running_node_says_itself_what_hinders_it() {
     assert!(!found(&report, "not-well").is_empty(), "{report:#}");
 }
 
-/// `ulimit` and a program of the system in a place of our own.
+/// Lowers `ulimit -n`, and puts a fake `timedatectl` on `PATH`.
 #[test]
 fn faults_of_the_machine_are_found() {
     let ward = Ward::new();

@@ -1,4 +1,4 @@
-//! The thread that owns the participant.
+//! Tests stall detection for the driver thread.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -53,7 +53,7 @@ async fn a_driver_that_stands_still_is_seen_from_outside() {
     let (driver, mail) = Driver::channel();
     let running = std::thread::spawn(move || driver::run(participant, host, &mail, clock).1);
 
-    // Whoever holds the view holds up the driver.
+    // Holding the view's lock blocks the driver.
     let still = || view.still() > Duration::from_secs(2);
     view.update(|_| until("a driver that is held up", still));
     until("one that goes on", || view.still() < Duration::from_secs(1));

@@ -69,8 +69,9 @@ fn set_name(world: &World, number: u8, name: &str) {
     send(world, number, ExtensionOp::SetRecord { name: "name".into(), value: name.into() });
 }
 
-/// Thirteen epochs. Coldkey 2 leads in 2 to 6 and rotates its hotkey; coldkey 3 leads in 7 to 10.
-/// Meanwhile coldkey 2 leaves, and coldkey 4 takes its uid, with which it leads from epoch 11.
+/// Builds a subnet with 13 epochs. Coldkey 2 leads in epochs 2 to 6 and rotates its hotkey; coldkey
+/// 3 leads in 7 to 10. Meanwhile coldkey 2 leaves, and coldkey 4 takes its uid, with which it leads
+/// from epoch 11.
 fn eventful() -> World {
     let mut rules = PayoutRules::LEADER;
     (rules.hold, rules.burn) = (2, 250_000);

@@ -18,7 +18,7 @@ fn a_new_subnet_needs_90_days_to_be_outgrown_and_a_larger_emission_is_warned_of(
     };
     let (fitted, is_warned) = show("");
     assert!((90 * DAY_MS..99 * DAY_MS).contains(&fitted.unwrap()) && !is_warned, "{fitted:?}");
-    // Beside a stake of 100, miners need 50, and get half of the emission.
+    // With a stake of 100, miners need 50 to reach a third, and they get half of the emission.
     assert_eq!(show("--emission 10"), (Some(100_000), true));
     assert_eq!(show("--emission 10 --burn 0.5"), (Some(200_000), true));
     assert_eq!(show("--emission 10 --halving-epochs 8"), (Some(120_000), true));

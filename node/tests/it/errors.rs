@@ -1,4 +1,4 @@
-//! How errors are told: a code, a sentence and a cure, to people and to scripts.
+//! Tests that errors have a code, a message and a hint, in text and in JSON.
 
 use ganglion::diagnostics::Code;
 use serde_json::{Value, json};

@@ -1,4 +1,4 @@
-//! A node that runs out of a resource says which, and takes nothing for damaged.
+//! Tests that a node names an exhausted resource and does not mistake it for data corruption.
 
 use std::process::{Command, Stdio};
 

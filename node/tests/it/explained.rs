@@ -1,4 +1,4 @@
-//! What the explanations of an epoch say, held against its certified result.
+//! Checks the explanations of an epoch against its certified result.
 
 use ganglion::api::Explanation;
 use ganglion::api::types::EpochDetail;
@@ -71,7 +71,7 @@ fn explanations_tell_absence_minority_and_silence() {
     world.weigh(1, &[(3, MAX)]);
     world.weigh(2, &[(4, MAX)]);
     world.close();
-    // In epoch 2 only validator 2 speaks; the others' rows stand.
+    // In epoch 2 only validator 2 sets weights; the others' earlier weights still apply.
     world.weigh(2, &[(4, MAX)]);
     world.close();
     let client = world.client();
@@ -89,7 +89,7 @@ fn explanations_tell_absence_minority_and_silence() {
     assert!(text(4).contains("supported by 50.0 %"), "{}", text(4));
     assert!(text(2).contains("kept 0.0 % of its weights"), "{}", text(2));
 
-    // Without any weights the stake is paid.
+    // Without any weights, the emission is paid by stake.
     let silent = World::new(&[60, 40], 1);
     silent.close();
     let explanation: Explanation = silent.client().get("/v1/epochs/1/explain").unwrap();
@@ -104,7 +104,7 @@ fn explanations_tell_absence_minority_and_silence() {
     assert!(genesis.rows.is_empty() && genesis.summary[0].contains("genesis"));
 }
 
-/// What validator `number` commits to in an epoch, and the reveal of it.
+/// Builds a validator's weight commit and matching reveal for an epoch.
 fn hidden(world: &World, number: u8, epoch: u64, entries: &[(u16, u16)]) -> [Item; 2] {
     let (subnet, signer, epoch) =
         (*world.view.now().state.subnet(), hotkey(number), Epoch::new(epoch));
@@ -136,7 +136,7 @@ fn explanations_take_hidden_rows_from_the_cut_that_shows_them() {
         (0..3).map(|number| hidden(&world, number, 1, &[(3, MAX), (4, 7)])).collect();
     said.iter().for_each(|[commit, _]| world.submit(commit.clone()));
     world.close();
-    // The last one never shows what it hid.
+    // The last validator never reveals.
     said.iter().take(2).for_each(|[_, reveal]| world.submit(reveal.clone()));
     world.close();
     world.close();

@@ -18,8 +18,8 @@ use crate::world::{World, coldkey, hotkey};
 
 const UNIT: u64 = Rao::PER_UNIT;
 
-/// Twelve epochs. Miner 3 leads until epoch 6, and then miner 4. Validator 1 adds stake in epoch 3,
-/// and coldkey 3 delegates to validator 0 in epoch 4.
+/// Builds a subnet with 12 epochs. Miner 3 leads until epoch 6, and then miner 4. Validator 1 adds
+/// stake in epoch 3, and coldkey 3 delegates to validator 0 in epoch 4.
 fn eventful() -> World {
     let world = World::changed(&[50, 30, 20], 2, |manifest| manifest.owner = Some(coldkey(9)));
     for epoch in 1..=12 {
@@ -158,7 +158,7 @@ fn signers_have_the_stake_of_their_epoch() {
 struct Stream(BufReader<TcpStream>);
 
 impl Stream {
-    /// HTTP/1.0 keeps the body free of chunk headers.
+    /// Opens the event stream over HTTP/1.0, which avoids chunked encoding.
     fn open(address: SocketAddr) -> (u16, Self) {
         let mut socket = TcpStream::connect(address).unwrap();
         socket.set_read_timeout(Some(Duration::from_secs(60))).unwrap();

@@ -48,7 +48,7 @@ fn a_running_validator_publishes_a_posted_vector_also_after_a_restart() {
     assert!(share.share_ppb.abs_diff(750_000_000) < 10_000, "{shares:?}");
 }
 
-/// The status and message with which validator 0 refuses a request.
+/// Returns the status and message with which validator 0 refuses a request.
 fn refusal(world: &World, request: &Value) -> (Option<u16>, String) {
     let error = world.client().post::<OwnWeights>("/v1/weights", request, None).unwrap_err();
     (error.status(), error.to_string())
@@ -93,7 +93,8 @@ fn a_miner_that_leaves_does_not_spoil_a_vector_of_the_earlier_metagraph() {
     let op = RegistryOp { signer, nonce: 0, valid_until, operation: Operation::Deregister };
     world.submit(Item::sign(*world.view.state().subnet(), Body::RegistryOp(op), &hot(4)));
     world.close();
-    // It passes every check. This server has no driver that could store it.
+    // The vector passes validation, and fails only because this test server has no driver to store
+    // it.
     let (status, message) = refusal(&world, &json!({"uids": [2, 4], "values": [1, 1], "epoch": 0}));
     assert!(status == Some(503) && message.contains("did not store"), "{message}");
 }

@@ -1,4 +1,5 @@
-//! Every file that a command reads has a limit, which it meets within 1 GB of memory.
+//! Checks that every file read is bounded, and that oversized input is rejected within 1 GB of
+//! memory.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -17,7 +18,7 @@ fn sources(dir: &Path, into: &mut Vec<PathBuf>) {
     }
 }
 
-/// The reads in `source` that have no limit.
+/// Returns the reads in `source` that have no limit.
 fn unbounded(source: &str) -> Vec<String> {
     let lines: Vec<&str> = source.lines().take_while(|line| *line != "mod tests {").collect();
     let has = |text: &str, words: &[&str]| words.iter().any(|word| text.contains(word));
@@ -51,7 +52,8 @@ fn no_source_reads_a_file_without_a_limit() {
     assert!(found.is_empty(), "use `ganglion_base::files`, or `take`: {found:#?}");
 }
 
-/// Runs a command with 1 GB of address space, and returns what it refuses its input with.
+/// Runs a command with 1 GB of address space, expects it to reject its input, and returns standard
+/// error.
 fn refusal(dir: &Path, words: &str) -> String {
     let output = Command::new("/bin/sh")
         .args(["-c", r#"ulimit -v 976562 && exec "$@""#, "sh", env!("CARGO_BIN_EXE_ganglion")])

@@ -1,4 +1,4 @@
-//! A node's data directory, made as fast as its epochs execute: what a node leaves behind that ran for so long.
+//! Builds the data directory of a long-running node by executing epochs back to back.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -13,7 +13,8 @@ use ganglion_types::{
 
 use crate::world::{certificate, chain, weights_with};
 
-/// The seed elements of a validator for epochs 0 to `last`. One by one each would cost the way from the chain's start.
+/// Returns a validator's seed elements for epochs 0 to `last`. They are derived in one pass,
+/// because each separate lookup hashes from the chain's start.
 fn seeds(number: u8, last: u64) -> Vec<Digest> {
     let mut elements = vec![seed::element(&chain(number), last).unwrap()];
     for _ in 0..last {
@@ -23,7 +24,7 @@ fn seeds(number: u8, last: u64) -> Vec<Digest> {
     elements
 }
 
-/// One epoch of a subnet in which every validator sets weights on all miners.
+/// Executes one epoch in which every validator sets weights on all miners.
 fn close(state: &State, seeds: &[Vec<Digest>]) -> Commit {
     let epoch = usize::try_from(state.next_epoch().get()).unwrap();
     let first = u16::try_from(seeds.len()).unwrap();
@@ -59,17 +60,17 @@ fn close(state: &State, seeds: &[Vec<Digest>]) -> Commit {
     Commit { bundle, id, rows, result, receipts, weights: counted, state: Arc::new(next) }
 }
 
-/// How a node lived.
+/// The number of epochs to execute, and the node's retention settings.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Life {
     pub(crate) epochs: u64,
-    /// 0 keeps no snapshots.
+    /// Epochs between snapshots; 0 disables them.
     pub(crate) snapshot_every: u64,
     pub(crate) archive: bool,
 }
 
-/// Lives in an initialised directory of a subnet of [`crate::world::manifest`]: commits, prunes, keeps snapshots and
-/// removes items as a node does. The state at the end.
+/// Executes epochs from genesis in an initialised directory, committing, pruning and snapshotting
+/// as a node does. `manifest` must come from [`crate::world::manifest`]. Returns the final state.
 pub(crate) fn live(dir: &Path, manifest: &Manifest, validators: u8, life: Life) -> Arc<State> {
     let genesis = State::genesis(Arc::new(manifest.clone())).unwrap();
     let (mut store, _) = Store::open(dir, *genesis.subnet().as_bytes()).unwrap();
@@ -79,7 +80,7 @@ pub(crate) fn live(dir: &Path, manifest: &Manifest, validators: u8, life: Life) 
     go_on(store, Arc::new(genesis), validators, life)
 }
 
-/// Lives on from a state up to an epoch.
+/// Executes further epochs, from `state` up to the planned last epoch.
 pub(crate) fn go_on(store: Store, state: Arc<State>, validators: u8, life: Life) -> Arc<State> {
     let mut keeper = StoreWriter::new(store, life.archive);
     let mut state = state;
@@ -103,7 +104,7 @@ pub(crate) fn go_on(store: Store, state: Arc<State>, validators: u8, life: Life)
     state
 }
 
-/// Bytes of the certificate log in a data directory.
+/// Returns the size of a data directory's certificate log, in bytes.
 pub(crate) fn log_bytes(dir: &Path) -> u64 {
     let entries = std::fs::read_dir(dir).unwrap().map(Result::unwrap);
     let logs =

@@ -1,7 +1,7 @@
-//! Frames that have brought nodes of this library down, byte for byte, against the real binary.
+//! Regression tests with frames that have crashed other libp2p nodes.
 //!
-//! Each goes to a running node over TCP and Noise; what multiplexes is written by hand. The node must
-//! live, keep answering, take the next honest peer, and hold no more memory for it.
+//! Each hand-encoded Yamux frame is sent to a running node over TCP and Noise. The node must
+//! survive, keep responding, accept the next honest peer, and not leak memory.
 
 use std::convert::Infallible;
 use std::future::{Ready, ready};
@@ -23,12 +23,12 @@ use libp2p::{Multiaddr, Transport as _, noise, tcp};
 
 use crate::hostile::{Host, stranger};
 
-/// Time in which the node answers or hangs up.
+/// Timeout for the node to respond or close the connection.
 const LIMIT: Duration = Duration::from_secs(20);
-/// How much more a node may hold after all of it.
+/// Allowed growth of the node's resident memory, in bytes.
 const MORE_MEMORY: u64 = 64 << 20;
 
-/// Agrees on Yamux and gives the bytes below it.
+/// A connection upgrade that negotiates Yamux but exposes the raw byte stream.
 #[derive(Clone)]
 struct BelowYamux;
 
@@ -41,7 +41,7 @@ impl UpgradeInfo for BelowYamux {
     }
 }
 
-/// The bytes themselves, where a muxer is asked for.
+/// Wraps the raw stream in the `StreamMuxer` trait that the transport builder requires.
 struct Raw<C>(C);
 
 impl<C: AsyncRead + AsyncWrite + Unpin> StreamMuxer for Raw<C> {
@@ -85,7 +85,7 @@ impl<C> InboundConnectionUpgrade<C> for BelowYamux {
     }
 }
 
-/// What Yamux would have written: version, type, flags, stream, length or credit.
+/// Encodes a Yamux header: version, type, flags, stream id, and length or credit.
 fn header(kind: u8, flags: u16, stream: u32, length: u32) -> Vec<u8> {
     let mut bytes = vec![0, kind];
     bytes.extend_from_slice(&flags.to_be_bytes());
@@ -104,8 +104,8 @@ fn data(flags: u16, stream: u32, body: &[u8]) -> Vec<u8> {
     bytes
 }
 
-/// Sends all bytes on a connection of its own and reads until `seen` is satisfied or the node hangs
-/// up; what was read.
+/// Sends `bytes` on a new connection. Returns what was read until `seen` accepts it or the node
+/// disconnects.
 async fn exchange(host: &Host, bytes: &[u8], seen: impl Fn(&[u8]) -> bool) -> Vec<u8> {
     let keypair = Keypair::generate_ed25519();
     let address: Multiaddr = host.listen().parse().unwrap();
@@ -134,7 +134,7 @@ async fn bounded<T>(what: &str, future: impl Future<Output = T>) -> T {
     done.unwrap_or_else(|_| panic!("{LIMIT:?} without: {what}"))
 }
 
-/// Resident memory of the node, in bytes.
+/// Returns the node's resident memory, in bytes.
 fn memory(host: &Host) -> u64 {
     let path = format!("/proc/{}/status", host.node.id());
     let status = std::fs::read_to_string(path).expect("the node runs");
@@ -142,7 +142,8 @@ fn memory(host: &Host) -> u64 {
     line.trim().trim_end_matches(" kB").trim().parse::<u64>().expect("a number") * 1_024
 }
 
-/// The node lives through three heartbeats, answers, takes a peer, and holds no more than before.
+/// Asserts that the node responds for three gossip heartbeats, accepts a peer, and stays within its
+/// memory allowance.
 async fn is_none_the_worse(host: &Host, before: u64) {
     let began = Instant::now();
     while began.elapsed() < Duration::from_secs(3) {
@@ -159,8 +160,8 @@ fn runtime() -> tokio::runtime::Runtime {
     tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap()
 }
 
-/// GHSA-vxx9-2994-q338 and its kin: the first frame of a stream is longer than its window, or its
-/// credit is more than a window can be.
+/// GHSA-vxx9-2994-q338 and related bugs: a stream's first frame exceeds its window, or its credit
+/// exceeds the maximum window.
 #[test]
 fn yamux_frames_over_the_window_end_the_connection_and_nothing_else() {
     const OVER: u32 = 256 * 1024 + 1;
@@ -179,7 +180,8 @@ fn yamux_frames_over_the_window_end_the_connection_and_nothing_else() {
             ("a stream opened twice", &twice, false),
             ("no frame at all", &unknown, true),
         ] {
-            // At once: the node waits for what is promised as long as for a peer to say who it is.
+            // Connect concurrently, because the node waits for a missing body until its identify
+            // timeout.
             let ends =
                 (0..8).map(|_| exchange(&host, frames, |read| !hangs_up && !read.is_empty()));
             bounded(&format!("an end to {what}"), futures::future::join_all(ends)).await;
@@ -196,7 +198,7 @@ fn varint(mut value: u64, out: &mut Vec<u8>) {
     out.push(u8::try_from(value).unwrap());
 }
 
-/// A length-delimited protobuf field.
+/// Encodes a length-delimited protobuf field.
 fn field(number: u64, content: &[u8]) -> Vec<u8> {
     let mut out = Vec::new();
     varint(number << 3 | 2, &mut out);
@@ -205,7 +207,7 @@ fn field(number: u64, content: &[u8]) -> Vec<u8> {
     out
 }
 
-/// An RPC of one control message, with its length.
+/// Encodes a length-prefixed gossipsub RPC with one control message.
 fn control(content: &[u8]) -> Vec<u8> {
     let rpc = field(3, content);
     let mut out = Vec::new();
@@ -221,8 +223,8 @@ fn prune(topic: &str, backoff: u64) -> Vec<u8> {
     field(4, &prune)
 }
 
-/// GHSA-gc42-3jg7-rxr2, -xqmp-fxgv-xvq5, -g3g5-x568-qvqx and -vrx6-jcp8-vm7m: back-offs that no clock
-/// can hold, and grafts and prunes of topics that nobody has joined.
+/// GHSA-gc42-3jg7-rxr2, -xqmp-fxgv-xvq5, -g3g5-x568-qvqx and -vrx6-jcp8-vm7m: backoffs that
+/// overflow the clock, and GRAFT and PRUNE messages for unknown topics.
 #[test]
 fn gossip_control_messages_overflow_no_clock_and_no_table() {
     const PROTOCOL: &str = "/meshsub/1.1.0";
@@ -234,7 +236,8 @@ fn gossip_control_messages_overflow_no_clock_and_no_table() {
         rpcs.push(control(&prune(&topic, backoff)));
         rpcs.push(control(&prune("nobody has joined this", backoff)));
     }
-    // Within the bound on control messages each, far beyond what a peer may subscribe to in all.
+    // Each RPC is within the control message limit, but together they far exceed the subscription
+    // limit.
     for batch in 0..200 {
         let grafts: Vec<u8> = (0..100)
             .flat_map(|number| field(3, &field(1, format!("{batch}-{number}").as_bytes())))
@@ -247,7 +250,7 @@ fn gossip_control_messages_overflow_no_clock_and_no_table() {
         opening.extend_from_slice(word.as_bytes());
         opening.push(b'\n');
     }
-    // In frames that fit the window, which is never given back here.
+    // Everything must fit the initial window, because this client ignores window updates.
     let mut bytes = data(SYN, 1, &opening);
     rpcs.iter().for_each(|rpc| bytes.extend(data(0, 1, rpc)));
     assert!(rpcs.iter().map(Vec::len).sum::<usize>() < 256 * 1024);

@@ -1,4 +1,4 @@
-//! Who reaches which route: every listener, host name, route, method and credential.
+//! Tests access control for every combination of listener, host name, route, method and credential.
 
 use std::collections::BTreeSet;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
@@ -98,7 +98,7 @@ enum Listener {
     Explorer,
 }
 
-/// What a listener and a host name open.
+/// The set of routes available through a listener and host name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Opens {
     Everything,
@@ -176,7 +176,7 @@ enum Outcome {
     Closed,
 }
 
-/// The rules.
+/// Returns the outcome that the access rules prescribe.
 fn expected(setup: Setup, opens: Opens, class: Class, credential: Credential) -> Outcome {
     let provided = |holds| if holds { Outcome::Open } else { Outcome::Unauthorized };
     let has_key = matches!(credential, Credential::Key | Credential::KeyInOwnHeader);
@@ -243,7 +243,8 @@ impl Site {
                 ["app", "old"].map(|name| keys::create(dir.path(), name, None, None).unwrap());
             keys::revoke(dir.path(), "old").unwrap();
         }
-        // The node does not take the mapped address for loopback, yet no other machine can reach it.
+        // The node treats an IPv4-mapped loopback address as remote, although no other machine can
+        // reach it.
         let remote = setup.client == Client::Remote;
         let address = if remote { "[::ffff:127.0.0.1]:0" } else { "127.0.0.1:0" };
         let sockets =
@@ -290,7 +291,8 @@ impl Site {
         }
     }
 
-    /// Sends each route its own method, or every method. Returns what was not as expected.
+    /// Requests every route with its own method, or with all methods. Returns the unexpected
+    /// outcomes.
     fn sweep(&self, entrance: usize, credential: Credential, all_methods: bool) -> Vec<String> {
         let (listener, host, opens) = ENTRANCES[entrance];
         let mut connection = self.connect(listener, host, &self.header(credential));
@@ -328,7 +330,7 @@ fn bearer(secret: &str) -> String {
     format!("authorization: Bearer {secret}\r\n")
 }
 
-/// Reuses its socket, because the sweeps would otherwise use up the machine's ports.
+/// A keep-alive HTTP connection. A socket per request would exhaust the ephemeral ports.
 struct Connection {
     port: u16,
     headers: String,
@@ -345,7 +347,7 @@ impl Connection {
         socket.get_mut().write_all(text.as_bytes()).unwrap();
     }
 
-    /// The status, the head and the body, which is left unread if it is a stream.
+    /// Reads a response's status, headers and body. A streaming body is left unread.
     fn read(&mut self, has_body: bool) -> (u16, String, String) {
         let (socket, mut head) = (self.socket.as_mut().unwrap(), String::new());
         while !head.ends_with("\r\n\r\n") {
@@ -367,7 +369,8 @@ impl Connection {
     }
 }
 
-/// The code of the gateway, which matches paths without a router.
+/// Concatenates the non-test sources in `dir`. The gateway has no router, so its paths are found by
+/// scanning them.
 fn sources(dir: &Path) -> String {
     let paths = std::fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path());
     let read = |path: PathBuf| match path.is_dir() {
@@ -401,7 +404,8 @@ fn assert_all_routes_are_classified(world: &World) {
 fn every_listener_opens_only_its_own_routes_and_only_to_the_right_credential() {
     let world = World::new(&[50], 1);
     let open = Setup { has_keys: false, ..USUAL };
-    // Credentials matter only where keys exist. Other methods are tried with the strongest ones.
+    // Vary the credentials only where API keys exist. Try the other HTTP methods with the most
+    // privileged credentials.
     let none = &CREDENTIALS[..1];
     let plans = [
         (USUAL, &CREDENTIALS[..], false),

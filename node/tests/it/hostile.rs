@@ -1,4 +1,4 @@
-//! A real node and what strangers may send it over real connections.
+//! Sends invalid gossip to a running node from unregistered peers.
 
 use std::time::{Duration, Instant};
 
@@ -15,7 +15,7 @@ use crate::run::Ganglion;
 
 /// A node of a subnet of one validator and one miner, and its home.
 pub(crate) struct Host {
-    // Before its home, which it needs until it has ended.
+    // Declared before `home`, so that the process ends before its directory is removed.
     pub(crate) node: Node,
     home: Ganglion,
     address: String,
@@ -24,7 +24,7 @@ pub(crate) struct Host {
 
 fn prepare(home: &Ganglion, tables: &str) -> SubnetId {
     subnet_of_two(home, "1h");
-    // Plain rows, so that a single item is good or bad by itself.
+    // Disable commit-reveal, so that each weights item is valid or invalid on its own.
     let manifest = std::fs::read_to_string(home.path("s.toml")).unwrap();
     let plain = manifest
         .replace("commit_reveal_weights_enabled = true", "commit_reveal_weights_enabled = false");
@@ -39,7 +39,7 @@ impl Host {
         Self::with_tables("")
     }
 
-    /// With more tables in the manifest.
+    /// Starts a node whose manifest has these extra tables.
     pub(crate) fn with_tables(tables: &str) -> Self {
         let home = Ganglion::new();
         let subnet = prepare(&home, tables);
@@ -53,7 +53,7 @@ impl Host {
         Self { node, home, address, subnet }
     }
 
-    /// Where it listens, without its peer id.
+    /// Returns the node's listen address without the peer id.
     pub(crate) fn listen(&self) -> &str {
         self.address.split("/p2p/").next().unwrap_or_default()
     }
@@ -62,7 +62,7 @@ impl Host {
         self.node.until(what, |_| holds());
     }
 
-    /// How many items of a kind ended with a result.
+    /// Reads the `ganglion_items_total` counter for a kind and a result.
     fn counted(&self, kind: &str, result: &str) -> u64 {
         let name = format!("ganglion_items_total{{kind=\"{kind}\",result=\"{result}\"}} ");
         let text = self.node.text("/metrics").unwrap_or_default();
@@ -76,7 +76,7 @@ impl Host {
     }
 }
 
-/// A stranger on the network: its key, its handle and what it hears.
+/// Connects an unregistered peer, and returns its hotkey, network handle and event receiver.
 pub(crate) async fn stranger(
     node: &Host,
     seed: u8,
@@ -111,10 +111,10 @@ fn signed(subnet: SubnetId, key: &KeyPair, body: Weights) -> Vec<u8> {
     Item::sign(subnet, Body::Weights(body), key.signing_key()).to_bytes()
 }
 
-/// Bad items: their topic, their bytes, and the kind and reason they are counted under.
+/// An invalid item's topic and bytes, and the expected `kind` and `result` metric labels.
 type Bad = (Topic, Vec<u8>, &'static str, &'static str);
 
-/// What an honest but late or confused peer may pass on.
+/// Returns invalid items that an honest but out-of-sync peer might forward.
 fn innocent(subnet: SubnetId, key: &KeyPair, stranger: &KeyPair) -> Vec<Bad> {
     let row = |key: &KeyPair, epoch| weights(key, epoch, 1 << 40, &[(1, 65_535)]);
     vec![
@@ -130,7 +130,7 @@ fn innocent(subnet: SubnetId, key: &KeyPair, stranger: &KeyPair) -> Vec<Bad> {
     ]
 }
 
-/// What no honest peer passes on.
+/// Returns invalid items that no honest peer would forward.
 fn guilty(subnet: SubnetId, key: &KeyPair) -> Vec<Bad> {
     let good = signed(subnet, key, weights(key, 1, 1 << 42, &[(1, 65_535)]));
     let mut forged = good.clone();
@@ -182,17 +182,18 @@ fn bad_items_from_a_second_client_are_counted_blamed_and_never_forwarded() {
     let mut bad = send(&node, &handle, innocent(node.subnet, &key, &other));
     let score = node.score_of(&sender);
     assert!(score >= -0.5, "blamed for what it could not know: {score}");
-    // One stranger each: whoever sends a few of these is not listened to any more.
+    // Use a new peer for each item, because the node ignores a peer after a few invalid ones.
     for (seed, case) in (60..).zip(guilty(node.subnet, &key)) {
         let (guilty, theirs, _events) = runtime.block_on(stranger(&node, seed));
         bad.extend(send(&node, &theirs, vec![case]));
         node.until("the sender's score falls", || node.score_of(&guilty) < -1.0);
     }
 
-    // What the listener hears comes from the node, or this would show nothing.
+    // The listener must be connected only to the node, so that all it receives was forwarded by the
+    // node.
     assert_eq!(listener.peers().iter().filter(|peer| peer.connected).count(), 1);
 
-    // A good one passes, and nothing bad came before it.
+    // A valid item is forwarded, and no invalid one arrives before it.
     let good = signed(node.subnet, &key, weights(&key, 1, 1 << 43, &[(1, 65_535)]));
     handle.publish(Topic::Weights, good.clone()).unwrap();
     runtime.block_on(async {
@@ -241,6 +242,6 @@ fn a_locked_directory_and_a_taken_port_end_with_one_sentence_and_its_cure() {
         assert_eq!(ended.code, 3, "{ended:?}");
         assert!(ended.err.contains("  help: Stop the process that listens there"), "{ended:?}");
     }
-    // The node that held them is none the worse.
+    // The node that owns the lock and the ports is unaffected.
     assert!(node.node.text("/healthz").is_some());
 }

@@ -7,7 +7,7 @@ use serde_json::json;
 use crate::asking::{ask, home, json, ok};
 use crate::world::{World, coldkey, hotkey};
 
-/// The first two validators share a coldkey.
+/// Builds a subnet whose first two validators share a coldkey.
 fn subnet(follows: bool, rules: Rules) -> World {
     World::changed(&[50, 30, 20], 1, |manifest| {
         let source = RegistrySource { genesis: Digest::new([7; 32]), netuid: 2, every: 1 };

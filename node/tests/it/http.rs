@@ -20,7 +20,7 @@ use crate::world::{World, coldkey, hotkey};
 
 const MAX: u16 = u16::MAX;
 
-/// Sends bytes as they are; status, head and body of the answer.
+/// Sends a raw HTTP request, and returns the response's status, headers and body.
 fn raw(world: &World, request: &str) -> (u16, String, String) {
     raw_at(world.address, request)
 }
@@ -70,7 +70,8 @@ pub(crate) fn refusal(
     error.message
 }
 
-/// 50, 30 and 20 units of stake, miners 3 and 4; three epochs, validator 2 alone sees no merit in 4.
+/// Builds a subnet with stakes of 50, 30 and 20 units, miners 3 and 4, and three certified epochs.
+/// Only validator 2 gives miner 4 no weight.
 pub(crate) fn lived() -> World {
     let world = World::new(&[50, 30, 20], 2);
     for _ in 0..3 {
@@ -198,7 +199,7 @@ fn whoever_changes_the_nodes_state_shows_its_token() {
         assert_eq!(status(wrong), Some(401));
         assert_ne!(status(shown), Some(401));
     }
-    // What only reads, or asks, needs none.
+    // Routes that change no state need no token.
     assert_eq!(get(&world, "/v1/status").0, 200);
     refusal(post(&world, "/v1/ops/check", json, "{}"), 400, "bad_request");
     assert_eq!(post(&world, "/v1/tasks", json, "\u{feff}{\"input\": [1]}").0, 200);
@@ -231,7 +232,7 @@ fn every_refusal_has_one_form() {
     refusal(post(&world, "/v1/ops", "application/json; charset=utf-8", "{"), 400, "bad_request");
     let large = format!("{{\"item\":\"{}\"}}", "0".repeat(300 << 10));
     refusal(post(&world, "/v1/ops", "application/json", &large), 413, "too_large");
-    // Nor without saying how long it will be.
+    // The size limit also applies to a chunked body without `content-length`.
     let chunk = "a".repeat(64 << 10);
     let chunks = format!("10000\r\n{chunk}\r\n").repeat(5);
     let chunked = format!(
@@ -330,7 +331,7 @@ fn an_operation_is_followed_from_submission_to_its_outcome() {
         failed.outcome.unwrap(),
         "not done: insufficient balance: 5000 needed, but the balance is 132.5"
     );
-    // Nonce 1 was used up by the one that failed, so the last one was behind no gap.
+    // The failed operation still consumed nonce 1, so nonce 2 had no gap before it.
     assert_eq!(state(&behind_a_gap).outcome.as_deref(), Some("done"));
     let gap = submit(&world, &transfer(&world, 5, 1)).unwrap().id;
     world.close();
@@ -374,13 +375,13 @@ fn an_operation_is_checked_before_it_is_signed_and_nothing_is_sent() {
     assert_eq!(told(&transfer(&world, 0, 5_000)), (true, "balance".into(), None));
     assert_eq!(told(&transfer(&world, 99, 1)), (false, "nonce".into(), None));
     assert_eq!(told(&transfer(&world, 2, 1)), (true, "gap".into(), None));
-    // What is signed has to be signed well, and for this subnet.
+    // A signature, if present, must be valid, and the item must be for this subnet.
     let body = good_body(&world);
     let forged = Item::sign(world.manifest.subnet_id(), body.clone(), &crate::world::cold(2));
     assert_eq!(check(&world, &forged).unwrap_err().status(), Some(422));
     let elsewhere = Item::unsigned(ganglion_types::SubnetId::new([9; 32]), body);
     assert_eq!(check(&world, &elsewhere).unwrap_err().status(), Some(422));
-    // An unsigned one is only checked.
+    // An unsigned operation can be checked but not submitted.
     let unsigned = submit(&world, &draft(transfer(&world, 0, 5))).unwrap_err();
     assert_eq!(unsigned.status(), Some(422), "{unsigned}");
     assert_eq!(world.close().get(), 1);
@@ -488,7 +489,7 @@ fn a_bad_operation_is_refused_with_the_rule_it_breaks() {
     let trailing = format!("{}7801", hex(&good.to_bytes()));
     let error = raw(&trailing).unwrap_err();
     assert!(error.to_string().contains("canonical"), "{error}");
-    // None of them reached the pool.
+    // None of the rejected operations reached the pool.
     world.close();
     let epoch: EpochSummary = {
         let page: Vec<EpochSummary> = world.client().get("/v1/epochs?limit=1").unwrap();
@@ -526,13 +527,14 @@ fn tasks_go_to_miners_within_their_bounds() {
 fn task_calls_beyond_the_limit_are_told_to_try_again() {
     let world = World::new(&[50], 2);
     world.miners.hold.store(true, std::sync::atomic::Ordering::SeqCst);
-    // Each counts as four of the 1,024. Together they are as many as other requests have connections.
+    // Each call takes 4 of the 1,024 task permits. The 256 calls also equal the connection limit
+    // for other requests.
     let body = format!(r#"{{"input": 1, "timeout_ms": 600000{}}}"#, " ".repeat(3 << 16));
     std::thread::scope(|scope| {
         let mut calls = Vec::new();
         for _ in 0..256 {
             calls.push(scope.spawn(|| post(&world, "/v1/tasks", "application/json", &body).0));
-            // Each is under way before the next begins.
+            // Wait until this call is in flight before starting the next.
             world.block_on(async {
                 let arrived = world.miners.waiting.notified();
                 tokio::time::timeout(Duration::from_secs(20), arrived).await.expect("it arrives");
@@ -541,7 +543,7 @@ fn task_calls_beyond_the_limit_are_told_to_try_again() {
         let (status, head, answer) = post(&world, "/v1/tasks", "application/json", &body);
         assert!(head.contains("retry-after: 1"), "{head}");
         refusal((status, head, answer), 503, "unavailable");
-        // Other requests have places of their own.
+        // Other routes have their own permits.
         assert_eq!(get(&world, "/v1/status").0, 200);
         for _ in 0..256 {
             world.miners.go.notify_one();
@@ -553,7 +555,8 @@ fn task_calls_beyond_the_limit_are_told_to_try_again() {
     });
 }
 
-/// More of each kind than there are places for requests, and together more than connections.
+/// Opens more slow clients of each kind than there are request permits, and more in total than the
+/// connection limit.
 #[test]
 fn slow_clients_keep_nobody_out() {
     let world = World::new(&[50], 1);
@@ -566,7 +569,7 @@ fn slow_clients_keep_nobody_out() {
     let mut held = Vec::new();
     for start in slow.iter().cycle().take(300) {
         let mut stream = TcpStream::connect(world.address).unwrap();
-        // It may have been ended again by then.
+        // The server may already have closed the connection.
         let _ = stream.write_all(start.as_bytes());
         held.push(stream);
         if held.len() % 50 == 0 {

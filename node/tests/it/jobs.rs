@@ -20,12 +20,13 @@ use tokio::time::timeout;
 
 use crate::world;
 
-/// Longer than anything here takes on a busy machine; reaching it is a failure.
+/// A timeout that is ample even on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// The digest of a blob that is given a byte at a time. Others are never given.
+/// The digest of the blob that the slow miner serves one byte at a time. It serves no other blob.
 const TRICKLED: [u8; 32] = [1; 32];
 
-/// A network with one peer, a miner that keeps who asks it waiting; how often it was asked for [`TRICKLED`].
+/// Starts a network whose only peer is a stalling miner. Also returns a counter of requests for
+/// [`TRICKLED`].
 async fn beside_a_slow_miner(subnet: SubnetId) -> (Handle, Arc<AtomicUsize>) {
     let config = |number| p2p::Config::new(world::hot(number), subnet);
     let (miner, mut events) = p2p::start(config(2)).await.expect("starts");
@@ -58,7 +59,7 @@ async fn beside_a_slow_miner(subnet: SubnetId) -> (Handle, Arc<AtomicUsize>) {
     (network, asked)
 }
 
-/// What the participant is told next.
+/// Receives the next input for the participant.
 fn told(mail: &Receiver<DriverMessage>) -> Input {
     match tokio::task::block_in_place(|| mail.recv_timeout(PATIENCE)) {
         Ok(DriverMessage::Input(input)) => input,
@@ -96,7 +97,7 @@ async fn a_miner_that_gives_its_answers_late_or_never_costs_nobody_else_a_score(
         latency_ms: 1,
     };
     let responses: Vec<Response> = slow.into_iter().chain([good]).map(response).collect();
-    // Less than two silent peers take one after the other.
+    // The deadline is shorter than two sequential request timeouts.
     let deadline_ms = 8_000;
     let score = Job::Score { job: JobId(2), made: job, responses, deadline_ms };
     work.send(score).await.expect("taken");

@@ -13,7 +13,7 @@ use crate::run::{Ganglion, mode};
 /// Ports that the system chooses.
 const PORTS: [&str; 4] = ["--listen", "/ip4/127.0.0.1/tcp/0", "--api", "127.0.0.1:0"];
 
-/// A subnet that does not run: its invitation, and the path of its manifest.
+/// Creates a subnet without starting it, and returns its invitation and its manifest's path.
 fn offline_subnet(founder: &Ganglion) -> (String, String) {
     subnet_of_two(founder, "2s");
     let path = founder.path("s.toml");

@@ -61,12 +61,12 @@ const OFFLINE: &str = "
     reference settings
     ! transfer --no-such-flag";
 
-/// These need a chain. The slow tests run them against one.
+/// Commands that need a chain. The slow tests cover their success cases.
 const WITHOUT_A_CHAIN: &str = "
     ! anchor deploy --rpc none --chain-id 1 --key-file absent
     ! registry show --rpc none --genesis 0x00 --netuid 1";
 
-/// Against an API whose ledger closes an epoch for every operation.
+/// Commands run against an API whose ledger closes an epoch for every operation.
 const LEDGER: &str = "
     register --hotkey h20 --coldkey c0 --role miner
     wallet c0
@@ -105,10 +105,10 @@ const LEDGER: &str = "
     ! submission download --output leader
     ! registry status";
 
-/// After [`LEDGER`], with the id of its transfer.
+/// Runs after [`LEDGER`], with `ID` replaced by the id of its transfer.
 const OPERATION: &str = "operation ID";
 
-/// Against a model server at `URL`.
+/// Commands run against a model server at `URL`.
 const MODEL_SERVER: &str = "
     chat --api URL hello
     worker calibrate --prompts 2 --reference URL --honest URL
@@ -157,13 +157,13 @@ const STOPPED_NODE: &str = "
     keys history import --node copy v.history
     init --manifest s.toml --hotkey v --node joined";
 
-/// After [`STOPPED_NODE`], with the checkpoint of its snapshot.
+/// Runs after [`STOPPED_NODE`], with `CHECKPOINT` replaced by that of its snapshot.
 const SNAPSHOT: &str = "snapshot import --node joined state.snapshot --checkpoint CHECKPOINT";
 
 const TESTNET_UP: &str =
     "testnet up --validators 1 --miners 1 --epoch-length 2s --genesis-in 3s --epochs 1000";
 
-/// `add-miner` and `load` wait for several epochs when they succeed.
+/// Only the failures of `add-miner` and `load` are tested, because success takes several epochs.
 const TESTNET: &str = "
     testnet status
     testnet logs --lines 1 validator-1
@@ -173,7 +173,7 @@ const TESTNET: &str = "
     ! testnet load --dir absent
     testnet down";
 
-/// The words that name a command, for every command that has no subcommands.
+/// Returns the full name of every command without subcommands.
 fn leaves(command: &clap::Command, path: &str) -> Vec<String> {
     if !command.has_subcommands() {
         return vec![path.to_owned()];
@@ -208,7 +208,7 @@ fn every_command_has_a_case() {
     assert!(missing.is_empty(), "these commands have no --json case: {missing:?}");
 }
 
-/// Runs a script to its end, and fails with every line that broke the rule.
+/// Runs a whole script, then fails with every line whose output was not the expected JSON.
 #[track_caller]
 fn play(home: &Ganglion, env: &[(&str, &str)], script: &str) {
     let mut broken = Vec::new();
@@ -230,7 +230,7 @@ fn play(home: &Ganglion, env: &[(&str, &str)], script: &str) {
     assert!(broken.is_empty(), "{}", broken.join("\n"));
 }
 
-/// A string from the output that a script saved.
+/// Returns a string from the output that a script saved.
 fn saved(home: &Ganglion, file: &str, field: &str) -> String {
     let output: Value = std::fs::read_to_string(home.path(file)).unwrap().parse().unwrap();
     output[field].as_str().unwrap().to_owned()

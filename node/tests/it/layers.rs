@@ -1,13 +1,12 @@
-//! Who may import whom: the table of `docs/ARCHITECTURE.md`, checked over `cargo metadata`.
+//! Checks the crate layering in `docs/ARCHITECTURE.md` against `cargo metadata`.
 //!
-//! A new dependency is a decision. Whoever makes it adds a line here, and a reviewer sees it.
+//! Every new dependency must be listed here, so that reviewers notice it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::process::Command;
 
-/// Every crate of the workspace, the crates of ours that it imports, and all else that it depends on
-/// directly.
+/// Each workspace crate with its direct internal, external and build dependencies.
 const LAYERS: &[Layer] = &[
     Layer {
         name: "ganglion-types",
@@ -29,8 +28,8 @@ const LAYERS: &[Layer] = &[
     Layer {
         name: "ganglion-consensus",
         ours: &["ganglion-types"],
-        // The BFT core brings tokio and an older libp2p-identity into the tree, unused by us: the
-        // one exception to the rule that nothing below `p2p` knows either.
+        // The BFT core pulls in tokio and an older libp2p-identity, which we do not use. This is
+        // the only exception to the rule that crates below `p2p` depend on neither.
         others: &[
             "arc-malachitebft-core-consensus",
             "arc-malachitebft-core-types",
@@ -49,7 +48,8 @@ const LAYERS: &[Layer] = &[
     },
     Layer {
         name: "ganglion-storage",
-        // It keeps bytes. It only locates the cut, certificate and items in the log's records.
+        // Storage treats data as opaque bytes. It needs `types` only to locate the cut, certificate
+        // and items in log records.
         ours: &["ganglion-types"],
         others: &["blake3", "prost", "rustix", "sled", "thiserror", "tracing"],
         build: &[],
@@ -57,7 +57,7 @@ const LAYERS: &[Layer] = &[
     Layer {
         name: "ganglion-persist",
         ours: &["ganglion-consensus", "ganglion-storage", "ganglion-subnet", "ganglion-types"],
-        // Of ed25519-dalek only the name of the key that a participant is made with.
+        // ed25519-dalek is needed only for the type of a participant's signing key.
         others: &["blake3", "ed25519-dalek", "futures", "prost", "thiserror", "tracing"],
         build: &[],
     },
@@ -83,10 +83,11 @@ const LAYERS: &[Layer] = &[
     },
     Layer {
         name: "ganglion-chain",
-        // Neither the network nor the store: what it keeps goes through a trait of its own.
+        // No dependency on the network or the store: it persists data through its own trait.
         ours: &["ganglion-types"],
-        // All but the key and the errors only with the features of chains. `evm`: alloy, and beneath it ureq on tokio's
-        // blocking threads, as a service of tower's form (docs/DECISIONS.md). `substrate`: subxt.
+        // All except ed25519-dalek and thiserror are behind features. `evm` uses alloy, with ureq
+        // as a tower service on tokio's blocking threads (docs/DECISIONS.md). `substrate` uses
+        // subxt.
         others: &[
             "alloy",
             "ed25519-dalek",
@@ -479,7 +480,7 @@ const LAYERS: &[Layer] = &[
     },
     Layer {
         name: "ganglion-sim",
-        // All but the network, anchors and the binary: it runs the code that ships between them.
+        // The simulator runs the production code, except for the network, anchors and the binary.
         ours: &[
             "ganglion-consensus",
             "ganglion-persist",
@@ -487,8 +488,8 @@ const LAYERS: &[Layer] = &[
             "ganglion-subnet",
             "ganglion-types",
         ],
-        // Hashes and keys: what the checkers restate, and what the dishonest sign. An allocator and tables that are quick. The
-        // others are the command line's.
+        // Hashes and keys are for the independent checkers and for Byzantine nodes, mimalloc and
+        // foldhash for speed, and the rest for the command line.
         others: &[
             "blake3",
             "clap",
@@ -532,7 +533,7 @@ const LAYERS: &[Layer] = &[
     },
     Layer {
         name: "ganglion-fuzz",
-        // Whatever decodes.
+        // Every crate with a decoder.
         ours: &[
             "ganglion",
             "ganglion-chain",
@@ -564,7 +565,7 @@ const LAYERS: &[Layer] = &[
     },
 ];
 
-/// What reaches outside, and the only crates that may name it.
+/// Dependencies for IO, entropy and models, each with the only crates that may use it.
 const OUTSIDE: [(&str, &[&str]); 7] = [
     (
         "tokio",
@@ -642,7 +643,7 @@ struct Found {
     dev: BTreeSet<String>,
 }
 
-/// Every crate of the workspace. Needs no network: with `--no-deps` nothing is resolved.
+/// Reads the direct dependencies of every workspace crate. `--no-deps` avoids network access.
 fn workspace() -> BTreeMap<String, Found> {
     let manifest = Path::new(env!("CARGO_MANIFEST_DIR")).join("../Cargo.toml");
     let output = Command::new(env!("CARGO"))
@@ -673,7 +674,7 @@ fn is_ours(name: &str) -> bool {
     name == "ganglion" || name.starts_with("ganglion-")
 }
 
-/// Features of a crate that are on and what turned them on, as `cargo tree` tells it.
+/// Returns the `cargo tree` output that shows a crate's enabled features and what enables them.
 fn features(of: &str, arguments: &[&str]) -> String {
     let manifest = Path::new(env!("CARGO_MANIFEST_DIR")).join("../Cargo.toml");
     let output = Command::new(env!("CARGO"))
@@ -688,7 +689,7 @@ fn features(of: &str, arguments: &[&str]) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
-/// Cargo joins the features of all that it builds together, so the whole workspace is looked at.
+/// Cargo unifies features across a build, so the whole workspace is checked.
 #[test]
 fn nothing_that_is_built_by_default_has_planted_bugs() {
     let planted = "planted-bugs";
@@ -715,7 +716,8 @@ fn chains_and_quic_are_tested_only_on_request() {
     }
 }
 
-/// Cargo joins the features of the default members where no package is named, as in README's first command.
+/// Without `--package`, as in the README's first command, Cargo unifies the default members'
+/// features.
 #[test]
 fn no_node_is_built_with_what_fuzzing_opens() {
     let opened = "feature \"fuzzing\"";
@@ -772,7 +774,7 @@ fn network_disk_and_models_are_named_by_their_own_crates_only() {
     }
 }
 
-/// Tests of the pure crates run what ships, so they need no more of the world than it does.
+/// Tests of the deterministic crates must not need IO or entropy either.
 #[test]
 fn tests_of_the_pure_crates_reach_nothing_outside() {
     let found = workspace();

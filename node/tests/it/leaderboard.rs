@@ -12,7 +12,8 @@ use ganglion_types::{
 use crate::marking::{assert_shows, screen};
 use crate::world::{World, chain, coldkey, hot, hotkey};
 
-/// Uid 2 is ahead, and later uid 3 by a quarter. Uids 0 and 1 are validators.
+/// Weights with uid 2 ahead (`FIRST`), and with uid 3 ahead by 25 % (`SECOND`). Uids 0 and 1 are
+/// validators.
 const FIRST: [(u16, u16); 3] = [(2, 65_535), (3, 30_000), (4, 10_000)];
 const SECOND: [(u16, u16); 3] = [(2, 52_428), (3, 65_535), (4, 10_000)];
 
@@ -34,7 +35,8 @@ pub(crate) fn weigh(world: &World, epochs: usize, weights: &[(u16, u16)]) {
     }
 }
 
-/// After epoch 5: uid 2 has led since epoch 3, and uid 3 has been ahead for two epochs.
+/// Builds a subnet at epoch 5, in which uid 2 has led since epoch 3 and uid 3 has been ahead for
+/// two epochs.
 pub(crate) fn challenged() -> World {
     let world = live(|rules| (rules.burn, rules.shares) = (250_000, [800_000, 200_000, 0, 0]));
     weigh(&world, 3, &FIRST);
@@ -201,7 +203,7 @@ fn without_a_leader_its_gauges_are_absent_and_a_name_stays_text() {
     assert_shows(&screen(&world, &["leaderboard"]), &["There is no leader yet", "Ada", "- 1 of 3"]);
 }
 
-/// A validator's commit for the epoch being closed, and its reveal.
+/// Returns a validator's commit for the epoch being closed, and its reveal.
 pub(crate) fn sealed(
     world: &World,
     number: u8,

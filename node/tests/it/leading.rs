@@ -20,7 +20,7 @@ use crate::world::{World, hot, hotkey, secret};
 /// The size of a small file's archive.
 const SIZE: u64 = 2_048;
 
-/// A competition under rules 2, in which uids 2 and 3 are queued.
+/// Returns a competition under rules 2, in which uids 2 and 3 are queued.
 fn queued() -> Arc<World> {
     let (mut rules, mut table) = (PayoutRules::LEADER, Competition::DEFAULT);
     (rules.hold, table.trials, table.fetch_epochs, table.work, table.time_limit_ms) =
@@ -61,7 +61,7 @@ fn decide(world: &World, uid: u16, rival: &[u32]) {
     panic!("no verdict: {:?}", board(world));
 }
 
-/// Runs a command against the world's API as the node of uid 2, with a mock of its submission store.
+/// Runs a command against the test subnet's API as the node of uid 2, with a mock submission store.
 fn as_miner(world: &Arc<World>, args: &[&str], on_upload: fn(&World)) -> Ended {
     let holding = || Holding::new(&Digest::ZERO, SIZE, SIZE, None);
     let [for_status, for_upload, for_reports] = [world; 3].map(Arc::clone);

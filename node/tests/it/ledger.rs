@@ -1,4 +1,4 @@
-//! The state as a whole, as `GET /v1/ledger` shows it.
+//! Tests of `GET /v1/ledger`.
 
 use ganglion::api::Ledger;
 use ganglion::api::types::{Amount, EpochDetail};
@@ -22,7 +22,7 @@ fn what_is_owned_is_what_genesis_and_emission_brought() {
     assert_eq!(ledger.emitted_rao, Amount(100_000_000_000));
     assert_eq!(u128::from(ledger.supply_rao.0), state.supply());
     assert!(ledger.is_conserved(), "{ledger:?}");
-    // Each form counts, and so does what is gone.
+    // Changing any total, including burned and slashed funds, must break conservation.
     let spoilt: [fn(&mut Ledger); 5] = [
         |ledger| ledger.balances_rao.0 += 1,
         |ledger| ledger.supply_rao.0 += 1,

@@ -28,7 +28,7 @@ fn new_wallet(home: &Ganglion) -> Sr25519Key {
     wallet::create(&home.path("wallets"), "w", "default").unwrap()
 }
 
-/// Two validators and a miner. A link may change again after five epochs.
+/// Builds a subnet of two validators and a miner, in which a link may change after five epochs.
 fn world_with_links(registry: Option<RegistrySource>) -> World {
     World::changed(&[20, 80], 1, |manifest| {
         manifest.hyperparameters.extensions.links = true;
@@ -168,7 +168,8 @@ fn beside_a_chain_the_key_takes_the_hotkeys_uid_and_validates() {
     world.submit(signed(&world, 1, Operation::ProvideRegistry { registry }));
     world.close();
 
-    // The node's key is not in the snapshot. With a worker, it may mean to mine.
+    // The node's key is not in the registry snapshot. Because the node has a worker, its role
+    // defaults to miner.
     assert!(ok(&home, &world, &LINK).contains("holds uid 2 as a miner"));
     let planned = asking::json(&home, &world, &link(&["--role", "validator", "--dry-run"]));
     assert!(planned["operation"].is_null() && planned["serve"] == "validator", "{planned}");

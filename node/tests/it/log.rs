@@ -1,11 +1,11 @@
-//! A node and its log.
+//! Tests that a node keeps running when its log output fails or blocks.
 
 use std::io::{Read as _, Write as _};
 
 use crate::process::{Node, subnet_of_two};
 use crate::run::Ganglion;
 
-/// As when the disk of the logs is full, or whoever collected them is gone.
+/// Simulates a full log disk or a log collector that has exited.
 #[test]
 fn a_node_whose_log_cannot_be_written_goes_on() {
     let home = Ganglion::new();
@@ -17,10 +17,10 @@ fn a_node_whose_log_cannot_be_written_goes_on() {
     node.until_epoch(2);
 }
 
-/// As when somebody presses Ctrl-S, or whoever collects the log has paused.
+/// Simulates Ctrl-S on a terminal or a paused log collector.
 #[test]
 fn a_node_whose_log_nobody_reads_goes_on_and_loses_no_line_when_it_ends() {
-    /// What a pipe of Linux holds.
+    /// Default capacity of a Linux pipe.
     const PIPE_BYTES: usize = 1 << 16;
     let home = Ganglion::new();
     subnet_of_two(&home, "2s");

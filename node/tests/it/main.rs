@@ -1,4 +1,4 @@
-//! Through the real binary, as users and scripts meet it.
+//! Integration tests of the `ganglion` binary and library.
 
 mod addresses;
 mod advisories;

@@ -2,7 +2,7 @@ use std::fs;
 
 use crate::run::Ganglion;
 
-/// Four validators with 28, 26, 24 and 22 units, two miners, an account.
+/// Writes a manifest with validators of 28, 26, 24 and 22 units, two miners and an account.
 fn subnet() -> (Ganglion, String) {
     let ganglion = Ganglion::new();
     let mut entries = String::new();
@@ -143,8 +143,7 @@ fn a_stake_that_can_halt_alone_is_warned_of() {
     }
 }
 
-/// One edit of a good manifest, and the problem it must give: the sentence after the line number, and
-/// the cure.
+/// An invalid edit of a manifest: original text, replacement, expected message and expected hint.
 type Bad = (&'static str, &'static str, &'static str, &'static str);
 
 const BAD: [Bad; 26] = [

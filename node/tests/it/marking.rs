@@ -1,4 +1,4 @@
-//! What a node shows and proves about a subnet with cross-marking.
+//! Tests the API, CLI output and proofs of a subnet with cross-marking.
 
 use ganglion::api::Explanation;
 use ganglion::api::history::Payouts;
@@ -22,13 +22,13 @@ use crate::world::{World, chain, hot, hotkey};
 const TASKS: usize = 8;
 const MINERS: [u8; 3] = [4, 5, 6];
 const WARM_UP: u16 = 6;
-/// The validator that invents its scores. The node is its own.
+/// The validator that fabricates its scores. The test node runs as this validator.
 const INVENTOR: u8 = 0;
 
 /// Four validators with equal stakes that commit to a sheet in every epoch.
 struct Subnet {
     world: World,
-    /// By validator, the reveals that the next cut will contain.
+    /// Each validator's reveal for the next cut.
     reveals: Vec<Item>,
 }
 
@@ -68,7 +68,8 @@ impl Subnet {
     }
 }
 
-/// A command's output with single spaces, so that neither wrapping nor column widths matter.
+/// Returns a command's output with single spaces, so that neither wrapping nor column widths
+/// matter.
 pub(crate) fn screen(world: &World, args: &[&str]) -> String {
     let text = Ganglion::new().ok(&[args, &["--api", &world.api()]].concat());
     text.split_whitespace().collect::<Vec<_>>().join(" ")
@@ -89,7 +90,7 @@ fn task_seed(state: &State, number: u8) -> Digest {
     seed::task_seed(&state.head(), &element(state, number))
 }
 
-/// The scores that validator `scorer` gives to some tasks of a seed.
+/// Returns the scores that validator `scorer` gives to some tasks of a seed.
 fn lines(scorer: u8, seed: &Digest, tasks: impl IntoIterator<Item = usize>) -> Lines {
     let line = |task: usize| {
         let question = [u8::try_from(task).unwrap(), u8::from(scorer == INVENTOR)];
@@ -114,7 +115,7 @@ fn sheet(state: &State, number: u8) -> Sheet {
     }
 }
 
-/// A validator's commit for the epoch being closed, and its reveal.
+/// Returns a validator's commit for the epoch being closed, and its reveal.
 fn sealed(state: &State, number: u8) -> [Item; 2] {
     let (subnet, signer, epoch) = (*state.subnet(), hotkey(number), state.next_epoch());
     let (seq, sheet) = (epoch.get(), sheet(state, number).to_bytes());
@@ -275,7 +276,7 @@ fn a_replay_and_an_export_include_the_marking_table() {
         let report: ReplayReport = client.get(&format!("/v1/epochs/{epoch}/replay")).unwrap();
         assert!(report.holds && report.difference.is_none(), "{report:?}");
         assert!(report.stages.iter().all(|stage| stage.stored.is_some()), "{report:?}");
-        // The table gets its rows with the first sheets.
+        // The marking table is empty until the first sheets are revealed, in epoch 2.
         assert_eq!(report.stages.iter().any(|stage| stage.name == "marking"), epoch > 1);
     }
     assert_eq!(client.get_value("/v1/ledger").unwrap()["tables"]["marking"], 4);

@@ -20,7 +20,7 @@ use tokio::sync::mpsc;
 
 use crate::world;
 
-/// Longer than anything here takes on a busy machine; reaching it is a failure.
+/// A timeout that is ample even on a busy machine.
 const PATIENCE_MS: u64 = 60_000;
 const OWN: JobId = JobId(1);
 const REDRAWN: JobId = JobId(2);
@@ -119,7 +119,7 @@ fn digests(payloads: &[Payload]) -> Vec<Digest> {
     payloads.iter().map(Payload::digest).collect()
 }
 
-/// Miner `digit + 1` gives that digit for every task.
+/// Builds the response of miner `digit + 1`, which answers every task with `digit`.
 fn response(digit: u8, tasks: usize) -> Response {
     let output = Payload::Inline(format!(r#"{{"label":{digit}}}"#).into_bytes());
     let (hotkey, uid) = (world::hotkey(digit + 1), Uid::new(u16::from(digit) + 1));
@@ -161,7 +161,7 @@ async fn an_answer_that_cannot_be_fetched_gets_no_mark() {
     let validator = Validator::start(Worker::Auto, false).await;
     validator.make(1).await;
     validator.redraw(SEED, 1, false).await;
-    // Too large to be requested at all.
+    // This blob exceeds the size limit, so it is never requested.
     let blob = Payload::Blob { digest: Digest::new([1; 32]), size: 1 << 30 };
     let withheld = Response { outputs: vec![blob], ..response(0, 1) };
     let marks = validator.mark(&[0], vec![withheld, response(1, 1)]).await;

@@ -7,7 +7,7 @@ use crate::asking::{ask, home, json, ok};
 use crate::run::Ganglion;
 use crate::world::{self, World};
 
-/// Four validators and four miners, without `[marking]`.
+/// Returns a manifest with four validators and four miners, without `[marking]`.
 fn plain() -> Manifest {
     let manifest = world::manifest(&[28, 26, 24, 22], 4, Hyperparameters::default());
     Manifest { hyperparameters: Hyperparameters::default(), ..manifest }

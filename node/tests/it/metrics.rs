@@ -1,4 +1,4 @@
-//! `/metrics` of running nodes, against the table that the page is made from.
+//! Checks `/metrics` of running nodes against the table that generates `docs/METRICS.md`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write as _;
@@ -9,8 +9,8 @@ use ganglion::metrics::table::{self, Kind, Metric, Since, Values};
 use crate::process::{Node, peer_of, subnet_of_two};
 use crate::run::Ganglion;
 
-/// Runs `promtool check metrics`, which Debian has in its package prometheus.
-/// `GANGLION_TEST_PROMTOOL=required`, which `.ci/run` sets where it is there, makes the test fail without it.
+/// Runs `promtool check metrics` (Debian package `prometheus`). A missing tool fails the test only
+/// with `GANGLION_TEST_PROMTOOL=required`, which `.ci/run` sets if it is installed.
 fn promtool(scrape: &str) {
     let started = Command::new("promtool")
         .args(["check", "metrics"])
@@ -30,7 +30,7 @@ fn promtool(scrape: &str) {
     assert!(output.status.success() && said.trim().is_empty(), "promtool: {said}");
 }
 
-/// One sample, its braces taken apart. No value here has a comma or a quote in it.
+/// Parses a sample's name and labels. Assumes that no label value contains a comma or a quote.
 fn sample(line: &str) -> (&str, BTreeMap<&str, &str>) {
     let (series, value) = line.rsplit_once(' ').unwrap();
     assert!(value.parse::<f64>().is_ok(), "{line}");
@@ -39,7 +39,7 @@ fn sample(line: &str) -> (&str, BTreeMap<&str, &str>) {
     (name, labels.map(|label| label.split_once('=').expect(line)).collect())
 }
 
-/// The metric of the table that a sample belongs to.
+/// Returns the metric of the table that a sample belongs to.
 fn metric_of(name: &str) -> Option<&'static Metric> {
     table::all().find(|metric| match metric.kind {
         Kind::Histogram => name
@@ -49,7 +49,8 @@ fn metric_of(name: &str) -> Option<&'static Metric> {
     })
 }
 
-/// Every sample is in the table, its labels say nothing else than the table allows, and its head is there.
+/// Asserts that every sample is in the table, has only allowed labels, and has `HELP` and `TYPE`
+/// lines. Returns the metric names.
 fn fits(scrape: &str) -> BTreeSet<&'static str> {
     let mut values: BTreeMap<(&str, &str), BTreeSet<&str>> = BTreeMap::new();
     let mut names = BTreeSet::new();
@@ -100,7 +101,7 @@ fn running_nodes_show_the_table_and_nothing_else() {
             let expected = match metric.since {
                 Since::Start | Since::Epoch => true,
                 Since::Where("Linux") => cfg!(target_os = "linux"),
-                // The log of a node's own is what a node anchors in unless it is told otherwise.
+                // Anchoring to the node's witness log is on by default.
                 Since::Where(what) => what == "with anchors",
                 Since::Event => false,
             };

@@ -189,7 +189,7 @@ fn each_uid_of_an_account_earns_from_its_own_registration() {
     assert_eq!(payments[0].uids, [1, 3]);
     let earned: u64 = sources.iter().map(|source| source.paid_rao.0).sum();
     assert_eq!(earned, payments.iter().map(|one| one.amount_rao.0).sum::<u64>());
-    // Rows contain hotkeys too, and these earn nothing as accounts.
+    // Result rows also contain hotkeys, which must not be matched as accounts.
     let other: AccountHistory = read(&world, &format!("/v1/accounts/{}/history", hotkey(1)));
     assert!(other.payments.is_empty(), "{other:?}");
 }

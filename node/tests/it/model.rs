@@ -11,7 +11,7 @@ use crate::run::Ganglion;
 
 const FILE: &str = "GGUF, in three parts";
 
-/// Returns its URL, and the offsets at which the file was requested.
+/// Starts the server. Returns its URL and the offsets at which the file is requested.
 fn server() -> (String, Arc<Mutex<Vec<usize>>>) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let (url, offsets) =

@@ -1,4 +1,4 @@
-//! The API against its own document: every route is there, and what it answers has the form that the document gives.
+//! Checks that every route in the OpenAPI document exists and that its responses match the schema.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use crate::http::{get, lived, post};
 use crate::world::{World, coldkey, hotkey};
 
-/// What a node serves about itself.
+/// A node's OpenAPI document.
 pub(crate) struct Document(Value);
 
 impl Document {
@@ -16,7 +16,7 @@ impl Document {
         Self(serde_json::from_str(text).unwrap())
     }
 
-    /// Methods and paths, without the event stream, whose response never ends.
+    /// Lists the methods and paths, except for the event stream, whose response never ends.
     pub(crate) fn operations(&self) -> Vec<(String, String)> {
         let paths = self.0["paths"].as_object().unwrap();
         let methods = |(path, item): (&String, &Value)| {
@@ -26,7 +26,7 @@ impl Document {
         paths.iter().filter(|(path, _)| *path != "/v1/events").flat_map(methods).collect()
     }
 
-    /// The schema of an answer, with all that it refers to.
+    /// Returns a response's schema, including the components that it refers to.
     fn schema(&self, method: &str, path: &str, status: u16) -> Value {
         let responses = &self.0["paths"][path][method]["responses"];
         let told = responses.get(status.to_string()).or_else(|| responses.get("default"));
@@ -37,7 +37,7 @@ impl Document {
         schema
     }
 
-    /// Panics unless an answer has the form that is told.
+    /// Panics unless a response matches its schema.
     pub(crate) fn check(&self, method: &str, path: &str, (status, body): (u16, &str)) {
         let schema = self.schema(method, path, status);
         let body: Value = serde_json::from_str(body).unwrap();
@@ -49,7 +49,7 @@ impl Document {
         assert!(errors.is_empty(), "{method} {path} answers {body:#}, but {errors:#?}");
     }
 
-    /// Panics if what is said of an answer lets anything pass.
+    /// Panics if a response's schema is so loose that it accepts an unrelated object.
     fn refuses_another_form(&self, method: &str, path: &str, status: u16) {
         let schema = self.schema(method, path, status);
         let validator = jsonschema::validator_for(&schema).unwrap();
@@ -64,7 +64,7 @@ pub(crate) fn document(world: &World) -> Document {
     Document::new(&text)
 }
 
-/// A path of the document with what stands for its parameters here.
+/// Substitutes test values for the parameters of a documented path.
 pub(crate) fn filled(path: &str, operation: &str) -> String {
     let values = [
         ("{epoch}", "2".to_owned()),
@@ -79,7 +79,7 @@ pub(crate) fn filled(path: &str, operation: &str) -> String {
     values.iter().fold(path.to_owned(), |path, (name, value)| path.replace(name, value))
 }
 
-/// Routes without one JSON form of their own: text, and documents with specifications of their own.
+/// Routes without a JSON schema: plain text, and formats that are specified elsewhere.
 const FREE: [&str; 4] =
     ["/healthz", "/metrics", "/v1/openapi.json", "/v1/epochs/{epoch}/proof/{hotkey}"];
 
@@ -97,9 +97,9 @@ fn every_answer_has_the_form_that_is_told() {
         let of_this_world = path.starts_with("/v1/anchors") || is_absent;
         let of_this_world = of_this_world || path.starts_with("/v1/package");
         let expected = if of_this_world { 404 } else { 200 };
-        // It is not a competition either.
+        // The test subnet is not a competition.
         let expected = if path.starts_with("/v1/submissions") { 422 } else { expected };
-        // A node of this world signs nothing, and says so.
+        // The test node does not sign, so it is not ready.
         let expected = if path == "/readyz" { 503 } else { expected };
         assert_eq!(status, expected, "{path}: {body}");
         if FREE.contains(&path.as_str()) {

@@ -36,7 +36,8 @@ fn is_path(arg: &clap::Arg) -> bool {
         || names.iter().any(|name| name.contains("FILE") || name.contains("DIR"))
 }
 
-/// A value that the parser accepts for a required argument. URLs name the closed port `api`.
+/// Returns a value that the parser accepts for a required argument. URLs name the closed port
+/// `api`.
 fn sample(arg: &clap::Arg, api: &str) -> String {
     let id = arg.get_id().as_str();
     let value = match arg.get_value_names().and_then(|names| names.first()).map(|name| &**name) {
@@ -48,7 +49,7 @@ fn sample(arg: &clap::Arg, api: &str) -> String {
     arg.get_long().map_or(value.clone(), |long| format!("--{long}={value}"))
 }
 
-/// Every path argument of every command. `--home` is global, and is listed once.
+/// Lists every path argument of every command. The global `--home` is listed once.
 fn cases(api: &str) -> Vec<Case> {
     let mut cases = Vec::new();
     let mut left = vec![(Vec::<String>::new(), ganglion::cli::program())];
@@ -63,7 +64,8 @@ fn cases(api: &str) -> Vec<Case> {
             match words.join(" ").as_str() {
                 "" => rest.extend(["keys", "list"].map(String::from)),
                 "api-key" => rest.push("list".into()),
-                // Its service cannot start, so no node does.
+                // The service in `broken.toml` cannot start, which keeps the testnet from starting
+                // nodes.
                 "testnet up" if path.get_id() != "file" => rest.push("broken.toml".into()),
                 _ => {}
             }
@@ -162,7 +164,7 @@ fn no_unusual_path_makes_any_command_panic() {
         b"broken.toml/x",
         b"~/\xff",
     ];
-    // Arguments that many commands share meet all of these paths in turn.
+    // Rotate through the paths, so that arguments shared by many commands get all of them.
     for (index, case) in cases(&user.api).iter().enumerate() {
         let args = case.args(OsStr::from_bytes(paths[index % paths.len()]));
         let json = (index % 2 == 0).then_some("--json");
@@ -176,7 +178,7 @@ fn a_node_works_in_a_directory_that_is_not_utf_8_or_was_deleted() {
     let user = User::new();
     subnet_of_two(&user.files, "1h");
     let home = user.files.path("").join(OsStr::from_bytes(b"h\xff \n"));
-    // Some file systems allow no such name.
+    // Some file systems reject names that are not UTF-8.
     let home =
         fs::rename(user.files.path("home"), &home).map_or(user.files.path("home"), |()| home);
     let manifest = user.files.path("s.toml").display().to_string();

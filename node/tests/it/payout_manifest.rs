@@ -8,7 +8,7 @@ use crate::marking::assert_shows;
 use crate::run::Ganglion;
 use crate::world::{self, World, coldkey};
 
-/// Four validators, and epochs that are long enough for the default competition.
+/// Returns a manifest with four validators, and epochs long enough for the default competition.
 fn plain() -> Manifest {
     let manifest = world::manifest(&[28, 26, 24, 22], 1, Hyperparameters::default());
     Manifest { hyperparameters: Hyperparameters::default(), epoch_ms: 120_000, ..manifest }

@@ -1,4 +1,4 @@
-//! Nodes of a subnet in which no epoch is closed while a test runs.
+//! Helpers for nodes of a subnet whose epochs are too long to close during a test.
 
 use ganglion_types::{Hyperparameters, Manifest};
 
@@ -6,14 +6,15 @@ use crate::process::{Node, peer_of};
 use crate::run::Ganglion;
 use crate::world::{hot, manifest, secret};
 
-/// A subnet whose epochs take an hour: while a test runs none is closed.
+/// Returns a manifest with one-hour epochs, so that none closes during a test.
 pub(crate) fn slow_subnet(validators: u8, miners: u8) -> Manifest {
     let stakes = vec![50; usize::from(validators)];
     let plain = manifest(&stakes, miners, Hyperparameters::default());
     Manifest { epoch_ms: 3_600_000, genesis_time: 1_700_000_000_000, ..plain }
 }
 
-/// A home with the keys of participants 0 to 8 as `h0` to `h8`, and the manifest as `s.toml`.
+/// Returns a home with the keys of participants 0 to 8 as `h0` to `h8`, and the manifest as
+/// `s.toml`.
 pub(crate) fn home(manifest: &Manifest) -> Ganglion {
     let home = Ganglion::new();
     for number in 0..9 {
@@ -27,7 +28,7 @@ pub(crate) fn home(manifest: &Manifest) -> Ganglion {
     home
 }
 
-/// The address under which a node's process will be found, and that of its API.
+/// A node's bootnode address and API address.
 pub(crate) struct Place {
     pub(crate) bootnode: String,
     pub(crate) api: String,

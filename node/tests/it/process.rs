@@ -1,4 +1,4 @@
-//! Nodes as processes of their own.
+//! Helpers that run nodes as child processes.
 
 use std::fs::OpenOptions;
 use std::io::{Read as _, Write as _};
@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use crate::run::Ganglion;
 
-/// A running node. It ends with its standard input.
+/// A running node. Dropping it closes its standard input, which stops it.
 pub(crate) struct Node {
     child: Child,
     pub(crate) api: String,
@@ -52,7 +52,7 @@ impl Node {
         Self::run_logging(home, name, api, more, stderr.into())
     }
 
-    /// The same with its log elsewhere.
+    /// Starts a node with its log sent to `stderr`.
     pub(crate) fn run_logging(
         home: &Ganglion,
         name: &str,
@@ -72,23 +72,23 @@ impl Node {
         Self { child, api: api.to_owned(), log: home.path(&format!("{name}.log")) }
     }
 
-    /// A page that answers with 200.
+    /// Returns the JSON body of a GET request, if the status is 200.
     pub(crate) fn get(&self, path: &str) -> Option<Value> {
         self.page(path).filter(|(status, _)| *status == 200).map(|(_, page)| page)
     }
 
-    /// Status and page.
+    /// Returns the status and JSON body of a GET request.
     pub(crate) fn page(&self, path: &str) -> Option<(u16, Value)> {
         let (status, body) = self.answer(path)?;
         Some((status, serde_json::from_str(&body).ok()?))
     }
 
-    /// The text of a page that answers with 200.
+    /// Returns the text body of a GET request, if the status is 200.
     pub(crate) fn text(&self, path: &str) -> Option<String> {
         self.answer(path).filter(|(status, _)| *status == 200).map(|(_, body)| body)
     }
 
-    /// Status and body.
+    /// Returns the status and text body of a GET request.
     pub(crate) fn answer(&self, path: &str) -> Option<(u16, String)> {
         let mut stream = std::net::TcpStream::connect(&self.api).ok()?;
         stream.set_read_timeout(Some(Duration::from_secs(5))).ok()?;
@@ -105,7 +105,7 @@ impl Node {
         self.get("/v1/status")?["epoch"].as_u64()
     }
 
-    /// Waits until an epoch is certified here, as long as each minute brings one.
+    /// Waits until the node has certified `epoch`. Fails if a minute passes without a new epoch.
     pub(crate) fn until_epoch(&self, epoch: u64) {
         let mut now = self.epoch();
         while now.is_none_or(|now| now < epoch) {
@@ -119,33 +119,34 @@ impl Node {
         Some(shown["cut"].as_str()?.to_owned())
     }
 
-    /// Epochs whose anchors are final.
+    /// Returns the last epoch whose anchor is final.
     pub(crate) fn anchored(&self) -> u64 {
         self.get("/v1/anchors").and_then(|board| board["done"].as_u64()).unwrap_or(0)
     }
 
-    /// The id of its process.
+    /// Returns the process id.
     pub(crate) fn id(&self) -> u32 {
         self.child.id()
     }
 
-    /// What it has logged.
+    /// Returns the node's log so far.
     pub(crate) fn log(&self) -> String {
         std::fs::read_to_string(&self.log).unwrap_or_default()
     }
 
-    /// Why it is not ready; empty if it is, or does not answer yet.
+    /// Returns the reasons from `/readyz` as JSON, or an empty string if the node does not respond.
     pub(crate) fn reasons(&self) -> String {
         let page = self.page("/readyz").map(|(_, page)| page);
         page.map_or_else(String::new, |page| page["reasons"].to_string())
     }
 
-    /// A line with this text is in its log, which may come after what it tells of can be seen elsewhere.
+    /// Waits until the log contains `text`. A log line may appear after its event is visible in the
+    /// API.
     pub(crate) fn until_logged(&self, text: &str) {
         self.until(text, |node| node.log().contains(text));
     }
 
-    /// Waits until `holds`, at most a minute.
+    /// Polls the condition for up to a minute, and panics with the node's log on timeout.
     pub(crate) fn until(&self, what: &str, holds: impl Fn(&Self) -> bool) {
         let end = Instant::now() + Duration::from_secs(60);
         while !holds(self) {
@@ -173,13 +174,13 @@ pub(crate) fn subnet_of_two(home: &Ganglion, epoch_length: &str) {
     home.ok(&[&args[..], &length, &participants].concat());
 }
 
-/// The hotkey of that name.
+/// Loads an unencrypted hotkey by name.
 pub(crate) fn pair(home: &Ganglion, hotkey: &str) -> KeyPair {
     let path = home.path(&format!("home/keys/hotkeys/{hotkey}.json"));
     KeyFile::read(&path).unwrap().open(&path, &Password::none()).unwrap()
 }
 
-/// The libp2p id of a key's node.
+/// Returns the libp2p id of a key's node.
 pub(crate) fn peer_of(home: &Ganglion, hotkey: &str) -> String {
     p2p::peer_id(&pair(home, hotkey).hotkey()).unwrap()
 }

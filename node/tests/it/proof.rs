@@ -1,5 +1,5 @@
-//! Proof files: good ones hold, tampered ones are refused, by two verifiers that share no code and
-//! give the same reason.
+//! Tests that the independent Rust and Python verifiers accept valid proofs, and reject tampered
+//! ones with the same code.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -19,7 +19,8 @@ use crate::world::{World, hot, hotkey};
 
 pub(crate) const LAST: u64 = 8;
 
-/// Three equal validators and two miners. A stake operation changes the committee on the way.
+/// Builds a subnet of three equal validators and two miners. A stake operation in epoch 3 changes
+/// the committee.
 pub(crate) fn lived() -> World {
     let world = World::new(&[30, 30, 30], 2);
     for epoch in 1..=LAST {
@@ -51,7 +52,7 @@ fn checkpoint(world: &World, epoch: u64) -> Checkpoint {
     Checkpoint { epoch: Epoch::new(epoch), cut: cut_at(world, epoch).id() }
 }
 
-/// The same proof with every certificate in it.
+/// Adds every epoch's certificate to a proof.
 fn whole(world: &World, mut proof: EpochProof) -> EpochProof {
     for link in &mut proof.links {
         let bytes = world.reader().certificate(link.cut.epoch.get()).unwrap().unwrap();
@@ -60,10 +61,10 @@ fn whole(world: &World, mut proof: EpochProof) -> EpochProof {
     proof
 }
 
-/// Files by name, with the code of the refusal, or nothing for a good one.
+/// Proof files by name, each with its expected error code, or `None` if it is valid.
 type Files = BTreeMap<String, (Vec<u8>, Option<&'static str>)>;
 
-/// A good file in its parts, for changes of every depth.
+/// Derives tampered files from a valid proof by changing its text, JSON, bytes or contents.
 struct Forge {
     good: EpochProof,
     files: Files,
@@ -88,7 +89,7 @@ impl Forge {
         self.add(name, value.to_string(), code);
     }
 
-    /// Changes the bytes behind one hexadecimal text.
+    /// Changes the bytes of the hex field at the JSON pointer `at`.
     fn bytes(
         &mut self,
         name: &str,
@@ -104,7 +105,7 @@ impl Forge {
         });
     }
 
-    /// Changes what the file means, and encodes it again.
+    /// Changes the decoded proof, and encodes it again.
     fn proof(&mut self, name: &str, code: &'static str, change: impl FnOnce(&mut EpochProof)) {
         let mut proof = self.good.clone();
         change(&mut proof);
@@ -279,7 +280,7 @@ fn tampered_chain(forge: &mut Forge) {
     });
 }
 
-/// The first link whose committee is another than the one before.
+/// Returns the index of the first link whose committee differs from the previous one.
 fn changed(proof: &EpochProof) -> usize {
     let told = proof.links.iter().skip(1).position(|link| link.committee.is_some());
     1 + told.expect("the committee changes on the way")
@@ -358,7 +359,7 @@ fn alter(one: &mut Certificate, change: impl FnOnce(&mut [u8; 64])) {
     one.signatures[1].1 = Signature::new(bytes);
 }
 
-/// The other encoding of the same number, which a lax verifier takes for the same signature.
+/// Adds the group order to S. A non-strict verifier accepts this non-canonical signature.
 fn add_order(bytes: &mut [u8; 64]) {
     let order = unhex("edd3f55c1a631258d69cf7a2def9de1400000000000000000000000000000010");
     let mut carry = 0;
@@ -399,7 +400,7 @@ fn tampered_claims(world: &World, forge: &mut Forge) {
         proof.row = self::proof(world, 1, 2, 3).row;
     });
     forge.proof("a little more pay", "merkle", |proof| {
-        // Behind the uid and two keys.
+        // The pay field follows the uid and two keys.
         assert_eq!(proof.row[70], 0x20);
         proof.row[71] ^= 1;
     });
@@ -523,7 +524,7 @@ fn a_proof_leaves_out_what_the_cuts_around_it_show() {
     let with = |one: fn(&ganglion_types::EpochLink) -> bool| {
         proof.links.iter().filter(|link| one(link)).count()
     };
-    // One certificate before each change of the committee, and the last.
+    // The proof needs one certificate before each committee change, and one for the last cut.
     let committees = with(|link| link.committee.is_some());
     assert_eq!((committees, with(|link| link.certificate.is_some())), (2, 2));
     let start = checkpoint(&world, 0);
@@ -535,8 +536,8 @@ fn a_proof_leaves_out_what_the_cuts_around_it_show() {
 
 #[test]
 fn a_committee_cannot_be_replaced_by_a_run_of_cuts_without_certificates() {
-    // Who holds no key of the committee makes a chain of cuts of its own, and signs the last one
-    // with a committee of its own: every way to tell it is refused.
+    // An attacker without committee keys forges a chain of cuts, and signs the last with its own
+    // committee. Every variant of that proof must be rejected.
     let world = lived();
     let start = checkpoint(&world, 1);
     let mut forged = proof(&world, 1, LAST, 3);

@@ -21,7 +21,7 @@ fn parent() -> Manifest {
     Manifest { genesis_time: 1_700_000_000_000, ..manifest }
 }
 
-/// A stopped node of validator 0 that has certified some epochs.
+/// Returns a stopped node of validator 0 that has certified some epochs.
 fn node(home: &Ganglion, name: &str, manifest: &Manifest, epochs: u64) -> PathBuf {
     let file = home.file("parent.toml", &manifest::render(manifest), 0o600);
     let seed = home.file("seed", &secret(&hot(0)), 0o600);
@@ -131,7 +131,7 @@ fn a_moved_node_keeps_its_files_and_never_signs_for_the_parent() {
     let moved = home.json(&switch);
     assert_eq!((home.json(&switch), own()), (moved.clone(), before));
 
-    // A service may still name the parent's manifest.
+    // A service's command line may still name the parent's manifest.
     let old = home.path("parent.toml").display().to_string();
     let run = ["run", "--node", "a", "--exit-with-stdin", "--manifest", &old];
     assert_eq!(home.json(&run)["subnet"], id);
@@ -142,7 +142,7 @@ fn a_moved_node_keeps_its_files_and_never_signs_for_the_parent() {
     let run =
         [&["run", "--data-dir", kept, "--hotkey", "h0", "--exit-with-stdin"][..], &ports].concat();
     assert_fails(&home, &run, 3, &["error[relaunched]", &id]);
-    // A release that does not know the mark refuses as well.
+    // An older release ignores the marker file, but refuses because signing was retired.
     fs::remove_file(PathBuf::from(kept).join("relaunched-as")).unwrap();
     assert_fails(&home, &run, 3, &["error[retired]"]);
 }
@@ -202,7 +202,7 @@ fn an_interrupted_move_is_completed_by_the_next_start() {
     let dir = node(&home, "a", &parent(), 3);
     let (file, id) = relaunch(&home, "a");
     let parent_id = parent().subnet_id().to_hex();
-    // A directory in the way of one file stops the move among the store's files.
+    // A directory at one file's destination makes the move fail partway through the store.
     let obstacle = dir.join(format!("parent-{parent_id:.12}.moving/watermark"));
     fs::create_dir_all(&obstacle).unwrap();
     assert_eq!(home.run(&["subnet", "switch", &file, "--node", "a", "--no-run"]).code, 3);

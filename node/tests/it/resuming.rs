@@ -1,4 +1,4 @@
-//! A participant that goes on from a node's files, over its real store: what one says, the other must take.
+//! Tests that a participant resumed from a real store agrees with it on whether it may sign.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -15,10 +15,10 @@ use ganglion_types::{Epoch, Hyperparameters, Manifest};
 
 use crate::world::{self, lived_on_disk};
 
-/// Epochs that the node has lived for.
+/// Number of certified epochs in the store.
 const LIVED: u64 = 3;
 
-/// One validator, which decides alone if it signs.
+/// Returns a manifest with a single validator, which certifies epochs alone if it may sign.
 fn manifest() -> Arc<Manifest> {
     Arc::new(world::manifest(&[50], 4, Hyperparameters::default()))
 }
@@ -27,7 +27,7 @@ fn take_up(dir: &Path) -> Resumed {
     resume(dir, &manifest(), &KeyPair::from_seed(&[0; 32])).unwrap()
 }
 
-/// A node that lived for some epochs, and its watermark from before them.
+/// Creates a store with certified epochs, and returns its watermark file from before them.
 fn lived(dir: &Path) -> Vec<u8> {
     Store::init(dir, *manifest().subnet_id().as_bytes()).unwrap();
     let old = fs::read(dir.join("watermark")).unwrap();
@@ -35,7 +35,8 @@ fn lived(dir: &Path) -> Vec<u8> {
     old
 }
 
-/// The same, with a vote at the epoch after them.
+/// Creates a store with certified epochs and a vote in the next one. Returns the initial watermark
+/// file.
 fn voted(dir: &Path) -> Vec<u8> {
     let old = lived(dir);
     let mut store = take_up(dir).store;
@@ -45,7 +46,7 @@ fn voted(dir: &Path) -> Vec<u8> {
     old
 }
 
-/// Runs for some epoch lengths, alone, and gives the epoch that it comes to.
+/// Runs the participant without peers for ten epoch lengths, and returns the epoch that it reaches.
 fn run(resumed: Resumed) -> Result<(Participant, u64), StoreError> {
     let Resumed { store, mut participant, .. } = resumed;
     let mut keeper = StoreWriter::new(store, false);
@@ -112,7 +113,8 @@ fn an_older_copy_of_the_watermark_silences_the_participant_too() {
     assert_eq!(epoch, LIVED, "nobody else decides here");
 }
 
-/// One whole epoch has to pass without a watermark: not any, where a log shows what was signed.
+/// Without a watermark, signing pauses for one full epoch. If an agreement log shows later votes,
+/// that epoch is counted from there.
 #[test]
 fn a_lost_watermark_silences_it_past_the_last_log() {
     let signed = |dir: &Path| {

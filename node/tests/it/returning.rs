@@ -12,7 +12,8 @@ const LEFT: u64 = 5;
 const SNAPSHOT: u64 = 64;
 const LAST: u64 = 85;
 
-/// The peer `h0`, which has items only after the snapshot, and the stopped validator `h1`.
+/// Starts the peer `h0`, which has items only after the snapshot, and creates the stopped validator
+/// `h1`.
 fn subnet(flags: &[&str]) -> (Ganglion, Manifest, Node, Place) {
     let mut manifest = slow_subnet(2, 2);
     manifest.hyperparameters.unbonding_epochs = 16;
@@ -37,7 +38,8 @@ fn epochs(list: &Value) -> Vec<u64> {
     list.as_array().unwrap().iter().map(|entry| entry["epoch"].as_u64().unwrap()).collect()
 }
 
-/// Statements on either side of the gap equal the peer's, and any that touches it is refused.
+/// Asserts that earnings statements on either side of the gap equal the peer's, and that those
+/// overlapping the gap are rejected.
 fn check_statements(node: &Node, peer: &Node) {
     let after = |epoch: u64| {
         peer.get(&format!("/v1/epochs/{epoch}/cut")).unwrap()["time"].as_u64().unwrap() + 1

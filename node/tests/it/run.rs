@@ -1,4 +1,4 @@
-//! Runs the binary in a home of its own.
+//! Runs the executable with a temporary home directory.
 
 use std::fs;
 use std::io::Write as _;
@@ -7,12 +7,12 @@ use std::process::{Command, Stdio};
 
 use ganglion::diagnostics::Code;
 
-/// A temporary home and the commands run in it.
+/// A temporary home directory in which commands run.
 pub(crate) struct Ganglion {
     dir: tempfile::TempDir,
 }
 
-/// How a command ended.
+/// The exit code, stdout and stderr of a command.
 #[derive(Debug)]
 pub(crate) struct Ended {
     pub(crate) code: i32,
@@ -29,7 +29,7 @@ impl Ganglion {
         self.dir.path().join(name)
     }
 
-    /// Writes a file with the given permissions and gives its path.
+    /// Writes a file with the given permissions and returns its path.
     pub(crate) fn file(&self, name: &str, content: &str, mode: u32) -> String {
         use std::os::unix::fs::PermissionsExt as _;
         let path = self.path(name);
@@ -42,7 +42,7 @@ impl Ganglion {
         self.run_with(args, &[], "")
     }
 
-    /// Runs in the temporary directory, without the caller's own GANGLION_ variables.
+    /// Runs a command in the temporary directory, without the caller's `GANGLION_` variables.
     pub(crate) fn run_with(&self, args: &[&str], env: &[(&str, &str)], stdin: &str) -> Ended {
         let mut command = Command::new(env!("CARGO_BIN_EXE_ganglion"));
         for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("GANGLION_")) {
@@ -58,7 +58,7 @@ impl Ganglion {
             .stderr(Stdio::piped())
             .spawn()
             .unwrap();
-        // A command that does not read its input may be gone already.
+        // A command that does not read stdin may already have exited.
         let _ = child.stdin.take().unwrap().write_all(stdin.as_bytes());
         let output = child.wait_with_output().unwrap();
         Ended {
@@ -68,20 +68,21 @@ impl Ganglion {
         }
     }
 
-    /// Runs what must succeed and gives its standard output.
+    /// Runs a command, asserts that it succeeds, and returns its stdout.
     pub(crate) fn ok(&self, args: &[&str]) -> String {
         let ended = self.run(args);
         assert_eq!(ended.code, 0, "{args:?}: {ended:?}");
         ended.out
     }
 
-    /// Runs what must succeed with `--json`.
+    /// Runs a command with `--json`, asserts that it succeeds, and parses its stdout.
     pub(crate) fn json(&self, args: &[&str]) -> serde_json::Value {
         let out = self.ok(&[args, &["--json"]].concat());
         serde_json::from_str(&out).expect("standard output is one JSON value")
     }
 
-    /// Runs what must fail with `code`, one sentence and its cure, and nothing on standard output.
+    /// Asserts that a command exits with `code`, prints exactly this error and hint, and leaves
+    /// stdout empty.
     pub(crate) fn refused(&self, args: &[&str], code: i32, sentence: &str, hint: &str) {
         let ended = self.run(args);
         let dir = format!("{}/", self.dir.path().display());
@@ -91,7 +92,7 @@ impl Ganglion {
     }
 }
 
-/// What a command says without the codes of its errors, each of which has to be a known one.
+/// Removes the error codes from a command's stderr, and asserts that each code is known.
 pub(crate) fn uncoded(err: &str) -> String {
     let line = |line: &str| match line.strip_prefix("error[").and_then(|rest| rest.split_once(']'))
     {
@@ -104,7 +105,7 @@ pub(crate) fn uncoded(err: &str) -> String {
     err.lines().map(line).collect()
 }
 
-/// The permission bits of a file.
+/// Returns the permission bits of a file.
 pub(crate) fn mode(path: &Path) -> u32 {
     use std::os::unix::fs::PermissionsExt as _;
     fs::metadata(path).unwrap().permissions().mode() & 0o7777

@@ -13,7 +13,7 @@ use crate::world::{World, hot, hotkey, lived_on_disk, manifest};
 
 const PHRASE: &str = "legal winner thank year wave sausage worth useful legal winner thank yellow";
 
-/// `text` in the forms that editors and shells write, each with its name.
+/// Returns `text` in each encoding that editors and shells write, with a label.
 fn variants(text: &str) -> [(&'static str, Vec<u8>); 6] {
     let text = text.trim_end();
     let windows = format!("\u{feff}{text}\n").replace('\n', "\r\n");
@@ -40,7 +40,7 @@ fn assert_same(home: &Ganglion, name: &str, text: &str, command: &str) {
     }
 }
 
-/// A chat request, and a response with a valid receipt.
+/// Returns a chat request, and a response with a valid receipt.
 pub(crate) fn signed_exchange() -> (String, String) {
     let (subnet, caller) = (SubnetId::new([1; 32]), hotkey(0));
     let request = json!({"model": "m", "messages": [{"role": "user", "content": "a\u{a0}b"}]});

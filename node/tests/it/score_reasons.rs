@@ -20,11 +20,11 @@ use tokio::sync::mpsc;
 use crate::run::Ganglion;
 use crate::world::{self, hotkey};
 
-/// Longer than anything here takes on a busy machine; reaching it is a failure.
+/// Generous enough for a busy machine. Reaching this timeout fails the test.
 const PATIENCE_MS: u64 = 60_000;
 const WORKER: &str = include_str!("score_reasons.sh");
 
-/// What is left of the worker's reason.
+/// Returns the worker's reason after sanitising and truncation.
 fn shortened() -> String {
     format!("{:0<253}...", "[2J<b>old format</b>")
 }

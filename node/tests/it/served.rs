@@ -19,7 +19,7 @@ use crate::run::Ganglion;
 
 const PATIENCE: Duration = Duration::from_secs(60);
 const ALPHABET: &str = "abcdefghijklmnopqrstuvwxyz";
-/// The whole prompt, and the end token.
+/// The only token of every prompt.
 const START: u8 = b'a' - 1;
 const END: u8 = b'z' + 1;
 
@@ -147,7 +147,8 @@ async fn chat_fidelity_verifies_a_sample_with_either_kind_of_reference() {
         let tasks = scorer.make_tasks([1; 32], 0, 3).await.unwrap();
         let text = |text: &str| json!(text).to_string().into_bytes();
         let honest = mine(&miner, &tasks[0]).await;
-        // Honest; another model; stops early; breaks the reference; is no answer.
+        // The answers are, in order: honest, from another model, truncated, fatal to the reference
+        // server, and malformed.
         let first = score(
             &scorer,
             &tasks[0],
@@ -161,7 +162,7 @@ async fn chat_fidelity_verifies_a_sample_with_either_kind_of_reference() {
         assert_eq!(found, [(1, true), (2, true), (3, false), (4, false)]);
         let second = score(&scorer, &tasks[1], vec![text(ALPHABET); 5]).await;
         assert_eq!(second.scores, [1_000_000, 0, 0, 1_000_000, 1_000_000].map(Some));
-        // The sample is complete, but for the last miner.
+        // Only the last miner still needs a verified answer to complete its sample.
         let third = score(&scorer, &tasks[2], vec![text("unverified"); 5]).await;
         assert_eq!(third.scores, [1_000_000, 0, 0, 500_000, 0].map(Some));
 

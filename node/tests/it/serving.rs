@@ -1,4 +1,5 @@
-//! Under `[serving]`, a node declines a stranger's calls itself, whatever the caller's node checks.
+//! With `[serving]`, the called node declines unregistered callers, regardless of checks on the
+//! caller's side.
 
 use std::time::Duration;
 
@@ -9,7 +10,8 @@ use crate::hostile::{Host, stranger};
 
 const LIMIT: Duration = Duration::from_secs(20);
 
-/// How a node answers a stranger's call, and whether it declines the same task as a request.
+/// Sends a task from an unregistered peer over both protocols. Returns the reply to the streamed
+/// call, and whether the plain request was declined.
 fn answers(tables: &str) -> (Option<Reply>, bool) {
     let host = Host::with_tables(tables);
     let node = host.node.get("/v1/status").unwrap()["hotkey"].as_str().unwrap().parse().unwrap();

@@ -17,8 +17,8 @@ const PATIENCE: Duration = Duration::from_secs(60);
 const STOPPING: [Signal; 3] = [Signal::HUP, Signal::INT, Signal::TERM];
 const ALL: [Signal; 5] = [Signal::HUP, Signal::INT, Signal::TERM, Signal::QUIT, Signal::KILL];
 
-/// A model that never finishes loading, behind a wrapper. All its processes hold the pipe `$1` open: one
-/// in the group, one that left it and has no parent, and one that left it and has no environment.
+/// A wrapper script whose model never finishes loading. Three descendants hold the pipe `$1` open:
+/// one in the process group, an orphan outside it, and one outside it with an empty environment.
 const WRAPPER: &str = r#"trap '' HUP INT TERM
 exec 3>"$1"
 sleep 120 &
@@ -54,7 +54,7 @@ impl Tree {
         Self { command, events }
     }
 
-    /// Waits until it runs, signals `parent`, and waits until both are gone.
+    /// Waits for the process tree to start, signals `parent`, and waits until both have exited.
     fn ends_with(&self, parent: &mut Process, signal: Signal) -> ExitStatus {
         self.events.recv_timeout(PATIENCE).expect("the worker starts");
         parent.signal(signal);
@@ -68,7 +68,7 @@ impl Tree {
 struct Process(Child);
 
 impl Process {
-    /// `prelude` is shell code that runs first, such as a `trap`.
+    /// Builds the command. `prelude` is shell code that runs first, such as a `trap`.
     fn command(home: &Ganglion, prelude: &str, args: &[&str]) -> Command {
         reset_ignored_signals();
         let mut command = Command::new("sh");
@@ -104,8 +104,8 @@ impl Drop for Process {
     }
 }
 
-/// The tests may run under `nohup` or in the background. Children inherit an ignored signal, but not a
-/// handler that does nothing.
+/// Replaces ignored signals with no-op handlers, which children do not inherit. Signals are ignored
+/// when the tests run under `nohup` or in the background.
 fn reset_ignored_signals() {
     static ONCE: Once = Once::new();
     ONCE.call_once(|| {
@@ -245,7 +245,7 @@ fn a_second_ctrl_c_forces_the_exit() {
         node.signal(Signal::INT);
         node.0.try_wait().unwrap().is_some()
     });
-    // At the end of the grace period it would have been SIGTERM.
+    // An exit at the end of the grace period would report SIGTERM instead.
     assert_eq!(node.wait().signal(), Some(Signal::INT.as_raw()));
 }
 

@@ -1,4 +1,4 @@
-//! Joining by a snapshot, between real processes.
+//! Joining from a snapshot, with real processes.
 
 use ganglion::snapshots::{BadSnapshot, load, make};
 use ganglion_consensus::ledger::State;
@@ -9,7 +9,8 @@ use crate::process::{Node, peer_of, subnet_of_two};
 use crate::run::Ganglion;
 use crate::world::World;
 
-/// Whatever the header and the digests say: rows of another state than the cut's are refused.
+/// Rows that do not match the cut's state root are rejected, even if the header's digests match
+/// them.
 #[test]
 fn rows_that_are_not_the_certified_state_are_refused() {
     let world = World::new(&[50, 40], 1);
@@ -53,7 +54,7 @@ fn a_newcomer_joins_by_a_snapshot_from_peers_and_from_a_file_slow() {
     let (_, api) = Node::init(&home, "m", "m", &["--bootnode", &bootnode]);
     let joiner = Node::run(&home, "m", &api, &["--checkpoint", &checkpoint]);
     joiner.until_epoch(5);
-    // A slow start joins at a later snapshot, and has no certificates before it.
+    // A node that starts slowly joins from a later snapshot, and has no earlier certificates.
     let joined = joiner.epoch().unwrap() + 2;
     validator.until_epoch(joined);
     joiner.until_epoch(joined);
@@ -63,7 +64,7 @@ fn a_newcomer_joins_by_a_snapshot_from_peers_and_from_a_file_slow() {
     let body = body.to_string();
     assert!(status == 410 && body.contains("joined from a snapshot"), "{body}");
 
-    // It goes on from there after a restart, and without its tables.
+    // The node resumes from the snapshot after a restart, even if its tables are deleted.
     drop(joiner);
     let state = home.path("home/nodes/m/state");
     std::fs::remove_dir_all(&state).unwrap();

@@ -1,4 +1,5 @@
-//! `submit`, `submission` and `record`, against a validator and a newcomer as real processes.
+//! The `submit`, `submission` and `record` commands, with a validator and a new miner as real
+//! processes.
 
 use ganglion_types::submission::{SubmissionIndex, commitment};
 use serde_json::{Value, json};
@@ -21,7 +22,7 @@ work = 1000
 time_limit = "100ms"
 "#;
 
-/// The validator `v`, and the node `default` of a hotkey that is not registered.
+/// Starts the validator `v`, and the node `default` with an unregistered hotkey.
 fn competition(home: &Ganglion) -> (Node, Node) {
     subnet_of_two(home, "2s");
     let manifest = std::fs::read_to_string(home.path("s.toml")).unwrap();
@@ -96,7 +97,8 @@ fn a_newcomer_submits_with_one_command_and_others_download_after_it_has_left() {
     assert!(matches!(upload, Err(ureq::Error::StatusCode(401))), "{upload:?}");
 }
 
-/// Downloads from a server whose ledger records `recorded`, and which sends this index and part.
+/// Asserts that a download fails with `code` and saves nothing. The mock server commits to
+/// `recorded`, but serves the index of `indexed` and the bytes of `part`.
 fn download_fails(recorded: &[u8], (indexed, part): (&[u8], &[u8]), code: &str) {
     let index_of = |bytes: &[u8]| {
         SubmissionIndex::new(bytes.len() as u64, vec![SubmissionIndex::hash_part(bytes)]).unwrap()

@@ -1,4 +1,4 @@
-//! Following over real connections, between nodes that keep everything and nodes that do not.
+//! Synchronisation between archive nodes and pruning nodes over real connections.
 
 use ganglion_storage::Store;
 use ganglion_types::Manifest;
@@ -8,7 +8,8 @@ use crate::places::{data, home, place, slow_subnet};
 use crate::process::Node;
 use crate::run::Ganglion;
 
-/// What an epoch that cannot be executed any more is told with.
+/// Asserts that the command fails because its epoch was pruned, and names the `oldest` replayable
+/// epoch.
 fn refused(home: &Ganglion, args: &[&str], api: &str, oldest: u64) {
     let ended = home.run(&[args, &["--api", api]].concat());
     assert_eq!(ended.code, 2, "{args:?}: {ended:?}");
@@ -20,7 +21,7 @@ fn refused(home: &Ganglion, args: &[&str], api: &str, oldest: u64) {
     );
 }
 
-/// Of a node with items from epoch 129 on.
+/// Checks the errors of a node that has pruned the items before epoch 129.
 fn old_epochs_are_refused(home: &Ganglion, api: &str) {
     let at = ["--api", api];
     refused(home, &["epoch", "replay", "100"], api, 129);
@@ -43,8 +44,8 @@ fn old_epochs_are_refused(home: &Ganglion, api: &str) {
     home.ok(&["verify", &proof, "--genesis", "s.toml"]);
 }
 
-/// A node that has removed old items serves what it has; one that starts from nothing is told what it lacks and goes
-/// on once an archive is there, or begins with a snapshot. What is gone is refused with the cure.
+/// A new node whose only peer is pruned reports the missing epochs. It then catches up from an
+/// archive node, or joins from a snapshot. Requests for pruned data fail with a hint.
 #[test]
 fn what_a_node_no_longer_has_an_archive_or_a_snapshot_replaces() {
     const LAST: u64 = 200;
@@ -85,7 +86,8 @@ fn what_a_node_no_longer_has_an_archive_or_a_snapshot_replaces() {
     let peers = home.ok(&["peers", "--api", &newcomer.api]);
     assert!(peers.contains("validator, archive"), "{peers}");
 
-    // Tables that are lost come back from the snapshot and the items that are left; then it can be joined from as before.
+    // Deleted tables are rebuilt from the snapshot and the remaining items, and new nodes can still
+    // join from this node.
     let before_rebuild = home.ok(&["epoch", "show", "50", "--api", &short.api]);
     assert!(before_rebuild.contains("paid out"), "{before_rebuild}");
     drop((follower, keeper));
@@ -112,7 +114,7 @@ fn items_from(home: &Ganglion, hotkey: &str, manifest: &Manifest) -> Option<u64>
     store.reader().complete_from()
 }
 
-/// Items go only if a snapshot that holds can take their place.
+/// Items are pruned only if a valid snapshot covers them.
 #[test]
 fn items_stay_where_no_sound_snapshot_covers_them() {
     let mut manifest = slow_subnet(1, 5);
@@ -123,7 +125,8 @@ fn items_stay_where_no_sound_snapshot_covers_them() {
     live(&data(&home, "h0"), &manifest, 1, life);
     assert_eq!(items_from(&home, "h0", &manifest), Some(1), "without any snapshot");
 
-    // Epoch 64 is old enough from epoch 81 on. Until then its snapshot is damaged.
+    // The items up to epoch 64 become prunable in epoch 81. One node's snapshot is corrupted before
+    // that.
     for (hotkey, damage, from) in [("h1", true, 1), ("h2", false, 65)] {
         place(&home, hotkey, &[]);
         let dir = data(&home, hotkey);

@@ -1,5 +1,5 @@
-//! The commands of those who take part, through the binary, against a server over a real ledger: what
-//! each does, what it says, and what it refuses with which cure.
+//! Wallet and governance commands, run against an API server with a real ledger: their effects,
+//! output, errors and hints.
 
 use ganglion_types::{Hyperparameters, Parameter, Rao, Role};
 use serde_json::Value;
@@ -12,7 +12,8 @@ fn units(text: &str) -> Rao {
     text.parse().unwrap()
 }
 
-/// Runs what must be refused by a rule of the ledger: one sentence, its cure, and no nonce used.
+/// Asserts that a ledger rule rejects the command with this error and hint, and that nothing is
+/// sent.
 fn refused(ganglion: &Ganglion, world: &World, args: &[&str], sentence: &str, hint: &str) {
     let before = world.view.now().state;
     let ended = ask(ganglion, world, args);
@@ -22,7 +23,7 @@ fn refused(ganglion: &Ganglion, world: &World, args: &[&str], sentence: &str, hi
     let help = ended.err.lines().find(|line| line.starts_with("  help: ")).expect("a cure");
     assert!(help.contains(hint), "{args:?}: {ended:?}");
     assert_eq!(world.view.now().state.head(), before.head(), "{args:?}: nothing was sent");
-    // Asked beforehand, it says the same.
+    // A dry run reports the same error.
     let dry = ask(ganglion, world, &[args, &["--dry-run"]].concat());
     assert_eq!(dry.code, 1, "{dry:?}");
     assert!(dry.err.contains(sentence) && dry.err.contains(hint), "{dry:?}");
@@ -38,7 +39,7 @@ fn quick(stakes: &[u64], miners: u8) -> World {
 fn stake_moves_in_turn_and_each_step_is_told_with_its_time() {
     let (world, ganglion) = (quick(&[100], 1), home(&[0]));
     let stake = ok(&ganglion, &world, &["stake", "15", "--hotkey", "h0", "--coldkey", "c0"]);
-    // A tenth of the committee's stake enters in an epoch.
+    // New stake per epoch is limited to a tenth of the committee's stake.
     assert!(stake.contains("done in epoch 1."), "{stake}");
     assert!(stake.contains("Staked on this hotkey: 110 units."), "{stake}");
     assert!(stake.contains("5 more enters stake by the end of epoch 2 (in about "), "{stake}");
@@ -115,7 +116,7 @@ fn a_coldkey_delegates_earns_and_takes_back() {
     assert!(text.contains("delegate 6 units to") && text.contains("The balance is 94 units."));
     assert!(text.contains("Staked on this hotkey: 6 units."), "{text}");
     assert_eq!(world.seat(0).unwrap().stake, units("106"));
-    // A silent epoch pays by stake: the delegator gets its part but for the take.
+    // An epoch without weights pays by stake. The delegator gets its share minus the take.
     world.close();
     let balance = world.view.now().state.account(&coldkey(1)).balance;
     assert!(balance > units("98") && balance < units("100"), "{balance}");
@@ -306,7 +307,7 @@ fn a_hotkey_changes_its_chain_and_its_role() {
     refused(&ganglion, &world, &miner, "the last validator with a permit", "Leave some stake");
 }
 
-/// Owner is coldkey 9; validators hold 50, 30 and 20 units.
+/// Returns a subnet owned by coldkey 9, whose validators stake 50, 30 and 20 units.
 fn governed() -> World {
     World::changed(&[50, 30, 20], 1, |manifest| {
         manifest.owner = Some(coldkey(9));
@@ -506,7 +507,7 @@ fn no_password_is_asked_for_what_would_fail_or_is_only_asked_about() {
     assert_eq!(made.code, 0, "{made:?}");
     let to = coldkey(0).to_string();
     let transfer = |amount| ["transfer", amount, "--to", &to, "--coldkey", "c1"];
-    // There is no terminal here to ask on.
+    // There is no terminal, so a password prompt would fail the command.
     ok(&ganglion, &world, &[&transfer("1")[..], &["--dry-run"]].concat());
     refused(&ganglion, &world, &transfer("500"), "but the balance is 100", "smaller amount");
     let locked = ask(&ganglion, &world, &transfer("1"));

@@ -6,7 +6,7 @@ use serde_json::json;
 use crate::asking::{ask, home, json, ok};
 use crate::world::{World, coldkey};
 
-/// Validators hold 50, 30 and 20 units; the owner is the miner's coldkey, number 3.
+/// Builds a subnet with stakes of 50, 30 and 20 units, owned by the miner's coldkey (number 3).
 fn subnet(task_params: Option<&str>) -> World {
     World::changed(&[50, 30, 20], 1, |manifest| {
         manifest.owner = Some(coldkey(3));

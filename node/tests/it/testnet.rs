@@ -1,4 +1,4 @@
-//! `ganglion testnet` as people and scripts meet it.
+//! Tests of the input validation of `ganglion testnet`.
 
 use crate::run::Ganglion;
 

@@ -1,26 +1,26 @@
-//! What is true of every file of the project.
+//! Checks that apply to every file in the repository.
 
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// Bytes a file may have.
+/// Maximum size of a tracked file.
 const FILE_BYTES: u64 = 1024 * 1024;
-/// Larger files, and why.
+/// Files exempt from the size limit, each with the reason.
 const LARGE: [(&str, &str); 1] =
     [("consensus/vectors/large.jsonl.gz", "public Yuma vectors of large subnets")];
-/// Where every package comes from.
+/// The only allowed package source.
 const REGISTRY: &str = "registry+https://github.com/rust-lang/crates.io-index";
-/// The public vectors; that each is read to its end is a test of `ganglion-consensus`.
+/// The public Yuma vector files. `ganglion-consensus` tests their contents.
 const VECTORS: [&str; 6] = ["edge", "fracstake", "large", "medium", "sequence", "small"];
 
 pub(crate) fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("a workspace").to_owned()
 }
 
-/// Every file that belongs to the project, relative to its root: what git tracks, or, in a tree
-/// without git, all but what a build or a testnet leaves behind.
+/// Lists the project's files relative to its root: those tracked by git or, without git, everything
+/// except build and testnet output.
 fn files() -> Vec<PathBuf> {
     let root = root();
     let git = Command::new("git").arg("-C").arg(&root).args(["ls-files", "-z"]).output();
@@ -29,7 +29,7 @@ fn files() -> Vec<PathBuf> {
             .split('\0')
             .filter(|name| !name.is_empty())
             .map(PathBuf::from)
-            // Removed, and not yet committed.
+            // Skip files whose deletion is not committed yet.
             .filter(|name| root.join(name).exists())
             .collect(),
         _ => Vec::new(),
@@ -57,7 +57,7 @@ fn walk(root: &Path, dir: &Path) -> Vec<PathBuf> {
     found
 }
 
-/// The files that are text, with their content.
+/// Returns the files that are text, with their content.
 pub(crate) fn texts() -> Vec<(PathBuf, String)> {
     let root = root();
     let text = |name: PathBuf| fs::read_to_string(root.join(&name)).ok().map(|text| (name, text));
@@ -66,7 +66,7 @@ pub(crate) fn texts() -> Vec<(PathBuf, String)> {
 
 #[test]
 fn no_file_names_a_place_of_one_machine() {
-    // Put together here, so that this file passes its own test.
+    // The escapes keep this file from failing its own test.
     let places = ["/wo\u{72}k/", "/ro\u{6f}t/", "/ho\u{6d}e/", "/Use\u{72}s/"];
     for (name, text) in texts() {
         for (at, line) in text.lines().enumerate() {

@@ -76,7 +76,7 @@ fn every_string_of_a_remote_api_is_shown_as_text() {
 fn a_remote_error_is_shown_as_text() {
     let (home, runtime) = (Ganglion::new(), Runtime::new().unwrap());
     let mut error = json!({"code": "bad_request", "message": HOSTILE, "cure": HOSTILE});
-    // The gateway's routes nest it.
+    // Gateway routes nest the error under the key `error`.
     error["error"] = error.clone();
     let refuse = async move || (StatusCode::BAD_REQUEST, Json(error.clone()));
     let api = runtime.block_on(listen(Router::new().fallback(refuse)));

@@ -1,4 +1,4 @@
-//! The second verifier beside the first: how it is run, and proofs from the genesis of a manifest.
+//! Compares the Python verifier with the Rust one, including genesis derived from a manifest.
 
 use std::collections::BTreeMap;
 use std::io::Write as _;
@@ -15,7 +15,7 @@ use crate::proof::{LAST, lived, proof};
 use crate::run::Ganglion;
 use crate::world::{World, coldkey};
 
-/// A file of the examples for Python; `None` if it cannot run here.
+/// Returns the path of a Python example, or `None` if its dependencies are missing.
 fn example(name: &str) -> Option<PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
     let python = |args: &[&str]| Command::new("python3").args(args).output();
@@ -23,7 +23,7 @@ fn example(name: &str) -> Option<PathBuf> {
     if !ready.is_ok_and(|output| output.status.success()) {
         let required = std::env::var_os("GANGLION_TEST_PYTHON").is_some();
         assert!(!required, "GANGLION_TEST_PYTHON is set, and python3 has no cryptography");
-        // Past the capture of the test harness: it should be seen.
+        // Write directly to standard error, to bypass the test harness's output capture.
         let _ = writeln!(
             std::io::stderr(),
             "SKIPPED: examples/python/verify.py, for python3 has no package cryptography"
@@ -33,7 +33,8 @@ fn example(name: &str) -> Option<PathBuf> {
     Some(root.join("examples/python").join(name))
 }
 
-/// What the second verifier says of each file, from what it is told to believe; `None` if it cannot run here.
+/// Runs the Python verifier on each file in `dir` with the given trust flags. Returns each file's
+/// error code, or `None` if the verifier cannot run.
 pub(crate) fn second_opinions(
     dir: &Path,
     believed: [&str; 2],
@@ -58,7 +59,7 @@ pub(crate) fn second_opinions(
     Some(opinions)
 }
 
-/// The second verifier derives the cut of epoch 0 from a manifest's text, as the first does.
+/// The Python and Rust verifiers derive the same genesis cut from a manifest.
 #[test]
 fn both_verifiers_derive_one_genesis_from_a_manifest() {
     let Some(derive) = example("genesis.py") else { return };

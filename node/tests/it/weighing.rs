@@ -25,7 +25,7 @@ use tokio::sync::mpsc;
 use crate::run::Ganglion;
 use crate::world::{self, hotkey};
 
-/// Longer than anything here takes on a busy machine; reaching it is a failure.
+/// A timeout that is ample even on a busy machine.
 const PATIENCE_MS: u64 = 60_000;
 const WORKER: &str = include_str!("weigh.sh");
 const MADE: JobId = JobId(1);
@@ -82,7 +82,8 @@ impl Validator {
         }
     }
 
-    /// The first input after a round with these answers by uid, if the worker weighs as in `result`.
+    /// Runs a round with these answers, in which `weigh` returns `result`. Returns the first input
+    /// that the job sends back.
     async fn round(&self, answers: &[(u8, &str)], result: &str) -> Input {
         fs::write(self.dir.path().join("result"), result).expect("writes");
         assert_eq!(self.make().await, 1);
@@ -105,7 +106,7 @@ impl Validator {
         values
     }
 
-    /// The parameters of each call of a method.
+    /// Returns the parameters of each call of a method.
     fn calls(&self, method: &str) -> Vec<Value> {
         let lines = fs::read_to_string(self.dir.path().join("calls")).expect("reads");
         let calls = lines.lines().map(|line| serde_json::from_str::<Value>(line).expect("JSON"));
@@ -202,7 +203,8 @@ async fn with_cross_marking_a_worker_that_weighs_or_reads_live_data_makes_no_tas
     }
 }
 
-/// Exit code, JSON report and standard error of a check of that worker in both roles.
+/// Runs `worker check` with the script as validator and miner. Returns the exit code, JSON report
+/// and standard error.
 fn check(features: &[&str], result: &str, subnet: &str) -> (i32, Value, String) {
     let ganglion = Ganglion::new();
     ganglion.file("weigh.sh", WORKER, 0o644);
@@ -219,7 +221,7 @@ fn check(features: &[&str], result: &str, subnet: &str) -> (i32, Value, String) 
 
 #[test]
 fn a_check_accepts_live_data_and_pending_scores_and_reports_on_weigh() {
-    // The miner of a check has the key with this seed.
+    // `worker check` derives its miner's key from seed 2.
     let result = json!({"weights": {address(2): 3, address(3): 1}}).to_string();
     let (code, report, err) = check(&["weigh", "live_data"], &result, "");
     assert_eq!(code, 0, "{report} {err}");

@@ -1,7 +1,7 @@
-//! Workers as real child processes, well and badly behaved.
+//! Tests the worker supervisor with well-behaved and faulty child processes.
 //!
-//! The bad ones are `/bin/sh` scripts. They count on call ids rising from 1, the `hello`, in each
-//! life of the process.
+//! The faulty workers are `/bin/sh` scripts. They rely on call ids restarting at 1, for `hello`,
+//! with each new process.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -21,7 +21,7 @@ use tokio::time::timeout;
 
 use crate::world;
 
-/// Longer than anything here takes on a busy machine; reaching it is a failure.
+/// A timeout that is ample even on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(60);
 const SEED: [u8; 32] = [11; 32];
 
@@ -42,7 +42,7 @@ fn builtin(name: &str) -> WorkerSpec {
     spec(command, role, digits::TASK)
 }
 
-/// A shell script that has already answered `hello` for the task `t`.
+/// Builds a shell worker that answers `hello` for the task `t` and then runs `body`.
 fn script(concurrency: u32, body: &str) -> WorkerSpec {
     let hello = format!(
         r#"read -r line; echo '{{"jsonrpc":"2.0","id":1,"result":{{"name":"sh","tasks":["t"],"max_concurrency":{concurrency}}}}}'"#
@@ -59,7 +59,7 @@ async fn forward(handle: &WorkerHandle, input: &str) -> Result<String, WorkerErr
     Ok(String::from_utf8(output).expect("JSON is UTF-8"))
 }
 
-/// The reason of the next failure.
+/// Waits for the worker to fail, and returns the reason.
 async fn next_failure(handle: &WorkerHandle) -> String {
     let mut state = handle.state();
     let down = state.wait_for(|state| matches!(state, WorkerState::BackOff { .. }));
@@ -199,7 +199,7 @@ async fn the_learner_climbs_with_feedback_and_survives_a_restart() {
 
 #[tokio::test]
 async fn the_worker_sees_the_call_as_specified() {
-    // Gives the line it got back as its output.
+    // The script echoes the request as its output.
     let body = r#"read -r line; printf '{"jsonrpc":"2.0","id":2,"result":{"output":%s}}\n' "$line"; read -r line"#;
     let handle = WorkerHandle::spawn(script(1, body));
     let caller = Caller { hotkey: "5F".into(), uid: Some(3), stake: u64::MAX, permit: true };
@@ -220,7 +220,7 @@ async fn the_worker_sees_the_call_as_specified() {
 
 #[tokio::test]
 async fn answers_out_of_order_reach_their_callers() {
-    // Would wait for ever if calls were not pipelined.
+    // The script reads both calls before answering, so it would hang without pipelining.
     let body = r#"read -r a; read -r b
         echo '{"jsonrpc":"2.0","id":3,"result":{"output":"second"}}'
         echo '{"jsonrpc":"2.0","id":2,"result":{"output":"first"}}'
@@ -283,7 +283,7 @@ async fn one_for_another_task_is_refused() {
 async fn a_hung_worker_times_out_and_is_replaced() {
     let dir = tempfile::tempdir().expect("a folder");
     let lived = dir.path().join("lived");
-    // Only its second life answers.
+    // The script hangs on its first start, and answers after the restart.
     let body = format!(
         r#"read -r line
         if [ ! -e '{0}' ]; then : > '{0}'; exec sleep 600; fi
@@ -307,7 +307,7 @@ async fn what_a_wrapper_started_ends_with_it() {
     let dir = tempfile::tempdir().expect("a folder");
     let pipe = dir.path().join("pipe");
     assert!(Command::new("mkfifo").arg(&pipe).status().expect("runs").success());
-    // Ends once nobody holds the pipe open any more, waited for or not.
+    // The read ends when the last writer exits, even if that process is never reaped.
     let (gone, ended) = tokio::sync::oneshot::channel();
     let read = pipe.clone();
     std::thread::spawn(move || gone.send(std::fs::read(read)));
@@ -319,14 +319,14 @@ async fn what_a_wrapper_started_ends_with_it() {
     let limit = Duration::from_millis(100);
     handle.forward(b"1".to_vec(), None, limit).await.expect_err("hangs");
     assert!(next_failure(&handle).await.contains("hung"));
-    // Else its next life would hold the pipe again.
+    // Stop the worker, or its restart would reopen the pipe.
     handle.stop().await;
     timeout(PATIENCE, ended).await.expect("killed in time").expect("read").expect("a pipe");
 }
 
 #[tokio::test]
 async fn calls_from_outside_leave_places_to_those_of_the_round() {
-    // Answers none but the calls with input 2.
+    // The script answers only calls whose input is 2.
     let body = r#"while read -r line; do
             id=${line#*\"id\":}; id=${id%%,*}
             case $line in *'"input":2'*) echo "{\"jsonrpc\":\"2.0\",\"id\":$id,\"result\":{\"output\":true}}";; esac
@@ -336,7 +336,7 @@ async fn calls_from_outside_leave_places_to_those_of_the_round() {
     let strangers = (0..20).map(|_| handle.forward_outside(b"1".to_vec(), None, PATIENCE));
     let strangers = join_all(strangers);
     tokio::select! {
-        // Polled first, so that they are in the queue before.
+        // Poll the external calls first, so that they are queued before the round's call.
         biased;
         ended = strangers => panic!("{ended:?}"),
         answer = forward(&handle, "2") => assert_eq!(answer, Ok("true".to_owned())),
@@ -381,7 +381,7 @@ async fn broken_protocol_ends_the_worker_with_the_reason() {
     for (body, expected) in cases {
         let mut spec = script(1, &format!("read -r line; {body}; read -r line"));
         if body.contains("1>&-") {
-            // This one lives on, so waiting for its end only takes time.
+            // This script keeps running, so shorten the wait for its exit.
             spec.limits.stop = Duration::from_millis(200);
         }
         let handle = WorkerHandle::spawn(spec);
@@ -421,7 +421,7 @@ async fn the_queue_is_bounded() {
     let results = join_all(calls).await;
     let busy = results.iter().filter(|r| **r == Err(WorkerError::Busy { queue_max: 2 })).count();
     let late = results.iter().filter(|r| matches!(r, Err(WorkerError::Timeout { .. }))).count();
-    // The one the worker holds may have left the queue before the last was added.
+    // The call in flight may have left the queue before the last one was added.
     assert!((7..=8).contains(&busy) && busy + late == 10, "{results:?}");
 }
 
@@ -514,7 +514,7 @@ async fn a_worker_gets_none_of_its_nodes_secrets_and_dies_when_the_node_is_kille
     let dir = tempfile::tempdir().expect("a folder");
     let (pipe, seen) = (dir.path().join("pipe"), dir.path().join("env"));
     assert!(Command::new("mkfifo").arg(&pipe).status().expect("runs").success());
-    // Ends once the worker no longer holds the pipe open.
+    // The read ends when the worker closes the pipe.
     let (gone, ended) = tokio::sync::oneshot::channel();
     let read = pipe.clone();
     std::thread::spawn(move || gone.send(std::fs::read(read)));
@@ -594,7 +594,7 @@ async fn a_node_that_becomes_a_validator_gets_its_scorer_when_it_first_has_tasks
     assert_eq!(scorer.make_tasks(SEED, 0, 3).await.expect("draws").len(), 3);
     assert!(workers.running().is_some());
     scorer.stop().await;
-    // What is configured is all there is.
+    // A configured worker also serves as the scorer; no second one is started.
     let miner = start(Builtin("digits-majority".into()), None).expect("a known model");
     assert!(miner.running().is_some() && miner.scorer().is_some());
     miner.running().expect("runs").stop().await;

@@ -1,4 +1,5 @@
-//! A subnet whose epochs a test closes by itself: the real ledger, store and server, without network.
+//! A test subnet with the real ledger, store and HTTP server but no network. Tests close its epochs
+//! explicitly.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -48,12 +49,12 @@ pub(crate) fn coldkey(number: u8) -> Coldkey {
     Coldkey::new(cold(number).verifying_key().to_bytes())
 }
 
-/// The seed of a key as `ganglion keys import` reads it.
+/// Returns the seed of a key as `ganglion keys import` reads it.
 pub(crate) fn secret(key: &SigningKey) -> String {
     format!("0x{}", ganglion_types::ids::hex(&key.to_bytes()))
 }
 
-/// Where the seed chain of a validator starts.
+/// Returns the start of a validator's seed chain.
 pub(crate) fn chain(number: u8) -> Digest {
     Digest::new([number; 32])
 }
@@ -81,7 +82,7 @@ pub(crate) fn manifest(stakes: &[u64], miners: u8, rules: Hyperparameters) -> Ma
         epoch_ms: 10_000,
         phases: Phases::default(),
         task: TaskSpec::default(),
-        // These tests set rows that count at once.
+        // Disable commit-reveal, so that weights count immediately.
         hyperparameters: Hyperparameters { commit_reveal_weights_enabled: false, ..rules },
         participants: numbers.map(participant).collect(),
         accounts,
@@ -92,7 +93,7 @@ pub(crate) fn manifest(stakes: &[u64], miners: u8, rules: Hyperparameters) -> Ma
     }
 }
 
-/// What a whole committee signs for a cut.
+/// Builds a certificate for a cut, signed by the whole committee.
 pub(crate) fn certificate(cut: &Cut, state: &State, round: Round, kind: VoteType) -> Certificate {
     let (epoch, id) = (cut.epoch, cut.id());
     let key = |member: &Hotkey| (0..100).map(hot).find(|key| hotkey_of(key) == *member).unwrap();
@@ -109,19 +110,19 @@ pub(crate) fn certificate(cut: &Cut, state: &State, round: Round, kind: VoteType
     Certificate { epoch, round, cut: id, signatures }
 }
 
-/// What closes epochs.
+/// Executes and stores epochs in place of the agreement protocol.
 pub(crate) struct Chain {
     store: Store,
     view: View,
     pool: Vec<Item>,
     /// Whether a submitted operation is decided at once.
     pub(crate) eager: bool,
-    /// Whether the next epoch is stored with another value in the first bonds row.
+    /// Whether to corrupt the first bonds row when storing the next epoch.
     pub(crate) spoil: bool,
 }
 
 impl Chain {
-    /// Closes an epoch with all that was submitted, as far as it is admissible.
+    /// Closes an epoch with all admissible items in the pool.
     pub(crate) fn close(&mut self) -> Epoch {
         let state = self.view.now().state;
         let admitted = |item: &Item| ganglion_consensus::ledger::admissible(&state, item).is_ok();
@@ -182,7 +183,8 @@ impl Chain {
     }
 }
 
-/// A data directory of a node that lived for some epochs and was stopped. The last one may be spoiled.
+/// Writes `epochs` certified epochs to a data directory. With `spoil`, the last one has a corrupt
+/// bonds row.
 pub(crate) fn lived_on_disk(dir: &Path, manifest: &Manifest, epochs: u64, spoil: bool) {
     let state = State::genesis(Arc::new(manifest.clone())).unwrap();
     let (mut store, _) = Store::open(dir, *state.subnet().as_bytes()).unwrap();
@@ -199,13 +201,13 @@ pub(crate) fn lived_on_disk(dir: &Path, manifest: &Manifest, epochs: u64, spoil:
     }
 }
 
-/// A row of weights of a genesis validator for the epoch being closed.
+/// Signs a genesis validator's weights for the epoch being closed.
 fn weights(state: &State, number: u8, entries: &[(u16, u16)]) -> Item {
     let seed = seed::element(&chain(number), state.next_epoch().get()).unwrap();
     weights_with(state, number, entries, seed)
 }
 
-/// The same with the element of its seed chain that belongs to the epoch.
+/// Signs a validator's weights with a precomputed seed chain element for the epoch.
 pub(crate) fn weights_with(
     state: &State,
     number: u8,
@@ -224,7 +226,7 @@ pub(crate) fn weights_with(
     Item::sign(*state.subnet(), body, &hot(number))
 }
 
-/// Stands where the driver does.
+/// A stub for the driver that adds submitted items to the pool.
 struct Intake(Arc<Mutex<Chain>>);
 
 impl Submit for Intake {
@@ -249,7 +251,7 @@ impl Submit for Intake {
 /// Miners that answer with a fixed label.
 #[derive(Default)]
 pub(crate) struct Miners {
-    /// Answer nothing.
+    /// Makes every request time out.
     pub(crate) silent: AtomicBool,
     /// Wait for `go` before answering.
     pub(crate) hold: AtomicBool,
@@ -336,8 +338,8 @@ pub(crate) struct World {
 }
 
 impl World {
-    /// Validators with stakes in units, then miners; participant `n` has the keys of number `n`. The
-    /// node is that of validator 0.
+    /// Creates validators with these stakes in units, followed by miners. Participant `n` uses the
+    /// keys numbered `n`, and the node is validator 0.
     pub(crate) fn new(stakes: &[u64], miners: u8) -> Self {
         Self::changed(stakes, miners, |_| ())
     }
@@ -346,12 +348,13 @@ impl World {
         Self::changed(stakes, miners, |manifest| manifest.hyperparameters = rules)
     }
 
-    /// The same with any change of the manifest.
+    /// Creates a subnet as [`Self::new`] does, after applying `change` to the manifest.
     pub(crate) fn changed(stakes: &[u64], miners: u8, change: impl FnOnce(&mut Manifest)) -> Self {
         Self::serving(stakes, miners, change, None)
     }
 
-    /// A validator and a miner, and a token for whoever changes something.
+    /// Creates a subnet of one validator and one miner, whose API requires `token` for state
+    /// changes.
     pub(crate) fn guarded(token: ApiToken) -> Self {
         Self::serving(&[50], 1, |_| (), Some(token))
     }
@@ -416,7 +419,7 @@ impl World {
         self
     }
 
-    /// What a participant of genesis, or a later one, is now.
+    /// Returns the current ledger entry of the participant with hotkey `number`.
     pub(crate) fn seat(&self, number: u8) -> Option<Participant> {
         let state = self.view.now().state;
         state.uid_of(&hotkey(number)).and_then(|uid| state.participant(uid).copied())
@@ -430,7 +433,7 @@ impl World {
         format!("http://{}", self.address)
     }
 
-    /// Closes an epoch that is stored with another value in the first bonds row.
+    /// Closes an epoch and stores it with a corrupt first bonds row.
     pub(crate) fn close_spoiled(&self) -> Epoch {
         let mut chain = self.chain.lock().unwrap();
         chain.spoil = true;
@@ -441,13 +444,13 @@ impl World {
         self.chain.lock().unwrap().close()
     }
 
-    /// A row of weights of a genesis validator for the epoch being closed.
+    /// Submits a genesis validator's weights for the epoch being closed.
     pub(crate) fn weigh(&self, number: u8, entries: &[(u16, u16)]) {
         let item = weights(&self.view.now().state, number, entries);
         self.chain.lock().unwrap().pool.push(item);
     }
 
-    /// An operation of coldkey `number`.
+    /// Signs an operation with coldkey `number`.
     pub(crate) fn operation(&self, number: u8, nonce: u64, operation: Operation) -> Item {
         let key = cold(number);
         let valid_until = Epoch::new(self.view.now().state.next_epoch().get() + 20);
@@ -456,22 +459,22 @@ impl World {
         Item::sign(self.manifest.subnet_id(), Body::RegistryOp(op), &key)
     }
 
-    /// Puts an item where the next cut finds it.
+    /// Adds an item to the pool for the next cut.
     pub(crate) fn submit(&self, item: Item) {
         self.chain.lock().unwrap().pool.push(item);
     }
 
-    /// The operations that the next cut would find.
+    /// Returns the ids of the pooled items.
     pub(crate) fn pooled(&self) -> BTreeSet<ItemId> {
         self.chain.lock().unwrap().pool.iter().map(Item::id).collect()
     }
 
-    /// Loses what was submitted, as a restarted node does.
+    /// Clears the pool, as a node restart does.
     pub(crate) fn drop_pool(&self) {
         self.chain.lock().unwrap().pool.clear();
     }
 
-    /// A second server over the same ledger, as another node or this one after a restart would be.
+    /// Starts a second server on the same ledger, to simulate another node or a restart.
     pub(crate) fn another_api(&self) -> SocketAddr {
         let runtime = self.runtime.as_ref().unwrap();
         let bound = runtime.block_on(tokio::net::TcpListener::bind("127.0.0.1:0")).unwrap();
@@ -480,7 +483,7 @@ impl World {
         address
     }
 
-    /// A server that publishes the explorer: the addresses of its API and of its second listener.
+    /// Starts a server that publishes the explorer. Returns the API's and the explorer's addresses.
     pub(crate) fn publishing(&self, explorer: Explorer) -> (SocketAddr, SocketAddr) {
         let runtime = self.runtime.as_ref().unwrap();
         let bind = || runtime.block_on(tokio::net::TcpListener::bind("127.0.0.1:0")).unwrap();
@@ -500,7 +503,6 @@ impl World {
         while self.chain.lock().unwrap().store.prune_history(before).unwrap() > 0 {}
     }
 
-    /// What was stored.
     pub(crate) fn reader(&self) -> ganglion_storage::Reader {
         self.chain.lock().unwrap().store.reader().clone()
     }

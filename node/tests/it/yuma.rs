@@ -1,4 +1,4 @@
-//! `ganglion yuma` through the real binary.
+//! The `ganglion yuma` command.
 
 use std::fs;
 use std::io::{Read as _, Write as _};
@@ -57,7 +57,7 @@ fn zip(plain: &[u8]) -> Vec<u8> {
     encoder.finish().unwrap()
 }
 
-/// A validator, uid 0, who gives all weight to a miner, uid 1.
+/// Returns a case in which a validator (uid 0) gives all its weight to a miner (uid 1).
 pub(crate) fn case() -> Value {
     json!({
         "id": "two", "tags": "test",
@@ -82,14 +82,14 @@ pub(crate) fn case() -> Value {
     })
 }
 
-/// The case above, changed.
+/// Returns [`case`] as a JSON line, after applying `change`.
 fn changed(change: impl FnOnce(&mut Value)) -> Vec<u8> {
     let mut case = case();
     change(&mut case);
     format!("{case}\n").into_bytes()
 }
 
-/// Asserts that `yuma run` refuses the input, saying all of `words`, with a cure.
+/// Asserts that `yuma run` rejects the input with a hint and an error that contains all of `words`.
 fn assert_refused(input: &[u8], words: &[&str]) {
     let output = yuma(&["run", "-"], input);
     let said = text(&output.stderr);
@@ -106,7 +106,7 @@ fn every_public_vector_checks() {
     let names: Vec<_> = files.iter().map(|file| file.to_str().unwrap()).collect();
     let output = yuma(&[&["check"], names.as_slice()].concat(), b"");
     assert_eq!(text(&output.stderr), "");
-    // 11 fields of each epoch, and 3 raw ones of those with at most 64 uids.
+    // Each epoch has 11 fields, plus 3 raw fields if it has at most 64 uids.
     assert_eq!(text(&output.stdout), "412 cases, 982 epochs, 13661 fields equal\n");
     assert_eq!(output.status.code(), Some(0));
 }
@@ -154,10 +154,10 @@ fn steps_feed_forward_and_overrides_stay() {
     let result: Value = serde_json::from_slice(&output.stdout).unwrap();
     let field = |step: usize, name: &str| result["steps"][step][name].clone();
     assert_eq!(field(0, "incentive"), json!([0, 65535]));
-    // Weight on oneself does not count, which leaves the explicit zero and the bond of before.
+    // The self-weight is ignored, which leaves the explicit zero and the previous bond.
     assert_eq!(field(1, "incentive"), json!([0, 0]));
     assert_eq!(field(1, "bonds"), json!([[[1, 65535]], []]));
-    // For an owner it does, and the row is the last one given in the step before.
+    // The owner's self-weight counts. The last row set in the previous step still applies.
     assert_eq!(field(2, "incentive"), json!([65535, 0]));
 }
 

@@ -1,7 +1,8 @@
-//! A node on a disk that is filled, and mounted read-only, while it runs.
+//! A running node whose disk fills up and is later remounted read-only.
 //!
-//! The test needs a file system of its own, so it runs itself again in a mount namespace: as root, or where users may make
-//! namespaces. `GANGLION_TEST_MOUNT=required`, which `.ci/run` sets, makes it fail where neither is so.
+//! The test needs its own file system, so it re-runs itself in a mount namespace, which requires
+//! root or user namespaces. Otherwise it is skipped, unless `GANGLION_TEST_MOUNT=required` (as in
+//! `.ci/run`).
 
 use std::fs;
 use std::io::Write as _;
@@ -14,14 +15,15 @@ use crate::run::Ganglion;
 
 const INSIDE: &str = "GANGLION_TEST_INSIDE_NAMESPACE";
 const NAME: &str = "full_disk::a_node_waits_for_its_disk_and_goes_on_by_itself";
-/// Epochs in which a validator that goes on has to score somebody. It had run for longer before its disk was full.
+/// Number of epochs within which a resumed validator must score again. The test runs it for longer
+/// than this before filling the disk.
 const SCORED_WITHIN: u64 = 8;
 
 fn unshare(args: &[&str]) -> Option<Output> {
     Command::new("unshare").args(args).output().ok()
 }
 
-/// The flags of `unshare` that work here.
+/// Returns `unshare` flags that permit mounting on this machine.
 fn namespace() -> Option<Vec<&'static str>> {
     let ways = [vec!["--mount"], vec!["--user", "--map-root-user", "--mount"]];
     ways.into_iter().find(|way| {
@@ -59,7 +61,7 @@ fn mount(args: &[&str]) {
     assert!(output.status.success(), "{args:?}: {}", String::from_utf8_lossy(&output.stderr));
 }
 
-/// Takes all room that is left.
+/// Uses up all free space.
 fn fill(path: &Path) {
     let mut file = fs::File::create(path).unwrap();
     let block = vec![1_u8; 1 << 16];
@@ -73,7 +75,8 @@ fn gauge(node: &Node, name: &str) -> Option<f64> {
     line.split_whitespace().last()?.parse().ok()
 }
 
-/// The other node certifies on, this one tells why it does not, and still answers.
+/// Asserts that `node` stops signing, reports `why` and still serves its API, while `other` keeps
+/// certifying.
 fn waits(node: &Node, other: &Node, why: &str) {
     node.until("it says that it waits", |node| node.reasons().contains("disk is not writable"));
     let (status, page) = node.page("/readyz").unwrap();
@@ -94,7 +97,7 @@ fn waits(node: &Node, other: &Node, why: &str) {
     }
 }
 
-/// The validators `a` and `b`, and the miner `m`.
+/// Creates a subnet with the validators `a` and `b` and the miner `m`.
 fn subnet_of_three(home: &Ganglion) {
     two_validators(home);
     home.ok(&["keys", "new", "--role", "hotkey", "--name", "m", "--no-password"]);
@@ -162,7 +165,7 @@ fn lives_on_a_small_disk() {
         scores_again(&node);
     }
 
-    // What is open stays so; every path leads to a file system that takes no writes.
+    // Open files stay writable, but new opens go through the read-only bind mount.
     mount(&["--bind", &path, &path]);
     mount(&["-o", "remount,bind,ro", &path]);
     waits(&node, &first, "Read-only file system");

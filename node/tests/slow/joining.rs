@@ -1,4 +1,4 @@
-//! Joining by a snapshot among peers that lie, stall or leave.
+//! Joining from a snapshot when peers send invalid data, stall or disconnect.
 
 use std::path::Path;
 use std::sync::{Arc, Mutex};
@@ -21,10 +21,10 @@ use crate::world::{hot, hotkey, manifest, secret};
 
 const LAST: u64 = 4;
 
-/// A subnet whose state takes three chunks, and whose epochs take an hour.
+/// Returns a subnet whose state takes three chunks, and whose epochs take an hour.
 fn subnet() -> Manifest {
     let plain = manifest(&[50], 5, Hyperparameters::default());
-    // Keys that belong to somebody: a manifest takes no others.
+    // A manifest accepts only valid public keys.
     let more = (0..48_000_u32).map(|number| {
         let mut seed = [200; 32];
         seed[..4].copy_from_slice(&number.to_be_bytes());
@@ -36,7 +36,8 @@ fn subnet() -> Manifest {
     Manifest { accounts, epoch_ms: 3_600_000, genesis_time: 1_700_000_000_000, ..plain }
 }
 
-/// A home with a node that lived, `h0`, and one that has nothing yet, `h9`.
+/// Creates a home with the manifest and two hotkeys: `h0` for the existing node and `h9` for the
+/// joiner.
 fn home(manifest: &Manifest) -> Ganglion {
     let home = Ganglion::new();
     home.file("s.toml", &ganglion::manifest::render(manifest), 0o644);
@@ -49,10 +50,11 @@ fn home(manifest: &Manifest) -> Ganglion {
     home
 }
 
-/// What a peer answers to a request: what it would from its store goes in.
+/// Maps a request and its honest response to the response to send. `None` leaves the request
+/// unanswered.
 type Script = Arc<dyn Fn(&Request, Response) -> Option<Response> + Send + Sync>;
 
-/// A peer in this process that answers by a script.
+/// An in-process peer whose responses come from a [`Script`].
 struct Scripted {
     _runtime: Runtime,
     address: String,
@@ -102,7 +104,7 @@ impl Scripted {
     }
 }
 
-/// A header and chunks of another state, under the cut of the true one.
+/// Returns the header and chunks of a different state that claims the real snapshot's cut.
 fn false_state(manifest: &Manifest, header: &Snapshot) -> (proto::Snapshot, Vec<Vec<u8>>) {
     let state = State::genesis(Arc::new(manifest.clone())).unwrap();
     let rows = state.rows();
@@ -117,13 +119,14 @@ fn changed_header(answer: Response, change: impl Fn(&mut proto::Snapshot)) -> Re
     Response::Snapshots(told)
 }
 
-/// The liars, by what each of them lies about.
+/// Returns one script per kind of faulty peer, in the order of [`REFUSALS`].
 fn liars(manifest: &Manifest, reader: &Reader) -> Vec<Script> {
     let header = reader.snapshots().part(LAST, 0).unwrap().unwrap();
     let header = Snapshot::from_bytes(&header, limits::RPC_BYTES).unwrap();
     assert_eq!(header.chunks.len(), 3);
     let (false_header, false_chunks) = false_state(manifest, &header);
-    // It has no chunks either: in the next round nobody asks it for cuts any more.
+    // This peer also withholds chunks, because later attempts do not request cuts from it and would
+    // otherwise succeed.
     let forged_cut: Script = Arc::new(|_, answer| {
         let mut told = match answer {
             Response::Cuts(told) => told,
@@ -175,7 +178,7 @@ const REFUSALS: [&str; 7] = [
     "error=no answer: refused with code 4: not answered in time",
     "error=the snapshot rows do not match the state that the cut certifies",
     "error=the snapshot header does not name the certified cut of that epoch",
-    // The network itself looks at the lengths of lists.
+    // The network layer checks list lengths first.
     "error=no answer: the response is malformed",
     "error=field bytes must be at most 1 MiB",
 ];
@@ -198,7 +201,8 @@ fn copied(home: &Ganglion) -> std::path::PathBuf {
     to
 }
 
-/// Each lie is refused for what it is, the liar loses its place, and the node joins from the one that is honest.
+/// Each fault is logged with its own error, a faulty peer's score drops, and the node joins from
+/// the honest peer.
 #[test]
 fn every_lie_of_a_snapshot_peer_is_refused_and_the_honest_one_is_joined_from() {
     let manifest = subnet();
@@ -206,7 +210,8 @@ fn every_lie_of_a_snapshot_peer_is_refused_and_the_honest_one_is_joined_from() {
     let (listen, api) = lived(&home, &manifest);
     let store = store(&copied(&home), &manifest);
     let scripts = liars(&manifest, store.reader());
-    // Peers are asked for cuts in the order of their keys: the one that forges them comes first, then whoever tells true ones.
+    // Cuts are requested from peers in key order, so the peer that forges them needs the lowest
+    // key.
     let mut numbers: Vec<u8> = (20..27).collect();
     numbers.sort_by_key(|number| hotkey(*number));
     let liars: Vec<Scripted> = numbers
@@ -248,14 +253,14 @@ fn every_lie_of_a_snapshot_peer_is_refused_and_the_honest_one_is_joined_from() {
     joiner.until_logged("joined by a snapshot");
 }
 
-/// Chunks come from several peers; what came before a restart is not fetched again.
+/// Chunks come from several peers, and those downloaded before a restart are not fetched again.
 #[test]
 fn a_join_goes_on_where_it_was_stopped_and_takes_chunks_from_several_peers() {
     let manifest = subnet();
     let home = home(&manifest);
     lived(&home, &manifest);
     let store = store(&home.path("home/nodes/h0"), &manifest);
-    // Has the first chunk only: of the others it says nothing.
+    // This peer serves only the first chunk, and returns the others empty.
     let first: Script = Arc::new(|asked, answer| match asked {
         Request::Chunk(asked) if asked.index > 0 => {
             Some(Response::Chunk(proto::Chunk { bytes: Vec::new() }))

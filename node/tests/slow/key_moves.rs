@@ -5,8 +5,8 @@ use serde_json::Value;
 use crate::process::{Node, peer_of};
 use crate::run::Ganglion;
 
-/// Two validators of which one is enough to certify. The other's key moves to a new directory in the middle of an
-/// epoch: it is silent for that epoch, signs again after it, and nobody finds it contradicting itself.
+/// One of two validators can certify alone. The other's key moves to a new directory mid-epoch. It
+/// signs nothing more in that epoch, resumes afterwards, and never equivocates.
 #[test]
 fn a_key_moves_in_mid_epoch_and_contradicts_nothing() {
     let home = Ganglion::new();
@@ -19,7 +19,7 @@ fn a_key_moves_in_mid_epoch_and_contradicts_nothing() {
     first.until_epoch(3);
     let signs = |node: &Node| node.get("/v1/status").is_some_and(|now| now["signing"] == true);
     old.until("the second validator signs", signs);
-    // In the middle of an epoch, whichever it is.
+    // Stop the node at an arbitrary point in the epoch.
     drop(old);
     let history = home.ok(&["keys", "history", "export", "--node", "old"]);
     let moved: Value = serde_json::from_str(&history).unwrap();

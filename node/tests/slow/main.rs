@@ -1,5 +1,6 @@
-//! What takes minutes: real processes for many epochs, and (`anchors`) against real nodes of chains, whose paths are in
-//! the environment. `cargo test --workspace --test slow`; `.ci/run` installs what it needs.
+//! Tests that take minutes: real processes over many epochs, and anchoring on local chain nodes,
+//! whose paths come from the environment. Run `cargo test --workspace --test slow`; `.ci/run`
+//! installs the chain nodes.
 #![allow(dead_code, reason = "helpers are shared with the other binary")]
 
 #[cfg(feature = "chains")]

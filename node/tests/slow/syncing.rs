@@ -1,4 +1,4 @@
-//! Following and joining over many epochs, and what they cost.
+//! Measures catching up and joining over many epochs.
 
 use std::time::Instant;
 
@@ -6,11 +6,11 @@ use crate::forward::{Life, live, log_bytes};
 use crate::places::{data, home, place, slow_subnet};
 use crate::process::Node;
 
-/// What following costs between two processes: the figures of docs/spec/epoch.md and docs/spec/storage.md.
+/// Prints the synchronisation measurements for docs/spec/epoch.md and docs/spec/storage.md.
 #[test]
 fn a_thousand_epochs_are_followed_over_a_connection() {
     follow_and_join(4, 5, 1_000);
-    // The figures of a larger subnet take a release build.
+    // A debug build is too slow for 1,000 epochs of the larger subnet.
     follow_and_join(16, 48, if cfg!(debug_assertions) { 200 } else { 1_000 });
 }
 

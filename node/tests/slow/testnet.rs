@@ -4,14 +4,14 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use crate::run::Ganglion;
 
-/// Epochs have their time by the wall clock, and two testnets of debug builds at once leave a slow machine too little
-/// of it: one after the other.
+/// Serialises the tests. Epochs follow the wall clock, and two debug testnets at once miss their
+/// deadlines on a slow machine.
 fn one_at_a_time() -> MutexGuard<'static, ()> {
     static RUNS: Mutex<()> = Mutex::new(());
     RUNS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Real processes: some 45 s.
+/// Takes about 45 s.
 #[test]
 fn an_assertion_that_does_not_hold_decides_the_exit_code() {
     const FILE: &str = "[testnet]\nepoch_length = \"8s\"\nvalidators = 3\n\
@@ -47,7 +47,7 @@ fn an_assertion_that_does_not_hold_decides_the_exit_code() {
     );
 }
 
-/// Looks at a running testnet until it is as wanted.
+/// Polls the testnet's status until `wanted` returns a value.
 #[expect(clippy::disallowed_methods, reason = "a process tells how it is only if asked again")]
 fn until<T>(
     ganglion: &Ganglion,
@@ -70,7 +70,7 @@ fn until<T>(
     }
 }
 
-/// Real processes: some 70 s.
+/// Takes about 70 s.
 #[test]
 fn a_damaged_validator_stops_the_others_go_on_and_its_cure_brings_it_back() {
     use ganglion::testnet::observe::{Life, Observation};
@@ -108,7 +108,7 @@ fn a_damaged_validator_stops_the_others_go_on_and_its_cure_brings_it_back() {
             others.iter().all(|epoch| *epoch >= newest + 5).then_some(())
         };
         until(&ganglion, &dir, "the others go on", on);
-        // What its last words say: the tables away, and a start.
+        // Follow the error's hint: move the tables away and restart.
         let state = ganglion.path("net/nodes/damaged/state");
         std::fs::rename(state, ganglion.path("state-away")).unwrap();
         ganglion.ok(&["testnet", "start", "damaged", "--dir", &dir]);
@@ -129,7 +129,7 @@ fn a_damaged_validator_stops_the_others_go_on_and_its_cure_brings_it_back() {
     assert!(held.eq((1..=EPOCHS).map(Some)), "{}", damaged["epochs"]);
 }
 
-/// Real processes: some 40 s.
+/// Takes about 40 s.
 #[test]
 fn a_small_testnet_certifies_and_every_node_agrees() {
     use std::collections::BTreeSet;
@@ -173,7 +173,7 @@ fn a_small_testnet_certifies_and_every_node_agrees() {
     assert_eq!(report["epochs"].as_array().unwrap().len(), 2);
     let paid = |row: &serde_json::Value| row["paid_rao"].as_u64().unwrap();
     assert!(report["metagraph"].as_array().unwrap().iter().any(|row| paid(row) > 0));
-    // Every node was looked at after every epoch, or nearly; what it used and holds is told by role.
+    // The report samples every node after nearly every epoch, and groups resource usage by role.
     let (balanced, looks) = (&report["state"]["balanced"][0], &report["state"]["balanced"][1]);
     assert!(balanced == looks && looks.as_u64().unwrap() >= 8, "{}", report["state"]);
     let roles = report["usage"].as_array().unwrap();

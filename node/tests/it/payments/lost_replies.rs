@@ -13,7 +13,8 @@ use crate::world::{World, coldkey};
 
 const SUBMIT: &str = "POST /v1/ops ";
 
-/// A relay that treats the first submission with `first`, and every later request with `later`.
+/// Starts a relay that applies the fault `first` to the first submission, and `later` to all later
+/// requests.
 fn failing(world: &World, first: Fault, later: Fault) -> SocketAddr {
     let mut submitted = false;
     relay(world.address, move |line| match submitted {
@@ -69,7 +70,7 @@ fn a_repeated_command_pays_once_and_the_next_one_pays_again() {
     for fault in [Fault::LoseReply, Fault::LoseRequest] {
         let (world, home) = (world().eager(), home(&[1]));
         let id = interrupted(&world, &home, fault);
-        // As after a restart: another server, which has no outcomes in memory.
+        // Simulate a restart with a second server that has no outcomes in memory.
         world.view.update(|view| view.receipts.clear());
         let retried = transfer(&home, world.another_api(), "5", &["--json"]);
         assert_eq!(

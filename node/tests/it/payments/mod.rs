@@ -1,4 +1,5 @@
-//! Every invocation of a signing command takes effect once, or says what is known about it.
+//! Tests that each run of a signing command takes effect exactly once, or reports that its outcome
+//! is uncertain.
 
 mod lost_replies;
 mod parallel;
@@ -12,12 +13,12 @@ use ganglion_types::{Hyperparameters, Rao};
 use crate::run::{Ended, Ganglion};
 use crate::world::{World, coldkey};
 
-/// Coldkeys 1 and 2 have 100 units each, and nothing is emitted.
+/// Builds a subnet without emission, in which coldkeys 1 and 2 have 100 units each.
 fn world() -> World {
     World::with(&[100], 2, Hyperparameters { emission: Rao::ZERO, ..Hyperparameters::default() })
 }
 
-/// Units that coldkey 2 has received.
+/// Returns the units that coldkey 2 has received.
 fn received(world: &World) -> u64 {
     world.view.state().account(&coldkey(2)).balance.get() / Rao::PER_UNIT - 100
 }
@@ -40,8 +41,8 @@ fn until(what: &str, holds: impl Fn() -> bool) {
     }
 }
 
-/// Runs `count` commands at once. Closes the first epoch when `pooled` operations wait, and later
-/// ones whenever any does.
+/// Runs `count` commands concurrently. Closes the first epoch once `pooled` operations are pending,
+/// and further epochs whenever the pool is not empty.
 fn together(
     world: &World,
     (count, pooled): (usize, usize),
@@ -62,7 +63,7 @@ fn together(
     })
 }
 
-/// The first operation id in a text.
+/// Returns the first operation id in a text.
 fn id_in(text: &str) -> &str {
     let mut words = text.split(|c: char| !c.is_ascii_hexdigit());
     words.find(|word| word.len() == 64).unwrap_or_else(|| panic!("no id in {text:?}"))

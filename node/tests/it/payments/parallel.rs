@@ -116,6 +116,7 @@ fn the_api_reserves_nonces_only_for_senders_that_ask() {
     assert_eq!((post(&first, &[]), post(&other, &[])), (None, None));
     assert_eq!(post(&first, &[(EXCLUSIVE_NONCE, "yes")]), Some(400));
     world.close();
-    // A repeated request gets its first answer; anything else with that nonce is refused.
+    // A repeated request gets its original response; any other operation with that nonce is
+    // rejected.
     assert_eq!((post(&first, &claim("a")), post(&operation(3), &claim("c"))), (None, Some(422)));
 }

@@ -3,15 +3,15 @@
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 
-/// What the relay does with one request.
+/// The fault that the relay injects into one request.
 #[derive(Clone, Copy)]
 pub(super) enum Fault {
     None,
-    /// Forwards it, and closes the connection without the reply.
+    /// Forwards the request, then closes the connection without replying.
     LoseReply,
-    /// Answers 403 without forwarding it, which ends a command at once.
+    /// Responds with 403 without forwarding, which ends a command at once.
     Block,
-    /// Closes the connection without forwarding it.
+    /// Closes the connection without forwarding the request.
     LoseRequest,
 }
 
@@ -26,7 +26,7 @@ pub(super) fn relay(
     let address = listener.local_addr().unwrap();
     std::thread::spawn(move || {
         for client in listener.incoming().flatten() {
-            // A command that has given up has closed its connection.
+            // Ignore errors: a command that gave up has closed its connection.
             let _ = exchange(client, node, &mut fault);
         }
     });

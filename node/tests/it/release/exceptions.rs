@@ -59,7 +59,7 @@ permit! { $ since_64a8e2b => since_3beb3b8f;
     ganglion_types::proto::response::Response: Bundle, Sample;
 }
 
-// Likewise from release 3beb3b8f to release aa083e49.
+// Additions between release 3beb3b8f and release aa083e49.
 permit! { $ since_3beb3b8f => with_additions;
     ganglion_consensus::ledger::Failure: Extension;
     ganglion_consensus::ledger::Inadmissible: Extension;

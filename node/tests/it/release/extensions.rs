@@ -1,4 +1,4 @@
-//! What release aa083e49 added to a data directory is still used.
+//! Tests that data introduced by release aa083e49 is still read and used.
 
 use std::fs;
 
@@ -51,7 +51,8 @@ fn results_files_serve_the_epochs_whose_items_are_pruned() {
         assert_eq!(payouts["emitted_rao"], units * 1_000_000_000);
         assert!(payouts["burned_pay_rao"].as_u64() > Some(0), "{payouts}");
     }
-    // A rebuild would hide tables that no longer open.
+    // Check that nothing was quarantined: an automatic rebuild would mask tables that no longer
+    // open.
     for entry in fs::read_dir(files.home.path("home/nodes/v")).unwrap() {
         let name = entry.unwrap().file_name();
         assert!(!name.to_string_lossy().contains("corrupt"), "{name:?}");
@@ -62,7 +63,7 @@ fn results_files_serve_the_epochs_whose_items_are_pruned() {
 fn a_competition_keeps_its_packages_consent_submission_and_invitation() {
     let (files, facts) = open("competition");
     let listen = format!("/ip4/127.0.0.1/tcp/{}", free_port());
-    // Alone, the validator can score only with what its own directory has.
+    // The validator runs without peers, so it can score only from its own stored files.
     let validator = start(&files, &["--listen", &listen]);
     assert_recorded_answers(&validator, &facts);
     let leader = facts["routes"]["/v1/competition"]["leader"]["uid"].as_u64().unwrap();
@@ -89,7 +90,7 @@ fn a_competition_keeps_its_packages_consent_submission_and_invitation() {
 #[test]
 fn a_successor_keeps_its_ledger_and_publishes_its_supplied_weights() {
     let (files, facts) = open("successor");
-    // Because of the record of the move, the parent's manifest is ignored.
+    // `relaunched.json` overrides `--manifest`, which names the parent's manifest here.
     let node = start(&files, &["--manifest", "subnet.toml"]);
     assert_recorded_answers(&node, &facts);
     until_weighed(&node, &facts, 1);

@@ -1,6 +1,7 @@
-//! What release 3beb3b8f added to a data directory is still used.
+//! Tests that data introduced by release 3beb3b8f is still read and used.
 //!
-//! The validator runs alone here. `running` adds the miner, and so covers the exchange of bundles.
+//! The validator runs alone here. The module `running` adds the miner, and so covers the exchange
+//! of bundles.
 
 use std::path::PathBuf;
 
@@ -19,7 +20,7 @@ pub(super) fn start(files: &Files, more: &[&str]) -> Node {
     node
 }
 
-/// What the recording noted beside the files.
+/// Reads `facts.json`, which was recorded with the fixture.
 fn facts(files: &Files) -> Value {
     serde_json::from_slice(&std::fs::read(files.home.path("facts.json")).unwrap()).unwrap()
 }
@@ -69,7 +70,7 @@ fn pruned_history_serves_old_cuts_kept_results_and_new_anchors() {
     assert_eq!(node.page("/v1/epochs/1").unwrap().0, 410);
     let payouts = |epoch: u64| node.page(&format!("/v1/epochs/{epoch}/payouts")).unwrap();
     assert_eq!(payouts(1).0, 410);
-    // This epoch has lost its items and kept its results.
+    // This epoch's items were pruned, but its results were kept.
     assert_eq!(payouts(300).1["emitted_rao"], 100_000_000_000_u64);
     node.until("an anchor after the pruned witness log", |node| {
         let found = node.get(&format!("/v1/anchors/find/{NEXT}"));
@@ -79,7 +80,8 @@ fn pruned_history_serves_old_cuts_kept_results_and_new_anchors() {
 
 #[test]
 fn stored_scores_keep_their_averages_and_the_start_of_a_silence() {
-    // The trailer ends with the first and last silent epoch, and four more bytes.
+    // The file ends with the first and last epoch without answers (8 bytes each), and four more
+    // bytes.
     let stored = |files: &Files| {
         let history = files.home.json(&["keys", "history", "export", "--node", "v"]);
         let bytes = hex::decode(history["local"]["scores"].as_str().unwrap()).unwrap();

@@ -20,7 +20,7 @@ test_each_release!(
     built_in_workers_give_the_recorded_replies_to_a_released_node,
 );
 
-/// The flags that a help text defines, and all its other words.
+/// Returns the flags that a help text defines, and all its other words.
 fn offered(help: &str) -> BTreeSet<&str> {
     let split = |c: char| !c.is_ascii_alphanumeric() && !"-_".contains(c);
     let words = help.split(split).filter(|word| !word.starts_with('-'));
@@ -85,8 +85,8 @@ fn metrics_keep_their_kinds_and_labels(release: Release) {
     };
     let today: Value = table::all().map(describe).collect();
     let mut recorded = release.recorded("metrics.json");
-    // The first now appears at the start, and the second is absent while the node cannot know it.
-    // `running` checks that both are still there by the first epoch.
+    // `since` has changed for these two metrics: the first appears at startup, and the second only
+    // once it is known. The module `running` checks that both exist by the first epoch.
     for name in ["ganglion_epoch_certified", "ganglion_stake_online_ratio"] {
         recorded[name]["since"] = "<string>".into();
     }

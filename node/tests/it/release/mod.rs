@@ -65,10 +65,10 @@ impl Release {
         serde_json::from_slice(&std::fs::read(self.fixture(name)).unwrap()).unwrap()
     }
 
-    /// The recorded commands of a group, in order.
+    /// Returns the recorded commands of a group, in order.
     fn steps(self, group: &str) -> Vec<Value> {
         let mut steps = self.recorded("commands.json")[group].as_array().unwrap().clone();
-        // The first two releases wrongly gave the signers' stake of today for past epochs.
+        // The first two releases wrongly reported the signers' current stake for past epochs.
         let rows = steps.iter_mut().filter_map(|step| step["output"].as_array_mut()).flatten();
         let rows = rows.filter(|_| [FIRST.commit, SECOND.commit].contains(&self.commit));
         for stake in rows.filter_map(|row| row.get_mut("signed_rao")) {

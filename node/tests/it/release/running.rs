@@ -33,7 +33,7 @@ pub(super) fn eventually(check: impl Fn() -> Vec<String>) {
     assert_none(&found);
 }
 
-/// Metrics that the release showed by its first epoch and that the node does not show.
+/// Lists metrics that the release exposed by its first epoch but this node does not.
 fn missing_metrics(release: Release, node: &Node) -> Vec<String> {
     let page = node.text("/metrics").unwrap_or_default();
     let metrics = release.recorded("metrics.json");
@@ -45,7 +45,7 @@ fn missing_metrics(release: Release, node: &Node) -> Vec<String> {
         .collect()
 }
 
-/// Fields that the release sent to a worker and that the node has not sent.
+/// Lists fields that the release sent to a worker but this node has not.
 fn missing_calls(release: Release, files: &Files, (name, worker): (&str, &str)) -> Vec<String> {
     let calls = std::fs::read_to_string(files.home.path(&format!("{name}.calls")));
     let calls = calls.unwrap_or_default();
@@ -59,7 +59,8 @@ fn missing_calls(release: Release, files: &Files, (name, worker): (&str, &str)) 
     differences(worker, &workers[worker].as_array().unwrap().iter().map(expected).collect(), &today)
 }
 
-/// Today's document, in which a new schema that only adds to a released one is replaced by that one.
+/// Returns the current OpenAPI document, with each new schema that extends a released one replaced
+/// by its base.
 fn with_released_bases(release: &Value, today: &Value) -> Value {
     let mut text = today.to_string();
     for (name, schema) in today["components"]["schemas"].as_object().unwrap() {
@@ -71,7 +72,7 @@ fn with_released_bases(release: &Value, today: &Value) -> Value {
     text.parse().unwrap()
 }
 
-/// Clients of the release cannot send fields that did not exist.
+/// Lists request fields that have become required, which released clients would not send.
 fn newly_required(release: &Value, today: &Value) -> Vec<String> {
     let bodies = release["paths"].as_object().unwrap().values().filter_map(|path| {
         let body = &path["post"]["requestBody"]["content"]["application/json"];

@@ -90,7 +90,7 @@ mod release_aa083e49 {
     recorded!("aa083e49": sandbox testnet);
 }
 
-/// Not generated: rustdoc's JSON was made with the default features.
+/// Hand-written checks, because the generated ones cover only the default features.
 #[cfg(feature = "evm")]
 mod evm {
     use std::time::Duration;

@@ -1,4 +1,4 @@
-//! A node, its anchors, and a real node of an EVM chain.
+//! A running node that anchors on a local EVM chain.
 
 use std::io::{BufRead as _, BufReader};
 use std::process::{Child, Command, Stdio};
@@ -9,7 +9,7 @@ use super::proxy::{Certificate, Proxy};
 use crate::process::{Node, add_settings, subnet_of_two};
 use crate::run::Ganglion;
 
-/// A development chain with a block a second; its first account is known to everybody.
+/// An Anvil development chain with one block per second. The key of its first account is public.
 pub(super) struct Anvil(Child, pub(super) String);
 
 pub(super) const KEY: &str = "ac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80";
@@ -44,20 +44,20 @@ impl Anvil {
 
 impl Drop for Anvil {
     fn drop(&mut self) {
-        // It may have ended by itself.
+        // The process may already have exited.
         let _ = self.0.kill();
         let _ = self.0.wait();
     }
 }
 
-/// What is wrong with a file of anchors, and how it is told.
+/// Returns tampered anchor files, each with a description and the expected error.
 fn tampered(good: &Value) -> Vec<(&'static str, Value, &'static str)> {
     let with = |field: &str, value: Value| {
         let mut one = good.clone();
         one[0][field] = value;
         one
     };
-    // A byte of the payload, by its place (docs/spec/anchors.md).
+    // Changes the payload byte at this offset (see docs/spec/anchors.md).
     let byte = |at: usize| {
         let mut payload = good[0]["payload"].as_str().unwrap().to_owned().into_bytes();
         payload[2 * at] = if payload[2 * at] == b'0' { b'1' } else { b'0' };
@@ -143,7 +143,7 @@ fn an_epoch_is_anchored_on_an_evm_chain_and_a_stranger_can_verify_it() {
     }
 }
 
-/// What came encrypted from one who is trusted is believed, and nothing else is asked for in that way.
+/// No request is sent to an HTTPS endpoint unless its certificate is trusted.
 #[test]
 fn a_chain_behind_tls_is_reached_if_its_certificate_is_trusted() {
     let chain = Anvil::start();

@@ -1,6 +1,6 @@
-//! A node whose endpoint serves one request a second and logs of ten blocks, and its fee settings.
+//! Anchoring through a rate-limited RPC provider, and the fee settings.
 //!
-//! The bounds are on requests; the wall times are printed.
+//! The tests assert on request counts and only print elapsed times.
 
 use std::time::{Duration, Instant};
 
@@ -13,11 +13,11 @@ use super::substrate::{Chain, GENESIS};
 use crate::process::{Node, add_settings, pair, subnet_of_two};
 use crate::run::Ganglion;
 
-/// Requests up to the first transaction that the node signs: 2 minutes after a first start, and
-/// 30 s after a restart, with time left for the transaction to be included.
+/// Maximum number of requests before the node submits its first transaction. The targets are 2
+/// minutes after a first start and 30 s after a restart, including the time for inclusion.
 const BUDGETS: [(&str, usize); 2] = [("start", 40), ("restart", 24)];
 
-/// The limits of a free plan: one request a second, and logs of ten blocks.
+/// Simulates a provider's free plan: one request per second, and log queries of at most ten blocks.
 fn free_plan() -> impl FnMut(&Call) -> Option<Reply> + Send {
     let mut last: Option<Instant> = None;
     move |call| {
@@ -29,13 +29,14 @@ fn free_plan() -> impl FnMut(&Call) -> Option<Reply> + Send {
     }
 }
 
-/// Makes the node `v`, and returns its API address.
+/// Creates the node `v` and returns its API address.
 fn init(home: &Ganglion) -> String {
     subnet_of_two(home, "2s");
     Node::init(home, "v", "v", &[]).1
 }
 
-/// Deploys the contract and returns its address. Searches are not told the contract's block.
+/// Deploys the contract and returns its address. The settings omit the deployment block, so log
+/// searches cannot use it.
 fn deploy(home: &Ganglion, url: &str) -> String {
     let key = home.file("anchor.key", KEY, 0o600);
     let made =

@@ -1,4 +1,4 @@
-//! A node is ended by SIGKILL at each step of an anchor, again and again, on one chain.
+//! Repeatedly kills a node with SIGKILL at each step of publishing an anchor.
 
 use std::collections::BTreeSet;
 use std::process::Command;
@@ -13,30 +13,30 @@ use super::proxy::{At, Passing, Proxy};
 use crate::process::{Node, add_settings, subnet_of_two};
 use crate::run::Ganglion;
 
-/// How often; `GANGLION_TEST_KILLS` says otherwise.
+/// Default number of kills. `GANGLION_TEST_KILLS` overrides it.
 const KILLS: usize = 20;
 
 fn kills() -> usize {
     std::env::var("GANGLION_TEST_KILLS").map_or(KILLS, |text| text.parse().expect("a number"))
 }
 
-/// The steps, by the request that is on its way.
+/// The kill points, each identified by an RPC method and a stage of that request.
 const STEPS: [(&str, At); 6] = [
-    // While it is prepared: nothing is signed.
+    // The transaction is being prepared and is not signed yet.
     ("eth_estimateGas", At::Before),
-    // The last thing asked for before it is signed and synced: somewhere in both.
+    // This is the last request before signing, so the kill lands during signing or the disk sync.
     ("eth_getBalance", At::After),
-    // Synced and told to nobody.
+    // The transaction is on disk but has not been sent.
     ("eth_sendRawTransaction", At::Before),
-    // With the chain, and the node has not heard of it.
+    // The chain has the transaction, but the node has no response yet.
     ("eth_sendRawTransaction", At::Between),
-    // The node has heard, and is about to write it down.
+    // The node has the response and is about to record it.
     ("eth_sendRawTransaction", At::After),
-    // It is asked where it stands.
+    // The node is polling for the receipt.
     ("eth_getTransactionReceipt", At::Between),
 ];
 
-/// Who is ended where; taken by the first request that fits.
+/// The process to kill and the kill point. The first matching request consumes the entry.
 #[derive(Default)]
 struct Orders(Mutex<Option<(u32, (String, At))>>);
 
@@ -54,7 +54,7 @@ fn executioner(orders: Arc<Orders>, told: SyncSender<()>) -> impl Fn(&Passing<'_
     }
 }
 
-/// Runs the node until it is ended at a step.
+/// Runs the node until it is killed at the `n`th kill point.
 fn run_until_killed(home: &Ganglion, api: &str, orders: &Orders, killed: &Receiver<()>, n: usize) {
     let node = Node::run(home, "v", api, &[]);
     let (method, at) = STEPS[n % STEPS.len()];
@@ -107,7 +107,7 @@ fn a_node_killed_at_any_step_of_an_anchor_loses_and_doubles_nothing() {
         next = number(log["topics"][3].as_str().unwrap()) + 1;
     }
     assert!(next > tip, "{next} of {tip}");
-    // Nothing was paid for but the contract and these.
+    // The account paid only for the deployment and these anchors.
     let payer = rpc(&chain, "eth_accounts", &json!([]))[0].clone();
     let paid = rpc(&chain, "eth_getTransactionCount", &json!([payer, "latest"]));
     let anchors: BTreeSet<&str> =

@@ -1,4 +1,5 @@
-//! Stands between a node and its chain's node: with TLS where it should, and seeing each request before and after.
+//! A proxy between a node and its chain endpoint, with optional TLS and a hook at each stage of a
+//! request.
 
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
@@ -8,25 +9,25 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::{ServerConfig, ServerConnection, StreamOwned};
 
-/// Where a request is.
+/// The stage of a proxied request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum At {
-    /// The chain's node has not seen it.
+    /// The request has not been forwarded yet.
     Before,
-    /// It has, and its answer has not been passed on.
+    /// The chain has responded, but the response has not been forwarded yet.
     Between,
-    /// The answer has been passed on.
+    /// The response has been forwarded.
     After,
 }
 
-/// One request, by the name of its method.
+/// The JSON-RPC method and stage of a request, as passed to the hook.
 #[derive(Clone, Debug)]
 pub(super) struct Passing<'a> {
     pub(super) method: &'a str,
     pub(super) at: At,
 }
 
-/// Of its own making, for 127.0.0.1.
+/// A self-signed certificate for 127.0.0.1.
 pub(super) struct Certificate {
     pub(super) pem: String,
     der: CertificateDer<'static>,
@@ -49,14 +50,15 @@ impl Certificate {
     }
 }
 
-/// It stands for as long as the process of the test.
+/// A proxy that runs until the test process exits.
 pub(super) struct Proxy {
     address: SocketAddr,
     requests: Arc<AtomicUsize>,
 }
 
 impl Proxy {
-    /// Passes on to `chain`, `http://…`. `see` is called on the way and holds it up; where it says no, the way ends.
+    /// Starts a proxy to the `http://` URL `chain`. Each stage of a request waits for `hook`, and
+    /// the connection closes if it returns false.
     pub(super) fn start(
         chain: &str,
         certificate: Option<&Certificate>,
@@ -87,7 +89,7 @@ impl Proxy {
         self.address
     }
 
-    /// How many have come.
+    /// Returns the number of requests received.
     pub(super) fn requests(&self) -> usize {
         self.requests.load(Ordering::SeqCst)
     }
@@ -100,7 +102,7 @@ struct Passer {
 }
 
 impl Passer {
-    /// Until either side goes away.
+    /// Forwards requests until either side disconnects.
     fn serve(&self, mut client: impl Read + Write) {
         while let Some(request) = message(&mut client) {
             self.requests.fetch_add(1, Ordering::SeqCst);
@@ -124,7 +126,7 @@ impl Passer {
     }
 }
 
-/// One message of HTTP, with the body that its head tells of; `None` at the end of the connection.
+/// Reads one HTTP message, using its `Content-Length`. Returns `None` when the connection closes.
 fn message(stream: &mut impl Read) -> Option<Vec<u8>> {
     let (mut bytes, mut part) = (Vec::new(), [0; 4_096]);
     loop {

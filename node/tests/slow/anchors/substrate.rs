@@ -9,11 +9,11 @@ use serde_json::{Value, json};
 use crate::process::{Node, pair, subnet_of_two};
 use crate::run::Ganglion;
 
-/// Hash of the first block of every chain of this kind.
+/// The genesis hash of every Chopsticks test chain.
 pub(super) const GENESIS: &str =
     "0x4545454545454545454545454545454545454545454545454545454545454545";
 
-/// Chopsticks, with the runtime of Polkadot's bridge hub; makes a block for every transaction.
+/// A Chopsticks node with Polkadot's bridge hub runtime. It builds one block per transaction.
 pub(super) struct Chain {
     child: Child,
     /// `ws://127.0.0.1:PORT`.
@@ -71,7 +71,7 @@ impl Chain {
 
 impl Drop for Chain {
     fn drop(&mut self) {
-        // It may have ended by itself.
+        // The process may already have exited.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
@@ -81,14 +81,14 @@ fn board(node: &Node) -> Value {
     node.get("/v1/anchors").unwrap_or_default()
 }
 
-/// What is wrong with a file of anchors, and how it is told.
+/// Returns tampered anchor files, each with a description and the expected error.
 fn tampered(good: &Value) -> Vec<(&'static str, Value, &'static str)> {
     let with = |field: &str, value: Value| {
         let mut one = good.clone();
         one[0][field] = value;
         one
     };
-    // A byte of the payload, by its place (docs/spec/anchors.md).
+    // Changes the payload byte at this offset (see docs/spec/anchors.md).
     let byte = |at: usize| {
         let mut payload = good[0]["payload"].as_str().unwrap().to_owned().into_bytes();
         payload[2 * at] = if payload[2 * at] == b'0' { b'1' } else { b'0' };
@@ -102,7 +102,7 @@ fn tampered(good: &Value) -> Vec<(&'static str, Value, &'static str)> {
     let (height, index) = (good[0]["height"].as_u64().unwrap(), good[0]["index"].as_u64().unwrap());
     vec![
         ("the subnet", byte(24), "another subnet"),
-        // All that waited for money went as one range.
+        // The epochs certified before the account was funded were anchored as one range.
         ("the last cut", byte(60), "does not contain this anchor"),
         ("the range root", byte(160), "does not name the proven cut"),
         ("the result root", byte(90), "does not contain this anchor"),
@@ -132,7 +132,8 @@ fn an_epoch_is_anchored_by_the_hotkey_itself_and_a_stranger_can_verify_it() {
     std::fs::write(&path, format!("{before}\n{settings}")).unwrap();
     let node = Node::run(&home, "v", &api, &[]);
 
-    // Epochs go on without money on that chain, and the operator is told.
+    // Epochs continue while the account is unfunded, and the status reports that anchoring is on
+    // hold.
     node.until("an account that cannot pay", |node| board(node)["held"] == true);
     node.until_epoch(2);
     assert_eq!(board(&node)["done"], 0);
@@ -170,7 +171,7 @@ fn an_epoch_is_anchored_by_the_hotkey_itself_and_a_stranger_can_verify_it() {
     let ended = verify(&found, &GENESIS.replace("45", "46"));
     assert!(ended.err.contains("the settings specify") && ended.code == 1, "{ended:?}");
 
-    // The registry of another chain is read with the same means; this runtime keeps none.
+    // `registry show` uses the same client. It fails because this runtime has no registry.
     let asked = ["registry", "show", "--rpc", &chain.url, "--genesis", GENESIS, "--netuid", "1"];
     let ended = home.run(&asked);
     assert!(
