@@ -11,7 +11,7 @@ use ganglion_types::sign::is_sound_key;
 use ganglion_types::{Canonical as _, Coldkey, Operation, Rao};
 use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 
-use crate::asking::{ask, home, ok};
+use crate::api_commands::{home, ok, run_against};
 use crate::run::Ganglion;
 use crate::world::{World, coldkey, hotkey};
 
@@ -22,11 +22,11 @@ fn unspendable() -> Coldkey {
     Coldkey::new(keys.find(|key| is_sound_key(key) && !can_sign(key)).unwrap())
 }
 
-fn refused(home: &Ganglion, world: &World, args: &[&str], code: &str, words: &str) {
-    let ended = ask(home, world, args);
-    assert_ne!(ended.code, 0, "{args:?}: {ended:?}");
-    let is_explained = ended.err.contains(&format!("error[{code}]")) && ended.err.contains(words);
-    assert!(is_explained, "{args:?}: {ended:?}");
+fn assert_rejected(home: &Ganglion, world: &World, args: &[&str], code: &str, words: &str) {
+    let output = run_against(home, world, args);
+    assert_ne!(output.code, 0, "{args:?}: {output:?}");
+    let is_explained = output.err.contains(&format!("error[{code}]")) && output.err.contains(words);
+    assert!(is_explained, "{args:?}: {output:?}");
     assert_eq!(world.view.state().epoch().get(), 0, "{args:?} sent something");
 }
 
@@ -48,13 +48,13 @@ fn an_address_that_cannot_sign_is_refused_wherever_it_would_get_funds() {
         &["subnet", "new", "--name", "s", "--participants", &account],
         &["subnet", "new", "--name", "s", "--participants", &miner],
     ] {
-        refused(&home, &world, args, "address-cannot-sign", "sr25519");
+        assert_rejected(&home, &world, args, "address-cannot-sign", "sr25519");
     }
     assert!(!home.path("s.toml").exists());
 }
 
 #[test]
-fn the_check_refuses_such_a_receiver_but_the_ledger_and_manifests_are_unchanged() {
+fn only_the_check_route_rejects_an_unspendable_receiver() {
     let to = unspendable();
     let world = World::changed(&[100], 1, |manifest| manifest.owner = Some(to));
     let item = world.operation(1, 0, Operation::Transfer { to, amount: Rao::new(Rao::PER_UNIT) });
@@ -83,28 +83,34 @@ fn an_address_is_checked_against_its_role() {
         (hotkey(0).to_string(), hotkey(20).to_string(), coldkey(0).to_string());
     let file = home.path("home/keys/hotkeys/h20.json").display().to_string();
     let transfer = |to| ["transfer", "1", "--to", to, "--coldkey", "c1"];
-    refused(
+    assert_rejected(
         &home,
         &world,
         &transfer(&registered),
         "address-role",
         &format!("uid 0, whose coldkey is {cold}"),
     );
-    refused(&home, &world, &transfer(&local), "address-role", "a hotkey of this machine");
-    refused(&home, &world, &transfer("h20"), "address-role", "is a hotkey, not a coldkey");
-    refused(&home, &world, &transfer(&file), "key-kind", "hotkey");
+    assert_rejected(&home, &world, &transfer(&local), "address-role", "a hotkey of this machine");
+    assert_rejected(&home, &world, &transfer("h20"), "address-role", "is a hotkey, not a coldkey");
+    assert_rejected(&home, &world, &transfer(&file), "key-kind", "hotkey");
     let register = ["register", "--hotkey", "h20", "--coldkey", &registered];
-    refused(&home, &world, &register, "address-role", "the hotkey of uid 0");
+    assert_rejected(&home, &world, &register, "address-role", "the hotkey of uid 0");
     let entry = ["subnet", "entry", "--role", "miner", "--hotkey", "h1", "--coldkey", &local];
-    refused(&home, &world, &entry, "address-role", "is a hotkey, not a coldkey");
+    assert_rejected(&home, &world, &entry, "address-role", "is a hotkey, not a coldkey");
     let delegate = ["delegate", "1", "--hotkey", &cold, "--coldkey", "c1"];
-    refused(&home, &world, &delegate, "rule-not-registered", "it is a coldkey, not a hotkey");
-    refused(&home, &world, &["wallet", &registered], "not-found", "the hotkey of uid 0");
+    assert_rejected(
+        &home,
+        &world,
+        &delegate,
+        "rule-not-registered",
+        "it is a coldkey, not a hotkey",
+    );
+    assert_rejected(&home, &world, &["wallet", &registered], "not-found", "the hotkey of uid 0");
     ok(&home, &world, &[&transfer(&registered)[..], &["--force"]].concat());
 }
 
 #[test]
-fn blanks_around_an_address_are_ignored_and_a_typing_error_is_named() {
+fn trims_addresses_and_reports_typos() {
     let (world, home) = (World::new(&[100], 1).eager(), home(&[1]));
     let (to, own) = (coldkey(0).to_string(), coldkey(1).to_string());
     let changed = format!("{}{}", &to[..47], if to.ends_with('a') { 'b' } else { 'a' });
@@ -118,7 +124,7 @@ fn blanks_around_an_address_are_ignored_and_a_typing_error_is_named() {
             &["subnet", "entry", "--role", "miner", "--hotkey", "h1", "--coldkey", bad],
             &["subnet", "new", "--name", "s", "--owner", bad],
         ] {
-            refused(&home, &world, args, "address-form", "invalid address");
+            assert_rejected(&home, &world, args, "address-form", "invalid address");
         }
     }
     ok(&home, &world, &["transfer", "1", "--to", &format!("\u{a0} {to}\r\n"), "--coldkey", &own]);
@@ -176,11 +182,11 @@ fn an_unseen_receiver_needs_a_yes_on_a_terminal_and_gets_a_warning_in_scripts() 
     }
     let (world, to) = (World::new(&[100], 1).eager(), coldkey(40).to_string());
     for warns in [true, false] {
-        let ended = ask(&home, &world, &["transfer", "1", "--to", &to, "--coldkey", "c1"]);
+        let output = run_against(&home, &world, &["transfer", "1", "--to", &to, "--coldkey", "c1"]);
         assert_eq!(
-            (ended.code, ended.err.contains("has never been seen")),
+            (output.code, output.err.contains("has never been seen")),
             (0, warns),
-            "{ended:?}"
+            "{output:?}"
         );
     }
 }

@@ -7,7 +7,7 @@ use crate::process::{Node, add_settings, pair, peer_of, subnet_of_two};
 use crate::run::Ganglion;
 
 #[test]
-fn a_node_keeps_a_chained_log_of_what_it_saw_certified_through_a_restart() {
+fn witness_log_stays_chained_across_restart() {
     let home = Ganglion::new();
     subnet_of_two(&home, "2s");
     let (_, api) = Node::init(&home, "v", "v", &[]);
@@ -24,7 +24,10 @@ fn a_node_keeps_a_chained_log_of_what_it_saw_certified_through_a_restart() {
         epoch = entry["last"].as_u64().unwrap() + 1;
         let bytes = entry["bytes"].as_str().unwrap();
         assert_eq!(bytes.len(), 2 * ganglion_chain::embedded::ENTRY_BYTES);
-        assert!(last_id.is_none_or(|id| bytes[32..96] == id), "each names the one before");
+        assert!(
+            last_id.is_none_or(|id| bytes[32..96] == id),
+            "each entry links to the previous one"
+        );
         last_id = Some(entry["id"].as_str().unwrap().to_owned());
         let cut = node.cut(epoch - 1).unwrap();
         assert_eq!(entry["cut"], cut);
@@ -41,30 +44,31 @@ fn a_node_keeps_a_chained_log_of_what_it_saw_certified_through_a_restart() {
 
 /// The witness continues its log from an older entry, as after restoring a backup.
 #[test]
-fn a_log_that_is_written_anew_is_proven_by_those_who_kept_it() {
+fn peer_proves_rewritten_witness_log() {
     let home = Ganglion::new();
     subnet_of_two(&home, "2s");
     let (listen, api) = Node::init(&home, "v", "v", &[]);
-    let keeper = Node::run(&home, "v", &api, &[]);
+    let validator = Node::run(&home, "v", &api, &[]);
     let bootnode = format!("{listen}/p2p/{}", peer_of(&home, "v"));
     let (_, api) = Node::init(&home, "m", "m", &["--bootnode", &bootnode]);
     let witness = Node::run(&home, "m", &api, &[]);
-    let seen = |node: &Node| node.get("/v1/anchors/witnesses").map(|all| all[0].clone());
-    let last = |node: &Node| seen(node).and_then(|one| one["last"].as_u64()).unwrap_or(0);
-    keeper.until("a copy of three entries", |node| last(node) >= 2);
+    let witness_status = |node: &Node| node.get("/v1/anchors/witnesses").map(|all| all[0].clone());
+    let last =
+        |node: &Node| witness_status(node).and_then(|status| status["last"].as_u64()).unwrap_or(0);
+    validator.until("a copy of three entries", |node| last(node) >= 2);
     let address = pair(&home, "m").hotkey().to_string();
-    assert_eq!(seen(&keeper).unwrap()["hotkey"], address.as_str());
+    assert_eq!(witness_status(&validator).unwrap()["hotkey"], address.as_str());
     let entries = |node: &Node, query: &str| {
         let page = node.get(&format!("/v1/anchors/entries{query}")).unwrap();
         page.as_array().unwrap()[..3].to_vec()
     };
-    assert_eq!(entries(&keeper, &format!("?witness={address}")), entries(&witness, ""));
+    assert_eq!(entries(&validator, &format!("?witness={address}")), entries(&witness, ""));
     let found = home.json(&["anchor", "find", "1", "--node", "v"]);
-    assert_eq!(found.as_array().unwrap().len(), 2, "its own entry and the other's: {found}");
-    let document = Document::new(&keeper.text("/v1/openapi.json").unwrap());
+    assert_eq!(found.as_array().unwrap().len(), 2, "expected entries from both nodes: {found}");
+    let document = Document::new(&validator.text("/v1/openapi.json").unwrap());
     for path in ["", "/witnesses", "/entries", "/find/{epoch}"] {
         let path = format!("/v1/anchors{path}");
-        let body = keeper.text(&path.replace("{epoch}", "1")).unwrap();
+        let body = validator.text(&path.replace("{epoch}", "1")).unwrap();
         document.check("get", &path, (200, &body));
     }
 
@@ -75,21 +79,24 @@ fn a_log_that_is_written_anew_is_proven_by_those_who_kept_it() {
     std::fs::remove_file(log.with_file_name(format!("embedded-{address}.outbox"))).unwrap();
     file.set_len(ganglion_chain::embedded::ENTRY_BYTES as u64).unwrap();
     let _witness = Node::run(&home, "m", &api, &[]);
-    keeper.until("proof", |node| seen(node).is_some_and(|one| one["rewrite"].is_string()));
-    let proof = hex::decode(seen(&keeper).unwrap()["rewrite"].as_str().unwrap()).unwrap();
+    validator.until("proof", |node| {
+        witness_status(node).is_some_and(|status| status["rewrite"].is_string())
+    });
+    let proof =
+        hex::decode(witness_status(&validator).unwrap()["rewrite"].as_str().unwrap()).unwrap();
     let (one, other) = proof.split_at(ganglion_chain::embedded::ENTRY_BYTES);
     let read = |bytes| ganglion_chain::embedded::Entry::from_bytes(bytes).unwrap();
     assert!(ganglion_chain::embedded::Rewrite::of(&read(one), &read(other)).is_some());
     let shown = home.ok(&["anchor", "witnesses", "--node", "v"]);
     assert!(shown.contains("REWRITTEN"), "{shown}");
-    let metrics = keeper.text("/metrics").unwrap();
+    let metrics = validator.text("/metrics").unwrap();
     assert!(metrics.contains("ganglion_anchor_rewrites_total 1"), "{metrics}");
 }
 
 /// Running one key twice from genesis certifies two histories. The second node learns of the fork
 /// only through `anchor accuse`.
 #[test]
-fn a_proof_of_another_certified_cut_freezes_the_node_for_good() {
+fn fork_proof_freezes_node_across_restart() {
     let home = Ganglion::new();
     subnet_of_two(&home, "2s");
     let prove = |name: &str, file: &str| {
@@ -128,16 +135,16 @@ fn a_proof_of_another_certified_cut_freezes_the_node_for_good() {
         let status = node.get("/v1/status")?;
         Some(status["forks"][0]["cuts"] == found["cuts"] && status["signing"] == false)
     };
-    two.until("it is frozen", |node| frozen(node) == Some(true));
+    two.until("the node is frozen", |node| frozen(node) == Some(true));
     let last = two.epoch().unwrap();
     drop(two);
     let two = Node::run(&home, "two", &api, &[]);
-    two.until("it is frozen still", |node| frozen(node) == Some(true));
+    two.until("the node is still frozen", |node| frozen(node) == Some(true));
     assert_eq!(two.epoch(), Some(last));
 }
 
 #[test]
-fn without_anchors_a_node_says_so() {
+fn anchor_route_is_not_found_when_anchoring_is_off() {
     let home = Ganglion::new();
     subnet_of_two(&home, "2s");
     let (_, api) = Node::init(&home, "v", "v", &[]);

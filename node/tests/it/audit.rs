@@ -6,10 +6,10 @@ use ganglion_storage::Store;
 use ganglion_types::{Canonical as _, Cut, Digest, Hyperparameters, limits, merkle};
 use serde_json::Value;
 
-use crate::run::{Ended, Ganglion};
-use crate::world::{World, hot, lived_on_disk, secret};
+use crate::run::{CommandOutput, Ganglion};
+use crate::world::{World, hot, secret, write_history};
 
-fn lived(weight: u16) -> World {
+fn subnet_with_weight(weight: u16) -> World {
     let world = World::new(&[50, 30, 20], 2);
     for epoch in 1..=4 {
         let other = if epoch == 3 { weight } else { 32_768 };
@@ -31,28 +31,29 @@ fn rows(world: &World, epoch: u64, stage: &str, page: usize) -> Vec<StageRow> {
     loop {
         let after = all.last().map_or_else(String::new, |row| format!("&after={}", row.key));
         let path = format!("/v1/epochs/{epoch}/stages/{stage}?limit={page}{after}");
-        let told: StageRows = world.client().get(&path).unwrap();
-        assert!(told.rows.len() <= page);
-        all.extend(told.rows);
-        if !told.more {
+        let response: StageRows = world.client().get(&path).unwrap();
+        assert!(response.rows.len() <= page);
+        all.extend(response.rows);
+        if !response.more {
             return all;
         }
     }
 }
 
 #[test]
-fn stages_lead_to_the_cut_whether_they_are_remembered_or_executed_again() {
-    let world = lived(32_768);
+fn cached_and_replayed_stages_match_cut_roots() {
+    let world = subnet_with_weight(32_768);
     // The last epochs are in memory, the first ones are not.
     for epoch in 1..=4 {
-        let told: Stages = world.client().get(&format!("/v1/epochs/{epoch}/stages")).unwrap();
+        let response: Stages = world.client().get(&format!("/v1/epochs/{epoch}/stages")).unwrap();
         let cut = cut(&world, epoch);
-        assert_eq!(told.cut, cut.id().to_hex());
+        assert_eq!(response.cut, cut.id().to_hex());
         let (result, committee) = (stage_name(RESULT), stage_name(COMMITTEE));
-        let of = |name: &str| told.stages.iter().find(|stage| stage.name == name).unwrap();
+        let of = |name: &str| response.stages.iter().find(|stage| stage.name == name).unwrap();
         assert_eq!(of(result).digest, cut.result_root.to_hex(), "epoch {epoch}");
         assert_eq!(of(committee).digest, cut.next_committee_root.to_hex());
-        let tables = told.stages.iter().filter(|one| one.name != result && one.name != committee);
+        let tables =
+            response.stages.iter().filter(|entry| entry.name != result && entry.name != committee);
         let tables: Vec<Digest> =
             tables.map(|stage| Digest::from_hex(&stage.digest).unwrap()).collect();
         let root = merkle::root(tables.iter().map(|digest| digest.as_bytes()));
@@ -78,7 +79,7 @@ fn stages_lead_to_the_cut_whether_they_are_remembered_or_executed_again() {
 
 #[test]
 fn a_replay_agrees_with_what_was_stored() {
-    let world = lived(32_768);
+    let world = subnet_with_weight(32_768);
     for epoch in 1..=4 {
         let report: ReplayReport =
             world.client().get(&format!("/v1/epochs/{epoch}/replay")).unwrap();
@@ -94,8 +95,8 @@ fn a_replay_agrees_with_what_was_stored() {
 
 #[test]
 fn a_replay_names_the_row_that_was_changed_in_the_store() {
-    let world = lived(32_768);
-    world.close_spoiled();
+    let world = subnet_with_weight(32_768);
+    world.close_corrupted();
     let report: ReplayReport = world.client().get("/v1/epochs/5/replay").unwrap();
     let row = report.difference.expect("it differs");
     assert!(!report.holds);
@@ -103,19 +104,21 @@ fn a_replay_names_the_row_that_was_changed_in_the_store() {
     let differs: Vec<&str> = report
         .stages
         .iter()
-        .filter(|stage| stage.stored.as_ref().is_some_and(|one| *one != stage.executed))
+        .filter(|stage| {
+            stage.stored.as_ref().is_some_and(|stored_root| *stored_root != stage.executed)
+        })
         .map(|stage| &stage.name[..])
         .collect();
     assert_eq!(differs, ["bonds"]);
     assert!(report.roots.iter().all(|root| root.certified == root.executed));
-    let ended = Ganglion::new().run(&["epoch", "replay", "5", "--api", &world.api()]);
-    assert_eq!(ended.code, 1);
-    assert!(ended.out.contains("first difference: bonds, uid 0"), "{ended:?}");
+    let output = Ganglion::new().run(&["epoch", "replay", "5", "--api", &world.api()]);
+    assert_eq!(output.code, 1);
+    assert!(output.out.contains("first difference: bonds, uid 0"), "{output:?}");
 }
 
 #[test]
 fn a_diff_names_the_first_stage_and_row_of_two_nodes_or_of_a_file() {
-    let (ours, theirs) = (lived(32_768), lived(30_000));
+    let (ours, theirs) = (subnet_with_weight(32_768), subnet_with_weight(30_000));
     let ganglion = Ganglion::new();
     let diff = |epoch: &str, with: &str| {
         ganglion.run(&["epoch", "diff", epoch, "--with", with, "--api", &ours.api(), "--json"])
@@ -138,9 +141,9 @@ fn a_diff_names_the_first_stage_and_row_of_two_nodes_or_of_a_file() {
     let value = &mut weights["rows"][1][1];
     *value = value.as_str().unwrap().replace("ffff03", "feff03").into();
     let file = ganglion.file("changed.json", &changed.to_string(), 0o644);
-    let ended = diff("3", &file);
-    let report: Value = serde_json::from_str(&ended.out).unwrap();
-    assert_eq!(ended.code, 1, "{report}");
+    let output = diff("3", &file);
+    let report: Value = serde_json::from_str(&output.out).unwrap();
+    assert_eq!(output.code, 1, "{report}");
     assert_eq!(report["difference"]["item"], "uid 1", "{report}");
     assert_eq!(report["misses"]["theirs"], "state root", "{report}");
     let text = ganglion.run(&["epoch", "diff", "3", "--with", &file, "--api", &ours.api()]).out;
@@ -150,7 +153,7 @@ fn a_diff_names_the_first_stage_and_row_of_two_nodes_or_of_a_file() {
 
 #[test]
 fn a_frozen_node_shows_both_cuts() {
-    let world = lived(32_768);
+    let world = subnet_with_weight(32_768);
     let (cut, state) = (cut(&world, 4), world.view.now().state);
     let mut other = cut.clone();
     other.time += 1;
@@ -174,12 +177,12 @@ fn a_frozen_node_shows_both_cuts() {
 }
 
 /// Returns the home and data directory of a stopped node with three certified epochs.
-fn stopped(spoil: bool) -> (Ganglion, String) {
+fn stopped_node(corrupt: bool) -> (Ganglion, String) {
     let ganglion = Ganglion::new();
     let import = ["keys", "import", "--role", "hotkey", "--name", "h0", "--mnemonic-file", "-"];
     let args = [&import[..], &["--no-password"]].concat();
-    let ended = ganglion.run_with(&args, &[], &secret(&hot(0)));
-    assert_eq!(ended.code, 0, "{ended:?}");
+    let output = ganglion.run_with(&args, &[], &secret(&hot(0)));
+    assert_eq!(output.code, 0, "{output:?}");
     let manifest = crate::world::manifest(&[50], 4, Hyperparameters::default());
     let file = ganglion.file("demo.toml", &ganglion::manifest::render(&manifest), 0o644);
     let dir = ganglion.path("data").display().to_string();
@@ -197,18 +200,18 @@ fn stopped(spoil: bool) -> (Ganglion, String) {
         "--listen",
         listen,
     ]);
-    lived_on_disk(&ganglion.path("data"), &manifest, 3, spoil);
+    write_history(&ganglion.path("data"), &manifest, 3, corrupt);
     (ganglion, dir)
 }
 
 /// Runs the node with standard input closed, so that it stops right after starting.
-fn run(ganglion: &Ganglion, dir: &str) -> Ended {
+fn run(ganglion: &Ganglion, dir: &str) -> CommandOutput {
     ganglion.run_with(&["run", "--data-dir", dir, "--exit-with-stdin"], &[], "")
 }
 
 #[test]
 fn a_stopped_node_is_audited_in_its_directory() {
-    let (ganglion, dir) = stopped(false);
+    let (ganglion, dir) = stopped_node(false);
     let at = ["--dir", &dir];
     let report = ganglion.json(&[&["epoch", "replay", "3"], &at[..]].concat());
     assert_eq!(report["holds"], true, "{report}");
@@ -221,36 +224,36 @@ fn a_stopped_node_is_audited_in_its_directory() {
     let manifest = ganglion.path("demo.toml").display().to_string();
     let text = ganglion.ok(&["verify", &file, "--genesis", &manifest]);
     assert!(text.contains("proven      epoch 3, uid 0"), "{text}");
-    let ended = ganglion.run(&[&["epoch", "replay", "9"], &at[..]].concat());
-    assert_eq!(ended.code, 2, "{ended:?}");
-    let ended = run(&ganglion, &dir);
-    assert_eq!(ended.code, 0, "{ended:?}");
+    let output = ganglion.run(&[&["epoch", "replay", "9"], &at[..]].concat());
+    assert_eq!(output.code, 2, "{output:?}");
+    let output = run(&ganglion, &dir);
+    assert_eq!(output.code, 0, "{output:?}");
 }
 
 #[test]
-fn a_node_whose_state_was_changed_does_not_start_and_the_cure_that_it_prints_cures() {
-    let (ganglion, dir) = stopped(true);
-    let ended = run(&ganglion, &dir);
-    assert_eq!(ended.code, 4, "{ended:?}");
+fn corrupt_state_blocks_startup_and_hint_repairs_it() {
+    let (ganglion, dir) = stopped_node(true);
+    let output = run(&ganglion, &dir);
+    assert_eq!(output.code, 4, "{output:?}");
     assert!(
-        ended.err.contains(
+        output.err.contains(
             "error[cannot-reproduce]: executing epoch 3 from the store gives a result that differs"
         ),
-        "{ended:?}"
+        "{output:?}"
     );
-    assert!(ended.err.contains("help: Keep a copy of the data directory."), "{ended:?}");
-    let ended = ganglion.run(&["epoch", "replay", "3", "--dir", &dir]);
-    assert_eq!(ended.code, 1);
-    assert!(ended.out.contains("first difference: bonds, uid 0"), "{ended:?}");
+    assert!(output.err.contains("help: Keep a copy of the data directory."), "{output:?}");
+    let output = ganglion.run(&["epoch", "replay", "3", "--dir", &dir]);
+    assert_eq!(output.code, 1);
+    assert!(output.out.contains("first difference: bonds, uid 0"), "{output:?}");
     std::fs::rename(ganglion.path("data/state"), ganglion.path("state-away")).unwrap();
-    let ended = run(&ganglion, &dir);
-    assert_eq!(ended.code, 0, "{ended:?}");
+    let output = run(&ganglion, &dir);
+    assert_eq!(output.code, 0, "{output:?}");
     assert_eq!(ganglion.json(&["epoch", "replay", "3", "--dir", &dir])["holds"], true);
 }
 
 #[test]
-fn a_node_that_knows_of_a_fork_starts_frozen_and_forgets_nothing() {
-    let (ganglion, dir) = stopped(false);
+fn node_with_stored_fork_always_starts_frozen() {
+    let (ganglion, dir) = stopped_node(false);
     let manifest = ganglion::manifest::load(&ganglion.path("demo.toml")).unwrap();
     let subnet = *manifest.subnet_id().as_bytes();
     let (mut store, _) = Store::open(&ganglion.path("data"), subnet).unwrap();
@@ -258,8 +261,8 @@ fn a_node_that_knows_of_a_fork_starts_frozen_and_forgets_nothing() {
     store.put_fork(3, b"no fork at all").unwrap();
     drop(store);
     for _ in 0..2 {
-        let ended = run(&ganglion, &dir);
-        let log = format!("{}{}", ended.out, ended.err);
-        assert!(ended.code == 0 && log.contains("two certified cuts"), "{ended:?}");
+        let output = run(&ganglion, &dir);
+        let log = format!("{}{}", output.out, output.err);
+        assert!(output.code == 0 && log.contains("two certified cuts"), "{output:?}");
     }
 }

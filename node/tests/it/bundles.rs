@@ -21,7 +21,7 @@ use tokio::time::timeout;
 use crate::world;
 
 /// A timeout that is ample even on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 const MADE: JobId = JobId(1);
 
 /// Makes two tasks, and scores 1 for each answer that ends in `good`. It crashes on `poison`.
@@ -59,7 +59,7 @@ fn answers() -> (BundleIndex, Vec<u8>) {
 /// Starts a miner's network; returns its address.
 async fn miner(subnet: SubnetId, number: u8, serving: Serving) -> String {
     let config = p2p::Config::new(world::hot(number), subnet);
-    let (miner, mut events) = p2p::start(config).await.expect("starts");
+    let (miner, mut events) = p2p::start(config).await.expect("the network starts");
     let address = format!("{}/p2p/{}", miner.listen_addresses()[0], miner.local_peer_id());
     let (index, mut body) = answers();
     body[600_000] ^= u8::from(serving == Serving::Forged);
@@ -91,14 +91,14 @@ async fn miner(subnet: SubnetId, number: u8, serving: Serving) -> String {
 
 struct Validator {
     work: mpsc::Sender<Job>,
-    mail: Receiver<DriverMessage>,
+    inputs: Receiver<DriverMessage>,
     _dir: tempfile::TempDir,
 }
 
 impl Validator {
     /// Starts a validator, connects it to the given miners (numbered from 1), and generates its
     /// tasks.
-    async fn beside(miners: &[Serving]) -> Self {
+    async fn connected_to(miners: &[Serving]) -> Self {
         let mut manifest = world::manifest(&[10], 3, Hyperparameters::default());
         manifest.epoch_ms = 600_000;
         manifest.task.task_type = "t".into();
@@ -109,11 +109,14 @@ impl Validator {
         let worker = Worker::Command(["/bin/sh", "-c", SCORER].map(str::to_owned).into());
         let workers =
             Workers::new(&worker, &manifest, Some(Role::Validator), dir.path(), dir.path());
-        let view = View::new(world::hotkey(0), State::genesis(Arc::new(manifest)).expect("valid"));
-        let ((driver, mail), (work, queue)) = (Driver::channel(), mpsc::channel(8));
+        let view = View::new(
+            world::hotkey(0),
+            State::genesis(Arc::new(manifest)).expect("a valid manifest"),
+        );
+        let ((driver, inputs), (work, queue)) = (Driver::channel(), mpsc::channel(8));
         let blobs = Blobs::spooled_in(dir.path());
         tokio::spawn(jobs::run(queue, workers.expect("a command"), driver, network, blobs, view));
-        let validator = Self { work, mail, _dir: dir };
+        let validator = Self { work, inputs, _dir: dir };
         let seed = Digest::new([5; 32]);
         let made = validator.run(Job::MakeTasks { job: MADE, seed, round: 0, count: 2 }).await;
         assert!(matches!(made, Input::TasksMade { inputs, .. } if inputs.len() == 2));
@@ -121,8 +124,8 @@ impl Validator {
     }
 
     async fn run(&self, job: Job) -> Input {
-        self.work.send(job).await.expect("taken");
-        match tokio::task::block_in_place(|| self.mail.recv_timeout(PATIENCE)) {
+        self.work.send(job).await.expect("the job is queued");
+        match tokio::task::block_in_place(|| self.inputs.recv_timeout(TIMEOUT)) {
             Ok(DriverMessage::Input(input)) => input,
             other => panic!("{other:?}"),
         }
@@ -148,14 +151,14 @@ async fn connect(subnet: SubnetId, miners: &[Serving]) -> Handle {
         bootnodes.push(miner(subnet, number, *serving).await);
     }
     let config = p2p::Config { bootnodes, ..p2p::Config::new(world::hot(0), subnet) };
-    let (network, mut events) = p2p::start(config).await.expect("starts");
+    let (network, mut events) = p2p::start(config).await.expect("the network starts");
     tokio::spawn(async move { while events.recv().await.is_some() {} });
     let connected = async {
         while network.peers().iter().filter(|peer| peer.connected).count() < miners.len() {
             network.peers_changed().await;
         }
     };
-    timeout(PATIENCE, connected).await.expect("they meet");
+    timeout(TIMEOUT, connected).await.expect("the peers connect");
     network
 }
 
@@ -168,20 +171,22 @@ fn fetch(number: u8) -> Job {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_refused_part_is_retried_and_a_forged_or_withheld_bundle_costs_only_its_miner() {
-    let validator = Validator::beside(&[Serving::Flaky, Serving::Forged, Serving::Silent]).await;
-    validator.work.send(fetch(3)).await.expect("taken");
+    let validator =
+        Validator::connected_to(&[Serving::Flaky, Serving::Forged, Serving::Silent]).await;
+    validator.work.send(fetch(3)).await.expect("the job is queued");
     let forged = validator.run(fetch(2)).await;
     assert!(matches!(&forged, Input::Fetched { job: JobId(3), outputs } if outputs.is_empty()));
     let Input::Fetched { outputs, .. } = validator.run(fetch(1)).await else { panic!("no fetch") };
     let (index, body) = answers();
-    let digest = Payload::Inline(body[index.entry(0).expect("there")].to_vec()).digest();
+    let digest =
+        Payload::Inline(body[index.entry(0).expect("the value is present")].to_vec()).digest();
     assert_eq!(outputs, vec![Payload::Blob { digest, size: 700_006 }; 2]);
     assert_eq!(validator.score(vec![outputs]).await, [[Some(1_000_000); 2]]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_answer_that_crashes_the_scorer_costs_no_other_miner_a_score() {
-    let validator = Validator::beside(&[]).await;
+    let validator = Validator::connected_to(&[]).await;
     let both = |text: &str| vec![Payload::Inline(text.into()); 2];
     let scores = validator.score(["\"good\"", "\"poison\"", "\"good\""].map(both).into()).await;
     assert_eq!(scores, [[Some(1_000_000); 2], [None; 2], [Some(1_000_000); 2]]);

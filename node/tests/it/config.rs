@@ -1,3 +1,5 @@
+//! Tests of `init`, `config` and the precedence of settings.
+
 use std::fs;
 
 use crate::run::{Ganglion, mode};
@@ -26,7 +28,7 @@ fn with_manifest() -> Ganglion {
 const INIT: [&str; 6] = ["init", "--manifest", "demo.toml", "--hotkey", "v1", "--node"];
 
 #[test]
-fn init_makes_a_directory_whose_settings_hold_from_anywhere() {
+fn init_stores_absolute_paths() {
     let ganglion = with_manifest();
     let password = ganglion.file("password", "x", 0o600);
     let args = [&INIT[..], &["n1", "--api", "127.0.0.1:0", "--password-file", "password"]].concat();
@@ -119,14 +121,14 @@ fn every_setting_is_shown_with_its_source() {
 }
 
 #[test]
-fn wrong_settings_end_with_exit_code_2_and_a_cure_each() {
+fn invalid_settings_exit_2_with_one_hint_each() {
     let ganglion = Ganglion::new();
     let show = ["config", "show", "--api", "x", "--listen", "here"];
-    let ended = ganglion.run_with(&show, &[("GANGLION_LOG_FORMAT", "xml")], "");
-    assert_eq!((ended.code, &ended.out[..]), (2, ""));
-    let errors = ended.err.lines().filter(|line| line.starts_with("error[settings]: ")).count();
-    let hints = ended.err.lines().filter(|line| line.starts_with("  help: ")).count();
-    assert_eq!((errors, hints), (3, 3), "{}", ended.err);
+    let output = ganglion.run_with(&show, &[("GANGLION_LOG_FORMAT", "xml")], "");
+    assert_eq!((output.code, &output.out[..]), (2, ""));
+    let errors = output.err.lines().filter(|line| line.starts_with("error[settings]: ")).count();
+    let hints = output.err.lines().filter(|line| line.starts_with("  help: ")).count();
+    assert_eq!((errors, hints), (3, 3), "{}", output.err);
 }
 
 #[test]

@@ -28,8 +28,8 @@ fn check(ganglion: &Ganglion, validator: &str, miner: &str, flags: &str) -> (i32
     let mut args = vec!["worker", "check", "--json", "--validator", &validator];
     args.extend(flags.split_whitespace());
     args.extend(["--", "/bin/sh", "project/multiply.sh", miner]);
-    let ended = ganglion.run(&args);
-    (ended.code, serde_json::from_str(&ended.out).unwrap_or_default(), ended.err)
+    let output = ganglion.run(&args);
+    (output.code, serde_json::from_str(&output.out).unwrap_or_default(), output.err)
 }
 
 /// Writes `m.toml` with one validator, and returns what `subnet show --json` says about it.
@@ -73,9 +73,9 @@ fn a_new_manifest_has_the_new_fields_only_when_it_needs_them() {
 
     let text = fs::read_to_string(ganglion.path("m.toml")).unwrap();
     ganglion.file("m.toml", &text.replace("tokens = 256", "tokens = 0.5"), 0o644);
-    let ended = ganglion.run(&["subnet", "show", "m.toml"]);
+    let output = ganglion.run(&["subnet", "show", "m.toml"]);
     let named = "task.params.limits.tokens = 0.5: task parameters cannot be floats";
-    assert!(ended.code == 2 && ended.err.contains(named), "{ended:?}");
+    assert!(output.code == 2 && output.err.contains(named), "{output:?}");
 }
 
 #[test]
@@ -91,8 +91,8 @@ fn a_new_project_is_a_valid_testnet_and_overwrites_nothing() {
     assert_eq!(ganglion.json(&["subnet", "show", "net/subnet.toml"])["task"]["type"], "my-demo");
 
     fs::remove_file(ganglion.path("My Demo/validator.py")).unwrap();
-    let sentence = "My Demo/miner.py already exists; nothing was written";
-    ganglion.refused(&["new", "My Demo"], 2, sentence, "Choose another directory.");
+    let message = "My Demo/miner.py already exists; nothing was written";
+    ganglion.refused(&["new", "My Demo"], 2, message, "Choose another directory.");
     assert!(!ganglion.path("My Demo/validator.py").exists());
 }
 
@@ -107,8 +107,8 @@ fn a_new_competition_has_a_runner_and_overwrites_nothing() {
     assert!(ganglion.path("demo/runner.py").exists() && !ganglion.path("demo/miner.py").exists());
 
     fs::remove_file(ganglion.path("demo/validator.py")).unwrap();
-    let sentence = "demo/runner.py already exists; nothing was written";
-    ganglion.refused(&["new", "--competition", "demo"], 2, sentence, "Choose another directory.");
+    let message = "demo/runner.py already exists; nothing was written";
+    ganglion.refused(&["new", "--competition", "demo"], 2, message, "Choose another directory.");
     assert!(!ganglion.path("demo/validator.py").exists());
 }
 
@@ -164,9 +164,9 @@ fn a_testnet_with_a_missing_or_broken_worker_does_not_start() {
         (validator + &node("m", "miner", "other"), "divide"),
     ] {
         ganglion.file("project/t.toml", &format!("{TASK}{nodes}"), 0o644);
-        let ended = ganglion.run(&["testnet", "up", "project/t.toml", "--epochs", "1"]);
-        assert!(ended.code == 2 && ended.err.contains(cause), "{cause}: {ended:?}");
-        assert!(!ended.err.contains('\x1b') && !ganglion.path("testnet/nodes").exists());
+        let output = ganglion.run(&["testnet", "up", "project/t.toml", "--epochs", "1"]);
+        assert!(output.code == 2 && output.err.contains(cause), "{cause}: {output:?}");
+        assert!(!output.err.contains('\x1b') && !ganglion.path("testnet/nodes").exists());
     }
 }
 
@@ -187,7 +187,8 @@ fn a_testnet_ranks_miners_of_a_custom_task_and_explains_zero_scores() {
     assert!(good > half && half > 0 && broken == 0 && wrong == 0, "{:#}", report["metagraph"]);
     let problems = report["problems"].as_array().unwrap();
     let message = |name: &str, cause: &str| {
-        let found = problems.iter().find(|one| one["node"] == name && one["cause"] == cause);
+        let found =
+            problems.iter().find(|problem| problem["node"] == name && problem["cause"] == cause);
         found.unwrap_or_else(|| panic!("no {cause} in {problems:#?}"))["message"].to_string()
     };
     assert!(message("broken", "exception").contains("out of memory"));

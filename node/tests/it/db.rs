@@ -13,13 +13,13 @@ use ganglion_types::{Canonical as _, Hyperparameters, Manifest};
 use serde_json::Value;
 
 use crate::run::Ganglion;
-use crate::world::{self, hot, lived_on_disk, secret};
+use crate::world::{self, hot, secret, write_history};
 
 /// Creates a stopped node with `epochs` certified epochs, in a subnet of three validators.
-fn lived(epochs: u64) -> (Ganglion, PathBuf) {
+fn stopped_node(epochs: u64) -> (Ganglion, PathBuf) {
     let home = Ganglion::new();
     let dir = initialised(&home, "n", &manifest());
-    lived_on_disk(&dir, &manifest(), epochs, false);
+    write_history(&dir, &manifest(), epochs, false);
     (home, dir)
 }
 
@@ -39,8 +39,8 @@ fn initialised(home: &Ganglion, name: &str, manifest: &Manifest) -> PathBuf {
 
 fn flip(path: &Path, at: f64) {
     let mut bytes = fs::read(path).unwrap();
-    let place = (bytes.len() as f64 * at) as usize;
-    bytes[place] ^= 4;
+    let location = (bytes.len() as f64 * at) as usize;
+    bytes[location] ^= 4;
     fs::write(path, bytes).unwrap();
 }
 
@@ -55,8 +55,8 @@ fn log(dir: &Path) -> PathBuf {
 }
 
 #[test]
-fn a_directory_is_described_and_found_whole() {
-    let (home, dir) = lived(6);
+fn info_and_verify_report_intact_directory() {
+    let (home, dir) = stopped_node(6);
     fs::write(dir.join("notes.txt"), "mine").unwrap();
     let info = home.json(&["db", "info", "--node", "n"]);
     assert_eq!(info["schema"], "ganglion/db-info/1");
@@ -65,8 +65,12 @@ fn a_directory_is_described_and_found_whole() {
     assert_eq!((&epochs["applied"], &epochs["items_from"]), (&6.into(), &1.into()));
     assert_eq!((&info["running"], &info["standing"]), (&Value::Null, &"whole".into()));
     assert!(info["strays"][0].as_str().unwrap().ends_with("notes.txt"), "{info}");
-    let sizes: Vec<&str> =
-        info["sizes"].as_array().unwrap().iter().map(|one| one["part"].as_str().unwrap()).collect();
+    let sizes: Vec<&str> = info["sizes"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|size| size["part"].as_str().unwrap())
+        .collect();
     for part in ["certificate log", "tables", "watermark", "settings"] {
         assert!(sizes.contains(&part), "{sizes:?}");
     }
@@ -83,8 +87,8 @@ fn a_directory_is_described_and_found_whole() {
 }
 
 /// Applies `damage`, then checks that `db verify` reports it and that `recover` repairs it.
-fn mended(damage: impl Fn(&Path), part: &str, applied: Option<u64>) {
-    let (home, dir) = lived(6);
+fn assert_repaired(damage: impl Fn(&Path), part: &str, applied: Option<u64>) {
+    let (home, dir) = stopped_node(6);
     damage(&dir);
     let found = home.run(&["db", "verify", "--node", "n"]);
     assert_eq!(found.code, 1, "{part}: {found:?}");
@@ -97,10 +101,13 @@ fn mended(damage: impl Fn(&Path), part: &str, applied: Option<u64>) {
     home.run(&["db", "info", "--node", "n"]);
     assert_eq!(changed(&before, &dir), [] as [PathBuf; 0], "{part}: looking changes nothing");
     let done = home.json(&["recover", "--node", "n"]);
-    let aside = done["put_aside"].as_array().unwrap();
-    assert!(!aside.is_empty(), "{done}");
-    for path in aside {
-        assert!(Path::new(path.as_str().unwrap()).exists(), "a copy stays: {done}");
+    let quarantined = done["put_aside"].as_array().unwrap();
+    assert!(!quarantined.is_empty(), "{done}");
+    for path in quarantined {
+        assert!(
+            Path::new(path.as_str().unwrap()).exists(),
+            "the quarantined copy is missing: {done}"
+        );
     }
     let found = home.json(&["db", "verify", "--node", "n"]);
     assert_eq!(found["holds"], true, "{part}: {found}");
@@ -135,15 +142,15 @@ fn changed(before: &BTreeMap<PathBuf, Vec<u8>>, dir: &Path) -> Vec<PathBuf> {
 
 /// Inspection must not truncate, create or rewrite files as node startup would.
 #[test]
-fn looking_changes_nothing() {
-    let (home, dir) = lived(3);
+fn inspection_does_not_modify_files() {
+    let (home, dir) = stopped_node(3);
     let torn = [fs::read(log(&dir)).unwrap(), b"torn".to_vec()].concat();
     fs::write(log(&dir), torn).unwrap();
     let before = files(&dir);
     let info = home.json(&["db", "info", "--node", "n"]);
     assert_eq!(info["epochs"]["applied"], 3, "{info}");
-    let told = home.ok(&["recover", "--node", "n", "--dry-run"]);
-    assert!(told.contains("Nothing is wrong"), "{told}");
+    let output = home.ok(&["recover", "--node", "n", "--dry-run"]);
+    assert!(output.contains("Nothing is wrong"), "{output}");
     assert_eq!(changed(&before, &dir), [] as [PathBuf; 0]);
     initialised(&home, "m", &manifest());
     let dir = home.path("home/nodes/m");
@@ -155,22 +162,22 @@ fn looking_changes_nothing() {
 
 /// A dry run reads a copy of the tables in `TMPDIR`, which a killed process leaves behind.
 #[test]
-fn a_copy_without_a_place_is_told_with_it_and_one_left_behind_goes() {
-    let (home, _) = lived(1);
-    let look = |place: &Path| {
-        let place = place.to_str().unwrap();
-        home.run_with(&["recover", "--node", "n", "--dry-run"], &[("TMPDIR", place)], "")
+fn dry_run_reports_missing_tmpdir_and_removes_stale_copy() {
+    let (home, _) = stopped_node(1);
+    let dry_run = |location: &Path| {
+        let location = location.to_str().unwrap();
+        home.run_with(&["recover", "--node", "n", "--dry-run"], &[("TMPDIR", location)], "")
     };
-    let place = home.path("temporary");
-    let told = look(&place);
-    assert_eq!(told.code, 3, "{told:?}");
-    let place_is_told = told.err.contains(place.to_str().unwrap());
-    assert!(place_is_told && told.err.contains("Set TMPDIR"), "{told:?}");
-    fs::create_dir_all(place.join("ganglion-look-1-0/blobs")).unwrap();
-    fs::write(place.join("ganglion-look-1-0/db"), "rows").unwrap();
-    let told = look(&place);
-    assert!(told.out.contains("Nothing is wrong"), "{told:?}");
-    assert_eq!(fs::read_dir(&place).unwrap().count(), 0);
+    let location = home.path("temporary");
+    let output = dry_run(&location);
+    assert_eq!(output.code, 3, "{output:?}");
+    let names_location = output.err.contains(location.to_str().unwrap());
+    assert!(names_location && output.err.contains("Set TMPDIR"), "{output:?}");
+    fs::create_dir_all(location.join("ganglion-look-1-0/blobs")).unwrap();
+    fs::write(location.join("ganglion-look-1-0/db"), "rows").unwrap();
+    let output = dry_run(&location);
+    assert!(output.out.contains("Nothing is wrong"), "{output:?}");
+    assert_eq!(fs::read_dir(&location).unwrap().count(), 0);
 }
 
 /// Startup does not read old results, so only `db verify` and `recover` find this damage.
@@ -182,19 +189,19 @@ fn damaged_results_of_an_earlier_epoch_are_computed_again() {
         bytes[20] ^= 1;
         fs::write(path, bytes).unwrap();
     };
-    mended(damage, "results", Some(6));
+    assert_repaired(damage, "results", Some(6));
 }
 
 #[test]
-fn tables_are_made_again_from_the_log() {
-    mended(|dir| zero(&dir.join("state/db")), "state", Some(6));
-    mended(|dir| fs::remove_file(dir.join("state/db")).unwrap(), "state", Some(6));
+fn rebuilds_tables_from_log() {
+    assert_repaired(|dir| zero(&dir.join("state/db")), "state", Some(6));
+    assert_repaired(|dir| fs::remove_file(dir.join("state/db")).unwrap(), "state", Some(6));
 }
 
 #[test]
-fn a_log_that_is_torn_inside_keeps_what_is_before() {
-    mended(|dir| flip(&log(dir), 0.5), "certificate log", Some(2));
-    mended(|dir| fs::remove_file(log(dir)).unwrap(), "certificate log", None);
+fn repair_keeps_log_before_damage() {
+    assert_repaired(|dir| flip(&log(dir), 0.5), "certificate log", Some(2));
+    assert_repaired(|dir| fs::remove_file(log(dir)).unwrap(), "certificate log", None);
 }
 
 /// Makes the snapshot of the last epoch.
@@ -212,30 +219,30 @@ fn with_snapshot(dir: &Path, epoch: u64) {
 }
 
 #[test]
-fn a_damaged_snapshot_is_put_aside() {
-    let spoil = |dir: &Path| {
+fn quarantines_damaged_snapshot() {
+    let corrupt = |dir: &Path| {
         with_snapshot(dir, 6);
         flip(&dir.join(format!("snapshots/{:020}.snapshot", 6)), 0.9);
     };
-    mended(spoil, "snapshots", Some(6));
+    assert_repaired(corrupt, "snapshots", Some(6));
 }
 
 #[test]
-fn what_only_time_mends_is_explained_and_left_alone() {
-    let (home, dir) = lived(3);
+fn recover_only_reports_lost_watermark_and_damaged_fork() {
+    let (home, dir) = stopped_node(3);
     fs::remove_file(dir.join("watermark")).unwrap();
     let found = home.run(&["db", "verify", "--node", "n"]);
     assert_eq!(found.code, 1);
     assert!(found.err.contains("watermark: it is missing"), "{found:?}");
-    let told = home.ok(&["recover", "--node", "n"]);
-    assert!(told.contains("none needed: the node syncs without signing"), "{told}");
-    assert!(!dir.join("watermark").exists(), "the watermark is not made up");
+    let output = home.ok(&["recover", "--node", "n"]);
+    assert!(output.contains("none needed: the node syncs without signing"), "{output}");
+    assert!(!dir.join("watermark").exists(), "the watermark must not be invented");
 
-    let (home, dir) = lived(3);
+    let (home, dir) = stopped_node(3);
     fs::write(dir.join("fork-00000000000000000002"), "damaged").unwrap();
-    let told = home.run(&["recover", "--node", "n"]);
-    assert_eq!(told.code, 1);
-    assert!(told.err.contains("frozen") && told.err.contains("--clear-fork 2"), "{told:?}");
+    let output = home.run(&["recover", "--node", "n"]);
+    assert_eq!(output.code, 1);
+    assert!(output.err.contains("frozen") && output.err.contains("--clear-fork 2"), "{output:?}");
     assert!(dir.join("fork-00000000000000000002").exists());
     home.ok(&["recover", "--node", "n", "--clear-fork", "2"]);
     assert!(dir.join("fork-00000000000000000002.corrupt-1").exists());
@@ -244,8 +251,8 @@ fn what_only_time_mends_is_explained_and_left_alone() {
 }
 
 #[test]
-fn a_held_directory_and_a_newer_one_are_refused_with_the_cure() {
-    let (home, dir) = lived(2);
+fn rejects_locked_or_newer_directory_with_hint() {
+    let (home, dir) = stopped_node(2);
     let manifest = manifest();
     let (store, _) = Store::open(&dir, *manifest.subnet_id().as_bytes()).unwrap();
     for args in [&["db", "verify"][..], &["recover"], &["keys", "history", "export"]] {
@@ -273,19 +280,19 @@ fn a_held_directory_and_a_newer_one_are_refused_with_the_cure() {
 }
 
 #[test]
-fn an_archive_makes_a_node_of_equal_state_and_is_refused_when_changed() {
-    let (home, dir) = lived(6);
+fn import_restores_archive_and_rejects_tampering() {
+    let (home, dir) = stopped_node(6);
     let out = home.path("n.archive").display().to_string();
     let written = home.json(&["db", "export", "--node", "n", "--out", &out]);
     assert_eq!((&written["first"], &written["last"]), (&1.into(), &6.into()));
     let taken = home.run(&["db", "export", "--node", "n", "--out", &out]);
     assert_eq!(taken.code, 2, "{taken:?}");
 
-    let whole = fs::read(&out).unwrap();
+    let full = fs::read(&out).unwrap();
     let other = initialised(&home, "m", &manifest());
     // Importing a truncated archive keeps its complete epochs, and the next import resumes.
     let part = home.path("part").display().to_string();
-    fs::write(&part, &whole[..whole.len() * 2 / 3]).unwrap();
+    fs::write(&part, &full[..full.len() * 2 / 3]).unwrap();
     let broken = home.run(&["db", "import", "--node", "m", &part]);
     assert_eq!(broken.code, 1, "{broken:?}");
     assert!(broken.err.contains("truncated after epoch"), "{broken:?}");
@@ -298,15 +305,15 @@ fn an_archive_makes_a_node_of_equal_state_and_is_refused_when_changed() {
     assert_eq!(fs::read(log(&dir)).unwrap(), fs::read(log(&other)).unwrap());
 
     for at in [0.3, 0.6, 0.95] {
-        fs::write(&part, &whole).unwrap();
+        fs::write(&part, &full).unwrap();
         flip(Path::new(&part), at);
         let fresh = format!("x{}", (at * 100.0) as u32);
         initialised(&home, &fresh, &manifest());
         let refused = home.run(&["db", "import", "--node", &fresh, &part]);
         assert_eq!(refused.code, 1, "{at}: {refused:?}");
     }
-    let stranger = world::manifest(&[50, 30], 2, Hyperparameters::default());
-    initialised(&home, "z", &stranger);
+    let other_subnet = world::manifest(&[50, 30], 2, Hyperparameters::default());
+    initialised(&home, "z", &other_subnet);
     let refused = home.run(&["db", "import", "--node", "z", &out]);
     assert_eq!((refused.code, refused.err.contains("another subnet")), (2, true), "{refused:?}");
 }
@@ -314,8 +321,8 @@ fn an_archive_makes_a_node_of_equal_state_and_is_refused_when_changed() {
 /// After `recover` empties the log, the node accepts a checkpoint or its own backup, even though it
 /// has signed later epochs.
 #[test]
-fn a_node_that_begins_anew_takes_its_backup() {
-    let (home, dir) = lived(6);
+fn reset_node_accepts_its_backup() {
+    let (home, dir) = stopped_node(6);
     let out = home.path("n.archive").display().to_string();
     home.ok(&["db", "export", "--node", "n", "--out", &out]);
     let subnet = *manifest().subnet_id().as_bytes();
@@ -342,12 +349,12 @@ fn started(dir: &Path, key: u8) -> Resumed {
 
 /// The first start commits genesis, but peers may have pruned the epochs that follow it.
 #[test]
-fn a_node_that_was_started_and_has_certified_nothing_still_begins_with_a_snapshot() {
-    let (home, dir) = lived(3);
+fn started_node_without_epochs_accepts_snapshot() {
+    let (home, dir) = stopped_node(3);
     with_snapshot(&dir, 3);
     let snapshot = home.path("snapshot").display().to_string();
-    let told = home.json(&["snapshot", "export", "--node", "n", "--out", &snapshot]);
-    let checkpoint = told["checkpoint"].as_str().unwrap();
+    let output = home.json(&["snapshot", "export", "--node", "n", "--out", &snapshot]);
+    let checkpoint = output["checkpoint"].as_str().unwrap();
     let m = initialised(&home, "m", &manifest());
     drop(started(&m, 0));
     let import = ["snapshot", "import", "--node", "m", &snapshot, "--checkpoint", checkpoint];
@@ -358,10 +365,10 @@ fn a_node_that_was_started_and_has_certified_nothing_still_begins_with_a_snapsho
 
     // Repeat the check with an archive that begins with that snapshot.
     let later = initialised(&home, "later", &manifest());
-    lived_on_disk(&later, &manifest(), 6, false);
-    let [whole, short] = ["whole", "short"].map(|name| home.path(name).display().to_string());
-    home.ok(&["db", "export", "--node", "later", "--out", &whole]);
-    home.ok(&["db", "import", "--node", "m", &whole]);
+    write_history(&later, &manifest(), 6, false);
+    let [full, short] = ["whole", "short"].map(|name| home.path(name).display().to_string());
+    home.ok(&["db", "export", "--node", "later", "--out", &full]);
+    home.ok(&["db", "import", "--node", "m", &full]);
     let written = home.json(&["db", "export", "--node", "m", "--out", &short]);
     assert_eq!((&written["snapshot"], &written["first"]), (&3.into(), &4.into()), "{written}");
     let p = initialised(&home, "p", &manifest());
@@ -373,37 +380,37 @@ fn a_node_that_was_started_and_has_certified_nothing_still_begins_with_a_snapsho
 
 /// Unrevealed weights cannot be recovered from certificates.
 #[test]
-fn what_a_node_alone_knows_outlives_its_tables_and_moves_with_its_key() {
-    let (home, dir) = lived(6);
+fn private_state_survives_repair_and_moves_with_key() {
+    let (home, dir) = stopped_node(6);
     let subnet = *manifest().subnet_id().as_bytes();
     let (mut store, _) = Store::open(&dir, subnet).unwrap();
     store.begin_epoch(7).unwrap();
     store.put_local("sealed", b"a row").unwrap();
     store.put_local("scores", b"averages").unwrap();
     drop(store);
-    let known = |dir: &Path| {
+    let private_state = |dir: &Path| {
         let (store, _) = Store::open(dir, subnet).unwrap();
         ["sealed", "scores"].map(|name| store.reader().local(name).unwrap())
     };
     let expected = [Some(b"a row".to_vec()), Some(b"averages".to_vec())];
     zero(&dir.join("state/db"));
     assert!(started(&dir, 0).rebuilt.is_some());
-    assert_eq!(known(&dir), expected, "a start made the tables again");
+    assert_eq!(private_state(&dir), expected, "startup rebuilt the tables");
     flip(&log(&dir), 0.5);
     home.ok(&["recover", "--node", "n"]);
-    assert_eq!(known(&dir), expected, "a repair did");
+    assert_eq!(private_state(&dir), expected, "the repair rebuilt the tables");
 
     let history = home.ok(&["keys", "history", "export", "--node", "n"]);
     let file = home.file("h", &history, 0o600);
     let target = initialised(&home, "m", &manifest());
     home.ok(&["keys", "history", "import", "--node", "m", &file]);
-    assert_eq!(known(&target), expected);
+    assert_eq!(private_state(&target), expected);
 }
 
 /// When a data directory changes hotkey, each key keeps its own signing history.
 #[test]
-fn the_history_of_one_key_is_never_taken_for_that_of_another() {
-    let (home, dir) = lived(3);
+fn signing_history_is_separate_per_key() {
+    let (home, dir) = stopped_node(3);
     let vote = |dir: &Path, key, round| {
         let mut store = started(dir, key).store;
         store.begin_epoch(4).unwrap();
@@ -416,18 +423,22 @@ fn the_history_of_one_key_is_never_taken_for_that_of_another() {
     home.ok(&["keys", "import", "--name", "h1", "--mnemonic-file", &seed, "--no-password"]);
     let elsewhere = initialised(&home, "elsewhere", &manifest());
     let config = home.path("s.toml").display().to_string();
-    let give = |node| {
+    let switch_key = |node| {
         home.ok(&["init", "--manifest", &config, "--hotkey", "h1", "--node", node, "--force"])
     };
-    give("elsewhere");
-    lived_on_disk(&elsewhere, &manifest(), 3, false);
+    switch_key("elsewhere");
+    write_history(&elsewhere, &manifest(), 3, false);
     vote(&elsewhere, 1, 2);
     let history = home.ok(&["keys", "history", "export", "--node", "elsewhere"]);
     let file = home.file("h", &history, 0o600);
 
-    give("n");
+    switch_key("n");
     let found = started(&dir, 1).found;
-    assert_eq!(found.watermark.unwrap().position(), (0, 0, 0), "it signed nothing here");
+    assert_eq!(
+        found.watermark.unwrap().position(),
+        (0, 0, 0),
+        "the key signed nothing in this directory"
+    );
     home.ok(&["keys", "history", "import", "--node", "n", &file]);
     let found = started(&dir, 1).found;
     assert_eq!(found.standing, SigningStatus::MuteThrough { epoch: 4 });
@@ -440,8 +451,8 @@ fn the_history_of_one_key_is_never_taken_for_that_of_another() {
 
 /// This must hold even before the node first starts with the new key.
 #[test]
-fn what_is_described_is_the_history_of_the_key_that_the_node_has() {
-    let (home, dir) = lived(3);
+fn info_reports_history_of_configured_key() {
+    let (home, dir) = stopped_node(3);
     drop(started(&dir, 0));
     home.ok(&["keys", "history", "export", "--node", "n"]);
     let seed = home.file("seed1", &secret(&hot(1)), 0o600);
@@ -452,19 +463,19 @@ fn what_is_described_is_the_history_of_the_key_that_the_node_has() {
         let before = files(&dir);
         let info = home.json(&["db", "info", "--node", "n"]);
         assert_eq!(info["standing"] == "retired", retired, "{key}: {info}");
-        let told = home.run(&["recover", "--node", "n", "--dry-run"]);
-        assert_eq!(told.code == 0, !retired, "{key}: {told:?}");
+        let output = home.run(&["recover", "--node", "n", "--dry-run"]);
+        assert_eq!(output.code == 0, !retired, "{key}: {output:?}");
         assert_eq!(changed(&before, &dir), [] as [PathBuf; 0]);
     }
 }
 
 #[test]
 fn an_archive_is_refused_by_a_node_that_signed_later() {
-    let (home, _) = lived(4);
+    let (home, _) = stopped_node(4);
     let out = home.path("n.archive").display().to_string();
     home.ok(&["db", "export", "--node", "n", "--out", &out]);
     let dir = initialised(&home, "m", &manifest());
-    lived_on_disk(&dir, &manifest(), 6, false);
+    write_history(&dir, &manifest(), 6, false);
     let subnet = *manifest().subnet_id().as_bytes();
     let (mut store, _) = Store::open(&dir, subnet).unwrap();
     store.begin_epoch(7).unwrap();
@@ -476,7 +487,7 @@ fn an_archive_is_refused_by_a_node_that_signed_later() {
 
 #[test]
 fn a_retired_node_does_not_run_and_a_changed_history_is_refused() {
-    let (home, dir) = lived(3);
+    let (home, dir) = stopped_node(3);
     let subnet = *manifest().subnet_id().as_bytes();
     let (mut store, _) = Store::open(&dir, subnet).unwrap();
     store.begin_epoch(4).unwrap();
@@ -486,8 +497,8 @@ fn a_retired_node_does_not_run_and_a_changed_history_is_refused() {
     let refused = home.run(&["run", "--node", "n"]);
     assert_eq!(refused.code, 3, "{refused:?}");
     assert!(refused.err.contains("slashing-protection data was exported"), "{refused:?}");
-    let told = home.run(&["recover", "--node", "n"]);
-    assert!(told.code == 1 && told.err.contains("reinstate"), "{told:?}");
+    let output = home.run(&["recover", "--node", "n"]);
+    assert!(output.code == 1 && output.err.contains("reinstate"), "{output:?}");
     assert_eq!(home.json(&["db", "info", "--node", "n"])["standing"], "retired");
 
     initialised(&home, "m", &manifest());
@@ -503,8 +514,8 @@ fn a_retired_node_does_not_run_and_a_changed_history_is_refused() {
         "{again:?}"
     );
 
-    let unsure = home.run(&["keys", "history", "reinstate", "--node", "n"]);
-    assert!(unsure.code == 2 && unsure.err.contains("--yes"), "{unsure:?}");
+    let unconfirmed = home.run(&["keys", "history", "reinstate", "--node", "n"]);
+    assert!(unconfirmed.code == 2 && unconfirmed.err.contains("--yes"), "{unconfirmed:?}");
     home.ok(&["keys", "history", "reinstate", "--node", "n", "--yes"]);
     let info = home.json(&["db", "info", "--node", "n"]);
     assert_eq!((&info["watermark"]["epoch"], &info["standing"]), (&4.into(), &"mute".into()));

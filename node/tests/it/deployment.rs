@@ -10,8 +10,8 @@ fn probe(home: &Ganglion, api: &str, flag: &str) -> (i32, String) {
     let mut args = STATUS.to_vec();
     args[2] = api;
     args.push(flag);
-    let ended = home.run(&args);
-    (ended.code, ended.out + &ended.err)
+    let output = home.run(&args);
+    (output.code, output.out + &output.err)
 }
 
 /// Starts a node configured only by flags, as in a container.
@@ -24,7 +24,7 @@ fn start(home: &Ganglion, name: &str, listen: &str, more: &[&str]) -> Node {
 }
 
 #[test]
-fn a_node_with_nothing_but_flags_makes_its_directory_and_is_probed() {
+fn run_init_creates_directory_and_probes_work() {
     let home = Ganglion::new();
     let keys = ["testnet", "keys", "--out", "net", "--validators", "1", "--miners", "1"];
     let made = home.json(&[&keys[..], &["--epoch-length", "2s", "--genesis-in", "1s"]].concat());
@@ -59,13 +59,13 @@ fn a_node_with_nothing_but_flags_makes_its_directory_and_is_probed() {
     let (code, text) = probe(&home, &api, "--live");
     assert_eq!(code, 3, "{text}");
     let validator = start(&home, "validator-1", &listen, &[]);
-    validator.until("its own past", |node| node.cut(1).is_some());
+    validator.until("its earlier epochs", |node| node.cut(1).is_some());
     assert_eq!(validator.cut(1), Some(first));
 }
 
 /// `tests/deploy/defaults.py` runs the unit with this restriction, which needs root.
 #[test]
-fn the_systemd_unit_may_list_the_addresses_that_it_listens_on() {
+fn systemd_unit_allows_required_address_families() {
     let unit = include_str!("../../../deploy/systemd/ganglion@.service");
     assert!(unit.contains("GANGLION_LISTEN=/ip4/0.0.0.0/"));
     let families = unit.lines().filter_map(|line| line.strip_prefix("RestrictAddressFamilies="));
@@ -76,7 +76,7 @@ fn the_systemd_unit_may_list_the_addresses_that_it_listens_on() {
 }
 
 #[test]
-fn a_node_without_settings_is_maintained_by_its_data_directory_alone() {
+fn maintenance_commands_need_only_data_dir() {
     let home = Ganglion::new();
     let keys = ["testnet", "keys", "--out", "net", "--validators", "1", "--miners", "0"];
     let made = home.json(&[&keys[..], &["--epoch-length", "2s", "--genesis-in", "1s"]].concat());
@@ -97,9 +97,9 @@ fn a_node_without_settings_is_maintained_by_its_data_directory_alone() {
         ("--data-dir=net", Some("is stopped")),
         ("--data-dir=data/validator-1", None),
     ] {
-        let ended = home.run_with(&["status", flag], &[("GANGLION_API", &node.api)], "");
-        let is_told = warning.map_or(ended.err.is_empty(), |text| ended.err.contains(text));
-        assert!(ended.code == 0 && is_told, "{ended:?}");
+        let output = home.run_with(&["status", flag], &[("GANGLION_API", &node.api)], "");
+        let is_reported = warning.map_or(output.err.is_empty(), |text| output.err.contains(text));
+        assert!(output.code == 0 && is_reported, "{output:?}");
     }
     let consents = ganglion_config::package::Consents::read(&home.path("data/validator-1"));
     assert!(consents.unwrap().allows_all());
@@ -177,7 +177,7 @@ fn a_service_runs_where_its_worker_command_was_given() {
 }
 
 #[test]
-fn a_validator_of_a_package_is_told_about_its_worker_and_its_sandbox() {
+fn reports_missing_package_worker_and_broken_sandbox() {
     let home = Ganglion::new();
     crate::process::subnet_of_two(&home, "10s");
     let run = |line: &str, env: &[(&str, &str)]| {

@@ -5,10 +5,10 @@ use std::fs;
 use std::path::{Component, Path, PathBuf};
 use std::process::Command;
 
-use crate::tree::{root, texts};
+use crate::repository::{root, texts};
 
 #[test]
-fn the_two_commands_of_the_readme_are_what_ci_runs() {
+fn ci_runs_the_readme_commands() {
     let read = |name: &str| fs::read_to_string(root().join(name)).expect("a file");
     let (readme, ci) = (read("README.md"), read(".ci/run"));
     for command in ["cargo run --release --bin ganglion -- testnet up", "cargo test --workspace"] {
@@ -20,7 +20,7 @@ fn the_two_commands_of_the_readme_are_what_ci_runs() {
 /// Appending `--help` parses a command line without running it, and still rejects unknown commands
 /// and flags. Everything after `--` or `>` is dropped, because it is not for `ganglion`.
 #[test]
-fn commands_that_documents_show_exist() {
+fn documented_commands_exist() {
     let mut wrong = Vec::new();
     let mut seen = 0;
     for (name, text) in texts().into_iter().filter(|(name, _)| is_markdown(name)) {
@@ -44,7 +44,7 @@ fn commands_that_documents_show_exist() {
         }
     }
     assert!(wrong.is_empty(), "commands that do not exist:\n{}", wrong.join("\n"));
-    assert!(seen > 15, "only {seen} commands found: are they still read?");
+    assert!(seen > 15, "only {seen} commands found; the parser may be broken");
 }
 
 /// Returns whether a shell would expand a `$` outside quotes, and so could split a path with
@@ -66,7 +66,7 @@ fn has_unquoted_expansion(line: &str) -> bool {
 }
 
 #[test]
-fn commands_that_documents_show_work_in_a_path_with_spaces() {
+fn documented_commands_quote_expansions() {
     assert!(has_unquoted_expansion("export A=$PWD/a") && has_unquoted_expansion("A=$(ls $PWD)"));
     let pages = texts().into_iter().filter(|(name, _)| is_markdown(name));
     let lines = pages.flat_map(|(_, text)| console_lines(&text));
@@ -75,7 +75,7 @@ fn commands_that_documents_show_work_in_a_path_with_spaces() {
 }
 
 #[test]
-fn links_between_documents_lead_somewhere() {
+fn links_between_documents_resolve() {
     let root = root();
     let mut broken = Vec::new();
     let mut seen = 0;
@@ -88,24 +88,24 @@ fn links_between_documents_lead_somewhere() {
             let (path, anchor) = link.split_once('#').unwrap_or((link, ""));
             let target = match path {
                 "" => name.clone(),
-                path => plain(&name.parent().unwrap_or(Path::new("")).join(path)),
+                path => normalised(&name.parent().unwrap_or(Path::new("")).join(path)),
             };
             let full = root.join(&target);
-            let lands = full.exists()
+            let resolves = full.exists()
                 && (anchor.is_empty()
                     || fs::read_to_string(&full).is_ok_and(|text| anchors(&text).contains(anchor)));
-            if !lands {
+            if !resolves {
                 broken.push(format!("{}: {link}", name.display()));
             }
         }
     }
     assert!(broken.is_empty(), "broken links:\n{}", broken.join("\n"));
-    assert!(seen > 50, "only {seen} links found: are they still read?");
+    assert!(seen > 50, "only {seen} links found; the parser may be broken");
 }
 
 /// Source files refer to pages by their path from the repository root.
 #[test]
-fn pages_that_code_and_text_name_exist() {
+fn mentioned_pages_exist() {
     let root = root();
     let mut missing = Vec::new();
     let mut seen = 0;
@@ -126,7 +126,7 @@ fn pages_that_code_and_text_name_exist() {
         }
     }
     assert!(missing.is_empty(), "pages that do not exist:\n{}", missing.join("\n"));
-    assert!(seen > 20, "only {seen} mentions found: are they still read?");
+    assert!(seen > 20, "only {seen} mentions found; the parser may be broken");
 }
 
 fn is_markdown(name: &Path) -> bool {
@@ -168,18 +168,18 @@ fn anchors(text: &str) -> BTreeSet<String> {
 }
 
 /// Resolves `.` and `..` in a path lexically.
-fn plain(path: &Path) -> PathBuf {
-    let mut plain = PathBuf::new();
+fn normalised(path: &Path) -> PathBuf {
+    let mut normalised = PathBuf::new();
     for part in path.components() {
         match part {
             Component::ParentDir => {
-                plain.pop();
+                normalised.pop();
             }
             Component::CurDir => {}
-            part => plain.push(part),
+            part => normalised.push(part),
         }
     }
-    plain
+    normalised
 }
 
 /// Extracts the commands from `console` blocks, joining continued lines and dropping remarks.

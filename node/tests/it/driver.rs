@@ -20,13 +20,13 @@ use crate::world;
 fn until(what: &str, holds: impl Fn() -> bool) {
     let end = Instant::now() + Duration::from_secs(60);
     while !holds() {
-        assert!(Instant::now() < end, "{what} never came");
+        assert!(Instant::now() < end, "timed out waiting for {what}");
         std::thread::park_timeout(Duration::from_millis(20));
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_driver_that_stands_still_is_seen_from_outside() {
+async fn view_reports_stalled_driver() {
     let manifest = Arc::new(world::manifest(&[10], 1, Hyperparameters::default()));
     let (subnet, observer) = (manifest.subnet_id(), KeyPair::from_seed(&[77; 32]));
     let dir = tempfile::tempdir().unwrap();
@@ -49,14 +49,14 @@ async fn a_driver_that_stands_still_is_seen_from_outside() {
         archive: false,
     };
     let host = NodeHost::new(Parts { store, rest });
-    assert_eq!(view.still(), Duration::ZERO, "it has not begun");
-    let (driver, mail) = Driver::channel();
-    let running = std::thread::spawn(move || driver::run(participant, host, &mail, clock).1);
+    assert_eq!(view.still(), Duration::ZERO, "the driver has not started");
+    let (driver, inputs) = Driver::channel();
+    let running = std::thread::spawn(move || driver::run(participant, host, &inputs, clock).1);
 
     // Holding the view's lock blocks the driver.
     let still = || view.still() > Duration::from_secs(2);
-    view.update(|_| until("a driver that is held up", still));
-    until("one that goes on", || view.still() < Duration::from_secs(1));
+    view.update(|_| until("a stalled driver", still));
+    until("a resumed driver", || view.still() < Duration::from_secs(1));
     driver.stop();
     running.join().unwrap().unwrap();
 }

@@ -8,7 +8,7 @@ use serde_json::Value;
 use crate::http::get;
 use crate::leaderboard::{send, send_operation, weigh};
 use crate::marking::assert_shows;
-use crate::run::{Ended, Ganglion};
+use crate::run::{CommandOutput, Ganglion};
 use crate::world::{World, coldkey, hot, hotkey};
 
 const UNIT: u64 = Rao::PER_UNIT;
@@ -18,16 +18,16 @@ fn time_of(world: &World, epoch: u64) -> String {
 }
 
 /// Runs the command from the time of one epoch to that of another.
-fn run(world: &World, [from, to]: [u64; 2], flags: &[&str]) -> Ended {
+fn run(world: &World, [from, to]: [u64; 2], flags: &[&str]) -> CommandOutput {
     let (from, to, api) = (time_of(world, from), time_of(world, to), world.api());
     Ganglion::new()
         .run(&[&["earnings", "--from", &from, "--to", &to, "--api", &api], flags].concat())
 }
 
 fn statement(world: &World, period: [u64; 2], pool: &str) -> Value {
-    let ended = run(world, period, &["--json", "--pool", pool]);
-    assert_eq!(ended.code, 0, "{ended:?}");
-    serde_json::from_str(&ended.out).unwrap()
+    let output = run(world, period, &["--json", "--pool", pool]);
+    assert_eq!(output.code, 0, "{output:?}");
+    serde_json::from_str(&output.out).unwrap()
 }
 
 fn amount(value: &Value) -> u64 {
@@ -55,9 +55,9 @@ fn assert_adds_up(statement: &Value, pool: u64) {
     assert!(rounding <= 4 * amount(&statement["period"]["epochs"]), "{statement}");
 }
 
-fn assert_refused(ended: &Ended, parts: &[&str]) {
-    assert!(ended.code == 2 && ended.out.is_empty(), "{ended:?}");
-    assert_shows(&ended.err, parts);
+fn assert_refused(output: &CommandOutput, parts: &[&str]) {
+    assert!(output.code == 2 && output.out.is_empty(), "{output:?}");
+    assert_shows(&output.err, parts);
 }
 
 fn consent(world: &World, owner: u8, key: u8) -> Signature {
@@ -154,10 +154,10 @@ fn consecutive_periods_and_pages_count_each_epoch_once() {
 
     let largest = Rao::new(u64::MAX).to_string();
     let [all, early, late] =
-        [[0, 260], [0, 3], [3, 260]].map(|one| statement(&world, one, &largest));
-    for (one, epochs) in [(&all, 259), (&early, 2), (&late, 257)] {
-        assert_eq!(one["period"]["epochs"], epochs);
-        assert_adds_up(one, u64::MAX);
+        [[0, 260], [0, 3], [3, 260]].map(|range| statement(&world, range, &largest));
+    for (report, epochs) in [(&all, 259), (&early, 2), (&late, 257)] {
+        assert_eq!(report["period"]["epochs"], epochs);
+        assert_adds_up(report, u64::MAX);
     }
     for column in ["mining_rao", "validating_rao"] {
         assert_eq!(sum(&all, column), sum(&early, column) + sum(&late, column));
@@ -196,7 +196,8 @@ fn a_successor_refuses_a_period_that_includes_its_parents_last_epoch() {
     world.close();
     let parts = ["[period-before-relaunch]", &state.subnet().to_hex()];
     assert_refused(&run(&world, [0, 1], &[]), &parts);
-    let [old, new] = [&parent, &world]
-        .map(|one| Ganglion::new().json(&["earnings", "--from", "genesis", "--api", &one.api()]));
+    let [old, new] = [&parent, &world].map(|source| {
+        Ganglion::new().json(&["earnings", "--from", "genesis", "--api", &source.api()])
+    });
     assert_eq!(old["period"]["to_ms"], new["period"]["from_ms"]);
 }

@@ -6,7 +6,7 @@ use crate::run::Ganglion;
 const DAY_MS: u64 = 86_400_000;
 
 #[test]
-fn a_new_subnet_needs_90_days_to_be_outgrown_and_a_larger_emission_is_warned_of() {
+fn fits_emission_to_90_days_and_warns_if_larger() {
     let home = Ganglion::new();
     subnet_of_two(&home, "10s");
     let show = |flags: &str| {

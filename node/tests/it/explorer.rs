@@ -12,7 +12,7 @@ use ganglion::config::Explorer;
 use ganglion::http::WorkerHealth;
 use ganglion_types::{Operation, Rao};
 
-use crate::http::{get, lived, raw_at, refusal};
+use crate::http::{get, raw_at, refusal, subnet_with_history};
 use crate::openapi::{document, filled};
 use crate::world::{World, coldkey, hotkey};
 
@@ -95,7 +95,7 @@ fn history_agrees_with_the_epochs_and_the_metagraph() {
 
 #[test]
 fn history_requests_are_bounded() {
-    let world = lived();
+    let world = subnet_with_history();
     let many = vec!["1"; 257].join(",");
     for query in [
         "uids=x",
@@ -138,9 +138,9 @@ fn payouts_add_up_to_the_emission() {
     assert!(parts.iter().all(|part| part.0 > 0), "{payouts:?}");
     assert_eq!(parts.iter().map(|part| part.0).sum::<u64>(), epoch.summary.emitted_rao.0);
     assert_eq!(payouts.miners_rao.0, epoch.rows[3].paid_rao.0 + epoch.rows[4].paid_rao.0);
-    let one: Explanation = read(&world, "/v1/epochs/12/explain?uid=3");
+    let single: Explanation = read(&world, "/v1/epochs/12/explain?uid=3");
     let all: Explanation = read(&world, "/v1/epochs/12/explain");
-    assert_eq!((one.rows.len(), &one.rows[0].text), (1, &all.rows[3].text));
+    assert_eq!((single.rows.len(), &single.rows[0].text), (1, &all.rows[3].text));
 }
 
 #[test]
@@ -176,10 +176,10 @@ impl Stream {
 
 #[test]
 fn event_streams_report_new_epochs_and_end_with_the_server() {
-    let mut world = lived();
+    let mut world = subnet_with_history();
     let mut streams: Vec<Stream> = (0..80).map(|_| Stream::open(world.address).1).collect();
     streams.iter_mut().for_each(|stream| assert_eq!(stream.next().unwrap().epoch, 3));
-    assert_eq!(get(&world, "/v1/status").0, 200, "streams take no request's permit");
+    assert_eq!(get(&world, "/v1/status").0, 200, "streams do not count against the request limit");
     world.close();
     for stream in &mut streams {
         assert!((0..10).any(|_| stream.next().unwrap().epoch == 4));
@@ -202,7 +202,7 @@ fn published(playground: bool) -> Explorer {
 
 #[test]
 fn a_published_explorer_is_read_only_whatever_host_is_named() {
-    let world = lived();
+    let world = subnet_with_history();
     let (api, public) = world.publishing(published(false));
     let private = [
         "/metrics",
@@ -239,8 +239,8 @@ fn a_published_explorer_is_read_only_whatever_host_is_named() {
 }
 
 #[test]
-fn the_playground_is_published_on_request_and_worker_errors_never() {
-    let world = lived();
+fn playground_is_opt_in_and_worker_errors_stay_private() {
+    let world = subnet_with_history();
     *world.worker.lock().unwrap() = WorkerHealth::Failing { reason: "token=secret".into() };
     let (api, public) = world.publishing(published(true));
     assert_eq!(request(public, "explorer.test", "POST", "/v1/tasks").0, 200);
@@ -255,7 +255,7 @@ fn the_playground_is_published_on_request_and_worker_errors_never() {
 
 #[test]
 fn visitors_cannot_take_the_operators_event_streams() {
-    let world = lived();
+    let world = subnet_with_history();
     let (api, public) = world.publishing(published(false));
     let opened = (0..600).map(|_| Stream::open(public)).take_while(|(status, _)| *status == 200);
     let streams: Vec<_> = opened.collect();

@@ -28,8 +28,8 @@ fn a_running_validator_publishes_a_posted_vector_also_after_a_restart() {
     assert!(shown.contains("75.00 %"), "{shown}");
     let stored = node.get("/v1/weights").unwrap();
 
-    let ended = home.run(&["set-weights", &format!("{miner}=NaN")]);
-    assert!(ended.code != 0 && ended.err.contains("NaN"), "{ended:?}");
+    let output = home.run(&["set-weights", &format!("{miner}=NaN")]);
+    assert!(output.code != 0 && output.err.contains("NaN"), "{output:?}");
     let without_token = ureq::post(format!("http://{api}/v1/weights")).send_json(json!({}));
     assert!(matches!(without_token, Err(ureq::Error::StatusCode(401))), "{without_token:?}");
     assert_eq!(node.get("/v1/weights").unwrap(), stored);
@@ -84,7 +84,7 @@ fn a_bad_vector_is_refused_with_its_cause() {
 }
 
 #[test]
-fn a_miner_that_leaves_does_not_spoil_a_vector_of_the_earlier_metagraph() {
+fn vector_stays_valid_after_a_miner_leaves() {
     let world = World::changed(&[50, 50], 3, |manifest| {
         manifest.hyperparameters.extensions.external_weights = true;
         manifest.hyperparameters.min_allowed_weights = 2;
@@ -111,7 +111,8 @@ fn the_shares_are_those_after_the_leader_rule_and_the_burn_uid() {
     world.close();
     let shares: Shares = world.client().get("/v1/shares").unwrap();
     let permille = |ppb: u64| (ppb + 500_000) / 1_000_000;
-    let each: Vec<_> = shares.shares.iter().map(|one| (one.uid, permille(one.share_ppb))).collect();
+    let each: Vec<_> =
+        shares.shares.iter().map(|share| (share.uid, permille(share.share_ppb))).collect();
     assert!(matches!(each[..], [(2, 437 | 438), (3, 62 | 63)]), "{each:?}");
     assert_eq!(permille(shares.burned_ppb), 500);
     let explained: Explanation = world.client().get("/v1/epochs/1/explain").unwrap();
@@ -119,7 +120,7 @@ fn the_shares_are_those_after_the_leader_rule_and_the_burn_uid() {
 }
 
 #[test]
-fn without_a_leader_the_incentives_burn_only_what_is_meant_to_be() {
+fn incentives_apply_only_configured_burn_without_leader() {
     let world = World::changed(&[50, 50], 2, |manifest| {
         let mut rules = PayoutRules::LEADER;
         (rules.burn, rules.burn_uid) = (200_000, Some(Uid::new(0)));
@@ -130,7 +131,7 @@ fn without_a_leader_the_incentives_burn_only_what_is_meant_to_be() {
         world.close();
         let all: Shares = world.client().get("/v1/shares").unwrap();
         assert_eq!((all.shares.len(), percent(all.burned_ppb)), (0, 100));
-        let each = all.incentives.iter().map(|one| (one.uid, percent(one.share_ppb)));
+        let each = all.incentives.iter().map(|share| (share.uid, percent(share.share_ppb)));
         (each.collect::<Vec<_>>(), percent(all.incentives_burned_ppb))
     };
     assert_eq!(close(), (vec![], 0));

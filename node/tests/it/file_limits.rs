@@ -64,14 +64,14 @@ fn refusal(dir: &Path, words: &str) -> String {
         .stdin(Stdio::null())
         .output()
         .unwrap();
-    let said = String::from_utf8_lossy(&output.stderr).into_owned();
-    assert!(matches!(output.status.code(), Some(1 | 2)), "{words}: {}: {said}", output.status);
-    said
+    let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
+    assert!(matches!(output.status.code(), Some(1 | 2)), "{words}: {}: {stderr}", output.status);
+    stderr
 }
 
 #[test]
 #[cfg(target_os = "linux")]
-fn endless_files_and_costly_shapes_are_refused_within_a_gigabyte() {
+fn rejects_endless_and_memory_heavy_files_within_1_gb() {
     let dir = tempfile::tempdir().unwrap();
     let write = |name: &str, text: String| std::fs::write(dir.path().join(name), text).unwrap();
     write("tables", format!("a = [{}]", "{a.a.a.a=0},".repeat(200_000)));
@@ -85,7 +85,7 @@ fn endless_files_and_costly_shapes_are_refused_within_a_gigabyte() {
         ("yuma run objects", "too many values"),
         ("yuma check steps", "more than 100000 steps"),
     ] {
-        let said = refusal(dir.path(), words);
-        assert!(said.contains(reason), "{words}: {said}");
+        let stderr = refusal(dir.path(), words);
+        assert!(stderr.contains(reason), "{words}: {stderr}");
     }
 }

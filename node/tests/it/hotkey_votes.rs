@@ -4,7 +4,7 @@ use ganglion_types::internal::Rules;
 use ganglion_types::{Digest, RegistrySource, TaskParams};
 use serde_json::json;
 
-use crate::asking::{ask, home, json, ok};
+use crate::api_commands::{home, json, ok, run_against};
 use crate::world::{World, coldkey, hotkey};
 
 /// Builds a subnet whose first two validators share a coldkey.
@@ -40,7 +40,7 @@ fn node_keys_propose_withdraw_and_approve() {
 }
 
 #[test]
-fn a_key_that_cannot_vote_is_told_what_can() {
+fn ineligible_voter_gets_a_hint() {
     let ganglion = home(&[3, 9]);
     let coldkeys = ["--coldkey=default", "--coldkey=c3", "--coldkey=c9"];
     for (world, keys, message) in [
@@ -49,19 +49,19 @@ fn a_key_that_cannot_vote_is_told_what_can() {
         (subnet(false, Rules::V2), &["--hotkey=h3"], "Sign with --coldkey"),
     ] {
         for key in keys {
-            let ended = ask(&ganglion, &world, &["subnet", "approve", "1", key]);
-            assert!(ended.code != 0 && ended.err.contains(message), "{key}: {ended:?}");
+            let output = run_against(&ganglion, &world, &["subnet", "approve", "1", key]);
+            assert!(output.code != 0 && output.err.contains(message), "{key}: {output:?}");
         }
     }
 }
 
 #[test]
-fn a_new_subnet_beside_a_chain_is_warned_of_burns_and_of_rules_one() {
+fn registry_subnet_warns_of_burns_and_rules_1() {
     let (ganglion, genesis) = (home(&[]), format!("--registry-genesis=0x{}", "45".repeat(32)));
     let warned = |flags: &[&str]| {
-        let ended = ganglion.run(&[&["subnet", "new", "--name=n", "--out=-"], flags].concat());
-        assert_eq!(ended.code, 0, "{ended:?}");
-        ["reduces the TAO", "--on-full-burn", "let node keys"].map(|part| ended.err.contains(part))
+        let output = ganglion.run(&[&["subnet", "new", "--name=n", "--out=-"], flags].concat());
+        assert_eq!(output.code, 0, "{output:?}");
+        ["reduces the TAO", "--on-full-burn", "let node keys"].map(|part| output.err.contains(part))
     };
     assert_eq!(warned(&["--registry-netuid=2", &genesis, "--burn=0.2", "--leader"]), [true; 3]);
     assert_eq!(warned(&["--registry-netuid=2", &genesis, "--rules=2"]), [false; 3]);

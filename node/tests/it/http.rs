@@ -33,7 +33,7 @@ pub(crate) fn raw_at(address: SocketAddr, request: &str) -> (u16, String, String
     let mut answer = Vec::new();
     let _ = stream.read_to_end(&mut answer);
     let answer = String::from_utf8(answer).unwrap();
-    let (head, body) = answer.split_once("\r\n\r\n").expect("a whole head");
+    let (head, body) = answer.split_once("\r\n\r\n").expect("complete response headers");
     let status = head.split(' ').nth(1).unwrap().parse().unwrap();
     (status, head.to_ascii_lowercase(), body.to_owned())
 }
@@ -60,7 +60,7 @@ pub(crate) fn refusal(
 ) -> String {
     assert_eq!(status, expected, "{head}\n{body}");
     assert!(head.contains("content-type: application/json"), "{head}");
-    let error: ErrorBody = serde_json::from_str(&body).expect("errors have one form");
+    let error: ErrorBody = serde_json::from_str(&body).expect("the standard error body");
     assert_eq!(error.code, code, "{body}");
     assert!(error.message.len() > 10, "{body}");
     assert!(
@@ -72,7 +72,7 @@ pub(crate) fn refusal(
 
 /// Builds a subnet with stakes of 50, 30 and 20 units, miners 3 and 4, and three certified epochs.
 /// Only validator 2 gives miner 4 no weight.
-pub(crate) fn lived() -> World {
+pub(crate) fn subnet_with_history() -> World {
     let world = World::new(&[50, 30, 20], 2);
     for _ in 0..3 {
         world.weigh(0, &[(3, MAX), (4, 32_768)]);
@@ -84,8 +84,8 @@ pub(crate) fn lived() -> World {
 }
 
 #[test]
-fn every_route_answers_in_its_published_form() {
-    let world = lived();
+fn routes_return_their_published_types() {
+    let world = subnet_with_history();
     world.view.update(|view| {
         view.phase = "window";
         view.signing = true;
@@ -160,11 +160,11 @@ fn every_route_answers_in_its_published_form() {
 
 #[test]
 fn epochs_come_in_bounded_pages_newest_first() {
-    let world = lived();
+    let world = subnet_with_history();
     let client = world.client();
     let numbers = |path: &str| -> Vec<u64> {
         let page: Vec<EpochSummary> = client.get(path).unwrap();
-        page.iter().map(|one| one.epoch).collect()
+        page.iter().map(|entry| entry.epoch).collect()
     };
     assert_eq!(numbers("/v1/epochs"), [3, 2, 1, 0]);
     assert_eq!(numbers("/v1/epochs?limit=2"), [3, 2]);
@@ -183,7 +183,7 @@ fn epochs_come_in_bounded_pages_newest_first() {
 }
 
 #[test]
-fn whoever_changes_the_nodes_state_shows_its_token() {
+fn state_changing_routes_require_token() {
     let token = ApiToken::new("0123456789abcdef0123").unwrap();
     let world = World::guarded(token.clone());
     let json = "application/json";
@@ -192,12 +192,12 @@ fn whoever_changes_the_nodes_state_shows_its_token() {
         assert!(head.contains("www-authenticate: bearer"), "{head}");
         let message = refusal((status, head, body), 401, "unauthorized");
         assert!(message.contains("api.token"), "{message}");
-        let shown = world.client().with_token(Some(token.clone()));
+        let authorised = world.client().with_token(Some(token.clone()));
         let wrong = world.client().with_token(ApiToken::new("x123456789abcdef0123"));
         let status =
             |client: Client| client.post_value(path, &json!({}), None).unwrap_err().status();
         assert_eq!(status(wrong), Some(401));
-        assert_ne!(status(shown), Some(401));
+        assert_ne!(status(authorised), Some(401));
     }
     // Routes that change no state need no token.
     assert_eq!(get(&world, "/v1/status").0, 200);
@@ -207,7 +207,7 @@ fn whoever_changes_the_nodes_state_shows_its_token() {
 }
 
 #[test]
-fn every_refusal_has_one_form() {
+fn errors_share_one_json_format() {
     let world = World::new(&[50], 1);
     refusal(get(&world, "/nothing"), 404, "not_found");
     refusal(get(&world, "/v1/nothing"), 404, "not_found");
@@ -245,7 +245,7 @@ fn every_refusal_has_one_form() {
 #[test]
 fn a_foreign_host_name_is_refused_before_anything_else() {
     let world = World::new(&[50], 1);
-    let ask = |host: &str| {
+    let send = |host: &str| {
         raw(
             &world,
             &format!("GET /v1/status HTTP/1.1\r\nhost: {host}\r\nconnection: close\r\n\r\n"),
@@ -253,10 +253,10 @@ fn a_foreign_host_name_is_refused_before_anything_else() {
     };
     let port = world.address.port();
     for good in ["localhost", &format!("127.0.0.1:{port}"), "node.test:80", "[::1]"] {
-        assert_eq!(ask(good).0, 200, "{good}");
+        assert_eq!(send(good).0, 200, "{good}");
     }
     for bad in ["evil.example", "localhost.evil.example", "127.0.0.1.nip.example:7880"] {
-        let message = refusal(ask(bad), 421, "wrong_host");
+        let message = refusal(send(bad), 421, "wrong_host");
         assert!(message.contains("localhost"), "{message}");
     }
     let nameless = "GET /v1/status HTTP/1.0\r\n\r\n";
@@ -264,7 +264,7 @@ fn a_foreign_host_name_is_refused_before_anything_else() {
 }
 
 #[test]
-fn readiness_tells_each_reason_with_its_cure() {
+fn readiness_lists_reasons_with_hints() {
     let world = World::new(&[50, 30, 20], 2);
     let ready = |expected: u16| -> Ready {
         let (status, _, body) = get(&world, "/readyz");
@@ -294,8 +294,8 @@ fn readiness_tells_each_reason_with_its_cure() {
     *world.worker.lock().unwrap() = WorkerHealth::Failing { reason: "exit code 1".into() };
     let bad = ready(503);
     let all = bad.reasons.join("\n");
-    for said in ["bonds, uid 3", "epoch 0 of 9", "exit code 1", "run its command by hand"] {
-        assert!(all.contains(said), "{said} in {all}");
+    for expected in ["bonds, uid 3", "epoch 0 of 9", "exit code 1", "run its command by hand"] {
+        assert!(all.contains(expected), "{expected} in {all}");
     }
     assert!(bad.warnings.iter().any(|warning| warning.contains("2 epochs were missed")));
 }
@@ -318,14 +318,14 @@ fn an_operation_is_followed_from_submission_to_its_outcome() {
     assert_eq!((taken.id.clone(), taken.epoch), (good.id().to_hex(), 1));
     assert_eq!(state(&taken.id).state, "pending");
     let behind_a_gap = submit(&world, &late).unwrap().id;
-    let poor = submit(&world, &transfer(&world, 1, 5_000)).unwrap().id;
+    let overdraft = submit(&world, &transfer(&world, 1, 5_000)).unwrap().id;
     world.close();
     let done = state(&taken.id);
     assert_eq!(
         (&done.state[..], done.epoch, done.outcome.as_deref()),
         ("decided", Some(1), Some("done"))
     );
-    let failed = state(&poor);
+    let failed = state(&overdraft);
     assert_eq!((&failed.state[..], failed.epoch), ("decided", Some(1)));
     assert_eq!(
         failed.outcome.unwrap(),
@@ -345,7 +345,7 @@ fn an_operation_is_followed_from_submission_to_its_outcome() {
         (&old.state[..], old.epoch, old.outcome.as_deref()),
         ("decided", Some(1), Some("done"))
     );
-    assert!(state(&poor).outcome.unwrap().starts_with("not done: insufficient balance"));
+    assert!(state(&overdraft).outcome.unwrap().starts_with("not done: insufficient balance"));
     assert_eq!(state(&"00".repeat(32)).state, "unknown");
     let account: Account = world.client().get(&format!("/v1/accounts/{}", coldkey(1))).unwrap();
     assert_eq!(account.nonce, 3);
@@ -365,16 +365,16 @@ fn an_operation_is_checked_before_it_is_signed_and_nothing_is_sent() {
     let good = check(&world, &draft(transfer(&world, 0, 5))).unwrap();
     assert_eq!((good.epoch, good.admissible, good.succeeds, &good.rule), (1, true, true, &None));
     assert_eq!(good, check(&world, &transfer(&world, 0, 5)).unwrap());
-    let told = |item: &Item| {
-        let told = check(&world, item).unwrap();
-        assert!(!told.succeeds && told.message.is_some(), "{told:?}");
-        let rule = told.rule.unwrap();
-        assert_eq!(told.cure.as_deref(), Some(Code::of_rule(&rule).hint()), "{rule}");
-        (told.admissible, rule, told.passes_from_epoch)
+    let rejection = |item: &Item| {
+        let rejection = check(&world, item).unwrap();
+        assert!(!rejection.succeeds && rejection.message.is_some(), "{rejection:?}");
+        let rule = rejection.rule.unwrap();
+        assert_eq!(rejection.cure.as_deref(), Some(Code::of_rule(&rule).hint()), "{rule}");
+        (rejection.admissible, rule, rejection.passes_from_epoch)
     };
-    assert_eq!(told(&transfer(&world, 0, 5_000)), (true, "balance".into(), None));
-    assert_eq!(told(&transfer(&world, 99, 1)), (false, "nonce".into(), None));
-    assert_eq!(told(&transfer(&world, 2, 1)), (true, "gap".into(), None));
+    assert_eq!(rejection(&transfer(&world, 0, 5_000)), (true, "balance".into(), None));
+    assert_eq!(rejection(&transfer(&world, 99, 1)), (false, "nonce".into(), None));
+    assert_eq!(rejection(&transfer(&world, 2, 1)), (true, "gap".into(), None));
     // A signature, if present, must be valid, and the item must be for this subnet.
     let body = good_body(&world);
     let forged = Item::sign(world.manifest.subnet_id(), body.clone(), &crate::world::cold(2));
@@ -421,7 +421,7 @@ fn an_account_shows_where_each_amount_is_in_bounded_pages() {
     assert_eq!((account.entering[0].uid, account.entering[0].moved_by), (1, 6));
     assert_eq!(account.unbonding_rao, Amount(5 * unit));
     let releases = |account: &Account| -> Vec<u64> {
-        account.unbonding.iter().map(|one| one.release_epoch).collect()
+        account.unbonding.iter().map(|entry| entry.release_epoch).collect()
     };
     assert_eq!((releases(&account), account.unbonding_next), (vec![6, 7], None));
     let page: Account = world.client().get(&format!("{path}?limit=1")).unwrap();
@@ -445,7 +445,7 @@ fn an_account_shows_where_each_amount_is_in_bounded_pages() {
 }
 
 #[test]
-fn who_would_be_replaced_is_told_once_no_uid_is_free() {
+fn full_subnet_reports_replacement_candidate() {
     let rules = ganglion_types::Hyperparameters {
         max_allowed_uids: 3,
         max_validators: 1,
@@ -462,10 +462,10 @@ fn who_would_be_replaced_is_told_once_no_uid_is_free() {
 #[test]
 fn a_bad_operation_is_refused_with_the_rule_it_breaks() {
     let world = World::new(&[50, 30], 2);
-    let refused = |item: &Item, status: u16, said: &str| {
+    let refused = |item: &Item, status: u16, expected: &str| {
         let error = submit(&world, item).unwrap_err();
         assert_eq!(error.status(), Some(status), "{error}");
-        assert!(error.to_string().contains(said), "{error}");
+        assert!(error.to_string().contains(expected), "{error}");
         (error.code(), error.hint())
     };
     let nonce = refused(&transfer(&world, 99, 1), 422, "nonce 99 is out of range");
@@ -499,10 +499,10 @@ fn a_bad_operation_is_refused_with_the_rule_it_breaks() {
 }
 
 #[test]
-fn tasks_go_to_miners_within_their_bounds() {
+fn task_route_enforces_bounds() {
     let world = World::new(&[50], 2);
-    let ask = |body: Value| world.client().post_value("/v1/tasks", &body, None);
-    let answers = ask(json!({"input": {"pixels": []}, "miners": 2})).unwrap();
+    let send = |body: Value| world.client().post_value("/v1/tasks", &body, None);
+    let answers = send(json!({"input": {"pixels": []}, "miners": 2})).unwrap();
     let answers: TaskAnswers = serde_json::from_value(answers).unwrap();
     assert_eq!((answers.answers.len(), answers.failures.len()), (2, 1));
     for bad in [
@@ -512,19 +512,19 @@ fn tasks_go_to_miners_within_their_bounds() {
         json!({"input": 1, "timeout_ms": 600_001}),
         json!({"miners": 1}),
     ] {
-        assert_eq!(ask(bad.clone()).unwrap_err().status(), Some(400), "{bad}");
+        assert_eq!(send(bad.clone()).unwrap_err().status(), Some(400), "{bad}");
     }
     world.miners.silent.store(true, std::sync::atomic::Ordering::SeqCst);
     let silence = post(&world, "/v1/tasks", "application/json", "{\"input\":1}");
     let message = refusal(silence, 504, "timeout");
     assert!(message.contains("none of 1 miners answered"), "{message}");
-    let childless = World::new(&[50], 0);
-    let nobody = post(&childless, "/v1/tasks", "application/json", "{\"input\":1}");
+    let no_miners = World::new(&[50], 0);
+    let nobody = post(&no_miners, "/v1/tasks", "application/json", "{\"input\":1}");
     refusal(nobody, 503, "unavailable");
 }
 
 #[test]
-fn task_calls_beyond_the_limit_are_told_to_try_again() {
+fn excess_task_calls_get_retry_after() {
     let world = World::new(&[50], 2);
     world.miners.hold.store(true, std::sync::atomic::Ordering::SeqCst);
     // Each call takes 4 of the 1,024 task permits. The 256 calls also equal the connection limit
@@ -558,7 +558,7 @@ fn task_calls_beyond_the_limit_are_told_to_try_again() {
 /// Opens more slow clients of each kind than there are request permits, and more in total than the
 /// connection limit.
 #[test]
-fn slow_clients_keep_nobody_out() {
+fn slow_clients_do_not_block_others() {
     let world = World::new(&[50], 1);
     let head = "host: localhost\r\ncontent-type: application/json\r\n";
     let slow = [

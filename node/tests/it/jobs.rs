@@ -21,22 +21,22 @@ use tokio::time::timeout;
 use crate::world;
 
 /// A timeout that is ample even on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 /// The digest of the blob that the slow miner serves one byte at a time. It serves no other blob.
 const TRICKLED: [u8; 32] = [1; 32];
 
 /// Starts a network whose only peer is a stalling miner. Also returns a counter of requests for
 /// [`TRICKLED`].
-async fn beside_a_slow_miner(subnet: SubnetId) -> (Handle, Arc<AtomicUsize>) {
+async fn connect_slow_miner(subnet: SubnetId) -> (Handle, Arc<AtomicUsize>) {
     let config = |number| p2p::Config::new(world::hot(number), subnet);
-    let (miner, mut events) = p2p::start(config(2)).await.expect("starts");
+    let (miner, mut events) = p2p::start(config(2)).await.expect("the network starts");
     let listen = miner.listen_addresses();
     let address = format!("{}/p2p/{}", listen.first().expect("one"), miner.local_peer_id());
     let bootnodes = vec![address];
     let (network, others) =
-        p2p::start(p2p::Config { bootnodes, ..config(0) }).await.expect("starts");
-    let asked = Arc::new(AtomicUsize::new(0));
-    let count = Arc::clone(&asked);
+        p2p::start(p2p::Config { bootnodes, ..config(0) }).await.expect("the network starts");
+    let requests = Arc::new(AtomicUsize::new(0));
+    let count = Arc::clone(&requests);
     tokio::spawn(async move {
         let _others = others;
         while let Some(event) = events.recv().await {
@@ -55,35 +55,36 @@ async fn beside_a_slow_miner(subnet: SubnetId) -> (Handle, Arc<AtomicUsize>) {
             network.peers_changed().await;
         }
     };
-    timeout(PATIENCE, connected).await.expect("they meet");
-    (network, asked)
+    timeout(TIMEOUT, connected).await.expect("the peers connect");
+    (network, requests)
 }
 
 /// Receives the next input for the participant.
-fn told(mail: &Receiver<DriverMessage>) -> Input {
-    match tokio::task::block_in_place(|| mail.recv_timeout(PATIENCE)) {
+fn next_input(inputs: &Receiver<DriverMessage>) -> Input {
+    match tokio::task::block_in_place(|| inputs.recv_timeout(TIMEOUT)) {
         Ok(DriverMessage::Input(input)) => input,
         other => panic!("{other:?}"),
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_miner_that_gives_its_answers_late_or_never_costs_nobody_else_a_score() {
+async fn slow_miner_does_not_affect_other_scores() {
     let manifest = world::manifest(&[10], 2, Hyperparameters::default());
-    let (network, trickled) = beside_a_slow_miner(manifest.subnet_id()).await;
+    let (network, trickled) = connect_slow_miner(manifest.subnet_id()).await;
     let dir = tempfile::tempdir().expect("a directory");
     let program = std::path::Path::new(env!("CARGO_BIN_EXE_ganglion"));
     let role = Some(Role::Validator);
-    let workers = Workers::new(&Worker::Auto, &manifest, role, program, dir.path()).expect("known");
+    let workers =
+        Workers::new(&Worker::Auto, &manifest, role, program, dir.path()).expect("a known worker");
     let state = State::genesis(Arc::new(manifest)).expect("a manifest");
-    let (driver, mail) = Driver::channel();
+    let (driver, inputs) = Driver::channel();
     let (work, queue) = mpsc::channel(4);
     let view = View::new(world::hotkey(0), state);
     tokio::spawn(jobs::run(queue, workers, driver, network, Blobs::default(), view));
 
     let (job, seed) = (JobId(1), Digest::new([5; 32]));
-    work.send(Job::MakeTasks { job, seed, round: 0, count: 1 }).await.expect("taken");
-    assert!(matches!(told(&mail), Input::TasksMade { inputs, .. } if inputs.len() == 1));
+    work.send(Job::MakeTasks { job, seed, round: 0, count: 1 }).await.expect("the job is queued");
+    assert!(matches!(next_input(&inputs), Input::TasksMade { inputs, .. } if inputs.len() == 1));
 
     let blob = |byte, size| Payload::Blob { digest: Digest::new([byte; 32]), size };
     let slow =
@@ -100,8 +101,8 @@ async fn a_miner_that_gives_its_answers_late_or_never_costs_nobody_else_a_score(
     // The deadline is shorter than two sequential request timeouts.
     let deadline_ms = 8_000;
     let score = Job::Score { job: JobId(2), made: job, responses, deadline_ms };
-    work.send(score).await.expect("taken");
-    let Input::Scored { scores, .. } = told(&mail) else { panic!("no scores") };
+    work.send(score).await.expect("the job is queued");
+    let Input::Scored { scores, .. } = next_input(&inputs) else { panic!("no scores") };
     let (miner, given) = scores.last().expect("the round counts");
     assert_eq!(*miner, world::hotkey(1));
     assert!(given[0].is_some(), "{scores:?}");

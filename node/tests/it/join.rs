@@ -27,9 +27,9 @@ fn create<'a>((line, manifest): &'a (String, String), more: &[&'a str]) -> Vec<&
     [&["join", line, "--manifest", manifest, "--no-run"], more].concat()
 }
 
-fn refused(home: &Ganglion, args: &[&str], code: &str) {
-    let ended = home.run(args);
-    assert!(ended.code != 0 && ended.err.contains(&format!("error[{code}]")), "{ended:?}");
+fn assert_rejected(home: &Ganglion, args: &[&str], code: &str) {
+    let output = home.run(args);
+    assert!(output.code != 0 && output.err.contains(&format!("error[{code}]")), "{output:?}");
 }
 
 #[test]
@@ -37,16 +37,16 @@ fn bad_input_creates_nothing() {
     let (founder, home) = (Ganglion::new(), Ganglion::new());
     let subnet = offline_subnet(&founder);
     let other = Ganglion::new();
-    refused(&home, &["join", &subnet.0.replace("127", "172")], "invitation-form");
-    refused(
+    assert_rejected(&home, &["join", &subnet.0.replace("127", "172")], "invitation-form");
+    assert_rejected(
         &home,
         &create(&(subnet.0.clone(), offline_subnet(&other).1), &[]),
         "manifest-mismatch",
     );
-    refused(&home, &create(&subnet, &["--name", "a\u{1b}[2J"]), "usage");
-    refused(&home, &create(&subnet, &["--allow-code", "yes"]), "usage");
-    refused(&home, &create(&subnet, &["--mine"]), "join-conflict");
-    refused(&home, &create(&subnet, &["--submit", &subnet.1]), "rule-no-competition");
+    assert_rejected(&home, &create(&subnet, &["--name", "a\u{1b}[2J"]), "usage");
+    assert_rejected(&home, &create(&subnet, &["--allow-code", "yes"]), "usage");
+    assert_rejected(&home, &create(&subnet, &["--mine"]), "join-conflict");
+    assert_rejected(&home, &create(&subnet, &["--submit", &subnet.1]), "rule-no-competition");
     assert!(!home.path("home").exists());
 }
 
@@ -55,14 +55,14 @@ fn keys_are_made_once_and_no_secret_is_logged() {
     let (founder, home) = (Ganglion::new(), Ganglion::new());
     let subnet = offline_subnet(&founder);
     let worker = ["--worker-command", "true"];
-    refused(&home, &create(&subnet, &worker), "no-password");
+    assert_rejected(&home, &create(&subnet, &worker), "no-password");
     let hotkey = fs::read(home.path("home/keys/hotkeys/default.json")).unwrap();
-    let ended = home.run(&create(&subnet, &[&worker[..], &["--no-password", "--json"]].concat()));
-    assert!(ended.code == 0 && !ended.err.contains("phrase"), "{ended:?}");
+    let output = home.run(&create(&subnet, &[&worker[..], &["--no-password", "--json"]].concat()));
+    assert!(output.code == 0 && !output.err.contains("phrase"), "{output:?}");
     assert_eq!(mode(&home.path("home/keys/coldkeys/default.json")), 0o600);
     let settings = home.path("home/nodes/default/node.toml");
     let again = home.json(&create(&subnet, &["--worker-url", "http://127.0.0.1:1"]));
-    assert_eq!(again, ended.out.parse::<Value>().unwrap());
+    assert_eq!(again, output.out.parse::<Value>().unwrap());
     assert_eq!(fs::read(home.path("home/keys/hotkeys/default.json")).unwrap(), hotkey);
     assert!(!fs::read_to_string(settings).unwrap().contains("\nworker_command"));
 }
@@ -83,7 +83,7 @@ fn two_subnets_share_a_home_and_a_coldkey_but_no_hotkey_or_port() {
         let line = |text: &str| text.lines().find(|line| line.starts_with(key)).unwrap().to_owned();
         assert_ne!(line(&first), line(&second));
     }
-    refused(
+    assert_rejected(
         &home,
         &create(&subnets[0], &["--node", "twin", "--hotkey", "default"]),
         "join-conflict",
@@ -108,7 +108,7 @@ fn a_node_that_joins_remote_peers_listens_on_every_address_family_of_its_host() 
 }
 
 #[test]
-fn commands_that_change_the_settings_at_once_lose_nothing() {
+fn concurrent_settings_changes_are_all_kept() {
     let home = &Ganglion::new();
     let (_, manifest) = offline_subnet(home);
     let init = ["init", "--manifest", &manifest, "--hotkey", "v", "--force"];
@@ -127,18 +127,19 @@ fn commands_that_change_the_settings_at_once_lose_nothing() {
 }
 
 #[test]
-fn of_two_joins_at_once_neither_takes_over_the_node_of_the_other() {
+fn concurrent_joins_do_not_overwrite_each_other() {
     let (founders, home) = ([Ganglion::new(), Ganglion::new()], &Ganglion::new());
     home.ok(&["keys", "new", "--name", "default", "--no-password"]);
     let subnets = founders.each_ref().map(offline_subnet);
-    let ended = std::thread::scope(|scope| {
-        let runs =
-            subnets.each_ref().map(|one| scope.spawn(move || home.run(&create(one, &["--json"]))));
+    let output = std::thread::scope(|scope| {
+        let runs = subnets
+            .each_ref()
+            .map(|subnet| scope.spawn(move || home.run(&create(subnet, &["--json"]))));
         runs.map(|run| run.join().unwrap())
     });
-    for (ended, (_, manifest)) in ended.iter().zip(&subnets) {
-        if !ended.err.contains("join-conflict") {
-            let dir = ended.out.parse::<Value>().unwrap()["data_dir"].take();
+    for (output, (_, manifest)) in output.iter().zip(&subnets) {
+        if !output.err.contains("join-conflict") {
+            let dir = output.out.parse::<Value>().unwrap()["data_dir"].take();
             let stored = format!("{}/subnet.toml", dir.as_str().unwrap());
             assert_eq!(home.ok(&["subnet", "id", &stored]), home.ok(&["subnet", "id", manifest]));
         }
@@ -155,7 +156,7 @@ impl Drop for Joining {
 }
 
 #[test]
-fn a_line_is_enough_to_register_but_not_without_a_yes() {
+fn join_registers_only_after_confirmation() {
     let (founder, home) = (Ganglion::new(), Ganglion::new());
     subnet_of_two(&founder, "2s");
     let manifest = fs::read_to_string(founder.path("s.toml")).unwrap();
@@ -171,7 +172,7 @@ fn a_line_is_enough_to_register_but_not_without_a_yes() {
 
     let miner = ["join", invited.out.trim(), "--worker", "digits-majority", "--no-password"];
     let command = [&miner[..], &PORTS].concat();
-    refused(&home, &command, "join-unconfirmed");
+    assert_rejected(&home, &command, "join-unconfirmed");
     let rows = || node.get("/v1/metagraph").unwrap()["rows"].as_array().unwrap().len();
     assert_eq!(rows(), 2);
     let child = Command::new(env!("CARGO_BIN_EXE_ganglion"))

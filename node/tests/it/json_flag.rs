@@ -10,10 +10,10 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
-use crate::asking;
+use crate::api_commands;
+use crate::file_encodings::signed_exchange;
 use crate::process::{Node, subnet_of_two};
 use crate::run::Ganglion;
-use crate::saved_files::signed_exchange;
 use crate::world::World;
 
 const OFFLINE: &str = "
@@ -215,16 +215,16 @@ fn play(home: &Ganglion, env: &[(&str, &str)], script: &str) {
     for line in cases(script) {
         let (command, file) = line.split_once(" > ").unwrap_or((line, "output"));
         let args: Vec<&str> = command.trim_start_matches("! ").split(' ').collect();
-        let ended = home.run_with(&[&args[..], &["--json"]].concat(), env, "");
-        home.file(file, &ended.out, 0o600);
+        let output = home.run_with(&[&args[..], &["--json"]].concat(), env, "");
+        home.file(file, &output.out, 0o600);
         let holds = if line.starts_with('!') {
-            let error: Value = ended.err.parse().unwrap_or_default();
-            ended.out.is_empty() && error["exit"] == ended.code && error["errors"][0].is_object()
+            let error: Value = output.err.parse().unwrap_or_default();
+            output.out.is_empty() && error["exit"] == output.code && error["errors"][0].is_object()
         } else {
-            ended.code == 0 && ended.out.parse::<Value>().is_ok()
+            output.code == 0 && output.out.parse::<Value>().is_ok()
         };
         if !holds {
-            broken.push(format!("{line}: {ended:?}"));
+            broken.push(format!("{line}: {output:?}"));
         }
     }
     assert!(broken.is_empty(), "{}", broken.join("\n"));
@@ -237,7 +237,7 @@ fn saved(home: &Ganglion, file: &str, field: &str) -> String {
 }
 
 #[test]
-fn commands_that_need_no_node() {
+fn offline_commands_print_json() {
     let home = Ganglion::new();
     subnet_of_two(&home, "2s");
     let (request, response) = signed_exchange();
@@ -249,8 +249,8 @@ fn commands_that_need_no_node() {
 }
 
 #[test]
-fn commands_that_sign() {
-    let (world, home) = (World::new(&[70, 30], 1).eager(), asking::home(&[0, 1, 2, 20, 21]));
+fn signing_commands_print_json() {
+    let (world, home) = (World::new(&[70, 30], 1).eager(), api_commands::home(&[0, 1, 2, 20, 21]));
     let api = world.api();
     let env = [("GANGLION_API_URL", api.as_str())];
     play(&home, &env, LEDGER);
@@ -258,9 +258,9 @@ fn commands_that_sign() {
 }
 
 #[test]
-fn commands_that_call_a_model() {
+fn model_commands_print_json() {
     let runtime = tokio::runtime::Runtime::new().unwrap();
-    let (url, _) = runtime.block_on(crate::served::serve(true));
+    let (url, _) = runtime.block_on(crate::model_server::serve(true));
     let home = Ganglion::new();
     subnet_of_two(&home, "2s");
     play(&home, &[], &MODEL_SERVER.replace("URL", &url));
@@ -270,7 +270,7 @@ fn commands_that_call_a_model() {
 }
 
 #[test]
-fn commands_that_inspect_a_node() {
+fn node_commands_print_json() {
     let home = Ganglion::new();
     subnet_of_two(&home, "2s");
     let (_, api) = Node::init(&home, "v", "default", &["--snapshot-every", "1"]);
@@ -294,7 +294,7 @@ impl Drop for Testnet<'_> {
 }
 
 #[test]
-fn commands_that_control_a_testnet() {
+fn testnet_commands_print_json() {
     let home = Ganglion::new();
     let up = Command::new(env!("CARGO_BIN_EXE_ganglion"))
         .args(TESTNET_UP.split(' ').chain(["--json"]))

@@ -1,3 +1,5 @@
+//! Tests of the `keys` commands.
+
 use std::fs;
 
 use crate::run::{Ganglion, mode};
@@ -6,35 +8,35 @@ const ALICE: &str = "5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu";
 const DEVELOPMENT: &str = "bottom drive obey lake curtain smoke basket hold race lonely fit walk";
 
 #[test]
-fn a_new_key_comes_back_from_the_phrase_it_showed() {
+fn recovery_phrase_restores_new_key() {
     let ganglion = Ganglion::new();
     let password = ganglion.file("password", "secret\n", 0o600);
     for (words, role) in [("12", "hotkey"), ("24", "coldkey")] {
         let name = format!("n{words}");
         let new = ["keys", "new", "--role", role, "--name", &name, "--words", words];
-        let ended = ganglion.run(&[&new[..], &["--password-file", &password, "--json"]].concat());
-        assert_eq!(ended.code, 0, "{ended:?}");
-        let phrase = ended.err.lines().find(|line| line.starts_with("  ")).unwrap().trim();
+        let output = ganglion.run(&[&new[..], &["--password-file", &password, "--json"]].concat());
+        assert_eq!(output.code, 0, "{output:?}");
+        let phrase = output.err.lines().find(|line| line.starts_with("  ")).unwrap().trim();
         assert_eq!(phrase.split(' ').count().to_string(), words);
-        assert!(!ended.out.contains(phrase), "the phrase is no data");
+        assert!(!output.out.contains(phrase), "the phrase must not be on stdout");
 
         let import = ["keys", "import", "--role", role, "--name", "again", "--mnemonic-file", "-"];
         let import = [&import[..], &["--password-file", &password, "--json"]].concat();
         let again = ganglion.run_with(&import, &[], &format!("{phrase}\n"));
         let read = |text: &str| serde_json::from_str::<serde_json::Value>(text).unwrap();
-        let (first, second) = (read(&ended.out), read(&again.out));
+        let (first, second) = (read(&output.out), read(&again.out));
         assert_eq!(first["keys"][0]["address"], second["keys"][0]["address"]);
         assert_eq!(first["keys"][0]["peer_id"].is_string(), role == "hotkey");
     }
 }
 
 #[test]
-fn the_development_accounts_are_substrates() {
+fn development_accounts_match_substrate() {
     let ganglion = Ganglion::new();
     let import = ["keys", "import", "--name", "alice", "--uri", "//Alice", "--no-password"];
-    let sentence = "a path without a phrase derives from the public development phrase";
+    let message = "a path without a phrase derives from the public development phrase";
     let hint = "Add --dev if you intend this: anyone can sign with such a key.";
-    ganglion.refused(&import, 2, sentence, hint);
+    ganglion.refused(&import, 2, message, hint);
     let shown = ganglion.json(&[&import[..], &["--dev"]].concat());
     assert_eq!(shown["keys"][0]["address"], ALICE);
     assert_eq!(
@@ -46,7 +48,11 @@ fn the_development_accounts_are_substrates() {
 
     let phrase = ganglion.file("phrase", &format!("{DEVELOPMENT}//Alice\n"), 0o600);
     let spelled = ["keys", "import", "--name", "a", "--mnemonic-file", &phrase, "--no-password"];
-    assert_eq!(ganglion.run(&spelled).code, 2, "spelled out it is no less public");
+    assert_eq!(
+        ganglion.run(&spelled).code,
+        2,
+        "the development phrase is also public when written in full"
+    );
     let shown = ganglion.json(&[&spelled[..], &["--dev"]].concat());
     assert_eq!(shown["keys"][0]["address"], ALICE);
 }
@@ -77,14 +83,14 @@ fn key_files_are_private_and_open_ones_refused() {
 
     ganglion.file("home/keys/hotkeys/v.json", &text, 0o644);
     let tail = ["keys", "seed-tail", "v", "--password-file", &password];
-    let sentence = "home/keys/hotkeys/v.json is accessible to other users (mode 0644)";
+    let message = "home/keys/hotkeys/v.json is accessible to other users (mode 0644)";
     let hint = "Run: chmod 600 home/keys/hotkeys/v.json";
-    ganglion.refused(&tail, 3, sentence, hint);
+    ganglion.refused(&tail, 3, message, hint);
 
     ganglion.file("home/keys/hotkeys/v.json", &text, 0o600);
     ganglion.file("password", "secret", 0o640);
-    let sentence = "password is accessible to other users (mode 0640)";
-    ganglion.refused(&tail, 3, sentence, "Run: chmod 600 password");
+    let message = "password is accessible to other users (mode 0640)";
+    ganglion.refused(&tail, 3, message, "Run: chmod 600 password");
 }
 
 #[test]
@@ -116,27 +122,27 @@ fn a_key_opens_with_its_password_from_flag_or_environment_only() {
 }
 
 #[test]
-fn no_key_is_lost_by_accident() {
+fn overwriting_a_key_requires_force() {
     let ganglion = Ganglion::new();
     let new = ["keys", "new", "--name", "v", "--no-password"];
     ganglion.ok(&new);
     let address = || ganglion.json(&["keys", "show", "v"])["keys"][0]["address"].clone();
     let before = address();
-    let sentence = "home/keys/hotkeys/v.json already exists and was not overwritten";
+    let message = "home/keys/hotkeys/v.json already exists and was not overwritten";
     let hint = "Choose another name, or replace it with --force.";
-    ganglion.refused(&new, 2, sentence, hint);
+    ganglion.refused(&new, 2, message, hint);
     assert_eq!(address(), before);
     ganglion.ok(&[&new[..], &["--force"]].concat());
     assert_ne!(address(), before);
 }
 
 #[test]
-fn keys_without_a_password_are_made_on_purpose_only() {
+fn unencrypted_keys_require_no_password_flag() {
     let ganglion = Ganglion::new();
-    let sentence = "a password is required, but there is no terminal to prompt on";
+    let message = "a password is required, but there is no terminal to prompt on";
     let hint = "Give a file with the password on its first line (--password-file FILE), or store \
                 the key unencrypted (--no-password).";
-    ganglion.refused(&["keys", "new", "--name", "v"], 2, sentence, hint);
+    ganglion.refused(&["keys", "new", "--name", "v"], 2, message, hint);
     let empty = ganglion.file("empty", "\n", 0o600);
     let new = ["keys", "new", "--name", "v", "--password-file", &empty];
     ganglion.refused(&new, 2, "the password is empty", hint);
@@ -148,23 +154,23 @@ fn secrets_stay_off_the_command_line_and_out_of_errors() {
     let ganglion = Ganglion::new();
     let uri = format!("{DEVELOPMENT}//Alice");
     let import = ["keys", "import", "--name", "x", "--uri", &uri, "--dev", "--no-password"];
-    let ended = ganglion.run(&import);
-    assert_eq!(ended.code, 2);
+    let output = ganglion.run(&import);
+    assert_eq!(output.code, 2);
     assert!(
-        ended.err.starts_with("error[secret-on-command-line]: --uri contains a secret"),
+        output.err.starts_with("error[secret-on-command-line]: --uri contains a secret"),
         "{}",
-        ended.err
+        output.err
     );
 
     let phrase = ganglion.file("phrase", &DEVELOPMENT.replace("lonely", "lonly"), 0o600);
     let import = ["keys", "import", "--name", "x", "--mnemonic-file", &phrase, "--no-password"];
-    let sentence = "word 10 of the phrase is not in the English BIP-39 list";
+    let message = "word 10 of the phrase is not in the English BIP-39 list";
     let hint = "Compare the phrase with your copy, word by word.";
-    ganglion.refused(&import, 2, sentence, hint);
+    ganglion.refused(&import, 2, message, hint);
 }
 
 #[test]
-fn soft_steps_are_refused() {
+fn rejects_soft_derivation() {
     let ganglion = Ganglion::new();
     ganglion.refused(
         &["keys", "import", "--name", "x", "--uri", "//Alice/0", "--dev", "--no-password"],
@@ -175,7 +181,7 @@ fn soft_steps_are_refused() {
 }
 
 #[test]
-fn unknown_names_and_bad_names_are_told_apart() {
+fn distinguishes_unknown_from_invalid_names() {
     let ganglion = Ganglion::new();
     ganglion.refused(
         &["keys", "show", "nobody"],
@@ -197,10 +203,10 @@ fn the_list_has_both_kinds_and_survives_a_damaged_file() {
     ganglion.ok(&["keys", "new", "--name", "b", "--no-password"]);
     ganglion.ok(&["keys", "new", "--name", "a", "--role", "coldkey", "--no-password"]);
     ganglion.file("home/keys/hotkeys/broken.json", "{", 0o600);
-    let ended = ganglion.run(&["keys", "list", "--json"]);
-    assert_eq!(ended.code, 0);
-    assert!(ended.err.contains("broken.json is not a key file"), "{}", ended.err);
-    let list: serde_json::Value = serde_json::from_str(&ended.out).unwrap();
+    let output = ganglion.run(&["keys", "list", "--json"]);
+    assert_eq!(output.code, 0);
+    assert!(output.err.contains("broken.json is not a key file"), "{}", output.err);
+    let list: serde_json::Value = serde_json::from_str(&output.out).unwrap();
     let names = list["keys"].as_array().unwrap().iter();
     let names: Vec<String> =
         names.map(|key| format!("{} {}", key["role"], key["name"]).replace('"', "")).collect();

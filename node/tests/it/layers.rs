@@ -566,7 +566,7 @@ const LAYERS: &[Layer] = &[
 ];
 
 /// Dependencies for IO, entropy and models, each with the only crates that may use it.
-const OUTSIDE: [(&str, &[&str]); 7] = [
+const RESTRICTED: [(&str, &[&str]); 7] = [
     (
         "tokio",
         &[
@@ -637,14 +637,14 @@ struct Layer {
 
 /// The direct dependencies of one crate, by package name.
 #[derive(Default)]
-struct Found {
+struct Dependencies {
     normal: BTreeSet<String>,
     build: BTreeSet<String>,
     dev: BTreeSet<String>,
 }
 
 /// Reads the direct dependencies of every workspace crate. `--no-deps` avoids network access.
-fn workspace() -> BTreeMap<String, Found> {
+fn workspace() -> BTreeMap<String, Dependencies> {
     let manifest = Path::new(env!("CARGO_MANIFEST_DIR")).join("../Cargo.toml");
     let output = Command::new(env!("CARGO"))
         .args(["metadata", "--offline", "--no-deps", "--format-version", "1", "--manifest-path"])
@@ -655,7 +655,7 @@ fn workspace() -> BTreeMap<String, Found> {
     let metadata: serde_json::Value = serde_json::from_slice(&output.stdout).expect("JSON");
     let mut crates = BTreeMap::new();
     for package in metadata["packages"].as_array().expect("packages") {
-        let mut found = Found::default();
+        let mut found = Dependencies::default();
         for dependency in package["dependencies"].as_array().expect("dependencies") {
             let name = dependency["name"].as_str().expect("a name").to_owned();
             match dependency["kind"].as_str() {
@@ -691,13 +691,13 @@ fn features(of: &str, arguments: &[&str]) -> String {
 
 /// Cargo unifies features across a build, so the whole workspace is checked.
 #[test]
-fn nothing_that_is_built_by_default_has_planted_bugs() {
+fn default_builds_exclude_planted_bugs() {
     let planted = "planted-bugs";
     let features = |arguments: &[&str]| features("ganglion-types", arguments);
     assert!(!features(&["--workspace"]).contains(planted));
     assert!(!features(&["--package", "ganglion", "--all-features"]).contains(planted));
     let on = features(&["--package", "ganglion-sim", "--features", planted]);
-    assert!(on.contains(planted), "else the two lines above say nothing");
+    assert!(on.contains(planted), "otherwise the checks above are vacuous");
 }
 
 /// Both chain stacks and QUIC take long to build, so only `.ci/run full` tests them.
@@ -719,11 +719,11 @@ fn chains_and_quic_are_tested_only_on_request() {
 /// Without `--package`, as in the README's first command, Cargo unifies the default members'
 /// features.
 #[test]
-fn no_node_is_built_with_what_fuzzing_opens() {
+fn default_builds_exclude_fuzzing_feature() {
     let opened = "feature \"fuzzing\"";
     assert!(!features("ganglion-p2p", &[]).contains(opened));
     let on = features("ganglion-p2p", &["--package", "ganglion-fuzz"]);
-    assert!(on.contains(opened), "else the line above says nothing");
+    assert!(on.contains(opened), "otherwise the check above is vacuous");
 }
 
 #[test]
@@ -760,9 +760,9 @@ fn direct_dependencies_are_those_listed() {
 }
 
 #[test]
-fn network_disk_and_models_are_named_by_their_own_crates_only() {
+fn restricted_dependencies_stay_in_their_crates() {
     let found = workspace();
-    for (dependency, owners) in OUTSIDE {
+    for (dependency, owners) in RESTRICTED {
         for (name, crates) in &found {
             let named = crates.normal.contains(dependency) || crates.build.contains(dependency);
             let may = owners.contains(&name.as_str());
@@ -776,7 +776,7 @@ fn network_disk_and_models_are_named_by_their_own_crates_only() {
 
 /// Tests of the deterministic crates must not need IO or entropy either.
 #[test]
-fn tests_of_the_pure_crates_reach_nothing_outside() {
+fn deterministic_crates_have_no_io_dev_dependencies() {
     let found = workspace();
     for name in ["ganglion-types", "ganglion-consensus", "ganglion-subnet"] {
         for dependency in ["tokio", "libp2p", "sled", "getrandom", "rand"] {

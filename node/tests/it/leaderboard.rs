@@ -17,7 +17,7 @@ use crate::world::{World, chain, coldkey, hot, hotkey};
 const FIRST: [(u16, u16); 3] = [(2, 65_535), (3, 30_000), (4, 10_000)];
 const SECOND: [(u16, u16); 3] = [(2, 52_428), (3, 65_535), (4, 10_000)];
 
-fn live(change: impl FnOnce(&mut PayoutRules)) -> World {
+fn generate_epochs(change: impl FnOnce(&mut PayoutRules)) -> World {
     let mut rules = PayoutRules::LEADER;
     rules.hold = 3;
     change(&mut rules);
@@ -38,7 +38,8 @@ pub(crate) fn weigh(world: &World, epochs: usize, weights: &[(u16, u16)]) {
 /// Builds a subnet at epoch 5, in which uid 2 has led since epoch 3 and uid 3 has been ahead for
 /// two epochs.
 pub(crate) fn challenged() -> World {
-    let world = live(|rules| (rules.burn, rules.shares) = (250_000, [800_000, 200_000, 0, 0]));
+    let world =
+        generate_epochs(|rules| (rules.burn, rules.shares) = (250_000, [800_000, 200_000, 0, 0]));
     weigh(&world, 3, &FIRST);
     weigh(&world, 2, &SECOND);
     world
@@ -52,7 +53,7 @@ pub(crate) fn send_operation(world: &World, number: u8, operation: Operation) {
     let state = world.view.state();
     let op = RegistryOp {
         signer: *hotkey(number).as_bytes(),
-        nonce: world.seat(number).unwrap().nonce,
+        nonce: world.participant(number).unwrap().nonce,
         valid_until: Epoch::new(state.next_epoch().get() + 5),
         operation,
     };
@@ -152,7 +153,7 @@ fn payments_and_burned_pay_add_up_to_the_emission() {
 }
 
 #[test]
-fn a_miner_with_incentive_and_no_pay_reads_why() {
+fn explains_incentive_without_pay() {
     let world = challenged();
     let text = |epoch, uid: usize| explanation(&world, epoch).rows[uid].text.clone();
     assert_shows(
@@ -177,7 +178,7 @@ fn a_miner_with_incentive_and_no_pay_reads_why() {
 
 #[test]
 fn a_burn_without_the_leader_rule_has_no_standings() {
-    let world = live(|rules| (rules.leader, rules.burn) = (false, 500_000));
+    let world = generate_epochs(|rules| (rules.leader, rules.burn) = (false, 500_000));
     weigh(&world, 1, &FIRST);
     let report: MetagraphReport = world.client().get("/v1/metagraph").unwrap();
     assert!(report.payout.standings.is_none() && report.payout.burned_pay_rao.is_some());
@@ -189,8 +190,8 @@ fn a_burn_without_the_leader_rule_has_no_standings() {
 }
 
 #[test]
-fn without_a_leader_its_gauges_are_absent_and_a_name_stays_text() {
-    let world = live(|_| {});
+fn omits_leader_gauges_without_leader_and_escapes_names() {
+    let world = generate_epochs(|_| {});
     assert_eq!(gauges(&world), ["hold_epochs 3", "own_leading 0"]);
     let value = format!("Ada\u{1b}[2J\n{}", "x".repeat(400)).into_bytes();
     send(&world, 2, ExtensionOp::SetRecord { name: "name".into(), value });
@@ -274,10 +275,10 @@ fn a_competition_shows_its_queue_its_trials_and_its_verdicts() {
         panic!("{:?}", board(&world));
     };
     let board = advance_until(|board| {
-        board.leader.is_some() && board.challengers.iter().any(|one| one.epochs == 1)
+        board.leader.is_some() && board.challengers.iter().any(|entry| entry.epochs == 1)
     });
     assert_eq!(board.leader.unwrap().size, Some(2_048));
-    let means = board.challengers[0].validators.iter().map(|one| (one.uid, one.lead_ppm));
+    let means = board.challengers[0].validators.iter().map(|entry| (entry.uid, entry.lead_ppm));
     assert_eq!(means.collect::<Vec<_>>(), [(0, -62_500), (1, -62_500)]);
     let text = screen(&world, &["leaderboard", "--long"]);
     assert_shows(&text, &["2.0 KiB -6.25 % 1 of 2 uid 0 -6.25 %, uid 1 -6.25 %", "Queue:"]);
@@ -287,7 +288,7 @@ fn a_competition_shows_its_queue_its_trials_and_its_verdicts() {
     );
 
     let decided = advance_until(|board| board.decided.len() == 2).decided;
-    let verdicts = decided.iter().map(|one| (one.uid, one.status.as_str()));
+    let verdicts = decided.iter().map(|entry| (entry.uid, entry.status.as_str()));
     assert_eq!(verdicts.collect::<Vec<_>>(), [(3, "lost"), (2, "leading")]);
     assert_reported_scores(&world);
 }
@@ -305,6 +306,6 @@ fn assert_reported_scores(world: &World) {
     let scores = board.leader.unwrap().scores.unwrap();
     assert_eq!((scores.lead_ppm, scores.certified), (Some(13_800_000), false));
     assert_eq!(board.score_to_beat.unwrap().score_ppm, 504_975);
-    let best: Vec<_> = board.best_scores.iter().map(|one| one.score_ppm).collect();
+    let best: Vec<_> = board.best_scores.iter().map(|entry| entry.score_ppm).collect();
     assert_eq!(best, [740_000, 500_000]);
 }

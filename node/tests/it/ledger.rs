@@ -6,7 +6,7 @@ use ganglion::api::types::{Amount, EpochDetail};
 use crate::world::World;
 
 #[test]
-fn what_is_owned_is_what_genesis_and_emission_brought() {
+fn supply_equals_genesis_plus_emission() {
     let world = World::new(&[50, 30, 20], 2);
     for number in 0..3 {
         world.weigh(number, &[(3, u16::MAX), (4, 9_000)]);
@@ -23,16 +23,16 @@ fn what_is_owned_is_what_genesis_and_emission_brought() {
     assert_eq!(u128::from(ledger.supply_rao.0), state.supply());
     assert!(ledger.is_conserved(), "{ledger:?}");
     // Changing any total, including burned and slashed funds, must break conservation.
-    let spoilt: [fn(&mut Ledger); 5] = [
+    let corruptions: [fn(&mut Ledger); 5] = [
         |ledger| ledger.balances_rao.0 += 1,
         |ledger| ledger.supply_rao.0 += 1,
         |ledger| ledger.emitted_rao.0 -= 1,
         |ledger| ledger.burned_rao.0 += 1,
         |ledger| ledger.slashed_rao.0 += 1,
     ];
-    for spoil in spoilt {
+    for corrupt in corruptions {
         let mut other = ledger.clone();
-        spoil(&mut other);
+        corrupt(&mut other);
         assert!(!other.is_conserved(), "{other:?}");
     }
     let detail: EpochDetail = client.get("/v1/epochs/1").unwrap();

@@ -13,7 +13,7 @@ use ganglion_types::{
 };
 use serde_json::{Value, json};
 
-use crate::asking::{self, ask, ok};
+use crate::api_commands::{self, ok, run_against};
 use crate::process::{Node, subnet_of_two};
 use crate::run::Ganglion;
 use crate::world::{World, hot, hotkey};
@@ -37,29 +37,29 @@ fn world_with_links(registry: Option<RegistrySource>) -> World {
     })
 }
 
-fn pass_the_limit(world: &World) {
+fn skip_link_cooldown(world: &World) {
     for _ in 0..5 {
         world.close();
     }
 }
 
 #[track_caller]
-fn refused(home: &Ganglion, world: &World, args: &[&str], code: &str, words: &str) {
+fn assert_rejected(home: &Ganglion, world: &World, args: &[&str], code: &str, words: &str) {
     let epoch = world.view.state().epoch();
-    let ended = ask(home, world, args);
-    let is_explained = ended.err.contains(&format!("error[{code}]")) && ended.err.contains(words);
-    assert!(ended.code != 0 && is_explained, "{args:?}: {ended:?}");
+    let output = run_against(home, world, args);
+    let is_explained = output.err.contains(&format!("error[{code}]")) && output.err.contains(words);
+    assert!(output.code != 0 && is_explained, "{args:?}: {output:?}");
     assert_eq!(world.view.state().epoch(), epoch, "{args:?} sent something");
 }
 
 #[test]
 fn a_link_is_made_once_and_can_be_replaced_and_revoked() {
-    let (world, home) = (world_with_links(None).eager(), asking::home(&[0, 2, 20]));
+    let (world, home) = (world_with_links(None).eager(), api_commands::home(&[0, 2, 20]));
     let address = new_wallet(&home).hotkey().to_string();
     let planned = ok(&home, &world, &link(&["--dry-run"]));
     assert!(planned.contains(&address) && planned.contains("would succeed"), "{planned}");
-    refused(&home, &world, &link(&["--revoke"]), "rule-not-linked", "no link");
-    refused(&home, &world, &link(&["--hotkey", "h20"]), "rule-link-unregistered", "no uid");
+    assert_rejected(&home, &world, &link(&["--revoke"]), "rule-not-linked", "no link");
+    assert_rejected(&home, &world, &link(&["--hotkey", "h20"]), "rule-link-unregistered", "no uid");
     assert!(ok(&home, &world, &["link"]).contains("There are no links"));
 
     let made = ok(&home, &world, &LINK);
@@ -73,12 +73,12 @@ fn a_link_is_made_once_and_can_be_replaced_and_revoked() {
     }
 
     let replace = link(&["--hotkey", "h2"]);
-    refused(&home, &world, &replace, "rule-link-too-soon", "The check passes from epoch");
-    pass_the_limit(&world);
-    let replaced = asking::json(&home, &world, &replace);
+    assert_rejected(&home, &world, &replace, "rule-link-too-soon", "The check passes from epoch");
+    skip_link_cooldown(&world);
+    let replaced = api_commands::json(&home, &world, &replace);
     assert_eq!(replaced["replaces"], hotkey(0).to_string());
     assert_eq!((&replaced["uid"], &replaced["role"]), (&json!(2), &json!("miner")));
-    pass_the_limit(&world);
+    skip_link_cooldown(&world);
     assert!(ok(&home, &world, &link(&["--revoke", "--hotkey", "h20"])).contains("is revoked"));
     assert!(ok(&home, &world, &link(&["--revoke"])).contains("Nothing was sent"));
     assert!(world.view.state().linked_hotkeys().is_empty());
@@ -86,12 +86,12 @@ fn a_link_is_made_once_and_can_be_replaced_and_revoked() {
 
 #[test]
 fn a_pending_link_is_not_sent_twice_and_uses_no_nonce() {
-    let (world, home) = (world_with_links(None), asking::home(&[0]));
+    let (world, home) = (world_with_links(None), api_commands::home(&[0]));
     new_wallet(&home);
     let id = ok(&home, &world, &link(&["--no-wait"]));
     assert_eq!(ok(&home, &world, &link(&["--no-wait"])), id);
     assert_eq!(world.pooled().len(), 1);
-    let serve = asking::json(&home, &world, &["serve", "--hotkey", "h0", "--no-wait"]);
+    let serve = api_commands::json(&home, &world, &["serve", "--hotkey", "h0", "--no-wait"]);
     assert_eq!(serve["nonce"], 0);
     world.close();
     assert!(ok(&home, &world, &["operation", id.trim()]).contains("to the signer"));
@@ -99,21 +99,27 @@ fn a_pending_link_is_not_sent_twice_and_uses_no_nonce() {
 
 #[test]
 fn a_bad_wallet_or_a_subnet_without_links_changes_nothing() {
-    let (world, home) = (World::new(&[100], 1).eager(), asking::home(&[0]));
-    refused(&home, &world, &LINK, "no-such-wallet", "it has no wallets");
+    let (world, home) = (World::new(&[100], 1).eager(), api_commands::home(&[0]));
+    assert_rejected(&home, &world, &LINK, "no-such-wallet", "it has no wallets");
     new_wallet(&home);
-    refused(&home, &world, &LINK, "rule-no-links", "links.enabled");
-    refused(&home, &world, &link(&["--wallet-hotkey", "x"]), "no-such-wallet", "are: default");
+    assert_rejected(&home, &world, &LINK, "rule-no-links", "links.enabled");
+    assert_rejected(
+        &home,
+        &world,
+        &link(&["--wallet-hotkey", "x"]),
+        "no-such-wallet",
+        "are: default",
+    );
     let path = home.path("wallets/w/hotkeys/default");
     let plain = fs::read(&path).unwrap();
     fs::write(&path, &plain[..plain.len() / 2]).unwrap();
-    refused(&home, &world, &LINK, "wallet-damaged", "ends early");
+    assert_rejected(&home, &world, &LINK, "wallet-damaged", "ends early");
 
     fs::write(&path, include_bytes!("../../config/tests/wallets/nacl")).unwrap();
-    refused(&home, &world, &LINK, "no-password", "--wallet-password-file");
+    assert_rejected(&home, &world, &LINK, "no-password", "--wallet-password-file");
     let wrong = home.file("password", "incorrect horse\n", 0o600);
     let args = link(&["--wallet-password-file", &wrong]);
-    refused(&home, &world, &args, "wrong-password", "hotkeys/default");
+    assert_rejected(&home, &world, &args, "wrong-password", "hotkeys/default");
 }
 
 fn signed(world: &World, number: u8, operation: Operation) -> Item {
@@ -124,7 +130,7 @@ fn signed(world: &World, number: u8, operation: Operation) -> Item {
 
 #[test]
 fn a_replayed_or_foreign_link_is_refused() {
-    let (world, home) = (world_with_links(None).eager(), asking::home(&[0]));
+    let (world, home) = (world_with_links(None).eager(), api_commands::home(&[0]));
     let wallet = new_wallet(&home);
     let for_subnet = |subnet: SubnetId| {
         let link = wallet.sign_link(&subnet, &hotkey(0), false, world.view.state().next_epoch());
@@ -141,18 +147,18 @@ fn a_replayed_or_foreign_link_is_refused() {
     let first = for_subnet(world.manifest.subnet_id());
     assert_eq!(post(&first), "");
     assert!(post(&first).contains("expired"), "{}", post(&first));
-    pass_the_limit(&world);
+    skip_link_cooldown(&world);
     ok(&home, &world, &link(&["--revoke"]));
-    pass_the_limit(&world);
+    skip_link_cooldown(&world);
     assert!(post(&first).contains("expired"), "{}", post(&first));
     assert!(world.view.state().links().is_empty());
 }
 
 #[test]
-fn beside_a_chain_the_key_takes_the_hotkeys_uid_and_validates() {
+fn linked_key_takes_registry_uid_and_validates() {
     let genesis = Digest::new([7; 32]);
     let world = world_with_links(Some(RegistrySource { genesis, netuid: 11, every: 100 })).eager();
-    let home = asking::home(&[0]);
+    let home = api_commands::home(&[0]);
     let (address, coldkey) = (new_wallet(&home).hotkey(), Coldkey::new([50; 32]));
     let member = |(uid, hotkey)| ExternalMember {
         uid: Uid::new(uid),
@@ -171,16 +177,16 @@ fn beside_a_chain_the_key_takes_the_hotkeys_uid_and_validates() {
     // The node's key is not in the registry snapshot. Because the node has a worker, its role
     // defaults to miner.
     assert!(ok(&home, &world, &LINK).contains("holds uid 2 as a miner"));
-    let planned = asking::json(&home, &world, &link(&["--role", "validator", "--dry-run"]));
+    let planned = api_commands::json(&home, &world, &link(&["--role", "validator", "--dry-run"]));
     assert!(planned["operation"].is_null() && planned["serve"] == "validator", "{planned}");
     *world.worker.lock().unwrap() = WorkerHealth::None;
-    let made = asking::json(&home, &world, &LINK);
+    let made = api_commands::json(&home, &world, &LINK);
     assert!(made["link"].is_null() && made["role"] == "validator", "{made}");
     // Permits are assigned before a cut's operations are executed.
     world.close();
-    let member = world.seat(0).unwrap();
+    let member = world.participant(0).unwrap();
     assert!(member.role == Role::Validator && member.is_member(), "{member:?}");
-    let again = asking::json(&home, &world, &LINK);
+    let again = api_commands::json(&home, &world, &LINK);
     assert!(again["link"].is_null() && again["serve"].is_null(), "{again}");
 
     assert!(ok(&home, &world, &["registry", "status"]).contains(&address.to_string()));
@@ -225,7 +231,7 @@ fn a_node_certifies_a_link_and_no_secret_leaves_the_wallet() {
             written.iter().any(|bytes| bytes.windows(24).any(|part| part == &form[..24]))
         })
     };
-    assert!(is_written("publicKey"), "the search finds what is there");
+    assert!(is_written("publicKey"), "the search finds a known value");
     for field in ["secretPhrase", "secretSeed", "privateKey"] {
         assert!(!is_written(field), "{field}");
     }

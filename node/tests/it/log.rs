@@ -7,7 +7,7 @@ use crate::run::Ganglion;
 
 /// Simulates a full log disk or a log collector that has exited.
 #[test]
-fn a_node_whose_log_cannot_be_written_goes_on() {
+fn node_survives_unwritable_log() {
     let home = Ganglion::new();
     subnet_of_two(&home, "2s");
     let (_, api) = Node::init(&home, "v", "v", &[]);
@@ -19,7 +19,7 @@ fn a_node_whose_log_cannot_be_written_goes_on() {
 
 /// Simulates Ctrl-S on a terminal or a paused log collector.
 #[test]
-fn a_node_whose_log_nobody_reads_goes_on_and_loses_no_line_when_it_ends() {
+fn node_survives_blocked_log_and_flushes_on_exit() {
     /// Default capacity of a Linux pipe.
     const PIPE_BYTES: usize = 1 << 16;
     let home = Ganglion::new();

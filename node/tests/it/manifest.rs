@@ -1,3 +1,5 @@
+//! Tests of creating, showing and validating manifests.
+
 use std::fs;
 
 use crate::run::Ganglion;
@@ -54,7 +56,7 @@ fn subnet() -> (Ganglion, String) {
 }
 
 #[test]
-fn a_new_manifest_shows_its_times_stakes_and_powers() {
+fn show_prints_schedule_stakes_and_quorum() {
     let (ganglion, _) = subnet();
     let shown = ganglion.json(&["subnet", "show", "demo.toml"]);
     assert_eq!(shown["schema"], "ganglion/manifest/1");
@@ -62,7 +64,7 @@ fn a_new_manifest_shows_its_times_stakes_and_powers() {
     assert_eq!(shown["epoch_ms"], 10_000);
     let at = |name: &str| {
         let times = shown["timetable"].as_array().unwrap();
-        times.iter().find(|one| one["name"] == name).unwrap()["at_ms"].clone()
+        times.iter().find(|entry| entry["name"] == name).unwrap()["at_ms"].clone()
     };
     assert_eq!((at("commit_deadline"), at("weights")), (3_500.into(), 6_000.into()));
     let committee = &shown["committee"];
@@ -92,7 +94,7 @@ fn a_new_manifest_shows_its_times_stakes_and_powers() {
 }
 
 #[test]
-fn the_id_is_of_the_values_and_of_nothing_else() {
+fn subnet_id_depends_only_on_values() {
     let (ganglion, text) = subnet();
     let id = |text: &str| {
         let file = ganglion.file("other.toml", text, 0o644);
@@ -112,7 +114,7 @@ fn the_id_is_of_the_values_and_of_nothing_else() {
 }
 
 #[test]
-fn two_manifests_of_one_name_are_two_subnets() {
+fn new_manifests_get_distinct_salts() {
     let ganglion = Ganglion::new();
     let new = |out: &str| ganglion.ok(&["subnet", "new", "--name", "x", "--out", out]);
     new("a.toml");
@@ -138,15 +140,16 @@ fn a_stake_that_can_halt_alone_is_warned_of() {
         let file = ganglion.file("w.toml", &file, 0o644);
         let shown = ganglion.json(&["subnet", "show", &file]);
         let expected = if stake == "35" { None } else { warning };
-        let first = shown["warnings"][0].as_str().filter(|one| !one.starts_with("periods "));
+        let first =
+            shown["warnings"][0].as_str().filter(|warning| !warning.starts_with("periods "));
         assert_eq!(first, expected, "{stake}");
     }
 }
 
 /// An invalid edit of a manifest: original text, replacement, expected message and expected hint.
-type Bad = (&'static str, &'static str, &'static str, &'static str);
+type InvalidEdit = (&'static str, &'static str, &'static str, &'static str);
 
-const BAD: [Bad; 26] = [
+const INVALID_EDITS: [InvalidEdit; 26] = [
     (
         "kappa = 32767",
         "kappa = 70000",
@@ -309,36 +312,36 @@ const BAD: [Bad; 26] = [
 ];
 
 #[test]
-fn a_bad_manifest_gets_the_line_the_rule_and_the_cure() {
+fn invalid_manifest_reports_line_rule_and_hint() {
     let (ganglion, text) = subnet();
     let fitted = text.lines().find(|line| line.starts_with("emission = ")).unwrap();
     let text = text.replace(fitted, "emission = 100");
-    for (good, bad, sentence, hint) in BAD {
+    for (good, bad, message, hint) in INVALID_EDITS {
         let at = text.find(&format!("\n{good}")).unwrap_or_else(|| panic!("{good}")) + 1;
         let edited = format!("{}{bad}{}", &text[..at], &text[at + good.len()..]);
         ganglion.file("bad.toml", &edited, 0o644);
-        let ended = ganglion.run(&["subnet", "show", "bad.toml"]);
-        assert_eq!((ended.code, &ended.out[..]), (2, ""), "{bad}: {ended:?}");
-        let problem = format!(": {sentence}\n  help: {hint}\n");
-        let position = ended.err.find(&problem);
-        let position = position.unwrap_or_else(|| panic!("{problem}in\n{}", ended.err));
-        let head = ended.err[..position].rsplit("error[file-rules]: ").next().unwrap();
+        let output = ganglion.run(&["subnet", "show", "bad.toml"]);
+        assert_eq!((output.code, &output.out[..]), (2, ""), "{bad}: {output:?}");
+        let problem = format!(": {message}\n  help: {hint}\n");
+        let position = output.err.find(&problem);
+        let position = position.unwrap_or_else(|| panic!("{problem}in\n{}", output.err));
+        let head = output.err[..position].rsplit("error[file-rules]: ").next().unwrap();
         let line: usize = head.strip_prefix("bad.toml:").unwrap().parse().unwrap();
-        let there = edited.lines().nth(line - 1).unwrap();
-        let expected = match sentence {
-            _ if sentence.starts_with("duplicate key") => "kappa = 1",
-            _ if sentence.starts_with("task.batch:") => "batch = 5",
-            _ if sentence.starts_with("supply") => "# The manifest of a Ganglion subnet",
-            _ if sentence.starts_with("validator:") => "[[validator]] # uid 0",
+        let reported_line = edited.lines().nth(line - 1).unwrap();
+        let expected = match message {
+            _ if message.starts_with("duplicate key") => "kappa = 1",
+            _ if message.starts_with("task.batch:") => "batch = 5",
+            _ if message.starts_with("supply") => "# The manifest of a Ganglion subnet",
+            _ if message.starts_with("validator:") => "[[validator]] # uid 0",
             _ if bad.is_empty() => "[[validator]] # uid 1",
             _ => bad,
         };
-        assert!(there.starts_with(expected), "{bad}: line {line} is {there:?}");
+        assert!(reported_line.starts_with(expected), "{bad}: line {line} is {reported_line:?}");
     }
 }
 
 #[test]
-fn all_problems_are_told_at_once_in_the_order_of_the_file() {
+fn reports_all_problems_in_file_order() {
     let (ganglion, text) = subnet();
     let bad = text
         .replace("epoch_length = \"10s\"", "epoch_length = \"1s\"")
@@ -346,15 +349,15 @@ fn all_problems_are_told_at_once_in_the_order_of_the_file() {
         .replace("stake = 26", "stake = 0")
         .replace("weights = 600", "weights = 400");
     let file = ganglion.file("bad.toml", &bad, 0o644);
-    let ended = ganglion.run(&["subnet", "id", &file]);
-    let fields: Vec<&str> = ended
+    let output = ganglion.run(&["subnet", "id", &file]);
+    let fields: Vec<&str> = output
         .err
         .lines()
         .filter_map(|line| line.strip_prefix("error[file-rules]: "))
         .map(|line| line.split(": ").next().unwrap())
         .map(|head| head.split(':').next_back().unwrap().trim())
         .collect();
-    assert_eq!((ended.code, fields.len()), (2, 4), "{}", ended.err);
+    assert_eq!((output.code, fields.len()), (2, 4), "{}", output.err);
     let lines: Vec<usize> = fields.iter().map(|line| line.parse().unwrap()).collect();
     assert!(lines.is_sorted(), "{lines:?}");
 }
@@ -365,28 +368,28 @@ fn keys_that_are_wrong_or_used_twice_are_refused() {
     let hotkeys: Vec<&str> = text.lines().filter(|line| line.starts_with("hotkey = ")).collect();
     let twice = text.replace(hotkeys[4], hotkeys[0]);
     let file = ganglion.file("bad.toml", &twice, 0o644);
-    let ended = ganglion.run(&["subnet", "show", &file]);
-    assert!(ended.err.contains("miner[0].hotkey = "), "{}", ended.err);
-    assert!(ended.err.contains(": must not occur twice\n"), "{}", ended.err);
+    let output = ganglion.run(&["subnet", "show", &file]);
+    assert!(output.err.contains("miner[0].hotkey = "), "{}", output.err);
+    assert!(output.err.contains(": must not occur twice\n"), "{}", output.err);
 
     let mistyped = text.replace(hotkeys[4], &hotkeys[4].replace("\"5", "\"6"));
     let file = ganglion.file("bad.toml", &mistyped, 0o644);
-    let ended = ganglion.run(&["subnet", "show", &file]);
-    assert_eq!(ended.err.lines().count(), 2, "one problem: {}", ended.err);
-    assert!(ended.err.contains("miner[0].hotkey = \"6"), "{}", ended.err);
+    let output = ganglion.run(&["subnet", "show", &file]);
+    assert_eq!(output.err.lines().count(), 2, "one problem: {}", output.err);
+    assert!(output.err.contains("miner[0].hotkey = \"6"), "{}", output.err);
 
     let miner_stake = text.replace(hotkeys[4], &format!("{}\nstake = 1", hotkeys[4]));
     let file = ganglion.file("bad.toml", &miner_stake, 0o644);
-    let ended = ganglion.run(&["subnet", "show", &file]);
-    assert!(ended.err.contains("miner[0].stake: is not a known field"), "{}", ended.err);
+    let output = ganglion.run(&["subnet", "show", &file]);
+    assert!(output.err.contains("miner[0].stake: is not a known field"), "{}", output.err);
 }
 
 #[test]
 fn a_manifest_without_participants_is_written_to_be_edited() {
     let ganglion = Ganglion::new();
-    let ended = ganglion.run(&["subnet", "new", "--name", "empty"]);
-    assert_eq!((ended.code, &ended.out[..]), (0, ""));
-    assert!(ended.err.starts_with("Wrote empty.toml; it has no participants yet."));
+    let output = ganglion.run(&["subnet", "new", "--name", "empty"]);
+    assert_eq!((output.code, &output.out[..]), (0, ""));
+    assert!(output.err.starts_with("Wrote empty.toml; it has no participants yet."));
     ganglion.refused(
         &["subnet", "show", "empty.toml"],
         2,
@@ -421,7 +424,7 @@ fn the_consensus_mode_and_the_registry_limit_are_optional_and_shown() {
 }
 
 #[test]
-fn the_manifest_page_tells_every_field_as_the_program_does() {
+fn manifest_spec_lists_every_field() {
     let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/spec/manifest.md");
     let page = fs::read_to_string(page).unwrap();
     use ganglion::manifest::fields;
@@ -440,7 +443,7 @@ fn the_manifest_page_tells_every_field_as_the_program_does() {
         .chain(&fields::ACCOUNT);
     let mut missing = String::new();
     let declared = ganglion_types::internal::DECLARATIONS.iter();
-    let declared = declared.filter(|one| !one.key.starts_with("share_"));
+    let declared = declared.filter(|entry| !entry.key.starts_with("share_"));
     for field in fields.copied().chain(declared.map(ganglion_config::internal::field_of)) {
         let default = if field.default.is_empty() { "required" } else { field.default };
         let row = format!(

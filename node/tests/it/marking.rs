@@ -16,14 +16,14 @@ use ganglion_types::{
 use serde_json::Value;
 
 use crate::run::Ganglion;
-use crate::verifiers::second_opinions;
+use crate::verifiers::python_verdicts;
 use crate::world::{World, chain, hot, hotkey};
 
 const TASKS: usize = 8;
 const MINERS: [u8; 3] = [4, 5, 6];
 const WARM_UP: u16 = 6;
 /// The validator that fabricates its scores. The test node runs as this validator.
-const INVENTOR: u8 = 0;
+const FABRICATOR: u8 = 0;
 
 /// Four validators with equal stakes that commit to a sheet in every epoch.
 struct Subnet {
@@ -93,7 +93,7 @@ fn task_seed(state: &State, number: u8) -> Digest {
 /// Returns the scores that validator `scorer` gives to some tasks of a seed.
 fn lines(scorer: u8, seed: &Digest, tasks: impl IntoIterator<Item = usize>) -> Lines {
     let line = |task: usize| {
-        let question = [u8::try_from(task).unwrap(), u8::from(scorer == INVENTOR)];
+        let question = [u8::try_from(task).unwrap(), u8::from(scorer == FABRICATOR)];
         let hash = tagged_hash("scores", &[seed.as_bytes(), &question]);
         MINERS.map(|miner| hash.as_bytes()[usize::from(miner)] % 251)
     };
@@ -141,7 +141,7 @@ fn sealed(state: &State, number: u8) -> [Item; 2] {
 fn an_applied_factor_is_shown_with_its_reason() {
     let subnet = Subnet::after(12, true);
     let graph: Metagraph = subnet.world.client().get("/v1/metagraph").unwrap();
-    let factors = graph.rows.iter().map(|row| row.marking.as_ref().map(|one| one.factor));
+    let factors = graph.rows.iter().map(|row| row.marking.as_ref().map(|marking| marking.factor));
     let one = Some(u16::MAX);
     assert_eq!(factors.collect::<Vec<_>>(), [Some(0), one, one, one, None, None, None]);
     assert!(graph.rows[0].dividends > 0 && graph.rows[0].paid_rao.0 == 0);
@@ -179,7 +179,7 @@ fn a_factor_that_is_only_published_says_so_and_changes_no_payment() {
 
 #[test]
 fn a_subnet_without_marking_shows_nothing_of_it() {
-    let world = crate::proof::lived();
+    let world = crate::proof::subnet_with_history();
     for args in [&["metagraph"][..], &["epoch", "show"], &["epoch", "show", "--explain"]] {
         for args in [args, &[args, &["--json"]].concat()] {
             let text = screen(&world, args).to_lowercase();
@@ -252,7 +252,7 @@ fn a_past_epoch_shows_the_weights_that_its_sheets_gave() {
 #[test]
 fn a_proof_covers_the_factor_for_both_verifiers() {
     let subnet = Subnet::after(12, true);
-    let proof = crate::proof::proof(&subnet.world, 0, 12, INVENTOR);
+    let proof = crate::proof::proof(&subnet.world, 0, 12, FABRICATOR);
     let genesis = State::genesis(subnet.world.manifest.clone()).unwrap().head();
     let checkpoint = format!("0:{}", genesis.to_hex());
     let (ganglion, dir) = (Ganglion::new(), tempfile::tempdir().unwrap());
@@ -263,8 +263,8 @@ fn a_proof_covers_the_factor_for_both_verifiers() {
     assert_eq!(proven["row"]["marking"], serde_json::json!(subnet.detail(12).rows[0].marking));
     assert_eq!(proven["row"]["marking"]["factor"], 0);
     assert_shows(&ganglion.ok(&verify), &["gives factor 0"]);
-    if let Some(opinions) = second_opinions(dir.path(), ["--checkpoint", &checkpoint]) {
-        assert_eq!(opinions, [("proof".to_owned(), None)].into());
+    if let Some(verdicts) = python_verdicts(dir.path(), ["--checkpoint", &checkpoint]) {
+        assert_eq!(verdicts, [("proof".to_owned(), None)].into());
     }
 }
 

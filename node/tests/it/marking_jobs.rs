@@ -21,7 +21,7 @@ use tokio::sync::mpsc;
 use crate::world;
 
 /// A timeout that is ample even on a busy machine.
-const PATIENCE_MS: u64 = 60_000;
+const TIMEOUT_MS: u64 = 60_000;
 const OWN: JobId = JobId(1);
 const REDRAWN: JobId = JobId(2);
 const SEED: Digest = Digest::new([5; 32]);
@@ -41,7 +41,7 @@ done"#;
 
 struct Validator {
     work: mpsc::Sender<Job>,
-    mail: Receiver<DriverMessage>,
+    inputs: Receiver<DriverMessage>,
     view: View,
     _dir: tempfile::TempDir,
 }
@@ -54,18 +54,19 @@ impl Validator {
         manifest.epoch_ms = 600_000;
         manifest.task.max_output_bytes = uses_bundles.then_some(1_024);
         let config = p2p::Config::new(world::hot(0), manifest.subnet_id());
-        let (network, mut events) = p2p::start(config).await.expect("starts");
+        let (network, mut events) = p2p::start(config).await.expect("the network starts");
         tokio::spawn(async move { while events.recv().await.is_some() {} });
         let dir = tempfile::tempdir().expect("a directory");
         let (program, role) = (Path::new(env!("CARGO_BIN_EXE_ganglion")), Some(Role::Validator));
-        let workers = Workers::new(&worker, &manifest, role, program, dir.path()).expect("known");
-        let state = State::genesis(Arc::new(manifest)).expect("valid");
+        let workers =
+            Workers::new(&worker, &manifest, role, program, dir.path()).expect("a known worker");
+        let state = State::genesis(Arc::new(manifest)).expect("a valid manifest");
         let view = View::new(world::hotkey(0), state.clone());
         view.rounds().open(Round::new(&state, role));
-        let ((driver, mail), (work, queue)) = (Driver::channel(), mpsc::channel(8));
+        let ((driver, inputs), (work, queue)) = (Driver::channel(), mpsc::channel(8));
         let blobs = Blobs::spooled_in(dir.path());
         tokio::spawn(jobs::run(queue, workers, driver, network, blobs, view.clone()));
-        Self { work, mail, view, _dir: dir }
+        Self { work, inputs, view, _dir: dir }
     }
 
     async fn voiding(features: &str) -> Self {
@@ -76,9 +77,9 @@ impl Validator {
     }
 
     async fn run(&self, job: Job) -> Input {
-        self.work.send(job).await.expect("taken");
-        let patience = Duration::from_millis(PATIENCE_MS);
-        match tokio::task::block_in_place(|| self.mail.recv_timeout(patience)) {
+        self.work.send(job).await.expect("the job is queued");
+        let timeout = Duration::from_millis(TIMEOUT_MS);
+        match tokio::task::block_in_place(|| self.inputs.recv_timeout(timeout)) {
             Ok(DriverMessage::Input(input)) => input,
             other => panic!("{other:?}"),
         }
@@ -92,7 +93,7 @@ impl Validator {
     }
 
     async fn redraw(&self, seed: Digest, count: u32, as_bundle: bool) -> Vec<Digest> {
-        let (job, deadline_ms) = (REDRAWN, PATIENCE_MS);
+        let (job, deadline_ms) = (REDRAWN, TIMEOUT_MS);
         match self.run(Job::Redraw { job, seed, round: 0, count, as_bundle, deadline_ms }).await {
             Input::Redrawn { inputs, .. } => digests(&inputs),
             other => panic!("{other:?}"),
@@ -105,7 +106,7 @@ impl Validator {
     }
 
     async fn mark(&self, tasks: &[usize], responses: Vec<Response>) -> Vec<Vec<Option<i64>>> {
-        let (job, tasks, deadline_ms) = (JobId(3), tasks.to_vec(), PATIENCE_MS);
+        let (job, tasks, deadline_ms) = (JobId(3), tasks.to_vec(), TIMEOUT_MS);
         self.scores(Job::Mark { job, made: REDRAWN, tasks, responses, deadline_ms }).await
     }
 
@@ -146,7 +147,7 @@ async fn marks_equal_the_scores_of_the_selected_tasks_only() {
     validator.redraw(SEED, 8, false).await;
     let responses = || (0..10).map(|digit| response(digit, 8)).collect();
     let own =
-        Job::Score { job: JobId(4), made: OWN, responses: responses(), deadline_ms: PATIENCE_MS };
+        Job::Score { job: JobId(4), made: OWN, responses: responses(), deadline_ms: TIMEOUT_MS };
     let mut expected = validator.scores(own).await;
     for row in &mut expected {
         (0..8).filter(|task| ![2, 5].contains(task)).for_each(|task| row[task] = None);

@@ -3,7 +3,7 @@
 use ganglion::manifest;
 use ganglion_types::{Hyperparameters, Manifest, Marking, Rao};
 
-use crate::asking::{ask, home, json, ok};
+use crate::api_commands::{home, json, ok, run_against};
 use crate::run::Ganglion;
 use crate::world::{self, World};
 
@@ -18,8 +18,8 @@ fn write(ganglion: &Ganglion, manifest: &Manifest, table: &str) -> String {
 }
 
 fn marking_warnings(shown: &serde_json::Value) -> Vec<&str> {
-    let all = shown["warnings"].as_array().unwrap().iter().map(|one| one.as_str().unwrap());
-    let all = all.filter(|one| !one.starts_with("periods "));
+    let all = shown["warnings"].as_array().unwrap().iter().map(|text| text.as_str().unwrap());
+    let all = all.filter(|text| !text.starts_with("periods "));
     all.filter(|warning| warning.contains("marking")).collect()
 }
 
@@ -42,7 +42,7 @@ fn an_empty_table_switches_marking_on_and_changes_the_id() {
 #[test]
 fn a_bad_table_gets_the_field_the_rule_and_a_hint() {
     let ganglion = Ganglion::new();
-    for (line, sentence, hint) in [
+    for (line, message, hint) in [
         ("tolerance = 15", "marking.tolerance = 15: must be a decimal from 0 to 1", "0.15"),
         ("slack = 0.6", "marking.slack = 0.6: must be 0.001 to 0.5", "Use 0.25."),
         ("marks = 17", "marking.marks = 17: must be at most a quarter", "Lower it"),
@@ -50,9 +50,9 @@ fn a_bad_table_gets_the_field_the_rule_and_a_hint() {
         ("enforce = 1", "marking.enforce = 1: must be true or false", "false"),
     ] {
         let file = write(&ganglion, &plain(), &format!("[marking]\n{line}"));
-        let ended = ganglion.run(&["subnet", "show", &file]);
-        assert_eq!((ended.code, ended.err.lines().count()), (2, 2), "{ended:?}");
-        assert!(ended.err.contains(sentence) && ended.err.contains(hint), "{ended:?}");
+        let output = ganglion.run(&["subnet", "show", &file]);
+        assert_eq!((output.code, output.err.lines().count()), (2, 2), "{output:?}");
+        assert!(output.err.contains(message) && output.err.contains(hint), "{output:?}");
     }
 }
 
@@ -62,22 +62,34 @@ fn show_warns_when_marking_cannot_work() {
         manifest.task = ganglion::models::default_task_with("chat", Some(scorer));
     }
     type Change = fn(&mut Manifest);
-    let whale: Change = |one| one.participants[1].stake = Rao::new(37 * Rao::PER_UNIT);
-    let three_miners: Change = |one| one.participants.truncate(7);
+    let whale: Change = |manifest| manifest.participants[1].stake = Rao::new(37 * Rao::PER_UNIT);
+    let three_miners: Change = |manifest| manifest.participants.truncate(7);
     let cases: [(Change, &str, Option<&str>); 13] = [
-        (|one| chat(one, "chat-fidelity"), "", Some("chat-fidelity verifies a random sample")),
-        (|one| chat(one, "chat-fidelity"), "marks = 0", None),
-        (|one| chat(one, "chat-quiz"), "tolerance = 0.01", Some("probes do not affect weights")),
-        (|one| chat(one, "chat-quiz"), "tolerance = 0.01\nservice_factors = true", None),
+        (
+            |manifest| chat(manifest, "chat-fidelity"),
+            "",
+            Some("chat-fidelity verifies a random sample"),
+        ),
+        (|manifest| chat(manifest, "chat-fidelity"), "marks = 0", None),
+        (
+            |manifest| chat(manifest, "chat-quiz"),
+            "tolerance = 0.01",
+            Some("probes do not affect weights"),
+        ),
+        (|manifest| chat(manifest, "chat-quiz"), "tolerance = 0.01\nservice_factors = true", None),
         (|_| {}, "enforce = true\nwarm_up = 16", None),
         (|_| {}, "enforce = true\nwarm_up = 16", Some("Set marking.excuse_unanswered")),
-        (|one| one.participants = one.participants[1..].to_vec(), "", Some("4 validators, and")),
+        (
+            |manifest| manifest.participants = manifest.participants[1..].to_vec(),
+            "",
+            Some("4 validators, and"),
+        ),
         (whale, "", Some("exempts uid 1,")),
         (three_miners, "", Some("has 3. Keep marking.enforce false until more have registered")),
         (three_miners, "tolerance = 0.05", None),
         (|_| {}, "enforce = true\nwarm_up = 15", Some("Raise marking.warm_up to 16")),
         (|_| {}, "enforce = true", Some("39 % of the epochs. Raise unbonding_epochs to 192")),
-        (|one| one.hyperparameters.unbonding_epochs = 192, "enforce = true", None),
+        (|manifest| manifest.hyperparameters.unbonding_epochs = 192, "enforce = true", None),
     ];
     let ganglion = Ganglion::new();
     for (change, fields, expected) in cases {
@@ -121,8 +133,8 @@ fn new_writes_a_table_that_fits_the_task_or_refuses() {
         (["--batch-size", "3"], 2, "--marking needs at least 4 tasks"),
         (["--task", "embeddings"], 2, "cannot be used with embeddings-fidelity"),
     ] {
-        let ended = new(&more);
-        assert!(ended.code == code && ended.err.contains(part), "{ended:?}");
+        let output = new(&more);
+        assert!(output.code == code && output.err.contains(part), "{output:?}");
     }
 }
 
@@ -137,10 +149,13 @@ fn a_revision_switches_marking_on_and_show_follows_the_running_node() {
     let file = write(&ganglion, world.view.now().state.manifest(), "");
     assert!(json(&ganglion, &world, &["subnet", "show", &file])["marking"].is_null());
     let revise = |changes: &[&str]| {
-        let ended =
-            ask(&ganglion, &world, &[&["subnet", "revise", "--coldkey", "c0"], changes].concat());
-        assert_eq!(ended.code, 0, "{ended:?}");
-        (ended.err.contains("Every node must be upgraded"), ended.err.contains("stays off"))
+        let output = run_against(
+            &ganglion,
+            &world,
+            &[&["subnet", "revise", "--coldkey", "c0"], changes].concat(),
+        );
+        assert_eq!(output.code, 0, "{output:?}");
+        (output.err.contains("Every node must be upgraded"), output.err.contains("stays off"))
     };
     assert_eq!(revise(&["kappa=1", "--dry-run"]), (false, false));
     assert_eq!(revise(&["marking.enforce=true", "--dry-run"]), (true, true));
@@ -158,8 +173,11 @@ fn a_revision_switches_marking_on_and_show_follows_the_running_node() {
     assert_eq!((&shown["marking"]["epoch"], &shown["marking"]["marks"]), (&3.into(), &8.into()));
     assert!(marking_warnings(&shown)[0].contains("there are 2"), "{shown}");
 
-    let other =
-        ask(&ganglion, &world, &["subnet", "show", &write(&ganglion, &plain(), "[marking]")]);
+    let other = run_against(
+        &ganglion,
+        &world,
+        &["subnet", "show", &write(&ganglion, &plain(), "[marking]")],
+    );
     assert!(other.err.contains("belongs to another subnet"), "{other:?}");
     assert!(other.code == 0 && other.out.contains("Cross-marking at genesis"), "{other:?}");
 }

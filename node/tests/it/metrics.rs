@@ -26,8 +26,9 @@ fn promtool(scrape: &str) {
     };
     child.stdin.take().unwrap().write_all(scrape.as_bytes()).unwrap();
     let output = child.wait_with_output().unwrap();
-    let said = String::from_utf8_lossy(&output.stdout) + String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success() && said.trim().is_empty(), "promtool: {said}");
+    let output_text =
+        String::from_utf8_lossy(&output.stdout) + String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success() && output_text.trim().is_empty(), "promtool: {output_text}");
 }
 
 /// Parses a sample's name and labels. Assumes that no label value contains a comma or a quote.
@@ -51,7 +52,7 @@ fn metric_of(name: &str) -> Option<&'static Metric> {
 
 /// Asserts that every sample is in the table, has only allowed labels, and has `HELP` and `TYPE`
 /// lines. Returns the metric names.
-fn fits(scrape: &str) -> BTreeSet<&'static str> {
+fn assert_matches_table(scrape: &str) -> BTreeSet<&'static str> {
     let mut values: BTreeMap<(&str, &str), BTreeSet<&str>> = BTreeMap::new();
     let mut names = BTreeSet::new();
     for line in scrape.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
@@ -75,7 +76,7 @@ fn fits(scrape: &str) -> BTreeSet<&'static str> {
             let found = &values[&(*name, label.name)];
             let fits = match label.values {
                 Values::Of(words) => found.iter().all(|word| words.contains(word)),
-                Values::AtMost(most, _) => found.len() <= most,
+                Values::AtMost(limit, _) => found.len() <= limit,
             };
             assert!(fits, "{name}: {} is {found:?}", label.name);
         }
@@ -84,7 +85,7 @@ fn fits(scrape: &str) -> BTreeSet<&'static str> {
 }
 
 #[test]
-fn running_nodes_show_the_table_and_nothing_else() {
+fn scraped_metrics_match_the_table() {
     let home = Ganglion::new();
     subnet_of_two(&home, "2s");
     let (listen, api) = Node::init(&home, "v", "v", &[]);
@@ -96,7 +97,7 @@ fn running_nodes_show_the_table_and_nothing_else() {
     miner.until_epoch(2);
     for node in [&validator, &miner] {
         let scrape = node.text("/metrics").unwrap();
-        let shown = fits(&scrape);
+        let shown = assert_matches_table(&scrape);
         for metric in table::all() {
             let expected = match metric.since {
                 Since::Start | Since::Epoch => true,

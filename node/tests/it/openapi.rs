@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use ganglion_types::{Canonical as _, Operation, Rao, ids::hex};
 use serde_json::{Value, json};
 
-use crate::http::{get, lived, post};
+use crate::http::{get, post, subnet_with_history};
 use crate::world::{World, coldkey, hotkey};
 
 /// A node's OpenAPI document.
@@ -29,10 +29,11 @@ impl Document {
     /// Returns a response's schema, including the components that it refers to.
     fn schema(&self, method: &str, path: &str, status: u16) -> Value {
         let responses = &self.0["paths"][path][method]["responses"];
-        let told = responses.get(status.to_string()).or_else(|| responses.get("default"));
-        let told = told.unwrap_or_else(|| panic!("{method} {path} may not answer {status}"));
-        let mut schema = told["content"]["application/json"]["schema"].clone();
-        assert!(schema.is_object(), "{method} {path}: no form of {status}");
+        let documented = responses.get(status.to_string()).or_else(|| responses.get("default"));
+        let documented =
+            documented.unwrap_or_else(|| panic!("{method} {path} may not answer {status}"));
+        let mut schema = documented["content"]["application/json"]["schema"].clone();
+        assert!(schema.is_object(), "{method} {path}: no schema for {status}");
         schema["components"] = self.0["components"].clone();
         schema
     }
@@ -44,16 +45,19 @@ impl Document {
         let validator = jsonschema::validator_for(&schema).unwrap();
         let errors: Vec<String> = validator
             .iter_errors(&body)
-            .map(|one| format!("{}: {one}", one.instance_path()))
+            .map(|error| format!("{}: {error}", error.instance_path()))
             .collect();
         assert!(errors.is_empty(), "{method} {path} answers {body:#}, but {errors:#?}");
     }
 
     /// Panics if a response's schema is so loose that it accepts an unrelated object.
-    fn refuses_another_form(&self, method: &str, path: &str, status: u16) {
+    fn assert_schema_is_strict(&self, method: &str, path: &str, status: u16) {
         let schema = self.schema(method, path, status);
         let validator = jsonschema::validator_for(&schema).unwrap();
-        assert!(!validator.is_valid(&json!({"a": []})), "{method} {path} takes any form");
+        assert!(
+            !validator.is_valid(&json!({"a": []})),
+            "{method} {path} has a schema that accepts anything"
+        );
     }
 }
 
@@ -80,12 +84,12 @@ pub(crate) fn filled(path: &str, operation: &str) -> String {
 }
 
 /// Routes without a JSON schema: plain text, and formats that are specified elsewhere.
-const FREE: [&str; 4] =
+const WITHOUT_SCHEMA: [&str; 4] =
     ["/healthz", "/metrics", "/v1/openapi.json", "/v1/epochs/{epoch}/proof/{hotkey}"];
 
 #[test]
-fn every_answer_has_the_form_that_is_told() {
-    let world = lived();
+fn every_response_matches_its_schema() {
+    let world = subnet_with_history();
     let document = document(&world);
     let amount = Rao::new(Rao::PER_UNIT);
     let item = world.operation(1, 0, Operation::Transfer { to: coldkey(3), amount });
@@ -94,20 +98,20 @@ fn every_answer_has_the_form_that_is_told() {
     for (method, path) in document.operations().into_iter().filter(|(method, _)| method == "get") {
         let (status, head, body) = get(&world, &filled(&path, &id));
         let is_absent = ["/v1/registry", "/v1/weights"].contains(&path.as_str());
-        let of_this_world = path.starts_with("/v1/anchors") || is_absent;
-        let of_this_world = of_this_world || path.starts_with("/v1/package");
-        let expected = if of_this_world { 404 } else { 200 };
+        let is_disabled = path.starts_with("/v1/anchors") || is_absent;
+        let is_disabled = is_disabled || path.starts_with("/v1/package");
+        let expected = if is_disabled { 404 } else { 200 };
         // The test subnet is not a competition.
         let expected = if path.starts_with("/v1/submissions") { 422 } else { expected };
         // The test node does not sign, so it is not ready.
         let expected = if path == "/readyz" { 503 } else { expected };
         assert_eq!(status, expected, "{path}: {body}");
-        if FREE.contains(&path.as_str()) {
+        if WITHOUT_SCHEMA.contains(&path.as_str()) {
             continue;
         }
         assert!(head.contains("content-type: application/json"), "{path}: {head}");
         document.check(&method, &path, (status, &body));
-        document.refuses_another_form(&method, &path, status);
+        document.assert_schema_is_strict(&method, &path, status);
         seen.insert(path);
     }
     assert!(seen.len() > 20, "{seen:?}");
@@ -133,16 +137,16 @@ fn every_answer_has_the_form_that_is_told() {
 }
 
 #[test]
-fn who_changes_the_nodes_state_is_told_to_show_its_token() {
+fn documented_security_matches_token_checks() {
     let token = ganglion::http::ApiToken::new("0123456789abcdef0123").unwrap();
     let world = World::guarded(token);
     let document = document(&world);
     for (method, path) in document.operations() {
-        let told = document.0["paths"][&path][&method]["security"].is_array();
-        let asked = match method.as_str() {
+        let documented = document.0["paths"][&path][&method]["security"].is_array();
+        let enforced = match method.as_str() {
             "post" => post(&world, &path, "application/json", "{}").0 == 401,
             _ => get(&world, &filled(&path, &"0".repeat(64))).0 == 401,
         };
-        assert_eq!(told, asked, "{method} {path}");
+        assert_eq!(documented, enforced, "{method} {path}");
     }
 }

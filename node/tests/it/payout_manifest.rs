@@ -3,7 +3,7 @@
 use ganglion::manifest;
 use ganglion_types::{Extensions, Hyperparameters, Manifest, PayoutRules};
 
-use crate::asking::{ask, home, json, ok};
+use crate::api_commands::{home, json, ok, run_against};
 use crate::marking::assert_shows;
 use crate::run::Ganglion;
 use crate::world::{self, World, coldkey};
@@ -54,12 +54,13 @@ fn show_explains_the_rule_and_warns_when_it_works_badly() {
         (plain(), "[payout]", Some("[payout] has no effect")),
     ] {
         let shown = ganglion.json(&["subnet", "show", &write(&ganglion, &manifest, tables)]);
-        let found = shown["warnings"].as_array().unwrap().iter().map(|one| one.as_str().unwrap());
+        let found =
+            shown["warnings"].as_array().unwrap().iter().map(|warning| warning.as_str().unwrap());
         let found: Vec<&str> = found
-            .filter(|one| {
-                !one.starts_with("periods ")
-                    && !one.starts_with("uid ")
-                    && !one.starts_with("the emission")
+            .filter(|warning| {
+                !warning.starts_with("periods ")
+                    && !warning.starts_with("uid ")
+                    && !warning.starts_with("the emission")
             })
             .collect();
         assert_eq!(found.len(), expected.iter().len(), "{tables}: {found:?}");
@@ -128,15 +129,20 @@ fn a_revision_switches_the_leader_rule_on_and_ends_the_owners_power() {
     .eager();
     let ganglion = home(&[0, 1]);
     let revise = |coldkey: &str, changes: &[&str]| {
-        ask(&ganglion, &world, &[&["subnet", "revise", "--coldkey", coldkey], changes].concat())
+        run_against(
+            &ganglion,
+            &world,
+            &[&["subnet", "revise", "--coldkey", coldkey], changes].concat(),
+        )
     };
     let refused = revise("c0", &["competition.memory=4GiB"]);
     assert!(refused.code != 0 && refused.err.contains("has no [competition]"), "{refused:?}");
     assert_shows(&revise("c1", &["immunity_period=9", "--dry-run"]).err, &["The owner alone"]);
     let tuned = revise("c0", &["payout.margin=0.03", "--dry-run"]);
     assert_shows(&tuned.err, &["Every node must be upgraded", "stays off"]);
-    let ended = revise("c0", &["payout.leader=true", "payout.shares=0.8,0.2", "records.per_uid=4"]);
-    assert!(ended.code == 0 && ended.err.contains("Every node must be upgraded"), "{ended:?}");
+    let output =
+        revise("c0", &["payout.leader=true", "payout.shares=0.8,0.2", "records.per_uid=4"]);
+    assert!(output.code == 0 && output.err.contains("Every node must be upgraded"), "{output:?}");
     world.close();
 
     let file = write(&ganglion, &world.manifest, "");

@@ -3,12 +3,12 @@
 use ganglion::manifest;
 use ganglion_types::{Hyperparameters, PayoutRules, Uid};
 
-use crate::asking::{ask, home, json};
+use crate::api_commands::{home, json, run_against};
 use crate::marking::assert_shows;
-use crate::run::{Ended, Ganglion};
+use crate::run::{CommandOutput, Ganglion};
 use crate::world::{self, World, coldkey};
 
-fn new(ganglion: &Ganglion, flags: &str) -> Ended {
+fn new(ganglion: &Ganglion, flags: &str) -> CommandOutput {
     let participants = world::manifest(&[25; 4], 1, Hyperparameters::default()).participants;
     let genesis = manifest::Genesis { participants, accounts: Vec::new() };
     let entries = ganglion.file("entries.toml", &manifest::render_genesis(&genesis), 0o644);
@@ -56,8 +56,8 @@ fn impossible_periods_and_unknown_rules_are_refused_with_the_cause() {
         ("--unbonding 21d", "at most 100000 epochs with rules = 1"),
         ("--public --voting 9999999d", "must be 2 to 1000000 epochs"),
     ] {
-        let ended = new(&ganglion, flags);
-        assert!(ended.code == 2 && ended.err.contains(cause), "{ended:?}");
+        let output = new(&ganglion, flags);
+        assert!(output.code == 2 && output.err.contains(cause), "{output:?}");
     }
     let text = new(&ganglion, "").out;
     assert!(!text.contains("\nrules =") && !text.contains("voting_epochs"), "0.2.0 reads it");
@@ -79,8 +79,8 @@ fn a_subnet_raises_its_rules_and_its_voters_see_what_a_revision_does() {
     let ganglion = home(&[0, 1]);
     let run = |line: &str| {
         let args: Vec<&str> = std::iter::once("subnet").chain(line.split(' ')).collect();
-        let ended = ask(&ganglion, &world, &args);
-        ended.err + &ended.out
+        let output = run_against(&ganglion, &world, &args);
+        output.err + &output.out
     };
     assert!(!run("revise payout.burn=0.1 --coldkey c0 --dry-run").contains("upgraded"));
     let described = &json(&ganglion, &world, &["subnet", "parameters"])["descriptions"];
@@ -89,7 +89,7 @@ fn a_subnet_raises_its_rules_and_its_voters_see_what_a_revision_does() {
             .as_array()
             .unwrap()
             .iter()
-            .any(|one| one["topic"] == topic && one["in_use"] == true)
+            .any(|entry| entry["topic"] == topic && entry["in_use"] == true)
     };
     assert_eq!(["Payout", "Links", "Timing"].map(in_use), [true, false, true]);
     assert_shows(&run("withdraw 1 --coldkey c0"), &["needs rules = 2"]);

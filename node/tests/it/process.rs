@@ -150,7 +150,7 @@ impl Node {
     pub(crate) fn until(&self, what: &str, holds: impl Fn(&Self) -> bool) {
         let end = Instant::now() + Duration::from_secs(60);
         while !holds(self) {
-            assert!(Instant::now() < end, "{what} never came; its log: {}", self.log());
+            assert!(Instant::now() < end, "timed out waiting for {what}; its log: {}", self.log());
             std::thread::park_timeout(Duration::from_millis(50));
         }
     }

@@ -14,14 +14,14 @@ use ganglion_types::{
 use serde_json::{Value, json};
 
 use crate::run::Ganglion;
-use crate::verifiers::second_opinions;
+use crate::verifiers::python_verdicts;
 use crate::world::{World, hot, hotkey};
 
 pub(crate) const LAST: u64 = 8;
 
 /// Builds a subnet of three equal validators and two miners. A stake operation in epoch 3 changes
 /// the committee.
-pub(crate) fn lived() -> World {
+pub(crate) fn subnet_with_history() -> World {
     let world = World::new(&[30, 30, 30], 2);
     for epoch in 1..=LAST {
         for number in 0..3 {
@@ -53,7 +53,7 @@ fn checkpoint(world: &World, epoch: u64) -> Checkpoint {
 }
 
 /// Adds every epoch's certificate to a proof.
-fn whole(world: &World, mut proof: EpochProof) -> EpochProof {
+fn with_all_certificates(world: &World, mut proof: EpochProof) -> EpochProof {
     for link in &mut proof.links {
         let bytes = world.reader().certificate(link.cut.epoch.get()).unwrap().unwrap();
         link.certificate = Some(Certificate::from_bytes(&bytes, limits::AGREEMENT_BYTES).unwrap());
@@ -98,10 +98,10 @@ impl Forge {
         change: impl FnOnce(&mut Vec<u8>),
     ) {
         self.json(name, code, |value| {
-            let place = value.pointer_mut(at).unwrap();
-            let mut bytes = unhex(place.as_str().unwrap());
+            let field = value.pointer_mut(at).unwrap();
+            let mut bytes = unhex(field.as_str().unwrap());
             change(&mut bytes);
-            *place = hex(&bytes).into();
+            *field = hex(&bytes).into();
         });
     }
 
@@ -198,10 +198,12 @@ fn tampered_encodings(forge: &mut Forge) {
     forge.bytes("a cut cut short", "encoding", "/links/2/cut", |cut| cut.truncate(cut.len() - 1));
     forge.bytes("no cut", "encoding", "/links/2/cut", Vec::clear);
     forge.proof("lists out of order", "encoding", |proof| proof.links[3].cut.lists.reverse());
-    forge.certificate("signers out of order", "encoding", |one| one.signatures.reverse());
-    forge.certificate("a signer twice", "encoding", |one| {
-        let first = one.signatures[0];
-        one.signatures.insert(0, first);
+    forge.certificate("signers out of order", "encoding", |certificate| {
+        certificate.signatures.reverse()
+    });
+    forge.certificate("a signer twice", "encoding", |certificate| {
+        let first = certificate.signatures[0];
+        certificate.signatures.insert(0, first);
     });
     forge.proof("a committee out of order", "encoding", |proof| {
         proof.links[0].committee.as_mut().unwrap().0.reverse();
@@ -282,18 +284,31 @@ fn tampered_chain(forge: &mut Forge) {
 
 /// Returns the index of the first link whose committee differs from the previous one.
 fn changed(proof: &EpochProof) -> usize {
-    let told = proof.links.iter().skip(1).position(|link| link.committee.is_some());
-    1 + told.expect("the committee changes on the way")
+    let found = proof.links.iter().skip(1).position(|link| link.committee.is_some());
+    1 + found.expect("the committee changes on the way")
 }
 
-fn signed(kind: VoteType, subnet: SubnetId, one: &Certificate, number: u8) -> (Hotkey, Signature) {
-    let vote = Vote::sign(&subnet, kind, one.epoch, one.round, Some(one.cut), &hot(number));
+fn signed(
+    kind: VoteType,
+    subnet: SubnetId,
+    certificate: &Certificate,
+    number: u8,
+) -> (Hotkey, Signature) {
+    let vote = Vote::sign(
+        &subnet,
+        kind,
+        certificate.epoch,
+        certificate.round,
+        Some(certificate.cut),
+        &hot(number),
+    );
     (vote.signer, vote.signature)
 }
 
-fn resign(one: &mut Certificate, kind: VoteType, subnet: SubnetId, who: &[u8]) {
-    one.signatures = who.iter().map(|number| signed(kind, subnet, one, *number)).collect();
-    one.signatures.sort_unstable_by_key(|(signer, _)| *signer);
+fn resign(certificate: &mut Certificate, kind: VoteType, subnet: SubnetId, signers: &[u8]) {
+    certificate.signatures =
+        signers.iter().map(|number| signed(kind, subnet, certificate, *number)).collect();
+    certificate.signatures.sort_unstable_by_key(|(signer, _)| *signer);
 }
 
 fn tampered_certificates(forge: &mut Forge) {
@@ -305,11 +320,11 @@ fn tampered_certificates(forge: &mut Forge) {
         let at = changed(proof) - 1;
         assert!(proof.links[at].certificate.take().is_some());
     });
-    forge.certificate("a certificate of another epoch", "certificate_epoch", |one| {
-        one.epoch = one.epoch.next();
+    forge.certificate("a certificate of another epoch", "certificate_epoch", |certificate| {
+        certificate.epoch = certificate.epoch.next();
     });
-    forge.certificate("a certificate of another cut", "certificate_cut", |one| {
-        one.cut = CutId::new([9; 32]);
+    forge.certificate("a certificate of another cut", "certificate_cut", |certificate| {
+        certificate.cut = CutId::new([9; 32]);
     });
     forge.proof("another time in the last cut", "certificate_cut", |proof| {
         proof.links.last_mut().unwrap().cut.time += 1;
@@ -317,46 +332,49 @@ fn tampered_certificates(forge: &mut Forge) {
     forge.proof("another result in the last cut", "certificate_cut", |proof| {
         proof.links.last_mut().unwrap().cut.result_root = Digest::ZERO;
     });
-    forge.certificate("a stranger signs too", "signer", |one| {
-        resign(one, VoteType::Precommit, subnet, &[0, 1, 2, 9]);
+    forge.certificate("an unregistered key also signs", "signer", |certificate| {
+        resign(certificate, VoteType::Precommit, subnet, &[0, 1, 2, 9]);
     });
-    forge.certificate("a miner signs too", "signer", |one| {
-        resign(one, VoteType::Precommit, subnet, &[0, 1, 2, 3]);
+    forge.certificate("a miner signs too", "signer", |certificate| {
+        resign(certificate, VoteType::Precommit, subnet, &[0, 1, 2, 3]);
     });
-    forge.certificate("two thirds without a rao", "quorum", |one| {
-        resign(one, VoteType::Precommit, subnet, &[0, 2]);
+    forge.certificate("two thirds without a rao", "quorum", |certificate| {
+        resign(certificate, VoteType::Precommit, subnet, &[0, 2]);
     });
-    forge.certificate("nobody signs", "quorum", |one| one.signatures.clear());
-    forge.certificate("another round", "signature", |one| one.round = Round::new(7));
-    forge.certificate("prevotes", "signature", |one| {
-        resign(one, VoteType::Prevote, subnet, &[0, 1, 2]);
+    forge.certificate("nobody signs", "quorum", |certificate| certificate.signatures.clear());
+    forge
+        .certificate("another round", "signature", |certificate| certificate.round = Round::new(7));
+    forge.certificate("prevotes", "signature", |certificate| {
+        resign(certificate, VoteType::Prevote, subnet, &[0, 1, 2]);
     });
-    forge.certificate("signed for another subnet", "signature", |one| {
-        resign(one, VoteType::Precommit, SubnetId::new([9; 32]), &[0, 1, 2]);
+    forge.certificate("signed for another subnet", "signature", |certificate| {
+        resign(certificate, VoteType::Precommit, SubnetId::new([9; 32]), &[0, 1, 2]);
     });
-    forge.certificate("signatures changed about", "signature", |one| {
-        let (first, second) = (one.signatures[0].1, one.signatures[1].1);
-        (one.signatures[0].1, one.signatures[1].1) = (second, first);
+    forge.certificate("signatures changed about", "signature", |certificate| {
+        let (first, second) = (certificate.signatures[0].1, certificate.signatures[1].1);
+        (certificate.signatures[0].1, certificate.signatures[1].1) = (second, first);
     });
     for (name, at) in [("in R", 5), ("in S", 40)] {
-        forge.certificate(&format!("a bit {name}"), "signature", |one| {
-            alter(one, |bytes| bytes[at] ^= 4);
+        forge.certificate(&format!("a bit {name}"), "signature", |certificate| {
+            alter(certificate, |bytes| bytes[at] ^= 4);
         });
     }
-    forge.certificate("S plus the order", "signature", |one| alter(one, add_order));
-    forge.certificate("R of small order", "signature", |one| {
-        alter(one, |bytes| {
+    forge.certificate("S plus the order", "signature", |certificate| alter(certificate, add_order));
+    forge.certificate("R of small order", "signature", |certificate| {
+        alter(certificate, |bytes| {
             bytes[..32].fill(0);
             bytes[0] = 1;
         });
     });
-    forge.certificate("nothing but zeros", "signature", |one| alter(one, |bytes| bytes.fill(0)));
+    forge.certificate("nothing but zeros", "signature", |certificate| {
+        alter(certificate, |bytes| bytes.fill(0))
+    });
 }
 
-fn alter(one: &mut Certificate, change: impl FnOnce(&mut [u8; 64])) {
-    let mut bytes = *one.signatures[1].1.as_bytes();
+fn alter(certificate: &mut Certificate, change: impl FnOnce(&mut [u8; 64])) {
+    let mut bytes = *certificate.signatures[1].1.as_bytes();
     change(&mut bytes);
-    one.signatures[1].1 = Signature::new(bytes);
+    certificate.signatures[1].1 = Signature::new(bytes);
 }
 
 /// Adds the group order to S. A non-strict verifier accepts this non-canonical signature.
@@ -395,7 +413,9 @@ fn tampered_claims(world: &World, forge: &mut Forge) {
     forge.proof("another one's row", "hotkey", |proof| {
         (proof.row, proof.merkle) = (other.row.clone(), other.merkle.clone());
     });
-    forge.proof("another one's place", "merkle", |proof| proof.merkle = other.merkle.clone());
+    forge.proof("another participant's Merkle path", "merkle", |proof| {
+        proof.merkle = other.merkle.clone()
+    });
     forge.proof("a row of another epoch's result", "merkle", |proof| {
         proof.row = self::proof(world, 1, 2, 3).row;
     });
@@ -421,7 +441,7 @@ fn good_files(world: &World) -> Files {
         files.insert(name.into(), (ProofFile::to_json(proof).into_bytes(), None));
     };
     add("short", &proof(world, 1, LAST, 3));
-    add("with every certificate", &whole(world, proof(world, 1, LAST, 3)));
+    add("with every certificate", &with_all_certificates(world, proof(world, 1, LAST, 3)));
     add("a validator", &proof(world, 1, LAST, 0));
     add("the next epoch", &proof(world, 1, 2, 4));
     add("the checkpoint itself", &proof(world, 1, 1, 4));
@@ -441,7 +461,7 @@ fn export(dir: &Path, files: &Files, checkpoint: &str) {
 
 #[test]
 fn both_verifiers_take_good_files_and_refuse_tampered_ones_for_the_same_reason() {
-    let world = lived();
+    let world = subnet_with_history();
     let checkpoint = checkpoint(&world, 1);
     let (good, tampered) = (good_files(&world), tampered(&world));
     let codes: std::collections::BTreeSet<_> = tampered.values().map(|(_, code)| *code).collect();
@@ -501,28 +521,28 @@ fn assert_verdicts(files: &Files, checkpoint: Checkpoint, subdirectory: &str) {
         numbers.insert(number.to_string(), (name, *code));
     }
     assert_eq!(wrong, [], "name, code given, code expected");
-    let believed = format!("{}:{}", checkpoint.epoch, checkpoint.cut.to_hex());
+    let trust_flags = format!("{}:{}", checkpoint.epoch, checkpoint.cut.to_hex());
     if let Some(dir) = std::env::var_os("GANGLION_TEST_PROOFS") {
-        export(&Path::new(&dir).join(subdirectory), files, &believed);
+        export(&Path::new(&dir).join(subdirectory), files, &trust_flags);
     }
-    let opinions = second_opinions(dir.path(), ["--checkpoint", &believed]);
-    let Some(opinions) = opinions else { return };
-    assert_eq!(opinions.len(), files.len());
-    let wrong: Vec<_> = opinions
+    let verdicts = python_verdicts(dir.path(), ["--checkpoint", &trust_flags]);
+    let Some(verdicts) = verdicts else { return };
+    assert_eq!(verdicts.len(), files.len());
+    let wrong: Vec<_> = verdicts
         .iter()
-        .map(|(number, opinion)| (numbers[number].0, opinion.as_deref(), numbers[number].1))
+        .map(|(number, verdict)| (numbers[number].0, verdict.as_deref(), numbers[number].1))
         .filter(|(_, given, expected)| given != expected)
         .collect();
-    assert_eq!(wrong, [], "of the second verifier: name, code given, code expected");
+    assert_eq!(wrong, [], "Python verifier: name, code given, code expected");
 }
 
 #[test]
-fn a_proof_leaves_out_what_the_cuts_around_it_show() {
-    let world = lived();
+fn proof_omits_redundant_certificates_and_committees() {
+    let world = subnet_with_history();
     let proof = proof(&world, 0, LAST, 3);
     assert_eq!(proof.links.len(), 8);
-    let with = |one: fn(&ganglion_types::EpochLink) -> bool| {
-        proof.links.iter().filter(|link| one(link)).count()
+    let with = |predicate: fn(&ganglion_types::EpochLink) -> bool| {
+        proof.links.iter().filter(|link| predicate(link)).count()
     };
     // The proof needs one certificate before each committee change, and one for the last cut.
     let committees = with(|link| link.committee.is_some());
@@ -530,7 +550,8 @@ fn a_proof_leaves_out_what_the_cuts_around_it_show() {
     let start = checkpoint(&world, 0);
     let short = ganglion_consensus::proof::verify(&proof, start).unwrap();
     assert_eq!((short.cuts, short.certificates, short.signatures), (8, 2, 6));
-    let long = ganglion_consensus::proof::verify(&whole(&world, proof), start).unwrap();
+    let long =
+        ganglion_consensus::proof::verify(&with_all_certificates(&world, proof), start).unwrap();
     assert_eq!((long.cuts, long.certificates, long.signatures), (8, 8, 24));
 }
 
@@ -538,7 +559,7 @@ fn a_proof_leaves_out_what_the_cuts_around_it_show() {
 fn a_committee_cannot_be_replaced_by_a_run_of_cuts_without_certificates() {
     // An attacker without committee keys forges a chain of cuts, and signs the last with its own
     // committee. Every variant of that proof must be rejected.
-    let world = lived();
+    let world = subnet_with_history();
     let start = checkpoint(&world, 1);
     let mut forged = proof(&world, 1, LAST, 3);
     let (own, stake) = (hotkey(9), 1_000);
@@ -572,7 +593,7 @@ fn a_committee_cannot_be_replaced_by_a_run_of_cuts_without_certificates() {
 }
 
 #[test]
-fn the_second_verifier_has_the_bounds_of_the_first() {
+fn python_verifier_has_the_same_limits() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../examples/python/verify.py");
     let text = std::fs::read_to_string(path).unwrap();
     for (name, value) in [
@@ -588,7 +609,7 @@ fn the_second_verifier_has_the_bounds_of_the_first() {
 
 #[test]
 fn the_commands_prove_and_verify_and_say_what_they_did_not_check() {
-    let world = lived();
+    let world = subnet_with_history();
     let ganglion = Ganglion::new();
     let api = world.api();
     let key = hotkey(3).to_string();
@@ -598,8 +619,8 @@ fn the_commands_prove_and_verify_and_say_what_they_did_not_check() {
     let genesis = checkpoint(&world, 0).cut.to_hex();
     let good = ["verify", &file, "--checkpoint", &format!("0:{genesis}")];
     let text = ganglion.ok(&good);
-    for said in [&key[..], "NOT checked", "2 certificates", "the checkpoint is right"] {
-        assert!(text.contains(said), "{said} in {text}");
+    for expected in [&key[..], "NOT checked", "2 certificates", "the checkpoint is right"] {
+        assert!(text.contains(expected), "{expected} in {text}");
     }
     let value = ganglion.json(&good);
     let status: Status = world.client().get("/v1/status").unwrap();
@@ -611,10 +632,10 @@ fn the_commands_prove_and_verify_and_say_what_they_did_not_check() {
     assert_eq!(refused.code, 1, "{refused:?}");
     let value: Value = serde_json::from_str(&refused.out).unwrap();
     assert_eq!(value["code"].as_str(), Some("checkpoint"));
-    let told: Value = serde_json::from_str(&refused.err).unwrap();
-    assert_eq!(told["errors"][0]["code"].as_str(), Some("proof-refused"), "{told}");
-    let message = told["errors"][0]["message"].as_str().unwrap();
-    assert!(message.starts_with("proof verification failed (checkpoint): "), "{told}");
+    let found: Value = serde_json::from_str(&refused.err).unwrap();
+    assert_eq!(found["errors"][0]["code"].as_str(), Some("proof-refused"), "{found}");
+    let message = found["errors"][0]["message"].as_str().unwrap();
+    assert!(message.starts_with("proof verification failed (checkpoint): "), "{found}");
     ganglion.refused(
         &["verify", &file, "--checkpoint", "12"],
         2,

@@ -14,7 +14,7 @@ use ganglion_types::{Digest, Epoch, Hyperparameters, Manifest, Rao, RegistrySour
 
 use crate::process::{Node, free_port};
 use crate::run::Ganglion;
-use crate::world::{self, coldkey, hot, hotkey, lived_on_disk, secret};
+use crate::world::{self, coldkey, hot, hotkey, secret, write_history};
 
 fn parent() -> Manifest {
     let manifest = world::manifest(&[50, 30, 20], 2, Hyperparameters::default());
@@ -31,7 +31,7 @@ fn node(home: &Ganglion, name: &str, manifest: &Manifest, epochs: u64) -> PathBu
     let init = ["init", "--manifest", &file, "--hotkey", "h0", "--node", name];
     home.ok(&[&init[..], &ports].concat());
     let dir = home.path(&format!("home/nodes/{name}"));
-    lived_on_disk(&dir, manifest, epochs, false);
+    write_history(&dir, manifest, epochs, false);
     dir
 }
 
@@ -44,8 +44,11 @@ fn relaunch(home: &Ganglion, name: &str) -> (String, String) {
 }
 
 fn assert_fails(home: &Ganglion, args: &[&str], code: i32, parts: &[&str]) {
-    let ended = home.run(args);
-    assert!(ended.code == code && parts.iter().all(|part| ended.err.contains(part)), "{ended:?}");
+    let output = home.run(args);
+    assert!(
+        output.code == code && parts.iter().all(|part| output.err.contains(part)),
+        "{output:?}"
+    );
 }
 
 #[test]
@@ -85,7 +88,7 @@ fn a_subnet_that_is_not_halted_or_has_a_registry_is_not_relaunched() {
 }
 
 #[test]
-fn a_successor_that_differs_is_named_and_moves_nothing() {
+fn mismatched_successor_is_rejected_without_switching() {
     let home = Ganglion::new();
     let dir = node(&home, "a", &parent(), 3);
     node(&home, "behind", &parent(), 2);
@@ -187,7 +190,11 @@ fn a_node_that_was_left_behind_follows_the_invitation_in_its_notice() {
     let left = Node::run(&other, "b", &second, &flags);
     let notice = |node: &Node, code: &str| {
         let all = node.get("/v1/status")?["notices"].take();
-        Some(all.as_array()?.iter().find(|one| one["code"] == code)?["text"].as_str()?.to_owned())
+        Some(
+            all.as_array()?.iter().find(|notice| notice["code"] == code)?["text"]
+                .as_str()?
+                .to_owned(),
+        )
     };
     left.until("only the right notice", |node| {
         notice(node, "successor").is_some() && notice(node, "other_subnet").is_none()
@@ -213,7 +220,7 @@ fn an_interrupted_move_is_completed_by_the_next_start() {
 }
 
 #[test]
-fn every_part_of_a_successor_survives_its_file() {
+fn successor_manifest_round_trips() {
     let state = State::genesis(Arc::new(parent())).unwrap();
     let mut manifest = state.successor(&[hotkey(1)].into(), 1_700_000_000_123).unwrap();
     (manifest.participants[2].role, manifest.participants[2].seed_tail) = (Role::Miner, None);
@@ -244,6 +251,6 @@ fn every_part_of_a_successor_survives_its_file() {
         ("table = 11", "table = 2", "only optional rows"),
     ] {
         let problems = manifest::parse("s.toml", &text.replace(from, to)).unwrap_err().list;
-        assert!(problems.iter().any(|one| one.to_string().contains(part)), "{problems:?}");
+        assert!(problems.iter().any(|problem| problem.to_string().contains(part)), "{problems:?}");
     }
 }

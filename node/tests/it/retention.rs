@@ -1,33 +1,39 @@
 //! `history_epochs` on real nodes.
 
-use crate::forward::{Life, live};
-use crate::places::{data, home, place, slow_subnet};
+use crate::epoch_generator::{HistoryOptions, generate_epochs};
+use crate::idle_subnet::{data_dir, home, init_node, slow_subnet};
 use crate::process::Node;
 use crate::world::hotkey;
 
 const EPOCHS: u64 = 600;
 
 #[test]
-fn only_nodes_that_opt_in_lose_old_results_and_none_loses_a_certificate() {
+fn retention_is_opt_in_and_keeps_certificates() {
     let manifest = slow_subnet(1, 2);
     let home = home(&manifest);
-    let archive = place(&home, "h3", &["--archive", "true", "--history-epochs", "256"]);
-    live(
-        &data(&home, "h3"),
+    let archive = init_node(&home, "h3", &["--archive", "true", "--history-epochs", "256"]);
+    generate_epochs(
+        &data_dir(&home, "h3"),
         &manifest,
         1,
-        Life { epochs: EPOCHS, snapshot_every: 128, archive: true },
+        HistoryOptions { epochs: EPOCHS, snapshot_every: 128, archive: true },
     );
-    let old = place(&home, "h4", &["--bootnode", &archive.bootnode]);
-    live(&data(&home, "h4"), &manifest, 1, Life { epochs: 8, snapshot_every: 128, archive: false });
-    let limited = place(&home, "h5", &["--bootnode", &archive.bootnode, "--history-epochs", "256"]);
+    let old = init_node(&home, "h4", &["--bootnode", &archive.bootnode]);
+    generate_epochs(
+        &data_dir(&home, "h4"),
+        &manifest,
+        1,
+        HistoryOptions { epochs: 8, snapshot_every: 128, archive: false },
+    );
+    let limited =
+        init_node(&home, "h5", &["--bootnode", &archive.bootnode, "--history-epochs", "256"]);
     let nodes = [("h3", &archive), ("h4", &old), ("h5", &limited)];
     let [archive, old, limited] =
-        nodes.map(|(name, place)| Node::run(&home, name, &place.api, &[]));
+        nodes.map(|(name, addresses)| Node::run(&home, name, &addresses.api, &[]));
     for node in [&archive, &old, &limited] {
         node.until_epoch(EPOCHS);
     }
-    let is_marked = |name| data(&home, name).join("local-retention").exists();
+    let is_marked = |name| data_dir(&home, name).join("local-retention").exists();
     assert_eq!(["h3", "h4", "h5"].map(is_marked), [false, false, true], "only h5 began empty");
     let first_epoch = |node: &Node| node.get("/v1/node").unwrap()["first_epoch"].as_u64().unwrap();
     assert_eq!([&archive, &old].map(first_epoch), [1, 1]);

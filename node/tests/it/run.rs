@@ -14,7 +14,7 @@ pub(crate) struct Ganglion {
 
 /// The exit code, stdout and stderr of a command.
 #[derive(Debug)]
-pub(crate) struct Ended {
+pub(crate) struct CommandOutput {
     pub(crate) code: i32,
     pub(crate) out: String,
     pub(crate) err: String,
@@ -38,12 +38,17 @@ impl Ganglion {
         path.display().to_string()
     }
 
-    pub(crate) fn run(&self, args: &[&str]) -> Ended {
+    pub(crate) fn run(&self, args: &[&str]) -> CommandOutput {
         self.run_with(args, &[], "")
     }
 
     /// Runs a command in the temporary directory, without the caller's `GANGLION_` variables.
-    pub(crate) fn run_with(&self, args: &[&str], env: &[(&str, &str)], stdin: &str) -> Ended {
+    pub(crate) fn run_with(
+        &self,
+        args: &[&str],
+        env: &[(&str, &str)],
+        stdin: &str,
+    ) -> CommandOutput {
         let mut command = Command::new(env!("CARGO_BIN_EXE_ganglion"));
         for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("GANGLION_")) {
             command.env_remove(name);
@@ -61,7 +66,7 @@ impl Ganglion {
         // A command that does not read stdin may already have exited.
         let _ = child.stdin.take().unwrap().write_all(stdin.as_bytes());
         let output = child.wait_with_output().unwrap();
-        Ended {
+        CommandOutput {
             code: output.status.code().expect("not killed by a signal"),
             out: String::from_utf8(output.stdout).unwrap(),
             err: String::from_utf8(output.stderr).unwrap(),
@@ -70,9 +75,9 @@ impl Ganglion {
 
     /// Runs a command, asserts that it succeeds, and returns its stdout.
     pub(crate) fn ok(&self, args: &[&str]) -> String {
-        let ended = self.run(args);
-        assert_eq!(ended.code, 0, "{args:?}: {ended:?}");
-        ended.out
+        let output = self.run(args);
+        assert_eq!(output.code, 0, "{args:?}: {output:?}");
+        output.out
     }
 
     /// Runs a command with `--json`, asserts that it succeeds, and parses its stdout.
@@ -83,17 +88,17 @@ impl Ganglion {
 
     /// Asserts that a command exits with `code`, prints exactly this error and hint, and leaves
     /// stdout empty.
-    pub(crate) fn refused(&self, args: &[&str], code: i32, sentence: &str, hint: &str) {
-        let ended = self.run(args);
+    pub(crate) fn refused(&self, args: &[&str], code: i32, message: &str, hint: &str) {
+        let output = self.run(args);
         let dir = format!("{}/", self.dir.path().display());
-        let expected = format!("error: {sentence}\n  help: {hint}\n");
-        assert_eq!((ended.code, &ended.out[..]), (code, ""), "{args:?}: {ended:?}");
-        assert_eq!(uncoded(&ended.err).replace(&dir, ""), expected, "{args:?}");
+        let expected = format!("error: {message}\n  help: {hint}\n");
+        assert_eq!((output.code, &output.out[..]), (code, ""), "{args:?}: {output:?}");
+        assert_eq!(strip_error_codes(&output.err).replace(&dir, ""), expected, "{args:?}");
     }
 }
 
 /// Removes the error codes from a command's stderr, and asserts that each code is known.
-pub(crate) fn uncoded(err: &str) -> String {
+pub(crate) fn strip_error_codes(err: &str) -> String {
     let line = |line: &str| match line.strip_prefix("error[").and_then(|rest| rest.split_once(']'))
     {
         Some((code, rest)) => {

@@ -21,7 +21,7 @@ use crate::run::Ganglion;
 use crate::world::{self, hotkey};
 
 /// Generous enough for a busy machine. Reaching this timeout fails the test.
-const PATIENCE_MS: u64 = 60_000;
+const TIMEOUT_MS: u64 = 60_000;
 const WORKER: &str = include_str!("score_reasons.sh");
 
 /// Returns the worker's reason after sanitising and truncation.
@@ -34,15 +34,16 @@ async fn each_miner_gets_its_own_reason_and_none_quotes_the_scorers_error() {
     let mut manifest = world::manifest(&[10], 6, Hyperparameters::default());
     (manifest.epoch_ms, manifest.task.equal_answers_expected) = (600_000, false);
     let config = p2p::Config::new(world::hot(0), manifest.subnet_id());
-    let (network, _events) = p2p::start(config).await.expect("starts");
+    let (network, _events) = p2p::start(config).await.expect("the network starts");
     let dir = tempfile::tempdir().expect("a directory");
     let worker = Worker::Command(["/bin/sh", "-c", WORKER].map(str::to_owned).into());
     let (program, role) = (Path::new(env!("CARGO_BIN_EXE_ganglion")), Some(Role::Validator));
-    let workers = Workers::new(&worker, &manifest, role, program, dir.path()).expect("known");
-    let state = State::genesis(Arc::new(manifest)).expect("valid");
+    let workers =
+        Workers::new(&worker, &manifest, role, program, dir.path()).expect("a known worker");
+    let state = State::genesis(Arc::new(manifest)).expect("a valid manifest");
     let view = View::new(hotkey(0), state.clone());
     view.rounds().open(Round::new(&state, role));
-    let ((driver, mail), (work, queue)) = (Driver::channel(), mpsc::channel(8));
+    let ((driver, inputs), (work, queue)) = (Driver::channel(), mpsc::channel(8));
     tokio::spawn(jobs::run(queue, workers, driver, network, Blobs::default(), view.clone()));
 
     let response = |(uid, answer): (u8, &str)| Response {
@@ -54,28 +55,28 @@ async fn each_miner_gets_its_own_reason_and_none_quotes_the_scorers_error() {
     let responses = (1..).zip(["1", "1", "0", "7", "", "{"]).map(response).collect();
     for job in [
         Job::MakeTasks { job: JobId(1), seed: Digest::new([5; 32]), round: 0, count: 1 },
-        Job::Score { job: JobId(2), made: JobId(1), responses, deadline_ms: PATIENCE_MS },
+        Job::Score { job: JobId(2), made: JobId(1), responses, deadline_ms: TIMEOUT_MS },
     ] {
-        work.send(job).await.expect("taken");
-        let patience = Duration::from_millis(PATIENCE_MS);
-        tokio::task::block_in_place(|| mail.recv_timeout(patience)).expect("the job ends");
+        work.send(job).await.expect("the job is queued");
+        let timeout = Duration::from_millis(TIMEOUT_MS);
+        tokio::task::block_in_place(|| inputs.recv_timeout(timeout)).expect("the job ends");
     }
 
     let round = view.rounds().reports_with_scores(1).remove(0);
-    let told = round.miner_reasons.iter().flat_map(|miner| {
+    let reasons = round.miner_reasons.iter().flat_map(|miner| {
         miner.reasons.iter().map(|reason| (miner.uid, reason.text.as_str(), reason.count))
     });
     let shared = "other miners gave the same answer, and its score is split among them";
-    let scorers = shortened();
+    let scorer_reason = shortened();
     let expected = [
         (1, shared, 1),
         (2, shared, 1),
-        (3, scorers.as_str(), 1),
+        (3, scorer_reason.as_str(), 1),
         (4, "the scorer failed on the answer", 1),
         (5, "no answer: it was late, too large or failed on the miner's node", 1),
         (6, "the output is not JSON", 1),
     ];
-    assert_eq!(told.collect::<Vec<_>>(), expected);
+    assert_eq!(reasons.collect::<Vec<_>>(), expected);
     assert!(round.report.problems[0].message.contains("KeyError: hidden"), "{round:?}");
 }
 
@@ -85,8 +86,8 @@ fn a_check_shows_the_reason_that_a_miner_would_read() {
     ganglion.file("worker.sh", WORKER, 0o644);
     let mut args = vec!["worker", "check", "--validator", "/bin/sh worker.sh"];
     args.extend("--rounds 2 --validators 1 --batch-size 1 -- /bin/sh worker.sh".split(' '));
-    let ended = ganglion.run(&args);
-    assert_eq!(ended.code, 1, "{}", ended.err);
-    assert!(ended.out.contains(&format!("reasons      2x {}\n", shortened())), "{}", ended.out);
-    assert!(ended.err.contains("all 2 answers scored 0: [2J<b>old format"), "{}", ended.err);
+    let output = ganglion.run(&args);
+    assert_eq!(output.code, 1, "{}", output.err);
+    assert!(output.out.contains(&format!("reasons      2x {}\n", shortened())), "{}", output.out);
+    assert!(output.err.contains("all 2 answers scored 0: [2J<b>old format"), "{}", output.err);
 }

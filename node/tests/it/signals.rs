@@ -13,7 +13,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use crate::process::{Node, subnet_of_two};
 use crate::run::Ganglion;
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 const STOPPING: [Signal; 3] = [Signal::HUP, Signal::INT, Signal::TERM];
 const ALL: [Signal; 5] = [Signal::HUP, Signal::INT, Signal::TERM, Signal::QUIT, Signal::KILL];
 
@@ -56,10 +56,10 @@ impl Tree {
 
     /// Waits for the process tree to start, signals `parent`, and waits until both have exited.
     fn ends_with(&self, parent: &mut Process, signal: Signal) -> ExitStatus {
-        self.events.recv_timeout(PATIENCE).expect("the worker starts");
+        self.events.recv_timeout(TIMEOUT).expect("the worker starts");
         parent.signal(signal);
         let status = parent.wait();
-        assert!(self.events.recv_timeout(PATIENCE).is_ok(), "a process survived {signal:?}");
+        assert!(self.events.recv_timeout(TIMEOUT).is_ok(), "a process survived {signal:?}");
         status
     }
 }
@@ -119,7 +119,7 @@ fn reset_ignored_signals() {
 }
 
 fn until(what: &str, mut holds: impl FnMut() -> bool) {
-    let end = Instant::now() + PATIENCE;
+    let end = Instant::now() + TIMEOUT;
     while !holds() {
         assert!(Instant::now() < end, "timed out waiting until {what}");
         std::thread::park_timeout(Duration::from_millis(10));
@@ -195,7 +195,7 @@ fn a_testnet_stops_while_a_service_starts_and_leaves_no_process() {
 }
 
 #[test]
-fn a_killed_testnet_ends_its_nodes_and_its_logs_are_json_or_end_with_their_reader() {
+fn killed_testnet_stops_its_nodes_and_logs_stay_readable() {
     let home = Ganglion::new();
     let up = ["testnet", "up", "--validators", "1", "--miners", "0", "--genesis-in", "1h"];
     let mut up = Process::start(&home, "", &up);
@@ -217,7 +217,7 @@ fn a_killed_testnet_ends_its_nodes_and_its_logs_are_json_or_end_with_their_reade
 fn ignored_signals_stay_ignored_but_a_background_job_accepts_kill() {
     let home = subnet();
     let (mut node, tree) = miner(&home, "nohup", "trap '' HUP INT");
-    tree.events.recv_timeout(PATIENCE).unwrap();
+    tree.events.recv_timeout(TIMEOUT).unwrap();
     [Signal::HUP, Signal::INT].into_iter().for_each(|signal| node.signal(signal));
     until("the node answers", || home.run(&["status", "--node", "nohup"]).code == 0);
     node.signal(Signal::TERM);

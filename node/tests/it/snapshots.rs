@@ -12,7 +12,7 @@ use crate::world::World;
 /// Rows that do not match the cut's state root are rejected, even if the header's digests match
 /// them.
 #[test]
-fn rows_that_are_not_the_certified_state_are_refused() {
+fn rejects_snapshot_of_uncertified_state() {
     let world = World::new(&[50, 40], 1);
     let state = State::genesis(world.manifest.clone()).unwrap();
     let cut = state.genesis_cut().unwrap();
@@ -41,7 +41,7 @@ fn rows_that_are_not_the_certified_state_are_refused() {
 }
 
 #[test]
-fn a_newcomer_joins_by_a_snapshot_from_peers_and_from_a_file_slow() {
+fn new_node_joins_from_peer_and_file_snapshots_slow() {
     let home = Ganglion::new();
     subnet_of_two(&home, "2s");
     home.ok(&["keys", "new", "--role", "hotkey", "--name", "o", "--no-password"]);
@@ -59,7 +59,7 @@ fn a_newcomer_joins_by_a_snapshot_from_peers_and_from_a_file_slow() {
     validator.until_epoch(joined);
     joiner.until_epoch(joined);
     assert_eq!(joiner.cut(joined), validator.cut(joined));
-    assert_eq!(joiner.cut(2), None, "it fetched what lies before the snapshot");
+    assert_eq!(joiner.cut(2), None, "the node fetched epochs before the snapshot");
     let (status, body) = joiner.page("/v1/earnings").unwrap();
     let body = body.to_string();
     assert!(status == 410 && body.contains("joined from a snapshot"), "{body}");

@@ -3,7 +3,7 @@
 use ganglion::manifest::params;
 use serde_json::json;
 
-use crate::asking::{ask, home, json, ok};
+use crate::api_commands::{home, json, ok, run_against};
 use crate::world::{World, coldkey};
 
 /// Builds a subnet with stakes of 50, 30 and 20 units, owned by the miner's coldkey (number 3).
@@ -33,7 +33,7 @@ fn the_owner_changes_single_keys_and_they_apply_after_the_revision_delay() {
     let revised = json!({"model": "org/large\u{1b}", "kept": 1, "limits": {"b": 2}});
     let waiting = json(&ganglion, &world, &["subnet", "revisions"]);
     assert_eq!(waiting["revisions"][0]["task_params"], revised);
-    let second = ask(&ganglion, &world, &revise("c3", &["--param", "kept=2", "--dry-run"]));
+    let second = run_against(&ganglion, &world, &revise("c3", &["--param", "kept=2", "--dry-run"]));
     assert!(second.err.contains("revision 1 also replaces the task params"), "{second:?}");
 
     world.close();
@@ -54,7 +54,8 @@ fn the_committee_approves_a_file_of_the_largest_size() {
     let (world, ganglion) = (subnet(Some("old = 1")), home(&[0, 1]));
     let prompt = "x".repeat(16_367);
     let file = ganglion.file("params.toml", &format!("prompt = '{prompt}'"), 0o644);
-    let over = ask(&ganglion, &world, &revise("c1", &["--params", &file, "--param", "a=1"]));
+    let over =
+        run_against(&ganglion, &world, &revise("c1", &["--params", &file, "--param", "a=1"]));
     assert!(over.code == 2 && over.err.contains("must be at most 16 KiB"), "{}", over.err);
     let text = ok(&ganglion, &world, &revise("c1", &["--params", &file]));
     assert!(text.contains("(16384 bytes)") && text.contains("Revision 1 is pending"), "{text}");
@@ -79,8 +80,8 @@ fn bad_input_and_a_subnet_without_task_params_get_clear_errors() {
         (&world, &["--param", "n=2", "kappa=1"], 2, "cannot be used with"),
         (&world, &[], 2, "NAME=VALUE"),
     ] {
-        let ended = ask(&ganglion, world, &revise("c3", flags));
-        assert!(ended.code == code && ended.err.contains(message), "{flags:?}: {ended:?}");
+        let output = run_against(&ganglion, world, &revise("c3", flags));
+        assert!(output.code == code && output.err.contains(message), "{flags:?}: {output:?}");
         assert_eq!(world.view.now().state.epoch().get(), 0, "{flags:?}: nothing was sent");
     }
     assert!(json(&ganglion, &plain, &["subnet", "parameters"])["task_params"].is_null());

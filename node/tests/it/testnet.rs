@@ -3,7 +3,7 @@
 use crate::run::Ganglion;
 
 #[test]
-fn what_makes_no_sense_is_refused_before_anything_is_made() {
+fn invalid_input_creates_no_directory() {
     let ganglion = Ganglion::new();
     let dir = ganglion.path("net").display().to_string();
     let file = ganglion.file("t.toml", "[testnet]\nvalidators = 0\n", 0o644);
@@ -20,33 +20,33 @@ fn what_makes_no_sense_is_refused_before_anything_is_made() {
         let mut all = vec!["testnet"];
         all.extend(args);
         all.extend(["--dir", &dir]);
-        let ended = ganglion.run(&all);
-        assert_eq!(ended.code, code, "{all:?}: {ended:?}");
-        assert!(ended.err.contains(part), "{all:?}: {ended:?} lacks {part:?}");
+        let output = ganglion.run(&all);
+        assert_eq!(output.code, code, "{all:?}: {output:?}");
+        assert!(output.err.contains(part), "{all:?}: {output:?} lacks {part:?}");
         assert!(!ganglion.path("net").exists(), "{all:?} left a directory");
     }
 }
 
 #[test]
-fn a_node_misbehaves_only_where_a_testnet_made_it() {
+fn behaviour_flag_requires_testnet_node() {
     let ganglion = Ganglion::new();
     let dir = ganglion.path("node").display().to_string();
     let run = ["run", "--data-dir", &dir, "--behaviour", "copier"];
-    let ended = ganglion.run(&run);
-    assert_eq!(ended.code, 2, "{ended:?}");
-    let sentence = "--behaviour copier is only for testnet nodes, and";
-    assert!(ended.err.contains(sentence), "{ended:?}");
-    assert!(ended.err.contains("help: Remove the option"), "{ended:?}");
+    let output = ganglion.run(&run);
+    assert_eq!(output.code, 2, "{output:?}");
+    let message = "--behaviour copier is only for testnet nodes, and";
+    assert!(output.err.contains(message), "{output:?}");
+    assert!(output.err.contains("help: Remove the option"), "{output:?}");
     std::fs::create_dir(ganglion.path("node")).unwrap();
     ganglion.file("node/testnet-node", "", 0o644);
-    let ended = ganglion.run(&run);
-    assert!(ended.code == 2 && !ended.err.contains("--behaviour"), "{ended:?}");
+    let output = ganglion.run(&run);
+    assert!(output.code == 2 && !output.err.contains("--behaviour"), "{output:?}");
     let wrong = ganglion.run(&["run", "--data-dir", &dir, "--behaviour", "thief"]);
     assert!(wrong.err.contains("must be honest, copier, lazy"), "{wrong:?}");
 }
 
 #[test]
-fn a_node_cheats_on_sheets_only_in_a_subnet_with_marking() {
+fn marking_cheats_require_marking() {
     let ganglion = Ganglion::new();
     std::fs::create_dir(ganglion.path("node")).unwrap();
     ganglion.file("node/testnet-node", "", 0o644);
@@ -61,15 +61,15 @@ fn a_node_cheats_on_sheets_only_in_a_subnet_with_marking() {
 }
 
 #[test]
-fn a_run_that_cannot_show_what_is_asserted_does_not_begin() {
+fn rejects_run_too_short_for_its_assertions() {
     let ganglion = Ganglion::new();
     let dir = ganglion.path("net").display().to_string();
     let text = "[[assert]]\nname = \"a\"\nmetric = \"rounds\"\ncomparison = \"<\"\nagainst = 9\n\
                 epochs = \"2..5\"\n";
     let file = ganglion.file("t.toml", text, 0o644);
-    let ended = ganglion.run(&["testnet", "up", &file, "--epochs", "4", "--dir", &dir]);
-    assert_eq!(ended.code, 2, "{ended:?}");
-    assert!(ended.err.contains("t.toml:1: assertion \"a\" needs epoch 5"), "{ended:?}");
+    let output = ganglion.run(&["testnet", "up", &file, "--epochs", "4", "--dir", &dir]);
+    assert_eq!(output.code, 2, "{output:?}");
+    assert!(output.err.contains("t.toml:1: assertion \"a\" needs epoch 5"), "{output:?}");
     assert!(!ganglion.path("net").exists());
 }
 
@@ -81,9 +81,9 @@ fn a_directory_with_other_files_is_left_alone() {
     for args in [vec!["testnet", "up"], vec!["testnet", "down", "--purge"]] {
         let mut all = args;
         all.extend(["--dir", &dir]);
-        let ended = ganglion.run(&all);
-        assert_eq!(ended.code, 2, "{ended:?}");
-        assert!(ended.err.contains("is not empty and is not a testnet directory"), "{ended:?}");
+        let output = ganglion.run(&all);
+        assert_eq!(output.code, 2, "{output:?}");
+        assert!(output.err.contains("is not empty and is not a testnet directory"), "{output:?}");
         assert!(std::path::Path::new(&file).exists());
     }
 }

@@ -6,19 +6,19 @@ use ganglion_base::text::{self, is_unsafe};
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 
+use crate::model_server::listen;
 use crate::process::{Node, add_settings, free_port, subnet_of_two};
-use crate::run::{Ended, Ganglion};
-use crate::served::listen;
+use crate::run::{CommandOutput, Ganglion};
 use crate::world::World;
 
 const HOSTILE: &str = "é👩\u{200d}💻\nFORGED\r\u{1b}[31m\u{9b}2J\u{202e}\u{2028}\u{7f}";
 
 #[track_caller]
-fn assert_harmless(ended: &Ended) {
-    let all = format!("{}{}", ended.out, ended.err);
-    assert!(all.contains("é👩\u{200d}💻"), "the text is not shown: {ended:?}");
-    assert!(!all.contains(|c| is_unsafe(c) && c != '\n'), "{ended:?}");
-    assert!(!all.lines().any(|line| line.trim_start().starts_with("FORGED")), "{ended:?}");
+fn assert_harmless(output: &CommandOutput) {
+    let all = format!("{}{}", output.out, output.err);
+    assert!(all.contains("é👩\u{200d}💻"), "the text is not shown: {output:?}");
+    assert!(!all.contains(|c| is_unsafe(c) && c != '\n'), "{output:?}");
+    assert!(!all.lines().any(|line| line.trim_start().starts_with("FORGED")), "{output:?}");
 }
 
 fn with_hostile_strings(value: Value) -> Value {
@@ -38,7 +38,7 @@ fn every_string_of_a_remote_api_is_shown_as_text() {
     world.close();
     let address = world.address;
     let proxy = move |uri: Uri, body: String| async move {
-        let ask = move || {
+        let send = move || {
             let agent = ureq::Agent::from(
                 ureq::Agent::config_builder().http_status_as_error(false).build(),
             );
@@ -49,7 +49,7 @@ fn every_string_of_a_remote_api_is_shown_as_text() {
             };
             answer.unwrap().body_mut().read_json::<Value>().unwrap()
         };
-        Json(with_hostile_strings(tokio::task::spawn_blocking(ask).await.unwrap()))
+        Json(with_hostile_strings(tokio::task::spawn_blocking(send).await.unwrap()))
     };
     let api = runtime.block_on(listen(Router::new().fallback(proxy)));
     for command in [
@@ -64,9 +64,9 @@ fn every_string_of_a_remote_api_is_shown_as_text() {
     ] {
         let args: Vec<&str> = command.split(' ').chain(["--api", &api]).collect();
         for more in [&[][..], &["--json"]] {
-            let ended = home.run(&[&args, more].concat());
-            assert_eq!(ended.code, 0, "{command}: {ended:?}");
-            assert_harmless(&ended);
+            let output = home.run(&[&args, more].concat());
+            assert_eq!(output.code, 0, "{command}: {output:?}");
+            assert_harmless(&output);
         }
     }
     assert_eq!(home.json(&["status", "--api", &api])["name"], format!("{HOSTILE}api test"));

@@ -11,7 +11,7 @@ use ganglion_consensus::ledger::State;
 use ganglion_types::{ConsensusMode, CutId, Hyperparameters, Manifest, Marking, Rao};
 use serde_json::Value;
 
-use crate::proof::{LAST, lived, proof};
+use crate::proof::{LAST, proof, subnet_with_history};
 use crate::run::Ganglion;
 use crate::world::{World, coldkey};
 
@@ -35,28 +35,28 @@ fn example(name: &str) -> Option<PathBuf> {
 
 /// Runs the Python verifier on each file in `dir` with the given trust flags. Returns each file's
 /// error code, or `None` if the verifier cannot run.
-pub(crate) fn second_opinions(
+pub(crate) fn python_verdicts(
     dir: &Path,
-    believed: [&str; 2],
+    trust_flags: [&str; 2],
 ) -> Option<BTreeMap<String, Option<String>>> {
     let output = Command::new("python3")
         .arg(example("verify.py")?)
         .arg("--json")
-        .args(believed)
+        .args(trust_flags)
         .args(std::fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path()))
         .output()
         .unwrap();
     let text = String::from_utf8(output.stdout).unwrap();
-    let opinions = text.lines().map(|line| {
+    let verdicts = text.lines().map(|line| {
         let line: Value = serde_json::from_str(line).unwrap();
         let name = Path::new(line["file"].as_str().unwrap()).file_name().unwrap();
         assert_eq!(line["holds"].as_bool(), Some(line["code"].is_null()));
         (name.to_str().unwrap().to_owned(), line["code"].as_str().map(str::to_owned))
     });
-    let opinions: BTreeMap<_, _> = opinions.collect();
+    let verdicts: BTreeMap<_, _> = verdicts.collect();
     let error = String::from_utf8_lossy(&output.stderr);
-    assert_eq!(error, "", "it says nothing beside its opinions");
-    Some(opinions)
+    assert_eq!(error, "", "the verifier prints only verdicts");
+    Some(verdicts)
 }
 
 /// The Python and Rust verifiers derive the same genesis cut from a manifest.
@@ -66,14 +66,16 @@ fn both_verifiers_derive_one_genesis_from_a_manifest() {
     let ganglion = Ganglion::new();
     let changes: [fn(&mut Manifest); 9] = [
         |_| (),
-        |one| one.hyperparameters.liquid_alpha_consensus_mode = Some(ConsensusMode::Current),
-        |one| one.hyperparameters.liquid_alpha_consensus_mode = Some(ConsensusMode::Auto),
-        |one| one.hyperparameters.marking = Some(Marking::OFF),
-        |one| {
+        |manifest| {
+            manifest.hyperparameters.liquid_alpha_consensus_mode = Some(ConsensusMode::Current)
+        },
+        |manifest| manifest.hyperparameters.liquid_alpha_consensus_mode = Some(ConsensusMode::Auto),
+        |manifest| manifest.hyperparameters.marking = Some(Marking::OFF),
+        |manifest| {
             let (tolerance, slack, least_agreement) = (10_001, 500_000, 1_000_000);
             let marking = Marking { tolerance, slack, least_agreement, ..Marking::OFF };
-            one.hyperparameters.commit_reveal_weights_enabled = true;
-            one.hyperparameters.marking = Some(Marking {
+            manifest.hyperparameters.commit_reveal_weights_enabled = true;
+            manifest.hyperparameters.marking = Some(Marking {
                 marks: 3,
                 warm_up: 300,
                 enforce: true,
@@ -81,21 +83,21 @@ fn both_verifiers_derive_one_genesis_from_a_manifest() {
                 ..marking
             });
         },
-        |one| one.owner = Some(coldkey(1)),
-        |one| one.parent = Some(CutId::new([7; 32])),
-        |one| {
-            one.accounts.truncate(1);
-            one.accounts[0].1 = Rao::new(1_234_567_891);
-            one.epoch_ms = 61_500;
-            one.genesis_time += 1;
+        |manifest| manifest.owner = Some(coldkey(1)),
+        |manifest| manifest.parent = Some(CutId::new([7; 32])),
+        |manifest| {
+            manifest.accounts.truncate(1);
+            manifest.accounts[0].1 = Rao::new(1_234_567_891);
+            manifest.epoch_ms = 61_500;
+            manifest.genesis_time += 1;
         },
-        |one| {
-            let rules = &mut one.hyperparameters;
+        |manifest| {
+            let rules = &mut manifest.hyperparameters;
             rules.alpha_sigmoid_steepness = 777;
             rules.min_burn = Rao::new(2_000_000_001);
             rules.stake_threshold = Rao::new(1);
             rules.yuma3_enabled = false;
-            one.participants.swap(0, 3);
+            manifest.participants.swap(0, 3);
         },
     ];
     for (number, change) in changes.into_iter().enumerate() {
@@ -119,8 +121,8 @@ fn both_verifiers_derive_one_genesis_from_a_manifest() {
 }
 
 #[test]
-fn both_verifiers_take_a_proof_from_the_genesis_of_its_manifest_and_of_no_other() {
-    let world = lived();
+fn both_verifiers_accept_proof_only_for_its_own_genesis() {
+    let world = subnet_with_history();
     let ganglion = Ganglion::new();
     let proof = ProofFile::to_json(&proof(&world, 0, LAST, 3));
     std::fs::create_dir(ganglion.path("proofs")).unwrap();
@@ -129,14 +131,14 @@ fn both_verifiers_take_a_proof_from_the_genesis_of_its_manifest_and_of_no_other(
     let other = Manifest { salt: [9; 16], ..Manifest::clone(&world.manifest) };
     let other = ganglion.file("other.toml", &ganglion::manifest::render(&other), 0o644);
     let first = |manifest: &str| {
-        let ended = ganglion.run(&["verify", &file, "--genesis", manifest, "--json"]);
-        let value: Value = serde_json::from_str(&ended.out).unwrap();
-        assert_eq!(ended.code == 0, value["holds"] == true, "{ended:?}");
+        let output = ganglion.run(&["verify", &file, "--genesis", manifest, "--json"]);
+        let value: Value = serde_json::from_str(&output.out).unwrap();
+        assert_eq!(output.code == 0, value["holds"] == true, "{output:?}");
         value["code"].as_str().map(str::to_owned)
     };
     assert_eq!((first(&own), first(&other)), (None, Some("checkpoint".into())));
     for manifest in [&own, &other] {
-        let Some(second) = second_opinions(&ganglion.path("proofs"), ["--genesis", manifest])
+        let Some(second) = python_verdicts(&ganglion.path("proofs"), ["--genesis", manifest])
         else {
             return;
         };
@@ -146,7 +148,7 @@ fn both_verifiers_take_a_proof_from_the_genesis_of_its_manifest_and_of_no_other(
 
 /// The manifest file leaves every field of `[marking]` at its default, which depends on the batch size.
 #[test]
-fn the_second_verifier_proves_a_factor_from_a_manifest_with_an_empty_marking_table() {
+fn python_verifier_applies_marking_defaults() {
     let Some(verify) = example("verify.py") else { return };
     let ganglion = Ganglion::new();
     for batch_size in [10, 68] {
@@ -234,10 +236,10 @@ fn the_python_verifier_encodes_every_declared_parameter() {
     manifest.hyperparameters = Hyperparameters::default();
     let mut values = ganglion_types::Parameters::of(&manifest);
     // The second pass sets the parameters that depend on later ones.
-    for one in ganglion_types::internal::DECLARATIONS.repeat(2) {
+    for parameter in ganglion_types::internal::DECLARATIONS.repeat(2) {
         let mut changed = values;
-        let value = (one.default_value + 1).max(one.range.0);
-        if one.set(&mut changed, value) && changed.violations(&manifest).is_empty() {
+        let value = (parameter.default_value + 1).max(parameter.range.0);
+        if parameter.set(&mut changed, value) && changed.violations(&manifest).is_empty() {
             values = changed;
         }
     }

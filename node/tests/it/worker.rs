@@ -22,7 +22,7 @@ use tokio::time::timeout;
 use crate::world;
 
 /// A timeout that is ample even on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 const SEED: [u8; 32] = [11; 32];
 
 fn ganglion() -> &'static Path {
@@ -37,8 +37,8 @@ fn spec(command: Vec<String>, role: Role, task: &str) -> WorkerSpec {
 }
 
 fn builtin(name: &str) -> WorkerSpec {
-    let role = models::builtin(name).expect("known").role;
-    let command = models::builtin_command(ganglion(), name).expect("known");
+    let role = models::builtin(name).expect("a known worker").role;
+    let command = models::builtin_command(ganglion(), name).expect("a known worker");
     spec(command, role, digits::TASK)
 }
 
@@ -55,7 +55,7 @@ fn raw_script(body: &str) -> WorkerSpec {
 }
 
 async fn forward(handle: &WorkerHandle, input: &str) -> Result<String, WorkerError> {
-    let output = handle.forward(input.as_bytes().to_vec(), None, PATIENCE).await?;
+    let output = handle.forward(input.as_bytes().to_vec(), None, TIMEOUT).await?;
     Ok(String::from_utf8(output).expect("JSON is UTF-8"))
 }
 
@@ -63,7 +63,11 @@ async fn forward(handle: &WorkerHandle, input: &str) -> Result<String, WorkerErr
 async fn next_failure(handle: &WorkerHandle) -> String {
     let mut state = handle.state();
     let down = state.wait_for(|state| matches!(state, WorkerState::BackOff { .. }));
-    match &*timeout(PATIENCE, down).await.expect("goes down in time").expect("owner lives") {
+    match &*timeout(TIMEOUT, down)
+        .await
+        .expect("the worker stops in time")
+        .expect("the supervisor is running")
+    {
         WorkerState::BackOff { reason, .. } => reason.clone(),
         other => panic!("{other:?}"),
     }
@@ -82,13 +86,13 @@ async fn exists(path: &Path) {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     };
-    timeout(PATIENCE, appeared).await.unwrap_or_else(|_| panic!("{} appears", path.display()));
+    timeout(TIMEOUT, appeared).await.unwrap_or_else(|_| panic!("{} appears", path.display()));
 }
 
 #[tokio::test]
 async fn a_builtin_miner_answers_and_is_measured() {
     let handle = WorkerHandle::spawn(builtin("digits-knn"));
-    let info = handle.ready(PATIENCE).await.expect("trains");
+    let info = handle.ready(TIMEOUT).await.expect("trains");
     assert_eq!(info.name, "digits-knn");
     assert_eq!(info.tasks, ["digits"]);
     let accuracy = accuracy_probe(&handle, 1, SEED).await.expect("measures");
@@ -96,13 +100,17 @@ async fn a_builtin_miner_answers_and_is_measured() {
     assert!(accuracy.ratio() > 0.88, "{accuracy}");
     assert!(handle.health().await.expect("answers").ok);
 
-    let bad = forward(&handle, r#"{"pixels":[1,2,3]}"#).await.expect_err("3 are not 64");
+    let bad =
+        forward(&handle, r#"{"pixels":[1,2,3]}"#).await.expect_err("an input needs 64 pixels");
     assert!(matches!(bad, WorkerError::Refused { .. }), "{bad:?}");
-    assert!(matches!(*handle.state().borrow(), WorkerState::Ready(_)), "a bad input is no crash");
+    assert!(
+        matches!(*handle.state().borrow(), WorkerState::Ready(_)),
+        "bad input must not crash the worker"
+    );
 }
 
 #[tokio::test]
-async fn builtin_miners_rank_as_promised_through_the_protocol() {
+async fn builtin_miners_rank_by_model_strength() {
     let mut table = Vec::new();
     for builtin_name in ["digits-majority", "digits-centroid", "digits-logreg", "digits-mlp"] {
         let handle = WorkerHandle::spawn(builtin(builtin_name));
@@ -157,7 +165,7 @@ async fn answers_too_many_for_one_line_are_scored_in_several_calls() {
     assert_eq!(scores, expected, "2.4 MB of answers keep their order");
 }
 
-fn behind() -> Feedback {
+fn losing_feedback() -> Feedback {
     let row = |uid, score| FieldRow {
         uid,
         hotkey: format!("hotkey {uid}"),
@@ -177,14 +185,14 @@ fn behind() -> Feedback {
 }
 
 #[tokio::test]
-async fn the_learner_climbs_with_feedback_and_survives_a_restart() {
+async fn learner_improves_with_feedback_and_survives_restart() {
     let dir = tempfile::tempdir().expect("a folder");
     let mut spec = builtin("digits-learner");
     spec.dir = Some(dir.path().join("learner"));
     let handle = WorkerHandle::spawn(spec.clone());
     let first = accuracy_probe(&handle, 1, SEED).await.expect("measures").ratio();
     for _ in 0..6 {
-        handle.feedback(behind()).await.expect("learns");
+        handle.feedback(losing_feedback()).await.expect("learns");
     }
     let learned = accuracy_probe(&handle, 1, SEED).await.expect("measures").ratio();
     assert!(first < 0.65 && learned > first + 0.2, "{first} to {learned}");
@@ -192,7 +200,7 @@ async fn the_learner_climbs_with_feedback_and_survives_a_restart() {
 
     spec.env.push((digits::learner::FROZEN_ENV.into(), "1".into()));
     let frozen = WorkerHandle::spawn(spec);
-    frozen.feedback(behind()).await.expect("ignores it");
+    frozen.feedback(losing_feedback()).await.expect("the worker ignores the call");
     let measured = accuracy_probe(&frozen, 1, SEED).await.expect("measures").ratio();
     assert!((measured - learned).abs() < 1e-9, "the state was saved, and frozen: {measured}");
 }
@@ -215,7 +223,7 @@ async fn the_worker_sees_the_call_as_specified() {
     assert_eq!(seen["params"]["caller"]["uid"], 3);
     assert_eq!(seen["params"]["caller"]["stake"], u64::MAX);
     let deadline = seen["params"]["deadline_ms"].as_u64().expect("a number");
-    assert!((1..=50_000).contains(&deadline), "what is left of the limit: {deadline}");
+    assert!((1..=50_000).contains(&deadline), "remaining time: {deadline}");
 }
 
 #[tokio::test]
@@ -231,7 +239,7 @@ async fn answers_out_of_order_reach_their_callers() {
 }
 
 #[tokio::test]
-async fn a_crash_fails_the_call_with_its_last_words_and_the_worker_comes_back() {
+async fn crash_fails_call_with_stderr_and_worker_restarts() {
     let body = r#"read -r line; echo 'out of memory' >&2; exit 3"#;
     let handle = WorkerHandle::spawn(script(1, body));
     for _ in 0..2 {
@@ -246,7 +254,7 @@ async fn a_crash_loop_backs_off_and_is_reported_to_callers() {
     let handle = WorkerHandle::spawn(raw_script("echo no licence >&2; exit 7"));
     let mut state = handle.state();
     let third = state.wait_for(|s| matches!(s, WorkerState::BackOff { attempt: 3, .. }));
-    timeout(PATIENCE, third).await.expect("in time").expect("owner lives");
+    timeout(TIMEOUT, third).await.expect("in time").expect("the supervisor is running");
     let error = handle.ready(Duration::from_millis(1)).await.expect_err("never ready");
     assert!(matches!(error, WorkerError::NotReady { .. }), "{error:?}");
     let limit = Duration::from_millis(50);
@@ -264,7 +272,7 @@ async fn a_command_that_does_not_exist_is_named() {
 }
 
 #[tokio::test]
-async fn one_that_never_greets_is_given_up() {
+async fn worker_without_hello_times_out() {
     let mut spec = raw_script("exec sleep 600");
     spec.limits.hello = Duration::from_millis(100);
     let reason = next_failure(&WorkerHandle::spawn(spec)).await;
@@ -272,7 +280,7 @@ async fn one_that_never_greets_is_given_up() {
 }
 
 #[tokio::test]
-async fn one_for_another_task_is_refused() {
+async fn rejects_worker_for_another_task() {
     let mut spec = script(1, "read -r line");
     spec.task = "speech".into();
     let reason = next_failure(&WorkerHandle::spawn(spec)).await;
@@ -282,18 +290,18 @@ async fn one_for_another_task_is_refused() {
 #[tokio::test]
 async fn a_hung_worker_times_out_and_is_replaced() {
     let dir = tempfile::tempdir().expect("a folder");
-    let lived = dir.path().join("lived");
+    let marker = dir.path().join("lived");
     // The script hangs on its first start, and answers after the restart.
     let body = format!(
         r#"read -r line
         if [ ! -e '{0}' ]; then : > '{0}'; exec sleep 600; fi
         echo '{{"jsonrpc":"2.0","id":2,"result":{{"output":true}}}}'; read -r line"#,
-        lived.display()
+        marker.display()
     );
     let mut spec = script(1, &body);
     spec.limits.hung = Duration::from_millis(100);
     let handle = WorkerHandle::spawn(spec);
-    handle.ready(PATIENCE).await.expect("greets");
+    handle.ready(TIMEOUT).await.expect("the worker sends its hello");
     let limit = Duration::from_millis(100);
     let error = handle.forward(b"1".to_vec(), None, limit).await.expect_err("hangs");
     assert_eq!(error, WorkerError::Timeout { method: "forward", limit });
@@ -303,42 +311,42 @@ async fn a_hung_worker_times_out_and_is_replaced() {
 }
 
 #[tokio::test]
-async fn what_a_wrapper_started_ends_with_it() {
+async fn child_processes_are_killed_with_worker() {
     let dir = tempfile::tempdir().expect("a folder");
     let pipe = dir.path().join("pipe");
     assert!(Command::new("mkfifo").arg(&pipe).status().expect("runs").success());
     // The read ends when the last writer exits, even if that process is never reaped.
-    let (gone, ended) = tokio::sync::oneshot::channel();
+    let (gone, output) = tokio::sync::oneshot::channel();
     let read = pipe.clone();
     std::thread::spawn(move || gone.send(std::fs::read(read)));
     let body = format!("sleep 1000 > '{}' 2>&1 & read -r line; wait", pipe.display());
     let mut spec = script(1, &body);
     spec.limits.hung = Duration::from_millis(100);
     let handle = WorkerHandle::spawn(spec);
-    handle.ready(PATIENCE).await.expect("greets");
+    handle.ready(TIMEOUT).await.expect("the worker sends its hello");
     let limit = Duration::from_millis(100);
     handle.forward(b"1".to_vec(), None, limit).await.expect_err("hangs");
     assert!(next_failure(&handle).await.contains("hung"));
     // Stop the worker, or its restart would reopen the pipe.
     handle.stop().await;
-    timeout(PATIENCE, ended).await.expect("killed in time").expect("read").expect("a pipe");
+    timeout(TIMEOUT, output).await.expect("killed in time").expect("read").expect("a pipe");
 }
 
 #[tokio::test]
-async fn calls_from_outside_leave_places_to_those_of_the_round() {
+async fn external_calls_leave_capacity_for_rounds() {
     // The script answers only calls whose input is 2.
     let body = r#"while read -r line; do
             id=${line#*\"id\":}; id=${id%%,*}
             case $line in *'"input":2'*) echo "{\"jsonrpc\":\"2.0\",\"id\":$id,\"result\":{\"output\":true}}";; esac
         done"#;
     let handle = WorkerHandle::spawn(script(4, body));
-    handle.ready(PATIENCE).await.expect("greets");
-    let strangers = (0..20).map(|_| handle.forward_outside(b"1".to_vec(), None, PATIENCE));
-    let strangers = join_all(strangers);
+    handle.ready(TIMEOUT).await.expect("the worker sends its hello");
+    let external = (0..20).map(|_| handle.forward_outside(b"1".to_vec(), None, TIMEOUT));
+    let external = join_all(external);
     tokio::select! {
         // Poll the external calls first, so that they are queued before the round's call.
         biased;
-        ended = strangers => panic!("{ended:?}"),
+        output = external => panic!("{output:?}"),
         answer = forward(&handle, "2") => assert_eq!(answer, Ok("true".to_owned())),
     }
 }
@@ -354,13 +362,16 @@ async fn a_late_answer_is_dropped_and_never_given_to_the_next_caller() {
         go.display()
     );
     let handle = WorkerHandle::spawn(script(1, &body));
-    handle.ready(PATIENCE).await.expect("greets");
+    handle.ready(TIMEOUT).await.expect("the worker sends its hello");
     let limit = Duration::from_millis(100);
     let error = handle.forward(b"1".to_vec(), None, limit).await.expect_err("too slow");
     assert!(matches!(error, WorkerError::Timeout { .. }), "{error:?}");
     std::fs::write(&go, "").expect("writes");
     assert_eq!(forward(&handle, "2").await, Ok("\"own\"".to_owned()));
-    assert!(matches!(*handle.state().borrow(), WorkerState::Ready(_)), "being late is no crash");
+    assert!(
+        matches!(*handle.state().borrow(), WorkerState::Ready(_)),
+        "a timeout must not restart the worker"
+    );
 }
 
 #[tokio::test]
@@ -415,7 +426,7 @@ async fn the_queue_is_bounded() {
     let mut spec = script(1, "exec sleep 600");
     spec.queue_max = 2;
     let handle = WorkerHandle::spawn(spec);
-    handle.ready(PATIENCE).await.expect("greets");
+    handle.ready(TIMEOUT).await.expect("the worker sends its hello");
     let limit = Duration::from_millis(300);
     let calls = (0..10).map(|_| handle.forward(b"1".to_vec(), None, limit));
     let results = join_all(calls).await;
@@ -426,7 +437,7 @@ async fn the_queue_is_bounded() {
 }
 
 #[tokio::test]
-async fn scores_that_are_no_share_of_one_become_no_score() {
+async fn out_of_range_scores_become_none() {
     let body = r#"read -r line
         echo '{"jsonrpc":"2.0","id":2,"result":{"scores":[NaN,0.25,1.5,-Infinity,null,"1",1e999,1]}}'
         read -r line
@@ -451,8 +462,8 @@ async fn feedback_and_health_are_optional() {
     };
     let handle =
         WorkerHandle::spawn(script(1, &format!("{}\n{}\nread -r line", refuse(2), refuse(3))));
-    handle.feedback(behind()).await.expect("the worker need not listen");
-    assert!(handle.health().await.expect("it answers, so it lives").ok);
+    handle.feedback(losing_feedback()).await.expect("the worker may ignore the call");
+    assert!(handle.health().await.expect("the worker still responds").ok);
 }
 
 #[tokio::test]
@@ -472,24 +483,24 @@ async fn stopping_lets_the_worker_finish() {
     let bye = dir.path().join("bye");
     let body = format!("while read -r line; do :; done; echo saved > '{}'", bye.display());
     let mut spec = script(1, &body);
-    spec.limits.stop = PATIENCE;
+    spec.limits.stop = TIMEOUT;
     let handle = WorkerHandle::spawn(spec);
-    handle.ready(PATIENCE).await.expect("greets");
-    timeout(PATIENCE, handle.stop()).await.expect("stops in time");
+    handle.ready(TIMEOUT).await.expect("the worker sends its hello");
+    timeout(TIMEOUT, handle.stop()).await.expect("stops in time");
     assert!(bye.exists(), "stdin ended and the worker had time to save");
     assert_eq!(*handle.state().borrow(), WorkerState::Stopped);
     assert_eq!(forward(&handle, "1").await, Err(WorkerError::Stopped));
-    assert_eq!(handle.ready(PATIENCE).await.expect_err("gone"), WorkerError::Stopped);
+    assert_eq!(handle.ready(TIMEOUT).await.expect_err("gone"), WorkerError::Stopped);
 }
 
 #[tokio::test]
-async fn dropping_the_last_handle_kills_a_worker_that_will_not_go() {
+async fn dropping_last_handle_kills_worker() {
     let dir = tempfile::tempdir().expect("a folder");
     let pid_file = dir.path().join("pid");
     let body =
         format!("echo $$ > '{0}.new'; mv '{0}.new' '{0}'; exec sleep 600", pid_file.display());
     let handle = WorkerHandle::spawn(script(1, &body));
-    handle.ready(PATIENCE).await.expect("greets");
+    handle.ready(TIMEOUT).await.expect("the worker sends its hello");
     exists(&pid_file).await;
     let pid = std::fs::read_to_string(&pid_file).expect("reads").trim().to_owned();
     let alive = || {
@@ -506,7 +517,7 @@ async fn dropping_the_last_handle_kills_a_worker_that_will_not_go() {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
     };
-    timeout(PATIENCE, gone).await.expect("killed in time");
+    timeout(TIMEOUT, gone).await.expect("killed in time");
 }
 
 #[tokio::test]
@@ -515,7 +526,7 @@ async fn a_worker_gets_none_of_its_nodes_secrets_and_dies_when_the_node_is_kille
     let (pipe, seen) = (dir.path().join("pipe"), dir.path().join("env"));
     assert!(Command::new("mkfifo").arg(&pipe).status().expect("runs").success());
     // The read ends when the worker closes the pipe.
-    let (gone, ended) = tokio::sync::oneshot::channel();
+    let (gone, output) = tokio::sync::oneshot::channel();
     let read = pipe.clone();
     std::thread::spawn(move || gone.send(std::fs::read(read)));
     let body = r#"exec 3> "$1"; env > "$2.new"; mv "$2.new" "$2"; exec sleep 120"#;
@@ -528,7 +539,7 @@ async fn a_worker_gets_none_of_its_nodes_secrets_and_dies_when_the_node_is_kille
     node.wait().expect("ends");
     let seen = std::fs::read_to_string(seen).expect("reads");
     assert!(seen.contains("for-the-worker") && !seen.contains("secret-url"));
-    timeout(PATIENCE, ended).await.expect("killed in time").expect("read").expect("a pipe");
+    timeout(TIMEOUT, output).await.expect("killed in time").expect("read").expect("a pipe");
 }
 
 fn python_miner() -> PathBuf {
@@ -547,12 +558,12 @@ async fn the_python_example_is_a_good_miner() {
     let accuracy = accuracy_probe(&handle, 1, SEED).await.expect("measures");
     assert_eq!(accuracy.unanswered, 0, "{:?}", accuracy.first_error);
     assert!(accuracy.ratio() > 0.88, "{accuracy}");
-    handle.feedback(behind()).await.expect("it need not listen");
-    assert!(handle.health().await.expect("lives").ok);
+    handle.feedback(losing_feedback()).await.expect("the worker may ignore the call");
+    assert!(handle.health().await.expect("the worker is running").ok);
 }
 
 #[test]
-fn json_may_stand_before_a_worker_command() {
+fn json_flag_may_precede_worker_subcommand() {
     let listed = crate::run::Ganglion::new().ok(&["worker", "--json", "list"]);
     assert!(listed.contains("ganglion/workers/1"), "{listed}");
 }
@@ -584,13 +595,13 @@ fn default_limits_are_the_published_ones() {
 }
 
 #[tokio::test]
-async fn a_node_that_becomes_a_validator_gets_its_scorer_when_it_first_has_tasks_to_make() {
+async fn scorer_starts_on_first_use() {
     let manifest = world::manifest(&[10], 1, Hyperparameters::default());
     let dir = tempfile::tempdir().expect("a directory");
     let start = |worker, role| Workers::new(&worker, &manifest, role, ganglion(), dir.path());
     let workers = start(Auto, None).expect("a known scorer");
     assert!(workers.running().is_none());
-    let scorer = workers.scorer().expect("made now");
+    let scorer = workers.scorer().expect("the scorer starts on first use");
     assert_eq!(scorer.make_tasks(SEED, 0, 3).await.expect("draws").len(), 3);
     assert!(workers.running().is_some());
     scorer.stop().await;

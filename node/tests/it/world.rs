@@ -100,8 +100,8 @@ pub(crate) fn certificate(cut: &Cut, state: &State, round: Round, kind: VoteType
     let mut signatures: Vec<(Hotkey, Signature)> = state
         .committee()
         .iter()
-        .map(|one| {
-            let key = key(&one.hotkey);
+        .map(|member| {
+            let key = key(&member.hotkey);
             let vote = Vote::sign(&cut.subnet, kind, epoch, round, Some(id), &key);
             (vote.signer, vote.signature)
         })
@@ -118,7 +118,7 @@ pub(crate) struct Chain {
     /// Whether a submitted operation is decided at once.
     pub(crate) eager: bool,
     /// Whether to corrupt the first bonds row when storing the next epoch.
-    pub(crate) spoil: bool,
+    pub(crate) corrupt: bool,
 }
 
 impl Chain {
@@ -151,11 +151,11 @@ impl Chain {
         let next = executed.into_state(id);
         let bundle = EpochBundle { cut, certificate, items };
         let mut changed = next.changed_rows(&state);
-        if std::mem::take(&mut self.spoil) {
+        if std::mem::take(&mut self.corrupt) {
             let (table, key) = (5, vec![0, 0]);
             let mut row = proto::SparseRow::decode(next.rows()[&(table, key.clone())].as_slice());
             row.as_mut().unwrap().values[0] ^= 1;
-            changed.retain(|(one, other, _)| (*one, other) != (table, &key));
+            changed.retain(|(row_table, row_key, _)| (*row_table, row_key) != (table, &key));
             changed.push((table, key, Some(row.unwrap().encode_to_vec())));
         }
         let state = Arc::new(next);
@@ -172,7 +172,7 @@ impl Chain {
         self.view.update(|view| {
             view.state = state;
             view.recent.insert(epoch, (Arc::clone(&view.state), Arc::new(result.clone())));
-            view.recent.retain(|one, _| one.get() + 2 > epoch.get());
+            view.recent.retain(|cached, _| cached.get() + 2 > epoch.get());
             view.result = Some(Arc::new(result));
             view.latencies.insert(epoch, 321);
             for receipt in receipts {
@@ -183,20 +183,20 @@ impl Chain {
     }
 }
 
-/// Writes `epochs` certified epochs to a data directory. With `spoil`, the last one has a corrupt
+/// Writes `epochs` certified epochs to a data directory. With `corrupt`, the last one has a corrupt
 /// bonds row.
-pub(crate) fn lived_on_disk(dir: &Path, manifest: &Manifest, epochs: u64, spoil: bool) {
+pub(crate) fn write_history(dir: &Path, manifest: &Manifest, epochs: u64, corrupt: bool) {
     let state = State::genesis(Arc::new(manifest.clone())).unwrap();
     let (mut store, _) = Store::open(dir, *state.subnet().as_bytes()).unwrap();
     let rows = state.rows().into_iter();
     let rows = rows.map(|((table, key), value)| StateChange { table, key, value: Some(value) });
     store.commit_genesis(state.genesis_cut().unwrap().to_bytes(), rows.collect()).unwrap();
     let view = View::new(hotkey(0), state);
-    let mut chain = Chain { store, view, pool: Vec::new(), eager: false, spoil: false };
+    let mut chain = Chain { store, view, pool: Vec::new(), eager: false, corrupt: false };
     for epoch in 1..=epochs {
         let weights = weights(&chain.view.now().state, 0, &[(3, u16::MAX), (4, 9_000)]);
         chain.pool.push(weights);
-        chain.spoil = spoil && epoch == epochs;
+        chain.corrupt = corrupt && epoch == epochs;
         chain.close();
     }
 }
@@ -227,9 +227,9 @@ pub(crate) fn weights_with(
 }
 
 /// A stub for the driver that adds submitted items to the pool.
-struct Intake(Arc<Mutex<Chain>>);
+struct StubDriver(Arc<Mutex<Chain>>);
 
-impl Submit for Intake {
+impl Submit for StubDriver {
     fn submit(&self, item: Vec<u8>) -> BoxFuture<'_, Result<ItemId, SubmitError>> {
         Box::pin(async move {
             let item = Item::from_bytes(&item, usize::MAX).expect("the server checked it");
@@ -384,14 +384,14 @@ impl World {
         view.set_condition(condition);
         let reader = store.reader().clone();
         let chain =
-            Chain { store, view: view.clone(), pool: Vec::new(), eager: false, spoil: false };
+            Chain { store, view: view.clone(), pool: Vec::new(), eager: false, corrupt: false };
         let (chain, miners) = (Arc::new(Mutex::new(chain)), Arc::new(Miners::default()));
         let worker = Arc::new(Mutex::new(WorkerHealth::Ready));
         let health = Arc::clone(&worker);
         let context = Context {
             view: view.clone(),
             library: SharedReader::new(reader),
-            submit: Arc::new(Intake(Arc::clone(&chain))),
+            submit: Arc::new(StubDriver(Arc::clone(&chain))),
             tasks: Arc::clone(&miners) as Arc<dyn AskMiners>,
             network: Arc::new(Peers),
             worker: Arc::new(move || health.lock().unwrap().clone()),
@@ -420,7 +420,7 @@ impl World {
     }
 
     /// Returns the current ledger entry of the participant with hotkey `number`.
-    pub(crate) fn seat(&self, number: u8) -> Option<Participant> {
+    pub(crate) fn participant(&self, number: u8) -> Option<Participant> {
         let state = self.view.now().state;
         state.uid_of(&hotkey(number)).and_then(|uid| state.participant(uid).copied())
     }
@@ -434,9 +434,9 @@ impl World {
     }
 
     /// Closes an epoch and stores it with a corrupt first bonds row.
-    pub(crate) fn close_spoiled(&self) -> Epoch {
+    pub(crate) fn close_corrupted(&self) -> Epoch {
         let mut chain = self.chain.lock().unwrap();
-        chain.spoil = true;
+        chain.corrupt = true;
         chain.close()
     }
 
@@ -512,8 +512,8 @@ impl World {
         self.stop.take().unwrap().send(()).unwrap();
         let served = self.served.take().unwrap();
         let runtime = self.runtime.as_ref().unwrap();
-        let ended = runtime.block_on(async { tokio::time::timeout(limit, served).await });
-        ended.expect("the server ends in time").unwrap().unwrap();
+        let output = runtime.block_on(async { tokio::time::timeout(limit, served).await });
+        output.expect("the server ends in time").unwrap().unwrap();
     }
 
     pub(crate) fn block_on<T>(&self, future: impl Future<Output = T>) -> T {

@@ -92,12 +92,12 @@ fn changed(change: impl FnOnce(&mut Value)) -> Vec<u8> {
 /// Asserts that `yuma run` rejects the input with a hint and an error that contains all of `words`.
 fn assert_refused(input: &[u8], words: &[&str]) {
     let output = yuma(&["run", "-"], input);
-    let said = text(&output.stderr);
-    assert_eq!(output.status.code(), Some(2), "{said}");
+    let stderr = text(&output.stderr);
+    assert_eq!(output.status.code(), Some(2), "{stderr}");
     for word in words {
-        assert!(said.contains(word), "{word:?} is missing in: {said}");
+        assert!(stderr.contains(word), "{word:?} is missing in: {stderr}");
     }
-    assert!(said.contains("\n  help: "), "no cure in: {said}");
+    assert!(stderr.contains("\n  help: "), "no hint in: {stderr}");
 }
 
 #[test]
@@ -132,7 +132,7 @@ fn run_prints_exactly_the_expected_fields_of_every_public_vector() {
 }
 
 #[test]
-fn plain_and_compressed_input_are_told_apart_without_a_name() {
+fn detects_gzip_by_content() {
     let plain = changed(|_| ());
     let expected = yuma(&["run", "-"], &plain);
     assert!(text(&expected.stdout).starts_with(r#"{"id":"two","steps":[{"consensus":[0,65535],"#));
@@ -145,7 +145,7 @@ fn plain_and_compressed_input_are_told_apart_without_a_name() {
 }
 
 #[test]
-fn steps_feed_forward_and_overrides_stay() {
+fn state_and_overrides_carry_over_between_steps() {
     let input = changed(|case| {
         let rows = json!({"weights_rows": [[0, []], [0, [[0, 9], [1, 0]]]], "kappa": 0});
         case["steps"] = json!([{}, {"set": rows}, {"set": {"owner_uid": 0}}]);
@@ -181,7 +181,7 @@ fn the_order_of_keys_does_not_matter() {
 }
 
 #[test]
-fn check_names_the_first_difference_and_goes_on_counting() {
+fn check_reports_first_difference_and_counts_all() {
     let folder = TempDir::new().unwrap();
     let file = folder.path().join("cases.jsonl");
     let good = changed(|_| ());
@@ -220,15 +220,18 @@ fn check_sees_a_difference_in_each_field_and_in_lengths() {
         for (wrong, at) in [(longer, "has 2 elements, expected 3"), (other, "[1]")] {
             let input = changed(|case| case["steps"][0]["expected"] = json!({ &field: wrong }));
             let output = yuma(&["check", "-"], &input);
-            let said = text(&output.stderr);
-            assert_eq!(output.status.code(), Some(1), "{said}");
-            assert!(said.contains(&format!("step 0: {field}")) && said.contains(at), "{said}");
+            let stderr = text(&output.stderr);
+            assert_eq!(output.status.code(), Some(1), "{stderr}");
+            assert!(
+                stderr.contains(&format!("step 0: {field}")) && stderr.contains(at),
+                "{stderr}"
+            );
         }
     }
 }
 
 #[test]
-fn there_must_be_something_to_check() {
+fn check_rejects_input_without_expectations() {
     for (input, word) in [
         (Vec::new(), "no case"),
         (changed(|case| case["steps"] = json!([{"set": {}}])), "case two, step 0"),
@@ -242,7 +245,7 @@ fn there_must_be_something_to_check() {
 }
 
 #[test]
-fn malformed_lines_are_refused_by_place_case_and_key() {
+fn malformed_line_error_names_position_case_and_key() {
     let good = text(&changed(|_| ()));
     let second_line = format!("{good}{{\"id\":").into_bytes();
     assert_refused(&second_line, &["standard input:2:6: ", "EOF while parsing"]);
@@ -268,7 +271,7 @@ fn malformed_lines_are_refused_by_place_case_and_key() {
 }
 
 #[test]
-fn states_that_no_epoch_can_run_on_are_refused_by_case_and_step() {
+fn invalid_state_error_names_case_and_step() {
     let refused = |set: Value, word: &str| {
         let input = changed(|case| case["steps"] = json!([{}, {"set": set}]));
         assert_refused(&input, &["standard input:1: case two, step 1: ", word]);
@@ -306,7 +309,7 @@ fn files_that_cannot_be_read_are_named() {
 }
 
 #[test]
-fn a_reader_that_leaves_early_is_no_failure() {
+fn closed_stdout_exits_0() {
     let large = public_vectors().into_iter().find(|file| file.ends_with("large.jsonl.gz")).unwrap();
     let mut command = ganglion();
     command.arg("run").arg(large).stdout(Stdio::piped()).stderr(Stdio::piped());
@@ -337,13 +340,13 @@ fn the_consensus_mode_selects_the_vector_that_liquid_alpha_uses() {
     let current = bonds(json!({}));
     assert_eq!(with("current", &[9]), current);
     assert_eq!(with("previous", &[]), current, "nothing stored");
-    assert_eq!(with("previous", &[0, 65_535, 7]), current, "cut to two uids");
+    assert_eq!(with("previous", &[0, 65_535, 7]), current, "truncated to two uids");
     let padded = with("previous", &[9]);
     assert!(current[0] < 46_100 && padded[0] > 58_800, "{current:?} {padded:?}");
     assert_eq!(padded[1], current[1], "the first step stored its consensus");
     assert_eq!(with("auto", &[9]), padded);
     let constant = bonds(json!({"liquid_alpha": false}));
-    assert_eq!(with("previous", &[0, 0, 7])[0], constant[0], "all zero after the cut");
+    assert_eq!(with("previous", &[0, 0, 7])[0], constant[0], "all zero after truncation");
     let unknown = changed(|case| case["input"]["liquid_alpha_consensus_mode"] = json!("latest"));
     assert_refused(&unknown, &["liquid_alpha_consensus_mode", "current, previous or auto"]);
 }

@@ -14,7 +14,7 @@ use crate::process::{Node, peer_of};
 use crate::run::Ganglion;
 
 const INSIDE: &str = "GANGLION_TEST_INSIDE_NAMESPACE";
-const NAME: &str = "full_disk::a_node_waits_for_its_disk_and_goes_on_by_itself";
+const NAME: &str = "full_disk::node_pauses_on_unwritable_disk_and_resumes";
 /// Number of epochs within which a resumed validator must score again. The test runs it for longer
 /// than this before filling the disk.
 const SCORED_WITHIN: u64 = 8;
@@ -25,19 +25,19 @@ fn unshare(args: &[&str]) -> Option<Output> {
 
 /// Returns `unshare` flags that permit mounting on this machine.
 fn namespace() -> Option<Vec<&'static str>> {
-    let ways = [vec!["--mount"], vec!["--user", "--map-root-user", "--mount"]];
-    ways.into_iter().find(|way| {
-        let tries = [&way[..], &["mount", "-t", "tmpfs", "tmpfs", "/mnt"]].concat();
+    let candidates = [vec!["--mount"], vec!["--user", "--map-root-user", "--mount"]];
+    candidates.into_iter().find(|flags| {
+        let tries = [&flags[..], &["mount", "-t", "tmpfs", "tmpfs", "/mnt"]].concat();
         unshare(&tries).is_some_and(|output| output.status.success())
     })
 }
 
 #[test]
-fn a_node_waits_for_its_disk_and_goes_on_by_itself() {
+fn node_pauses_on_unwritable_disk_and_resumes() {
     if std::env::var_os(INSIDE).is_some() {
-        return lives_on_a_small_disk();
+        return run_on_small_disk();
     }
-    let Some(way) = namespace() else {
+    let Some(flags) = namespace() else {
         let text = "NOT TESTED: a full disk. It needs `unshare --mount`: root, or user namespaces \
                     (sysctl kernel.unprivileged_userns_clone=1)";
         assert_ne!(std::env::var("GANGLION_TEST_MOUNT").as_deref(), Ok("required"), "{text}");
@@ -45,7 +45,7 @@ fn a_node_waits_for_its_disk_and_goes_on_by_itself() {
     };
     let this = std::env::current_exe().unwrap();
     let output = Command::new("unshare")
-        .args(way)
+        .args(flags)
         .arg(this)
         .args(["--exact", NAME, "--nocapture", "--test-threads=1"])
         .env(INSIDE, "1")
@@ -77,8 +77,10 @@ fn gauge(node: &Node, name: &str) -> Option<f64> {
 
 /// Asserts that `node` stops signing, reports `why` and still serves its API, while `other` keeps
 /// certifying.
-fn waits(node: &Node, other: &Node, why: &str) {
-    node.until("it says that it waits", |node| node.reasons().contains("disk is not writable"));
+fn assert_suspended(node: &Node, other: &Node, why: &str) {
+    node.until("the node reports the unwritable disk", |node| {
+        node.reasons().contains("disk is not writable")
+    });
     let (status, page) = node.page("/readyz").unwrap();
     assert_eq!(status, 503, "{page}");
     assert!(node.reasons().contains(why), "{page}");
@@ -87,7 +89,7 @@ fn waits(node: &Node, other: &Node, why: &str) {
     let last = other.epoch().unwrap();
     other.until_epoch(last + 2);
     let here = node.epoch().unwrap();
-    assert!(here < last + 2, "it went on without its disk");
+    assert!(here < last + 2, "the node advanced without a writable disk");
     assert_eq!(node.get("/v1/status").unwrap()["signing"], false);
     for epoch in 1..=here {
         let read = node.page(&format!("/v1/epochs/{epoch}"));
@@ -109,15 +111,15 @@ fn subnet_of_three(home: &Ganglion) {
     home.ok(&[&args[..], &participants.concat()].concat());
 }
 
-fn scores_again(node: &Node) {
+fn assert_scores_again(node: &Node) {
     let scored = |node: &Node| gauge(node, "ganglion_tasks_scored_total");
     let (before, last) = (scored(node), node.epoch().unwrap() + SCORED_WITHIN);
-    let moves = |node: &Node| scored(node) > before;
-    node.until("scores or epochs", |node| moves(node) || node.epoch() > Some(last));
-    assert!(moves(node), "no score since {before:?}: {}", node.log());
+    let has_scored = |node: &Node| scored(node) > before;
+    node.until("scores or epochs", |node| has_scored(node) || node.epoch() > Some(last));
+    assert!(has_scored(node), "no score since {before:?}: {}", node.log());
 }
 
-fn goes_on(node: &Node, other: &Node) {
+fn assert_resumes(node: &Node, other: &Node) {
     node.until("it signs again", |node| {
         node.get("/v1/status").is_some_and(|now| now["signing"] == true)
     });
@@ -130,14 +132,14 @@ fn goes_on(node: &Node, other: &Node) {
     node.until("its list counts", |node| (last..=node.epoch().unwrap_or(0)).any(signed));
 }
 
-fn doctor_sees(home: &Ganglion, code: &str) {
-    let ended = home.run(&["doctor", "--node", "b", "--offline", "--json"]);
+fn assert_doctor_reports(home: &Ganglion, code: &str) {
+    let output = home.run(&["doctor", "--node", "b", "--offline", "--json"]);
     for code in [code, "disk-memory", "not-ready"] {
-        assert!(ended.out.contains(&format!("\"code\": \"{code}\"")), "{code}: {ended:?}");
+        assert!(output.out.contains(&format!("\"code\": \"{code}\"")), "{code}: {output:?}");
     }
 }
 
-fn lives_on_a_small_disk() {
+fn run_on_small_disk() {
     let home = Ganglion::new();
     subnet_of_three(&home);
     let (listen, api) = Node::init(&home, "a", "a", &[]);
@@ -154,28 +156,28 @@ fn lives_on_a_small_disk() {
     let (_, api) = Node::init(&home, "m", "m", &["--bootnode", &bootnode]);
     let _miner = Node::run(&home, "m", &api, &["--worker", "digits-majority"]);
     node.until_epoch(SCORED_WITHIN + 4);
-    scores_again(&node);
+    assert_scores_again(&node);
 
     for _ in 0..2 {
         fill(&dir.join("filler"));
-        waits(&node, &first, "No space left on device");
-        doctor_sees(&home, "disk-full");
+        assert_suspended(&node, &first, "No space left on device");
+        assert_doctor_reports(&home, "disk-full");
         fs::remove_file(dir.join("filler")).unwrap();
-        goes_on(&node, &first);
-        scores_again(&node);
+        assert_resumes(&node, &first);
+        assert_scores_again(&node);
     }
 
     // Open files stay writable, but new opens go through the read-only bind mount.
     mount(&["--bind", &path, &path]);
     mount(&["-o", "remount,bind,ro", &path]);
-    waits(&node, &first, "Read-only file system");
-    doctor_sees(&home, "read-only");
+    assert_suspended(&node, &first, "Read-only file system");
+    assert_doctor_reports(&home, "read-only");
     assert!(Command::new("umount").arg(&path).status().unwrap().success());
-    goes_on(&node, &first);
+    assert_resumes(&node, &first);
 
     for epoch in 1..=first.epoch().unwrap() {
         let kinds = first.get(&format!("/v1/epochs/{epoch}")).unwrap()["item_kinds"].clone();
-        assert!(kinds.get("evidence").is_none(), "it contradicted itself in {epoch}: {kinds}");
+        assert!(kinds.get("evidence").is_none(), "the node equivocated in epoch {epoch}: {kinds}");
     }
     drop(node);
     let found = home.json(&["db", "verify", "--node", "b"]);

@@ -8,7 +8,7 @@ use crate::run::Ganglion;
 /// One of two validators can certify alone. The other's key moves to a new directory mid-epoch. It
 /// signs nothing more in that epoch, resumes afterwards, and never equivocates.
 #[test]
-fn a_key_moves_in_mid_epoch_and_contradicts_nothing() {
+fn key_moved_mid_epoch_does_not_equivocate() {
     let home = Ganglion::new();
     two_validators(&home);
     let (listen, api) = Node::init(&home, "a", "a", &[]);

@@ -5,17 +5,17 @@
 
 #[cfg(feature = "chains")]
 mod anchors;
-#[path = "../it/forward.rs"]
-mod forward;
+#[path = "../it/epoch_generator.rs"]
+mod epoch_generator;
 mod full_disk;
-mod joining;
+#[path = "../it/idle_subnet.rs"]
+mod idle_subnet;
 mod key_moves;
-#[path = "../it/places.rs"]
-mod places;
 #[path = "../it/process.rs"]
 mod process;
 #[path = "../it/run.rs"]
 mod run;
+mod snapshot_join;
 mod syncing;
 mod testnet;
 #[path = "../it/world.rs"]

@@ -13,7 +13,7 @@ fn one_at_a_time() -> MutexGuard<'static, ()> {
 
 /// Takes about 45 s.
 #[test]
-fn an_assertion_that_does_not_hold_decides_the_exit_code() {
+fn failed_assertion_sets_exit_code() {
     const FILE: &str = "[testnet]\nepoch_length = \"8s\"\nvalidators = 3\n\
         [[node]]\nname = \"m\"\nrole = \"miner\"\nworker = \"digits-centroid\"\n\
         [[node]]\nname = \"l\"\nrole = \"miner\"\nbehaviour = \"lazy\"\n\
@@ -23,32 +23,29 @@ fn an_assertion_that_does_not_hold_decides_the_exit_code() {
         against = 0\n\
         [[assert]]\nname = \"the lazy lead\"\nmetric = \"incentive\"\nbehaviour = \"lazy\"\n\
         comparison = \">\"\nagainst = { node = \"m\" }\nepochs = \"last\"\n";
-    let _alone = one_at_a_time();
+    let _serial = one_at_a_time();
     let ganglion = Ganglion::new();
     let dir = ganglion.path("net").display().to_string();
     let file = ganglion.file("t.toml", FILE, 0o644);
-    let ended = ganglion.run(&["testnet", "up", &file, "--epochs", "3", "--json", "--dir", &dir]);
+    let output = ganglion.run(&["testnet", "up", &file, "--epochs", "3", "--json", "--dir", &dir]);
     let report: serde_json::Value =
-        serde_json::from_str(&ended.out).unwrap_or_else(|error| panic!("{error}: {ended:?}"));
-    assert_eq!(ended.code, 1, "{}", report["failures"]);
+        serde_json::from_str(&output.out).unwrap_or_else(|error| panic!("{error}: {output:?}"));
+    assert_eq!(output.code, 1, "{}", report["failures"]);
     let held: Vec<bool> = report["assertions"]
         .as_array()
         .unwrap()
         .iter()
-        .map(|one| one["held"].as_bool().unwrap())
+        .map(|assertion| assertion["held"].as_bool().unwrap())
         .collect();
     assert_eq!(held, [true, true, false], "{}", report["assertions"]);
     let failures = report["failures"].as_array().unwrap();
     assert_eq!(failures.len(), 1, "{failures:?}");
-    let sentence = failures[0].as_str().unwrap();
-    assert!(
-        sentence.starts_with("the lazy lead: incentive of lazy in epochs 3 to 3"),
-        "{sentence}"
-    );
+    let message = failures[0].as_str().unwrap();
+    assert!(message.starts_with("the lazy lead: incentive of lazy in epochs 3 to 3"), "{message}");
 }
 
 /// Polls the testnet's status until `wanted` returns a value.
-#[expect(clippy::disallowed_methods, reason = "a process tells how it is only if asked again")]
+#[expect(clippy::disallowed_methods, reason = "polls another process")]
 fn until<T>(
     ganglion: &Ganglion,
     dir: &str,
@@ -59,20 +56,21 @@ fn until<T>(
 
     let deadline = Instant::now() + Duration::from_secs(120);
     loop {
-        let ended = ganglion.run(&["testnet", "status", "--json", "--dir", dir]);
-        let seen = serde_json::from_str::<serde_json::Value>(&ended.out).ok();
-        let seen = seen.and_then(|one| serde_json::from_value(one["testnet"].clone()).ok());
-        if let Some(found) = seen.and_then(|seen| wanted(&seen)) {
+        let output = ganglion.run(&["testnet", "status", "--json", "--dir", dir]);
+        let observation = serde_json::from_str::<serde_json::Value>(&output.out).ok();
+        let observation =
+            observation.and_then(|json| serde_json::from_value(json["testnet"].clone()).ok());
+        if let Some(found) = observation.and_then(|observation| wanted(&observation)) {
             return found;
         }
-        assert!(Instant::now() < deadline, "{what}: {ended:?}");
+        assert!(Instant::now() < deadline, "{what}: {output:?}");
         std::thread::sleep(Duration::from_millis(300));
     }
 }
 
 /// Takes about 70 s.
 #[test]
-fn a_damaged_validator_stops_the_others_go_on_and_its_cure_brings_it_back() {
+fn corrupt_validator_exits_and_rejoins_after_rebuild() {
     use ganglion::testnet::observe::{Life, Observation};
 
     const FILE: &str = "[testnet]\nepoch_length = \"3s\"\n\
@@ -85,47 +83,49 @@ fn a_damaged_validator_stops_the_others_go_on_and_its_cure_brings_it_back() {
         [[assert]]\nname = \"nothing is missed\"\nmetric = \"missed\"\nbehaviour = \"honest\"\n\
         comparison = \"==\"\nagainst = 0\nof = \"max\"\n";
     const EPOCHS: u64 = 20;
-    let _alone = one_at_a_time();
+    let _serial = one_at_a_time();
     let ganglion = Ganglion::new();
     let dir = ganglion.path("net").display().to_string();
     let file = ganglion.file("t.toml", FILE, 0o644);
     let epochs = EPOCHS.to_string();
     let up = ["testnet", "up", &file, "--epochs", &epochs, "--json", "--dir", &dir];
-    let ended = std::thread::scope(|scope| {
+    let output = std::thread::scope(|scope| {
         let up = scope.spawn(|| ganglion.run(&up));
-        let stopped = |seen: &Observation| match &seen.node("damaged")?.life {
-            Life::Ended { how } => Some((how.clone(), seen.newest())),
+        let stopped = |observation: &Observation| match &observation.node("damaged")?.life {
+            Life::Ended { how } => Some((how.clone(), observation.newest())),
             _ => None,
         };
         let (how, newest) = until(&ganglion, &dir, "it stops", stopped);
         assert_eq!(how, "exit code 4");
         let log = ganglion.ok(&["testnet", "logs", "damaged", "--lines", "5", "--dir", &dir]);
-        for said in ["the first row that differs: accounts, 5", "help: Keep a copy of the data"] {
-            assert!(log.contains(said), "{said} in {log}");
+        for expected in ["the first row that differs: accounts, 5", "help: Keep a copy of the data"]
+        {
+            assert!(log.contains(expected), "{expected} in {log}");
         }
-        let on = |seen: &Observation| {
-            let others = ["v-1", "v-2", "v-3"].map(|name| seen.node(name).unwrap().certified());
+        let advanced = |observation: &Observation| {
+            let others =
+                ["v-1", "v-2", "v-3"].map(|name| observation.node(name).unwrap().certified());
             others.iter().all(|epoch| *epoch >= newest + 5).then_some(())
         };
-        until(&ganglion, &dir, "the others go on", on);
+        until(&ganglion, &dir, "the others go on", advanced);
         // Follow the error's hint: move the tables away and restart.
         let state = ganglion.path("net/nodes/damaged/state");
         std::fs::rename(state, ganglion.path("state-away")).unwrap();
         ganglion.ok(&["testnet", "start", "damaged", "--dir", &dir]);
-        let back = |seen: &Observation| {
-            let signs = seen.node("damaged")?.status.as_ref()?.signing;
-            let status = seen.node("v-1")?.status.as_ref()?;
+        let rejoined = |observation: &Observation| {
+            let signs = observation.node("damaged")?.status.as_ref()?.signing;
+            let status = observation.node("v-1")?.status.as_ref()?;
             (signs && status.stake_seen_rao == status.stake_total_rao).then_some(())
         };
-        until(&ganglion, &dir, "it signs again, and its lists are seen", back);
+        until(&ganglion, &dir, "it signs again, and its lists are seen", rejoined);
         up.join().unwrap()
     });
     let report: serde_json::Value =
-        serde_json::from_str(&ended.out).unwrap_or_else(|error| panic!("{error}: {ended:?}"));
-    assert_eq!(ended.code, 0, "{}\n{}", report["failures"], ended.err);
+        serde_json::from_str(&output.out).unwrap_or_else(|error| panic!("{error}: {output:?}"));
+    assert_eq!(output.code, 0, "{}\n{}", report["failures"], output.err);
     let mut nodes = report["nodes"].as_array().unwrap().iter();
     let damaged = nodes.find(|node| node["name"] == "damaged").unwrap();
-    let held = damaged["epochs"].as_array().unwrap().iter().map(|one| one["epoch"].as_u64());
+    let held = damaged["epochs"].as_array().unwrap().iter().map(|row| row["epoch"].as_u64());
     assert!(held.eq((1..=EPOCHS).map(Some)), "{}", damaged["epochs"]);
 }
 
@@ -134,10 +134,10 @@ fn a_damaged_validator_stops_the_others_go_on_and_its_cure_brings_it_back() {
 fn a_small_testnet_certifies_and_every_node_agrees() {
     use std::collections::BTreeSet;
 
-    let _alone = one_at_a_time();
+    let _serial = one_at_a_time();
     let ganglion = Ganglion::new();
     let dir = ganglion.path("net").display().to_string();
-    let ended = ganglion.run(&[
+    let output = ganglion.run(&[
         "testnet",
         "up",
         "--epochs",
@@ -153,8 +153,8 @@ fn a_small_testnet_certifies_and_every_node_agrees() {
         &dir,
     ]);
     let report: serde_json::Value =
-        serde_json::from_str(&ended.out).unwrap_or_else(|error| panic!("{error}: {ended:?}"));
-    assert_eq!(ended.code, 0, "{:?}\n{}", report["failures"], ended.err);
+        serde_json::from_str(&output.out).unwrap_or_else(|error| panic!("{error}: {output:?}"));
+    assert_eq!(output.code, 0, "{:?}\n{}", report["failures"], output.err);
     assert_eq!(report["schema"], "ganglion/testnet/1");
     assert_eq!((&report["held"], &report["failures"]), (&true.into(), &serde_json::json!([])));
     let nodes = report["nodes"].as_array().unwrap();
@@ -174,8 +174,8 @@ fn a_small_testnet_certifies_and_every_node_agrees() {
     let paid = |row: &serde_json::Value| row["paid_rao"].as_u64().unwrap();
     assert!(report["metagraph"].as_array().unwrap().iter().any(|row| paid(row) > 0));
     // The report samples every node after nearly every epoch, and groups resource usage by role.
-    let (balanced, looks) = (&report["state"]["balanced"][0], &report["state"]["balanced"][1]);
-    assert!(balanced == looks && looks.as_u64().unwrap() >= 8, "{}", report["state"]);
+    let (balanced, samples) = (&report["state"]["balanced"][0], &report["state"]["balanced"][1]);
+    assert!(balanced == samples && samples.as_u64().unwrap() >= 8, "{}", report["state"]);
     let roles = report["usage"].as_array().unwrap();
     assert_eq!(roles.len(), 4);
     for role in roles {

@@ -6,9 +6,9 @@ use ganglion_types::{Operation, Rao};
 use serde_json::Value;
 
 use super::relay::{Fault, relay};
-use super::{id_in, received, run, together, transfer, world};
-use crate::asking::home;
-use crate::run::{Ended, Ganglion};
+use super::{id_in, received, run, run_concurrently, transfer, world};
+use crate::api_commands::home;
+use crate::run::{CommandOutput, Ganglion};
 use crate::world::{World, coldkey};
 
 const SUBMIT: &str = "POST /v1/ops ";
@@ -29,17 +29,17 @@ fn failing(world: &World, first: Fault, later: Fault) -> SocketAddr {
 
 /// Runs a transfer of 5 that cannot learn its outcome, and returns the operation's id.
 fn interrupted(world: &World, home: &Ganglion, first: Fault) -> String {
-    let ended = transfer(home, failing(world, first, Fault::Block), "5", &[]);
-    uncertain(&ended).to_owned()
+    let output = transfer(home, failing(world, first, Fault::Block), "5", &[]);
+    uncertain(&output).to_owned()
 }
 
-fn uncertain(ended: &Ended) -> &str {
-    let id = id_in(&ended.err);
-    assert_ne!(ended.code, 0, "{ended:?}");
+fn uncertain(output: &CommandOutput) -> &str {
+    let id = id_in(&output.err);
+    assert_ne!(output.code, 0, "{output:?}");
     for expected in
         [format!("operation {id} may have taken effect"), format!("`ganglion operation {id} --api")]
     {
-        assert!(ended.err.contains(&expected), "{ended:?}");
+        assert!(output.err.contains(&expected), "{output:?}");
     }
     id
 }
@@ -49,20 +49,20 @@ fn a_lost_reply_or_request_is_recovered_from() {
     for fault in [Fault::LoseReply, Fault::LoseRequest] {
         for more in [&[][..], &["--no-wait"]] {
             let (world, home) = (world().eager(), home(&[1]));
-            let ended = transfer(&home, failing(&world, fault, Fault::None), "5", more);
-            assert_eq!((ended.code, received(&world)), (0, 5), "{ended:?}");
+            let output = transfer(&home, failing(&world, fault, Fault::None), "5", more);
+            assert_eq!((output.code, received(&world)), (0, 5), "{output:?}");
         }
     }
 }
 
 #[test]
-fn a_node_that_stays_away_leaves_the_id_in_text_and_json() {
+fn unreachable_node_error_includes_operation_id() {
     let (world, home) = (world().eager(), home(&[1]));
-    let ended =
+    let output =
         transfer(&home, failing(&world, Fault::LoseReply, Fault::LoseRequest), "5", &["--json"]);
-    let record: Value = serde_json::from_str(&ended.out).unwrap();
-    assert_eq!((ended.code, &record["outcome"]), (3, &"unknown".into()));
-    assert_eq!(record["id"], uncertain(&ended));
+    let record: Value = serde_json::from_str(&output.out).unwrap();
+    assert_eq!((output.code, &record["outcome"]), (3, &"unknown".into()));
+    assert_eq!(record["id"], uncertain(&output));
 }
 
 #[test]
@@ -119,7 +119,7 @@ fn an_operation_that_may_become_admissible_again_stays_pending() {
 }
 
 #[test]
-fn an_equal_command_much_later_neither_pays_nor_passes_silently() {
+fn late_retry_fails_without_paying_twice() {
     let (world, home) = (world().eager(), home(&[1]));
     interrupted(&world, &home, Fault::LoseReply);
     let signer = std::fs::read_dir(home.path("home/operations")).unwrap().next().unwrap().unwrap();
@@ -134,7 +134,7 @@ fn an_equal_command_much_later_neither_pays_nor_passes_silently() {
 }
 
 #[test]
-fn the_named_command_finds_the_outcome_from_any_home() {
+fn operation_command_finds_outcome_from_any_home() {
     let (world, home) = (world().eager(), home(&[1]));
     let id = interrupted(&world, &home, Fault::LoseReply);
     for home in [&Ganglion::new(), &home] {
@@ -170,16 +170,16 @@ fn a_failure_to_read_the_new_balance_is_not_a_failed_transfer() {
         submitted |= line.starts_with(SUBMIT);
         if submitted && line.contains("/v1/accounts/") { Fault::LoseRequest } else { Fault::None }
     });
-    let ended = transfer(&home, api, "5", &[]);
-    assert!(ended.code == 0 && ended.out.contains("done in epoch 1."), "{ended:?}");
+    let output = transfer(&home, api, "5", &[]);
+    assert!(output.code == 0 && output.out.contains("done in epoch 1."), "{output:?}");
 }
 
 #[test]
 fn a_registration_with_a_lost_reply_names_its_operation() {
     let (world, home) = (World::new(&[100], 1).eager(), home(&[20]));
     let api = failing(&world, Fault::LoseReply, Fault::Block);
-    let ended = run(&home, api, &["register", "--hotkey", "h20", "--coldkey", "c20"]);
-    assert_eq!(run(&home, world.address, &["operation", uncertain(&ended)]).code, 0);
+    let output = run(&home, api, &["register", "--hotkey", "h20", "--coldkey", "c20"]);
+    assert_eq!(run(&home, world.address, &["operation", uncertain(&output)]).code, 0);
 }
 
 #[test]
@@ -188,6 +188,6 @@ fn operations_that_a_restarted_node_lost_are_sent_again() {
     assert_eq!(transfer(&home, world.address, "5", &["--no-wait"]).code, 0);
     world.drop_pool();
     let restarted = world.another_api();
-    let ended = together(&world, (1, 2), |_| transfer(&home, restarted, "1", &[]));
-    assert_eq!((ended[0].code, received(&world)), (0, 6), "{ended:?}");
+    let output = run_concurrently(&world, (1, 2), |_| transfer(&home, restarted, "1", &[]));
+    assert_eq!((output[0].code, received(&world)), (0, 6), "{output:?}");
 }

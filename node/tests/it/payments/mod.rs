@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use ganglion_types::{Hyperparameters, Rao};
 
-use crate::run::{Ended, Ganglion};
+use crate::run::{CommandOutput, Ganglion};
 use crate::world::{World, coldkey};
 
 /// Builds a subnet without emission, in which coldkeys 1 and 2 have 100 units each.
@@ -23,12 +23,12 @@ fn received(world: &World) -> u64 {
     world.view.state().account(&coldkey(2)).balance.get() / Rao::PER_UNIT - 100
 }
 
-fn run(home: &Ganglion, api: SocketAddr, args: &[&str]) -> Ended {
+fn run(home: &Ganglion, api: SocketAddr, args: &[&str]) -> CommandOutput {
     home.run(&[args, &["--api", &api.to_string()]].concat())
 }
 
 /// Transfers `amount` units from coldkey 1 to coldkey 2.
-fn transfer(home: &Ganglion, api: SocketAddr, amount: &str, more: &[&str]) -> Ended {
+fn transfer(home: &Ganglion, api: SocketAddr, amount: &str, more: &[&str]) -> CommandOutput {
     let to = coldkey(2).to_string();
     run(home, api, &[&["transfer", amount, "--to", &to, "--coldkey", "c1"], more].concat())
 }
@@ -43,23 +43,23 @@ fn until(what: &str, holds: impl Fn() -> bool) {
 
 /// Runs `count` commands concurrently. Closes the first epoch once `pooled` operations are pending,
 /// and further epochs whenever the pool is not empty.
-fn together(
+fn run_concurrently(
     world: &World,
     (count, pooled): (usize, usize),
-    command: impl Fn(usize) -> Ended + Sync,
-) -> Vec<Ended> {
+    command: impl Fn(usize) -> CommandOutput + Sync,
+) -> Vec<CommandOutput> {
     std::thread::scope(|scope| {
         let command = &command;
         let running: Vec<_> = (0..count).map(|n| scope.spawn(move || command(n))).collect();
-        let ended = || running.iter().all(|one| one.is_finished());
-        until("the first operations", || world.pooled().len() >= pooled || ended());
+        let finished = || running.iter().all(|thread| thread.is_finished());
+        until("the first operations", || world.pooled().len() >= pooled || finished());
         until("the commands", || {
             if !world.pooled().is_empty() {
                 world.close();
             }
-            ended()
+            finished()
         });
-        running.into_iter().map(|one| one.join().unwrap()).collect()
+        running.into_iter().map(|thread| thread.join().unwrap()).collect()
     })
 }
 

@@ -5,52 +5,55 @@ use ganglion::api::types::{EXCLUSIVE_NONCE, IDEMPOTENCY_KEY, SubmitOp};
 use ganglion_types::ids::hex;
 use ganglion_types::{Canonical as _, Item, Operation, Rao};
 
-use super::{id_in, received, run, together, transfer, until, world};
-use crate::asking::home;
-use crate::run::Ended;
+use super::{id_in, received, run, run_concurrently, transfer, until, world};
+use crate::api_commands::home;
+use crate::run::CommandOutput;
 use crate::world::{coldkey, hotkey};
 
-fn successes(ended: &[Ended]) -> u64 {
-    ended.iter().filter(|one| one.code == 0).count() as u64
+fn successes(output: &[CommandOutput]) -> u64 {
+    output.iter().filter(|run| run.code == 0).count() as u64
 }
 
 #[test]
 fn more_equal_transfers_than_the_nonce_window_all_pay() {
     let (world, home) = (world(), home(&[1]));
-    let ended = together(&world, (20, 16), |_| transfer(&home, world.address, "2", &[]));
-    assert_eq!((successes(&ended), received(&world)), (20, 40), "{ended:?}");
+    let output = run_concurrently(&world, (20, 16), |_| transfer(&home, world.address, "2", &[]));
+    assert_eq!((successes(&output), received(&world)), (20, 40), "{output:?}");
 }
 
 #[test]
 fn transfers_from_different_homes_through_one_node_all_pay() {
     let (world, homes) = (world(), [home(&[1]), home(&[1]), home(&[1])]);
-    let ended = together(&world, (6, 6), |n| transfer(&homes[n % 3], world.address, "5", &[]));
-    assert_eq!((successes(&ended), received(&world)), (6, 30), "{ended:?}");
+    let output =
+        run_concurrently(&world, (6, 6), |n| transfer(&homes[n % 3], world.address, "5", &[]));
+    assert_eq!((successes(&output), received(&world)), (6, 30), "{output:?}");
 }
 
 #[test]
-fn one_home_keeps_its_nonces_apart_across_nodes_without_waiting() {
+fn one_home_uses_distinct_nonces_across_nodes() {
     let (world, home) = (world(), home(&[1]));
     let apis = [world.address, world.another_api()];
-    let ended = together(&world, (6, 6), |n| transfer(&home, apis[n % 2], "5", &["--no-wait"]));
-    assert_eq!((successes(&ended), received(&world)), (6, 30), "{ended:?}");
+    let output =
+        run_concurrently(&world, (6, 6), |n| transfer(&home, apis[n % 2], "5", &["--no-wait"]));
+    assert_eq!((successes(&output), received(&world)), (6, 30), "{output:?}");
 }
 
 #[test]
 fn the_loser_of_a_nonce_on_another_node_signs_again() {
     let (world, homes) = (world(), [home(&[1]), home(&[1])]);
     let apis = [world.address, world.another_api()];
-    let ended = together(&world, (2, 2), |n| transfer(&homes[n], apis[n], ["3", "4"][n], &[]));
-    assert_eq!((successes(&ended), received(&world)), (2, 7), "{ended:?}");
-    assert_eq!(ended.iter().filter(|one| one.err.contains("signing again")).count(), 1);
+    let output =
+        run_concurrently(&world, (2, 2), |n| transfer(&homes[n], apis[n], ["3", "4"][n], &[]));
+    assert_eq!((successes(&output), received(&world)), (2, 7), "{output:?}");
+    assert_eq!(output.iter().filter(|run| run.err.contains("signing again")).count(), 1);
 }
 
 #[test]
 fn transfers_beyond_the_balance_fail_with_that_cause() {
     let (world, home) = (world(), home(&[1]));
-    let ended = together(&world, (3, 3), |_| transfer(&home, world.address, "40", &[]));
-    assert_eq!((successes(&ended), received(&world)), (2, 80), "{ended:?}");
-    let failed = ended.iter().find(|one| one.code != 0).unwrap();
+    let output = run_concurrently(&world, (3, 3), |_| transfer(&home, world.address, "40", &[]));
+    assert_eq!((successes(&output), received(&world)), (2, 80), "{output:?}");
+    let failed = output.iter().find(|run| run.code != 0).unwrap();
     assert!(failed.err.contains("insufficient balance") && failed.err.contains("had no effect"));
 }
 
@@ -72,9 +75,9 @@ fn other_operations_of_coldkeys_and_hotkeys_get_their_own_nonces() {
     let (world, home) = (world(), home(&[0]));
     let commands: [&[&str]; 2] =
         [&["stake", "1", "--hotkey", "h0", "--coldkey", "c0"], &["serve", "--hotkey", "h0"]];
-    let ended = together(&world, (4, 4), |n| run(&home, world.address, commands[n % 2]));
-    assert_eq!(successes(&ended), 4, "{ended:?}");
-    let member = world.seat(0).unwrap();
+    let output = run_concurrently(&world, (4, 4), |n| run(&home, world.address, commands[n % 2]));
+    assert_eq!(successes(&output), 4, "{output:?}");
+    let member = world.participant(0).unwrap();
     assert_eq!(
         (member.hotkey, member.stake.get() / Rao::PER_UNIT, member.nonce),
         (hotkey(0), 102, 2)

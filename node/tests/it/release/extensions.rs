@@ -68,14 +68,14 @@ fn a_competition_keeps_its_packages_consent_submission_and_invitation() {
     assert_recorded_answers(&validator, &facts);
     let leader = facts["routes"]["/v1/competition"]["leader"]["uid"].as_u64().unwrap();
     until_weighed(&validator, &facts, leader);
-    let ended = files.run(&format!("submission download {leader} --output got --node v"));
-    assert_eq!(ended.code, 0, "{ended:?}");
+    let output = files.run(&format!("submission download {leader} --output got --node v"));
+    assert_eq!(output.code, 0, "{output:?}");
     assert_eq!(fs::read(files.home.path("got/submission")).unwrap(), b"0.75");
 
     let line = facts["invitation"].as_str().unwrap();
     let address = line.split(',').nth(1).unwrap();
-    let ended = files.run(&format!("subnet invite --address {address} --node v"));
-    assert!(ended.out.contains(line), "{ended:?}");
+    let output = files.run(&format!("subnet invite --address {address} --node v"));
+    assert!(output.out.contains(line), "{output:?}");
     files.home.ok(&["join", line, "--node", "m", "--no-run"]);
 
     let api = format!("127.0.0.1:{}", free_port());

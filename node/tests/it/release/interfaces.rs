@@ -64,8 +64,8 @@ fn the_testnet_report_keeps_its_fields() {
     }
     let mut found = Vec::new();
     for _ in 0..3 {
-        let ended = Files::unpack(FIRST).run(steps[0]["command"].as_str().unwrap());
-        found = steps.iter().flat_map(|step| step_differences(step, &ended)).collect();
+        let output = Files::unpack(FIRST).run(steps[0]["command"].as_str().unwrap());
+        found = steps.iter().flat_map(|step| step_differences(step, &output)).collect();
         if found.is_empty() {
             break;
         }

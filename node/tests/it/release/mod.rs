@@ -17,7 +17,7 @@ use std::process::Command;
 use serde_json::Value;
 
 use crate::process::free_port;
-use crate::run::{Ended, Ganglion};
+use crate::run::{CommandOutput, Ganglion};
 
 /// A released commit, which is also the name of its fixture directory.
 #[derive(Clone, Copy)]
@@ -109,7 +109,7 @@ impl Files {
         Self { home, api: format!("127.0.0.1:{}", free_port()) }
     }
 
-    fn run(&self, command: &str) -> Ended {
+    fn run(&self, command: &str) -> CommandOutput {
         let args: Vec<&str> = command.split(' ').chain(["--json"]).collect();
         self.home.run_with(&args, &[("GANGLION_API", &self.api)], "")
     }
@@ -120,12 +120,12 @@ impl Files {
     }
 }
 
-fn step_differences(step: &Value, ended: &Ended) -> Vec<String> {
+fn step_differences(step: &Value, run: &CommandOutput) -> Vec<String> {
     let command = step["command"].as_str().unwrap();
-    if !step["exit"].is_null() && step["exit"] != ended.code {
-        return vec![format!("ganglion {command}: expected exit {}: {ended:?}", step["exit"])];
+    if !step["exit"].is_null() && step["exit"] != run.code {
+        return vec![format!("ganglion {command}: expected exit {}: {run:?}", step["exit"])];
     }
-    let text = if ended.out.is_empty() { ended.err.trim() } else { ended.out.trim() };
+    let text = if run.out.is_empty() { run.err.trim() } else { run.out.trim() };
     let output = serde_json::from_str(text).unwrap_or_else(|_| Value::from(text));
     compare::differences(&format!("ganglion {command}: "), &step["output"], &output)
 }

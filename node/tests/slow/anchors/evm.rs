@@ -36,7 +36,7 @@ impl Anvil {
             .by_ref()
             .map_while(Result::ok)
             .find_map(|line| line.strip_prefix("Listening on ").map(str::to_owned))
-            .expect("anvil says where it listens");
+            .expect("anvil prints its address");
         std::thread::spawn(move || lines.map_while(Result::ok).for_each(drop));
         Self(child, format!("http://{address}"))
     }
@@ -53,9 +53,9 @@ impl Drop for Anvil {
 /// Returns tampered anchor files, each with a description and the expected error.
 fn tampered(good: &Value) -> Vec<(&'static str, Value, &'static str)> {
     let with = |field: &str, value: Value| {
-        let mut one = good.clone();
-        one[0][field] = value;
-        one
+        let mut file = good.clone();
+        file[0][field] = value;
+        file
     };
     // Changes the payload byte at this offset (see docs/spec/anchors.md).
     let byte = |at: usize| {
@@ -85,7 +85,7 @@ fn tampered(good: &Value) -> Vec<(&'static str, Value, &'static str)> {
         ("no hexadecimal", with("payload", "xyz".into()), "cannot decode"),
         ("the height", with("height", (height + 1).into()), "is in block"),
         ("the block", flipped("block"), "is in block"),
-        ("the place in it", with("index", 7.into()), "is in block"),
+        ("the transaction index", with("index", 7.into()), "is in block"),
         ("the transaction", flipped("transaction"), "not in a block"),
         ("a hash cut short", with("transaction", "0x12".into()), "cannot decode"),
         ("a path of something else", with("path", "080110021a20".into()), "protobuf"),
@@ -95,7 +95,7 @@ fn tampered(good: &Value) -> Vec<(&'static str, Value, &'static str)> {
 }
 
 #[test]
-fn an_epoch_is_anchored_on_an_evm_chain_and_a_stranger_can_verify_it() {
+fn evm_anchor_verifies_and_tampering_is_rejected() {
     let chain = Anvil::start();
     let home = Ganglion::new();
     subnet_of_two(&home, "2s");
@@ -123,8 +123,8 @@ fn an_epoch_is_anchored_on_an_evm_chain_and_a_stranger_can_verify_it() {
     let verify = |anchors: &Value| {
         let anchors = home.file("anchors.json", &anchors.to_string(), 0o600);
         let start = ["--json", "verify", &proof, "--genesis", "s.toml", "--anchor", &anchors];
-        let asked = ["--anchor-rpc", &chain.1, "--anchor-chain-id", "31337"];
-        home.run(&[&start[..], &asked, &["--anchor-contract", &contract]].concat())
+        let flags = ["--anchor-rpc", &chain.1, "--anchor-chain-id", "31337"];
+        home.run(&[&start[..], &flags, &["--anchor-contract", &contract]].concat())
     };
     let good = verify(&found);
     let report: Value = serde_json::from_str(&good.out).unwrap_or_else(|_| panic!("{good:?}"));
@@ -138,8 +138,8 @@ fn an_epoch_is_anchored_on_an_evm_chain_and_a_stranger_can_verify_it() {
         if file.is_null() {
             file = other.clone();
         }
-        let ended = verify(&file);
-        assert!(ended.err.contains(reason) && ended.code == 1, "{what}: {ended:?}");
+        let output = verify(&file);
+        assert!(output.err.contains(reason) && output.code == 1, "{what}: {output:?}");
     }
 }
 
@@ -154,13 +154,13 @@ fn a_chain_behind_tls_is_reached_if_its_certificate_is_trusted() {
     let rpc = format!("https://{}", proxy.address());
     let deploy = ["anchor", "deploy", "--rpc", &rpc, "--chain-id", "31337", "--key-file", &key];
     let trusted = home.file("authority.pem", &certificate.pem, 0o600);
-    let stranger = home.file("stranger.pem", &Certificate::new().pem, 0o600);
-    let refused = home.run_with(&deploy, &[("SSL_CERT_FILE", &stranger)], "");
+    let untrusted = home.file("stranger.pem", &Certificate::new().pem, 0o600);
+    let refused = home.run_with(&deploy, &[("SSL_CERT_FILE", &untrusted)], "");
     assert!(refused.code != 0 && refused.err.contains("certificate"), "{refused:?}");
     let plain = rpc.replace("https", "http");
     let plain = deploy.map(|word| if word == rpc { plain.as_str() } else { word });
     assert_ne!(home.run(&plain).code, 0, "no TLS, no answer");
-    assert_eq!(proxy.requests(), 0, "nothing was said before the certificate was seen");
+    assert_eq!(proxy.requests(), 0, "no request precedes the certificate check");
     let made = home.run_with(&deploy, &[("SSL_CERT_FILE", &trusted)], "");
     assert_eq!((made.code, made.err.as_str()), (0, ""), "{made:?}");
     assert!(made.out.contains(&format!("anchor_rpc = \"{rpc}\"")), "{made:?}");

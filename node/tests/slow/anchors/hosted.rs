@@ -125,7 +125,7 @@ fn a_substrate_chain_behind_a_free_plan_gets_anchors_after_a_start_and_a_restart
     let (chain, home) = (Chain::start(), Ganglion::new());
     let (provider, api) = (Provider::start(&chain.url), init(&home));
     chain.fund(&pair(&home, "v").hotkey().to_string(), 1_000_000_000_000);
-    chain.ask("dev_newBlock", &json!([{ "count": 12 }]));
+    chain.rpc("dev_newBlock", &json!([{ "count": 12 }]));
     let url = &provider.url;
     add_settings(
         &home,
@@ -134,7 +134,7 @@ fn a_substrate_chain_behind_a_free_plan_gets_anchors_after_a_start_and_a_restart
         ),
     );
     let flags = ["--anchor-genesis", GENESIS];
-    let grow = || drop(chain.ask("dev_newBlock", &json!([{ "count": 3 }])));
+    let grow = || drop(chain.rpc("dev_newBlock", &json!([{ "count": 3 }])));
     let calls = start_and_restart((&home, &api), &provider, "author_submitExtrinsic", &flags, grow);
     let bodies = calls.iter().filter(|call| call.passed && call.method == "chain_getBlock").count();
     assert!(bodies <= 8, "old blocks are not read again: {calls:#?}");

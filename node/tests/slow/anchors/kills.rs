@@ -9,7 +9,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use super::evm::{Anvil, KEY};
-use super::proxy::{At, Passing, Proxy};
+use super::proxy::{Proxy, ProxyEvent, Stage};
 use crate::process::{Node, add_settings, subnet_of_two};
 use crate::run::Ganglion;
 
@@ -21,46 +21,55 @@ fn kills() -> usize {
 }
 
 /// The kill points, each identified by an RPC method and a stage of that request.
-const STEPS: [(&str, At); 6] = [
+const STEPS: [(&str, Stage); 6] = [
     // The transaction is being prepared and is not signed yet.
-    ("eth_estimateGas", At::Before),
+    ("eth_estimateGas", Stage::Before),
     // This is the last request before signing, so the kill lands during signing or the disk sync.
-    ("eth_getBalance", At::After),
+    ("eth_getBalance", Stage::After),
     // The transaction is on disk but has not been sent.
-    ("eth_sendRawTransaction", At::Before),
+    ("eth_sendRawTransaction", Stage::Before),
     // The chain has the transaction, but the node has no response yet.
-    ("eth_sendRawTransaction", At::Between),
+    ("eth_sendRawTransaction", Stage::Between),
     // The node has the response and is about to record it.
-    ("eth_sendRawTransaction", At::After),
+    ("eth_sendRawTransaction", Stage::After),
     // The node is polling for the receipt.
-    ("eth_getTransactionReceipt", At::Between),
+    ("eth_getTransactionReceipt", Stage::Between),
 ];
 
 /// The process to kill and the kill point. The first matching request consumes the entry.
 #[derive(Default)]
-struct Orders(Mutex<Option<(u32, (String, At))>>);
+struct PendingKill(Mutex<Option<(u32, (String, Stage))>>);
 
-fn executioner(orders: Arc<Orders>, told: SyncSender<()>) -> impl Fn(&Passing<'_>) -> bool {
-    move |passing| {
-        let mut order = orders.0.lock().unwrap();
-        let fits = |(_, (method, at)): &mut (u32, (String, At))| {
-            *method == passing.method && *at == passing.at
+fn kill_hook(
+    pending: Arc<PendingKill>,
+    notify: SyncSender<()>,
+) -> impl Fn(&ProxyEvent<'_>) -> bool {
+    move |event| {
+        let mut target = pending.0.lock().unwrap();
+        let is_target = |(_, (method, at)): &mut (u32, (String, Stage))| {
+            *method == event.method && *at == event.at
         };
-        let Some((process, _)) = order.take_if(fits) else { return true };
+        let Some((process, _)) = target.take_if(is_target) else { return true };
         let killed = Command::new("kill").args(["-9", &process.to_string()]).status().unwrap();
         assert!(killed.success());
-        told.send(()).unwrap();
+        notify.send(()).unwrap();
         false
     }
 }
 
 /// Runs the node until it is killed at the `n`th kill point.
-fn run_until_killed(home: &Ganglion, api: &str, orders: &Orders, killed: &Receiver<()>, n: usize) {
+fn run_until_killed(
+    home: &Ganglion,
+    api: &str,
+    pending: &PendingKill,
+    killed: &Receiver<()>,
+    n: usize,
+) {
     let node = Node::run(home, "v", api, &[]);
     let (method, at) = STEPS[n % STEPS.len()];
-    *orders.0.lock().unwrap() = Some((node.id(), (method.into(), at)));
-    let ended = killed.recv_timeout(Duration::from_secs(60));
-    assert!(ended.is_ok(), "{method} never came {at:?}: {}", node.log());
+    *pending.0.lock().unwrap() = Some((node.id(), (method.into(), at)));
+    let output = killed.recv_timeout(Duration::from_secs(60));
+    assert!(output.is_ok(), "{method} never reached {at:?}: {}", node.log());
 }
 
 pub(super) fn rpc(chain: &Anvil, method: &str, params: &Value) -> Value {
@@ -76,20 +85,20 @@ fn number(hex: &str) -> u64 {
 }
 
 #[test]
-fn a_node_killed_at_any_step_of_an_anchor_loses_and_doubles_nothing() {
+fn kill_at_any_step_anchors_each_epoch_once() {
     let chain = Anvil::start();
     let home = Ganglion::new();
     subnet_of_two(&home, "2s");
     let (_, api) = Node::init(&home, "v", "v", &[]);
-    let (orders, (told, killed)) = (Arc::new(Orders::default()), sync_channel(1));
-    let proxy = Proxy::start(&chain.1, None, executioner(orders.clone(), told));
+    let (pending, (notify, killed)) = (Arc::new(PendingKill::default()), sync_channel(1));
+    let proxy = Proxy::start(&chain.1, None, kill_hook(pending.clone(), notify));
     let key = home.file("anchor.key", KEY, 0o600);
     let address = format!("http://{}", proxy.address());
     let deploy = ["anchor", "deploy", "--rpc", &address, "--chain-id", "31337"];
     let printed = home.ok(&[&deploy[..], &["--key-file", &key]].concat());
     add_settings(&home, &format!("{printed}anchor_key_file = \"{key}\"\n"));
     for n in 0..kills() {
-        run_until_killed(&home, &api, &orders, &killed, n);
+        run_until_killed(&home, &api, &pending, &killed, n);
     }
     let node = Node::run(&home, "v", &api, &[]);
     node.until("an epoch", |node| node.epoch().is_some_and(|epoch| epoch > 1));

@@ -11,7 +11,7 @@ use rustls::{ServerConfig, ServerConnection, StreamOwned};
 
 /// The stage of a proxied request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum At {
+pub(super) enum Stage {
     /// The request has not been forwarded yet.
     Before,
     /// The chain has responded, but the response has not been forwarded yet.
@@ -22,9 +22,9 @@ pub(super) enum At {
 
 /// The JSON-RPC method and stage of a request, as passed to the hook.
 #[derive(Clone, Debug)]
-pub(super) struct Passing<'a> {
+pub(super) struct ProxyEvent<'a> {
     pub(super) method: &'a str,
-    pub(super) at: At,
+    pub(super) at: Stage,
 }
 
 /// A self-signed certificate for 127.0.0.1.
@@ -62,22 +62,23 @@ impl Proxy {
     pub(super) fn start(
         chain: &str,
         certificate: Option<&Certificate>,
-        see: impl Fn(&Passing<'_>) -> bool + Send + Sync + 'static,
+        hook: impl Fn(&ProxyEvent<'_>) -> bool + Send + Sync + 'static,
     ) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = listener.local_addr().unwrap();
         let chain = chain.strip_prefix("http://").unwrap().to_owned();
         let tls = certificate.map(Certificate::config);
         let requests = Arc::new(AtomicUsize::new(0));
-        let passer = Arc::new(Passer { chain, requests: requests.clone(), see: Box::new(see) });
+        let forwarder =
+            Arc::new(Forwarder { chain, requests: requests.clone(), hook: Box::new(hook) });
         std::thread::spawn(move || {
             for stream in listener.incoming().map_while(Result::ok) {
-                let (passer, tls) = (passer.clone(), tls.clone());
+                let (forwarder, tls) = (forwarder.clone(), tls.clone());
                 std::thread::spawn(move || match tls {
-                    None => passer.serve(stream),
+                    None => forwarder.serve(stream),
                     Some(config) => {
                         let connection = ServerConnection::new(config).unwrap();
-                        passer.serve(StreamOwned::new(connection, stream));
+                        forwarder.serve(StreamOwned::new(connection, stream));
                     }
                 });
             }
@@ -95,30 +96,30 @@ impl Proxy {
     }
 }
 
-struct Passer {
+struct Forwarder {
     chain: String,
     requests: Arc<AtomicUsize>,
-    see: Box<dyn Fn(&Passing<'_>) -> bool + Send + Sync>,
+    hook: Box<dyn Fn(&ProxyEvent<'_>) -> bool + Send + Sync>,
 }
 
-impl Passer {
+impl Forwarder {
     /// Forwards requests until either side disconnects.
     fn serve(&self, mut client: impl Read + Write) {
         while let Some(request) = message(&mut client) {
             self.requests.fetch_add(1, Ordering::SeqCst);
             let text = String::from_utf8_lossy(&request);
             let method = text.split("\"method\":\"").nth(1).and_then(|rest| rest.split('"').next());
-            let method = method.expect("a request of JSON-RPC");
-            let see = |at| (self.see)(&Passing { method, at });
-            if !see(At::Before) {
+            let method = method.expect("a JSON-RPC request");
+            let hook = |at| (self.hook)(&ProxyEvent { method, at });
+            if !hook(Stage::Before) {
                 return;
             }
             let mut chain = TcpStream::connect(&self.chain).unwrap();
             chain.write_all(&request).unwrap();
             let Some(answer) = message(&mut chain) else { return };
-            if !see(At::Between)
+            if !hook(Stage::Between)
                 || client.write_all(&answer).and_then(|()| client.flush()).is_err()
-                || !see(At::After)
+                || !hook(Stage::After)
             {
                 return;
             }

@@ -48,12 +48,12 @@ impl Chain {
             .by_ref()
             .map_while(Result::ok)
             .find_map(|line| line.split_once("ws://").map(|(_, at)| format!("ws://{}", at.trim())))
-            .expect("it says where it listens");
+            .expect("Chopsticks prints its address");
         std::thread::spawn(move || lines.map_while(Result::ok).for_each(drop));
         Self { child, url, _directory: directory }
     }
 
-    pub(super) fn ask(&self, method: &str, params: &Value) -> Value {
+    pub(super) fn rpc(&self, method: &str, params: &Value) -> Value {
         let body = json!({ "jsonrpc": "2.0", "id": 1, "method": method, "params": params });
         let url = self.url.replace("ws://", "http://");
         let mut answer = ureq::post(&url).send_json(&body).expect("the chain's node answers");
@@ -64,8 +64,8 @@ impl Chain {
 
     pub(super) fn fund(&self, address: &str, amount: u64) {
         let account = json!({"providers": 1, "data": {"free": amount.to_string()}});
-        self.ask("dev_setStorage", &json!([{"System": {"Account": [[[address], account]]}}]));
-        self.ask("dev_newBlock", &json!([]));
+        self.rpc("dev_setStorage", &json!([{"System": {"Account": [[[address], account]]}}]));
+        self.rpc("dev_newBlock", &json!([]));
     }
 }
 
@@ -77,16 +77,16 @@ impl Drop for Chain {
     }
 }
 
-fn board(node: &Node) -> Value {
+fn anchor_status(node: &Node) -> Value {
     node.get("/v1/anchors").unwrap_or_default()
 }
 
 /// Returns tampered anchor files, each with a description and the expected error.
 fn tampered(good: &Value) -> Vec<(&'static str, Value, &'static str)> {
     let with = |field: &str, value: Value| {
-        let mut one = good.clone();
-        one[0][field] = value;
-        one
+        let mut file = good.clone();
+        file[0][field] = value;
+        file
     };
     // Changes the payload byte at this offset (see docs/spec/anchors.md).
     let byte = |at: usize| {
@@ -108,17 +108,17 @@ fn tampered(good: &Value) -> Vec<(&'static str, Value, &'static str)> {
         ("the result root", byte(90), "does not contain this anchor"),
         ("the next committee", byte(122), "does not contain this anchor"),
         ("the height", with("height", (height - 1).into()), "and not"),
-        ("a height to come", with("height", (height + 9_999).into()), "no block"),
+        ("a future height", with("height", (height + 9_999).into()), "no block"),
         ("the block", flipped("block"), "and not"),
-        ("the place in it", with("index", 0.into()), "is unsigned"),
-        ("a place beyond it", with("index", (index + 1).into()), "no extrinsic"),
+        ("the transaction index", with("index", 0.into()), "is unsigned"),
+        ("an index out of range", with("index", (index + 1).into()), "no extrinsic"),
         ("the transaction", flipped("transaction"), "a different hash"),
         ("an empty list", json!([]), "contains no anchors"),
     ]
 }
 
 #[test]
-fn an_epoch_is_anchored_by_the_hotkey_itself_and_a_stranger_can_verify_it() {
+fn substrate_anchor_verifies_and_tampering_is_rejected() {
     let chain = Chain::start();
     let home = Ganglion::new();
     subnet_of_two(&home, "3s");
@@ -134,14 +134,14 @@ fn an_epoch_is_anchored_by_the_hotkey_itself_and_a_stranger_can_verify_it() {
 
     // Epochs continue while the account is unfunded, and the status reports that anchoring is on
     // hold.
-    node.until("an account that cannot pay", |node| board(node)["held"] == true);
+    node.until("an account that cannot pay", |node| anchor_status(node)["held"] == true);
     node.until_epoch(2);
-    assert_eq!(board(&node)["done"], 0);
+    assert_eq!(anchor_status(&node)["done"], 0);
     let hotkey = pair(&home, "v").hotkey();
     chain.fund(&hotkey.to_string(), 1_000_000_000_000);
     let client = home.ok(&["anchor", "retry", "--node", "v"]);
     assert_eq!(client, "");
-    node.until("three final epochs", |node| board(node)["done"].as_u64() >= Some(3));
+    node.until("three final epochs", |node| anchor_status(node)["done"].as_u64() >= Some(3));
 
     let shown = home.ok(&["anchor", "status", "--node", "v"]);
     assert!(shown.contains(&format!("substrate:{GENESIS}:remark")), "{shown}");
@@ -165,17 +165,17 @@ fn an_epoch_is_anchored_by_the_hotkey_itself_and_a_stranger_can_verify_it() {
     assert!(checked.contains("its account signed it"), "{report}");
     assert!(checked.contains("the runtime reports that the call succeeded"), "{report}");
     for (what, file, reason) in tampered(&found) {
-        let ended = verify(&file, GENESIS);
-        assert!(ended.err.contains(reason) && ended.code == 1, "{what}: {ended:?}");
+        let output = verify(&file, GENESIS);
+        assert!(output.err.contains(reason) && output.code == 1, "{what}: {output:?}");
     }
-    let ended = verify(&found, &GENESIS.replace("45", "46"));
-    assert!(ended.err.contains("the settings specify") && ended.code == 1, "{ended:?}");
+    let output = verify(&found, &GENESIS.replace("45", "46"));
+    assert!(output.err.contains("the settings specify") && output.code == 1, "{output:?}");
 
     // `registry show` uses the same client. It fails because this runtime has no registry.
-    let asked = ["registry", "show", "--rpc", &chain.url, "--genesis", GENESIS, "--netuid", "1"];
-    let ended = home.run(&asked);
+    let flags = ["registry", "show", "--rpc", &chain.url, "--genesis", GENESIS, "--netuid", "1"];
+    let output = home.run(&flags);
     assert!(
-        ended.err.contains("too old to read the registry from") && ended.code == 2,
-        "{ended:?}"
+        output.err.contains("too old to read the registry from") && output.code == 2,
+        "{output:?}"
     );
 }

@@ -43,22 +43,22 @@ fn competition(home: &Ganglion) -> (Node, Node) {
 }
 
 #[track_caller]
-fn fails(home: &Ganglion, args: &[&str], code: &str) {
-    let ended = home.run(args);
-    assert!(ended.code != 0 && ended.err.contains(&format!("error[{code}]")), "{ended:?}");
+fn assert_fails(home: &Ganglion, args: &[&str], code: &str) {
+    let output = home.run(args);
+    assert!(output.code != 0 && output.err.contains(&format!("error[{code}]")), "{output:?}");
 }
 
 #[test]
-fn a_newcomer_submits_with_one_command_and_others_download_after_it_has_left() {
+fn submission_stays_downloadable_after_miner_stops() {
     let home = Ganglion::new();
     let (validator, miner) = competition(&home);
     let model = "weights ".repeat(150_000);
     home.file("model.bin", &model, 0o600);
     home.file("large.bin", &model.repeat(2), 0o600);
-    fails(&home, &["submit", "large.bin"], "rule-submission-size");
-    fails(&home, &["submit", "model.bin", "--node", "v"], "rule-not-miner");
-    fails(&home, &["submit", "model.bin", "--hotkey", "m"], "submission-node");
-    fails(&home, &["submission", "status"], "no-submission");
+    assert_fails(&home, &["submit", "large.bin"], "rule-submission-size");
+    assert_fails(&home, &["submit", "model.bin", "--node", "v"], "rule-not-miner");
+    assert_fails(&home, &["submit", "model.bin", "--hotkey", "m"], "submission-node");
+    assert_fails(&home, &["submission", "status"], "no-submission");
     assert!(miner.get("/v1/status").unwrap()["uid"].is_null(), "nothing was signed");
 
     let first = home.run(&["submit", "model.bin", "--json"]);
@@ -69,7 +69,7 @@ fn a_newcomer_submits_with_one_command_and_others_download_after_it_has_left() {
     assert_eq!(again["submission"]["submitted_at"], first["submission"]["submitted_at"]);
 
     home.ok(&["record", "set", "name", "Team\u{1b}[2J"]);
-    fails(&home, &["record", "set", "url", "x"], "rule-record-limit");
+    assert_fails(&home, &["record", "set", "url", "x"], "rule-record-limit");
     assert!(home.ok(&["record", "list", "--node", "v"]).contains(r"Team\u{1b}[2J"));
     let document = Document::new(&validator.text("/v1/openapi.json").unwrap());
     for route in ["", "/{participant}", "/{participant}/reports"]
@@ -80,19 +80,23 @@ fn a_newcomer_submits_with_one_command_and_others_download_after_it_has_left() {
         document.check("get", &route, (status, &body));
     }
     home.ok(&["record", "delete", "name"]);
-    fails(&home, &["record", "delete", "name"], "not-found");
+    assert_fails(&home, &["record", "delete", "name"], "not-found");
 
     drop(miner);
-    fails(&home, &["submit", "model.bin"], "api-unreachable");
+    assert_fails(&home, &["submit", "model.bin"], "api-unreachable");
     let status = home.ok(&["submission", "status", "new", "--node", "v"]);
     assert!(status.contains("number 1 in the queue") && status.contains("1 of 1"), "{status}");
     let download = |output| ["submission", "download", "new", "--node", "v", "--output", output];
     for (output, file) in [("copy.bin", "copy.bin"), ("copy", "copy/model.bin")] {
         assert_eq!(home.json(&download(output))["path"], output);
         assert!(std::fs::read_to_string(home.path(file)).unwrap() == model);
-        fails(&home, &download(output), "file-exists");
+        assert_fails(&home, &download(output), "file-exists");
     }
-    fails(&home, &["submission", "download", "--node", "v", "--output", "x"], "no-submission");
+    assert_fails(
+        &home,
+        &["submission", "download", "--node", "v", "--output", "x"],
+        "no-submission",
+    );
     let upload = ureq::post(format!("http://{}/v1/uploads", validator.api)).send(&[0; 40][..]);
     assert!(matches!(upload, Err(ureq::Error::StatusCode(401))), "{upload:?}");
 }
@@ -123,13 +127,13 @@ fn download_fails(recorded: &[u8], (indexed, part): (&[u8], &[u8]), code: &str) 
     let listener = runtime.block_on(tokio::net::TcpListener::bind("127.0.0.1:0")).unwrap();
     let (home, api) = (Ganglion::new(), listener.local_addr().unwrap().to_string());
     runtime.spawn(axum::serve(listener, router).into_future());
-    fails(&home, &["submission", "download", "--api", &api, "--output", "out/copy"], code);
+    assert_fails(&home, &["submission", "download", "--api", &api, "--output", "out/copy"], code);
     let left = std::fs::read_dir(home.path("out")).map_or(0, Iterator::count);
     assert_eq!(left, 0, "something was saved");
 }
 
 #[test]
-fn a_download_that_does_not_match_the_ledger_or_is_no_archive_saves_nothing() {
+fn invalid_download_saves_nothing() {
     let (recorded, other) = (&[1; 1_024][..], &[2; 1_024][..]);
     download_fails(recorded, (other, other), "submission-mismatch");
     download_fails(recorded, (recorded, other), "submission-mismatch");

@@ -66,7 +66,7 @@ fn subnet(url: &str, prompt: &str) -> (Ganglion, String) {
 const DOWNLOAD: [&str; 5] = ["model", "download", "t.toml", "--dir", "files"];
 
 #[test]
-fn a_download_resumes_and_leads_to_a_server() {
+fn download_resumes_and_prints_server_command() {
     let (url, offsets) = server();
     for (partial, expected) in [("GGUF", &[4, 12][..]), ("junk", &[4, 12, 0, 8, 16])] {
         let (home, digest) = subnet(&url, "Be brief.");
@@ -98,8 +98,8 @@ fn a_failed_download_leaves_nothing() {
         ("--url=file:///etc/passwd".into(), "model-source"),
         ("--ollama".into(), "model-source"),
     ] {
-        let ended = home.run(&[&DOWNLOAD[..], &[&flag, "--json"]].concat());
-        assert!(ended.code != 0 && ended.err.contains(code), "{ended:?}");
+        let output = home.run(&[&DOWNLOAD[..], &[&flag, "--json"]].concat());
+        assert!(output.code != 0 && output.err.contains(code), "{output:?}");
         assert!(!home.path("files").exists(), "{flag}");
     }
 }

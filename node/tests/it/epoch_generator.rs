@@ -62,7 +62,7 @@ fn close(state: &State, seeds: &[Vec<Digest>]) -> Commit {
 
 /// The number of epochs to execute, and the node's retention settings.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Life {
+pub(crate) struct HistoryOptions {
     pub(crate) epochs: u64,
     /// Epochs between snapshots; 0 disables them.
     pub(crate) snapshot_every: u64,
@@ -71,33 +71,43 @@ pub(crate) struct Life {
 
 /// Executes epochs from genesis in an initialised directory, committing, pruning and snapshotting
 /// as a node does. `manifest` must come from [`crate::world::manifest`]. Returns the final state.
-pub(crate) fn live(dir: &Path, manifest: &Manifest, validators: u8, life: Life) -> Arc<State> {
+pub(crate) fn generate_epochs(
+    dir: &Path,
+    manifest: &Manifest,
+    validators: u8,
+    history: HistoryOptions,
+) -> Arc<State> {
     let genesis = State::genesis(Arc::new(manifest.clone())).unwrap();
     let (mut store, _) = Store::open(dir, *genesis.subnet().as_bytes()).unwrap();
     let rows = genesis.rows().into_iter();
     let rows = rows.map(|((table, key), value)| StateChange { table, key, value: Some(value) });
     store.commit_genesis(genesis.genesis_cut().unwrap().to_bytes(), rows.collect()).unwrap();
-    go_on(store, Arc::new(genesis), validators, life)
+    continue_epochs(store, Arc::new(genesis), validators, history)
 }
 
 /// Executes further epochs, from `state` up to the planned last epoch.
-pub(crate) fn go_on(store: Store, state: Arc<State>, validators: u8, life: Life) -> Arc<State> {
-    let mut keeper = StoreWriter::new(store, life.archive);
+pub(crate) fn continue_epochs(
+    store: Store,
+    state: Arc<State>,
+    validators: u8,
+    history: HistoryOptions,
+) -> Arc<State> {
+    let mut writer = StoreWriter::new(store, history.archive);
     let mut state = state;
     let seeds: Vec<Vec<Digest>> =
-        (0..validators).map(|number| seeds(number, life.epochs)).collect();
-    for epoch in state.next_epoch().get()..=life.epochs {
-        keeper.keep_committee(&state);
-        keeper.reset_log(Epoch::new(epoch)).unwrap();
+        (0..validators).map(|number| seeds(number, history.epochs)).collect();
+    for epoch in state.next_epoch().get()..=history.epochs {
+        writer.keep_committee(&state);
+        writer.reset_log(Epoch::new(epoch)).unwrap();
         let commit = close(&state, &seeds);
-        keeper.commit(&commit).unwrap();
-        keeper.prune(&commit.state).unwrap();
+        writer.commit(&commit).unwrap();
+        writer.prune(&commit.state).unwrap();
         state = commit.state;
         let EpochBundle { cut, certificate, .. } = &commit.bundle;
-        if life.snapshot_every > 0 && epoch.is_multiple_of(life.snapshot_every) {
-            snapshots::keep(keeper.reader().snapshots(), &state, cut, certificate);
+        if history.snapshot_every > 0 && epoch.is_multiple_of(history.snapshot_every) {
+            snapshots::keep(writer.reader().snapshots(), &state, cut, certificate);
         }
-        if let Some(compaction) = keeper.compaction(&state) {
+        if let Some(compaction) = writer.compaction(&state) {
             compaction.run().unwrap();
         }
     }

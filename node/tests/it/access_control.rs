@@ -299,12 +299,12 @@ impl Site {
         let mut wrong = Vec::new();
         let all = Vec::from_iter(routes());
         for &(_, own_method, route) in &all {
-            let same = Vec::from_iter(all.iter().copied().filter(|one| one.2 == route));
+            let same = Vec::from_iter(all.iter().copied().filter(|entry| entry.2 == route));
             let parts = route.split('/').map(|part| if part.starts_with('{') { "x" } else { part });
             let path = parts.collect::<Vec<_>>().join("/");
-            for method in METHODS.into_iter().filter(|one| all_methods || *one == own_method) {
-                let asked = if method == "HEAD" { "GET" } else { method };
-                let class = same.iter().copied().find(|one| one.1 == asked);
+            for method in METHODS.into_iter().filter(|entry| all_methods || *entry == own_method) {
+                let effective = if method == "HEAD" { "GET" } else { method };
+                let class = same.iter().copied().find(|entry| entry.1 == effective);
                 let wanted =
                     class.map(|(class, ..)| expected(self.setup, opens, class, credential));
                 let (status, head, _) = connection.send(method, &path, "");
@@ -317,8 +317,9 @@ impl Site {
                     _ => Outcome::Open,
                 };
                 if wanted.map_or(outcome == Outcome::Open, |wanted| outcome != wanted) {
-                    let who = format!("{:?}, {listener:?} {host:?}, {credential:?}", self.setup);
-                    wrong.push(format!("{method} {route}: {status}, not {wanted:?} ({who})"));
+                    let context =
+                        format!("{:?}, {listener:?} {host:?}, {credential:?}", self.setup);
+                    wrong.push(format!("{method} {route}: {status}, not {wanted:?} ({context})"));
                 }
             }
         }
@@ -395,7 +396,8 @@ fn assert_all_routes_are_classified(world: &World) {
     let differing = Vec::from_iter(served.symmetric_difference(&known));
     assert!(differing.is_empty(), "classify these in ROUTES, or remove them: {differing:?}");
     for (method, path) in crate::openapi::document(world).operations() {
-        let is_known = routes().any(|one| one.1.eq_ignore_ascii_case(&method) && one.2 == path);
+        let is_known =
+            routes().any(|entry| entry.1.eq_ignore_ascii_case(&method) && entry.2 == path);
         assert!(is_known, "classify {method} {path} in ROUTES");
     }
 }

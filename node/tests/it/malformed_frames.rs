@@ -21,18 +21,18 @@ use libp2p::core::upgrade::{
 use libp2p::identity::Keypair;
 use libp2p::{Multiaddr, Transport as _, noise, tcp};
 
-use crate::hostile::{Host, stranger};
+use crate::invalid_gossip::{Host, connect_peer};
 
 /// Timeout for the node to respond or close the connection.
-const LIMIT: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 /// Allowed growth of the node's resident memory, in bytes.
-const MORE_MEMORY: u64 = 64 << 20;
+const MEMORY_GROWTH_MAX: u64 = 64 << 20;
 
 /// A connection upgrade that negotiates Yamux but exposes the raw byte stream.
 #[derive(Clone)]
-struct BelowYamux;
+struct RawYamux;
 
-impl UpgradeInfo for BelowYamux {
+impl UpgradeInfo for RawYamux {
     type Info = &'static str;
     type InfoIter = [&'static str; 1];
 
@@ -65,7 +65,7 @@ impl<C: AsyncRead + AsyncWrite + Unpin> StreamMuxer for Raw<C> {
     }
 }
 
-impl<C> OutboundConnectionUpgrade<C> for BelowYamux {
+impl<C> OutboundConnectionUpgrade<C> for RawYamux {
     type Output = Raw<C>;
     type Error = Infallible;
     type Future = Ready<Result<Raw<C>, Infallible>>;
@@ -75,7 +75,7 @@ impl<C> OutboundConnectionUpgrade<C> for BelowYamux {
     }
 }
 
-impl<C> InboundConnectionUpgrade<C> for BelowYamux {
+impl<C> InboundConnectionUpgrade<C> for RawYamux {
     type Output = Raw<C>;
     type Error = Infallible;
     type Future = Ready<Result<Raw<C>, Infallible>>;
@@ -112,7 +112,7 @@ async fn exchange(host: &Host, bytes: &[u8], seen: impl Fn(&[u8]) -> bool) -> Ve
     let mut transport = tcp::tokio::Transport::new(tcp::Config::default())
         .upgrade(Version::V1)
         .authenticate(noise::Config::new(&keypair).unwrap())
-        .multiplex(BelowYamux);
+        .multiplex(RawYamux);
     let options = DialOpts { role: Endpoint::Dialer, port_use: PortUse::New };
     let (_, Raw(mut raw)) = transport.dial(address, options).unwrap().await.unwrap();
     // The node may hang up before it has read everything.
@@ -130,8 +130,8 @@ async fn exchange(host: &Host, bytes: &[u8], seen: impl Fn(&[u8]) -> bool) -> Ve
 }
 
 async fn bounded<T>(what: &str, future: impl Future<Output = T>) -> T {
-    let done = tokio::time::timeout(LIMIT, future).await;
-    done.unwrap_or_else(|_| panic!("{LIMIT:?} without: {what}"))
+    let done = tokio::time::timeout(TIMEOUT, future).await;
+    done.unwrap_or_else(|_| panic!("timed out after {TIMEOUT:?}: {what}"))
 }
 
 /// Returns the node's resident memory, in bytes.
@@ -144,16 +144,16 @@ fn memory(host: &Host) -> u64 {
 
 /// Asserts that the node responds for three gossip heartbeats, accepts a peer, and stays within its
 /// memory allowance.
-async fn is_none_the_worse(host: &Host, before: u64) {
+async fn assert_healthy(host: &Host, before: u64) {
     let began = Instant::now();
     while began.elapsed() < Duration::from_secs(3) {
         assert!(host.node.text("/healthz").is_some(), "the node does not answer any more");
         tokio::task::yield_now().await;
     }
-    let (_, peer, _events) = stranger(host, 90).await;
+    let (_, peer, _events) = connect_peer(host, 90).await;
     assert!(peer.peers().iter().any(|peer| peer.connected));
     let after = memory(host);
-    assert!(after < before + MORE_MEMORY, "it holds {after} bytes, {before} before");
+    assert!(after < before + MEMORY_GROWTH_MAX, "memory grew from {before} to {after} bytes");
 }
 
 fn runtime() -> tokio::runtime::Runtime {
@@ -163,7 +163,7 @@ fn runtime() -> tokio::runtime::Runtime {
 /// GHSA-vxx9-2994-q338 and related bugs: a stream's first frame exceeds its window, or its credit
 /// exceeds the maximum window.
 #[test]
-fn yamux_frames_over_the_window_end_the_connection_and_nothing_else() {
+fn node_survives_oversized_yamux_frames() {
     const OVER: u32 = 256 * 1024 + 1;
     let host = Host::start();
     let before = memory(&host);
@@ -186,7 +186,7 @@ fn yamux_frames_over_the_window_end_the_connection_and_nothing_else() {
                 (0..8).map(|_| exchange(&host, frames, |read| !hangs_up && !read.is_empty()));
             bounded(&format!("an end to {what}"), futures::future::join_all(ends)).await;
         }
-        is_none_the_worse(&host, before).await;
+        assert_healthy(&host, before).await;
     });
 }
 
@@ -226,7 +226,7 @@ fn prune(topic: &str, backoff: u64) -> Vec<u8> {
 /// GHSA-gc42-3jg7-rxr2, -xqmp-fxgv-xvq5, -g3g5-x568-qvqx and -vrx6-jcp8-vm7m: backoffs that
 /// overflow the clock, and GRAFT and PRUNE messages for unknown topics.
 #[test]
-fn gossip_control_messages_overflow_no_clock_and_no_table() {
+fn node_survives_extreme_gossip_control_messages() {
     const PROTOCOL: &str = "/meshsub/1.1.0";
     let host = Host::start();
     let before = memory(&host);
@@ -260,8 +260,8 @@ fn gossip_control_messages_overflow_no_clock_and_no_table() {
                 read.windows(PROTOCOL.len()).any(|window| window == PROTOCOL.as_bytes())
             };
             let read = bounded("agreement on gossip", exchange(&host, &bytes, agreed)).await;
-            assert!(agreed(&read), "the node did not take the stream for gossip");
+            assert!(agreed(&read), "the node did not accept the gossip stream");
         }
-        is_none_the_worse(&host, before).await;
+        assert_healthy(&host, before).await;
     });
 }

@@ -5,14 +5,14 @@ use ganglion::api::types::EpochDetail;
 use ganglion_types::weights::{CommitScope, salt, score_root};
 use ganglion_types::{Body, Epoch, Item, Operation, Rao, WeightCommit, WeightReveal, seed};
 
-use crate::http::{get, lived};
+use crate::http::{get, subnet_with_history};
 use crate::world::{World, chain, hot, hotkey};
 
 const MAX: u16 = u16::MAX;
 
 #[test]
-fn explanations_say_what_the_certified_result_says() {
-    let world = lived();
+fn explanations_match_certified_result() {
+    let world = subnet_with_history();
     let explanation: Explanation = world.client().get("/v1/epochs/3/explain").unwrap();
     let text = |uid: usize| &explanation.rows[uid].text;
     assert_eq!(explanation.rows.len(), 5);
@@ -65,7 +65,7 @@ fn explanations_say_what_the_certified_result_says() {
 }
 
 #[test]
-fn explanations_tell_absence_minority_and_silence() {
+fn explains_stale_minority_and_missing_weights() {
     let world = World::new(&[50, 30, 20], 2);
     world.weigh(0, &[(3, MAX)]);
     world.weigh(1, &[(3, MAX)]);
@@ -105,7 +105,7 @@ fn explanations_tell_absence_minority_and_silence() {
 }
 
 /// Builds a validator's weight commit and matching reveal for an epoch.
-fn hidden(world: &World, number: u8, epoch: u64, entries: &[(u16, u16)]) -> [Item; 2] {
+fn commit_and_reveal(world: &World, number: u8, epoch: u64, entries: &[(u16, u16)]) -> [Item; 2] {
     let (subnet, signer, epoch) =
         (*world.view.now().state.subnet(), hotkey(number), Epoch::new(epoch));
     let seq = epoch.get();
@@ -128,16 +128,16 @@ fn hidden(world: &World, number: u8, epoch: u64, entries: &[(u16, u16)]) -> [Ite
 }
 
 #[test]
-fn explanations_take_hidden_rows_from_the_cut_that_shows_them() {
+fn explanations_use_revealed_weights() {
     let world = World::changed(&[50, 30, 20], 2, |manifest| {
         manifest.hyperparameters.commit_reveal_weights_enabled = true;
     });
-    let said: Vec<[Item; 2]> =
-        (0..3).map(|number| hidden(&world, number, 1, &[(3, MAX), (4, 7)])).collect();
-    said.iter().for_each(|[commit, _]| world.submit(commit.clone()));
+    let pairs: Vec<[Item; 2]> =
+        (0..3).map(|number| commit_and_reveal(&world, number, 1, &[(3, MAX), (4, 7)])).collect();
+    pairs.iter().for_each(|[commit, _]| world.submit(commit.clone()));
     world.close();
     // The last validator never reveals.
-    said.iter().take(2).for_each(|[_, reveal]| world.submit(reveal.clone()));
+    pairs.iter().take(2).for_each(|[_, reveal]| world.submit(reveal.clone()));
     world.close();
     world.close();
     let client = world.client();
@@ -154,7 +154,7 @@ fn explanations_take_hidden_rows_from_the_cut_that_shows_them() {
 }
 
 #[test]
-fn explanations_tell_what_went_to_delegators() {
+fn explains_pay_to_delegators() {
     let world = World::new(&[50], 2);
     let (hotkey, amount) = (hotkey(0), Rao::new(4 * Rao::PER_UNIT));
     world.submit(world.operation(2, 0, Operation::Delegate { hotkey, amount }));

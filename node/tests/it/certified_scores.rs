@@ -13,8 +13,8 @@ use tokio::task::block_in_place;
 
 use crate::leaderboard::{board, sealed, send};
 use crate::marking::{assert_shows, screen};
-use crate::run::{Ended, Ganglion};
-use crate::served::listen;
+use crate::model_server::listen;
+use crate::run::{CommandOutput, Ganglion};
 use crate::world::{World, hot, hotkey, secret};
 
 /// The size of a small file's archive.
@@ -62,7 +62,7 @@ fn decide(world: &World, uid: u16, rival: &[u32]) {
 }
 
 /// Runs a command against the test subnet's API as the node of uid 2, with a mock submission store.
-fn as_miner(world: &Arc<World>, args: &[&str], on_upload: fn(&World)) -> Ended {
+fn as_miner(world: &Arc<World>, args: &[&str], on_upload: fn(&World)) -> CommandOutput {
     let holding = || Holding::new(&Digest::ZERO, SIZE, SIZE, None);
     let [for_status, for_upload, for_reports] = [world; 3].map(Arc::clone);
     let status = move || async move {
@@ -109,7 +109,8 @@ fn scores_are_certified_without_any_report() {
     assert_eq!((detail.lead_ppm, detail.scores), (250_000, Some(scores)));
     let target = board.score_to_beat.unwrap();
     assert_eq!((target.score_ppm, target.certified), (807_960, true));
-    let best: Vec<_> = board.best_scores.iter().map(|one| (one.score_ppm, one.certified)).collect();
+    let best: Vec<_> =
+        board.best_scores.iter().map(|entry| (entry.score_ppm, entry.certified)).collect();
     assert_eq!(best, [(400_000, true), (800_000, true)]);
     assert_shows(
         &screen(&world, &["leaderboard"]),
@@ -118,7 +119,7 @@ fn scores_are_certified_without_any_report() {
 }
 
 #[test]
-fn a_loser_that_led_in_weight_reads_why_it_lost() {
+fn explains_loss_despite_lead_in_weight() {
     let world = queued();
     decide(&world, 3, &[500_000, 500_000, 0]);
     let status = as_miner(&world, &["submission", "status", "3"], |_| ());
@@ -132,14 +133,14 @@ fn only_the_flag_gives_up_a_lead() {
     let world = queued();
     // The first command finds the earlier submission queued, and the second finds it leading.
     for _ in 0..2 {
-        let ended =
+        let output =
             as_miner(&world, &["submit", "new.py", "--no-wait"], |world| decide(world, 2, &[0]));
-        assert_shows(&ended.err, &["error[rule-frozen]", "--give-up-lead"]);
+        assert_shows(&output.err, &["error[rule-frozen]", "--give-up-lead"]);
     }
     for mode in ["--dry-run", "--no-wait"] {
         assert_eq!(board(&world).leader.unwrap().uid, Some(2));
-        let ended = as_miner(&world, &["submit", "new.py", "--give-up-lead", mode], |_| ());
-        assert!(ended.code == 0 && ended.err.contains("This ends your lead"), "{ended:?}");
+        let output = as_miner(&world, &["submit", "new.py", "--give-up-lead", mode], |_| ());
+        assert!(output.code == 0 && output.err.contains("This ends your lead"), "{output:?}");
     }
     let board = board(&world);
     assert_eq!((board.leader, board.queue[0].uid, board.queue[0].place), (None, 2, 2));

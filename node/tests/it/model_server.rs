@@ -17,7 +17,7 @@ use tokio::time::Instant;
 
 use crate::run::Ganglion;
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 const ALPHABET: &str = "abcdefghijklmnopqrstuvwxyz";
 /// The only token of every prompt.
 const START: u8 = b'a' - 1;
@@ -128,14 +128,14 @@ async fn score(scorer: &WorkerHandle, task: &MadeTask, outputs: Vec<Vec<u8>>) ->
         .score_until(
             task.clone(),
             (0..).zip(outputs).map(answer).collect(),
-            Instant::now() + PATIENCE,
+            Instant::now() + TIMEOUT,
         )
         .await
         .unwrap()
 }
 
 async fn mine(miner: &WorkerHandle, task: &MadeTask) -> Vec<u8> {
-    miner.forward_until(task.input.clone(), None, Instant::now() + PATIENCE).await.unwrap()
+    miner.forward_until(task.input.clone(), None, Instant::now() + TIMEOUT).await.unwrap()
 }
 
 #[tokio::test]
@@ -156,8 +156,12 @@ async fn chat_fidelity_verifies_a_sample_with_either_kind_of_reference() {
         )
         .await;
         assert_eq!(first.scores, [1_000_000, 0, 0, 0, 0].map(Some), "{first:?}");
-        let mut found: Vec<_> =
-            first.findings.rejected.iter().map(|one| (one.uid, one.disqualify)).collect();
+        let mut found: Vec<_> = first
+            .findings
+            .rejected
+            .iter()
+            .map(|rejection| (rejection.uid, rejection.disqualify))
+            .collect();
         found.sort_unstable();
         assert_eq!(found, [(1, true), (2, true), (3, false), (4, false)]);
         let second = score(&scorer, &tasks[1], vec![text(ALPHABET); 5]).await;
@@ -198,7 +202,7 @@ async fn a_plausible_token_is_not_split_because_its_start_is_likelier() {
 }
 
 #[tokio::test]
-async fn an_answer_for_one_hotkey_is_worth_nothing_to_another() {
+async fn answer_copied_from_another_hotkey_scores_zero() {
     let (url, _) = serve(true).await;
     let (scorer, miner) = (
         worker(&url, Role::Validator, "embeddings", "v"),
@@ -215,7 +219,7 @@ async fn a_reference_that_is_not_the_pinned_model_is_refused() {
     scorer.configure(Some(json!({"parameters": 27})));
     let mut state = scorer.state();
     let down = tokio::time::timeout(
-        PATIENCE,
+        TIMEOUT,
         state.wait_for(|state| matches!(state, WorkerState::BackOff { .. })),
     );
     let reason = format!("{:?}", *down.await.unwrap().unwrap());
@@ -228,7 +232,7 @@ async fn a_reference_that_is_not_the_pinned_model_is_refused() {
 #[tokio::test]
 async fn other_tasks_are_posted_to_the_url() {
     let miner = worker(&format!("{}/double", serve(false).await.0), Role::Miner, "pairs", "0");
-    assert_eq!(miner.forward(b"3".into(), None, PATIENCE).await.unwrap(), b"[3,3]");
+    assert_eq!(miner.forward(b"3".into(), None, TIMEOUT).await.unwrap(), b"[3,3]");
 }
 
 #[tokio::test]
@@ -247,17 +251,17 @@ async fn calibration_fails_if_the_substitute_passes() {
         &url,
     ]
     .map(str::to_owned);
-    let ended = tokio::task::spawn_blocking(move || {
+    let output = tokio::task::spawn_blocking(move || {
         Ganglion::new().run(&args.each_ref().map(String::as_str))
     })
     .await
     .unwrap();
     assert!(
-        ended.code == 1 && ended.err.contains("rejects only 0 of the substitute's 2"),
-        "{ended:?}"
+        output.code == 1 && output.err.contains("rejects only 0 of the substitute's 2"),
+        "{output:?}"
     );
     let table: toml::Table =
-        ended.out[ended.out.find("\n[task.params]").unwrap()..].parse().unwrap();
+        output.out[output.out.find("\n[task.params]").unwrap()..].parse().unwrap();
     assert_eq!(table["task"]["params"]["parameters"].as_integer(), Some(26));
 }
 
@@ -279,13 +283,13 @@ fn mistakes_about_servers_in_a_testnet_file_are_explained() {
         ("[manifest.task]\ntype = 'chat'\n".into(), "the url of its reference model's server"),
     ] {
         let file = ganglion.file("t.toml", &text, 0o644);
-        let ended = ganglion.run(&[
+        let output = ganglion.run(&[
             "testnet",
             "up",
             &file,
             "--dir",
             &ganglion.path("net").display().to_string(),
         ]);
-        assert!(ended.code == 2 && ended.err.contains(part), "{text}: {ended:?}");
+        assert!(output.code == 2 && output.err.contains(part), "{text}: {output:?}");
     }
 }

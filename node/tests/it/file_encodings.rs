@@ -9,7 +9,7 @@ use serde_json::json;
 
 use crate::process::subnet_of_two;
 use crate::run::Ganglion;
-use crate::world::{World, hot, hotkey, lived_on_disk, manifest};
+use crate::world::{World, hot, hotkey, manifest, write_history};
 
 const PHRASE: &str = "legal winner thank year wave sausage worth useful legal winner thank yellow";
 
@@ -35,8 +35,8 @@ fn assert_same(home: &Ganglion, name: &str, text: &str, command: &str) {
     let expected = home.ok(&args);
     for (variant, bytes) in variants(text) {
         fs::write(&path, bytes).unwrap();
-        let ended = home.run(&args);
-        assert_eq!((ended.code, &ended.out), (0, &expected), "{name}, {variant}: {}", ended.err);
+        let output = home.run(&args);
+        assert_eq!((output.code, &output.out), (0, &expected), "{name}, {variant}: {}", output.err);
     }
 }
 
@@ -121,11 +121,11 @@ fn tasks_and_receipts() {
 
 #[test]
 fn proofs_and_epoch_exports() {
-    let home = crate::asking::home(&[0]);
+    let home = crate::api_commands::home(&[0]);
     let manifest = manifest(&[50], 1, ganglion_types::Hyperparameters::default());
     home.file("s.toml", &ganglion::manifest::render(&manifest), 0o600);
     home.ok(&["init", "--manifest", "s.toml", "--hotkey", "h0", "--data-dir", "node"]);
-    lived_on_disk(&home.path("node"), &manifest, 2, false);
+    write_history(&home.path("node"), &manifest, 2, false);
     let proof = home.ok(&["epoch", "prove", "2", &hotkey(0).to_string(), "--dir", "node"]);
     assert_same(&home, "proof.json", &proof, "verify proof.json --genesis node/subnet.toml");
     let start =
@@ -150,8 +150,8 @@ fn an_empty_file_is_refused_as_empty() {
             ("task submit --file empty", "the task is empty"),
             ("chat --api-key-file empty hello", "empty is empty"),
         ] {
-            let ended = home.run(&command.split(' ').collect::<Vec<_>>());
-            assert!(ended.code == 2 && ended.err.contains(message), "{command}: {ended:?}");
+            let output = home.run(&command.split(' ').collect::<Vec<_>>());
+            assert!(output.code == 2 && output.err.contains(message), "{command}: {output:?}");
         }
     }
 }
@@ -168,23 +168,23 @@ fn a_file_that_would_give_an_unexpected_key_is_refused() {
         (format!("{PHRASE}//0\nmy miner").as_bytes(), &import, "has more lines"),
     ] {
         fs::write(home.file("k.json", "", 0o600), content).unwrap();
-        let ended = home.run(args);
-        assert!(ended.code == 2 && ended.err.contains(message), "{ended:?}");
-        assert!(!ended.err.contains("sausage"), "{ended:?}");
+        let output = home.run(args);
+        assert!(output.code == 2 && output.err.contains(message), "{output:?}");
+        assert!(!output.err.contains("sausage"), "{output:?}");
     }
 }
 
 #[test]
-fn key_commands_take_padded_addresses_and_recognize_mistyped_ones() {
-    let home = crate::asking::home(&[0]);
+fn key_commands_trim_addresses_and_report_typos() {
+    let home = crate::api_commands::home(&[0]);
     let address = hotkey(0).to_string();
     for command in ["show", "export", "seed-tail"] {
         let expected = home.ok(&["keys", command, "h0"]);
         assert_eq!(home.ok(&["keys", command, &format!(" {address}\u{a0}\r")]), expected);
         for mistyped in [address.replacen('5', "6", 1), address[1..].into(), format!("{address}.")]
         {
-            let ended = home.run(&["keys", command, &mistyped]);
-            assert!(ended.err.starts_with("error[address-form]"), "{ended:?}");
+            let output = home.run(&["keys", command, &mistyped]);
+            assert!(output.err.starts_with("error[address-form]"), "{output:?}");
         }
         let unknown = home.run(&["keys", command, &hotkey(1).to_string()]);
         assert!(unknown.err.contains("no key file here has"), "{unknown:?}");

@@ -72,12 +72,12 @@ impl Host {
     fn score_of(&self, peer: &Hotkey) -> f64 {
         let text = self.node.text("/v1/peers").unwrap();
         let peers: Vec<ganglion::api::types::Peer> = serde_json::from_str(&text).unwrap();
-        peers.iter().find(|one| one.hotkey == peer.to_string()).unwrap().score
+        peers.iter().find(|entry| entry.hotkey == peer.to_string()).unwrap().score
     }
 }
 
 /// Connects an unregistered peer, and returns its hotkey, network handle and event receiver.
-pub(crate) async fn stranger(
+pub(crate) async fn connect_peer(
     node: &Host,
     seed: u8,
 ) -> (Hotkey, p2p::Handle, mpsc::Receiver<p2p::Event>) {
@@ -112,15 +112,20 @@ fn signed(subnet: SubnetId, key: &KeyPair, body: Weights) -> Vec<u8> {
 }
 
 /// An invalid item's topic and bytes, and the expected `kind` and `result` metric labels.
-type Bad = (Topic, Vec<u8>, &'static str, &'static str);
+type InvalidItem = (Topic, Vec<u8>, &'static str, &'static str);
 
 /// Returns invalid items that an honest but out-of-sync peer might forward.
-fn innocent(subnet: SubnetId, key: &KeyPair, stranger: &KeyPair) -> Vec<Bad> {
+fn unpenalised_items(subnet: SubnetId, key: &KeyPair, unregistered: &KeyPair) -> Vec<InvalidItem> {
     let row = |key: &KeyPair, epoch| weights(key, epoch, 1 << 40, &[(1, 65_535)]);
     vec![
         (Topic::Weights, signed(subnet, key, row(key, 0)), "weights", "stale"),
         (Topic::Weights, signed(subnet, key, row(key, 9)), "weights", "future"),
-        (Topic::Weights, signed(subnet, stranger, row(stranger, 1)), "weights", "not_permitted"),
+        (
+            Topic::Weights,
+            signed(subnet, unregistered, row(unregistered, 1)),
+            "weights",
+            "not_permitted",
+        ),
         (
             Topic::Weights,
             signed(subnet, key, weights(key, 1, 1 << 41, &[(7, 65_535)])),
@@ -131,7 +136,7 @@ fn innocent(subnet: SubnetId, key: &KeyPair, stranger: &KeyPair) -> Vec<Bad> {
 }
 
 /// Returns invalid items that no honest peer would forward.
-fn guilty(subnet: SubnetId, key: &KeyPair) -> Vec<Bad> {
+fn penalised_items(subnet: SubnetId, key: &KeyPair) -> Vec<InvalidItem> {
     let good = signed(subnet, key, weights(key, 1, 1 << 42, &[(1, 65_535)]));
     let mut forged = good.clone();
     if let Some(last) = forged.last_mut() {
@@ -159,7 +164,7 @@ fn guilty(subnet: SubnetId, key: &KeyPair) -> Vec<Bad> {
     ]
 }
 
-fn send(node: &Host, from: &p2p::Handle, bad: Vec<Bad>) -> Vec<Vec<u8>> {
+fn send(node: &Host, from: &p2p::Handle, bad: Vec<InvalidItem>) -> Vec<Vec<u8>> {
     let mut sent = Vec::new();
     for (topic, bytes, kind, result) in bad {
         let before = node.counted(kind, result);
@@ -171,22 +176,22 @@ fn send(node: &Host, from: &p2p::Handle, bad: Vec<Bad>) -> Vec<Vec<u8>> {
 }
 
 #[test]
-fn bad_items_from_a_second_client_are_counted_blamed_and_never_forwarded() {
+fn invalid_gossip_is_counted_penalised_and_not_forwarded() {
     let node = Host::start();
     let key = pair(&node.home, "v");
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
-    let ((sender, handle, _events), (_, listener, mut heard)) =
-        runtime.block_on(async { (stranger(&node, 51).await, stranger(&node, 52).await) });
+    let ((sender, handle, _events), (_, listener, mut received)) =
+        runtime.block_on(async { (connect_peer(&node, 51).await, connect_peer(&node, 52).await) });
     let other = KeyPair::from_seed(&[53; 32]);
-    let mut bad = send(&node, &handle, innocent(node.subnet, &key, &other));
+    let mut bad = send(&node, &handle, unpenalised_items(node.subnet, &key, &other));
     let score = node.score_of(&sender);
-    assert!(score >= -0.5, "blamed for what it could not know: {score}");
+    assert!(score >= -0.5, "penalised for items it could not validate: {score}");
     // Use a new peer for each item, because the node ignores a peer after a few invalid ones.
-    for (seed, case) in (60..).zip(guilty(node.subnet, &key)) {
-        let (guilty, theirs, _events) = runtime.block_on(stranger(&node, seed));
+    for (seed, case) in (60..).zip(penalised_items(node.subnet, &key)) {
+        let (offender, theirs, _events) = runtime.block_on(connect_peer(&node, seed));
         bad.extend(send(&node, &theirs, vec![case]));
-        node.until("the sender's score falls", || node.score_of(&guilty) < -1.0);
+        node.until("the sender's score falls", || node.score_of(&offender) < -1.0);
     }
 
     // The listener must be connected only to the node, so that all it receives was forwarded by the
@@ -199,7 +204,7 @@ fn bad_items_from_a_second_client_are_counted_blamed_and_never_forwarded() {
     runtime.block_on(async {
         let limit = tokio::time::Instant::now() + Duration::from_secs(20);
         loop {
-            let event = tokio::time::timeout_at(limit, heard.recv()).await;
+            let event = tokio::time::timeout_at(limit, received.recv()).await;
             let event =
                 event.expect("the good item arrives within 20 s").expect("the network runs");
             if let p2p::Event::Gossip { bytes, .. } = event {
@@ -213,12 +218,12 @@ fn bad_items_from_a_second_client_are_counted_blamed_and_never_forwarded() {
 }
 
 #[test]
-fn a_locked_directory_and_a_taken_port_end_with_one_sentence_and_its_cure() {
+fn reports_locked_directory_and_taken_port_with_hint() {
     let node = Host::start();
-    let ended = node.home.run(&["run", "--node", "v"]);
-    assert_eq!(ended.code, 3, "{ended:?}");
-    assert!(ended.err.contains("error[data-locked]: "), "{ended:?}");
-    assert!(ended.err.contains("  help: Stop the process"), "{ended:?}");
+    let output = node.home.run(&["run", "--node", "v"]);
+    assert_eq!(output.code, 3, "{output:?}");
+    assert!(output.err.contains("error[data-locked]: "), "{output:?}");
+    assert!(output.err.contains("  help: Stop the process"), "{output:?}");
 
     let taken = node.address.split("/p2p/").next().unwrap().to_owned();
     let api = node.node.api.clone();
@@ -238,9 +243,9 @@ fn a_locked_directory_and_a_taken_port_end_with_one_sentence_and_its_cure() {
             "--api",
             api,
         ]);
-        let ended = node.home.run(&["run", "--node", name]);
-        assert_eq!(ended.code, 3, "{ended:?}");
-        assert!(ended.err.contains("  help: Stop the process that listens there"), "{ended:?}");
+        let output = node.home.run(&["run", "--node", name]);
+        assert_eq!(output.code, 3, "{output:?}");
+        assert!(output.err.contains("  help: Stop the process that listens there"), "{output:?}");
     }
     // The node that owns the lock and the ports is unaffected.
     assert!(node.node.text("/healthz").is_some());

@@ -6,7 +6,7 @@ use crate::process::{Node, subnet_of_two};
 use crate::run::Ganglion;
 
 #[test]
-fn every_start_that_lacks_open_files_or_file_size_names_the_limit() {
+fn startup_names_exhausted_file_limit() {
     let home = Ganglion::new();
     subnet_of_two(&home, "2s");
     Node::init(&home, "v", "default", &[]);
@@ -15,10 +15,10 @@ fn every_start_that_lacks_open_files_or_file_size_names_the_limit() {
         let script = format!("ulimit {flag} {limit} && exec \"$0\" run --exit-with-stdin");
         let mut command = Command::new("sh");
         command.args(["-c", &script, env!("CARGO_BIN_EXE_ganglion")]);
-        let ended =
+        let output =
             command.env("GANGLION_HOME", home.path("home")).stdin(Stdio::null()).output().unwrap();
-        let text = String::from_utf8_lossy(&ended.stderr);
-        assert_eq!(ended.status.code(), Some(3), "{script}: {text}");
+        let text = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.code(), Some(3), "{script}: {text}");
         assert!(text.contains(&format!("ulimit {flag}")) && !text.contains("damaged"), "{text}");
     }
     assert!(!home.path("home/nodes/default/state.corrupt-1").exists());

@@ -8,8 +8,8 @@ use ganglion::api::types::{Amount, Metagraph};
 use ganglion_types::op::consent_hash;
 use ganglion_types::{Body, Epoch, ExtensionOp, Item, Operation, Rao, RegistryOp, Role, sign};
 
-use crate::http::{get, lived, refusal};
-use crate::run::{Ended, Ganglion};
+use crate::http::{get, refusal, subnet_with_history};
+use crate::run::{CommandOutput, Ganglion};
 use crate::world::{World, coldkey, hot, hotkey};
 
 const UNIT: u64 = Rao::PER_UNIT;
@@ -18,13 +18,13 @@ fn read<T: serde::de::DeserializeOwned>(world: &World, path: &str) -> T {
     world.client().get(path).unwrap()
 }
 
-fn run(world: &World, args: &[&str]) -> Ended {
+fn run(world: &World, args: &[&str]) -> CommandOutput {
     Ganglion::new().run(&[args, &["--api", &world.api()]].concat())
 }
 
 #[test]
 fn an_epoch_without_its_result_is_gone_and_keeps_its_cut() {
-    let world = lived();
+    let world = subnet_with_history();
     let complete: EpochReport = read(&world, "/v1/epochs/2");
     world.prune_results(3);
     for route in ["", "/payouts", "/explain"] {
@@ -48,8 +48,8 @@ fn an_epoch_without_its_result_is_gone_and_keeps_its_cut() {
 }
 
 #[test]
-fn the_oldest_result_is_explained_as_it_was_with_its_predecessor() {
-    let world = lived();
+fn pruning_previous_result_keeps_explanation() {
+    let world = subnet_with_history();
     let text = || read::<Explanation>(&world, "/v1/epochs/3/explain").to_text();
     let before = text();
     world.prune_results(3);
@@ -76,7 +76,7 @@ fn weights_that_counted_and_cannot_be_found_are_named() {
 
 #[test]
 fn the_last_result_is_read_after_a_restart_and_awaited_after_a_snapshot() {
-    let world = lived();
+    let world = subnet_with_history();
     let paid = || read::<Metagraph>(&world, "/v1/metagraph").rows[3].paid_rao;
     let before = paid();
     world.view.update(|view| view.result = None);
@@ -91,8 +91,8 @@ fn the_last_result_is_read_after_a_restart_and_awaited_after_a_snapshot() {
 }
 
 #[test]
-fn an_epoch_has_the_stake_that_signed_it_then() {
-    let world = lived();
+fn epoch_reports_historical_signing_stake() {
+    let world = subnet_with_history();
     let amount = Rao::new(2 * UNIT);
     world.submit(world.operation(1, 0, Operation::Stake { hotkey: hotkey(1), amount }));
     (0..3).for_each(|_| _ = world.close());
@@ -103,8 +103,8 @@ fn an_epoch_has_the_stake_that_signed_it_then() {
 
 #[test]
 fn a_syncing_node_says_that_its_figures_are_not_current() {
-    let world = lived();
-    let (own, stranger) = (coldkey(3).to_string(), coldkey(50).to_string());
+    let world = subnet_with_history();
+    let (own, unknown) = (coldkey(3).to_string(), coldkey(50).to_string());
     let id = "0".repeat(64);
     let commands: [&[&str]; 10] = [
         &["metagraph"],
@@ -113,7 +113,7 @@ fn a_syncing_node_says_that_its_figures_are_not_current() {
         &["epoch", "list"],
         &["epoch", "show"],
         &["wallet", &own],
-        &["wallet", &stranger],
+        &["wallet", &unknown],
         &["operation", &id],
         &["record", "list"],
         &["subnet", "revisions"],
@@ -122,27 +122,27 @@ fn a_syncing_node_says_that_its_figures_are_not_current() {
     world.view.update(|view| view.behind = Some(Epoch::new(90)));
     world.view.set_condition(Default::default());
     for command in commands {
-        let Ended { out, err, .. } = run(&world, command);
+        let CommandOutput { out, err, .. } = run(&world, command);
         let text = (out + &err).to_lowercase();
         assert!(text.contains("not current") && text.contains("as of epoch 3"), "{text}");
     }
     assert!(run(&world, &["metagraph", "--json"]).out.contains(r#""current": false"#));
-    for route in [format!("/v1/accounts/{stranger}"), "/v1/participants/9/history".into()] {
+    for route in [format!("/v1/accounts/{unknown}"), "/v1/participants/9/history".into()] {
         let message = refusal(get(&world, &route), 404, "not_found");
         assert!(message.contains("as of epoch 3") && message.contains("not current"), "{message}");
     }
 }
 
 #[test]
-fn an_account_has_its_payments_and_operations_as_far_as_they_are_kept() {
-    let world = lived();
+fn account_history_covers_retained_epochs() {
+    let world = subnet_with_history();
     let amount = Rao::new(UNIT);
     world.submit(world.operation(1, 0, Operation::Transfer { to: coldkey(3), amount }));
     world.submit(world.operation(2, 0, Operation::Transfer { to: coldkey(4), amount }));
     world.close();
     let account = format!("/v1/accounts/{}", coldkey(3));
     let page: AccountHistory = read(&world, &format!("{account}/history"));
-    let paid: u64 = page.payments.iter().map(|one| one.amount_rao.0).sum();
+    let paid: u64 = page.payments.iter().map(|payment| payment.amount_rao.0).sum();
     let balance = world.view.state().account(&coldkey(3)).balance.get();
     assert_eq!((page.from, page.to, page.next, 101 * UNIT + paid), (1, 4, None, balance));
     let [received] = &page.operations[..] else { panic!("{page:?}") };
@@ -155,7 +155,7 @@ fn an_account_has_its_payments_and_operations_as_far_as_they_are_kept() {
     refusal(get(&world, &format!("{account}/history?to=2")), 410, "gone");
     let earnings: Earnings = read(&world, &format!("{account}/earnings"));
     let [source] = &earnings.sources[..] else { panic!("{earnings:?}") };
-    let paid: u64 = kept.payments.iter().map(|one| one.amount_rao.0).sum();
+    let paid: u64 = kept.payments.iter().map(|payment| payment.amount_rao.0).sum();
     assert_eq!((source.uid, source.from, source.span_ms), (Some(3), 3, 20_000));
     assert_eq!((source.paid_rao.0, source.per_day_rao.0), (paid, paid * 4_320));
     let shown = run(&world, &["wallet", &coldkey(3).to_string()]).out;
@@ -188,14 +188,14 @@ fn each_uid_of_an_account_earns_from_its_own_registration() {
     let AccountHistory { payments, .. } = read(&world, &format!("{account}/history"));
     assert_eq!(payments[0].uids, [1, 3]);
     let earned: u64 = sources.iter().map(|source| source.paid_rao.0).sum();
-    assert_eq!(earned, payments.iter().map(|one| one.amount_rao.0).sum::<u64>());
+    assert_eq!(earned, payments.iter().map(|payment| payment.amount_rao.0).sum::<u64>());
     // Result rows also contain hotkeys, which must not be matched as accounts.
     let other: AccountHistory = read(&world, &format!("/v1/accounts/{}/history", hotkey(1)));
     assert!(other.payments.is_empty(), "{other:?}");
 }
 
 #[test]
-fn a_display_name_stands_beside_the_hotkey_and_stays_text() {
+fn display_name_is_escaped_and_follows_hotkey() {
     let world = World::changed(&[50], 1, |manifest| {
         manifest.hyperparameters.extensions.records_per_uid = 4;
     });

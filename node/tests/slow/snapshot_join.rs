@@ -14,7 +14,7 @@ use ganglion_types::{
 };
 use tokio::runtime::Runtime;
 
-use crate::forward::{Life, live};
+use crate::epoch_generator::{HistoryOptions, generate_epochs};
 use crate::process::{Node, free_port, peer_of};
 use crate::run::Ganglion;
 use crate::world::{hot, hotkey, manifest, secret};
@@ -58,7 +58,7 @@ type Script = Arc<dyn Fn(&Request, Response) -> Option<Response> + Send + Sync>;
 struct Scripted {
     _runtime: Runtime,
     address: String,
-    asked: Arc<Mutex<Vec<Request>>>,
+    requested: Arc<Mutex<Vec<Request>>>,
 }
 
 impl Scripted {
@@ -69,11 +69,11 @@ impl Scripted {
         config.listen = vec![listen.clone()];
         config.discover = false;
         let (network, mut events) = runtime.block_on(p2p::start(config)).unwrap();
-        let asked = Arc::new(Mutex::new(Vec::new()));
-        let seen = Arc::clone(&asked);
+        let requested = Arc::new(Mutex::new(Vec::new()));
+        let seen = Arc::clone(&requested);
         runtime.spawn(async move {
             // Tokens of requests that are never answered.
-            let mut kept = Vec::new();
+            let mut unanswered = Vec::new();
             while let Some(event) = events.recv().await {
                 let p2p::Event::Request { token, request, .. } = event else { continue };
                 let Some(wanted) = request.request.clone() else { continue };
@@ -86,26 +86,26 @@ impl Scripted {
                     Some(answer) => {
                         network.respond(token, proto::Response { response: Some(answer) });
                     }
-                    None => kept.push(token),
+                    None => unanswered.push(token),
                 }
             }
         });
         let peer = p2p::peer_id(&hotkey(number)).unwrap();
-        Self { _runtime: runtime, address: format!("{listen}/p2p/{peer}"), asked }
+        Self { _runtime: runtime, address: format!("{listen}/p2p/{peer}"), requested }
     }
 
-    fn asked_for_chunks(&self) -> Vec<u32> {
-        let asked = self.asked.lock().unwrap();
+    fn requested_chunks(&self) -> Vec<u32> {
+        let requested = self.requested.lock().unwrap();
         let chunk = |request: &Request| match request {
-            Request::Chunk(asked) => Some(asked.index),
+            Request::Chunk(requested) => Some(requested.index),
             _ => None,
         };
-        asked.iter().filter_map(chunk).collect()
+        requested.iter().filter_map(chunk).collect()
     }
 }
 
 /// Returns the header and chunks of a different state that claims the real snapshot's cut.
-fn false_state(manifest: &Manifest, header: &Snapshot) -> (proto::Snapshot, Vec<Vec<u8>>) {
+fn forged_state(manifest: &Manifest, header: &Snapshot) -> (proto::Snapshot, Vec<Vec<u8>>) {
     let state = State::genesis(Arc::new(manifest.clone())).unwrap();
     let rows = state.rows();
     let rows = rows.iter().map(|((table, key), value)| (*table, &key[..], &value[..]));
@@ -114,30 +114,30 @@ fn false_state(manifest: &Manifest, header: &Snapshot) -> (proto::Snapshot, Vec<
 }
 
 fn changed_header(answer: Response, change: impl Fn(&mut proto::Snapshot)) -> Response {
-    let Response::Snapshots(mut told) = answer else { return answer };
-    told.snapshots.iter_mut().for_each(change);
-    Response::Snapshots(told)
+    let Response::Snapshots(mut response) = answer else { return answer };
+    response.snapshots.iter_mut().for_each(change);
+    Response::Snapshots(response)
 }
 
 /// Returns one script per kind of faulty peer, in the order of [`REFUSALS`].
-fn liars(manifest: &Manifest, reader: &Reader) -> Vec<Script> {
+fn faulty_scripts(manifest: &Manifest, reader: &Reader) -> Vec<Script> {
     let header = reader.snapshots().part(LAST, 0).unwrap().unwrap();
     let header = Snapshot::from_bytes(&header, limits::RPC_BYTES).unwrap();
     assert_eq!(header.chunks.len(), 3);
-    let (false_header, false_chunks) = false_state(manifest, &header);
+    let (forged_header, forged_chunks) = forged_state(manifest, &header);
     // This peer also withholds chunks, because later attempts do not request cuts from it and would
     // otherwise succeed.
     let forged_cut: Script = Arc::new(|_, answer| {
-        let mut told = match answer {
-            Response::Cuts(told) => told,
+        let mut response = match answer {
+            Response::Cuts(response) => response,
             Response::Chunk(_) => {
                 return Some(Response::Chunk(proto::Chunk { bytes: Vec::new() }));
             }
             other => return Some(other),
         };
-        let last = told.cuts.last_mut().and_then(|cut| cut.certificate.as_mut());
+        let last = response.cuts.last_mut().and_then(|cut| cut.certificate.as_mut());
         last.unwrap().signatures[0].signature[7] ^= 1;
-        Some(Response::Cuts(told))
+        Some(Response::Cuts(response))
     });
     let wrong_chunk: Script = Arc::new(|_, answer| {
         let Response::Chunk(mut chunk) = answer else { return Some(answer) };
@@ -145,14 +145,14 @@ fn liars(manifest: &Manifest, reader: &Reader) -> Vec<Script> {
         Some(Response::Chunk(chunk))
     });
     let stalled: Script =
-        Arc::new(|asked, answer| (!matches!(asked, Request::Chunk(_))).then_some(answer));
-    let other_state: Script = Arc::new(move |asked, answer| {
-        Some(match asked {
+        Arc::new(|requested, answer| (!matches!(requested, Request::Chunk(_))).then_some(answer));
+    let other_state: Script = Arc::new(move |requested, answer| {
+        Some(match requested {
             Request::Snapshots(_) => {
-                Response::Snapshots(proto::Snapshots { snapshots: vec![false_header.clone()] })
+                Response::Snapshots(proto::Snapshots { snapshots: vec![forged_header.clone()] })
             }
-            Request::Chunk(asked) => Response::Chunk(proto::Chunk {
-                bytes: false_chunks[usize::try_from(asked.index).unwrap()].clone(),
+            Request::Chunk(requested) => Response::Chunk(proto::Chunk {
+                bytes: forged_chunks[usize::try_from(requested.index).unwrap()].clone(),
             }),
             _ => answer,
         })
@@ -162,8 +162,8 @@ fn liars(manifest: &Manifest, reader: &Reader) -> Vec<Script> {
     });
     let too_many: Script = Arc::new(|_, answer| {
         Some(changed_header(answer, |header| {
-            let one = header.chunks[0].clone();
-            header.chunks.resize(limits::SNAPSHOT_CHUNKS + 1, one);
+            let chunk = header.chunks[0].clone();
+            header.chunks.resize(limits::SNAPSHOT_CHUNKS + 1, chunk);
         }))
     });
     let too_large: Script = Arc::new(|_, answer| {
@@ -183,10 +183,10 @@ const REFUSALS: [&str; 7] = [
     "error=field bytes must be at most 1 MiB",
 ];
 
-fn lived(home: &Ganglion, manifest: &Manifest) -> (String, String) {
+fn create_source_node(home: &Ganglion, manifest: &Manifest) -> (String, String) {
     let (listen, api) = Node::init(home, "h0", "h0", &[]);
-    let life = Life { epochs: LAST, snapshot_every: 4, archive: true };
-    live(&home.path("home/nodes/h0"), manifest, 1, life);
+    let history = HistoryOptions { epochs: LAST, snapshot_every: 4, archive: true };
+    generate_epochs(&home.path("home/nodes/h0"), manifest, 1, history);
     (listen, api)
 }
 
@@ -194,27 +194,27 @@ fn store(dir: &Path, manifest: &Manifest) -> Store {
     Store::open(dir, *manifest.subnet_id().as_bytes()).unwrap().0
 }
 
-fn copied(home: &Ganglion) -> std::path::PathBuf {
+fn copy_data_dir(home: &Ganglion) -> std::path::PathBuf {
     let (from, to) = (home.path("home/nodes/h0"), home.path("copy"));
-    let copied = std::process::Command::new("cp").arg("-r").args([&from, &to]).status().unwrap();
-    assert!(copied.success());
+    let status = std::process::Command::new("cp").arg("-r").args([&from, &to]).status().unwrap();
+    assert!(status.success());
     to
 }
 
 /// Each fault is logged with its own error, a faulty peer's score drops, and the node joins from
 /// the honest peer.
 #[test]
-fn every_lie_of_a_snapshot_peer_is_refused_and_the_honest_one_is_joined_from() {
+fn rejects_faulty_snapshot_peers_and_joins_from_honest_one() {
     let manifest = subnet();
     let home = home(&manifest);
-    let (listen, api) = lived(&home, &manifest);
-    let store = store(&copied(&home), &manifest);
-    let scripts = liars(&manifest, store.reader());
+    let (listen, api) = create_source_node(&home, &manifest);
+    let store = store(&copy_data_dir(&home), &manifest);
+    let scripts = faulty_scripts(&manifest, store.reader());
     // Cuts are requested from peers in key order, so the peer that forges them needs the lowest
     // key.
     let mut numbers: Vec<u8> = (20..27).collect();
     numbers.sort_by_key(|number| hotkey(*number));
-    let liars: Vec<Scripted> = numbers
+    let faulty_peers: Vec<Scripted> = numbers
         .iter()
         .zip(scripts)
         .map(|(number, script)| {
@@ -222,7 +222,7 @@ fn every_lie_of_a_snapshot_peer_is_refused_and_the_honest_one_is_joined_from() {
         })
         .collect();
     let boot: Vec<&str> =
-        liars.iter().flat_map(|liar| ["--bootnode", liar.address.as_str()]).collect();
+        faulty_peers.iter().flat_map(|peer| ["--bootnode", peer.address.as_str()]).collect();
     let (at, joiner) = Node::init(&home, "h9", "h9", &boot);
     let joiner = Node::run(&home, "h9", &joiner, &["--checkpoint", "genesis"]);
     joiner.until("all refusals", |node| {
@@ -243,7 +243,7 @@ fn every_lie_of_a_snapshot_peer_is_refused_and_the_honest_one_is_joined_from() {
         let peers = peers.as_array().unwrap().iter();
         peers.filter(|peer| peer["hotkey"] == of.as_str()).find_map(|peer| peer["score"].as_f64())
     };
-    joiner.until("a liar's lower score", |node| {
+    joiner.until("a faulty peer's lower score", |node| {
         score(node, hotkey(numbers[1])).is_some_and(|score| score < 0.0)
     });
     let boot = format!("{at}/p2p/{}", peer_of(&home, "h9"));
@@ -255,20 +255,20 @@ fn every_lie_of_a_snapshot_peer_is_refused_and_the_honest_one_is_joined_from() {
 
 /// Chunks come from several peers, and those downloaded before a restart are not fetched again.
 #[test]
-fn a_join_goes_on_where_it_was_stopped_and_takes_chunks_from_several_peers() {
+fn snapshot_download_resumes_from_several_peers() {
     let manifest = subnet();
     let home = home(&manifest);
-    lived(&home, &manifest);
+    create_source_node(&home, &manifest);
     let store = store(&home.path("home/nodes/h0"), &manifest);
     // This peer serves only the first chunk, and returns the others empty.
-    let first: Script = Arc::new(|asked, answer| match asked {
-        Request::Chunk(asked) if asked.index > 0 => {
+    let first: Script = Arc::new(|requested, answer| match requested {
+        Request::Chunk(requested) if requested.index > 0 => {
             Some(Response::Chunk(proto::Chunk { bytes: Vec::new() }))
         }
         _ => Some(answer),
     });
-    let one = Scripted::start(20, &manifest, Some(store.reader().clone()), first);
-    let (_, api) = Node::init(&home, "h9", "h9", &["--bootnode", &one.address]);
+    let partial_peer = Scripted::start(20, &manifest, Some(store.reader().clone()), first);
+    let (_, api) = Node::init(&home, "h9", "h9", &["--bootnode", &partial_peer.address]);
     let joiner = Node::run(&home, "h9", &api, &["--checkpoint", "genesis"]);
     joiner.until("its first chunk", |node| {
         node.get("/v1/status").is_some_and(|status| status["joining"]["chunks"] == 1)
@@ -284,12 +284,12 @@ fn a_join_goes_on_where_it_was_stopped_and_takes_chunks_from_several_peers() {
         .into();
     let more: Vec<&str> =
         others.iter().flat_map(|peer| ["--bootnode", peer.address.as_str()]).collect();
-    drop(one);
+    drop(partial_peer);
     let joiner = Node::run(&home, "h9", &api, &[&["--checkpoint", "genesis"], &more[..]].concat());
     joiner.until_epoch(LAST);
     joiner.until_logged("resuming the snapshot download");
-    let mut asked: Vec<u32> = others.iter().flat_map(Scripted::asked_for_chunks).collect();
-    asked.sort_unstable();
-    assert_eq!(asked, [1, 2], "each missing chunk once");
+    let mut requested: Vec<u32> = others.iter().flat_map(Scripted::requested_chunks).collect();
+    requested.sort_unstable();
+    assert_eq!(requested, [1, 2], "each missing chunk once");
     assert!(!home.path("home/nodes/h9/snapshots/joining").exists());
 }

@@ -26,7 +26,7 @@ use crate::run::Ganglion;
 use crate::world::{self, hotkey};
 
 /// A timeout that is ample even on a busy machine.
-const PATIENCE_MS: u64 = 60_000;
+const TIMEOUT_MS: u64 = 60_000;
 const WORKER: &str = include_str!("weigh.sh");
 const MADE: JobId = JobId(1);
 const SCORED: JobId = JobId(2);
@@ -35,7 +35,7 @@ const SEED: Digest = Digest::new([5; 32]);
 /// Uid 0 of a subnet with the validators 0 and 1, and the miners 2 to 4.
 struct Validator {
     work: mpsc::Sender<Job>,
-    mail: Receiver<DriverMessage>,
+    inputs: Receiver<DriverMessage>,
     view: View,
     dir: tempfile::TempDir,
 }
@@ -45,7 +45,7 @@ impl Validator {
         let mut manifest = world::manifest(&[10, 10], 3, Hyperparameters::default());
         (manifest.hyperparameters, manifest.epoch_ms) = (rules, 600_000);
         let config = p2p::Config::new(world::hot(0), manifest.subnet_id());
-        let (network, mut events) = p2p::start(config).await.expect("starts");
+        let (network, mut events) = p2p::start(config).await.expect("the network starts");
         tokio::spawn(async move { while events.recv().await.is_some() {} });
         let dir = tempfile::tempdir().expect("a directory");
         let [calls, result] = ["calls", "result"].map(|name| dir.path().join(name));
@@ -53,25 +53,26 @@ impl Validator {
         let command = ["/bin/sh", "-c", WORKER, "sh", calls, features, result].map(str::to_owned);
         let (program, role) = (Path::new(env!("CARGO_BIN_EXE_ganglion")), Some(Role::Validator));
         let worker = Worker::Command(command.into());
-        let workers = Workers::new(&worker, &manifest, role, program, dir.path()).expect("known");
-        let state = State::genesis(Arc::new(manifest)).expect("valid");
+        let workers =
+            Workers::new(&worker, &manifest, role, program, dir.path()).expect("a known worker");
+        let state = State::genesis(Arc::new(manifest)).expect("a valid manifest");
         let view = View::new(hotkey(0), state.clone());
         view.rounds().open(Round::new(&state, role));
-        let ((driver, mail), (work, queue)) = (Driver::channel(), mpsc::channel(8));
+        let ((driver, inputs), (work, queue)) = (Driver::channel(), mpsc::channel(8));
         tokio::spawn(jobs::run(queue, workers, driver, network, Blobs::default(), view.clone()));
-        Self { work, mail, view, dir }
+        Self { work, inputs, view, dir }
     }
 
     fn next(&self) -> Input {
-        let patience = Duration::from_millis(PATIENCE_MS);
-        match tokio::task::block_in_place(|| self.mail.recv_timeout(patience)) {
+        let timeout = Duration::from_millis(TIMEOUT_MS);
+        match tokio::task::block_in_place(|| self.inputs.recv_timeout(timeout)) {
             Ok(DriverMessage::Input(input)) => input,
             other => panic!("{other:?}"),
         }
     }
 
     async fn run(&self, job: Job) -> Input {
-        self.work.send(job).await.expect("taken");
+        self.work.send(job).await.expect("the job is queued");
         self.next()
     }
 
@@ -94,7 +95,7 @@ impl Validator {
             latency_ms: 1,
         };
         let responses = answers.iter().map(response).collect();
-        self.run(Job::Score { job: SCORED, made: MADE, responses, deadline_ms: PATIENCE_MS }).await
+        self.run(Job::Score { job: SCORED, made: MADE, responses, deadline_ms: TIMEOUT_MS }).await
     }
 
     async fn weighed(&self, answers: &[(u8, &str)], result: &Value) -> Option<Vec<(Hotkey, u64)>> {
@@ -182,7 +183,7 @@ async fn a_refused_result_sets_no_weights_and_the_report_names_the_cause() {
 async fn every_call_of_a_round_has_its_epoch_and_weigh_needs_the_feature() {
     let validator = Validator::start("[]", marking()).await;
     assert!(matches!(validator.round(&[(2, "0.5")], "").await, Input::Scored { .. }));
-    let (job, deadline_ms) = (JobId(3), PATIENCE_MS);
+    let (job, deadline_ms) = (JobId(3), TIMEOUT_MS);
     let redraw = Job::Redraw { job, seed: SEED, round: 0, count: 1, as_bundle: false, deadline_ms };
     validator.run(redraw).await;
     let caller = Caller { hotkey: hotkey(1), uid: Uid::new(1), stake: 1, permit: true };
@@ -215,8 +216,8 @@ fn check(features: &[&str], result: &str, subnet: &str) -> (i32, Value, String) 
     let mut args = vec!["worker", "check", "--json", "--validator", &validator];
     let rest = "--testnet t.toml --validators 1 --batch-size 1 -- /bin/sh weigh.sh /dev/null []";
     args.extend(rest.split(' '));
-    let ended = ganglion.run(&args);
-    (ended.code, serde_json::from_str(&ended.out).unwrap_or_default(), ended.err)
+    let output = ganglion.run(&args);
+    (output.code, serde_json::from_str(&output.out).unwrap_or_default(), output.err)
 }
 
 #[test]
@@ -240,7 +241,7 @@ fn a_failed_check_names_the_feature_or_the_weight() {
         (&["live_data"], keep, "[marking]", "`live_data` cannot be used with cross-marking"),
     ] {
         let (code, report, err) = check(features, result, subnet);
-        let said = format!("{report} {err}");
-        assert!(code == 1 && said.contains(cause), "{cause}: exit code {code}: {said}");
+        let output = format!("{report} {err}");
+        assert!(code == 1 && output.contains(cause), "{cause}: exit code {code}: {output}");
     }
 }

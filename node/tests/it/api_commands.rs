@@ -4,7 +4,7 @@ use ganglion_types::{Change, Epoch, Operation, Parameter, Rao};
 use serde_json::Value;
 
 use crate::process::free_port;
-use crate::run::{Ended, Ganglion};
+use crate::run::{CommandOutput, Ganglion};
 use crate::world::{World, cold, coldkey, hot, hotkey, secret};
 
 const MAX: u16 = u16::MAX;
@@ -26,21 +26,21 @@ pub(crate) fn home(numbers: &[u8]) -> Ganglion {
                 "-",
                 "--no-password",
             ];
-            let ended = ganglion.run_with(&args, &[], &secret(&key));
-            assert_eq!(ended.code, 0, "{ended:?}");
+            let output = ganglion.run_with(&args, &[], &secret(&key));
+            assert_eq!(output.code, 0, "{output:?}");
         }
     }
     ganglion
 }
 
-pub(crate) fn ask(ganglion: &Ganglion, world: &World, args: &[&str]) -> Ended {
+pub(crate) fn run_against(ganglion: &Ganglion, world: &World, args: &[&str]) -> CommandOutput {
     ganglion.run_with(args, &[("GANGLION_API_URL", &world.api())], "")
 }
 
 pub(crate) fn ok(ganglion: &Ganglion, world: &World, args: &[&str]) -> String {
-    let ended = ask(ganglion, world, args);
-    assert_eq!(ended.code, 0, "{args:?}: {ended:?}");
-    ended.out
+    let output = run_against(ganglion, world, args);
+    assert_eq!(output.code, 0, "{args:?}: {output:?}");
+    output.out
 }
 
 pub(crate) fn json(ganglion: &Ganglion, world: &World, args: &[&str]) -> Value {
@@ -52,7 +52,7 @@ fn eager(stakes: &[u64], miners: u8) -> World {
 }
 
 #[test]
-fn a_miner_registers_by_its_own_work() {
+fn miner_registers_by_proof_of_work() {
     let (world, ganglion) = (eager(&[50], 1), home(&[20]));
     let args =
         ["register", "--hotkey", "h20", "--coldkey", "c20", "--role", "miner", "--threads", "2"];
@@ -61,9 +61,9 @@ fn a_miner_registers_by_its_own_work() {
     assert_eq!(registered["epoch"], 1);
     assert_eq!(registered["hotkey"], hotkey(20).to_string());
     let state = world.view.now().state;
-    let seat = *state.participant(state.uid_of(&hotkey(20)).unwrap()).unwrap();
-    assert_eq!((seat.coldkey, seat.role.name()), (coldkey(20), "miner"));
-    let again = ask(&ganglion, &world, &args);
+    let participant = *state.participant(state.uid_of(&hotkey(20)).unwrap()).unwrap();
+    assert_eq!((participant.coldkey, participant.role.name()), (coldkey(20), "miner"));
+    let again = run_against(&ganglion, &world, &args);
     assert_eq!(again.code, 1, "{again:?}");
     assert!(
         again.err.contains("the operation would be refused")
@@ -105,13 +105,13 @@ fn work_is_done_again_if_the_difficulty_rises_while_it_is_pending() {
             wait_for_work();
             world.close();
         }
-        let ended = command.join().unwrap();
-        assert!(ended.out.contains("holds uid 2"), "{ended:?}");
+        let output = command.join().unwrap();
+        assert!(output.out.contains("holds uid 2"), "{output:?}");
     });
 }
 
 #[test]
-fn a_validator_registers_with_the_tail_of_its_chain_and_takes_stake() {
+fn validator_registers_seed_tail_and_stakes() {
     let (world, ganglion) = (eager(&[60], 1), home(&[0, 21]));
     let text = ok(
         &ganglion,
@@ -120,9 +120,9 @@ fn a_validator_registers_with_the_tail_of_its_chain_and_takes_stake() {
     );
     assert!(text.contains("holds uid 2: registered in epoch 1, live from 2"), "{text}");
     let state = world.view.now().state;
-    let seat = *state.participant(state.uid_of(&hotkey(21)).unwrap()).unwrap();
+    let participant = *state.participant(state.uid_of(&hotkey(21)).unwrap()).unwrap();
     let tail = ganglion.json(&["keys", "seed-tail", "h21"]);
-    assert_eq!(seat.seed.to_hex(), tail["seed_tail"].as_str().unwrap());
+    assert_eq!(participant.seed.to_hex(), tail["seed_tail"].as_str().unwrap());
 
     let dry = json(
         &ganglion,
@@ -148,7 +148,7 @@ fn a_validator_registers_with_the_tail_of_its_chain_and_takes_stake() {
 }
 
 #[test]
-fn a_full_or_closed_subnet_is_told_before_any_work() {
+fn register_fails_early_on_full_or_closed_subnet() {
     let ganglion = home(&[20]);
     let register = ["register", "--hotkey", "h20", "--coldkey", "c20"];
     let rules = ganglion_types::Hyperparameters {
@@ -156,11 +156,11 @@ fn a_full_or_closed_subnet_is_told_before_any_work() {
         max_validators: 2,
         ..Default::default()
     };
-    let full = ask(&ganglion, &World::with(&[50, 50], 0, rules), &register);
+    let full = run_against(&ganglion, &World::with(&[50, 50], 0, rules), &register);
     assert_eq!((full.code, full.err.contains("the subnet is full")), (1, true), "{full:?}");
     let rules =
         ganglion_types::Hyperparameters { registration_allowed: false, ..Default::default() };
-    let closed = ask(&ganglion, &World::with(&[50], 1, rules), &register);
+    let closed = run_against(&ganglion, &World::with(&[50], 1, rules), &register);
     assert_eq!(
         (closed.code, closed.err.contains("takes no registrations")),
         (1, true),
@@ -169,7 +169,7 @@ fn a_full_or_closed_subnet_is_told_before_any_work() {
 }
 
 #[test]
-fn a_transfer_moves_units_and_says_what_it_cannot() {
+fn transfer_moves_funds_and_explains_rejections() {
     let (world, ganglion) = (eager(&[50], 2), home(&[1]));
     let to = coldkey(2).to_string();
     let text = ok(&ganglion, &world, &["transfer", "30", "--to", &to, "--coldkey", "c1"]);
@@ -178,20 +178,24 @@ fn a_transfer_moves_units_and_says_what_it_cannot() {
         "{text}"
     );
     assert_eq!(world.view.now().state.account(&coldkey(2)).balance.to_string(), "130");
-    let much = ask(&ganglion, &world, &["transfer", "71", "--to", &to, "--coldkey", "c1"]);
-    assert_eq!(much.code, 1, "{much:?}");
+    let overdraft =
+        run_against(&ganglion, &world, &["transfer", "71", "--to", &to, "--coldkey", "c1"]);
+    assert_eq!(overdraft.code, 1, "{overdraft:?}");
     assert!(
-        much.err.contains(
+        overdraft.err.contains(
             "the operation would fail: insufficient balance: 71 needed, but the balance is 70"
         ),
-        "{much:?}"
+        "{overdraft:?}"
     );
-    assert!(much.err.contains("help: Give a smaller amount; `ganglion wallet` shows"), "{much:?}");
+    assert!(
+        overdraft.err.contains("help: Give a smaller amount; `ganglion wallet` shows"),
+        "{overdraft:?}"
+    );
     assert_eq!(world.view.now().state.account(&coldkey(1)).nonce, 1, "no nonce was used");
     let typo = to.replace('5', "6");
-    let typo = ask(&ganglion, &world, &["transfer", "1", "--to", &typo, "--coldkey", "c1"]);
+    let typo = run_against(&ganglion, &world, &["transfer", "1", "--to", &typo, "--coldkey", "c1"]);
     assert_eq!(typo.code, 2, "{typo:?}");
-    let miner = ask(
+    let miner = run_against(
         &ganglion,
         &world,
         &["stake", "1", "--hotkey", &hotkey(1).to_string(), "--coldkey", "c1"],
@@ -199,13 +203,14 @@ fn a_transfer_moves_units_and_says_what_it_cannot() {
     assert!(miner.err.contains("only validators hold stake"), "{miner:?}");
     // Creating an account requires at least `min_balance`.
     let dust = coldkey(40).to_string();
-    let dust = ask(&ganglion, &world, &["transfer", "0.000001", "--to", &dust, "--coldkey", "c1"]);
+    let dust =
+        run_against(&ganglion, &world, &["transfer", "0.000001", "--to", &dust, "--coldkey", "c1"]);
     assert_eq!(dust.code, 1, "{dust:?}");
     assert!(dust.err.contains("creating one requires at least 0.001"), "{dust:?}");
 }
 
 #[test]
-fn tables_show_the_subnet_and_json_is_the_api_s() {
+fn inspect_commands_print_tables_and_json() {
     let (world, ganglion) = (World::new(&[50, 30], 2), home(&[]));
     for _ in 0..2 {
         world.weigh(0, &[(2, MAX), (3, MAX)]);
@@ -220,8 +225,8 @@ fn tables_show_the_subnet_and_json_is_the_api_s() {
     assert_eq!(json(&ganglion, &world, &["metagraph"])["rows"].as_array().unwrap().len(), 4);
 
     let status = ok(&ganglion, &world, &["status"]);
-    for said in ["validator uid 0", "2 certified", "closing 3", "NOT READY  signs nothing"] {
-        assert!(status.contains(said), "{said} in {status}");
+    for expected in ["validator uid 0", "2 certified", "closing 3", "NOT READY  signs nothing"] {
+        assert!(status.contains(expected), "{expected} in {status}");
     }
     let list = ok(&ganglion, &world, &["epoch", "list", "--limit", "2"]);
     assert_eq!(list.lines().count(), 3, "{list}");
@@ -232,12 +237,12 @@ fn tables_show_the_subnet_and_json_is_the_api_s() {
     assert!(explain.lines().all(|line| line.chars().count() <= 100), "{explain}");
     let weights = ok(&ganglion, &world, &["weights"]);
     assert!(weights.contains("uid 0") && weights.contains("0.5000"), "{weights}");
-    let one = json(&ganglion, &world, &["weights", "--uid", "1", "--epoch", "2"]);
-    assert_eq!(one["weights"][0]["weights"], serde_json::json!([[2, 65535]]));
+    let single = json(&ganglion, &world, &["weights", "--uid", "1", "--epoch", "2"]);
+    assert_eq!(single["weights"][0]["weights"], serde_json::json!([[2, 65535]]));
     let peers = ok(&ganglion, &world, &["peers"]);
     assert!(peers.contains("1 of 2 known peers are connected"), "{peers}");
-    assert!(!peers.contains('\u{1b}'), "what a stranger says stays printable: {peers:?}");
-    let missing = ask(&ganglion, &world, &["epoch", "show", "9"]);
+    assert!(!peers.contains('\u{1b}'), "peer text must be escaped: {peers:?}");
+    let missing = run_against(&ganglion, &world, &["epoch", "show", "9"]);
     assert_eq!(
         (missing.code, missing.err.contains("ganglion epoch list")),
         (2, true),
@@ -246,7 +251,7 @@ fn tables_show_the_subnet_and_json_is_the_api_s() {
 }
 
 #[test]
-fn a_sample_shows_the_digit_and_judges_the_answers() {
+fn task_submit_shows_sample_and_grades_answers() {
     let (world, ganglion) = (World::new(&[50], 2), home(&[]));
     let sevens = (0..297).find(|number| {
         let shown = ok(&ganglion, &world, &["task", "submit", "--sample", &number.to_string()]);
@@ -260,10 +265,11 @@ fn a_sample_shows_the_digit_and_judges_the_answers() {
     assert_eq!(other["sample"]["input"]["pixels"].as_array().unwrap().len(), 64);
     let free = ok(&ganglion, &world, &["task", "submit", "--input", "{\"pixels\":[1]}"]);
     assert!(free.contains("{\"label\":7}"), "{free}");
-    let bad = ask(&ganglion, &world, &["task", "submit", "--input", "{"]);
+    let bad = run_against(&ganglion, &world, &["task", "submit", "--input", "{"]);
     assert_eq!((bad.code, bad.err.contains("not JSON")), (2, true), "{bad:?}");
     world.miners.silent.store(true, std::sync::atomic::Ordering::SeqCst);
-    let silent = ask(&ganglion, &world, &["task", "submit", "--sample", "0", "--timeout", "200ms"]);
+    let silent =
+        run_against(&ganglion, &world, &["task", "submit", "--sample", "0", "--timeout", "200ms"]);
     assert_eq!(silent.code, 1, "{silent:?}");
     assert!(
         silent.err.contains("miners answered") && silent.err.contains("help: Ask more miners"),
@@ -290,10 +296,10 @@ fn without_a_node_every_command_says_how_to_start_one() {
         &["delegate", "1", "--hotkey", &coldkey],
         &["deregister", "--hotkey", "v1"],
     ] {
-        let ended = ganglion.run_with(args, &[("GANGLION_API_URL", &api)], "");
-        assert_eq!((ended.code, &ended.out[..]), (3, ""), "{ended:?}");
-        assert!(ended.err.contains("no node answers at http://127.0.0.1:"), "{ended:?}");
-        assert!(ended.err.contains("help: Start a node with `ganglion run`"), "{ended:?}");
+        let output = ganglion.run_with(args, &[("GANGLION_API_URL", &api)], "");
+        assert_eq!((output.code, &output.out[..]), (3, ""), "{output:?}");
+        assert!(output.err.contains("no node answers at http://127.0.0.1:"), "{output:?}");
+        assert!(output.err.contains("help: Start a node with `ganglion run`"), "{output:?}");
     }
     let wrong = ganglion.run(&["status", "--api", "https://x"]);
     assert_eq!(wrong.code, 2, "{wrong:?}");

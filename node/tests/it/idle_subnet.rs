@@ -21,24 +21,24 @@ pub(crate) fn home(manifest: &Manifest) -> Ganglion {
         let name = format!("h{number}");
         let import = ["keys", "import", "--role", "hotkey", "--name", &name];
         let args = [&import[..], &["--mnemonic-file", "-", "--no-password"]].concat();
-        let ended = home.run_with(&args, &[], &secret(&hot(number)));
-        assert_eq!(ended.code, 0, "{ended:?}");
+        let output = home.run_with(&args, &[], &secret(&hot(number)));
+        assert_eq!(output.code, 0, "{output:?}");
     }
     home.file("s.toml", &ganglion::manifest::render(manifest), 0o644);
     home
 }
 
 /// A node's bootnode address and API address.
-pub(crate) struct Place {
+pub(crate) struct NodeAddresses {
     pub(crate) bootnode: String,
     pub(crate) api: String,
 }
 
-pub(crate) fn place(home: &Ganglion, hotkey: &str, more: &[&str]) -> Place {
+pub(crate) fn init_node(home: &Ganglion, hotkey: &str, more: &[&str]) -> NodeAddresses {
     let (listen, api) = Node::init(home, hotkey, hotkey, more);
-    Place { bootnode: format!("{listen}/p2p/{}", peer_of(home, hotkey)), api }
+    NodeAddresses { bootnode: format!("{listen}/p2p/{}", peer_of(home, hotkey)), api }
 }
 
-pub(crate) fn data(home: &Ganglion, hotkey: &str) -> std::path::PathBuf {
+pub(crate) fn data_dir(home: &Ganglion, hotkey: &str) -> std::path::PathBuf {
     home.path(&format!("home/nodes/{hotkey}"))
 }

@@ -3,8 +3,8 @@
 use ganglion_types::Manifest;
 use serde_json::{Value, json};
 
-use crate::forward::{Life, live};
-use crate::places::{Place, data, home, place, slow_subnet};
+use crate::epoch_generator::{HistoryOptions, generate_epochs};
+use crate::idle_subnet::{NodeAddresses, data_dir, home, init_node, slow_subnet};
 use crate::process::Node;
 use crate::run::Ganglion;
 
@@ -14,15 +14,20 @@ const LAST: u64 = 85;
 
 /// Starts the peer `h0`, which has items only after the snapshot, and creates the stopped validator
 /// `h1`.
-fn subnet(flags: &[&str]) -> (Ganglion, Manifest, Node, Place) {
+fn subnet(flags: &[&str]) -> (Ganglion, Manifest, Node, NodeAddresses) {
     let mut manifest = slow_subnet(2, 2);
     manifest.hyperparameters.unbonding_epochs = 16;
     let home = home(&manifest);
-    let life = Life { epochs: LAST, snapshot_every: SNAPSHOT, archive: false };
-    let peer = place(&home, "h0", &[]);
-    live(&data(&home, "h0"), &manifest, 2, life);
-    let absent = place(&home, "h1", &[&["--bootnode", &peer.bootnode], flags].concat());
-    live(&data(&home, "h1"), &manifest, 2, Life { epochs: LEFT, ..life });
+    let history = HistoryOptions { epochs: LAST, snapshot_every: SNAPSHOT, archive: false };
+    let peer = init_node(&home, "h0", &[]);
+    generate_epochs(&data_dir(&home, "h0"), &manifest, 2, history);
+    let absent = init_node(&home, "h1", &[&["--bootnode", &peer.bootnode], flags].concat());
+    generate_epochs(
+        &data_dir(&home, "h1"),
+        &manifest,
+        2,
+        HistoryOptions { epochs: LEFT, ..history },
+    );
     let peer = Node::run(&home, "h0", &peer.api, &[]);
     peer.until_epoch(LAST);
     (home, manifest, peer, absent)
@@ -56,7 +61,7 @@ fn check_statements(node: &Node, peer: &Node) {
 }
 
 #[test]
-fn a_node_jumps_by_itself_and_serves_both_sides_of_the_gap() {
+fn node_jumps_to_snapshot_and_serves_both_sides_of_gap() {
     let (home, manifest, peer, absent) = subnet(&[]);
     let node = Node::run(&home, "h1", &absent.api, &[]);
     node.until_epoch(LAST);

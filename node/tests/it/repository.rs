@@ -44,8 +44,9 @@ fn walk(root: &Path, dir: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for entry in fs::read_dir(root.join(dir)).expect("a readable directory") {
         let name = dir.join(entry.expect("an entry").file_name());
-        let left_behind = [".git", "target", "testnet"].iter().any(|one| name == Path::new(one));
-        if left_behind {
+        let is_generated =
+            [".git", "target", "testnet"].iter().any(|skipped| name == Path::new(skipped));
+        if is_generated {
             continue;
         }
         if root.join(&name).is_dir() {
@@ -65,13 +66,13 @@ pub(crate) fn texts() -> Vec<(PathBuf, String)> {
 }
 
 #[test]
-fn no_file_names_a_place_of_one_machine() {
+fn no_file_contains_machine_specific_paths() {
     // The escapes keep this file from failing its own test.
-    let places = ["/wo\u{72}k/", "/ro\u{6f}t/", "/ho\u{6d}e/", "/Use\u{72}s/"];
+    let prefixes = ["/wo\u{72}k/", "/ro\u{6f}t/", "/ho\u{6d}e/", "/Use\u{72}s/"];
     for (name, text) in texts() {
         for (at, line) in text.lines().enumerate() {
-            for place in places {
-                assert!(!line.contains(place), "{}:{} names {place}", name.display(), at + 1);
+            for prefix in prefixes {
+                assert!(!line.contains(prefix), "{}:{} names {prefix}", name.display(), at + 1);
             }
         }
     }
@@ -105,7 +106,7 @@ fn files_are_small_or_listed() {
 }
 
 #[test]
-fn the_public_vectors_are_there() {
+fn public_vectors_are_present() {
     let found: Vec<String> = files()
         .iter()
         .filter(|name| name.starts_with("consensus/vectors"))

@@ -13,34 +13,34 @@ use ganglion_storage::{Position, SigningStatus, Store, StoreError};
 use ganglion_subnet::{Effect, Input, Now, Participant, Timer};
 use ganglion_types::{Epoch, Hyperparameters, Manifest};
 
-use crate::world::{self, lived_on_disk};
+use crate::world::{self, write_history};
 
 /// Number of certified epochs in the store.
-const LIVED: u64 = 3;
+const EPOCHS: u64 = 3;
 
 /// Returns a manifest with a single validator, which certifies epochs alone if it may sign.
 fn manifest() -> Arc<Manifest> {
     Arc::new(world::manifest(&[50], 4, Hyperparameters::default()))
 }
 
-fn take_up(dir: &Path) -> Resumed {
+fn resume_node(dir: &Path) -> Resumed {
     resume(dir, &manifest(), &KeyPair::from_seed(&[0; 32])).unwrap()
 }
 
 /// Creates a store with certified epochs, and returns its watermark file from before them.
-fn lived(dir: &Path) -> Vec<u8> {
+fn create_store(dir: &Path) -> Vec<u8> {
     Store::init(dir, *manifest().subnet_id().as_bytes()).unwrap();
     let old = fs::read(dir.join("watermark")).unwrap();
-    lived_on_disk(dir, &manifest(), LIVED, false);
+    write_history(dir, &manifest(), EPOCHS, false);
     old
 }
 
 /// Creates a store with certified epochs and a vote in the next one. Returns the initial watermark
 /// file.
 fn voted(dir: &Path) -> Vec<u8> {
-    let old = lived(dir);
-    let mut store = take_up(dir).store;
-    store.begin_epoch(LIVED + 1).unwrap();
+    let old = create_store(dir);
+    let mut store = resume_node(dir).store;
+    store.begin_epoch(EPOCHS + 1).unwrap();
     store.record(0, b"vote").unwrap();
     store.persist(Position { round: 1, ..Position::default() }).unwrap();
     old
@@ -49,14 +49,14 @@ fn voted(dir: &Path) -> Vec<u8> {
 /// Runs the participant without peers for ten epoch lengths, and returns the epoch that it reaches.
 fn run(resumed: Resumed) -> Result<(Participant, u64), StoreError> {
     let Resumed { store, mut participant, .. } = resumed;
-    let mut keeper = StoreWriter::new(store, false);
+    let mut writer = StoreWriter::new(store, false);
     let mut timers = BTreeMap::new();
-    let wall = manifest().genesis_time + 10_000 * LIVED;
+    let wall = manifest().genesis_time + 10_000 * EPOCHS;
     let mut mono = 0;
     let mut next = Some(Input::Started);
     while let Some(input) = next {
         for effect in participant.step(Now { mono, wall: wall + mono }, input) {
-            carry_out(&mut keeper, &mut timers, effect)?;
+            apply_effect(&mut writer, &mut timers, effect)?;
         }
         let due = timers.iter().min_by_key(|(_, at)| **at).map(|(timer, at)| (*timer, *at));
         next = due.filter(|(_, at)| *at < 100_000).map(|(timer, at)| {
@@ -69,18 +69,18 @@ fn run(resumed: Resumed) -> Result<(Participant, u64), StoreError> {
     Ok((participant, epoch))
 }
 
-fn carry_out(
-    keeper: &mut StoreWriter,
+fn apply_effect(
+    writer: &mut StoreWriter,
     timers: &mut BTreeMap<Timer, u64>,
     effect: Effect,
 ) -> Result<(), StoreError> {
     match effect {
-        Effect::Log(record) => keeper.log(&record)?,
-        Effect::Sync(watermark) => keeper.sync(&watermark)?,
-        Effect::ResetLog(epoch) => keeper.reset_log(epoch)?,
-        Effect::ReserveSeq(end) => keeper.reserve_seq(end)?,
-        Effect::Commit(commit) => keeper.commit(&commit)?,
-        Effect::SaveLocal { key, value } => keeper.save_local(key, &value)?,
+        Effect::Log(record) => writer.log(&record)?,
+        Effect::Sync(watermark) => writer.sync(&watermark)?,
+        Effect::ResetLog(epoch) => writer.reset_log(epoch)?,
+        Effect::ReserveSeq(end) => writer.reserve_seq(end)?,
+        Effect::Commit(commit) => writer.commit(&commit)?,
+        Effect::SaveLocal { key, value } => writer.save_local(key, &value)?,
         Effect::SetTimer(timer, at) => drop(timers.insert(timer, at)),
         Effect::CancelTimer(timer) => drop(timers.remove(&timer)),
         Effect::CancelEngineTimers => timers.retain(|timer, _| !matches!(timer, Timer::Engine(_))),
@@ -92,44 +92,44 @@ fn carry_out(
 }
 
 #[test]
-fn whoever_has_all_that_it_signed_goes_on() {
+fn intact_signing_history_resumes_signing() {
     let dir = tempfile::tempdir().unwrap();
-    lived(dir.path());
-    let resumed = take_up(dir.path());
+    create_store(dir.path());
+    let resumed = resume_node(dir.path());
     assert!(matches!(resumed.found.standing, SigningStatus::Whole { .. }));
     let (participant, epoch) = run(resumed).unwrap();
-    assert!(participant.may_sign() && epoch > LIVED, "{epoch}");
+    assert!(participant.may_sign() && epoch > EPOCHS, "{epoch}");
 }
 
 #[test]
-fn an_older_copy_of_the_watermark_silences_the_participant_too() {
+fn stale_watermark_suspends_signing() {
     let dir = tempfile::tempdir().unwrap();
     let old = voted(dir.path());
     fs::write(dir.path().join("watermark"), old).unwrap();
-    let resumed = take_up(dir.path());
-    assert_eq!(resumed.found.standing, SigningStatus::MuteThrough { epoch: LIVED + 1 });
+    let resumed = resume_node(dir.path());
+    assert_eq!(resumed.found.standing, SigningStatus::MuteThrough { epoch: EPOCHS + 1 });
     let (participant, epoch) = run(resumed).unwrap();
-    assert!(!participant.may_sign(), "the store would take no vote");
-    assert_eq!(epoch, LIVED, "nobody else decides here");
+    assert!(!participant.may_sign(), "the store would reject a vote");
+    assert_eq!(epoch, EPOCHS, "this is the only validator");
 }
 
 /// Without a watermark, signing pauses for one full epoch. If an agreement log shows later votes,
 /// that epoch is counted from there.
 #[test]
-fn a_lost_watermark_silences_it_past_the_last_log() {
+fn lost_watermark_suspends_signing_past_last_log() {
     let signed = |dir: &Path| {
         fs::remove_file(dir.join("watermark")).unwrap();
-        let Resumed { store, found, .. } = take_up(dir);
+        let Resumed { store, found, .. } = resume_node(dir);
         assert_eq!(found.standing, SigningStatus::MuteUnknown);
         participant_past(&store, found).unwrap().signed.map(Epoch::get)
     };
     let dir = tempfile::tempdir().unwrap();
     voted(dir.path());
-    let log = format!("agreement-{:020}.log", LIVED + 1);
+    let log = format!("agreement-{:020}.log", EPOCHS + 1);
     let log = (fs::read(dir.path().join(&log)).unwrap(), log);
     assert_eq!(signed(dir.path()), None, "the epoch to be closed and the one after");
     let behind = tempfile::tempdir().unwrap();
     Store::init(behind.path(), *manifest().subnet_id().as_bytes()).unwrap();
     fs::write(behind.path().join(&log.1), &log.0).unwrap();
-    assert_eq!(signed(behind.path()), Some(LIVED + 2));
+    assert_eq!(signed(behind.path()), Some(EPOCHS + 2));
 }

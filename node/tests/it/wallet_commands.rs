@@ -4,7 +4,7 @@
 use ganglion_types::{Hyperparameters, Parameter, Rao, Role};
 use serde_json::Value;
 
-use crate::asking::{ask, home, json, ok};
+use crate::api_commands::{home, json, ok, run_against};
 use crate::run::Ganglion;
 use crate::world::{World, cold, coldkey, hotkey, secret};
 
@@ -14,30 +14,31 @@ fn units(text: &str) -> Rao {
 
 /// Asserts that a ledger rule rejects the command with this error and hint, and that nothing is
 /// sent.
-fn refused(ganglion: &Ganglion, world: &World, args: &[&str], sentence: &str, hint: &str) {
+fn assert_rejected(ganglion: &Ganglion, world: &World, args: &[&str], message: &str, hint: &str) {
     let before = world.view.now().state;
-    let ended = ask(ganglion, world, args);
-    assert_eq!(ended.code, 1, "{args:?}: {ended:?}");
-    let error = ended.err.lines().find(|line| line.starts_with("error[rule-")).expect("a sentence");
-    assert!(error.contains(sentence), "{args:?}: {ended:?}");
-    let help = ended.err.lines().find(|line| line.starts_with("  help: ")).expect("a cure");
-    assert!(help.contains(hint), "{args:?}: {ended:?}");
+    let output = run_against(ganglion, world, args);
+    assert_eq!(output.code, 1, "{args:?}: {output:?}");
+    let error =
+        output.err.lines().find(|line| line.starts_with("error[rule-")).expect("an error line");
+    assert!(error.contains(message), "{args:?}: {output:?}");
+    let help = output.err.lines().find(|line| line.starts_with("  help: ")).expect("a hint");
+    assert!(help.contains(hint), "{args:?}: {output:?}");
     assert_eq!(world.view.now().state.head(), before.head(), "{args:?}: nothing was sent");
     // A dry run reports the same error.
-    let dry = ask(ganglion, world, &[args, &["--dry-run"]].concat());
+    let dry = run_against(ganglion, world, &[args, &["--dry-run"]].concat());
     assert_eq!(dry.code, 1, "{dry:?}");
-    assert!(dry.err.contains(sentence) && dry.err.contains(hint), "{dry:?}");
+    assert!(dry.err.contains(message) && dry.err.contains(hint), "{dry:?}");
 }
 
-fn quick(stakes: &[u64], miners: u8) -> World {
+fn fast_subnet(stakes: &[u64], miners: u8) -> World {
     let rules =
         Hyperparameters { min_difficulty: 200, unbonding_epochs: 2, ..Hyperparameters::default() };
     World::with(stakes, miners, rules).eager()
 }
 
 #[test]
-fn stake_moves_in_turn_and_each_step_is_told_with_its_time() {
-    let (world, ganglion) = (quick(&[100], 1), home(&[0]));
+fn stake_and_unstake_report_when_they_take_effect() {
+    let (world, ganglion) = (fast_subnet(&[100], 1), home(&[0]));
     let stake = ok(&ganglion, &world, &["stake", "15", "--hotkey", "h0", "--coldkey", "c0"]);
     // New stake per epoch is limited to a tenth of the committee's stake.
     assert!(stake.contains("done in epoch 1."), "{stake}");
@@ -46,7 +47,7 @@ fn stake_moves_in_turn_and_each_step_is_told_with_its_time() {
     let wallet = ok(&ganglion, &world, &["wallet", "c0"]);
     assert!(wallet.contains("enters stake") && wallet.contains("by the end of epoch 2"));
     world.close();
-    assert_eq!(world.seat(0).unwrap().stake, units("115"));
+    assert_eq!(world.participant(0).unwrap().stake, units("115"));
 
     let unstake = ok(&ganglion, &world, &["unstake", "3", "--hotkey", "h0", "--coldkey", "c0"]);
     assert!(unstake.contains("3 units return to the balance after epoch 5"), "{unstake}");
@@ -60,24 +61,24 @@ fn stake_moves_in_turn_and_each_step_is_told_with_its_time() {
     world.close();
     world.close();
     let after = world.view.now().state.account(&coldkey(0)).balance;
-    assert!(after.get() >= before.get() + units("3").get(), "it is balance again");
+    assert!(after.get() >= before.get() + units("3").get(), "the stake returned to the balance");
 
     let hot = hotkey(0).to_string();
-    refused(
+    assert_rejected(
         &ganglion,
         &world,
         &["unstake", "113", "--hotkey", &hot, "--coldkey", "c0"],
         "the operation would fail: insufficient stake: 113 needed, but only 112 can be withdrawn",
         "`ganglion wallet` shows how much can be withdrawn",
     );
-    refused(
+    assert_rejected(
         &ganglion,
         &world,
         &["unstake", "112", "--hotkey", &hot, "--coldkey", "c0"],
         "the last validator with a permit and stake",
         "wait until another validator has a permit",
     );
-    refused(
+    assert_rejected(
         &ganglion,
         &world,
         &["stake", "1", "--hotkey", &hotkey(9).to_string(), "--coldkey", "c0"],
@@ -87,16 +88,16 @@ fn stake_moves_in_turn_and_each_step_is_told_with_its_time() {
 }
 
 #[test]
-fn what_takes_more_than_the_balance_says_when_enough_is_released() {
+fn overdraft_reports_when_funds_unbond() {
     let rules =
         Hyperparameters { emission: Rao::ZERO, unbonding_epochs: 2, ..Hyperparameters::default() };
     let (world, ganglion) = (World::with(&[100, 50], 1, rules).eager(), home(&[1]));
     ok(&ganglion, &world, &["unstake", "10", "--hotkey", "h1", "--coldkey", "c1"]);
     let held = world.view.now().state.account(&coldkey(1)).balance;
-    let much = Rao::new(held.get() + units("9").get()).to_string();
+    let excessive = Rao::new(held.get() + units("9").get()).to_string();
     let to = coldkey(0).to_string();
-    let args = ["transfer", &much, "--to", &to, "--coldkey", "c1"];
-    refused(
+    let args = ["transfer", &excessive, "--to", &to, "--coldkey", "c1"];
+    assert_rejected(
         &ganglion,
         &world,
         &args,
@@ -109,13 +110,13 @@ fn what_takes_more_than_the_balance_says_when_enough_is_released() {
 }
 
 #[test]
-fn a_coldkey_delegates_earns_and_takes_back() {
-    let (world, ganglion) = (quick(&[100], 1), home(&[0, 1]));
+fn coldkey_delegates_earns_and_undelegates() {
+    let (world, ganglion) = (fast_subnet(&[100], 1), home(&[0, 1]));
     let hot = hotkey(0).to_string();
     let text = ok(&ganglion, &world, &["delegate", "6", "--hotkey", &hot, "--coldkey", "c1"]);
     assert!(text.contains("delegate 6 units to") && text.contains("The balance is 94 units."));
     assert!(text.contains("Staked on this hotkey: 6 units."), "{text}");
-    assert_eq!(world.seat(0).unwrap().stake, units("106"));
+    assert_eq!(world.participant(0).unwrap().stake, units("106"));
     // An epoch without weights pays by stake. The delegator gets its share minus the take.
     world.close();
     let balance = world.view.now().state.account(&coldkey(1)).balance;
@@ -138,42 +139,48 @@ fn a_coldkey_delegates_earns_and_takes_back() {
     let delegate =
         |amount, hotkey, coldkey| ["delegate", amount, "--hotkey", hotkey, "--coldkey", coldkey];
     let miner = hotkey(1).to_string();
-    for (args, sentence, hint) in [
+    for (args, message, hint) in [
         (delegate("1", &hot, "c0"), "belongs to the signer", "Use `ganglion stake`"),
         (delegate("1", &miner, "c0"), "is a miner", "`ganglion serve --role validator`"),
         (delegate("500", &hot, "c1"), "but the balance is", "Give a smaller amount"),
     ] {
-        refused(&ganglion, &world, &args, sentence, hint);
+        assert_rejected(&ganglion, &world, &args, message, hint);
     }
-    let much = ["undelegate", "5", "--hotkey", &hot, "--coldkey", "c1"];
-    refused(&ganglion, &world, &much, "only 4 can be withdrawn", "`ganglion wallet`");
+    let excessive = ["undelegate", "5", "--hotkey", &hot, "--coldkey", "c1"];
+    assert_rejected(&ganglion, &world, &excessive, "only 4 can be withdrawn", "`ganglion wallet`");
 }
 
 #[test]
-fn a_delegation_of_almost_nothing_is_refused() {
-    let (world, ganglion) = (quick(&[100], 1), home(&[1]));
+fn rejects_delegation_below_minimum() {
+    let (world, ganglion) = (fast_subnet(&[100], 1), home(&[1]));
     let hot = hotkey(0).to_string();
     let dust = ["delegate", "0.0001", "--hotkey", &hot, "--coldkey", "c1"];
-    refused(&ganglion, &world, &dust, "a delegation must be at least 0.001", "Delegate more.");
+    assert_rejected(
+        &ganglion,
+        &world,
+        &dust,
+        "a delegation must be at least 0.001",
+        "Delegate more.",
+    );
 }
 
 #[test]
-fn a_take_falls_freely_and_rises_seldom() {
-    let (world, ganglion) = (quick(&[100], 1), home(&[0]));
+fn only_take_increases_are_rate_limited() {
+    let (world, ganglion) = (fast_subnet(&[100], 1), home(&[0]));
     let take = |share| ["take", share, "--hotkey", "h0", "--coldkey", "c0"];
     let text = ok(&ganglion, &world, &take("9%"));
     assert!(text.contains("The validator's owner keeps 9 % from the next epoch on."), "{text}");
-    assert_eq!(world.seat(0).unwrap().take, 5_898);
+    assert_eq!(world.participant(0).unwrap().take, 5_898);
     let raised = json(&ganglion, &world, &take("10%"));
     assert_eq!((&raised["operation"], &raised["outcome"]), (&"set_take".into(), &"done".into()));
-    refused(
+    assert_rejected(
         &ganglion,
         &world,
         &take("11%"),
         "it may be raised again from epoch 602 on",
         "The check passes from epoch 602 on (in about 1h40m)",
     );
-    refused(
+    assert_rejected(
         &ganglion,
         &world,
         &take("18.1%"),
@@ -181,40 +188,46 @@ fn a_take_falls_freely_and_rises_seldom() {
         "Set a take of 18 % or less",
     );
     ok(&ganglion, &world, &take("0%"));
-    let bad = ask(&ganglion, &world, &take("0.1"));
+    let bad = run_against(&ganglion, &world, &take("0.1"));
     assert_eq!((bad.code, bad.err.contains("must be a share in percent")), (2, true), "{bad:?}");
 }
 
 #[test]
-fn a_uid_gets_a_new_hotkey_that_consents_here() {
-    let (world, ganglion) = (quick(&[100], 1), home(&[0, 1, 20, 21]));
+fn rotate_moves_uid_to_new_hotkey() {
+    let (world, ganglion) = (fast_subnet(&[100], 1), home(&[0, 1, 20, 21]));
     let rotate = |from, to| ["rotate", "--from", from, "--to", to, "--coldkey", "c0"];
     let text = ok(&ganglion, &world, &rotate("h0", "h20"));
     assert!(text.contains("Uid 0 now belongs to"), "{text}");
     assert!(text.contains("`ganglion serve --hotkey h20 --role validator`"), "{text}");
-    assert!(world.seat(0).is_none());
-    assert_eq!(world.seat(20).unwrap().stake, units("100"));
-    refused(
+    assert!(world.participant(0).is_none());
+    assert_eq!(world.participant(20).unwrap().stake, units("100"));
+    assert_rejected(
         &ganglion,
         &world,
         &rotate("h20", "h0"),
         "may register again from epoch",
         "The check passes from epoch 6 on (in about 30s)",
     );
-    refused(
+    assert_rejected(
         &ganglion,
         &world,
         &rotate("h20", "h1"),
         "is already registered as uid 1",
         "Use a different hotkey",
     );
-    refused(&ganglion, &world, &rotate("h1", "h21"), "another coldkey", "--coldkey");
-    refused(&ganglion, &world, &rotate("h0", "h21"), "is not registered", "`ganglion register`");
+    assert_rejected(&ganglion, &world, &rotate("h1", "h21"), "another coldkey", "--coldkey");
+    assert_rejected(
+        &ganglion,
+        &world,
+        &rotate("h0", "h21"),
+        "is not registered",
+        "`ganglion register`",
+    );
 }
 
 #[test]
-fn a_uid_is_bought_out_of_a_balance_up_to_a_price() {
-    let (world, ganglion) = (quick(&[100], 1), home(&[1, 20, 21, 22]));
+fn burn_registration_respects_balance_and_max_price() {
+    let (world, ganglion) = (fast_subnet(&[100], 1), home(&[1, 20, 21, 22]));
     let dry = json(
         &ganglion,
         &world,
@@ -232,22 +245,28 @@ fn a_uid_is_bought_out_of_a_balance_up_to_a_price() {
     assert_eq!((&bought["uid"], &bought["operation"]), (&2.into(), &"burn_register".into()));
     assert_eq!(bought["hotkey"], hotkey(20).to_string());
     let tail = ganglion.json(&["keys", "seed-tail", "h20"]);
-    assert_eq!(world.seat(20).unwrap().seed.to_hex(), tail["seed_tail"].as_str().unwrap());
+    assert_eq!(world.participant(20).unwrap().seed.to_hex(), tail["seed_tail"].as_str().unwrap());
     assert_eq!(world.view.now().state.chain().burned, units("1"));
     let text = ok(&ganglion, &world, &["register", "--burn", "--hotkey", "h21", "--coldkey", "c1"]);
     assert!(text.contains("It holds uid 3. The balance is"), "{text}");
     let register = |hotkey, price| {
         ["register", "--burn", "--max-price", price, "--hotkey", hotkey, "--coldkey", "c1"]
     };
-    refused(
+    assert_rejected(
         &ganglion,
         &world,
         &register("h22", "0.1"),
         "a registration costs",
         "The check passes from epoch",
     );
-    refused(&ganglion, &world, &register("h22", "0.0001"), "a registration costs", "--max-price");
-    refused(
+    assert_rejected(
+        &ganglion,
+        &world,
+        &register("h22", "0.0001"),
+        "a registration costs",
+        "--max-price",
+    );
+    assert_rejected(
         &ganglion,
         &world,
         &register("h21", "9"),
@@ -256,12 +275,18 @@ fn a_uid_is_bought_out_of_a_balance_up_to_a_price() {
     );
     let to = coldkey(0).to_string();
     ok(&ganglion, &world, &["transfer", "98.3", "--to", &to, "--coldkey", "c1"]);
-    let poor = register("h22", "9");
-    refused(&ganglion, &world, &poor, "but the balance is 0.07", "Give a smaller amount");
+    let unaffordable = register("h22", "9");
+    assert_rejected(
+        &ganglion,
+        &world,
+        &unaffordable,
+        "but the balance is 0.07",
+        "Give a smaller amount",
+    );
 }
 
 #[test]
-fn the_worst_is_replaced_in_a_full_subnet_and_told_before() {
+fn dry_run_names_uid_replaced_in_full_subnet() {
     let rules = Hyperparameters {
         min_difficulty: 200,
         max_allowed_uids: 3,
@@ -276,35 +301,47 @@ fn the_worst_is_replaced_in_a_full_subnet_and_told_before() {
     assert!(dry.contains(&format!("replaces     uid 1, {}", hotkey(1))), "{dry}");
     let text = ok(&ganglion, &world, &["register", "--hotkey", "h20", "--coldkey", "c20"]);
     assert!(text.contains("holds uid 1"), "{text}");
-    assert!(world.seat(1).is_none() && world.seat(20).is_some());
+    assert!(world.participant(1).is_none() && world.participant(20).is_some());
 }
 
 #[test]
-fn a_hotkey_leaves_and_its_stake_follows_later() {
-    let (world, ganglion) = (quick(&[100, 40], 1), home(&[0, 1]));
+fn deregister_frees_uid_and_unbonds_stake() {
+    let (world, ganglion) = (fast_subnet(&[100, 40], 1), home(&[0, 1]));
     let text = ok(&ganglion, &world, &["deregister", "--hotkey", "h1"]);
     assert!(text.contains("give the uid back: done in epoch 1."), "{text}");
     assert!(text.contains("40 units return to the balance after epoch 3"), "{text}");
-    assert!(world.seat(1).is_none());
+    assert!(world.participant(1).is_none());
     let last = ["deregister", "--hotkey", "h0"];
-    refused(&ganglion, &world, &last, "the last validator with a permit", "Leave some stake");
-    let again = ask(&ganglion, &world, &["deregister", "--hotkey", "h1"]);
+    assert_rejected(
+        &ganglion,
+        &world,
+        &last,
+        "the last validator with a permit",
+        "Leave some stake",
+    );
+    let again = run_against(&ganglion, &world, &["deregister", "--hotkey", "h1"]);
     assert_eq!((again.code, again.err.contains("is not registered")), (1, true), "{again:?}");
 }
 
 #[test]
-fn a_hotkey_changes_its_chain_and_its_role() {
-    let (world, ganglion) = (quick(&[100], 1), home(&[0, 1]));
+fn serve_changes_seed_chain_and_role() {
+    let (world, ganglion) = (fast_subnet(&[100], 1), home(&[0, 1]));
     ok(&ganglion, &world, &["serve", "--hotkey", "h0", "--seed-index", "1"]);
     let tail = ganglion.json(&["keys", "seed-tail", "h0", "--index", "1"]);
-    let seat = world.seat(0).unwrap();
-    assert_eq!(seat.seed.to_hex(), tail["seed_tail"].as_str().unwrap());
-    assert_eq!((seat.role, seat.permit), (Role::Validator, true));
+    let participant = world.participant(0).unwrap();
+    assert_eq!(participant.seed.to_hex(), tail["seed_tail"].as_str().unwrap());
+    assert_eq!((participant.role, participant.permit), (Role::Validator, true));
     let text = ok(&ganglion, &world, &["serve", "--hotkey", "h1", "--role", "validator"]);
     assert!(text.contains("serve as a validator: done in epoch 2."), "{text}");
-    assert_eq!(world.seat(1).unwrap().role, Role::Validator);
+    assert_eq!(world.participant(1).unwrap().role, Role::Validator);
     let miner = ["serve", "--hotkey", "h0", "--role", "miner"];
-    refused(&ganglion, &world, &miner, "the last validator with a permit", "Leave some stake");
+    assert_rejected(
+        &ganglion,
+        &world,
+        &miner,
+        "the last validator with a permit",
+        "Leave some stake",
+    );
 }
 
 /// Returns a subnet owned by coldkey 9, whose validators stake 50, 30 and 20 units.
@@ -324,10 +361,10 @@ fn parameter(world: &World, name: &str) -> u64 {
 }
 
 #[test]
-fn the_owner_alone_changes_what_is_the_market_s() {
+fn owner_revises_market_parameters_alone() {
     let (world, ganglion) = (governed(), home(&[9, 1]));
     let args = ["subnet", "revise", "kappa=40000", "min_burn=0.25", "--coldkey", "c9"];
-    let dry = ask(&ganglion, &world, &[&args[..], &["--dry-run"]].concat());
+    let dry = run_against(&ganglion, &world, &[&args[..], &["--dry-run"]].concat());
     assert_eq!(dry.code, 0, "{dry:?}");
     assert!(dry.err.contains("The owner alone decides this."), "{dry:?}");
     assert!(dry.out.contains("propose kappa = 40000, min_burn = 0.25 from epoch 3 on"), "{dry:?}");
@@ -339,22 +376,23 @@ fn the_owner_alone_changes_what_is_the_market_s() {
     assert!(shown.contains("effective  from epoch 3 on (in about "), "{shown}");
     assert_eq!(parameter(&world, "kappa"), 32_767);
     world.close();
-    assert_eq!(parameter(&world, "kappa"), 40_000, "it holds for the whole of epoch 3");
+    assert_eq!(parameter(&world, "kappa"), 40_000, "the value applies to all of epoch 3");
     let changed = ok(&ganglion, &world, &["subnet", "parameters", "--changed"]);
     assert!(changed.contains("In force in epoch 3") && changed.contains("40000"), "{changed}");
     assert_eq!(changed.lines().count(), 5, "{changed}");
     let all = json(&ganglion, &world, &["subnet", "parameters"]);
     assert_eq!(all["schema"], "ganglion/parameters/1");
-    let listed = Parameter::ALL.iter().filter(|one| !one.name.starts_with("competition."));
+    let listed =
+        Parameter::ALL.iter().filter(|parameter| !parameter.name.starts_with("competition."));
     assert_eq!(all["parameters"].as_array().unwrap().len(), listed.count());
     assert!(ok(&ganglion, &world, &["subnet", "revisions"]).contains("No revisions are pending."));
 }
 
 #[test]
-fn the_committee_decides_its_own_rules_by_stake() {
+fn committee_parameters_need_stake_approval() {
     let (world, ganglion) = (governed(), home(&[0, 1, 2, 3]));
     let args = ["subnet", "revise", "max_validators=32", "--coldkey", "c1"];
-    let proposed = ask(&ganglion, &world, &args);
+    let proposed = run_against(&ganglion, &world, &args);
     assert_eq!(proposed.code, 0, "{proposed:?}");
     assert!(
         proposed.err.contains(
@@ -375,14 +413,14 @@ fn the_committee_decides_its_own_rules_by_stake() {
     assert_eq!(listed["revisions"][0]["decided_at"], Value::Null);
 
     let approve = |coldkey| ["subnet", "approve", "1", "--coldkey", coldkey];
-    refused(
+    assert_rejected(
         &ganglion,
         &world,
         &approve("c1"),
         "revision 1 is already approved",
         "subnet revisions",
     );
-    refused(
+    assert_rejected(
         &ganglion,
         &world,
         &approve("c3"),
@@ -396,7 +434,7 @@ fn the_committee_decides_its_own_rules_by_stake() {
     world.close();
     assert_eq!(parameter(&world, "max_validators"), 32);
     let missing = ["subnet", "approve", "7", "--coldkey", "c0"];
-    refused(
+    assert_rejected(
         &ganglion,
         &world,
         &missing,
@@ -406,48 +444,54 @@ fn the_committee_decides_its_own_rules_by_stake() {
 }
 
 #[test]
-fn a_revision_that_breaks_a_rule_is_told_which() {
+fn invalid_revision_names_the_broken_rule() {
     let (world, ganglion) = (governed(), home(&[9, 3]));
     let revise = |change, coldkey| ["subnet", "revise", change, "--coldkey", coldkey];
-    refused(
+    assert_rejected(
         &ganglion,
         &world,
         &revise("bonds_moving_avg=999999", "c9"),
         "hyperparameters.bonds_moving_avg",
         "`ganglion subnet parameters`",
     );
-    refused(&ganglion, &world, &revise("kappa=70000", "c9"), "cannot be 70000", "parameters");
-    refused(
+    assert_rejected(
+        &ganglion,
+        &world,
+        &revise("kappa=70000", "c9"),
+        "cannot be 70000",
+        "parameters",
+    );
+    assert_rejected(
         &ganglion,
         &world,
         &revise("max_allowed_uids=3", "c9"),
         "below the 4 registered uids",
         "subnet",
     );
-    refused(
+    assert_rejected(
         &ganglion,
         &world,
         &revise("kappa=1", "c3"),
         "not an eligible voter on revisions",
         "committee member",
     );
-    for (change, said, hint) in [
+    for (change, expected, hint) in [
         ("kapa=1", "unknown parameter \"kapa\"", "`ganglion subnet parameters`"),
         ("kappa", "invalid parameter change \"kappa\"", "Write NAME=VALUE"),
         ("epoch_length=30", "invalid value \"30\" for epoch_length", "2s to 24h"),
     ] {
-        let wrong = ask(&ganglion, &world, &revise(change, "c9"));
+        let wrong = run_against(&ganglion, &world, &revise(change, "c9"));
         assert_eq!(wrong.code, 2, "{wrong:?}");
-        assert!(wrong.err.contains(said) && wrong.err.contains(hint), "{wrong:?}");
+        assert!(wrong.err.contains(expected) && wrong.err.contains(hint), "{wrong:?}");
     }
 }
 
 #[test]
-fn force_sends_what_fails_and_tells_what_became_of_it() {
-    let (world, ganglion) = (quick(&[100], 2), home(&[1]));
+fn force_sends_failing_operation_and_reports_outcome() {
+    let (world, ganglion) = (fast_subnet(&[100], 2), home(&[1]));
     let to = coldkey(2).to_string();
     let args = ["transfer", "500", "--to", &to, "--coldkey", "c1", "--force"];
-    let forced = ask(&ganglion, &world, &args);
+    let forced = run_against(&ganglion, &world, &args);
     assert_eq!(forced.code, 1, "{forced:?}");
     assert!(forced.err.contains("Sending anyway because of --force."), "{forced:?}");
     assert!(
@@ -457,25 +501,25 @@ fn force_sends_what_fails_and_tells_what_became_of_it() {
         "{forced:?}"
     );
     assert!(forced.err.contains("help: Repeat the command with --dry-run"), "{forced:?}");
-    assert_eq!(world.view.now().state.account(&coldkey(1)).nonce, 1, "its number is used up");
-    let both = ask(&ganglion, &world, &[&args[..], &["--dry-run"]].concat());
+    assert_eq!(world.view.now().state.account(&coldkey(1)).nonce, 1, "the nonce is consumed");
+    let both = run_against(&ganglion, &world, &[&args[..], &["--dry-run"]].concat());
     assert_eq!(both.code, 2, "{both:?}");
 }
 
 #[test]
-fn several_wait_for_one_cut_by_their_numbers() {
+fn out_of_order_nonces_execute_in_one_epoch() {
     let (world, ganglion) = (World::new(&[100], 2), home(&[1]));
     let to = coldkey(2).to_string();
     let send =
         |nonce| ["transfer", "1", "--to", &to, "--coldkey", "c1", "--no-wait", "--nonce", nonce];
-    let second = ask(&ganglion, &world, &send("1"));
+    let second = run_against(&ganglion, &world, &send("1"));
     assert_eq!((second.code, second.out.trim().len()), (0, 64), "{second:?}");
     assert!(second.err.contains("Note: waiting for the operation with nonce 0"), "{second:?}");
     let first = json(&ganglion, &world, &send("0"));
     assert_eq!((&first["epoch"], &first["outcome"]), (&Value::Null, &Value::Null));
     world.close();
     assert_eq!(world.view.now().state.account(&coldkey(2)).balance, units("102"));
-    refused(&ganglion, &world, &send("0"), "nonce 0 is out of range", "Omit --nonce");
+    assert_rejected(&ganglion, &world, &send("0"), "nonce 0 is out of range", "Omit --nonce");
 }
 
 #[test]
@@ -484,22 +528,22 @@ fn operations_sent_in_a_row_without_waiting_take_the_next_nonces() {
     let to = coldkey(2).to_string();
     let send = ["transfer", "1", "--to", &to, "--coldkey", "c1", "--no-wait"];
     for _ in 0..3 {
-        let sent = ask(&ganglion, &world, &send);
+        let sent = run_against(&ganglion, &world, &send);
         assert_eq!((sent.code, sent.out.trim().len()), (0, 64), "{sent:?}");
     }
     world.close();
     let state = world.view.now().state;
     assert_eq!(state.account(&coldkey(1)).nonce, 3);
     assert_eq!(state.account(&coldkey(2)).balance, units("103"));
-    let sixteen = (0..17).map(|_| ask(&ganglion, &world, &send));
+    let sixteen = (0..17).map(|_| run_against(&ganglion, &world, &send));
     let last = sixteen.last().unwrap();
     assert_ne!(last.code, 0, "{last:?}");
     assert!(last.err.contains("reached its limit of pending operations"), "{last:?}");
 }
 
 #[test]
-fn no_password_is_asked_for_what_would_fail_or_is_only_asked_about() {
-    let (world, ganglion) = (quick(&[100], 1), Ganglion::new());
+fn no_password_prompt_for_dry_run_or_failing_operation() {
+    let (world, ganglion) = (fast_subnet(&[100], 1), Ganglion::new());
     let password = ganglion.file("pw.txt", "open sesame\n", 0o600);
     let args = ["keys", "import", "--role", "coldkey", "--name", "c1", "--mnemonic-file", "-"];
     let args = [&args[..], &["--password-file", &password]].concat();
@@ -509,33 +553,40 @@ fn no_password_is_asked_for_what_would_fail_or_is_only_asked_about() {
     let transfer = |amount| ["transfer", amount, "--to", &to, "--coldkey", "c1"];
     // There is no terminal, so a password prompt would fail the command.
     ok(&ganglion, &world, &[&transfer("1")[..], &["--dry-run"]].concat());
-    refused(&ganglion, &world, &transfer("500"), "but the balance is 100", "smaller amount");
-    let locked = ask(&ganglion, &world, &transfer("1"));
+    assert_rejected(
+        &ganglion,
+        &world,
+        &transfer("500"),
+        "but the balance is 100",
+        "smaller amount",
+    );
+    let locked = run_against(&ganglion, &world, &transfer("1"));
     assert_ne!(locked.code, 0, "{locked:?}");
     assert_eq!(world.view.now().state.epoch().get(), 0, "{locked:?}");
     ok(&ganglion, &world, &[&transfer("1")[..], &["--password-file", &password]].concat());
 }
 
 #[test]
-fn a_coldkey_without_account_is_told_how_to_get_one() {
+fn coldkey_without_account_gets_a_hint() {
     let (world, ganglion) = (World::new(&[100], 1), home(&[40]));
-    let wallet = ask(&ganglion, &world, &["wallet", "c40"]);
+    let wallet = run_against(&ganglion, &world, &["wallet", "c40"]);
     assert_eq!(wallet.code, 2, "{wallet:?}");
     assert!(
         wallet.err.contains("has no account")
             && wallet.err.contains("Transfer units to this coldkey")
     );
-    let stake = ask(&ganglion, &world, &["stake", "1", "--hotkey", "h40", "--coldkey", "c40"]);
+    let stake =
+        run_against(&ganglion, &world, &["stake", "1", "--hotkey", "h40", "--coldkey", "c40"]);
     assert_eq!((stake.code, stake.err.contains("--coldkey")), (2, true), "{stake:?}");
 }
 
 #[test]
-fn a_coldkey_gives_all_away_or_leaves_what_an_account_needs() {
-    let (world, ganglion) = (quick(&[100], 1), home(&[1, 40]));
+fn transfer_leaves_minimum_balance_or_nothing() {
+    let (world, ganglion) = (fast_subnet(&[100], 1), home(&[1, 40]));
     let (there, back) = (coldkey(40).to_string(), coldkey(1).to_string());
     ok(&ganglion, &world, &["transfer", "3", "--to", &there, "--coldkey", "c1"]);
     let give = |amount| ["transfer", amount, "--to", &back, "--coldkey", "c40"];
-    refused(
+    assert_rejected(
         &ganglion,
         &world,
         &give("2.9999"),
