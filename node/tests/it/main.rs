@@ -74,6 +74,7 @@ mod untrusted_text;
 mod verifiers;
 mod wallet_commands;
 mod worker;
+mod worker_commands;
 mod worker_weights;
 mod world;
 mod yuma;

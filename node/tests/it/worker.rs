@@ -563,30 +563,6 @@ async fn the_python_example_is_a_good_miner() {
 }
 
 #[test]
-fn json_flag_may_precede_worker_subcommand() {
-    let listed = crate::run::Ganglion::new().ok(&["worker", "--json", "list"]);
-    assert!(listed.contains("ganglion/workers/1"), "{listed}");
-}
-
-#[test]
-fn the_check_command_measures_a_worker_and_explains_a_failure() {
-    let check = |arguments: &[&str]| {
-        let mut command = Command::new(ganglion());
-        command.args(["worker", "check"]).args(arguments).output().expect("runs")
-    };
-    let good = check(&["--draws", "1", "digits-centroid"]);
-    let text = String::from_utf8_lossy(&good.stdout);
-    assert!(good.status.success(), "{good:?}");
-    assert!(text.contains("digits-centroid") && text.contains("of 297"), "{text}");
-    assert!(check(&["--scorer", "digits-scorer"]).status.success());
-
-    let bad = check(&["--", "/bin/sh", "-c", "echo no model here >&2; exit 4"]);
-    let text = String::from_utf8_lossy(&bad.stderr);
-    assert_eq!(bad.status.code(), Some(1));
-    assert!(text.contains("code 4") && text.contains("no model here"), "{text}");
-}
-
-#[test]
 fn default_limits_are_the_published_ones() {
     let limits = Limits::default();
     assert_eq!(limits.hello, Duration::from_secs(30));

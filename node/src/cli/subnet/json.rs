@@ -4,7 +4,7 @@ use ganglion_types::{ConsensusMode, GenesisParticipant, Hyperparameters, Manifes
 use serde_json::{Value, json};
 
 use super::current::Current;
-use super::{marking, payout, task, warnings};
+use super::{marking, payout, show, task};
 use crate::cli::output;
 use crate::manifest::{Committee, timetable};
 
@@ -75,7 +75,7 @@ pub(super) fn manifest_json(
 
 fn all_warnings(manifest: &Manifest, committee: &Committee, current: &Current) -> Vec<String> {
     [
-        warnings(manifest, committee),
+        show::warnings(manifest, committee),
         marking::warnings(current),
         payout::warnings(current),
         super::registry::warnings(&current.manifest),

@@ -15,35 +15,31 @@ pub(crate) mod relaunch;
 mod revise;
 mod revisions;
 mod serving;
+mod show;
 pub(crate) mod task;
 mod task_params;
 mod upgrade;
 mod voter;
 mod win_time;
 
-use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand, ValueEnum};
-use ganglion_config::internal::table_values;
 use ganglion_types::{
-    ConsensusMode, GenesisParticipant, Hotkey, Hyperparameters, Manifest, Parameters, Phases, Rao,
-    Role,
+    ConsensusMode, GenesisParticipant, Hotkey, Hyperparameters, Manifest, Phases, Rao, Role,
 };
 use serde_json::json;
 
-use self::current::Current;
-use self::json::{manifest_json, participant_json};
+use self::json::participant_json;
 use super::common::address;
 use super::common::api::ApiArgs;
 use super::exit::{Failure, no_randomness};
 use super::keys::PasswordArgs;
 use super::{Global, output};
-use crate::cli::model::Model;
 use crate::diagnostics::Code;
 use crate::files::{Access, write_atomic};
 use crate::keys::{KeyFile, KeyKind};
-use crate::manifest::{self, Committee, Genesis, timetable};
+use crate::manifest::{self, Genesis};
 use crate::{models, units};
 
 /// Write and check manifests; show and revise a running subnet's parameters.
@@ -275,7 +271,7 @@ pub(crate) struct EntryArgs {
 pub(crate) fn run(global: &Global, command: SubnetCommand) -> Result<(), Failure> {
     match command {
         SubnetCommand::New(args) => new(global, *args),
-        SubnetCommand::Show(args) => show(global, &args),
+        SubnetCommand::Show(args) => show::run(global, &args),
         SubnetCommand::Id(args) => id(global, &args),
         SubnetCommand::Invite(args) => super::join::invite::run(global, &args),
         SubnetCommand::Entry(args) => entry(global, &args),
@@ -470,131 +466,4 @@ fn entry(global: &Global, args: &EntryArgs) -> Result<(), Failure> {
     }
     let genesis = Genesis { participants: vec![participant], accounts: Vec::new() };
     output::print(manifest::render_genesis(&genesis).trim_start())
-}
-
-fn show(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
-    let own =
-        || args.api.local_config(global).map(|config| config.manifest).filter(|file| file.exists());
-    let given = args.file.clone().or_else(own).ok_or_else(|| {
-        Failure::input(Code::USAGE, "no subnet was named")
-            .with_hint("Give a manifest's file, an invitation, or a local node with --node.")
-    })?;
-    let manifest = super::join::manifest_in(&given)?;
-    let committee = Committee::at_genesis(&manifest);
-    let current = Current::of(global, &args.api, &manifest);
-    if global.json {
-        return output::print_json(&manifest_json(&manifest, &committee, &current));
-    }
-    let mut text = String::new();
-    show_head(&mut text, &manifest);
-    show_times(&mut text, &manifest);
-    task::show(&mut text, &manifest);
-    show_committee(&mut text, &manifest, &committee);
-    show_rules(&mut text, &manifest);
-    marking::show(&mut text, &current);
-    payout::show(&mut text, &current);
-    serving::show(&mut text, &current);
-    lifecycle::show(&mut text, &current);
-    periods::show(&mut text, &current);
-    fields::show_fixed(&mut text, &manifest);
-    output::print(&text)
-}
-
-fn show_head(text: &mut String, manifest: &Manifest) {
-    let task = &manifest.task;
-    let _ = writeln!(text, "subnet     {}", manifest.name);
-    let _ = writeln!(text, "id         {}", manifest.subnet_id());
-    let now = units::now_ms();
-    let when = match manifest.genesis_time.checked_sub(now) {
-        Some(ahead) => format!("in {}", units::show_ms(ahead / 1_000 * 1_000)),
-        None => format!("{} ago", units::show_ms((now - manifest.genesis_time) / 60_000 * 60_000)),
-    };
-    let _ = writeln!(text, "genesis    {} ({when})", units::show_time(manifest.genesis_time));
-    if !manifest.hyperparameters.extensions.external_weights {
-        let _ = writeln!(text, "task       {}, scored by {}", task.task_type, task.scorer);
-        let _ = writeln!(text, "           {} tasks per validator and round", task.batch_size);
-    }
-    for (heading, value) in Model::of(manifest).iter().flat_map(Model::rows) {
-        let _ = writeln!(text, "{heading:10} {value}");
-    }
-    let owner = manifest.owner.map_or("none".into(), |owner| owner.to_string());
-    let _ = writeln!(text, "owner      {owner}");
-    if let Some(parent) = manifest.parent {
-        let _ = writeln!(text, "restarts   from cut {parent}");
-    }
-    relaunch::show(text, manifest);
-    if let Some(source) = manifest.registry {
-        let limit = manifest.hyperparameters.registry_limit();
-        let _ = writeln!(text, "registry   netuid {}, at most {limit} uids", source.netuid);
-        let _ = writeln!(text, "           of the chain 0x{}", source.genesis.to_hex());
-    }
-}
-
-fn show_times(text: &mut String, manifest: &Manifest) {
-    let _ = writeln!(text, "\nOne epoch, {}:", units::show_seconds(manifest.epoch_ms));
-    for moment in timetable(manifest) {
-        let _ = writeln!(text, "{:>10}  {}", units::show_seconds(moment.at_ms), moment.what);
-    }
-}
-
-fn show_committee(text: &mut String, manifest: &Manifest, committee: &Committee) {
-    let mut table = comfy_table::Table::new();
-    table.load_style(comfy_table::presets::NOTHING);
-    table.set_header(["uid", "role", "hotkey", "stake", "share"]);
-    for (uid, participant) in manifest.participants_by_uid() {
-        let seated = committee.members.iter().any(|(member, _)| *member == uid.index());
-        let share = if seated { committee.share(participant.stake) } else { String::new() };
-        let stake =
-            if participant.stake.is_zero() { String::new() } else { participant.stake.to_string() };
-        table.add_row([
-            uid.to_string(),
-            participant.role.name().into(),
-            participant.hotkey.to_string(),
-            stake,
-            share,
-        ]);
-    }
-    let lines = table.to_string();
-    text.push_str("\nParticipants at genesis:\n");
-    for line in lines.lines() {
-        let _ = writeln!(text, " {}", line.trim_end());
-    }
-    let (certify, halt) = (committee.to_certify(), committee.to_halt());
-    let holders = |stake| match committee.fewest_holding(stake) {
-        1 => "one validator has that alone".to_owned(),
-        count => format!("at least {count} validators together"),
-    };
-    let _ = writeln!(text, "\nStake       {} units in the committee", committee.total());
-    let _ = writeln!(text, "to certify  {certify} units ({})", holders(certify));
-    let _ = writeln!(text, "to halt     {halt} units ({})", holders(halt));
-    for warning in warnings(manifest, committee) {
-        let _ = writeln!(text, "WARNING: {warning}");
-    }
-    if !manifest.accounts.is_empty() {
-        text.push_str("\nBalances at genesis:\n");
-        for (coldkey, balance) in &manifest.accounts {
-            let _ = writeln!(text, "  {coldkey}  {balance}");
-        }
-    }
-}
-
-/// Returns warnings about concentrated stake, unusable keys and a model that cannot be downloaded.
-fn warnings(manifest: &Manifest, committee: &Committee) -> Vec<String> {
-    let (certify, halt) = (committee.to_certify(), committee.to_halt());
-    let holders = committee.members.iter().filter(|(_, stake)| *stake >= halt);
-    let warning = |(uid, stake): &(usize, Rao)| {
-        let power = match *stake >= certify {
-            true => "decides alone",
-            false => "can halt the subnet alone",
-        };
-        format!("uid {uid} holds {} of the stake and {power}.", committee.share(*stake))
-    };
-    let model = Model::of(manifest).and_then(|model| model.warning());
-    holders.map(warning).chain(genesis_keys::warnings(manifest)).chain(model).collect()
-}
-
-fn show_rules(text: &mut String, manifest: &Manifest) {
-    text.push_str("\nHyperparameters:\n");
-    let values = table_values(&Parameters::of(manifest), "hyperparameters");
-    fields::show_table(text, manifest, "hyperparameters", values);
 }
