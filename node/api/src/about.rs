@@ -63,7 +63,7 @@ pub struct SubnetReport {
 }
 
 impl SubnetReport {
-    /// A subnet with rounds.
+    /// Creates the report of a subnet that has task rounds, and so no external weights.
     #[must_use]
     pub const fn new(info: SubnetInfo) -> Self {
         Self { info, external_weights: false }
@@ -89,10 +89,10 @@ pub struct NodeInfo {
     pub first_epoch: u64,
     /// Oldest epoch whose items, such as weights and operations, are stored.
     pub items_from: u64,
-    /// As in `/readyz`.
+    /// Whether the node is ready to perform its role, as in `/readyz`.
     pub ready: bool,
-    /// As in `/readyz`.
+    /// Reasons why the node is not ready, as in `/readyz`.
     pub reasons: Vec<String>,
-    /// As in `/readyz`.
+    /// Warnings that do not affect readiness, as in `/readyz`.
     pub warnings: Vec<String>,
 }

@@ -1,4 +1,4 @@
-//! Response types for what an account earned and did.
+//! Response types for an account's earnings and operations.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -10,25 +10,26 @@ use crate::types::Amount;
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct Earnings {
-    /// The last certified epoch, with which every measurement ends.
+    /// The last certified epoch, which ends the measured period of every source.
     pub epoch: u64,
-    /// The coldkey's uids, then the owner's part. A source without a stored result is omitted.
+    /// One entry per uid of the coldkey, then the subnet owner's share. A source without a stored
+    /// result is omitted.
     pub sources: Vec<EarningsSource>,
 }
 
-/// What one uid, or owning the subnet, paid to a coldkey in the latest epochs.
+/// A coldkey's recent earnings from one uid, or from owning the subnet.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct EarningsSource {
-    /// The uid; null for the owner's part.
+    /// The uid; null for the subnet owner's share.
     pub uid: Option<u16>,
     /// The first epoch that was measured.
     pub from: u64,
-    /// The time that the measured epochs took.
+    /// Duration of the measured epochs, in milliseconds.
     pub span_ms: u64,
-    /// Paid in them, without the delegators' part.
+    /// Amount paid in the measured epochs, excluding the delegators' share.
     pub paid_rao: Amount,
-    /// The same, scaled to 24 hours.
+    /// `paid_rao`, scaled to 24 hours.
     pub per_day_rao: Amount,
 }
 
@@ -38,7 +39,7 @@ pub struct EarningsSource {
 pub struct AccountHistory {
     /// The first epoch that this page covers; above `to` if it covers none.
     pub from: u64,
-    /// The last epoch that it covers.
+    /// The last epoch that this page covers.
     pub to: u64,
     /// The `to` of the next older page; null if this node keeps nothing older.
     pub next: Option<u64>,
@@ -58,11 +59,11 @@ pub struct AccountHistory {
 pub struct AccountPayment {
     /// The epoch.
     pub epoch: u64,
-    /// Time of its cut.
+    /// Timestamp of the epoch's cut.
     pub time: u64,
-    /// The sum for all of the coldkey's uids, with the owner's part.
+    /// Total for all of the coldkey's uids, including any share as subnet owner.
     pub amount_rao: Amount,
-    /// The uids that earned.
+    /// The coldkey's uids that were paid in the epoch.
     pub uids: Vec<u16>,
 }
 
@@ -72,17 +73,17 @@ pub struct AccountPayment {
 pub struct AccountOperation {
     /// The epoch.
     pub epoch: u64,
-    /// Time of its cut.
+    /// Timestamp of the epoch's cut.
     pub time: u64,
     /// Item id.
     pub id: String,
-    /// Its kind, such as `transfer`.
+    /// The operation's kind, such as `transfer`.
     pub operation: String,
-    /// The key that signed it, SS58.
+    /// The key that signed the operation, SS58.
     pub signer: String,
-    /// The coldkey or hotkey that it names, if any.
+    /// The coldkey or hotkey that the operation targets, if any.
     pub target: Option<String>,
-    /// The amount that it asks to move, if any.
+    /// The amount in the operation, if any.
     pub amount_rao: Option<Amount>,
     /// `done`, the reason for a failure, or `unknown`, which `/v1/ops/{id}` can resolve.
     pub outcome: String,

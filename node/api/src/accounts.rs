@@ -14,14 +14,14 @@ pub struct Account {
     pub epoch: u64,
     /// Free balance.
     pub balance_rao: Amount,
-    /// Nonce of its next operation.
+    /// Nonce of the account's next operation.
     pub nonce: u64,
     /// The first nonce not used by a pending operation submitted to this node; null if the nonce
     /// window is full.
     pub next_nonce: Option<u64>,
     /// Sum of balance, own stake, delegations, and entering and unbonding amounts.
     pub total_rao: Amount,
-    /// Its participants.
+    /// The participants that the coldkey owns.
     pub participants: Vec<MetagraphRow>,
     /// Delegations to other owners' validators, by uid.
     pub delegations: Vec<Delegation>,
@@ -42,7 +42,7 @@ pub struct Account {
 pub struct Delegation {
     /// Uid of the validator.
     pub uid: u16,
-    /// Its hotkey, SS58.
+    /// The validator's hotkey, SS58.
     pub hotkey: String,
     /// The amount.
     pub amount_rao: Amount,
@@ -53,9 +53,9 @@ pub struct Delegation {
 /// An amount in a queue between balance and stake.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct Waiting {
-    /// Uid that it enters or leaves.
+    /// The uid that the amount is being staked on or unstaked from.
     pub uid: u16,
-    /// Its hotkey, SS58.
+    /// The participant's hotkey, SS58.
     pub hotkey: String,
     /// Amount still queued.
     pub amount_rao: Amount,
@@ -66,22 +66,23 @@ pub struct Waiting {
 /// An unbonding amount.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct Unbonding {
-    /// The hotkey it was staked on, SS58. Evidence against that hotkey can still slash it.
+    /// The hotkey that the amount was staked on, SS58. Evidence against that hotkey can still slash
+    /// it.
     pub hotkey: String,
     /// The amount.
     pub amount_rao: Amount,
-    /// The epoch at whose end it becomes balance.
+    /// The epoch at whose end the amount returns to the free balance.
     pub release_epoch: u64,
 }
 
 impl Account {
-    /// The participant of this coldkey with a hotkey.
+    /// Returns this account's participant with the given hotkey.
     #[must_use]
     pub fn participant(&self, hotkey: &str) -> Option<&MetagraphRow> {
         self.participants.iter().find(|row| row.hotkey == hotkey)
     }
 
-    /// What it has at stake on a hotkey, its own or another's.
+    /// Returns this account's stake on `hotkey`, whether own stake or a delegation.
     #[must_use]
     pub fn staked(&self, hotkey: &str) -> Amount {
         let delegated = || self.delegations.iter().find(|one| one.hotkey == hotkey);

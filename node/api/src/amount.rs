@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa::openapi::{ObjectBuilder, OneOfBuilder, RefOr, Schema, Type};
 
-/// An amount in rao that survives JSON readers with 53-bit numbers.
+/// An amount in rao. Values above 2^53 are encoded as JSON strings, so that no parser rounds them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub struct Amount(pub u64);
 

@@ -6,7 +6,8 @@ use ganglion_types::{Canonical as _, MerkleProof, hex};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// One of `GET /v1/anchors/find/{epoch}`: an anchor from any publisher that covers the epoch.
+/// An element of `GET /v1/anchors/find/{epoch}`: an anchor from any publisher that covers the
+/// epoch.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct AnchorFound {
     /// First epoch.
@@ -38,7 +39,7 @@ pub struct AnchorFound {
 }
 
 impl AnchorFound {
-    /// What was found.
+    /// Converts an anchor that was compared with this node's cuts to its API type.
     #[must_use]
     pub fn of(judged: &Judged, path: Option<&MerkleProof>) -> Self {
         let Judged { found, truth } = judged;
@@ -70,22 +71,22 @@ impl AnchorFound {
 /// Summary of this node's copy of another node's witness log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct WitnessSeen {
-    /// The witness.
+    /// Hotkey of the witness.
     pub hotkey: String,
     /// Number of the oldest stored entry.
     pub first: u64,
-    /// Number of the newest one.
+    /// Number of the newest stored entry.
     pub last: u64,
-    /// The epoch that it ends with.
+    /// The last epoch that the newest entry covers.
     pub epoch: u64,
-    /// The witness's clock then, Unix milliseconds.
+    /// Timestamp of the newest entry by the witness's clock, Unix milliseconds.
     pub time: u64,
     /// Proof that the witness rewrote its log: two signed entries with the same predecessor, hex,
     /// 328 bytes each.
     pub rewrite: Option<String>,
 }
 
-/// One of `GET /v1/anchors/entries`: an entry of this node's own log.
+/// An element of `GET /v1/anchors/entries`: an entry of this node's own witness log.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct AnchorEntry {
     /// Position in the log, from 0.
@@ -100,7 +101,7 @@ pub struct AnchorEntry {
     pub cut: String,
     /// Id of the entry, referenced by the next one.
     pub id: String,
-    /// The witness.
+    /// Hotkey of the witness.
     pub hotkey: String,
     /// The 328 signed bytes, hex. They serve as evidence if the log is later rewritten.
     pub bytes: String,

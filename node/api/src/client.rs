@@ -11,14 +11,14 @@ use serde_json::Value;
 use super::types::ErrorBody;
 use crate::ApiToken;
 
-/// For everything but task calls, which say themselves how long they take.
+/// Default request timeout. Task calls set their own.
 const TIMEOUT: Duration = Duration::from_secs(15);
-/// Bytes of an answer: far above the largest page.
+/// Maximum size of a response body; far above the largest page.
 const ANSWER_BYTES_MAX: u64 = 64 << 20;
-/// Prefixes of the routes that show more with the token if submissions are private.
+/// Prefixes of the GET routes that need the token to show private submissions.
 const PRIVATE_READS: [&str; 4] = ["/v1/submissions/", "/v1/rounds", "/v1/node", "/readyz"];
 
-/// Where an address that is served can be asked from this machine.
+/// Returns the address for connecting to a local listener: an unspecified IP becomes loopback.
 #[must_use]
 pub fn reachable(address: SocketAddr) -> SocketAddr {
     let ip = match address.ip() {
@@ -29,49 +29,49 @@ pub fn reachable(address: SocketAddr) -> SocketAddr {
     SocketAddr::new(ip, address.port())
 }
 
-/// Why a node did not answer as asked.
+/// A failed API request.
 #[derive(Debug, thiserror::Error)]
 pub enum ApiError {
-    /// Not an address of an API.
+    /// The API address is invalid.
     #[error("invalid node API address {:?}", ganglion_base::text::redact_url(text))]
     Address {
-        /// What was given.
+        /// The invalid address.
         text: String,
     },
-    /// Nobody there.
+    /// The connection failed or timed out.
     #[error("no node answers at {base}: {reason}")]
     Unreachable {
-        /// The API asked.
+        /// Base URL of the API.
         base: String,
-        /// What the system says.
+        /// The underlying error.
         reason: String,
     },
-    /// Somebody else is there.
+    /// The server's response is not that of a Ganglion node.
     #[error("the server at {base} is not a Ganglion node: {reason}")]
     Foreign {
-        /// The API asked.
+        /// Base URL of the API.
         base: String,
-        /// What is odd about the answer.
+        /// How the response differs from the expected one.
         reason: String,
     },
-    /// The node said no.
+    /// The node returned an error response.
     #[error("{message}")]
     Refused {
         /// HTTP status.
         status: u16,
-        /// For programs.
+        /// Machine-readable error code.
         code: String,
-        /// For people.
+        /// Human-readable message.
         message: String,
-        /// Rule of the ledger that says no, if it is one.
+        /// The ledger rule that rejected the request, if any.
         rule: Option<String>,
-        /// What the node says to do.
+        /// The node's hint on how to fix the error.
         cure: Option<String>,
     },
 }
 
 impl ApiError {
-    /// The HTTP status of a refusal.
+    /// Returns the HTTP status, if the node sent an error response.
     #[must_use]
     pub const fn status(&self) -> Option<u16> {
         match self {
@@ -80,7 +80,7 @@ impl ApiError {
         }
     }
 
-    /// Whether the same request may succeed a moment later.
+    /// Returns whether the same request may succeed a moment later.
     #[must_use]
     pub const fn is_transient(&self) -> bool {
         matches!(self, Self::Unreachable { .. } | Self::Refused { status: 503 | 504, .. })
@@ -108,7 +108,7 @@ impl Diagnose for ApiError {
 
     fn hint(&self) -> String {
         match self {
-            // The command knows a better way than to send a header.
+            // The node's hint is about the HTTP header; command-line users need the flag instead.
             Self::Refused { status: 401, .. } => Code::UNAUTHORIZED.hint().into(),
             Self::Refused { cure: Some(hint), .. } => hint.clone(),
             _ => self.code().hint().into(),
@@ -116,7 +116,21 @@ impl Diagnose for ApiError {
     }
 }
 
-/// The API of one node. Clones share connections.
+/// A blocking client for one node's API. Clones share a connection pool.
+///
+/// # Examples
+///
+/// ```no_run
+/// use ganglion_api::Client;
+/// use ganglion_api::types::Metagraph;
+///
+/// let client = Client::new("http://127.0.0.1:7880")?;
+/// let metagraph: Metagraph = client.get("/v1/metagraph")?;
+/// for row in metagraph.rows {
+///     println!("uid {} was paid {} rao", row.uid, row.paid_rao.0);
+/// }
+/// # Ok::<(), ganglion_api::ApiError>(())
+/// ```
 #[derive(Clone, Debug)]
 pub struct Client {
     agent: ureq::Agent,
@@ -125,11 +139,10 @@ pub struct Client {
 }
 
 impl Client {
-    /// The API at `http://host:port`; the scheme may be left out.
+    /// Creates a client for `http://host:port`; the scheme may be omitted.
     ///
     /// # Errors
-    /// [`ApiError::Address`] for anything else, `https` included: this interface has no encryption
-    /// of its own.
+    /// [`ApiError::Address`] for any other form, including `https`: the API does not support TLS.
     pub fn new(address: &str) -> Result<Self, ApiError> {
         let wrong = || ApiError::Address { text: address.into() };
         let rest = match address.split_once("://") {
@@ -145,7 +158,7 @@ impl Client {
         let config = ureq::Agent::config_builder()
             .http_status_as_error(false)
             .max_redirects(0)
-            // A proxy of the environment is for the world outside, not for a node next door.
+            // Ignore proxy environment variables: a node's API is usually local.
             .proxy(None)
             .timeout_connect(Some(Duration::from_secs(5)))
             .user_agent(concat!("ganglion/", env!("CARGO_PKG_VERSION")))
@@ -153,19 +166,20 @@ impl Client {
         Ok(Self { agent: config.new_agent(), base: format!("http://{host}"), token: None })
     }
 
-    /// The same, which sends a token to change the node's state or to read private submissions.
+    /// Sets the bearer token, which is needed to change the node's state or to read private
+    /// submissions.
     #[must_use]
     pub fn with_token(self, token: Option<ApiToken>) -> Self {
         Self { token, ..self }
     }
 
-    /// Where it asks, `http://host:port`.
+    /// Returns the base URL, `http://host:port`.
     #[must_use]
     pub fn base(&self) -> &str {
         &self.base
     }
 
-    /// The JSON at a path such as `/v1/status`.
+    /// Fetches JSON from a path such as `/v1/status`.
     ///
     /// # Errors
     /// See [`ApiError`].
@@ -173,7 +187,7 @@ impl Client {
         self.get_value_within(path, TIMEOUT)
     }
 
-    /// The same for an answer that may take longer than others.
+    /// Like [`get_value`](Self::get_value), with a custom timeout.
     ///
     /// # Errors
     /// See [`ApiError`].
@@ -183,7 +197,7 @@ impl Client {
         self.read(request.call())
     }
 
-    /// The same, as one of [`super::types`].
+    /// Fetches JSON from a path and deserializes it, usually into one of [`super::types`].
     ///
     /// # Errors
     /// See [`ApiError`].
@@ -191,7 +205,7 @@ impl Client {
         self.typed(self.get_value(path)?)
     }
 
-    /// The text at a path such as `/metrics`.
+    /// Fetches text from a path such as `/metrics`.
     ///
     /// # Errors
     /// See [`ApiError`].
@@ -205,7 +219,7 @@ impl Client {
         }
     }
 
-    /// The bytes at a path, at most `limit` of them.
+    /// Fetches a binary body of at most `limit` bytes.
     ///
     /// # Errors
     /// See [`ApiError`].
@@ -221,7 +235,7 @@ impl Client {
         }
     }
 
-    /// Sends bytes to a path, and reads the answer as JSON.
+    /// Posts bytes to a path, and deserializes the JSON response.
     ///
     /// # Errors
     /// See [`ApiError`].
@@ -280,7 +294,7 @@ impl Client {
         self.read(request.config().timeout_global(timeout).build().send_json(body))
     }
 
-    /// The same, as one of [`super::types`].
+    /// Like [`post_value`](Self::post_value), but deserializes the response into `T`.
     ///
     /// # Errors
     /// See [`ApiError`].
@@ -293,15 +307,15 @@ impl Client {
         self.typed(self.post_value(path, body, timeout)?)
     }
 
-    /// Reads an answer of [`get_value`](Self::get_value) as what it should be.
+    /// Deserializes a response from [`get_value`](Self::get_value) into `T`.
     ///
     /// # Errors
-    /// [`ApiError::Foreign`] if it is not.
+    /// [`ApiError::Foreign`] if the response has another shape.
     pub fn typed<T: DeserializeOwned>(&self, value: Value) -> Result<T, ApiError> {
         serde_json::from_value(value).map_err(|error| self.foreign(error.to_string()))
     }
 
-    /// What `/readyz` says, whether the node is ready or not.
+    /// Fetches `/readyz`. A node that is not ready is not an error.
     ///
     /// # Errors
     /// See [`ApiError`].
@@ -309,7 +323,7 @@ impl Client {
         let request = self.get_request("/readyz");
         let (status, value) =
             self.answer(request.config().timeout_global(Some(TIMEOUT)).build().call())?;
-        // A 503 with this body is an answer, no refusal.
+        // A node that is not ready sends the usual body with status 503.
         serde_json::from_value(value.clone()).map_err(|_| match self.accept(status, value) {
             Ok(_) => self.foreign("/readyz returned an unexpected body".into()),
             Err(error) => error,

@@ -12,17 +12,17 @@ pub use super::payout_text::{describe_payout, show_lead, show_percent};
 use super::scoreboard::{BestScore, CompetitionTask, EntryScores, ScoreToBeat};
 use super::types::{Amount, EpochDetail, EpochSummary, Metagraph};
 
-/// `GET /v1/competition`: who leads and who challenges, after the last certified epoch.
+/// `GET /v1/competition`: the leader and the challengers after the last certified epoch.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct Leaderboard {
     /// The epoch.
     pub epoch: u64,
-    /// Its cut id.
+    /// The epoch's cut id.
     pub cut: String,
     /// `proportional` without the leader rule. With it, `live` if miners answer tasks, or `submissions`.
     pub mode: String,
-    /// The rule in force, in sentences. The wording may change.
+    /// Plain-text description of the current payout rule. The wording may change.
     pub rule: Vec<String>,
     /// The table `[payout]` in force; null if the subnet has none.
     pub payout: Option<PayoutRule>,
@@ -30,14 +30,14 @@ pub struct Leaderboard {
     pub competition: Option<CompetitionRule>,
     /// The lead that a challenger must exceed in the next epoch; 0 without a leader.
     pub margin_ppm: u32,
-    /// Whether the epoch counted; null without the leader rule, and at genesis.
+    /// Whether the epoch counted towards challenges; null without the leader rule, and at genesis.
     pub counted: Option<bool>,
     /// Miners' pay that was burned in the epoch.
     pub burned_pay_rao: Amount,
     /// The leader, if there is one.
     pub leader: Option<LeaderRow>,
-    /// Submissions on trial, in the order of their decision. With live miners: those with a streak,
-    /// longest first, or else the best rival.
+    /// Submissions on trial, in the order in which they will be decided. In `live` mode: the miners
+    /// that are ahead of the leader, longest streak first, or else the best other miner.
     pub challengers: Vec<ChallengerRow>,
     /// Submissions that wait for their trial, in order.
     pub queue: Vec<QueueRow>,
@@ -47,9 +47,10 @@ pub struct Leaderboard {
     pub former_leaders: Vec<LeaderRow>,
     /// The task; null outside a competition.
     pub task: Option<CompetitionTask>,
-    /// The score that a submission needs; null unless the leader's score is known.
+    /// The score that a submission needs to take the lead; null if the leader's score is unknown.
     pub score_to_beat: Option<ScoreToBeat>,
-    /// The score with which each known leader won, and then the leader's recent one, by epoch.
+    /// Each known leader's winning score in order of epoch, followed by the current leader's recent
+    /// score.
     #[serde(default)]
     pub best_scores: Vec<BestScore>,
 }
@@ -58,20 +59,20 @@ pub struct Leaderboard {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct PayoutRule {
-    /// The share of the miners' part that is destroyed.
+    /// The fraction of the miners' emission that is burned.
     pub burn_ppm: u32,
     /// The uid whose incentive is burned, if there is one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub burn_uid: Option<u16>,
     /// Whether the leader rule is on.
     pub leader: bool,
-    /// The margin against a new leader.
+    /// The lead that a challenger must exceed to replace a new leader.
     pub margin_ppm: u32,
-    /// Counted epochs that a challenger needs.
+    /// Number of counted epochs for which a challenger must be ahead.
     pub hold: u16,
-    /// The margin against an old leader.
+    /// The lowest margin, which applies once the leader has led for `margin_decay` epochs.
     pub margin_floor_ppm: u32,
-    /// Epochs of a lead over which the margin falls to its floor; 0 is never.
+    /// Epochs in the lead over which the margin falls to its floor; 0 disables the decay.
     pub margin_decay: u32,
     /// The shares of the leader and of the last former leaders. The rest is split by incentive.
     pub shares_ppm: Vec<u32>,
@@ -96,37 +97,37 @@ impl From<PayoutRules> for PayoutRule {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct CompetitionRule {
-    /// The largest packed submission.
+    /// Maximum size of a packed submission.
     pub max_bytes: u64,
-    /// Submissions on trial at once.
+    /// Maximum number of submissions on trial at once.
     pub trials: u16,
     /// Epochs in which validators fetch a submission that nears the head of the queue.
     pub fetch_epochs: u16,
-    /// Expected hashes for a submission to an empty queue.
+    /// Proof-of-work difficulty of a submission when the queue is empty, in expected hashes.
     pub work: u64,
-    /// Expected hashes for a submission in the next epoch.
+    /// Proof-of-work difficulty of a submission in the next epoch, in expected hashes.
     pub difficulty: u64,
     /// Time for one submission to answer all tasks of a round.
     pub time_limit_ms: u64,
-    /// Time for it to load; with 0, loading counts towards `time_limit_ms`.
+    /// Time limit for loading a submission; with 0, loading counts towards `time_limit_ms`.
     #[serde(default)]
     pub load_time_ms: u64,
     /// Whether submissions may stay loaded between rounds.
     #[serde(default)]
     pub keep_loaded: bool,
-    /// Most actions in an episode; with 0, a task has one answer.
+    /// Maximum number of actions in an episode; with 0, a task has a single answer.
     #[serde(default)]
     pub max_steps: u32,
-    /// The environment's time for one submission's episodes in a round.
+    /// Time limit for the environment over all of one submission's episodes in a round.
     #[serde(default)]
     pub environment_time_ms: u64,
-    /// Memory of a running submission.
+    /// Memory limit of a running submission.
     pub memory_bytes: u64,
-    /// Its processes and threads.
+    /// Maximum number of processes and threads of a running submission.
     pub processes: u16,
-    /// Its temporary files.
+    /// Maximum total size of a submission's temporary files.
     pub scratch_bytes: u64,
-    /// The cores that it sees and can use; 0 is no limit.
+    /// Number of CPU cores available to a submission; 0 means no limit.
     #[serde(default)]
     pub cores: u16,
     /// Epochs that a submission must lead before it is public; with 0, all are public.
@@ -135,7 +136,7 @@ pub struct CompetitionRule {
 }
 
 impl CompetitionRule {
-    /// The table while `pending` submissions are queued or on trial.
+    /// Converts `table`, computing the difficulty for `pending` queued or on-trial submissions.
     #[must_use]
     pub fn new(table: &Competition, pending: usize) -> Self {
         Self {
@@ -162,33 +163,36 @@ impl CompetitionRule {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct LeaderRow {
-    /// Its uid; null once it is no longer a miner of the subnet.
+    /// The miner's uid; null once it is no longer a miner of the subnet.
     pub uid: Option<u16>,
-    /// Its hotkey, SS58: the current one, or without a uid the one with which it won.
+    /// The miner's current hotkey, SS58; if it no longer has a uid, the hotkey with which it won.
     pub hotkey: String,
-    /// The first 40 characters of its record `name`, if that is text. Anyone can choose any name.
+    /// The first 40 characters of the miner's `name` record, if that is text. Anyone can choose any
+    /// name.
     pub name: Option<String>,
-    /// The first epoch for which it was paid.
+    /// The first epoch for which the miner was paid as leader.
     pub since: u64,
-    /// The epoch in which the lead ended; null for the leader.
+    /// The epoch in which the lead ended; null for the current leader.
     pub until: Option<u64>,
     /// Epochs in the lead.
     pub epochs: u64,
-    /// The lead by which it won; 0 if there was no leader to beat.
+    /// The lead by which the miner won; 0 if there was no leader to beat.
     pub lead_ppm: i32,
-    /// Its share of the miners' pay that is left after `burn`. The leader's includes the shares of
-    /// former leaders that are missing.
+    /// Share of the miners' pay after `burn`. The current leader also gets the shares that no
+    /// former leader can receive.
     pub share_ppm: u32,
-    /// The commitment of its submission, hex; null for a live miner.
+    /// Commitment of the winning submission, hex; null for a live miner.
     pub commitment: Option<String>,
-    /// Bytes of that submission; null for a live miner, and once its author has submitted again.
+    /// Size of the winning submission in bytes; null for a live miner, and once its author has
+    /// submitted again.
     pub size: Option<u64>,
-    /// The scores and metrics of its trial; null if none are known.
+    /// Scores and metrics of the submission's trial; null if none are known.
     pub scores: Option<EntryScores>,
-    /// Whether only its author and the committee can download it now.
+    /// Whether only the author and the committee can download the submission now.
     #[serde(default)]
     pub private: bool,
-    /// For the current leader of a private competition, the first epoch in which it is public.
+    /// For the current leader of a private competition, the first epoch in which its submission is
+    /// public.
     pub released_at: Option<u64>,
 }
 
@@ -196,28 +200,28 @@ pub struct LeaderRow {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct ChallengerRow {
-    /// Its uid.
+    /// The miner's uid.
     pub uid: u16,
-    /// Its hotkey, SS58.
+    /// The miner's hotkey, SS58.
     pub hotkey: String,
-    /// Its record `name`, if that is text.
+    /// The miner's `name` record, if that is text.
     pub name: Option<String>,
-    /// Its lead over the leader, negative if it is behind. Without a leader, a trial needs any lead
-    /// above 0, and a live miner's is 0.
+    /// Lead over the leader; negative if the challenger is behind. If there is no leader, a
+    /// submission wins with any value above 0, and the value is 0 for a live miner.
     pub lead_ppm: i32,
-    /// Counted epochs of its streak or trial.
+    /// Number of counted epochs in the challenger's streak or trial so far.
     pub epochs: u16,
-    /// The counted epochs that it needs.
+    /// Number of counted epochs needed to take the lead.
     pub hold: u16,
-    /// The first epoch of its trial; null for a live miner.
+    /// The first epoch of the trial; null for a live miner.
     pub starts: Option<u64>,
-    /// The commitment of its submission, hex; null for a live miner.
+    /// Commitment of the submission, hex; null for a live miner.
     pub commitment: Option<String>,
-    /// Bytes of that submission.
+    /// Size of the submission in bytes.
     pub size: Option<u64>,
     /// In a trial, each validator's own comparison, by uid.
     pub validators: Vec<ValidatorLead>,
-    /// The scores and metrics of its trial; null if none are known.
+    /// Scores and metrics of the trial; null if none are known.
     pub scores: Option<EntryScores>,
 }
 
@@ -227,9 +231,9 @@ pub struct ChallengerRow {
 pub struct ValidatorLead {
     /// The validator's uid.
     pub uid: u16,
-    /// Epochs in which it compared them.
+    /// Number of epochs in which the validator compared the submission with the leader.
     pub epochs: u16,
-    /// The mean of the leads that it found.
+    /// The submission's mean lead according to this validator.
     pub lead_ppm: i32,
 }
 
@@ -237,23 +241,25 @@ pub struct ValidatorLead {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct QueueRow {
-    /// Its place from 1. The submissions on trial have the first places.
+    /// Position in the queue, from 1. Submissions on trial occupy the first positions.
     pub place: usize,
-    /// Its author's uid.
+    /// The author's uid.
     pub uid: u16,
-    /// Its hotkey, SS58.
+    /// The author's hotkey, SS58.
     pub hotkey: String,
-    /// Its record `name`, if that is text.
+    /// The author's `name` record, if that is text.
     pub name: Option<String>,
     /// The commitment, hex.
     pub commitment: String,
     /// Bytes of the packed submission.
     pub size: u64,
-    /// The epoch of its record.
+    /// The epoch in which the submission was recorded.
     pub submitted_at: u64,
-    /// The earliest epoch of its trial; null until it is near the head of the queue.
+    /// The earliest epoch in which the trial can start; null until the submission nears the head of
+    /// the queue.
     pub starts: Option<u64>,
-    /// The most epochs from now to its trial, if every epoch counts and the leader does not change.
+    /// Maximum number of epochs until the trial, if every epoch counts and the leader does not
+    /// change.
     pub longest_wait: u64,
 }
 
@@ -261,51 +267,52 @@ pub struct QueueRow {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct VerdictRow {
-    /// Its author's uid.
+    /// The author's uid.
     pub uid: u16,
-    /// Its hotkey, SS58.
+    /// The author's hotkey, SS58.
     pub hotkey: String,
-    /// Its record `name`, if that is text.
+    /// The author's `name` record, if that is text.
     pub name: Option<String>,
     /// The commitment, hex.
     pub commitment: String,
     /// Bytes of the packed submission.
     pub size: u64,
-    /// The epoch of its record.
+    /// The epoch in which the submission was recorded.
     pub submitted_at: u64,
-    /// The epoch in which it won or lost.
+    /// The epoch in which the submission won or lost.
     pub decided_at: u64,
     /// `leading`, `replaced` (it won, and was beaten later) or `lost`.
     pub status: String,
-    /// Its lead at the verdict.
+    /// The submission's lead when the trial ended.
     pub lead_ppm: i32,
-    /// Counted epochs of its trial. A submission that is clearly behind loses before `hold`.
+    /// Number of counted epochs in the trial. A submission that is clearly behind loses in fewer
+    /// than `hold`.
     pub epochs: u16,
-    /// The scores and metrics of its trial; null if none are known.
+    /// Scores and metrics of the trial; null if none are known.
     pub scores: Option<EntryScores>,
 }
 
-/// What `[payout]` adds to the header of an epoch's result. Other subnets omit both fields.
+/// The fields that `[payout]` adds to an epoch's result. Subnets without that table omit both.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct PayoutOutcome {
     /// Miners' pay that was burned; omitted if there was none. It is part of the emission.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub burned_pay_rao: Option<Amount>,
-    /// Under the leader rule, who led and who challenged.
+    /// The leader and the challenger, if the subnet has the leader rule.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub standings: Option<Standings>,
 }
 
-/// The state of the contest when an epoch was paid.
+/// The leader and the best challenger at the time of an epoch's payout.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct Standings {
-    /// Whether over half of the stake brought a new evaluation.
+    /// Whether validators with over half of the stake published a new evaluation.
     pub counted: bool,
     /// The lead that a challenger must exceed; 0 without a leader.
     pub margin_ppm: u32,
-    /// The counted epochs that a challenger needs.
+    /// Number of counted epochs that a challenger needs to take the lead.
     pub hold: u16,
     /// The leader.
     pub leader: Option<Contender>,
@@ -313,11 +320,11 @@ pub struct Standings {
     pub challenger: Option<Contender>,
 }
 
-/// A leader or a challenger. The row of its uid has its keys.
+/// A leader or a challenger. Its keys are in the result row with the same uid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct Contender {
-    /// Its uid.
+    /// The miner's uid.
     pub uid: u16,
     /// A leader's epochs in the lead, including this one; a challenger's counted epochs.
     pub epochs: u64,
@@ -325,7 +332,7 @@ pub struct Contender {
     pub lead_ppm: i32,
 }
 
-/// Defines a released response together with its [`PayoutOutcome`].
+/// Defines a response type that flattens a released type and a [`PayoutOutcome`] into one object.
 macro_rules! with_payout {
     ($(#[$doc:meta])* $name:ident { $field:ident: $inner:ident $(, $gaps:ident: $kind:ident)? }) => {
         $(#[$doc])*
@@ -339,14 +346,14 @@ macro_rules! with_payout {
             #[serde(flatten)]
             pub payout: PayoutOutcome,
             $(
-                /// What this node cannot tell.
+                /// The data that this node lacks for the epoch.
                 #[serde(flatten)]
                 pub $gaps: $kind,
             )?
         }
 
         impl $name {
-            /// Joins the two parts.
+            /// Combines the common fields with the payout fields.
             #[must_use]
             pub fn new($field: $inner, payout: PayoutOutcome) -> Self {
                 Self { $field, payout $(, $gaps: $kind::default())? }
@@ -377,14 +384,14 @@ pub struct MetagraphReport {
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct DisplayName {
-    /// Its uid.
+    /// The participant's uid.
     pub uid: u16,
-    /// The first 40 characters of its record `name`, with control characters escaped.
+    /// The first 40 characters of the participant's `name` record, with control characters escaped.
     pub name: String,
 }
 
 impl MetagraphReport {
-    /// A metagraph without links and names.
+    /// Creates a metagraph without links and names.
     #[must_use]
     pub const fn new(metagraph: Metagraph, payout: PayoutOutcome) -> Self {
         Self { metagraph, payout, links: Vec::new(), names: Vec::new() }
@@ -396,7 +403,7 @@ with_payout! {
     EpochReport { detail: EpochDetail, gaps: EpochGaps }
 }
 with_payout! {
-    /// One of `GET /v1/epochs`.
+    /// An element of `GET /v1/epochs`.
     EpochListEntry { summary: EpochSummary, gaps: EpochGaps }
 }
 with_payout! {

@@ -1,4 +1,4 @@
-//! The parts of `GET /v1/status` that describe the node's present condition.
+//! The parts of `GET /v1/status` that report online stake and notices.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -12,11 +12,11 @@ pub struct StatusReport {
     /// The node and its last certified epoch.
     #[serde(flatten)]
     pub status: Status,
-    /// False while the node is syncing, joining or cut off: the subnet may then be past `epoch`, which all
-    /// figures refer to.
+    /// False while the node is syncing, joining or disconnected. All figures refer to `epoch`, and
+    /// the subnet may then be further ahead.
     #[serde(default = "assumed_current")]
     pub current: bool,
-    /// The stake that this node hears from now; null while it cannot tell.
+    /// The stake that this node currently sees online; null if unknown.
     #[serde(default)]
     pub presence: Option<Presence>,
     /// Conditions that an operator should know about, the most severe first.
@@ -24,13 +24,13 @@ pub struct StatusReport {
     pub notices: Vec<Notice>,
 }
 
-/// Older nodes do not send the field.
+/// Returns the default of `current`, which older nodes do not send.
 const fn assumed_current() -> bool {
     true
 }
 
 impl StatusReport {
-    /// A status that is not known to be current.
+    /// Creates a report with `current` false, and without presence or notices.
     #[must_use]
     pub const fn new(status: Status) -> Self {
         Self { status, current: false, presence: None, notices: Vec::new() }
@@ -41,16 +41,16 @@ impl StatusReport {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct Presence {
-    /// Stake of the validators that are not missing.
+    /// Stake of the validators that are online.
     pub online_rao: Amount,
     /// Total stake of the committee.
     pub total_rao: Amount,
-    /// Validators that do not sign, or that went away. Largest stake first.
+    /// Validators that are not signing or have disconnected, largest stake first.
     pub missing: Vec<MissingValidator>,
 }
 
 impl Presence {
-    /// A committee with `total` rao of stake, without the `missing` members.
+    /// Computes the online stake from the committee's `total` in rao and its `missing` members.
     #[must_use]
     pub fn new(total: u64, mut missing: Vec<MissingValidator>) -> Self {
         missing.sort_by_key(|one| (std::cmp::Reverse(one.stake_rao.0), one.uid));
@@ -58,53 +58,53 @@ impl Presence {
         Self { online_rao: Amount(online), total_rao: Amount(total), missing }
     }
 
-    /// Whether more than two thirds of the stake is online.
+    /// Returns whether more than two thirds of the stake is online.
     #[must_use]
     pub fn can_certify(&self) -> bool {
         u128::from(self.online_rao.0) * 3 > u128::from(self.total_rao.0) * 2
     }
 
-    /// The share of the stake that is online, rounded down.
+    /// Returns the percentage of the stake that is online, rounded down.
     #[must_use]
     pub fn percent(&self) -> u128 {
         u128::from(self.online_rao.0) * 100 / u128::from(self.total_rao.0.max(1))
     }
 }
 
-/// A committee member that this node does not hear from.
+/// A committee member that appears offline to this node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct MissingValidator {
     /// Hotkey, SS58.
     pub hotkey: String,
-    /// Its uid.
+    /// The validator's uid.
     pub uid: u16,
-    /// Its stake, including delegations.
+    /// The validator's stake, including delegations.
     pub stake_rao: Amount,
 }
 
 impl MissingValidator {
-    /// A member with `stake` rao.
+    /// Creates an entry; `stake` is in rao.
     #[must_use]
     pub const fn new(hotkey: String, uid: u16, stake: u64) -> Self {
         Self { hotkey, uid, stake_rao: Amount(stake) }
     }
 }
 
-/// A condition that lasts, with its remedy.
+/// An ongoing condition that the operator should know about, with its remedy.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct Notice {
     /// Stable name, such as `halted`.
     pub code: String,
-    /// How severe it is.
+    /// Severity.
     pub level: NoticeLevel,
-    /// Plain text.
+    /// Human-readable description and remedy.
     pub text: String,
 }
 
 impl Notice {
-    /// A notice with these fields.
+    /// Creates a notice.
     #[must_use]
     pub const fn new(code: String, level: NoticeLevel, text: String) -> Self {
         Self { code, level, text }
@@ -119,6 +119,6 @@ pub enum NoticeLevel {
     Info,
     /// Action may be needed soon.
     Warning,
-    /// The node or the subnet does not do its work.
+    /// The node or the subnet is not working.
     Problem,
 }

@@ -8,10 +8,10 @@ use crate::types::InForce;
 /// `GET /v1/parameters`, with a description of each parameter.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct ParametersReport {
-    /// The values.
+    /// The parameters' current values.
     #[serde(flatten)]
     pub in_force: InForce,
-    /// By topic, in the order of display.
+    /// The descriptions in display order, grouped by topic.
     #[serde(default)]
     pub descriptions: Vec<ParameterDescription>,
     /// The features of this validator's worker that rule out cross-marking. Null on other nodes, and
@@ -23,22 +23,22 @@ pub struct ParametersReport {
 /// The meaning of one parameter.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct ParameterDescription {
-    /// Its number in a revision.
+    /// The number that identifies the parameter in a revision.
     pub number: u32,
-    /// The heading under which it is shown.
+    /// The heading under which the parameter is shown.
     pub topic: String,
-    /// Its effect.
+    /// The parameter's effect.
     pub meaning: String,
-    /// Its bounds, in words.
+    /// The parameter's bounds, in words.
     pub bounds: String,
-    /// False if it is in an optional table that is off, and was off at genesis.
+    /// False if the parameter's optional table is disabled now and was disabled at genesis.
     pub in_use: bool,
-    /// For a number of epochs above 0, its nominal duration; otherwise `null`.
+    /// If the value is a positive number of epochs, their nominal duration; otherwise `null`.
     pub duration_ms: Option<u64>,
 }
 
 impl ParametersReport {
-    /// The nominal duration of the parameter with this number, if it has one.
+    /// Returns the nominal duration of the parameter with this number, if it has one.
     #[must_use]
     pub fn duration_ms(&self, number: u32) -> Option<u64> {
         self.descriptions.iter().find(|one| one.number == number)?.duration_ms

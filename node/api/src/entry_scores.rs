@@ -8,17 +8,18 @@ use ganglion_types::{Digest, Epoch, Uid};
 use crate::scoreboard::{BestScore, CompetitionTask, EntryScores, MetricValue, ScoreToBeat};
 use crate::worker_params;
 
-/// Identifies a submission, also after its uid has changed hands.
+/// Identifies a submission, even after its uid has been reassigned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum EntryId {
-    /// It has not won. These are its uid and the epoch of its record.
+    /// A submission that has not won, by its uid and the epoch in which it was recorded.
     Submitted(Uid, Epoch),
-    /// It took the lead in this epoch, with this commitment. A relaunch gives all winners one epoch.
+    /// A winner, by the epoch in which it took the lead and its commitment. The epoch alone is not
+    /// unique, because a relaunch gives all winners the same one.
     Won(Epoch, Digest),
 }
 
 impl EntryId {
-    /// The id of `row`, the submission of `uid`.
+    /// Returns the id of `row`, the submission of `uid`.
     #[must_use]
     pub fn of(uid: Uid, row: &Submission) -> Self {
         let won_at = row.decided_at.filter(|_| row.status != SubmissionStatus::Lost);
@@ -29,9 +30,10 @@ impl EntryId {
 /// The medians of the validators' reports on one submission. Scores are millionths.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Medians {
-    /// Its mean score in its trial, and the leader's, which is 0 without one.
+    /// The mean scores of the submission and of the leader in the trial. The latter is 0 without a
+    /// leader.
     pub trial: (u32, u32),
-    /// Its recent score as leader.
+    /// The submission's recent score as leader.
     pub recent: u32,
     /// The subnet's own metrics.
     pub metrics: Vec<MetricValue>,
@@ -56,7 +58,7 @@ fn combine(certified: Option<TrialScores>, reported: Option<&Medians>) -> Option
     })
 }
 
-/// The scores of `row`, the submission of `uid`, once an epoch of its trial has counted.
+/// Returns the scores of `row`, the submission of `uid`, once an epoch of its trial has counted.
 #[must_use]
 pub fn entry_scores(uid: Uid, row: &Submission, reported: &Reported) -> Option<EntryScores> {
     combine(row.scores, reported.get(&EntryId::of(uid, row))).filter(|_| row.epochs > 0)

@@ -10,11 +10,11 @@ use super::types::{Amount, MarkingReport};
 pub struct Explanation {
     /// The epoch.
     pub epoch: u64,
-    /// Its cut id.
+    /// The epoch's cut id.
     pub cut: String,
     /// Paragraphs about the epoch as a whole.
     pub summary: Vec<String>,
-    /// By uid.
+    /// One explanation per participant, ordered by uid.
     pub rows: Vec<ExplainedRow>,
 }
 
@@ -35,7 +35,7 @@ pub struct ExplainedRow {
 }
 
 impl Explanation {
-    /// All sentences, a paragraph each.
+    /// Returns the summary and all rows as text, one paragraph per line.
     #[must_use]
     pub fn to_text(&self) -> String {
         let rows = self.rows.iter().map(|row| &row.text);

@@ -5,7 +5,7 @@ use utoipa::ToSchema;
 
 use crate::types::Amount;
 
-/// `GET /v1/gateways`: whose calls miners serve.
+/// `GET /v1/gateways`: the validators and gateways whose calls miners serve.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct Gateways {
@@ -23,14 +23,14 @@ pub struct Gateways {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct GatewayRow {
-    /// Its uid.
+    /// The validator's uid.
     pub uid: u16,
-    /// Its hotkey, SS58.
+    /// The validator's hotkey, SS58.
     pub hotkey: String,
-    /// Its stake.
+    /// The validator's stake.
     pub stake_rao: Amount,
-    /// Whether miners serve it and its gateways because of its own stake.
+    /// Whether the validator has enough stake for miners to serve it and its gateways.
     pub qualifies: bool,
-    /// The hotkeys that it has authorised, SS58.
+    /// Hotkeys of the gateways that the validator has authorised, SS58.
     pub gateways: Vec<String>,
 }

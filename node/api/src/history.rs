@@ -16,9 +16,10 @@ pub struct ParticipantHistory {
     pub from: u64,
     /// Last epoch of the range.
     pub to: u64,
-    /// The points are the multiples of this number within the range, and `to`.
+    /// Sampling interval: there is a point for each epoch in the range that is a multiple of it,
+    /// and for `to`.
     pub step: u64,
-    /// In ascending order; empty if the range is.
+    /// The points in ascending order of epoch; empty if the range is empty.
     pub points: Vec<HistoryPoint>,
 }
 
@@ -27,7 +28,7 @@ pub struct ParticipantHistory {
 pub struct HistoryPoint {
     /// The epoch.
     pub epoch: u64,
-    /// Time of its cut.
+    /// Timestamp of the epoch's cut.
     pub time: u64,
     /// Share of the miner rewards.
     pub incentive: u16,
@@ -78,7 +79,7 @@ pub struct Payouts {
     pub epoch: u64,
     /// Emission budget.
     pub budget_rao: Amount,
-    /// The sum of the next four amounts and of any `burned_pay_rao`.
+    /// Total paid to the owner, miners, validators and delegators, plus any `burned_pay_rao`.
     pub emitted_rao: Amount,
     /// Paid to the subnet's owner.
     pub owner_rao: Amount,
@@ -94,7 +95,8 @@ pub struct Payouts {
     pub slashed_rao: Amount,
 }
 
-/// `GET /v1/epochs/{epoch}/cut`: what a node still has of an epoch whose result it lacks.
+/// `GET /v1/epochs/{epoch}/cut`: an epoch's cut, which is available even if the node lacks the
+/// result.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct EpochCut {
@@ -106,15 +108,15 @@ pub struct EpochCut {
     pub prev: String,
     /// Merkle root of the result.
     pub result_root: String,
-    /// Merkle root of the state after it.
+    /// Merkle root of the state after the epoch.
     pub state_root: String,
-    /// Median time of the cited lists.
+    /// Median timestamp of the inclusion lists that the cut cites.
     pub time: u64,
     /// Hotkeys that signed the certificate stored on this node.
     pub signed_by: Vec<String>,
 }
 
-/// What a node cannot tell about an epoch whose result it has. Both fields are usually omitted.
+/// Data that a node lacks for an epoch whose result it stores. Both fields are usually omitted.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct EpochGaps {
@@ -132,9 +134,9 @@ pub struct EpochGaps {
 pub struct Signers {
     /// The epoch.
     pub epoch: u64,
-    /// Stake of its committee.
+    /// Total stake of the epoch's committee.
     pub total_rao: Amount,
-    /// Stake needed to certify it.
+    /// Stake needed to certify the epoch.
     pub quorum_rao: Amount,
     /// Stake that signed the certificate stored on this node.
     pub signed_rao: Amount,
@@ -147,10 +149,10 @@ pub struct Signers {
 pub struct Signer {
     /// Hotkey, SS58.
     pub hotkey: String,
-    /// Its uid in that epoch, if the result is stored.
+    /// The member's uid in the epoch, if the result is stored.
     pub uid: Option<u16>,
-    /// Its stake in that epoch.
+    /// The member's stake in the epoch.
     pub stake_rao: Amount,
-    /// Whether its signature is in this node's certificate.
+    /// Whether the member's signature is in this node's certificate.
     pub signed: bool,
 }

@@ -7,13 +7,14 @@ use utoipa::ToSchema;
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct InvitationReport {
-    /// The argument of `ganglion join`.
+    /// The invitation line, to be passed to `ganglion join`.
     pub line: String,
     /// Subnet id, hex.
     pub subnet: String,
     /// The addresses in the line, each ending in a peer id.
     pub addresses: Vec<String>,
-    /// From where the best of them can be dialed: `public`, `private` or `loopback`.
+    /// The widest network from which one of the addresses can be dialed: `public`, `private` or
+    /// `loopback`.
     pub scope: String,
     /// The checkpoint in the line, as `EPOCH:CUTID`; null while this node serves every epoch.
     pub checkpoint: Option<String>,

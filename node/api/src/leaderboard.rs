@@ -17,11 +17,11 @@ use crate::entry_scores::{Reported, best_scores, entry_scores, reign_scores, sco
 use crate::privacy::Privacy;
 use crate::types::Amount;
 
-/// Characters of a display name that are shown.
+/// Display names are truncated to this many characters.
 const NAME_CHARS: usize = 40;
 
 impl DisplayName {
-    /// The name of a uid, if its record is text.
+    /// Returns the display name of `uid`, if its `name` record is non-empty text.
     #[must_use]
     pub fn of(state: &State, uid: Uid) -> Option<Self> {
         let (_, record) = state.records(uid).find(|(name, _)| *name == "name")?;
@@ -51,13 +51,13 @@ impl From<ResultExtensions> for PayoutOutcome {
 }
 
 impl Leaderboard {
-    /// The leaderboard of a state. `result` is that of its last epoch.
+    /// Builds the leaderboard from a state and the result of its last epoch.
     #[must_use]
     pub fn new(state: &State, result: &EpochResult) -> Self {
         Self::with_reports(state, result, &Reported::new())
     }
 
-    /// As [`Self::new`], with the figures that validators report.
+    /// Like [`Self::new`], but includes the figures that validators report.
     #[doc(hidden)]
     #[must_use]
     pub fn with_reports(state: &State, result: &EpochResult, reported: &Reported) -> Self {
@@ -173,7 +173,7 @@ impl Board<'_> {
             .collect();
         rows.sort_by_key(|row| Reverse((row.epochs, row.lead_ppm)));
         if rows.is_empty() {
-            // The uid may have changed hands after the epoch was paid.
+            // The uid may have been reassigned after the epoch was paid.
             let is_same = |one: &ledger::Contender| {
                 result.row(one.uid).and_then(|row| self.state.uid_of(&row.hotkey)) == Some(one.uid)
             };
@@ -183,7 +183,8 @@ impl Board<'_> {
         rows
     }
 
-    /// The pending submissions with a status, each with the number of others ahead of it.
+    /// Returns the pending submissions with `status`, each with the number of submissions ahead of
+    /// it.
     fn pending(&self, status: SubmissionStatus) -> impl Iterator<Item = (usize, Uid, &Submission)> {
         self.state.queue().into_iter().enumerate().filter_map(move |(ahead, uid)| {
             let one = self.state.submissions().get(&uid)?;

@@ -12,13 +12,13 @@ use super::types::Amount;
 pub struct Ledger {
     /// The epoch.
     pub epoch: u64,
-    /// Its cut id.
+    /// The epoch's cut id.
     pub cut: String,
     /// Root of the state.
     pub state_root: String,
-    /// Rows by table.
+    /// Number of rows in each table.
     pub tables: BTreeMap<String, u64>,
-    /// Rows of all tables.
+    /// Total number of rows.
     pub rows: u64,
     /// Bytes of all rows, keys included.
     pub bytes: u64,
@@ -26,7 +26,7 @@ pub struct Ledger {
     pub balances_rao: Amount,
     /// Stake, including delegations and stake queued to leave.
     pub stakes_rao: Amount,
-    /// Queued to become stake.
+    /// Funds queued to become stake.
     pub entering_rao: Amount,
     /// Unbonding: no longer stake, not yet balance.
     pub unbonding_rao: Amount,
@@ -43,8 +43,8 @@ pub struct Ledger {
 }
 
 impl Ledger {
-    /// Whether nothing was made or lost: the supply is what was there at first and was emitted, without
-    /// what was burned and slashed.
+    /// Returns whether the totals add up: the supply equals the genesis supply plus emission, minus
+    /// burned and slashed funds.
     #[must_use]
     pub fn is_conserved(&self) -> bool {
         let sum = |amounts: &[Amount]| amounts.iter().map(|one| u128::from(one.0)).sum::<u128>();

@@ -3,15 +3,15 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// `GET /v1/links`: the sr25519 hotkeys that keys of nodes act for.
+/// `GET /v1/links`: the links between sr25519 wallet hotkeys and the node keys that act for them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct Links {
     /// The last certified epoch.
     pub epoch: u64,
-    /// Whether the subnet takes new links.
+    /// Whether the subnet accepts new links.
     pub enabled: bool,
-    /// The links in force, and those that ended too recently to change again.
+    /// The active links, and the ended links that cannot be changed again yet.
     pub links: Vec<LinkRow>,
 }
 
@@ -23,15 +23,15 @@ pub struct LinkRow {
     pub hotkey: String,
     /// The node's key, SS58; null if the link has ended.
     pub key: Option<String>,
-    /// The uid of that key, if it has one.
+    /// The uid of the node's key, if it has one.
     pub uid: Option<u16>,
-    /// The first epoch after its last change.
+    /// The first epoch after the link's last change.
     pub since: u64,
-    /// The first epoch in which it may be replaced or revoked.
+    /// The first epoch in which the link may be replaced or revoked.
     pub changes_from: u64,
 }
 
-/// The address under which Bittensor code knows a uid.
+/// A uid and the linked hotkey by which Bittensor code identifies it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct LinkedUid {

@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 /// The headroom below which an operator is warned. The alert rules use the same value.
 const LOW_HEADROOM: f64 = 0.5;
 
-/// What cross-marking found about a validator in one epoch. Fractions are of 65535.
+/// A validator's cross-marking result for one epoch. Fractions are out of 65535.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct MarkingReport {
     /// `warming_up`, `exempt`, `suspended`, `observed` or `enforced`. The factor multiplies the
@@ -14,46 +14,50 @@ pub struct MarkingReport {
     pub status: String,
     /// The published factor: `measured_factor` if the status is `observed` or `enforced`, else 1.
     pub factor: u16,
-    /// The factor that the measures give, whatever the status.
+    /// The factor computed from agreement and coverage, regardless of the status.
     pub measured_factor: u16,
-    /// The moving average of the share of its own tasks that it scored.
+    /// Moving average of the share of its own tasks that the validator scored.
     pub completion: u16,
-    /// How well its scores match those of other validators for the same answers.
+    /// How well the validator's scores match those of other validators for the same answers.
     pub agreement: MarkingMeasure,
-    /// How much of its work could be compared.
+    /// How much of the validator's scoring could be compared with that of others.
     pub coverage: MarkingMeasure,
-    /// Why the factor is what it is, and what an honest operator should check.
+    /// Explanation of the factor, with suggestions for the operator if it is low.
     pub reason: String,
 }
 
-/// A validator's agreement or coverage, and what is expected of it. Fractions are of 65535.
+/// A validator's agreement or coverage, with the expected values. Fractions are out of 65535.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct MarkingMeasure {
-    /// For its own tasks, the median over the validators that marked them; null if unknown.
+    /// The value for the validator's own tasks: the median over the validators that marked them;
+    /// null if unknown.
     pub as_author: Option<u16>,
-    /// For its marks, the median over the validators whose tasks it marked; null if unknown.
+    /// The value for the validator's marking: the median over the validators whose tasks it marked;
+    /// null if unknown.
     pub as_marker: Option<u16>,
-    /// The median over all validators of the lower of these two values, or the least standard.
+    /// The expected value: the median over all validators of the lower of `as_author` and
+    /// `as_marker`, but at least the subnet's minimum.
     pub standard: u16,
-    /// The lowest value with factor 1.
+    /// The lowest value that still gives a factor of 1.
     pub floor: u16,
 }
 
 impl MarkingReport {
-    /// The factor that multiplied the dividend: 1 unless the status is `enforced`.
+    /// Returns the factor that multiplied the dividend: 1 unless the status is `enforced`.
     #[must_use]
     pub fn applied_factor(&self) -> u16 {
         if self.status == "enforced" { self.factor } else { u16::MAX }
     }
 
-    /// The lower [headroom](MarkingMeasure::headroom) of the two measures; 1 if both are unknown.
+    /// Returns the lower [headroom](MarkingMeasure::headroom) of the two measures; 1 if both are
+    /// unknown.
     #[must_use]
     pub fn headroom(&self) -> f64 {
         let known = [self.agreement, self.coverage].into_iter().filter_map(|one| one.headroom());
         known.reduce(f64::min).unwrap_or(1.0)
     }
 
-    /// Whether a measure is nearer to its floor than to its standard, or below the floor.
+    /// Returns whether a measure is nearer to its floor than to its standard, or below the floor.
     #[must_use]
     pub fn has_low_headroom(&self) -> bool {
         self.headroom() < LOW_HEADROOM
@@ -61,14 +65,15 @@ impl MarkingReport {
 }
 
 impl MarkingMeasure {
-    /// The lower of the two values; `None` if both are unknown.
+    /// Returns the lower of `as_author` and `as_marker`; `None` if both are unknown.
     #[must_use]
     pub fn standing(&self) -> Option<u16> {
         self.as_author.into_iter().chain(self.as_marker).min()
     }
 
-    /// `(standing − floor) / (standard − floor)`: 1 at the standard, 0 where the factor starts to
-    /// fall, and −1 where it reaches 0. `None` if the standing is unknown or the standard is 0.
+    /// Returns `(standing − floor) / (standard − floor)`: 1 at the standard, 0 where the factor
+    /// starts to fall, and −1 where it reaches 0. `None` if the standing is unknown or the standard
+    /// is 0.
     #[must_use]
     pub fn headroom(&self) -> Option<f64> {
         let allowance = self.standard.checked_sub(self.floor).filter(|steps| *steps > 0)?;
@@ -76,8 +81,7 @@ impl MarkingMeasure {
     }
 }
 
-/// A fraction of 65535 with three decimals. Only 0 and 1 themselves are shown as `0` and `1`, and a
-/// factor just below 1 is not rounded up to it.
+/// Formats a fraction of 65535 with three decimals. No value is rounded to `0` or `1`.
 #[must_use]
 pub fn show_fraction(value: u16) -> String {
     match value {

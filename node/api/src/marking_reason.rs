@@ -1,4 +1,5 @@
-//! Converts the ledger's assessment of a validator to its API type, and words the reason.
+//! Converts the ledger's cross-marking assessment of a validator to its API type, with an
+//! explanation.
 
 use ganglion_consensus::ledger::{Assessment, MarkingStatus, Measure};
 
@@ -63,7 +64,8 @@ const fn effect(status: MarkingStatus) -> &'static str {
     }
 }
 
-/// The value with the least headroom: its name, its measure, and its likely honest causes.
+/// Returns the name and measure of the value with the least headroom, and a hint at likely benign
+/// causes.
 fn weakest(report: &MarkingReport) -> (&'static str, MarkingMeasure, String) {
     let MarkingReport { agreement, coverage, completion, .. } = *report;
     let headroom = |measure: MarkingMeasure| measure.headroom().unwrap_or(f64::INFINITY);

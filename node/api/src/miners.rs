@@ -16,26 +16,26 @@ pub struct LeaderAnswer {
     pub answer: TaskAnswer,
     /// The submission's commitment in hex. The receipt's request has the task type `TYPE@COMMITMENT`.
     pub submission: String,
-    /// What the answer is, if the subnet has episodes.
+    /// In a subnet with episodes, a note on how to interpret the answer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
 }
 
 impl LeaderAnswer {
-    /// An answer of the submission with this commitment.
+    /// Creates an answer without a note; `submission` is the commitment in hex.
     #[must_use]
     pub const fn new(answer: TaskAnswer, submission: String) -> Self {
         Self { answer, submission, note: None }
     }
 }
 
-/// Asks miners.
+/// Sends external tasks to miners on behalf of the API server.
 pub trait AskMiners: Send + Sync {
-    /// Sends `input`, JSON, to the best `miners` (1 to 16) and waits at most `timeout`. Miners that do
-    /// not answer are among the failures.
+    /// Sends the JSON `input` to the best `miners` (1 to 16) and waits at most `timeout`. Miners
+    /// that do not answer are listed as failures.
     ///
     /// # Errors
-    /// In words for people, if nobody answered.
+    /// A human-readable message if no miner answered.
     fn ask(
         &self,
         input: Vec<u8>,
@@ -43,7 +43,7 @@ pub trait AskMiners: Send + Sync {
         timeout: Duration,
     ) -> BoxFuture<'_, Result<TaskAnswers, String>>;
 
-    /// In a competition, has the leading submission answer `input` within `timeout`. `None` if this
+    /// Runs a competition's leading submission on `input`, within `timeout`. Returns `None` if this
     /// node does not host the leader.
     fn ask_leader(
         &self,
@@ -53,10 +53,10 @@ pub trait AskMiners: Send + Sync {
         None
     }
 
-    /// One of a validator's latest tasks, by its number modulo their count.
+    /// Fetches one of a validator's latest tasks. The number is taken modulo the task count.
     ///
     /// # Errors
-    /// In words for people, if no validator gives one.
+    /// A human-readable message if no validator returns a task.
     fn sample(&self, _number: u32) -> BoxFuture<'_, Result<proto::Sample, String>> {
         Box::pin(std::future::ready(Err("this node cannot query validators".into())))
     }

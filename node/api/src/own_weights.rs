@@ -6,7 +6,8 @@ use ganglion_types::average::ONE;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// A validator's vector: either `weights`, or `uids`, `values` and `epoch`. Values are at least 0, in any scale.
+/// A validator's weight vector: either `weights`, or `uids`, `values` and `epoch`. Values are at
+/// least 0, in any scale.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
@@ -23,22 +24,23 @@ pub struct SetWeights {
     /// The `epoch` of the metagraph that `uids` are from.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub epoch: Option<u64>,
-    /// Epochs after the current one in which it is still published, at most 1,000,000; by default those of 24 hours.
+    /// Number of epochs after the current one in which the vector is still published: at most
+    /// 1,000,000, and by default 24 hours' worth.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub valid_for: Option<u64>,
 }
 
-/// The vector that a validator publishes.
+/// The weight vector that a validator publishes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct OwnWeights {
-    /// The first epoch in which it is published.
+    /// The first epoch in which the vector is published.
     pub from_epoch: u64,
-    /// The last such epoch.
+    /// The last epoch in which the vector is published.
     pub valid_until: u64,
-    /// The weights above 0 as the ledger gets them, by uid.
+    /// The non-zero weights as submitted to the ledger, ordered by uid.
     pub entries: Vec<OwnWeight>,
-    /// Entries of the request that were left out; empty in the answer to `GET`.
+    /// Entries of the request that were dropped; empty in the response to `GET`.
     pub dropped: Vec<DroppedWeight>,
 }
 
@@ -48,19 +50,19 @@ pub struct OwnWeights {
 pub struct OwnWeight {
     /// The uid.
     pub uid: u16,
-    /// Its hotkey, or the hotkey that is linked to it.
+    /// The participant's linked hotkey if it has one, otherwise its own.
     pub hotkey: String,
     /// The weight; the largest is 65535.
     pub value: u16,
 }
 
-/// An entry that was left out.
+/// An entry that was dropped from the weight vector.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct DroppedWeight {
     /// The uid.
     pub uid: u16,
-    /// Why. The wording may change.
+    /// Why the entry was dropped. The wording may change.
     pub reason: String,
 }
 

@@ -10,39 +10,39 @@ use utoipa::ToSchema;
 pub struct SubnetPackages {
     /// The package in force; null only while a subnet's first package is pending.
     pub current: Option<PackageStatus>,
-    /// The next upgrade that is decided.
+    /// The next approved upgrade.
     pub upcoming: Option<PackageUpgrade>,
     /// The other upgrades: those that still need approvals, and later ones.
     pub proposed: Vec<PackageUpgrade>,
 }
 
 impl SubnetPackages {
-    /// The current package and every pending one.
+    /// Returns the current package and every pending one.
     pub fn all(&self) -> impl Iterator<Item = &PackageStatus> {
         let pending = self.upcoming.iter().chain(&self.proposed);
         self.current.iter().chain(pending.map(|upgrade| &upgrade.package))
     }
 }
 
-/// How far a node is with a package.
+/// The installation state of a package on a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum PackageState {
-    /// Its bytes have not arrived.
+    /// The package is being downloaded.
     Fetching,
-    /// It is unpacked. The node does not need or may not run its code.
+    /// The package is unpacked, but the node does not need its code or lacks consent to run it.
     Fetched,
-    /// Its requirements are being installed.
+    /// The package's requirements are being installed.
     Preparing,
-    /// Its programs can run.
+    /// The package's programs can run.
     Ready,
     /// Unpacking or installing failed.
     Failed,
 }
 
 impl PackageState {
-    /// As in JSON.
+    /// Returns the state's name in JSON.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -55,23 +55,24 @@ impl PackageState {
     }
 }
 
-/// A package as the asked node has it. What `ganglion.toml` says is null until it is fetched.
+/// A package's status on the queried node. The fields from `ganglion.toml` are null until it is
+/// fetched.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct PackageStatus {
-    /// Names its content.
+    /// Hash that identifies the package's content, hex.
     pub digest: String,
-    /// Bytes of its archive.
+    /// Size of the archive in bytes.
     pub size: u64,
-    /// How far the node is with it.
+    /// Installation state on this node.
     pub state: PackageState,
-    /// Whether the node's operator has consented to it.
+    /// Whether the node's operator has consented to running the package.
     pub allowed: bool,
     /// Why fetching, unpacking or installing fails. It may have several lines.
     pub problem: Option<String>,
-    /// What the subnet is for.
+    /// The package's description of the subnet.
     pub description: Option<String>,
-    /// Further reading.
+    /// Links to further documentation.
     pub links: Vec<PackageLink>,
     /// The command of the validators' worker.
     pub validator: Option<String>,
@@ -79,16 +80,16 @@ pub struct PackageStatus {
     pub miner: Option<String>,
     /// The command that loads a competition's submissions.
     pub runner: Option<String>,
-    /// The file that lists its Python requirements.
+    /// The file that lists the package's Python requirements.
     pub requirements: Option<String>,
-    /// The version of Python that it needs, such as `3.12` or `>=3.11`.
+    /// The required Python version, such as `3.12` or `>=3.11`.
     pub python: Option<String>,
-    /// How its code runs on this node: `confined`, `partly` or `unconfined`.
+    /// How the package's code runs on this node: `confined`, `partly` or `unconfined`.
     pub confinement: Option<String>,
 }
 
 impl PackageStatus {
-    /// A package that is not fetched yet.
+    /// Creates the status of a package that is not fetched yet.
     #[must_use]
     pub fn new(id: PackageId, allowed: bool) -> Self {
         Self {
@@ -109,18 +110,18 @@ impl PackageStatus {
     }
 }
 
-/// A link of a package.
+/// A web link from a package's description.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct PackageLink {
-    /// Its label.
+    /// The link's label.
     pub name: String,
-    /// Begins with `https://`.
+    /// The URL, which begins with `https://`.
     pub url: String,
 }
 
 impl PackageLink {
-    /// From its values.
+    /// Creates a link.
     #[must_use]
     pub const fn new(name: String, url: String) -> Self {
         Self { name, url }
@@ -134,16 +135,17 @@ pub struct PackageUpgrade {
     /// The package.
     #[serde(flatten)]
     pub package: PackageStatus,
-    /// Its first epoch; the earliest one while the revision needs approvals.
+    /// The epoch in which the upgrade takes effect; the earliest possible one while the revision
+    /// needs approvals.
     pub from_epoch: u64,
     /// The revision's number.
     pub revision: u64,
-    /// Whether the revision has its approvals.
+    /// Whether the revision has enough approvals.
     pub decided: bool,
 }
 
 impl PackageUpgrade {
-    /// From its values.
+    /// Creates an upgrade entry.
     #[must_use]
     pub const fn new(
         package: PackageStatus,

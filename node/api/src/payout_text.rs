@@ -1,4 +1,4 @@
-//! Words the payout rule and the standings, for the API and the command line.
+//! Describes the payout rule and the standings in plain text, for the API and the command line.
 
 use ganglion_base::units::{show_bytes, show_millionths, show_ms};
 use ganglion_types::extensions::MILLION;
@@ -8,13 +8,13 @@ use ganglion_types::{Competition, Extensions, PayoutRules};
 use crate::competition::{Contender, Standings};
 use crate::score_text::show_capped_lead;
 
-/// Millionths as an exact percentage: `2 %`, `0.25 %`.
+/// Formats millionths as an exact percentage: `2 %`, `0.25 %`.
 #[must_use]
 pub fn show_percent(millionths: u32) -> String {
     format!("{} %", show_millionths(u64::from(millionths) * 100))
 }
 
-/// A lead in millionths as a signed percentage with two decimals: `+3.14 %`.
+/// Formats a lead in millionths as a signed percentage with two decimals: `+3.14 %`.
 #[must_use]
 pub fn show_lead(millionths: i32) -> String {
     format!("{:+.2} %", f64::from(millionths) / 10_000.0)
@@ -129,7 +129,7 @@ fn describe_challenge(rules: &PayoutRules, extensions: &Extensions) -> String {
 }
 
 impl Standings {
-    /// Who leads and for how long, such as `uid 4, for 12 epochs, won by +3.10 %`.
+    /// Describes the leader, such as `uid 4, for 12 epochs, won by +3.10 %`.
     #[must_use]
     pub fn leader_text(&self) -> String {
         match self.leader {
@@ -144,7 +144,7 @@ impl Standings {
         }
     }
 
-    /// Who challenges, by how much and for how long.
+    /// Describes the challenger, its lead and its progress towards `hold`.
     #[must_use]
     pub fn challenger_text(&self) -> String {
         let Some(Contender { uid, epochs: counted, lead_ppm }) = self.challenger else {

@@ -3,33 +3,34 @@
 use ganglion_consensus::ledger::{State, Submission, SubmissionStatus};
 use ganglion_types::{Hotkey, Uid};
 
-/// The parameter `competition.private_epochs`; 0 outside a competition.
+/// Returns the parameter `competition.private_epochs`; 0 outside a competition.
 #[must_use]
 pub fn private_epochs(state: &State) -> u32 {
     state.hyperparameters().extensions.competition.map_or(0, |rules| rules.private_epochs)
 }
 
-/// Who may read one submission's bytes, and the texts that can quote them.
+/// The access rule for one submission's content, and for messages that may quote it.
 #[derive(Clone, Copy, Debug)]
 pub struct Privacy<'a> {
     state: &'a State,
     author: Option<Uid>,
-    /// Whether only the author and the committee may.
+    /// Whether only the author and the committee may read the submission.
     pub is_private: bool,
-    /// For the leader of a private competition, the first epoch in which it is public.
+    /// For the leader of a private competition, the first epoch in which the submission is public.
     pub released_at: Option<u64>,
 }
 
 impl<'a> Privacy<'a> {
-    /// The privacy of the bytes that `row` names.
+    /// Determines the access rule for the submission in `row`.
     #[must_use]
     pub fn of(state: &'a State, row: &Submission) -> Self {
         let epochs = u64::from(private_epochs(state));
         if epochs == 0 {
             return Self { state, author: None, is_private: false, released_at: None };
         }
-        // A hotkey that was rotated out can register again and repeat its record, so the first
-        // record decides. A relaunch gives both the same epoch.
+        // A hotkey that was rotated out can register again and submit the same commitment, so the
+        // earliest row determines the author. After a relaunch both rows have the same epoch, and
+        // the row that the signing hotkey does not own now is the original.
         let (rows, signer) = (state.submissions().iter(), state.uid_of(&row.author));
         let first = rows
             .filter(|(_, one)| one.commitment == row.commitment && one.author == row.author)
@@ -42,7 +43,7 @@ impl<'a> Privacy<'a> {
         Self { state, author, is_private: !is_released, released_at }
     }
 
-    /// Whether the owner of `hotkey` may read it.
+    /// Returns whether the owner of `hotkey` may read the submission.
     #[must_use]
     pub fn admits(&self, hotkey: &Hotkey) -> bool {
         !self.is_private
@@ -50,7 +51,7 @@ impl<'a> Privacy<'a> {
             || reads_all(self.state, hotkey)
     }
 
-    /// The end of a sentence about a private submission, such as `private until epoch 9`.
+    /// Returns a phrase for messages about a private submission, such as `private until epoch 9`.
     #[must_use]
     pub fn describe(&self) -> String {
         self.released_at.map_or_else(
@@ -60,11 +61,13 @@ impl<'a> Privacy<'a> {
     }
 }
 
-/// Whether `hotkey` has a seat that entitles it to every private submission.
+/// Returns whether `hotkey` is a committee member that may read every private submission.
 ///
-/// A seat alone proves no stake: the owner's permit and those of a `[registry]` ignore
-/// `stake_threshold`, and a revision of that is not compared with the genesis stake. A successor
-/// has only the threshold, because its larger genesis stake would exclude former readers.
+/// Membership alone does not imply stake: the owner's permit and permits from a `[registry]` ignore
+/// `stake_threshold`, and a revision can lower that threshold freely. A reader therefore needs the
+/// threshold and, unless the committee approves its members, 1 % of the genesis stake. A relaunched
+/// subnet requires only the threshold, because its larger genesis stake would exclude former
+/// readers.
 #[must_use]
 pub fn reads_all(state: &State, hotkey: &Hotkey) -> bool {
     let rules = state.hyperparameters();

@@ -8,9 +8,9 @@ use super::types::Amount;
 /// `GET /v1/parameters`: the parameters that apply in the next epoch.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct InForce {
-    /// The epoch being closed, to which they apply.
+    /// The epoch being closed, to which the parameters apply.
     pub epoch: u64,
-    /// By number.
+    /// The parameters, ordered by number.
     pub parameters: Vec<ParameterRow>,
     /// The task params, as workers receive them; `null` if the subnet has none.
     pub task_params: Option<serde_json::Value>,
@@ -21,19 +21,20 @@ pub struct InForce {
 /// One parameter.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct ParameterRow {
-    /// Its number in a revision.
+    /// The number that identifies the parameter in a revision.
     pub number: u32,
-    /// Its key in the manifest.
+    /// The parameter's key in the manifest.
     pub name: String,
     /// The value as encoded in a revision: rao, milliseconds, or 0 or 1.
     pub value: Amount,
     /// The value in manifest notation.
     pub text: String,
-    /// The manifest's unit.
+    /// The unit of the value in the manifest.
     pub unit: String,
     /// The genesis value, in manifest notation.
     pub genesis: String,
-    /// Who may change it: `owner` alone, or the `committee`. Under the leader rule always the latter.
+    /// The authority that may change the parameter: the `owner` alone, or the `committee`. Always
+    /// `committee` under the leader rule.
     pub class: String,
 }
 
@@ -47,15 +48,16 @@ pub struct Revisions {
     /// Minimum epochs before an approved revision takes effect; also applies to one proposed by the
     /// owner.
     pub revision_delay: u64,
-    /// Minimum delay for a revision that the owner decides alone. Closing registration always takes 2.
+    /// Minimum delay in epochs for a revision that the owner decides alone. Closing registration
+    /// always takes 2 epochs.
     pub owner_delay: u64,
     /// Stake of the committee.
     pub committee_rao: Amount,
-    /// The least stake that is more than two thirds of it.
+    /// Stake needed to approve a revision: more than two thirds of the committee's.
     pub needed_rao: Amount,
     /// Eligible voters, largest stake first.
     pub approvers: Vec<Approver>,
-    /// By number.
+    /// The pending revisions, ordered by number.
     pub revisions: Vec<RevisionRow>,
 }
 
@@ -78,11 +80,11 @@ pub struct RevisionsReport {
 pub struct HotkeyVoter {
     /// The node key, SS58.
     pub hotkey: String,
-    /// Its coldkey, SS58.
+    /// The member's coldkey, SS58.
     pub coldkey: String,
-    /// Its stake, which counts once if both keys approve.
+    /// The member's stake, which counts once if both keys approve.
     pub stake_rao: Amount,
-    /// The pending revisions that either key has approved.
+    /// The pending revisions that the member's node key or coldkey has approved.
     pub approves: Vec<u64>,
 }
 
@@ -91,34 +93,34 @@ pub struct HotkeyVoter {
 pub struct Approver {
     /// Coldkey, SS58.
     pub coldkey: String,
-    /// Stake of its members.
+    /// Total stake of the coldkey's committee members.
     pub stake_rao: Amount,
 }
 
 /// A pending proposal.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct RevisionRow {
-    /// Its number.
+    /// The revision's number.
     pub id: u64,
-    /// The coldkey or node key that proposed it, SS58.
+    /// The coldkey or node key that proposed the revision, SS58.
     pub proposer: String,
-    /// Epoch of the cut that includes it.
+    /// Epoch of the cut that includes the proposal.
     pub proposed_at: u64,
-    /// The requested first epoch; once decided, the epoch in which it takes effect.
+    /// The requested first epoch; once decided, the epoch in which the revision takes effect.
     pub effective: u64,
-    /// Who decides it: `owner` or `committee`.
+    /// The authority that decides the revision: `owner` or `committee`.
     pub class: String,
-    /// Epoch at whose end it was decided, `null` while it waits for approvals.
+    /// Epoch at whose end the revision was decided; `null` while it waits for approvals.
     pub decided_at: Option<u64>,
-    /// Without enough approvals it lapses at the end of this epoch.
+    /// Epoch at whose end the revision lapses if it lacks approvals.
     pub lapses_at: u64,
-    /// What changes, by number.
+    /// The parameter changes, ordered by parameter number.
     pub changes: Vec<ChangeRow>,
     /// The approving members by coldkey, whichever key signed; largest stake first.
     pub approvals: Vec<Approver>,
-    /// Their stake.
+    /// Total stake of the approving members.
     pub support_rao: Amount,
-    /// The complete new task params, if it replaces those; `changes` is then empty.
+    /// The complete new task params, if the revision replaces them; `changes` is then empty.
     pub task_params: Option<serde_json::Value>,
 }
 
@@ -127,7 +129,7 @@ pub struct RevisionRow {
 pub struct ChangeRow {
     /// The parameter's number.
     pub number: u32,
-    /// Its key in the manifest.
+    /// The parameter's key in the manifest.
     pub name: String,
     /// The new value, in manifest notation.
     pub to: String,

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// Answer to `GET /v1/rounds`.
+/// Response to `GET /v1/rounds`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Rounds {
     /// The problem that currently prevents this node from working, if any.
@@ -23,7 +23,7 @@ pub struct RoundReport {
     pub finished: bool,
     /// One-line summary.
     pub summary: String,
-    /// What went wrong, at most one entry per cause.
+    /// The round's problems, at most one entry per cause.
     pub problems: Vec<RoundProblem>,
     /// Miner statistics.
     pub miner: Option<MinerRound>,
@@ -46,7 +46,7 @@ pub struct RoundProblem {
 /// A miner's statistics for one round.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct MinerRound {
-    /// Validators whose tasks arrived in time.
+    /// Number of validators whose task batch arrived in time.
     pub batches: u32,
     /// Tasks received.
     pub tasks: u32,
@@ -54,13 +54,13 @@ pub struct MinerRound {
     pub answered: u32,
     /// Tasks that the model did not answer in time.
     pub late: u32,
-    /// Answers over the subnet's limit.
+    /// Answers that exceeded the subnet's size limit.
     pub too_large: u32,
     /// Tasks that failed for any other reason.
     pub failed: u32,
     /// Batches whose answers validators have to fetch from this node.
     pub bundles: u32,
-    /// Hotkeys of the validators that fetched theirs in time.
+    /// Hotkeys of the validators that fetched their answer bundle in time.
     pub fetched_by: Vec<String>,
 }
 
@@ -71,7 +71,7 @@ pub struct ValidatorRound {
     pub tasks: u32,
     /// Tasks that the scorer gave at least one score for.
     pub scored_tasks: u32,
-    /// With cross-marking, other validators' tasks that it scored.
+    /// With cross-marking, the number of other validators' tasks that this validator scored.
     #[serde(default)]
     pub marks: u32,
     /// Whether the round was void and left all averages unchanged.
@@ -83,22 +83,23 @@ pub struct ValidatorRound {
 /// One miner in a validator's round.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct MinerOutcome {
-    /// Its uid.
+    /// The miner's uid.
     pub uid: u16,
-    /// Its hotkey.
+    /// The miner's hotkey.
     pub hotkey: String,
     /// Tasks for which this validator received the miner's answer.
     pub answered: u32,
-    /// Its mean score, 0 to 1; null until the round is scored, and in a void round.
+    /// The miner's mean score, 0 to 1; null until the round is scored, and in a void round.
     pub score: Option<f64>,
-    /// The factor from probes by which its score was multiplied, 0 to 1; null if the scorer has none.
+    /// The service factor from probes that multiplied the miner's score, 0 to 1; null if the scorer
+    /// has no probes.
     #[serde(default)]
     pub service: Option<f64>,
     /// Why answers are missing, were rejected, or count less.
     pub problem: Option<String>,
 }
 
-/// Answer to `GET /v1/rounds`, with the scores and their reasons.
+/// Response to `GET /v1/rounds`, with the scores and their reasons.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[schema(as = Rounds)]
 #[non_exhaustive]
@@ -119,11 +120,12 @@ pub struct RoundWithScores {
     /// The node's own record of the round.
     #[serde(flatten)]
     pub report: RoundReport,
-    /// On a miner's node, what each validator reports, by falling stake. Absent until the round's
-    /// weights are revealed and a validator has answered.
+    /// On a miner's node, each validator's report, largest stake first. Absent until the round's
+    /// weights are revealed and a validator has responded.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub scores: Vec<ValidatorScore>,
-    /// On a validator's node, the reasons that its miners are told. Only the newest 8 rounds have any.
+    /// On a validator's node, the reasons for scores that it reports to miners. Kept for the newest
+    /// 8 rounds only.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub miner_reasons: Vec<MinerReasons>,
 }
@@ -136,19 +138,20 @@ pub struct LatestScores {
     pub epoch: u64,
     /// The median of the validators' means, weighted by stake; null if none gave a score.
     pub median: Option<f64>,
-    /// What each validator reports, by falling stake.
+    /// Each validator's report, largest stake first.
     pub scores: Vec<ValidatorScore>,
 }
 
 impl LatestScores {
-    /// Joins the parts.
+    /// Creates the scores of the round in `epoch`.
     #[must_use]
     pub const fn new(epoch: u64, median: Option<f64>, scores: Vec<ValidatorScore>) -> Self {
         Self { epoch, median, scores }
     }
 }
 
-/// What one validator says it gave this miner in a round. It is not signed or checked.
+/// The score that one validator reports for this miner in a round. It is neither signed nor
+/// verified.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct ValidatorScore {
@@ -158,14 +161,14 @@ pub struct ValidatorScore {
     pub uid: u16,
     /// The miner's mean score, 0 to 1.
     pub mean: f64,
-    /// Tasks that the mean is over. If 0, the round gave no score, and `mean` says nothing.
+    /// Number of scored tasks. If 0, the round gave no score and `mean` is meaningless.
     pub tasks: u32,
-    /// At most 5, the most frequent first.
+    /// Up to 5 reasons for the scores, the most frequent first.
     pub reasons: Vec<ScoreReason>,
 }
 
 impl ValidatorScore {
-    /// A report without a score.
+    /// Creates a report without a score.
     #[must_use]
     pub const fn new(validator: String, uid: u16) -> Self {
         Self { validator, uid, mean: 0.0, tasks: 0, reasons: Vec::new() }
@@ -178,22 +181,22 @@ impl ValidatorScore {
 pub struct MinerReasons {
     /// The miner's uid.
     pub uid: u16,
-    /// At most 5, the most frequent first.
+    /// Up to 5 reasons, the most frequent first.
     pub reasons: Vec<ScoreReason>,
 }
 
-/// A reason for scores.
+/// A scorer's explanation for one or more scores.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct ScoreReason {
     /// Untrusted text on one line, at most 256 bytes.
     pub text: String,
-    /// Tasks that it applies to.
+    /// Number of tasks that the reason applies to.
     pub count: u32,
 }
 
 impl ScoreReason {
-    /// Joins the parts.
+    /// Creates a reason that applies to `count` tasks.
     #[must_use]
     pub const fn new(text: String, count: u32) -> Self {
         Self { text, count }

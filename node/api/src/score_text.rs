@@ -3,13 +3,14 @@
 use crate::payout_text::show_lead;
 use crate::scoreboard::EntryScores;
 
-/// A score in millionths, with four decimals.
+/// Formats a score in millionths with four decimals.
 #[must_use]
 pub fn show_score(millionths: u32) -> String {
     format!("{:.4}", f64::from(millionths) / 1e6)
 }
 
-/// A lead of the ledger, which is only a bound if it is at a cap: `+25.00 % or more`.
+/// Formats a lead from the ledger. The ledger caps leads, so one at the cap is shown as a bound:
+/// `+25.00 % or more`.
 #[must_use]
 pub fn show_capped_lead(lead_ppm: i32, margin_ppm: u32) -> String {
     let caps = [margin_ppm.saturating_mul(2).max(250_000), 1_000_000];
@@ -17,7 +18,7 @@ pub fn show_capped_lead(lead_ppm: i32, margin_ppm: u32) -> String {
     show_lead(lead_ppm) + if caps.contains(&lead_ppm.unsigned_abs()) { bound } else { "" }
 }
 
-/// The uncapped lead in score if it is known, and otherwise the ledger's lead.
+/// Formats the uncapped lead in score if it is known, and otherwise the ledger's lead.
 #[must_use]
 pub fn show_true_lead(scores: Option<&EntryScores>, lead_ppm: i32, margin_ppm: u32) -> String {
     match scores.and_then(|scores| scores.lead_ppm) {
@@ -26,7 +27,7 @@ pub fn show_true_lead(scores: Option<&EntryScores>, lead_ppm: i32, margin_ppm: u
     }
 }
 
-/// A metric's value to at least four significant digits, with its unit.
+/// Formats a metric's value to at least four significant digits, with its unit.
 #[must_use]
 pub fn show_metric(value: f64, unit: &str) -> String {
     let number = match value.abs() {

@@ -26,15 +26,16 @@ pub struct CompetitionTask {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct EntryScores {
-    /// Its mean score.
+    /// The submission's mean score.
     pub score_ppm: u32,
     /// The leader's mean score in the same rounds; null if there was no leader or it scored 0.
     pub leader_score_ppm: Option<u32>,
-    /// How far the first exceeds the second, relative to the second and without a cap.
+    /// The relative lead of `score_ppm` over `leader_score_ppm`, without a cap.
     pub lead_ppm: Option<i64>,
-    /// Whether these three figures are certified. Otherwise they are reported.
+    /// Whether the scores and the lead are certified, rather than only reported by validators.
     pub certified: bool,
-    /// The subnet's own metrics, which are always reported. A leader's follow its recent rounds.
+    /// The subnet's own metrics, which are never certified. For the leader they cover its recent
+    /// rounds.
     pub metrics: Vec<MetricValue>,
     /// The share of the committee's stake that reported on the submission, if over a third; else 0.
     pub reporting_stake_ppm: u32,
@@ -44,9 +45,9 @@ pub struct EntryScores {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct MetricValue {
-    /// Untrusted text of at most 32 characters.
+    /// The metric's name: untrusted text of at most 32 characters.
     pub name: String,
-    /// The same; empty if the metric has no unit.
+    /// The metric's unit: untrusted text of at most 32 characters, or empty.
     pub unit: String,
     /// Which values are better: `higher` or `lower`.
     pub better: String,
@@ -56,7 +57,7 @@ pub struct MetricValue {
 }
 
 impl MetricValue {
-    /// `None` unless `value` is finite.
+    /// Creates a metric; returns `None` unless `value` is finite.
     #[doc(hidden)]
     #[must_use]
     pub fn new(name: String, unit: String, better: String, value: f64) -> Option<Self> {
@@ -72,11 +73,11 @@ pub struct ScoreToBeat {
     pub score_ppm: u32,
     /// The leader's recent score.
     pub leader_score_ppm: u32,
-    /// Whether the leader's score is certified. Otherwise it is reported.
+    /// Whether the leader's score is certified, rather than only reported by validators.
     pub certified: bool,
 }
 
-/// The leader's score at one time.
+/// The leader's score in one epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct BestScore {
@@ -84,6 +85,6 @@ pub struct BestScore {
     pub epoch: u64,
     /// The score.
     pub score_ppm: u32,
-    /// Whether it is certified. Otherwise it is reported.
+    /// Whether the score is certified, rather than only reported by validators.
     pub certified: bool,
 }

@@ -11,11 +11,11 @@ use crate::types::Amount;
 pub struct Seats {
     /// The last certified epoch.
     pub epoch: u64,
-    /// Epochs without a heartbeat after which a validator loses its seat; 0 is never.
+    /// Epochs without a heartbeat after which a validator loses its seat; 0 disables the rule.
     pub absence_epochs: u32,
     /// Whether a validator needs the committee's approval before it can receive stake.
     pub approval: bool,
-    /// Whether stake that would lift a validator to a third is refunded.
+    /// Whether new stake is refunded if it would give a validator a third of the total.
     pub entry_limit: bool,
     /// The stake of the committee.
     pub committee_rao: Amount,
@@ -27,27 +27,29 @@ pub struct Seats {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct SeatRow {
-    /// Its uid.
+    /// The validator's uid.
     pub uid: u16,
-    /// Its hotkey, SS58.
+    /// The validator's hotkey, SS58.
     pub hotkey: String,
-    /// Its stake, with delegations.
+    /// The validator's stake, with delegations.
     pub stake_rao: Amount,
-    /// Whether it is on the committee.
+    /// Whether the validator is on the committee.
     pub seated: bool,
-    /// Whether it has stake, and lacks a seat because its heartbeat is overdue.
+    /// Whether the validator has stake but no seat, because its heartbeat is overdue.
     pub absent: bool,
-    /// The epoch of its last heartbeat, or of a later change of `absence_epochs`; null for none.
+    /// The epoch of the last heartbeat, or of a later change of `absence_epochs`; null if there is
+    /// neither.
     pub last_heard: Option<u64>,
-    /// The epoch at whose end it loses its seat without another heartbeat; null if it has no seat or
-    /// the rule is off.
+    /// The epoch at whose end the validator loses its seat without another heartbeat; null if it
+    /// has no seat or the rule is off.
     pub loses_seat_in_epoch: Option<u64>,
-    /// Whether it may receive stake.
+    /// Whether the validator may receive stake.
     pub admitted: bool,
-    /// The stake that has approved its admission, until it is admitted.
+    /// The stake that has approved the validator's admission, while that is pending.
     pub approvals_rao: Amount,
-    /// What may still be staked on it before the rest is refunded; null if it has no limit.
+    /// The amount that can still be staked on the validator; any excess is refunded. Null if there
+    /// is no limit.
     pub room_rao: Option<Amount>,
-    /// Whether its owner's pay is staked automatically.
+    /// Whether the pay of the validator's owner is staked automatically.
     pub restakes: bool,
 }

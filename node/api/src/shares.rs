@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// How the last certified epoch divided the miners' part, after the leader rule and the burn.
+/// How the last certified epoch divided the miners' emission, after the leader rule and the burn.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct Shares {
@@ -11,9 +11,9 @@ pub struct Shares {
     pub subnet: String,
     /// The epoch.
     pub epoch: u64,
-    /// Its cut id.
+    /// The epoch's cut id.
     pub cut: String,
-    /// The time of that cut.
+    /// Timestamp of the epoch's cut.
     pub time_ms: u64,
     /// The length of an epoch.
     pub epoch_ms: u64,
@@ -23,9 +23,10 @@ pub struct Shares {
     pub burn_uid: Option<u16>,
     /// The burned share in billionths. With `shares` it adds up to 10^9, unless miners earned nothing.
     pub burned_ppb: u64,
-    /// The shares above 0, by uid.
+    /// The non-zero shares, ordered by uid.
     pub shares: Vec<MinerShare>,
-    /// The shares by Yuma's incentives, as without the leader rule. The burn uid and `payout.burn` apply.
+    /// The shares that Yuma's incentives would give without the leader rule. The burn uid and
+    /// `payout.burn` still apply.
     #[serde(default)]
     pub incentives: Vec<MinerShare>,
     /// The burned share that goes with `incentives`. They add up to 10^9, unless no uid has incentive.
@@ -33,13 +34,13 @@ pub struct Shares {
     pub incentives_burned_ppb: u64,
 }
 
-/// The chain that a subnet follows.
+/// The chain whose registry a subnet adopts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct SharesRegistry {
-    /// Its genesis hash.
+    /// The chain's genesis hash.
     pub genesis: String,
-    /// The subnet's number on it.
+    /// The subnet's number on the chain.
     pub netuid: u16,
     /// The block of the adopted snapshot; null before the first.
     pub height: Option<u64>,
@@ -49,10 +50,10 @@ pub struct SharesRegistry {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct MinerShare {
-    /// Its uid in that epoch.
+    /// The participant's uid in the epoch.
     pub uid: u16,
-    /// Its hotkey, or the hotkey that is linked to it.
+    /// The participant's linked hotkey if it has one, otherwise its own.
     pub hotkey: String,
-    /// Its share in billionths.
+    /// The participant's share in billionths.
     pub share_ppb: u64,
 }

@@ -8,7 +8,7 @@ use utoipa::ToSchema;
 pub struct Stages {
     /// The epoch.
     pub epoch: u64,
-    /// Its cut id.
+    /// The epoch's cut id.
     pub cut: String,
     /// State tables by number, then the result, then the next committee.
     pub stages: Vec<StageDigest>,
@@ -17,9 +17,9 @@ pub struct Stages {
 /// One stage of [`Stages`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct StageDigest {
-    /// Its name.
+    /// The stage's name.
     pub name: String,
-    /// How many rows it has.
+    /// Number of rows in the stage.
     pub rows: u64,
     /// Digest of all rows.
     pub digest: String,
@@ -41,9 +41,9 @@ pub struct StageRows {
 /// One row of a stage.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct StageRow {
-    /// Its key, hex.
+    /// The row's key, hex.
     pub key: String,
-    /// Its value, hex.
+    /// The row's value, hex.
     pub value: String,
 }
 
@@ -52,13 +52,13 @@ pub struct StageRow {
 pub struct ReplayReport {
     /// The epoch.
     pub epoch: u64,
-    /// Its cut id.
+    /// The epoch's cut id.
     pub cut: String,
     /// Whether everything that could be compared is equal.
     pub holds: bool,
-    /// By root of the cut.
+    /// One comparison for each Merkle root of the cut.
     pub roots: Vec<RootReport>,
-    /// By stage.
+    /// One comparison for each stage.
     pub stages: Vec<StageReport>,
     /// The first differing row: `ours` is stored, `theirs` is re-executed.
     pub difference: Option<RowReport>,
@@ -67,7 +67,7 @@ pub struct ReplayReport {
 /// One root of a [`ReplayReport`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RootReport {
-    /// Its name.
+    /// The root's name.
     pub name: String,
     /// The root in the certified cut.
     pub certified: String,
@@ -78,11 +78,11 @@ pub struct RootReport {
 /// One stage of a [`ReplayReport`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct StageReport {
-    /// Its name.
+    /// The stage's name.
     pub name: String,
     /// Number of rows produced by re-execution.
     pub rows: u64,
-    /// Their digest.
+    /// Digest of the rows produced by re-execution.
     pub executed: String,
     /// Digest of the stored rows; null if that epoch's rows are not stored.
     pub stored: Option<String>,
@@ -93,9 +93,9 @@ pub struct StageReport {
 pub struct RowReport {
     /// Name of the stage.
     pub stage: String,
-    /// Its key, human-readable.
+    /// The row's key, human-readable.
     pub item: String,
-    /// Its key, hex.
+    /// The row's key, hex.
     pub key: String,
     /// Local value, hex; null if the row is absent.
     pub ours: Option<String>,

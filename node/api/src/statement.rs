@@ -5,12 +5,13 @@ use utoipa::ToSchema;
 
 use crate::types::Amount;
 
-/// The pay of some consecutive epochs of a period. The pages of a period add up to its statement.
+/// One page of an earnings statement, covering consecutive epochs of the period. The statement is
+/// the sum of its pages.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct StatementPage {
-    /// The whole period.
+    /// The period of the entire statement.
     pub period: StatementPeriod,
-    /// This page's figures that belong to no participant.
+    /// This page's subnet-wide totals.
     pub totals: StatementTotals,
     /// The coldkeys that this page's epochs paid.
     pub rows: Vec<StatementRow>,
@@ -23,34 +24,36 @@ pub struct StatementPage {
 pub struct StatementPeriod {
     /// The subnet id.
     pub subnet: String,
-    /// The start.
+    /// Start of the period, inclusive.
     pub from_ms: u64,
-    /// The end, which is the start of the next period.
+    /// End of the period, exclusive.
     pub to_ms: u64,
     /// The first epoch at or after the start.
     pub first_epoch: u64,
     /// The number of epochs.
     pub epochs: u64,
-    /// The id of the last epoch's cut, which commits to all of their results; null without epochs.
+    /// Id of the last epoch's cut, which commits to every result in the period; null if the period
+    /// has no epochs.
     pub last_cut: Option<String>,
 }
 
-/// The figures of a statement that belong to no participant.
+/// The subnet-wide totals of a statement.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct StatementTotals {
     /// The emission: the rows' pay, the owner's part and the burned pay.
     pub emitted_rao: Amount,
-    /// The part of the subnet's owner.
+    /// The subnet owner's share of the emission.
     pub owner_rao: Amount,
     /// Miners' pay that was burned.
     pub burned_pay_rao: Amount,
-    /// The part of the pool that corresponds to burned pay.
+    /// The part of the sponsor's pool that corresponds to burned pay.
     pub pool_burned_rao: Amount,
-    /// The part of the pool for epochs that neither paid a miner nor burned its pay.
+    /// The part of the sponsor's pool for epochs in which miners' pay was neither paid nor burned.
     pub pool_unearned_rao: Amount,
     /// Epochs in which the leader rule was off.
     pub epochs_without_leader_rule: u64,
-    /// Payments to a uid that earned in both roles. Their division between the roles is an estimate.
+    /// Number of payments to a uid that earned as both miner and validator. Their division between
+    /// the roles is an estimate.
     pub estimated_payments: u64,
 }
 
@@ -59,14 +62,14 @@ pub struct StatementTotals {
 pub struct StatementRow {
     /// The coldkey that owned the uids when they were paid.
     pub coldkey: String,
-    /// The current display name of its oldest participant. It is untrusted text.
+    /// The current display name of the coldkey's oldest participant; untrusted text.
     pub name: Option<String>,
     /// Pay for mining.
     pub mining_rao: Amount,
     /// Pay for validating, without the delegators' part.
     pub validating_rao: Amount,
-    /// Pay that went to the delegators of its validators.
+    /// Pay that went to the delegators of the coldkey's validators.
     pub delegators_rao: Amount,
-    /// Its part of the pool, in billionths of the pool's currency.
+    /// The coldkey's part of the sponsor's pool, in billionths of the pool's currency.
     pub pool_rao: Amount,
 }

@@ -20,13 +20,13 @@ use super::rounds::ScoreReason;
 use super::scoreboard::{EntryScores, MetricValue};
 use super::types::Amount;
 
-/// `GET /v1/submissions`: what a new submission must meet.
+/// `GET /v1/submissions`: the requirements for a new submission.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct SubmissionTerms {
     /// The last certified epoch.
     pub epoch: u64,
-    /// The largest packed submission.
+    /// Maximum size of a packed submission.
     pub max_bytes: u64,
     /// Expected hashes of the proof of work in the next cut.
     pub difficulty: u64,
@@ -45,59 +45,63 @@ pub struct SubmissionDetail {
     pub epoch: u64,
     /// The miner's uid.
     pub uid: u16,
-    /// Its hotkey.
+    /// The miner's hotkey.
     pub hotkey: String,
-    /// The hotkey that the commitment is bound to. It differs after a rotation.
+    /// The hotkey that the commitment is bound to. It differs from `hotkey` after a key rotation.
     pub author: String,
-    /// Names the content.
+    /// Hash that identifies the submission's content, hex.
     pub commitment: String,
     /// Bytes of the packed submission.
     pub size: u64,
-    /// The epoch of its record.
+    /// The epoch in which the submission was recorded.
     pub submitted_at: u64,
     /// `queued`, `on_trial`, `leading`, `replaced` or `lost`.
     pub status: String,
-    /// Its place in the queue, from 1, which includes the trials; null once it is decided.
+    /// Position in the queue, from 1, counting submissions on trial; null once the submission is
+    /// decided.
     pub place: Option<u64>,
-    /// The first epoch of its trial; while it is queued, the earliest one, once that is scheduled.
+    /// The first epoch of the trial. For a queued submission, the earliest possible one, or null if
+    /// not yet scheduled.
     pub starts: Option<u64>,
-    /// While it is queued, the most epochs until its trial if every epoch counts and the leader stays.
+    /// For a queued submission, the maximum number of epochs until its trial, if every epoch counts
+    /// and the leader does not change.
     pub longest_wait_epochs: Option<u64>,
-    /// Counted epochs of its trial.
+    /// Number of counted epochs in the trial so far.
     pub epochs: u16,
-    /// Counted epochs that decide a trial.
+    /// Number of counted epochs after which a trial is decided.
     pub hold: u16,
-    /// Its lead over the leader so far, or at the verdict.
+    /// The submission's lead over the leader so far, or at the verdict.
     pub lead_ppm: i32,
     /// The lead that a challenger must exceed now; 0 without a leader.
     pub margin_ppm: u32,
-    /// The epoch in which it won or lost.
+    /// The epoch in which the submission won or lost.
     pub decided_at: Option<u64>,
-    /// The scores and metrics of its trial; null if none are known.
+    /// Scores and metrics of the trial; null if none are known.
     pub scores: Option<EntryScores>,
-    /// Whether only its author and the committee can download it now.
+    /// Whether only the author and the committee can download the submission now.
     #[serde(default)]
     pub private: bool,
-    /// For the current leader of a private competition, the first epoch in which it is public.
+    /// For the current leader of a private competition, the first epoch in which the submission is
+    /// public.
     pub released_at: Option<u64>,
 }
 
-/// How much of a submission the asked node holds.
+/// How much of a submission the queried node stores.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct Holding {
-    /// Names the content.
+    /// Hash that identifies the submission's content, hex.
     pub commitment: String,
     /// Bytes of the packed submission.
     pub size: u64,
-    /// Verified bytes, from the start.
+    /// Length of the prefix that is stored and verified, in bytes.
     pub held_bytes: u64,
     /// Why fetching or unpacking fails.
     pub problem: Option<String>,
 }
 
 impl Holding {
-    /// From its values.
+    /// Creates the storage status of the submission with `commitment`.
     #[must_use]
     pub fn new(commitment: &Digest, size: u64, held_bytes: u64, problem: Option<String>) -> Self {
         Self { commitment: commitment.to_hex(), size, held_bytes, problem }
@@ -110,18 +114,18 @@ impl Holding {
 pub struct SubmissionReports {
     /// The submission.
     pub submission: SubmissionDetail,
-    /// What the asked node holds of it.
+    /// How much of the submission the queried node stores.
     pub local: Holding,
     /// The stake of the committee.
     pub total_stake_rao: Amount,
-    /// The stake of the members that say that they hold all of it.
+    /// Stake of the committee members that report having the complete submission.
     pub holding_stake_rao: Amount,
     /// Each member of the committee, by uid.
     pub validators: Vec<ValidatorReport>,
 }
 
 impl SubmissionReports {
-    /// Adds up the stake.
+    /// Combines the validators' reports and computes the stake totals.
     #[must_use]
     pub fn new(submission: SubmissionDetail, local: Holding, all: Vec<ValidatorReport>) -> Self {
         let stake = |held: u64| {
@@ -132,35 +136,37 @@ impl SubmissionReports {
     }
 }
 
-/// What one validator says of a submission. It is not signed, and may be false.
+/// One validator's report on a submission. It is not signed, and may be false.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct ValidatorReport {
     /// The validator's uid.
     pub uid: u16,
-    /// Its hotkey.
+    /// The validator's hotkey.
     pub hotkey: String,
-    /// Its stake.
+    /// The validator's stake.
     pub stake_rao: Amount,
-    /// Why it sent no report. The fields below are then empty.
+    /// Why the validator sent no report. The fields below are then empty.
     pub error: Option<String>,
-    /// Verified bytes that it holds. It deletes a submission that has lost or was replaced.
+    /// Verified bytes that the validator stores. It deletes a submission that has lost or was
+    /// replaced.
     pub held_bytes: u64,
     /// Why fetching or unpacking fails.
     pub transfer_problem: Option<String>,
-    /// Revealed rounds in which it evaluated the submission, since the trial last started.
+    /// Number of revealed rounds in which the validator evaluated the submission since the trial
+    /// last started.
     pub rounds: u32,
-    /// The epoch of the last of them.
+    /// The epoch of the last evaluated round.
     pub last_epoch: Option<u64>,
-    /// The submission's mean score in those rounds.
+    /// The submission's mean score in the evaluated rounds.
     pub score_ppm: Option<i64>,
-    /// The mean score in that trial of the one leader that the submission was compared with.
+    /// Mean score of the leader that the submission was compared with, in the same trial.
     pub leader_score_ppm: Option<i64>,
     /// The last problem in an evaluation.
     pub problem: Option<String>,
-    /// Its epoch.
+    /// The epoch in which `problem` occurred.
     pub problem_epoch: Option<u64>,
-    /// Its fixed code, such as `timeout`; null from a validator that runs 0.2.0.
+    /// Stable code of `problem`, such as `timeout`; null from a validator that runs 0.2.0.
     pub problem_code: Option<String>,
     /// The subnet's own metrics.
     #[serde(default)]
@@ -168,12 +174,12 @@ pub struct ValidatorReport {
     /// The scorer's reasons in the last round that had any. Only the author's node gets them.
     #[serde(default)]
     pub reasons: Vec<ScoreReason>,
-    /// That round's epoch.
+    /// The epoch of the round that `reasons` are from.
     pub reasons_epoch: Option<u64>,
 }
 
 impl ValidatorReport {
-    /// An empty report of this validator.
+    /// Creates an empty report of this validator.
     #[must_use]
     pub fn new(uid: u16, hotkey: &Hotkey, stake: Rao) -> Self {
         Self {
@@ -203,9 +209,9 @@ impl ValidatorReport {
 pub struct Records {
     /// The last certified epoch.
     pub epoch: u64,
-    /// Records that one participant may have; 0 if the subnet has none.
+    /// Maximum number of records per participant; 0 if records are disabled.
     pub per_uid: u16,
-    /// By uid, then by name.
+    /// The records, ordered by uid and then by name.
     pub records: Vec<RecordRow>,
     /// The value of `from` for the next page; null on the last.
     pub next: Option<u16>,
@@ -217,7 +223,7 @@ pub struct Records {
 pub struct RecordRow {
     /// The participant's uid.
     pub uid: u16,
-    /// Its hotkey.
+    /// The participant's hotkey.
     pub hotkey: String,
     /// The name of the record.
     pub name: String,
@@ -225,13 +231,13 @@ pub struct RecordRow {
     pub value: Option<String>,
     /// The value in hexadecimal.
     pub value_hex: String,
-    /// The epoch in which it was set.
+    /// The epoch in which the record was set.
     pub epoch: u64,
 }
 
 #[cfg(feature = "consensus")]
 impl SubmissionTerms {
-    /// `None` outside a competition.
+    /// Returns the current terms, or `None` if the subnet is not a competition.
     #[must_use]
     pub fn of(state: &State) -> Option<Self> {
         Some(Self {
@@ -254,7 +260,7 @@ impl SubmissionDetail {
         let ahead = state.queue().iter().position(|other| *other == uid).map(|at| at as u64);
         let waiting = ahead.filter(|_| row.status == SubmissionStatus::Queued);
         let wait = rules.competition.zip(waiting).map(|(rules, ahead)| match row.starts {
-            // No trial has to end first.
+            // A trial slot is free, so the submission waits only for its start epoch.
             Some(starts) if ahead < u64::from(rules.trials) => {
                 starts.get().saturating_sub(state.epoch().get())
             }

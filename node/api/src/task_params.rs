@@ -3,13 +3,14 @@
 use ganglion_types::{ParamValue, TaskParams};
 use serde_json::Value;
 
-/// A task's parameters as workers get them: without the entry that names the subnet's package.
+/// Converts task parameters to JSON for workers, omitting the entry that names the subnet's
+/// package.
 #[must_use]
 pub fn worker_params(params: &TaskParams) -> Value {
     params_json(&ganglion_types::package::without_package(params))
 }
 
-/// A task's parameters as the API gives them.
+/// Converts task parameters to JSON.
 #[must_use]
 pub fn params_json(params: &TaskParams) -> Value {
     fn json(value: &ParamValue) -> Value {

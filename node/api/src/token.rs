@@ -10,14 +10,24 @@ use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use ganglion_base::files;
 use ganglion_base::files::{Access, FileError};
 
-/// Name of the file.
+/// Name of the token file in the data directory.
 const FILE: &str = "api.token";
-/// Random bytes of a token that a node makes.
+/// Number of random bytes in a generated token.
 const BYTES: usize = 32;
-/// Bytes that an operator's own may have, and must.
+/// Allowed length of an operator-supplied token, in bytes.
 const LENGTHS: std::ops::RangeInclusive<usize> = 16..=128;
 
-/// A token. Shows nothing of itself when it is printed.
+/// An API bearer token. Its `Debug` output hides the value.
+///
+/// # Examples
+///
+/// ```no_run
+/// use ganglion_api::{ApiToken, Client};
+///
+/// let token = ApiToken::read(&ApiToken::path("my-node".as_ref()))?;
+/// let client = Client::new("127.0.0.1:7880")?.with_token(Some(token));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Clone)]
 pub struct ApiToken(Arc<str>);
 
@@ -28,7 +38,7 @@ impl std::fmt::Debug for ApiToken {
 }
 
 impl ApiToken {
-    /// Takes a text of 16 to 128 visible ASCII characters.
+    /// Creates a token; returns `None` unless `text` is 16 to 128 visible ASCII characters.
     #[must_use]
     pub fn new(text: &str) -> Option<Self> {
         let fits =
@@ -36,26 +46,26 @@ impl ApiToken {
         fits.then(|| Self(text.into()))
     }
 
-    /// Where the token of a node is.
+    /// Returns the path of the token file in `data_dir`.
     #[must_use]
     pub fn path(data_dir: &Path) -> PathBuf {
         data_dir.join(FILE)
     }
 
-    /// Reads a file that holds a token and nothing else.
+    /// Reads a file that contains only a token.
     ///
     /// # Errors
-    /// A file that others may read, or that holds none.
+    /// If the file is unreadable, accessible to other users, or not a valid token.
     pub fn read(path: &Path) -> Result<Self, TokenError> {
         files::require_private(path)?;
         let text = files::read_text(path, 1 << 10)?;
         Self::new(text.trim()).ok_or_else(|| TokenError::Form { path: path.into() })
     }
 
-    /// The token of a data directory, made if there is none.
+    /// Reads the token in `data_dir`, or generates and stores one if the file is missing.
     ///
     /// # Errors
-    /// What [`read`](Self::read) says; a file that cannot be written.
+    /// As [`read`](Self::read), and if the file cannot be written.
     pub fn of(data_dir: &Path) -> Result<Self, TokenError> {
         let path = Self::path(data_dir);
         match Self::read(&path) {
@@ -65,18 +75,19 @@ impl ApiToken {
         let mut bytes = [0; BYTES];
         getrandom::fill(&mut bytes).map_err(|error| TokenError::Random(error.to_string()))?;
         let text = hex::encode(bytes);
-        // The directory is this node's alone: it holds the lock.
+        // There is no concurrent writer, because the node holds the data directory's lock.
         files::write_atomic(&path, format!("{text}\n").as_bytes(), Access::Private, true)?;
         Ok(Self(text.into()))
     }
 
-    /// The value of the header that shows it.
+    /// Returns the value of the `Authorization` header for this token.
     #[must_use]
     pub fn header(&self) -> String {
         format!("Bearer {}", self.0)
     }
 
-    /// Whether the value of an `Authorization` header carries this token. Compares in constant time.
+    /// Returns whether the value of an `Authorization` header carries this token. Compares in
+    /// constant time.
     #[must_use]
     pub fn authorizes(&self, header: &[u8]) -> bool {
         let shown = header.split_at_checked("Bearer ".len());
@@ -86,19 +97,19 @@ impl ApiToken {
     }
 }
 
-/// Why there is no token.
+/// A failure to read or generate a token.
 #[derive(Debug, thiserror::Error)]
 pub enum TokenError {
-    /// The file.
+    /// The token file cannot be read or written.
     #[error(transparent)]
     File(#[from] FileError),
-    /// Not a token.
+    /// The file does not contain a valid token.
     #[error("invalid API token in {}: expected 16 to 128 visible ASCII characters", path.display())]
     Form {
         /// The file.
         path: PathBuf,
     },
-    /// No randomness to make one of.
+    /// The system's random number generator failed.
     #[error("cannot get random bytes from the system: {0}")]
     Random(String),
 }

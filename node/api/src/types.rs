@@ -53,7 +53,7 @@ pub struct Status {
     pub reach: String,
     /// Last certified epoch; 0 is genesis.
     pub epoch: u64,
-    /// Its cut id.
+    /// Cut id of the last certified epoch.
     pub cut: String,
     /// The epoch being closed.
     pub closing: u64,
@@ -157,14 +157,14 @@ pub struct Ready {
 }
 
 impl Status {
-    /// Whether others can neither connect to this node nor reach it through a relay.
+    /// Returns whether peers can reach this node neither directly nor through a relay.
     #[must_use]
     pub fn is_hidden(&self) -> bool {
         self.reach == "behind_nat" && !self.listen.iter().any(|one| one.contains("/p2p-circuit"))
     }
 }
 
-/// One of `GET /v1/peers`.
+/// An element of `GET /v1/peers`.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct Peer {
     /// Hotkey, SS58.
@@ -198,7 +198,7 @@ pub struct Peer {
 pub struct Metagraph {
     /// The epoch.
     pub epoch: u64,
-    /// Its cut id.
+    /// The epoch's cut id.
     pub cut: String,
     /// Rows by uid.
     pub rows: Vec<MetagraphRow>,
@@ -221,9 +221,9 @@ pub struct MetagraphRow {
     pub delegated_rao: Amount,
     /// The owner's share of the earnings of delegated stake, out of 65535.
     pub take: u16,
-    /// Whether it may set weights.
+    /// Whether the participant may set weights.
     pub permit: bool,
-    /// Whether it set weights within the activity cutoff.
+    /// Whether the participant set weights within the activity cutoff.
     pub active: bool,
     /// Stake-weighted median weight.
     pub consensus: u16,
@@ -235,34 +235,34 @@ pub struct MetagraphRow {
     pub validator_trust: u16,
     /// Paid in the last epoch, delegators included.
     pub paid_rao: Amount,
-    /// The part of it that went to delegators.
+    /// The part of `paid_rao` that went to delegators.
     pub paid_delegators_rao: Amount,
     /// Rank by incentive among miners, from 1; null for a validator.
     pub rank: Option<u16>,
-    /// Epoch of its last weights.
+    /// Epoch in which the participant last set weights.
     pub last_update: u64,
-    /// Epoch in which it got this uid; 0 is genesis.
+    /// Epoch in which the participant got this uid; 0 is genesis.
     pub registered_at: u64,
     /// First epoch without immunity. Before it, the uid is replaced only if too few other
     /// candidates remain.
     pub immune_until: u64,
     /// Nonce of the hotkey's next operation.
     pub nonce: u64,
-    /// With cross-marking, a committee member's factor in the last epoch.
-    /// `dividends` is the value before it.
+    /// With cross-marking, a committee member's factor in the last epoch. `dividends` does not
+    /// include the factor.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub marking: Option<MarkingReport>,
 }
 
 impl MetagraphRow {
-    /// What its owner has at stake on it.
+    /// Returns the owner's stake, excluding delegations.
     #[must_use]
     pub const fn own_stake(&self) -> Amount {
         Amount(self.stake_rao.0.saturating_sub(self.delegated_rao.0))
     }
 }
 
-/// One of `GET /v1/epochs?from=&limit=`, and `GET /v1/epochs/N` without the lists.
+/// An epoch's summary: an element of `GET /v1/epochs?from=&limit=`, and part of `GET /v1/epochs/N`.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct EpochSummary {
     /// The epoch.
@@ -273,17 +273,17 @@ pub struct EpochSummary {
     pub prev: String,
     /// Merkle root of the result.
     pub result_root: String,
-    /// Merkle root of the state after it.
+    /// Merkle root of the state after the epoch.
     pub state_root: String,
-    /// Median time of the cited lists.
+    /// Median timestamp of the inclusion lists that the cut cites.
     pub time: u64,
-    /// Round in which it was decided.
+    /// Agreement round in which the cut was decided.
     pub round: u32,
     /// Number of signers of the certificate stored on this node.
     pub signers: usize,
-    /// Stake of those signers in the epoch.
+    /// Stake of the certificate's signers in the epoch.
     pub signed_rao: Amount,
-    /// Lists cited.
+    /// Number of inclusion lists that the cut cites.
     pub lists: usize,
     /// Number of items in the cut.
     pub items: usize,
@@ -312,13 +312,13 @@ pub struct EpochDetail {
     /// Whether this node stores the epoch's items. If not, the fields derived from them are empty.
     #[serde(default = "yes")]
     pub items_kept: bool,
-    /// Items by kind.
+    /// Number of items of each kind.
     pub item_kinds: std::collections::BTreeMap<String, usize>,
-    /// Weights that counted.
+    /// The weight vectors that were used to compute the result.
     pub weights: Vec<WeightsRow>,
     /// Operations and their outcomes.
     pub operations: Vec<OperationOutcome>,
-    /// Offences that its cut proves.
+    /// Offences for which the epoch's cut contains evidence.
     #[serde(default)]
     pub evidence: Vec<Offence>,
 }
@@ -353,7 +353,7 @@ pub struct ResultRow {
     pub stake_weight: u16,
     pub validator_permit: bool,
     pub active: bool,
-    /// With cross-marking, a committee member's factor. `dividends` is the value before it.
+    /// With cross-marking, a committee member's factor. `dividends` does not include the factor.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub marking: Option<MarkingReport>,
 }
@@ -363,7 +363,7 @@ pub struct ResultRow {
 pub struct WeightsRow {
     /// Uid of the validator.
     pub uid: u16,
-    /// Its hotkey.
+    /// The validator's hotkey.
     pub hotkey: String,
     /// `(uid, weight)`.
     pub weights: Vec<(u16, u16)>,
@@ -374,7 +374,7 @@ pub struct WeightsRow {
 pub struct OperationOutcome {
     /// Item id.
     pub id: String,
-    /// Its name, such as `register` or `stake`.
+    /// The operation's name, such as `register` or `stake`.
     pub operation: String,
     /// The signer, SS58.
     pub signer: String,
@@ -389,11 +389,11 @@ pub struct Registration {
     pub subnet: String,
     /// The newest cut.
     pub prev: String,
-    /// Its epoch.
+    /// Epoch of the newest cut.
     pub epoch: u64,
     /// Proof of work bound to the newest cut is valid up to this epoch.
     pub holds_until: u64,
-    /// Expected hashes.
+    /// Proof-of-work difficulty, in expected hashes.
     pub difficulty: u64,
     /// Current price of a registration by burn.
     pub burn_price_rao: Amount,
@@ -406,7 +406,7 @@ pub struct Registration {
     pub allowed: bool,
     /// Maximum registrations per epoch, by work and by burn together.
     pub per_epoch: u16,
-    /// Longest epoch length until the registration can be live, milliseconds.
+    /// Epoch length in milliseconds, for estimating when a registration takes effect.
     pub epoch_ms: u64,
 }
 
@@ -421,14 +421,16 @@ pub struct Replaced {
     pub immune: bool,
 }
 
-/// Header of `POST /v1/ops` that tells a repeated request from another sender's equal operation.
+/// Header of `POST /v1/ops` that distinguishes a retry from an identical operation by another
+/// sender.
 pub const IDEMPOTENCY_KEY: &str = "idempotency-key";
 /// Header of `POST /v1/ops`: if `true`, the nonce must not be in use by a pending operation.
 pub const EXCLUSIVE_NONCE: &str = "ganglion-exclusive-nonce";
-/// Start of the outcome of an operation that a cut included ahead of a missing lower nonce. It had no
-/// effect, and a later cut may execute it.
+/// Prefix of the `outcome` of an operation that a cut included while a lower nonce was missing. The
+/// operation had no effect, and a later cut may execute it.
 pub const OUTCOME_GAP: &str = "waiting for";
-/// Start of the outcome of an operation whose nonce went to another operation in the same cut.
+/// Prefix of the `outcome` of an operation whose nonce was used by another operation in the same
+/// cut.
 pub const OUTCOME_SUPERSEDED: &str = "superseded by";
 
 /// `POST /v1/ops` and `POST /v1/ops/check`.
@@ -438,23 +440,23 @@ pub struct SubmitOp {
     pub item: String,
 }
 
-/// Answer to `POST /v1/ops/check`.
+/// Response to `POST /v1/ops/check`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct OpCheck {
-    /// The epoch being closed, whose cut it is checked for.
+    /// The epoch being closed, for which the operation was checked.
     pub epoch: u64,
-    /// Whether that cut may include the operation.
+    /// Whether the epoch's cut may include the operation.
     pub admissible: bool,
-    /// Whether it would succeed there, if nothing else changes the state first.
+    /// Whether the operation would succeed, if nothing else changes the state first.
     pub succeeds: bool,
-    /// Name of the rule that rejects it.
+    /// Name of the rule that rejects the operation.
     pub rule: Option<String>,
     /// Description of the violation.
     pub message: Option<String>,
-    /// Hint on how to fix it.
+    /// Hint on how to fix the violation.
     #[serde(default)]
     pub cure: Option<String>,
-    /// First epoch in which it would succeed if nothing else changes, if known.
+    /// First epoch in which the operation would succeed if nothing else changes, if known.
     pub passes_from_epoch: Option<u64>,
 }
 
@@ -463,7 +465,7 @@ pub struct OpCheck {
 pub struct SubmittedOp {
     /// Item id.
     pub id: String,
-    /// The earliest epoch whose cut can include it.
+    /// The earliest epoch whose cut can include the operation.
     pub epoch: u64,
 }
 
@@ -475,7 +477,7 @@ pub struct OpStatus {
     /// `pending`, `decided` or `unknown`; with `since` also `absent`: this node does not hold the
     /// operation, and no cut from that epoch on has executed it.
     pub state: String,
-    /// Epoch of the cut that includes it.
+    /// Epoch of the cut that includes the operation.
     pub epoch: Option<u64>,
     /// Outcome of the operation.
     pub outcome: Option<String>,
@@ -494,7 +496,7 @@ pub struct TaskCall {
     pub timeout_ms: Option<u64>,
 }
 
-/// Answer to `POST /v1/tasks`.
+/// Response to `POST /v1/tasks`.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct TaskAnswers {
     /// Answers, best miner first.
@@ -510,9 +512,9 @@ pub struct TaskAnswer {
     pub output: serde_json::Value,
     /// The miner's uid.
     pub uid: u16,
-    /// Its hotkey.
+    /// The miner's hotkey.
     pub hotkey: String,
-    /// Its signed receipt, wire bytes in hex: binds the request to the answer.
+    /// The miner's signed receipt, wire bytes in hex: binds the request to the answer.
     pub receipt: String,
     /// The ed25519 signature in the receipt, hex.
     pub signature: String,
@@ -529,12 +531,12 @@ pub struct TaskAnswer {
     pub nonce: String,
 }
 
-/// Answer to `GET /v1/tasks/sample`.
+/// Response to `GET /v1/tasks/sample`.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct TaskSample {
-    /// Its number among the validator's latest tasks.
+    /// The task's number among the validator's latest tasks.
     pub number: u32,
-    /// Number of those tasks.
+    /// Number of tasks in the validator's latest batch.
     pub count: u32,
     /// The task input, as `POST /v1/tasks` accepts it.
     pub input: serde_json::Value,
@@ -545,7 +547,7 @@ pub struct TaskSample {
 pub struct TaskFailure {
     /// The miner's uid.
     pub uid: u16,
-    /// Its hotkey.
+    /// The miner's hotkey.
     pub hotkey: String,
     /// Reason for the failure.
     pub reason: String,
