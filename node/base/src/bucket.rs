@@ -4,12 +4,13 @@ use std::time::{Duration, Instant};
 
 use ganglion_types::bucket::TokenBucket;
 
-/// Lets `burst` lines through at once and one more per `refill`, and counts the others.
+/// A token bucket for log lines: admits `burst` lines at once and one more per `refill`, and counts
+/// the suppressed ones.
 #[derive(Debug)]
 pub struct Bucket {
     tokens: TokenBucket,
     refill: Duration,
-    /// The time that `tokens` sees. It advances by whole refill periods, and drops the remainder.
+    /// The time passed to `tokens`. It advances by whole refill periods; the remainder is dropped.
     clock: Duration,
     /// When `clock` last advanced.
     filled_at: Instant,
@@ -23,7 +24,7 @@ impl Bucket {
         Self { tokens, refill, clock: Duration::ZERO, filled_at: now, withheld: 0 }
     }
 
-    /// Returns whether one more line may pass.
+    /// Takes a token, and returns whether the line may be logged.
     pub fn admit(&mut self, now: Instant) -> bool {
         let periods =
             now.saturating_duration_since(self.filled_at).as_millis() / self.refill.as_millis();
@@ -36,7 +37,7 @@ impl Bucket {
         admitted
     }
 
-    /// Lines that did not pass since this was asked last.
+    /// Returns the number of lines suppressed since the last call.
     pub fn take_withheld(&mut self) -> u64 {
         std::mem::take(&mut self.withheld)
     }

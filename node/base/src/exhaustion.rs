@@ -37,7 +37,7 @@ const HINTS: [(i32, &str); 7] = [
     (EDQUOT, "Free disk space or raise this user's disk quota, and try again."),
 ];
 
-/// The remedy, if `message` quotes an error of the operating system about an exhausted resource.
+/// Returns a hint if `message` quotes an operating system error about an exhausted resource.
 #[must_use]
 pub fn hint_for_exhaustion(message: &str) -> Option<&'static str> {
     let is_quoted = |number: i32| {

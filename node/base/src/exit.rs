@@ -28,15 +28,15 @@ const QUOTE_A_LOG: [Code; 2] = [Code::TESTNET_NODE_ENDED, Code::TESTNET_SERVICE]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum Exit {
-    /// Done.
+    /// Success.
     Ok = 0,
-    /// A check did not hold.
+    /// A check failed.
     Failed = 1,
     /// Wrong usage or input.
     Input = 2,
-    /// The machine does not allow it.
+    /// An environment error, such as a port in use or a full disk.
     Environment = 3,
-    /// What was certified cannot be reproduced.
+    /// A certified result cannot be reproduced.
     Divergence = 4,
 }
 
@@ -58,7 +58,7 @@ impl Termination for Exit {
     }
 }
 
-/// Why a command failed, in sentences for the user.
+/// A command's failure: its exit code and the diagnostics shown to the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Failure {
     exit: Exit,
@@ -66,12 +66,12 @@ pub struct Failure {
 }
 
 impl Failure {
-    /// One sentence, with the cure of its code.
+    /// Creates a failure with one message and the code's default hint.
     fn new(exit: Exit, code: Code, sentence: impl Into<String>) -> Self {
         Self { exit, problems: vec![Diagnostic::new(code, sentence)] }
     }
 
-    /// A failure with the exit code that belongs to `fault`.
+    /// Creates a failure with the exit code that belongs to `fault`.
     pub(crate) const fn from_diagnostics(fault: Fault, problems: Vec<Diagnostic>) -> Self {
         let exit = match fault {
             Fault::Check => Exit::Failed,
@@ -82,25 +82,25 @@ impl Failure {
         Self { exit, problems }
     }
 
-    /// Wrong input.
+    /// Creates a failure caused by invalid input.
     #[must_use]
     pub fn input(code: Code, sentence: impl Into<String>) -> Self {
         Self::new(Exit::Input, code, sentence)
     }
 
-    /// A check that does not hold.
+    /// Creates a failure caused by a failed check.
     #[must_use]
     pub fn check(code: Code, sentence: impl Into<String>) -> Self {
         Self::new(Exit::Failed, code, sentence)
     }
 
-    /// What the machine does not allow.
+    /// Creates a failure caused by the environment.
     #[must_use]
     pub fn environment(code: Code, sentence: impl Into<String>) -> Self {
         Self::new(Exit::Environment, code, sentence)
     }
 
-    /// The same with a cure for this very case.
+    /// Replaces the hint of the last diagnostic with a more specific one.
     #[must_use]
     pub fn with_hint(mut self, hint: impl Into<String>) -> Self {
         if let Some(last) = self.problems.last_mut() {
@@ -109,19 +109,19 @@ impl Failure {
         self
     }
 
-    /// Whether one of its problems has this code.
+    /// Returns whether any diagnostic has this code.
     #[must_use]
     pub fn has_code(&self, code: Code) -> bool {
         self.problems.iter().any(|problem| problem.code == code)
     }
 
-    /// How the process ends.
+    /// Returns the process exit code.
     #[must_use]
     pub const fn exit(&self) -> Exit {
         self.exit
     }
 
-    /// The lines for standard error.
+    /// Renders the failure as text for standard error.
     #[must_use]
     pub fn render(&self) -> String {
         let shown = |part: &str| text::line(&text::redact_urls(part)).into_owned();
@@ -137,7 +137,7 @@ impl Failure {
         lines
     }
 
-    /// The line for standard error where a script reads it.
+    /// Renders the failure as one line of JSON for standard error.
     #[must_use]
     pub fn json(&self) -> String {
         let error = |one: &Diagnostic| {
@@ -151,8 +151,8 @@ impl Failure {
     }
 }
 
-/// An exhausted resource's remedy replaces the code's general hint. A hint for this very case stays,
-/// since it may say how to repeat an operation safely.
+/// Returns the hint to show. If a resource is exhausted, its remedy replaces the code's default
+/// hint. A specific hint is kept as well, since it may say how to repeat an operation safely.
 fn hint_of(problem: &Diagnostic) -> String {
     match hint_for_exhaustion(&problem.sentence) {
         None => problem.cure.clone(),
@@ -161,7 +161,7 @@ fn hint_of(problem: &Diagnostic) -> String {
     }
 }
 
-/// What nobody foresaw is taken for the machine's fault.
+/// Treats an unclassified error as an environment error.
 impl From<anyhow::Error> for Failure {
     fn from(error: anyhow::Error) -> Self {
         Self::environment(Code::UNEXPECTED, format!("{error:#}"))

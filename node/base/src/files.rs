@@ -8,10 +8,10 @@ use std::path::{Path, PathBuf};
 use crate::diagnostics::{Code, Diagnose, Fault};
 use crate::text;
 
-/// What errors call standard input.
+/// The name of standard input in error messages.
 pub const STDIN: &str = "standard input";
 
-/// What goes wrong with a file.
+/// A failure to read or write a file.
 #[derive(Debug, thiserror::Error)]
 pub enum FileError {
     /// There is no such file.
@@ -20,26 +20,26 @@ pub enum FileError {
         /// The file.
         path: PathBuf,
     },
-    /// It exists and was not to be replaced.
+    /// The file exists, and replacing it was not requested.
     #[error("{} already exists and was not overwritten", path.display())]
     Exists {
         /// The file.
         path: PathBuf,
     },
-    /// Others than the owner may read or change a secret.
+    /// A secret file is accessible to users other than its owner.
     #[error("{} is accessible to other users (mode {mode:04o})", path.display())]
     TooOpen {
         /// The file.
         path: PathBuf,
-        /// Its permission bits.
+        /// The file's permission bits.
         mode: u32,
     },
-    /// More than any file of this kind needs.
+    /// The file exceeds the size limit for its kind.
     #[error("{} is larger than {limit} bytes", path.display())]
     TooLarge {
         /// The file.
         path: PathBuf,
-        /// The most that is read, in bytes.
+        /// The size limit in bytes.
         limit: u64,
     },
     /// The bytes are neither UTF-8 nor UTF-16 with a byte-order mark.
@@ -48,14 +48,14 @@ pub enum FileError {
         /// The file.
         path: PathBuf,
     },
-    /// The operating system refused.
+    /// An I/O operation failed.
     #[error("cannot {verb} {}: {source}", path.display())]
     Io {
-        /// What was tried: `read`, `write`, `create`.
+        /// The failed operation, such as `read`, `write` or `create`.
         verb: &'static str,
         /// The file or directory.
         path: PathBuf,
-        /// The reason given.
+        /// The underlying error.
         source: io::Error,
     },
 }
@@ -118,7 +118,7 @@ pub fn read_json_text(path: &Path, limit: u64) -> Result<String, FileError> {
 }
 
 fn decode(path: &Path, bytes: Vec<u8>) -> Result<String, FileError> {
-    // UTF-16 without a mark can be valid UTF-8, with a NUL beside every ASCII character.
+    // UTF-16 without a byte-order mark can be valid UTF-8, with a NUL beside every ASCII character.
     let text = text::decode(bytes).filter(|text| !text.contains('\0'));
     text.ok_or_else(|| FileError::NotText { path: path.into() })
 }
@@ -167,15 +167,15 @@ fn read_limited(path: &Path, file: impl io::Read, limit: u64) -> Result<Vec<u8>,
     Err(FileError::TooLarge { path: path.into(), limit })
 }
 
-/// Refuses a file that anybody but its owner may read or change.
+/// Checks that only the file's owner can access it.
 ///
-/// One exception is how an orchestrator hands a secret to a process that is not root: root owns the
-/// file, its group may read it, others may nothing (Kubernetes with `fsGroup`, systemd with
-/// `LoadCredential`). Nobody else than root could then have let the group in. Pipes and other special
-/// files have no permissions to speak of and pass.
+/// As an exception, a non-root process accepts a root-owned file that its group may read and others
+/// cannot access. Orchestrators pass secrets this way (Kubernetes with `fsGroup`, systemd with
+/// `LoadCredential`), and only root can have granted that access. Pipes and other special files are
+/// not checked.
 ///
 /// # Errors
-/// [`FileError::TooOpen`], or what hinders looking at it.
+/// [`FileError::TooOpen`], or if the file's metadata cannot be read.
 pub fn require_private(path: &Path) -> Result<(), FileError> {
     let meta = fs::metadata(path).map_err(|source| open_error(path, source))?;
     #[cfg(unix)]
@@ -191,23 +191,24 @@ pub fn require_private(path: &Path) -> Result<(), FileError> {
     Ok(())
 }
 
-/// Whether nobody can read a secret who should not; `is_root` says whether this process is root.
+/// Returns whether `mode` and `owner` satisfy [`require_private`]. `is_root` reports whether this
+/// process runs as root.
 #[cfg(unix)]
 fn is_closed(mode: u32, owner: u32, is_root: impl Fn() -> bool) -> bool {
     mode & 0o077 == 0 || (mode & 0o037 == 0 && owner == 0 && !is_root())
 }
 
-/// Whether this process runs as root, or nobody can tell, as where there is no `/proc`.
+/// Returns whether this process runs as root. Assumes so if `/proc` is unavailable.
 #[cfg(unix)]
 fn is_root() -> bool {
     use std::os::unix::fs::MetadataExt as _;
     fs::metadata("/proc/self").map_or(true, |meta| meta.uid() == 0)
 }
 
-/// Creates a directory and its parents, open to the owner only.
+/// Creates a directory and its parents with mode 0700.
 ///
 /// # Errors
-/// When the operating system refuses.
+/// If a directory cannot be created.
 pub fn create_private_dir(path: &Path) -> Result<(), FileError> {
     let mut builder = fs::DirBuilder::new();
     builder.recursive(true);
@@ -223,21 +224,22 @@ pub fn create_private_dir(path: &Path) -> Result<(), FileError> {
     })
 }
 
-/// Who may read a file that is written.
+/// The permissions of a newly written file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Access {
     /// Only the owner: mode 0600.
     Private,
-    /// As the umask has it.
+    /// The default permissions, as set by the umask.
     Shared,
 }
 
-/// Writes a file whole or not at all: a temporary beside it, synced, then put in its place.
+/// Writes a file atomically: writes a temporary file beside it, syncs that, and moves it into
+/// place.
 ///
-/// Without `replace` an existing file stays as it is, also when two processes write at once.
+/// Without `replace`, an existing file is never overwritten, even if two processes write at once.
 ///
 /// # Errors
-/// [`FileError::Exists`], or when the operating system refuses.
+/// [`FileError::Exists`], or an I/O error.
 pub fn write_atomic(
     path: &Path,
     bytes: &[u8],
@@ -252,21 +254,22 @@ pub fn write_atomic(
     let name = path.file_name().ok_or_else(|| io(io::ErrorKind::InvalidInput.into()))?;
     let mut temporary_name = std::ffi::OsString::from(".");
     temporary_name.push(name);
-    // Threads share a process id, and so do processes in different containers.
+    // Use a random suffix: threads share a process id, and so can processes in different
+    // containers.
     temporary_name.push(format!(".{:016x}.tmp", RandomState::new().hash_one(())));
     let temporary = parent.join(temporary_name);
 
     let written = write_temporary(&temporary, bytes, access)
         .and_then(|()| put_in_place(&temporary, path, replace));
     if written.is_err() {
-        // The first error is the one to report; a leftover temporary harms nobody.
+        // Report the original error; a leftover temporary file is harmless.
         let _ = fs::remove_file(&temporary);
     }
     written.map_err(|source| match source.kind() {
         io::ErrorKind::AlreadyExists if !replace => FileError::Exists { path: path.into() },
         _ => io(source),
     })?;
-    // The new name must survive a power loss too.
+    // Sync the directory, so that the new name also survives a power loss.
     fs::File::open(parent).and_then(|dir| dir.sync_all()).map_err(io)
 }
 
@@ -300,13 +303,14 @@ fn write_temporary(path: &Path, bytes: &[u8], access: Access) -> io::Result<()> 
     file.sync_all()
 }
 
-/// A service must be able to read what root writes into its directory, whatever root's umask is.
+/// Gives a file created by root to the directory's owner, so that a service can read it whatever
+/// root's umask is.
 #[cfg(unix)]
 fn give_to_directory_owner(file: &fs::File, path: &Path) {
     use std::os::unix::fs::{MetadataExt as _, fchown};
     let dir = path.parent().and_then(|dir| dir.metadata().ok()).filter(|dir| dir.uid() != 0);
     if let Some(dir) = dir.filter(|_| file.metadata().is_ok_and(|own| own.uid() == 0)) {
-        // Some file systems have no owners.
+        // Ignore failure: some file systems do not support owners.
         let _ = fchown(file, Some(dir.uid()), Some(dir.gid()));
     }
 }

@@ -1,7 +1,9 @@
-//! Estimates the memory that parsing a file takes, so that a command refuses it before it runs out.
+//! Estimates the memory needed to parse a file, so that a command can reject it instead of running
+//! out of memory.
 //!
-//! A limit on bytes is not enough: a tree takes up to 500 times the size of its text, depending on the
-//! text's shape. The estimates are upper bounds, and include the unused capacity of growing lists.
+//! A size limit is not enough: a parse tree takes up to 500 times the size of its text, depending
+//! on the text's shape. The estimates are upper bounds, and include the unused capacity of growing
+//! lists.
 
 use std::path::{Path, PathBuf};
 
@@ -10,7 +12,7 @@ use toml_parser::lexer::TokenKind;
 
 use crate::diagnostics::{Code, Diagnose, Fault};
 
-/// Memory that parsing may take. It leaves a third of 1 GB to the rest of the process.
+/// Memory limit for parsing a file. It leaves a third of 1 GB to the rest of the process.
 pub const BYTES_MAX: u64 = 640 << 20;
 
 /// A file within its size limit that has too many values to be parsed.
@@ -34,10 +36,10 @@ impl Diagnose for TooManyValues {
     }
 }
 
-/// Accepts an estimate of at most [`BYTES_MAX`] for the file `path`.
+/// Checks the memory estimate `bytes` for the file at `path`.
 ///
 /// # Errors
-/// If it is larger.
+/// If it exceeds [`BYTES_MAX`].
 pub fn require(path: &Path, bytes: u64) -> Result<(), TooManyValues> {
     if bytes <= BYTES_MAX { Ok(()) } else { Err(TooManyValues { path: path.into(), bytes }) }
 }
@@ -48,24 +50,26 @@ pub struct JsonCosts {
     byte: u64,
     object: u64,
     list: u64,
-    /// Each entry of a list or object after the first.
+    /// Cost of each entry of a list or object after the first.
     entry: u64,
     string: u64,
 }
 
 impl JsonCosts {
-    /// Into `serde_json::Value`, with up to four copies of the text.
+    /// Costs of parsing into `serde_json::Value`, with up to four copies of the text.
     pub const TREE: Self = Self { byte: 4, object: 672, list: 144, entry: 64, string: 32 };
-    /// Into structures of at most 512 bytes and lists of integers.
+    /// Costs of parsing into structs of at most 512 bytes and lists of integers.
     pub const NUMBERS: Self = Self { byte: 2, object: 1_024, list: 64, entry: 16, string: 32 };
 
-    /// The estimate for `text`: a JSON value, or lines that hold JSON values.
+    /// Estimates the bytes needed to parse `text`: one JSON value, or lines that contain JSON
+    /// values.
     #[must_use]
     pub fn of(self, text: &[u8]) -> u64 {
         let (mut total, mut in_string, mut escaped) = (self.byte * text.len() as u64, false, false);
         for byte in text {
             match (byte, in_string) {
-                // No string spans lines, so a stray quote hides nothing from the count.
+                // JSON strings cannot span lines. Reset here, so that a stray quote cannot hide
+                // later lines from the count.
                 (b'\n' | b'\r', _) => (in_string, escaped) = (false, false),
                 (_, true) if escaped => escaped = false,
                 (b'\\', true) => escaped = true,
@@ -81,7 +85,7 @@ impl JsonCosts {
     }
 }
 
-/// The estimate for a TOML document and the notes on its fields.
+/// Estimates the bytes needed to parse a TOML document and record its fields' positions.
 pub(crate) fn toml(text: &str) -> u64 {
     const BYTE: u64 = 16;
     const TOKEN: u64 = 96;

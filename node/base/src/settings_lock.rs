@@ -13,7 +13,7 @@ use crate::files::FileError;
 pub fn lock_settings(data_dir: &Path) -> Result<File, FileError> {
     let path = data_dir.join("settings.lock");
     let writable = File::options().append(true).create(true).open(&path);
-    // Root may have created the file.
+    // Fall back to read-only, because root may have created the file.
     let file = writable.or_else(|error| File::open(&path).map_err(|_| error));
     let locked = file.and_then(|file| file.lock().map(|()| file));
     locked.map_err(|source| FileError::Io { verb: "lock", path, source })

@@ -16,7 +16,7 @@ pub struct DurationError;
 #[error("must be a time with its offset from UTC, such as 2026-01-31T12:00:00Z")]
 pub struct TimeError;
 
-/// The text is not a fraction that millionths can hold.
+/// The text is not a fraction from 0 to 1 that is exact in millionths.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("must be a decimal from 0 to 1 with at most six digits after the point, such as 0.15")]
 pub struct FractionError;
@@ -27,7 +27,7 @@ pub struct FractionError;
 #[non_exhaustive]
 pub struct SizeError;
 
-/// In the order of preference for writing.
+/// Size units, in order of preference for formatting.
 const SIZE_UNITS: [(&str, u64); 9] = [
     ("TiB", 1 << 40),
     ("TB", 1_000_000_000_000),
@@ -45,10 +45,10 @@ const MILLION: u64 = 1_000_000;
 const UNITS: [(&str, u64); 5] =
     [("ms", 1), ("s", 1_000), ("m", 60_000), ("h", 3_600_000), ("d", 86_400_000)];
 
-/// Reads `500ms`, `10s`, `1.5s`, `1m30s` as milliseconds.
+/// Parses `500ms`, `10s`, `1.5s` or `1m30s` as milliseconds.
 ///
 /// # Errors
-/// Without a unit, below a millisecond, or past 2^64 - 1 of them.
+/// If the unit is missing, or the value is not a whole number of milliseconds that fits `u64`.
 pub fn parse_ms(text: &str) -> Result<u64, DurationError> {
     let mut rest = text.trim();
     let mut total: u64 = 0;
@@ -68,7 +68,8 @@ pub fn parse_ms(text: &str) -> Result<u64, DurationError> {
     Ok(total)
 }
 
-/// `number` times `scale`, exactly.
+/// Multiplies the decimal `number` by `scale`. Returns `None` on overflow or if the result is not
+/// an integer.
 fn scaled(number: &str, scale: u64) -> Option<u64> {
     let (whole, fraction) = number.split_once('.').unwrap_or((number, "0"));
     let whole: u64 = whole.parse().ok()?;
@@ -92,14 +93,14 @@ pub fn parse_millionths(text: &str) -> Result<u32, FractionError> {
     millionths.and_then(|value| value.try_into().ok()).ok_or(FractionError)
 }
 
-/// Millionths as the shortest exact decimal: `0.15`, `1`.
+/// Formats millionths as the shortest exact decimal: `0.15`, `1`.
 #[must_use]
 pub fn show_millionths(millionths: u64) -> String {
     let text = format!("{}.{:06}", millionths / MILLION, millionths % MILLION);
     text.trim_end_matches('0').trim_end_matches('.').into()
 }
 
-/// The shortest exact way to write milliseconds: `350ms`, `10s`, `1m30s`.
+/// Formats milliseconds as an exact duration: `350ms`, `10s`, `1m30s`.
 #[must_use]
 pub fn show_ms(ms: u64) -> String {
     if ms == 0 {
@@ -116,7 +117,7 @@ pub fn show_ms(ms: u64) -> String {
     text
 }
 
-/// Seconds with milliseconds where there are any: `3.5 s`.
+/// Formats milliseconds as seconds, without trailing zeros: `3.5 s`.
 #[must_use]
 pub fn show_seconds(ms: u64) -> String {
     let (seconds, rest) = (ms / 1_000, ms % 1_000);
@@ -126,16 +127,16 @@ pub fn show_seconds(ms: u64) -> String {
     format!("{seconds}.{} s", format!("{rest:03}").trim_end_matches('0'))
 }
 
-/// Reads RFC 3339 (`2026-01-31T12:00:00.5Z`, also with an offset or a space) as unix milliseconds.
+/// Parses RFC 3339 (`2026-01-31T12:00:00.5Z`, also with an offset or a space) as Unix milliseconds.
 ///
 /// # Errors
-/// Without an offset, before 1970, with a date that the calendar does not have.
+/// If the offset is missing, or the date is invalid or before 1970.
 pub fn parse_time(text: &str) -> Result<u64, TimeError> {
     read_time(text.trim()).and_then(|ms| u64::try_from(ms).ok()).ok_or(TimeError)
 }
 
 fn read_time(text: &str) -> Option<i128> {
-    // The `time` crate also takes any other separator, and leap seconds; manifests never did.
+    // The `time` crate accepts any separator and leap seconds, which manifests do not allow.
     let separated = matches!(text.as_bytes().get(10), Some(b'T' | b't' | b' '));
     if !separated || text.get(17..19) == Some("60") {
         return None;
@@ -144,8 +145,8 @@ fn read_time(text: &str) -> Option<i128> {
     Some(time.unix_timestamp_nanos().div_euclid(1_000_000))
 }
 
-/// Unix milliseconds as `2026-01-31T12:00:00Z`, with milliseconds where there are any. A time after
-/// the year 9999, which RFC 3339 cannot express, is shown as its number of milliseconds.
+/// Formats Unix milliseconds as `2026-01-31T12:00:00Z`, with a fraction if it is non-zero. A time
+/// after the year 9999, which RFC 3339 cannot express, is shown as its number of milliseconds.
 #[must_use]
 pub fn show_time(ms: u64) -> String {
     let Ok(time) = OffsetDateTime::from_unix_timestamp_nanos(i128::from(ms) * 1_000_000) else {
@@ -156,10 +157,10 @@ pub fn show_time(ms: u64) -> String {
     format!("{}T{hour:02}:{minute:02}:{second:02}{fraction}Z", time.date())
 }
 
-/// Reads `4096`, `500KB`, `256 MiB` or `1.5GiB` as bytes. Units may have any case.
+/// Parses `4096`, `500KB`, `256 MiB` or `1.5GiB` as bytes. Units are case-insensitive.
 ///
 /// # Errors
-/// For any other text, for a part of a byte, and past 2^64 - 1.
+/// If the text is malformed, or the value is not a whole number of bytes that fits `u64`.
 pub fn parse_size(text: &str) -> Result<u64, SizeError> {
     let text = text.trim();
     let end = text.find(|c: char| !(c.is_ascii_digit() || c == '.')).unwrap_or(text.len());
@@ -169,7 +170,8 @@ pub fn parse_size(text: &str) -> Result<u64, SizeError> {
     scale.and_then(|(_, scale)| scaled(number, *scale)).ok_or(SizeError)
 }
 
-/// Bytes in the largest unit that divides them, for [`parse_size`] to read back: `256MiB`.
+/// Formats bytes exactly, in the largest unit that divides them (`256MiB`). [`parse_size`] accepts
+/// the result.
 #[must_use]
 pub fn show_size(bytes: u64) -> String {
     let divides = |(_, scale): &(&str, u64)| bytes > 0 && bytes.is_multiple_of(*scale);
@@ -177,7 +179,7 @@ pub fn show_size(bytes: u64) -> String {
     format!("{}{unit}", bytes / scale)
 }
 
-/// Bytes as `12 KiB`: three digits that matter.
+/// Formats bytes approximately in binary units, rounding down: `1.5 KiB`, `12 KiB`.
 #[must_use]
 pub fn show_bytes(bytes: u64) -> String {
     const UNITS: [&str; 5] = ["B", "KiB", "MiB", "GiB", "TiB"];
@@ -195,7 +197,7 @@ pub fn show_bytes(bytes: u64) -> String {
     }
 }
 
-/// Now, in unix milliseconds.
+/// Returns the current time in Unix milliseconds.
 #[must_use]
 pub fn now_ms() -> u64 {
     let since = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);

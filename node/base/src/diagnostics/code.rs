@@ -2,7 +2,7 @@
 
 use super::table::AREAS;
 
-/// One kind of error that a user may meet. The table of all is in `table/`, one row for each.
+/// A kind of user-facing error. All codes are defined in `table/`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Code {
     name: &'static str,
@@ -10,16 +10,16 @@ pub struct Code {
     hint: &'static str,
 }
 
-/// Codes that belong together.
+/// A group of related error codes.
 #[derive(Clone, Copy, Debug)]
 pub struct Area {
     /// Heading of the area.
     pub title: &'static str,
-    /// Its codes.
+    /// The area's codes.
     pub codes: &'static [Code],
 }
 
-/// Rows of one area: the constant, its printed name, what it means, and the cure.
+/// Defines an area. Each row has a code's constant, printed name, meaning and default hint.
 macro_rules! area {
     ($area:ident $title:literal $($code:ident $name:literal $meaning:literal $hint:literal;)+) => {
         impl Code {
@@ -36,43 +36,43 @@ impl Code {
         Self { name, meaning, hint }
     }
 
-    /// Every code, area by area.
+    /// Returns all codes, grouped by area.
     pub fn all() -> impl Iterator<Item = Self> {
         AREAS.iter().flat_map(|area| area.codes.iter().copied())
     }
 
-    /// Every area with its codes.
+    /// Returns all areas.
     #[must_use]
     pub const fn areas() -> &'static [Area] {
         &AREAS
     }
 
-    /// The code of a name, with hyphens or, as the API writes it, underscores.
+    /// Looks up a code by name. Accepts hyphens, or underscores as in the API.
     #[must_use]
     pub fn named(name: &str) -> Option<Self> {
         let name = name.replace('_', "-");
         Self::all().find(|code| code.name == name)
     }
 
-    /// The code of a rule of the ledger by the rule's own name, such as `not_registered`.
+    /// Returns the code for a ledger rule such as `not_registered`, or [`Self::RULE_UNKNOWN`].
     #[must_use]
     pub fn of_rule(rule: &str) -> Self {
         Self::named(&format!("rule-{rule}")).unwrap_or(Self::RULE_UNKNOWN)
     }
 
-    /// Its printed name: stable, lower case, with hyphens.
+    /// Returns the printed name: stable, lower case, with hyphens.
     #[must_use]
     pub const fn name(self) -> &'static str {
         self.name
     }
 
-    /// What it means, in one sentence.
+    /// Returns a one-sentence description of the error.
     #[must_use]
     pub const fn meaning(self) -> &'static str {
         self.meaning
     }
 
-    /// What to do, where nothing more exact is known.
+    /// Returns the default hint, for errors that have no more specific one.
     #[must_use]
     pub const fn hint(self) -> &'static str {
         self.hint

@@ -9,63 +9,87 @@ mod walk;
 
 pub use code::Code;
 
-/// Who has to act. The process exit code follows from it, see [`crate::exit`].
+/// The category of an error's cause, which determines the process exit code; see [`crate::exit`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
-    /// Something was checked and does not hold.
+    /// A check or verification failed.
     Check,
-    /// What the subnet certified cannot be reproduced on this machine.
+    /// A certified result cannot be reproduced on this machine.
     Divergence,
-    /// What the user typed or wrote is wrong.
+    /// The user's input is invalid.
     Input,
-    /// The machine does not allow it: a port, a lock, permissions, space.
+    /// The environment prevents the operation: a port in use, a lock, permissions or disk space.
     Environment,
 }
 
-/// One error as it is told.
+/// An error as shown to the user: a code, a message and a hint.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Diagnostic {
-    /// Its kind.
+    /// The error code.
     pub code: Code,
-    /// What is wrong.
+    /// The error message.
     pub sentence: String,
-    /// What to do.
+    /// A hint on how to fix the error.
     pub cure: String,
 }
 
 impl Diagnostic {
-    /// An error with the cure of its code.
+    /// Creates a diagnostic with the code's default hint.
     #[must_use]
     pub fn new(code: Code, sentence: impl Into<String>) -> Self {
         Self { code, sentence: sentence.into(), cure: code.hint().into() }
     }
 
-    /// The same with a cure for this very case.
+    /// Replaces the hint with a more specific one.
     #[must_use]
     pub fn with_hint(self, hint: impl Into<String>) -> Self {
         Self { cure: hint.into(), ..self }
     }
 }
 
-/// An error with a code, an addressee and a cure.
+/// A user-facing error with a code, a fault category and a hint.
+///
+/// # Examples
+///
+/// ```
+/// use ganglion_base::diagnostics::{Code, Diagnose, Fault};
+/// use ganglion_base::exit::{Exit, Failure};
+///
+/// #[derive(Debug, thiserror::Error)]
+/// #[error("no dataset was given")]
+/// struct NoDataset;
+///
+/// impl Diagnose for NoDataset {
+///     fn code(&self) -> Code {
+///         Code::USAGE
+///     }
+///     fn fault(&self) -> Fault {
+///         Fault::Input
+///     }
+/// }
+///
+/// let failure = Failure::from(NoDataset);
+/// assert_eq!(failure.exit(), Exit::Input);
+/// assert!(failure.render().starts_with("error[usage]: no dataset was given"));
+/// ```
 pub trait Diagnose: std::error::Error {
-    /// Its kind.
+    /// Returns the error code.
     fn code(&self) -> Code;
 
-    /// Who has to act.
+    /// Returns the category of the cause, which determines the exit code.
     fn fault(&self) -> Fault;
 
-    /// What to do about it: an imperative sentence, best with the exact command.
+    /// Returns how to fix the error: an imperative sentence, ideally with the exact command.
     fn hint(&self) -> String {
         self.code().hint().into()
     }
 
-    /// It as one error.
+    /// Returns this error's code, message and hint.
     fn diagnostic(&self) -> Diagnostic {
         Diagnostic::new(self.code(), self.to_string()).with_hint(self.hint())
     }
 
-    /// Every sentence with its code and cure; more than one only for errors that collect several.
+    /// Returns one diagnostic per problem. Only errors that collect several problems override this.
     fn diagnostics(&self) -> Vec<Diagnostic> {
         vec![self.diagnostic()]
     }

@@ -18,7 +18,7 @@ The hints below are general; where it can, the program prints one that names the
 Generated from `node/base/src/diagnostics/table` by `GANGLION_REFERENCE=1 cargo test --workspace --lib --test it -- reference`.
 ";
 
-/// The whole page.
+/// Renders the error reference as Markdown.
 #[must_use]
 pub fn page() -> String {
     let mut page = HEAD.to_owned();

@@ -13,7 +13,7 @@ const VERBS: &str = "Activate Add Answer Ask Build Check Choose Commit Compare C
     Repeat Restart Restore Restrict Reveal Run Run: Scale Score Select Send Set Sign Sort Spread \
     Start Stop Submit Test Try Use Wait Write";
 
-/// An imperative, maybe after a condition: `If it is this one, stop it.`
+/// Returns whether `hint` starts with an imperative verb, or with a condition (`If ...`).
 fn is_imperative(hint: &str) -> bool {
     let first = hint.split([' ', ',']).next().unwrap_or_default();
     first == "If" || VERBS.split(' ').any(|verb| verb == first)
@@ -70,7 +70,7 @@ fn every_code_is_one_of_some_error() {
     }
 }
 
-/// The text of every source file but the table and this one.
+/// Appends the text of every source file under `dir`, except the code table and this file.
 fn read(dir: &Path, into: &mut String) {
     for entry in fs::read_dir(dir).unwrap() {
         let path = entry.unwrap().path();

@@ -18,23 +18,23 @@ use crate::footprint;
 use pieces::Pieces;
 pub use problem::{Problem, Problems};
 
-/// Problems that are reported for one file.
+/// Maximum number of problems reported for one file.
 const PROBLEMS_MAX: usize = 1_000;
 
 /// A documented field of a file.
 #[derive(Clone, Copy, Debug)]
 pub struct Field {
-    /// Its key.
+    /// The field's key.
     pub key: &'static str,
-    /// Unit of its value, for people.
+    /// Human-readable unit of the value.
     pub unit: &'static str,
-    /// Allowed values, for people.
+    /// Human-readable description of the allowed values.
     pub bounds: &'static str,
-    /// The value it has when left out, as TOML; empty if it must be given.
+    /// The default value as TOML; empty if the field is required.
     pub default: &'static str,
-    /// What it does, one or two sentences.
+    /// A description of one or two sentences.
     pub about: &'static str,
-    /// Its name and default in Bittensor, or where else it comes from; may be empty.
+    /// The field's name and default in Bittensor, or another source; may be empty.
     pub origin: &'static str,
 }
 
@@ -47,7 +47,7 @@ impl Field {
     }
 }
 
-/// What was noted while reading: problems, and the line of every field.
+/// Collects the problems and the position of every field while a document is read.
 #[derive(Debug)]
 pub struct Notes {
     starts: Vec<usize>,
@@ -58,10 +58,10 @@ pub struct Notes {
 }
 
 impl Notes {
-    /// Parses a document. Text that is no TOML is the one problem after which nothing can be read.
+    /// Parses a TOML document.
     ///
     /// # Errors
-    /// The problem, with its line.
+    /// The first syntax error, with its line. Unlike other problems, it prevents further reading.
     pub fn parse(file: &str, text: &str) -> Result<(Document<String>, Self), Problems> {
         // The parser keeps CRLF inside multi-line strings, which would give a manifest another id on Windows.
         let text = text.replace("\r\n", "\n");
@@ -95,7 +95,7 @@ impl Notes {
         }
     }
 
-    /// Notes a problem.
+    /// Records a problem.
     pub fn problem(
         &mut self,
         line: usize,
@@ -118,8 +118,8 @@ impl Notes {
         self.problems.len() > PROBLEMS_MAX
     }
 
-    /// Notes a broken rule of a field that was read before. A field that was left out, or an element
-    /// of a list, is reported where the nearest thing around it stands.
+    /// Records that a field that was already read violates `rule`. If the field has no position, as
+    /// when it was omitted, the line of the enclosing table or list is used.
     pub fn broken(&mut self, field: &str, rule: String, hint: String) {
         let mut around = field;
         loop {
@@ -135,32 +135,32 @@ impl Notes {
         }
     }
 
-    /// Remembers where a field stands.
+    /// Records the position of a field.
     pub fn at(&mut self, field: impl Into<String>, span: Option<Range<usize>>) {
         if let Some(span) = span {
             self.lines.insert(field.into(), span);
         }
     }
 
-    /// The line of a field that was read, 1 if it was not.
+    /// Returns the line of a field that was read, 1 if it was not.
     #[must_use]
     pub fn line_of(&self, field: &str) -> usize {
         self.lines.get(field).map_or(1, |span| self.line(span.start))
     }
 
-    /// Whether this very field was noted as wrong.
+    /// Returns whether a problem was recorded for exactly this field.
     #[must_use]
     pub fn has_problem(&self, field: &str) -> bool {
         self.problems.iter().any(|problem| problem.field == field)
     }
 
-    /// Whether nothing is wrong so far.
+    /// Returns whether no problem has been recorded.
     #[must_use]
     pub fn is_clean(&self) -> bool {
         self.problems.is_empty()
     }
 
-    /// The problems in the order of the file.
+    /// Returns the problems in the order of the file.
     #[must_use]
     pub fn into_problems(mut self, file: &str) -> Problems {
         self.problems.sort_by_key(|problem| problem.line);
@@ -171,7 +171,8 @@ impl Notes {
         self.starts.partition_point(|start| *start <= offset).max(1)
     }
 
-    /// The value as written, shortened; tables have none.
+    /// Returns the value's source text, redacted and truncated; `None` for tables, lists and
+    /// multi-line values.
     fn value(&self, span: Range<usize>) -> Option<String> {
         let text = self.text.get(span)?;
         if text.starts_with('[') || text.contains('\n') {
@@ -183,7 +184,7 @@ impl Notes {
     }
 }
 
-/// A value and the text it was written as.
+/// A TOML value together with its source text.
 #[derive(Clone, Copy, Debug)]
 pub struct Found<'d> {
     item: &'d Item,
@@ -198,10 +199,10 @@ impl std::ops::Deref for Found<'_> {
     }
 }
 
-/// An element of a list: where it stands, and the table that it is, if it is one.
+/// A list element's position, and its content if it is a table.
 type ListElement<'d> = (Option<Range<usize>>, Option<&'d dyn TableLike>);
 
-/// One table being read.
+/// A reader for one TOML table, which tracks unknown and missing fields.
 pub struct Section<'d> {
     path: String,
     table: Option<&'d dyn TableLike>,
@@ -217,7 +218,7 @@ impl fmt::Debug for Section<'_> {
 }
 
 impl<'d> Section<'d> {
-    /// The table that is the whole document.
+    /// Returns the document's root table.
     #[must_use]
     pub fn root(document: &'d Document<String>) -> Self {
         let table: &dyn TableLike = document.as_table();
@@ -230,7 +231,7 @@ impl<'d> Section<'d> {
         }
     }
 
-    /// The table `key`, empty where it is left out.
+    /// Returns the subtable `key`, which is empty if the document omits it.
     pub fn table(&mut self, notes: &mut Notes, key: &'static str) -> Self {
         let path = self.path_of(key);
         let item = self.item(key);
@@ -250,14 +251,14 @@ impl<'d> Section<'d> {
         section
     }
 
-    /// Whether the document has this table.
+    /// Returns whether the document has this table.
     #[must_use]
     pub const fn is_there(&self) -> bool {
         self.table.is_some()
     }
 
-    /// Every table of the list `key`, whether `[[key]]` or `key = [{...}]`, with its place in the
-    /// file.
+    /// Returns every table of the list `key`, whether written `[[key]]` or `key = [{...}]`, with
+    /// its byte offset in the file.
     pub fn tables(&mut self, notes: &mut Notes, key: &'static str) -> Vec<(usize, Self)> {
         let path = self.path_of(key);
         let Some(item) = self.item(key) else { return Vec::new() };
@@ -288,7 +289,7 @@ impl<'d> Section<'d> {
         sections
     }
 
-    /// Whether the field `key` is a table rather than a value.
+    /// Returns whether the field `key` is a table rather than a value.
     #[must_use]
     pub fn is_table(&self, key: &str) -> bool {
         let item = self.table.and_then(|table| table.get(key));
@@ -302,13 +303,14 @@ impl<'d> Section<'d> {
         self.is_table(key)
     }
 
-    /// Whether the file has no such table.
+    /// Returns whether the document omits this table.
     #[must_use]
     pub const fn is_absent(&self) -> bool {
         self.table.is_none()
     }
 
-    /// Reads an optional field; a value that `take` refuses is noted and counts as left out.
+    /// Reads an optional field. If `take` rejects the value, records the problem and returns
+    /// `None`.
     pub fn read<T>(
         &mut self,
         notes: &mut Notes,
@@ -328,7 +330,7 @@ impl<'d> Section<'d> {
         }
     }
 
-    /// Reads a field that must be there.
+    /// Reads a required field.
     pub fn require<T>(
         &mut self,
         notes: &mut Notes,
@@ -343,8 +345,8 @@ impl<'d> Section<'d> {
         self.read(notes, field, take)
     }
 
-    /// Notes every field that nobody asked for, with the known one it resembles, and every required
-    /// one that is neither there nor resembled.
+    /// Reports unknown fields, suggesting a similar known name, and missing required fields. A
+    /// misspelled field is not also reported as missing.
     pub fn finish(mut self, notes: &mut Notes) {
         let Some(table) = self.table else { return };
         for (key, _) in table.iter() {
@@ -382,7 +384,7 @@ impl<'d> Section<'d> {
     }
 }
 
-/// The known word that a wrong one most likely stands for.
+/// Returns the known word that `wrong` is most likely a misspelling of, if any is close enough.
 #[must_use]
 pub fn nearest<'k>(wrong: &str, known: impl Iterator<Item = &'k str>) -> Option<&'k str> {
     let likely = |word: &str| wrong.len().max(word.len()) / 3;
@@ -394,7 +396,7 @@ pub fn nearest<'k>(wrong: &str, known: impl Iterator<Item = &'k str>) -> Option<
         .map(|(_, word)| word)
 }
 
-/// Widest line of a file that is written for people.
+/// Maximum width of comment lines in generated files.
 const WIDTH: usize = 100;
 
 /// Adds comment lines, wrapped between words; leading spaces indent the first one.
@@ -484,7 +486,7 @@ mod tests {
             assert_eq!(amount(text), Ok(28_500_000_000), "{text}");
         }
         assert_eq!(amount("100"), Ok(100_000_000_000));
-        // Not representable in a double: 2^53 + 1 rao and one more digit than it holds.
+        // 2^53 + 1 rao, which an `f64` cannot represent.
         assert_eq!(amount("9007199.254740993"), Ok(9_007_199_254_740_993));
         for bad in ["1e3", "-1", "inf", "true", "\"\"", "0.0000000001", "18446744074"] {
             assert!(amount(bad).is_err(), "{bad}");

@@ -1,8 +1,8 @@
 //! Reads the long lists of a large document one table at a time.
 //!
-//! A parsed table takes about 30 times its text, so a manifest with 600,000 accounts does not fit in
-//! memory as one tree. Such tables are cut out before parsing, and [`Section::each_table`] parses each
-//! when its turn comes.
+//! A parsed table takes about 30 times the size of its text, so a manifest with 600,000 accounts
+//! does not fit in memory as one tree. Such tables ("pieces") are removed before parsing, and
+//! [`Section::each_table`] parses them one by one.
 
 use std::ops::Range;
 
@@ -12,9 +12,10 @@ use toml_parser::lexer::TokenKind;
 
 use super::{Notes, Problems, Section};
 
-/// A document up to this size is parsed in one piece.
+/// Documents up to this size are parsed without splitting.
 const WHOLE_BYTES: usize = 256 << 10;
-/// A larger table stays in the document, and counts toward its memory.
+/// Maximum size of a table that is parsed separately. A larger one stays in the document and counts
+/// towards its memory limit.
 const PIECE_BYTES: usize = 16 << 10;
 
 /// The tables that were cut out of a document.
@@ -29,13 +30,13 @@ pub(super) struct Pieces {
 struct Piece {
     /// Index into `lists`.
     list: u32,
-    /// Lines before its header.
+    /// Number of lines before the table's header.
     lines: u32,
-    /// From the end of its header to the next header.
+    /// Byte range from the end of the table's header to the next header.
     body: Range<u32>,
 }
 
-/// Where each table header begins, and then the end of the text.
+/// Returns the byte offset of each table header, followed by the length of the text.
 fn headers(text: &str) -> impl Iterator<Item = usize> {
     let (mut depth, mut begins_line) = (0_usize, true);
     let headers = Source::new(text).lex().filter(move |token| {
@@ -52,14 +53,15 @@ fn headers(text: &str) -> impl Iterator<Item = usize> {
     headers.map(|token| token.span().start()).chain([text.len()])
 }
 
-/// The length of the header `[[list]]`, if `table` begins with a line that has it and no field.
+/// Returns the length of the header `[[list]]`, if the first line of `table` is that header with at
+/// most a comment.
 fn header_length(table: &str, list: &str) -> Option<usize> {
     let body = table.strip_prefix("[[")?.strip_prefix(list)?.strip_prefix("]]")?;
     body.trim_start_matches([' ', '\t']).starts_with(['\n', '#']).then_some(list.len() + 4)
 }
 
-/// Replaces the tables of `lists` by their line breaks. The first of each list stays, so that the
-/// document keeps its structure.
+/// Replaces the tables of `lists` with blank lines, which preserves line numbers. The first table
+/// of each list stays, so that the document keeps its structure.
 fn split(text: String, lists: &'static [&'static str]) -> (String, Pieces) {
     let (mut rest, mut all, mut seen) = (String::new(), Vec::new(), vec![false; lists.len()]);
     let (mut start, mut lines) = (0, 0);
@@ -86,8 +88,8 @@ fn split(text: String, lists: &'static [&'static str]) -> (String, Pieces) {
 }
 
 impl Notes {
-    /// As [`Self::parse`], for a document in which the `lists` of tables, given by their full paths,
-    /// may be very long. They must be read with [`Section::each_table`].
+    /// Like [`Self::parse`], for a document in which the `lists` of tables, given by their full
+    /// paths, may be very long. They must be read with [`Section::each_table`].
     ///
     /// # Errors
     /// As [`Self::parse`].
@@ -149,7 +151,7 @@ mod tests {
 
     const N: Field = Field { key: "n", unit: "", bounds: "", default: "", about: "", origin: "" };
 
-    /// The numbers and the problems of a document, read in pieces or whole.
+    /// Returns a document's values of `n` and its problems. An empty `lists` disables splitting.
     fn read(text: &str, lists: &'static [&'static str]) -> (Vec<u64>, String) {
         let (document, mut notes) = Notes::parse_with_lists("f", text, lists).unwrap();
         assert_eq!(notes.pieces.all.is_empty(), lists.is_empty());

@@ -4,18 +4,18 @@ use std::fmt;
 
 use crate::diagnostics::{Code, Diagnose, Diagnostic, Fault};
 
-/// One thing wrong with a file.
+/// One problem in a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
-    /// Counted from 1.
+    /// Line number, from 1.
     pub line: usize,
     /// The field's path, such as `hyperparameters.kappa`; empty for the file as a whole.
     pub field: String,
-    /// The value as it is written, where there is one.
+    /// The value's source text, if any.
     pub found: Option<String>,
-    /// The rule it breaks.
+    /// The rule that the value violates.
     pub rule: String,
-    /// What to do.
+    /// A hint on how to fix the problem.
     pub cure: String,
 }
 
@@ -31,12 +31,12 @@ impl fmt::Display for Problem {
     }
 }
 
-/// Everything wrong with a file, at least one problem.
+/// All problems in a file; never empty.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problems {
     /// The file as the user named it.
     pub file: String,
-    /// In the order of the file.
+    /// The problems, ordered by line.
     pub list: Vec<Problem>,
 }
 

@@ -1,4 +1,4 @@
-//! Conversions from TOML items to typed values.
+//! Conversions from TOML items to typed values. Each error is the text of the violated rule.
 
 use std::fmt;
 
@@ -9,7 +9,7 @@ use ganglion_types::Rao;
 use super::Found;
 use crate::units;
 
-/// A whole number that fits `T`, between `low` and `high`.
+/// Returns a reader for an integer in `low..=high` that fits `T`.
 pub fn number<T: TryFrom<i64>>(
     unit: &'static str,
     low: u64,
@@ -26,62 +26,62 @@ pub fn number<T: TryFrom<i64>>(
     }
 }
 
-/// A signed 16-bit number.
+/// Reads a signed 16-bit integer.
 ///
 /// # Errors
-/// The rule.
+/// If the value is not an integer or is out of range.
 pub fn i16(item: &Found<'_>) -> Result<i16, String> {
     let number = item.as_integer().and_then(|number| i16::try_from(number).ok());
     number.ok_or_else(|| "must be a whole number from -32768 to 32767".into())
 }
 
-/// `true` or `false`.
+/// Reads a boolean.
 ///
 /// # Errors
-/// The rule.
+/// If the value has another type.
 pub fn boolean(item: &Found<'_>) -> Result<bool, String> {
     item.as_bool().ok_or_else(|| "must be true or false, without quotes".into())
 }
 
-/// Quoted text.
+/// Reads a string.
 ///
 /// # Errors
-/// The rule.
+/// If the value has another type.
 pub fn text(item: &Found<'_>) -> Result<String, String> {
     item.as_str().map(Into::into).ok_or_else(|| "must be a quoted string".into())
 }
 
-/// A list of quoted texts.
+/// Reads a list of strings.
 ///
 /// # Errors
-/// The rule.
+/// If the value or one of its elements has another type.
 pub fn texts(item: &Found<'_>) -> Result<Vec<String>, String> {
     let rule = || "must be a list of quoted strings".to_owned();
     let list = item.as_array().ok_or_else(rule)?;
     list.iter().map(|one| one.as_str().map(Into::into).ok_or_else(rule)).collect()
 }
 
-/// Quoted text that `T` can read.
+/// Reads a string and parses it as `T`.
 ///
 /// # Errors
-/// What `T` says about it.
+/// If the value is not a string, or parsing fails.
 pub fn parsed<T: std::str::FromStr<Err: fmt::Display>>(item: &Found<'_>) -> Result<T, String> {
     crate::text::trim(&text(item)?).parse().map_err(|error: T::Err| error.to_string())
 }
 
-/// A duration with its unit, in milliseconds.
+/// Reads a duration such as `"10s"`, in milliseconds.
 ///
 /// # Errors
-/// The rule.
+/// If the value is not a duration with a unit.
 pub fn duration_ms(item: &Found<'_>) -> Result<u64, String> {
     let rule = |error: units::DurationError| error.to_string();
     units::parse_ms(item.as_str().ok_or(units::DurationError).map_err(rule)?).map_err(rule)
 }
 
-/// A point in time: TOML's own, RFC 3339 in quotes, or unix milliseconds.
+/// Reads a TOML date-time, an RFC 3339 string or an integer, as Unix milliseconds.
 ///
 /// # Errors
-/// The rule.
+/// If the value is not a valid timestamp.
 pub fn time_ms(item: &Found<'_>) -> Result<u64, String> {
     let rule = |error: units::TimeError| error.to_string();
     if let Some(ms) = item.as_integer() {
@@ -94,27 +94,27 @@ pub fn time_ms(item: &Found<'_>) -> Result<u64, String> {
     units::parse_time(&text).map_err(rule)
 }
 
-/// An amount of units, as a number or in quotes. A fraction is read from its digits, never
+/// Reads an amount of units from a number or a string. Decimals are parsed from their digits, never
 /// through a float.
 ///
 /// # Errors
-/// The rule.
+/// If the value is not a valid amount.
 pub fn amount(item: &Found<'_>) -> Result<Rao, String> {
     digits(item).parse().map_err(|error| format!("must be an amount of units: {error}"))
 }
 
-/// A decimal from 0 to 1, as a number or in quotes, in millionths. It is read like an [`amount`].
+/// Reads a decimal from 0 to 1 as millionths. It is parsed exactly, like an [`amount`].
 ///
 /// # Errors
-/// The rule.
+/// If the value is out of range or would have to be rounded.
 pub fn millionths(item: &Found<'_>) -> Result<u32, String> {
     units::parse_millionths(&digits(item)).map_err(|error| error.to_string())
 }
 
-/// A list of [`millionths`].
+/// Reads a list of [`millionths`].
 ///
 /// # Errors
-/// The rule.
+/// If the value is not a list, or an element is invalid.
 pub fn millionths_list(item: &Found<'_>) -> Result<Vec<u32>, String> {
     let list = item.as_array().ok_or("must be a list of decimals")?;
     let start = item.span().map_or(0, |span| span.start);
@@ -126,15 +126,15 @@ pub fn millionths_list(item: &Found<'_>) -> Result<Vec<u32>, String> {
     list.iter().map(read).collect()
 }
 
-/// A number of bytes, or a size with its unit in quotes.
+/// Reads a number of bytes, or a string such as `"256MiB"`.
 ///
 /// # Errors
-/// The rule.
+/// If the value is not a valid size.
 pub fn size(item: &Found<'_>) -> Result<u64, String> {
     units::parse_size(&digits(item)).map_err(|error| error.to_string())
 }
 
-/// A number or a string as it is written; empty for other values.
+/// Returns the text of a number or a string; empty for other values.
 fn digits(item: &Found<'_>) -> String {
     match item.item {
         Item::Value(Value::String(text)) => text.value().clone(),
@@ -143,10 +143,10 @@ fn digits(item: &Found<'_>) -> String {
     }
 }
 
-/// Exactly `N` bytes in hexadecimal, with or without `0x`.
+/// Reads exactly `N` bytes in hexadecimal, with or without `0x`.
 ///
 /// # Errors
-/// The rule.
+/// If the value is not a hex string of that length.
 pub fn bytes<const N: usize>(item: &Found<'_>) -> Result<[u8; N], String> {
     let rule = || format!("must be {} hexadecimal digits in quotes", N * 2);
     let text = item.as_str().ok_or_else(rule)?;

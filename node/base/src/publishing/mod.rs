@@ -1,6 +1,6 @@
-//! Chooses the files of a package or a submission.
+//! Selects the files of a package or a submission.
 //!
-//! Both are public and cannot be taken back. So some files never go in, and one that looks like a
+//! Publishing cannot be undone, so some files are always skipped, and a file that looks like a
 //! secret is an error.
 
 mod pattern;
@@ -13,7 +13,8 @@ use self::pattern::matches_name;
 pub use self::pattern::matches_pattern;
 pub use self::secrets::is_secret;
 
-/// What tools, editors and operating systems leave behind, and directories of keys.
+/// Names that are never published: artifacts of tools, editors and operating systems, and key
+/// directories.
 const SKIPPED: [&str; 29] = [
     "__pycache__",
     ".git",
@@ -45,10 +46,11 @@ const SKIPPED: [&str; 29] = [
     "hotkeys",
     "coldkeys",
 ];
-/// What Hugging Face's client keeps beside a model that it downloads into a directory.
+/// Metadata that Hugging Face's client stores beside a downloaded model.
 const DOWNLOAD_RECORDS: [&str; 2] =
     [".cache/huggingface/download", ".cache/huggingface/.gitignore"];
-/// A directory that has one of these is a Python environment, a node's data or a store of keys.
+/// A directory that contains one of these paths is skipped: it is a Python environment, a node's
+/// data or a key store.
 const MARKERS: [&str; 6] =
     ["pyvenv.cfg", "conda-meta", "node.toml", "keys/hotkeys", "keys/coldkeys", "coldkeypub.txt"];
 
@@ -57,9 +59,10 @@ const MARKERS: [&str; 6] =
 pub struct Listing {
     /// The files that are published.
     pub files: Vec<String>,
-    /// The directories that were entered.
+    /// The directories that were traversed.
     pub directories: Vec<String>,
-    /// The other files, and with a trailing `/` the directories of which no file is published.
+    /// The skipped files, and (with a trailing `/`) the directories from which no file is
+    /// published.
     pub left_out: Vec<String>,
 }
 
@@ -70,13 +73,14 @@ pub enum SelectError {
     Secret(String),
     /// This name is not UTF-8.
     Name(String),
-    /// It has more files and directories than the limit.
+    /// The number of files and directories exceeds the limit.
     TooMany,
     /// This path cannot be read.
     Io(PathBuf, io::Error),
 }
 
-/// Lists `dir`. `is_wanted` gets each path that may be published, and whether it is a directory.
+/// Lists the files of `dir` to publish. `is_wanted` filters the candidates, given each one's path
+/// and whether it is a directory.
 ///
 /// # Errors
 /// See [`SelectError`].
@@ -107,7 +111,8 @@ struct Walk<'a> {
 }
 
 impl Walk<'_> {
-    /// Links are not followed, so the recursion ends with the system's limit on a path.
+    /// Visits `dir` recursively. Symlinks are not followed, so the system's maximum path length
+    /// bounds the depth.
     fn enter(&mut self, dir: &Path, prefix: &str) -> Result<(), SelectError> {
         let unread = |error| SelectError::Io(dir.into(), error);
         for found in fs::read_dir(dir).map_err(unread)? {
@@ -140,8 +145,8 @@ impl Walk<'_> {
     }
 }
 
-/// The file that holds the contents of `path`. In a snapshot of Hugging Face's cache, that is the
-/// blob of the same model that it links to. No other link is followed.
+/// Resolves a symlink in a Hugging Face cache snapshot to the blob of the same model. Returns any
+/// other path unchanged.
 #[must_use]
 pub fn source_of(path: PathBuf) -> PathBuf {
     let blob = || {

@@ -1,7 +1,8 @@
-//! The patterns of `include` and `exclude`.
+//! Glob matching for a package's `include` and `exclude` lists.
 
-/// A pattern without `/` matches a name at any depth, and any other from the top. `**` stands for
-/// any number of directories. A directory that matches brings everything in it.
+/// Returns whether `path` matches the glob. A pattern without `/` matches a name at any depth; any
+/// other is anchored at the root. `**` matches any number of directories. If a directory matches,
+/// so does everything in it.
 #[must_use]
 pub fn matches_pattern(pattern: &str, path: &str) -> bool {
     let names: Vec<&str> = path.split('/').collect();
@@ -22,7 +23,7 @@ fn matches_from(parts: &[&str], names: &[&str]) -> bool {
     }
 }
 
-/// `*` stands for any characters.
+/// Matches one path component against a pattern in which `*` matches any characters.
 pub(super) fn matches_name(pattern: &str, name: &str) -> bool {
     let Some((first, others)) = pattern.split_once('*') else { return pattern == name };
     let (middle, last) = others.rsplit_once('*').unwrap_or(("", others));

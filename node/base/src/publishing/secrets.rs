@@ -27,7 +27,8 @@ const NAMES: [&str; 18] = [
     ".git-credentials",
 ];
 const HARMLESS_NAMES: [&str; 2] = [".env.example", ".env.sample"];
-/// A file whose beginning, without white space, contains all texts of one entry is a key.
+/// Signatures of key files. A file matches if its beginning, without white space, contains all
+/// strings of one entry.
 const TEXTS: [&[&str]; 5] = [
     &["-----BEGIN", "PRIVATEKEY-----"],
     &[r#""secretPhrase":""#],
@@ -39,7 +40,7 @@ const TEXTS: [&[&str]; 5] = [
 const TOKENS: [(&str, usize); 2] = [("hf_", 34), ("ghp_", 36)];
 const SNIFFED_BYTES: u64 = 64 * 1024;
 
-/// Whether the file at `source`, to be published as `path`, looks like a secret.
+/// Returns whether the file at `source`, to be published as `path`, looks like a secret.
 ///
 /// # Errors
 /// If it cannot be read.
@@ -48,13 +49,13 @@ pub fn is_secret(path: &str, source: &Path) -> io::Result<bool> {
     if NAMES.iter().any(|one| matches_name(one, &name)) && !HARMLESS_NAMES.contains(&&*name) {
         return Ok(true);
     }
-    // Packing refuses links and pipes.
+    // Symlinks and pipes need no check, because packing rejects them.
     if !source.symlink_metadata()?.is_file() {
         return Ok(false);
     }
     let mut head = Vec::new();
     File::open(source)?.take(SNIFFED_BYTES).read_to_end(&mut head)?;
-    // This turns ASCII in UTF-16 into ASCII.
+    // Dropping NUL bytes lets the patterns match UTF-16 files too.
     head.retain(|byte| *byte != 0);
     let head = String::from_utf8_lossy(&head);
     let compact: String = head.split_whitespace().collect();
@@ -62,7 +63,8 @@ pub fn is_secret(path: &str, source: &Path) -> io::Result<bool> {
     Ok(TEXTS.iter().any(|all| all.iter().all(|text| compact.contains(text))) || words.any(is_token))
 }
 
-/// Names and placeholders of the same length have an underscore, or only one case.
+/// Returns whether `word` looks like an access token. Requiring mixed case and no underscore
+/// excludes identifiers and placeholders.
 fn is_token(word: &str) -> bool {
     let is_random = |rest: &str| {
         rest.contains(char::is_uppercase)

@@ -1,4 +1,5 @@
-//! Undoes what editors, shells and copying from web pages do to text.
+//! Normalises the encodings and unusual spaces that editors, shells and web pages introduce into
+//! text.
 
 use std::borrow::Cow;
 
@@ -10,13 +11,13 @@ const BYTE_ORDER_MARK: char = '\u{feff}';
 #[must_use]
 pub fn decode(bytes: Vec<u8>) -> Option<String> {
     let mut text = match bytes[..] {
-        // UTF-32.
+        // UTF-32 is not supported.
         [0xff, 0xfe, 0, 0, ..] => return None,
         [0xff, 0xfe, ..] => utf16(&bytes, u16::from_le_bytes)?,
         [0xfe, 0xff, ..] => utf16(&bytes, u16::from_be_bytes)?,
         _ => String::from_utf8(bytes).ok()?,
     };
-    // In place, so that no copy of a secret is left behind.
+    // Remove the mark in place, so that no copy of a secret is left in memory.
     text.drain(..text.len() - text.trim_start_matches(BYTE_ORDER_MARK).len());
     Some(text)
 }
@@ -26,18 +27,19 @@ fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Option<String> {
     char::decode_utf16(pairs.iter().copied().map(unit)).collect::<Result<_, _>>().ok()
 }
 
-/// White space, including no-break and zero-width spaces and stray byte-order marks.
+/// Returns whether `c` is white space, including no-break and zero-width spaces and byte-order
+/// marks.
 const fn is_blank(c: char) -> bool {
     c.is_whitespace() || matches!(c, '\u{200b}' | '\u{2060}' | BYTE_ORDER_MARK)
 }
 
-/// `text` without the white space and zero-width spaces around it.
+/// Trims white space and zero-width spaces from both ends of `text`.
 #[must_use]
 pub fn trim(text: &str) -> &str {
     text.trim_matches(is_blank)
 }
 
-/// JSON or TOML in which no-break and other non-ASCII spaces between tokens are ordinary spaces.
+/// Replaces no-break and other non-ASCII spaces between JSON or TOML tokens with ordinary spaces.
 ///
 /// Strings and comments are unchanged.
 #[must_use]
@@ -59,7 +61,8 @@ pub fn plain_spaces(source: &str) -> Cow<'_, str> {
     Cow::Owned(plain)
 }
 
-/// The length of the quoted string that `text` begins with, or of all `text` if the string does not end.
+/// Returns the length of the quoted string that `text` begins with, or of all `text` if the string
+/// does not end.
 fn string_length(text: &str) -> usize {
     let bytes = text.as_bytes();
     let quote = bytes[0];

@@ -13,9 +13,9 @@ use std::borrow::Cow;
 pub use input::{decode, plain_spaces, trim};
 pub use redact::{redact_command, redact_url, redact_urls};
 
-/// Whether `c` must not reach a terminal or a log as it is: the C0 and C1 controls, DEL, the line and
-/// paragraph separators, and Unicode's bidirectional controls. Joiners, which emoji and several scripts
-/// need, are safe.
+/// Returns whether `c` must not reach a terminal or a log as it is: the C0 and C1 controls, DEL,
+/// the line and paragraph separators, and Unicode's bidirectional controls. Joiners, which emoji
+/// and several scripts need, are safe.
 #[must_use]
 pub const fn is_unsafe(c: char) -> bool {
     matches!(
@@ -30,7 +30,8 @@ pub const fn is_unsafe(c: char) -> bool {
     )
 }
 
-/// `text` as part of one line: unsafe characters become escapes such as `\n` and `\u{1b}`.
+/// Escapes `text` for display within one line: unsafe characters become escapes such as `\n` and
+/// `\u{1b}`.
 #[must_use]
 pub fn line(text: &str) -> Cow<'_, str> {
     replace(text, is_unsafe, |out, c| out.extend(c.escape_default()))
@@ -53,7 +54,8 @@ const fn is_unsafe_within_lines(c: char) -> bool {
     is_unsafe(c) && !matches!(c, '\n' | '\t')
 }
 
-/// Serialized JSON with its unsafe characters as `\u` escapes. It parses to the same value.
+/// Replaces unsafe characters in serialized JSON with `\u` escapes. The result parses to the same
+/// value.
 #[must_use]
 pub fn json(serialized: &str) -> Cow<'_, str> {
     replace(serialized, is_unsafe_within_lines, |out, c| match c {

@@ -14,11 +14,12 @@ const ROUTES: &str = "api apply-template chat completion completions detokenize 
 const PUBLIC_HOSTS: &str = "github.com huggingface.co hf.co pypi.org pytorch.org numpy.org \
     scikit-learn.org docs.python.org docs.nvidia.com docs.vllm.ai docs.rs www.tensorflow.org";
 
-/// The last words of the names of options and variables that hold secrets.
+/// An option or variable is treated as secret if its name ends in one of these words.
 const SECRET_NAMES: [&str; 7] =
     ["apikey", "auth", "key", "passphrase", "password", "secret", "token"];
 
-/// `url` with only its scheme, host, port and well-known routes: `https://***@host:8545/v2/***?***`.
+/// Redacts all of `url` except its scheme, host, port and well-known routes:
+/// `https://***@host:8545/v2/***?***`.
 #[must_use]
 pub fn redact_url(url: &str) -> String {
     let is_scheme = |end: &usize| url[..*end].trim_start().chars().all(char::is_alphanumeric);
@@ -48,7 +49,7 @@ pub fn redact_url(url: &str) -> String {
     shown
 }
 
-/// `text` with every URL in it redacted. Serialized JSON stays valid.
+/// Redacts every URL in `text`. Serialized JSON stays valid.
 #[must_use]
 pub fn redact_urls(text: &str) -> Cow<'_, str> {
     if !text.contains("://") {
@@ -68,8 +69,8 @@ pub fn redact_urls(text: &str) -> Cow<'_, str> {
     Cow::Owned(shown)
 }
 
-/// The words of a command, with URLs redacted and without the values of options and variables whose names
-/// suggest a secret, as in `--api-key VALUE` and `HF_TOKEN=VALUE`.
+/// Redacts a command's URLs, and the values of options and variables whose names suggest a secret,
+/// as in `--api-key VALUE` and `HF_TOKEN=VALUE`.
 #[must_use]
 pub fn redact_command(words: &[String]) -> Vec<String> {
     let mut is_value = false;
@@ -82,7 +83,7 @@ pub fn redact_command(words: &[String]) -> Vec<String> {
         match (std::mem::replace(&mut is_value, is_option), word.split_once('=')) {
             (true, _) => HIDDEN.to_owned(),
             (_, Some((name, _))) if names_secret(name) => format!("{}={HIDDEN}", redact_urls(name)),
-            // A script for `sh -c`.
+            // An argument with spaces may be a script for `sh -c`.
             _ if word.contains(' ') => {
                 redact_command(&word.split(' ').map(str::to_owned).collect::<Vec<_>>()).join(" ")
             }
